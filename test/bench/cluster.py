@@ -51,10 +51,9 @@ def publish(dialect, target, ports, seconds, connections=IN_FLIGHT):
 
 def measured(scale, cpu, dialect, target, ports, connections=IN_FLIGHT):
     """A run after a warm-up, with the CPU of all servers for each message; and how many were acknowledged in all."""
-    warm, run = (target + '/w', target + '/r') if dialect == 'http' else (target, target)  # names must be new
-    warm = publish(dialect, warm, ports, scale.warm_up, connections)
+    warm = publish(dialect, target, ports, scale.warm_up, connections)
     before = cpu()
-    result = publish(dialect, run, ports, scale.seconds, connections)
+    result = publish(dialect, target, ports, scale.seconds, connections)
     result['cpu_us'] = (cpu() - before) * 1e6 / result['messages']
     return {k: result[k] for k in ('rate', 'p50', 'p99', 'cpu_us', 'client_cpu_us')}, warm['messages'] + result['messages']
 

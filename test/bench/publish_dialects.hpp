@@ -1,17 +1,20 @@
-// How bench_publish_load speaks to a server: Burrow over HTTP, RabbitMQ over AMQP 0-9-1, NATS JetStream over its text
-// protocol. Written by hand and as small as the run allows, so that the three clients cost about the same and little.
+// How bench_publish_load sends: to Burrow over HTTP, RabbitMQ over AMQP 0-9-1, NATS JetStream and Redis over their text
+// protocols. As small as the run allows, so that the clients cost about the same and little.
 #pragma once
 
 #include <strings.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <charconv>
 #include <cstdint>
 #include <cstring>
 #include <functional>
+#include <random>
 #include <stdexcept>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace publish {
 
@@ -60,16 +63,21 @@ public:
   virtual std::size_t hear(std::string_view in, std::string& out, const std::function<void(answer)>& each) = 0;
 };
 
-/// PUT /v1.0/ACCOUNT/QUEUE/NAME, as `burrow bench --mode insert` does; what names begin with is part of `path`. Answers
-/// come in order.
+/// PUT /v1.0/ACCOUNT/QUEUE/NAME, as `burrow bench --mode insert` does; each run has names of its own. Several `queues`
+/// have a number behind their name. Answers come in order.
 class http_dialect : public dialect {
  public:
-  http_dialect(std::string path, std::size_t size, std::size_t who)
-    : path_(std::move(path)), body_(size, 'x'), who_(std::to_string(who)) {}
+  http_dialect(std::string path, std::size_t size, std::size_t who, std::size_t queues = 1)
+      : path_(std::move(path))
+      , body_(size, 'x')
+      , who_(std::to_string(::getpid()) + "-" + std::to_string(who))
+      , queues_(queues)
+      , chance_(who + 1) {}
   void greet(greeting&) override {}
   void ask(std::string& out, std::uint64_t number) override {
-    out += "PUT " + path_ + "c" + who_ + "-" + std::to_string(number) + "?ttl=0 HTTP/1.1\r\nHost: localhost\r\n" +
-           "Content-Length: " + std::to_string(body_.size()) + "\r\n\r\n";
+    out += "PUT " + path_ + (queues_ > 1 ? std::to_string(chance_() % queues_) : "") + "/" + who_ + "-" +
+           std::to_string(number) +
+           "?ttl=0 HTTP/1.1\r\nHost: localhost\r\nContent-Length: " + std::to_string(body_.size()) + "\r\n\r\n";
     out += body_;
   }
   std::size_t hear(std::string_view in, std::string&, const std::function<void(answer)>& each) override {
@@ -97,12 +105,14 @@ class http_dialect : public dialect {
 
  private:
   std::string path_, body_, who_;
+  std::size_t queues_;
+  std::minstd_rand chance_;
   std::uint64_t answered_ = 0;
 };
 
 /// Persistent messages to a quorum queue through the default exchange, publisher confirms on.
-class amqp_dialect final : public dialect {
-public:
+class amqp_dialect : public dialect {
+ public:
   amqp_dialect(std::string queue, std::size_t size) : queue_(std::move(queue)), body_(size, 'x') {}
 
   void greet(greeting& with) override {
@@ -146,7 +156,8 @@ public:
     return taken;
   }
 
-private:
+ protected:
+  [[nodiscard]] const std::string& queue() const { return queue_; }
   static std::string number16(unsigned v) { return {static_cast<char>(v >> 8), static_cast<char>(v)}; }
   static std::string number32(std::uint32_t v) { return number16(v >> 16) + number16(v & 0xFFFF); }
   static std::string short_text(const std::string& s) { return std::string(1, static_cast<char>(s.size())) + s; }
@@ -164,6 +175,8 @@ private:
   static std::string frame(char type, unsigned channel, const std::string& payload) {
     return std::string(1, type) + number16(channel) + long_text(payload) + "\xCE";
   }
+
+ private:
   static void method(greeting& with, unsigned channel, const std::string& payload) {
     with.say(frame(1, channel, payload));
   }
@@ -223,6 +236,54 @@ private:
     return at == std::string_view::npos ? 0 : at + 2;
   }
   std::string subject_, body_, inbox_;
+};
+
+/// XADD to a stream. Answers come in order.
+class redis_dialect : public dialect {
+ public:
+  redis_dialect(std::string stream, std::size_t size)
+      : stream_(std::move(stream))
+      , message_(command({"XADD", stream_, "*", "body", std::string(size, 'x')})) {}
+  void greet(greeting&) override {}
+  void ask(std::string& out, std::uint64_t) override { out += message_; }
+  std::size_t hear(std::string_view in, std::string&, const std::function<void(answer)>& each) override {
+    std::size_t taken = 0;
+    while (const auto size = reply_size(in.substr(taken), nullptr)) {
+      each({++answered_, in[taken] == '$', false});
+      taken += size;
+    }
+    return taken;
+  }
+
+ protected:
+  [[nodiscard]] const std::string& stream() const { return stream_; }
+  static std::string command(const std::vector<std::string_view>& words) {
+    std::string out = "*" + std::to_string(words.size()) + "\r\n";
+    for (const auto word : words) out.append("$" + std::to_string(word.size()) + "\r\n").append(word).append("\r\n");
+    return out;
+  }
+  /// 0: it is not whole yet. Its strings are added to `texts`, unless that is null.
+  static std::size_t reply_size(std::string_view in, std::vector<std::string_view>* texts) {
+    std::size_t at = 0;
+    for (std::size_t open = 1; open > 0; --open) {
+      const auto end = in.find("\r\n", at);
+      if (end == std::string_view::npos) return 0;
+      std::size_t count = 0;
+      std::from_chars(in.data() + at + 1, in.data() + end, count);
+      const char kind = in[at];
+      at = end + 2;
+      if (kind == '*') open += count;
+      if (kind != '$') continue;
+      if (in.size() < at + count + 2) return 0;
+      if (texts != nullptr) texts->push_back(in.substr(at, count));
+      at += count + 2;
+    }
+    return at;
+  }
+
+ private:
+  std::string stream_, message_;
+  std::uint64_t answered_ = 0;
 };
 
 } // namespace publish

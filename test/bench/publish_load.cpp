@@ -1,13 +1,17 @@
 // Publishes numbered messages to one or several servers and waits for each acknowledgement: a closed loop on one
-// thread, the same for Burrow, RabbitMQ and NATS, so that what is compared is the servers. Says what it cost itself.
+// thread, the same for all systems, so that what is compared is the servers. Says what it cost itself.
 //
-// usage: bench_publish_load KIND TARGET PORT[,PORT...] CONNECTIONS WINDOW SECONDS SIZE
-//   KIND and TARGET: http and /v1.0/ACCOUNT/QUEUE/PREFIX; amqp, sqs or sqs-batch and a queue; nats and a subject;
-//   http-batch and /v1.0/ACCOUNT/QUEUE. http-take and sqs-take take ten and acknowledge them in turn, from a queue that
-//   has enough. CONNECTIONS are spread over the ports of 127.0.0.1, WINDOW requests in flight on each (take: 1).
+// usage: bench_publish_load KIND TARGET PORT[,PORT...] CONNECTIONS WINDOW SECONDS SIZE [NAME=NUMBER...]
+//   KIND and TARGET: http or http-batch and /v1.0/ACCOUNT/QUEUE; amqp, sqs or sqs-batch and a queue; nats and a
+//   subject; redis and a stream. http-take and sqs-take take ten and acknowledge them in turn, from a queue that has
+//   enough. CONNECTIONS are spread over the ports of 127.0.0.1, WINDOW requests in flight on each (take: 1).
+//   messages=N     ends after so many
+//   rate=N         sends so many a second, evenly
+//   queues=N       spreads them over so many queues (http)
+//   workers=N      more connections, which take them (http, amqp, redis); times are then from sending to delivery
+//   undelivered=N  senders pause while workers are behind by so many
 //   Prints a JSON object; exit 1 on any error.
-#include "test/bench/publish_dialects.hpp"
-#include "test/bench/sqs_dialects.hpp"
+#include "test/bench/worker_dialects.hpp"
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -23,6 +27,7 @@
 #include <cstdlib>
 #include <map>
 #include <memory>
+#include <set>
 #include <vector>
 
 namespace publish {
@@ -39,15 +44,19 @@ struct connection {
   bool wants_write = false;
 };
 
+constexpr std::size_t no_bound = ~std::size_t{0};
+
 struct options {
   std::string kind, target;
   std::vector<int> ports;
   std::size_t connections = 64, window = 1, size = 1024;
+  std::size_t messages = no_bound, undelivered = no_bound, rate = 0, queues = 1, workers = 0;
   double seconds = 5;
 };
 
 std::unique_ptr<dialect> make_dialect(const options& o, std::size_t who) {
-  if (o.kind == "http") return std::make_unique<http_dialect>(o.target, o.size, who);
+  if (o.kind == "http") return std::make_unique<http_dialect>(o.target, o.size, who, o.queues);
+  if (o.kind == "redis") return std::make_unique<redis_dialect>(o.target, o.size);
   if (o.kind == "amqp") return std::make_unique<amqp_dialect>(o.target, o.size);
   if (o.kind == "nats") return std::make_unique<nats_dialect>(o.target, o.size, who);
   if (o.kind == "sqs") return std::make_unique<sqs_sender>(o.target, o.size, who);
@@ -56,6 +65,21 @@ std::unique_ptr<dialect> make_dialect(const options& o, std::size_t who) {
   if (o.kind == "http-batch" || o.kind == "sqs-batch")
     return std::make_unique<batch_sender>(o.target, o.size, who, o.kind.starts_with("sqs"));
   throw std::runtime_error("there is no kind " + o.kind);
+}
+
+std::unique_ptr<dialect> make_worker(const options& o, std::size_t who, deliveries& to) {
+  if (o.kind == "http") return std::make_unique<http_worker>(o.target, to);
+  if (o.kind == "amqp") return std::make_unique<amqp_worker>(o.target, to);
+  if (o.kind == "redis") return std::make_unique<redis_worker>(o.target, who, to);
+  throw std::runtime_error("there are no workers of kind " + o.kind);
+}
+
+/// Into the body that the last request ends with.
+void stamp(std::string& requests, steady::time_point now) {
+  char* const end = requests.data() + requests.size();
+  char* const at = end - deliveries::stamp_bytes;
+  *at = '@';
+  std::to_chars(at + 1, end, std::chrono::nanoseconds{now.time_since_epoch()}.count());
 }
 
 int connect_to(int port) {
@@ -72,12 +96,15 @@ int connect_to(int port) {
 }
 
 class load {
-public:
-  explicit load(const options& o) : o_(o), all_(o.connections), poll_(::epoll_create1(EPOLL_CLOEXEC)) {
+ public:
+  explicit load(const options& o)
+      : o_(o)
+      , all_(o.connections + o.workers)
+      , poll_(::epoll_create1(EPOLL_CLOEXEC)) {
     for (std::size_t i = 0; i < all_.size(); ++i) {
       auto& c = all_[i];
       c.socket = connect_to(o.ports[i % o.ports.size()]);
-      c.speaks = make_dialect(o, i);
+      c.speaks = is_worker(i) ? make_worker(o, i, got_) : make_dialect(o, i);
       greeting with(c.socket);
       c.speaks->greet(with);
       watch(i, EPOLL_CTL_ADD, EPOLLIN);
@@ -88,17 +115,21 @@ public:
     begun_ = steady::now();
     until_ = begun_ + std::chrono::duration_cast<steady::duration>(std::chrono::duration<double>(o_.seconds));
     const auto give_up = until_ + std::chrono::seconds(30);
+    if (o_.connections == 0) sent_ = o_.messages; // by an earlier run
     for (std::size_t i = 0; i < all_.size(); ++i) fill(i);
     std::array<epoll_event, 256> events;
-    while (flying_ > 0) {
-      const int n = ::epoll_wait(poll_, events.data(), static_cast<int>(events.size()), 100);
+    while (flying_ > 0 || has_more(steady::now()) || (o_.workers > 0 && got_.acknowledged < sent_)) {
+      const auto wait = longest_wait();
+      const int n = ::epoll_pwait2(poll_, events.data(), static_cast<int>(events.size()), &wait, nullptr);
       for (int e = 0; e < n; ++e) {
         const auto i = static_cast<std::size_t>(events[static_cast<std::size_t>(e)].data.u64);
         if ((events[static_cast<std::size_t>(e)].events & ~static_cast<unsigned>(EPOLLOUT)) != 0) receive(i);
         fill(i);
       }
-      if (steady::now() > give_up) throw std::runtime_error(std::to_string(flying_) + " were never answered");
+      while (!paused_.empty() && may_send(steady::now())) fill(paused_.extract(paused_.begin()).value());
+      if (steady::now() > give_up) throw std::runtime_error("some messages were never answered, or never came");
     }
+    if (got_.acknowledged > sent_) throw std::runtime_error("more messages came than were sent");
   }
 
   void print() {
@@ -118,6 +149,20 @@ public:
   [[nodiscard]] bool sound() const { return errors_ == 0 && !micros_.empty(); }
 
 private:
+ [[nodiscard]] bool is_worker(std::size_t i) const { return i >= o_.connections; }
+ [[nodiscard]] bool has_more(steady::time_point now) const { return now < until_ && sent_ < o_.messages; }
+ [[nodiscard]] steady::time_point next_due() const {
+   return begun_ + std::chrono::nanoseconds{o_.rate == 0 ? 0 : sent_ * 1'000'000'000 / o_.rate};
+ }
+ [[nodiscard]] bool may_send(steady::time_point now) const {
+   return has_more(now) && now >= next_due() && sent_ - micros_.size() < o_.undelivered;
+ }
+ [[nodiscard]] timespec longest_wait() const {
+   constexpr long most_ns = 100'000'000;
+   if (o_.rate == 0 || paused_.empty() || !has_more(steady::now())) return {0, most_ns};
+   return {0, std::clamp<long>(std::chrono::nanoseconds{next_due() - steady::now()}.count(), 0, most_ns)};
+ }
+
   void watch(std::size_t i, int how, unsigned events) {
     epoll_event event{};
     event.events = events;
@@ -129,10 +174,17 @@ private:
   void fill(std::size_t i) {
     auto& c = all_[i];
     const auto now = steady::now();
-    while (now < until_ && c.flying.size() < o_.window) {
+    while (c.flying.size() < (is_worker(i) ? 1 : o_.window)) {
+      if (!is_worker(i) && !may_send(now)) {
+        paused_.insert(i);
+        break;
+      }
       c.speaks->ask(c.out, ++c.last);
       c.flying.emplace(c.last, now);
+      if (is_worker(i)) break;
+      if (o_.workers > 0 || o_.messages != no_bound) stamp(c.out, now);
       ++flying_;
+      ++sent_;
     }
     std::size_t sent = 0;
     while (sent < c.out.size()) {
@@ -158,13 +210,18 @@ private:
     const auto taken = c.speaks->hear(c.in, c.out, [&](dialect::answer a) {
       const auto end = c.flying.upper_bound(a.number);
       for (auto f = a.all_before ? c.flying.begin() : c.flying.find(a.number); f != end && f != c.flying.end();) {
-        if (a.good) micros_.push_back(std::chrono::duration<float, std::micro>(last_ - f->second).count());
-        else ++errors_;
+        if (!a.good) ++errors_;
+        if (a.good && o_.workers == 0) note_time(f->second);
+        if (!is_worker(i)) --flying_;
         f = c.flying.erase(f);
-        --flying_;
       }
     });
     c.in.erase(0, taken);
+    for (const auto ns : got_.sent_ns) note_time(steady::time_point{std::chrono::nanoseconds{ns}});
+    got_.sent_ns.clear();
+  }
+  void note_time(steady::time_point since) {
+    micros_.push_back(std::chrono::duration<float, std::micro>(last_ - since).count());
   }
 
   [[nodiscard]] double at(double share) const {
@@ -176,7 +233,9 @@ private:
   options o_;
   std::vector<connection> all_;
   int poll_;
-  std::size_t flying_ = 0, errors_ = 0;
+  std::size_t flying_ = 0, sent_ = 0, errors_ = 0;
+  std::set<std::size_t> paused_; ///< senders with room in their window
+  deliveries got_;
   std::vector<float> micros_;
   std::vector<char> buffer_ = std::vector<char>(std::size_t{256} << 10);
   steady::time_point begun_, until_, last_;
@@ -196,7 +255,19 @@ options read_options(char** argv) {
   o.window = std::strtoull(argv[5], nullptr, 10);
   o.seconds = std::strtod(argv[6], nullptr);
   o.size = std::strtoull(argv[7], nullptr, 10);
-  if (o.ports.empty() || o.connections == 0 || o.window == 0 || !(o.seconds > 0) || o.size == 0)
+  const std::map<std::string_view, std::size_t*> named{{"messages", &o.messages},
+                                                       {"undelivered", &o.undelivered},
+                                                       {"rate", &o.rate},
+                                                       {"queues", &o.queues},
+                                                       {"workers", &o.workers}};
+  for (char** word = argv + 8; *word != nullptr; ++word) {
+    const char* const value = std::strchr(*word, '=');
+    const auto found = value == nullptr ? named.end() : named.find({*word, value});
+    if (found == named.end()) throw std::runtime_error(std::string("there is no option ") + *word);
+    *found->second = std::strtoull(value + 1, nullptr, 10);
+  }
+  if (o.size < deliveries::stamp_bytes) throw std::runtime_error("a message has 24 bytes at least");
+  if (o.ports.empty() || o.connections + o.workers == 0 || o.window == 0 || !(o.seconds > 0))
     throw std::runtime_error("a number is missing");
   return o;
 }
@@ -205,8 +276,9 @@ options read_options(char** argv) {
 } // namespace publish
 
 int main(int argc, char** argv) {
-  if (argc != 8) {
-    std::fputs("usage: bench_publish_load KIND TARGET PORT[,PORT...] CONNECTIONS WINDOW SECONDS SIZE\n", stderr);
+  if (argc < 8) {
+    std::fputs("usage: bench_publish_load KIND TARGET PORT[,PORT...] CONNECTIONS WINDOW SECONDS SIZE [NAME=N...]\n",
+               stderr);
     return 2;
   }
   try {

@@ -1,6 +1,6 @@
-"""RabbitMQ and NATS as clusters of three on loopback, from Debian's packages, each over a directory and ports of its own.
+"""RabbitMQ, NATS and Redis on loopback, from Debian's packages, each over a directory and ports of its own.
 
-Nothing is shared with a RabbitMQ or NATS of the machine: own correlation_id, own epmd, own configuration. Settings are those that
+Nothing is shared with a RabbitMQ or NATS of the machine: own cookie, own epmd, own configuration. Settings are those that
 the packages ship, but for names, ports and directories. Everything started here is a child of this process and is ended.
 """
 import json
@@ -47,7 +47,8 @@ def cpu_of_tree(pid):
 class Servers:
     """Processes that live as long as the block; how to end them properly is said by the classes below."""
 
-    def __init__(self):
+    def __init__(self, size=3):
+        self.size = size
         self.directory = tempfile.mkdtemp(prefix='burrow-rivals-')
         self.processes, self.ports = [], []
 
@@ -101,7 +102,7 @@ def answers(port):
 
 
 class Rabbit(Servers):
-    """Three nodes and a quorum queue, which the load declares: its leader is where the first connection goes."""
+    """Nodes and a quorum queue, which the load declares: its leader is where the first connection goes."""
     dialect, targets = 'amqp', (QUEUE, QUEUE + '-one')
 
     @staticmethod
@@ -124,26 +125,27 @@ class Rabbit(Servers):
 
     def start(self):
         ports = free_ports(7)
-        self.ports, self.dist, self.epmd = ports[:3], ports[3:6], ports[6]
-        correlation_id = self.directory + '/.erlang.correlation_id'
-        with open(correlation_id, 'w') as f:
+        self.ports, self.dist, self.epmd = ports[:self.size], ports[3:6], ports[6]
+        cookie = self.directory + '/.erlang.cookie'
+        with open(cookie, 'w') as f:
             f.write('burrowbench')
-        os.chmod(correlation_id, 0o400)
+        os.chmod(cookie, 0o400)
         with open(self.directory + '/plugins', 'w') as f:
             f.write('[].\n')
         with open(self.directory + '/rabbitmq.conf', 'w') as f:
             f.write('cluster_formation.peer_discovery_backend = classic_config\n'
                     'cluster_formation.randomized_startup_delay_range.min = 0\n'
                     'cluster_formation.randomized_startup_delay_range.max = 1\n')
-            f.write(''.join(f'cluster_formation.classic_config.nodes.{i + 1} = rabbit{i}@localhost\n' for i in range(3)))
+            for i in range(self.size):
+                f.write(f'cluster_formation.classic_config.nodes.{i + 1} = rabbit{i}@localhost\n')
         # As a child in the foreground: the one that a node would start by itself outlives it.
         self.spawn('epmd', ['epmd', '-port', str(self.epmd), '-address', '127.0.0.1'])
         self.wait(lambda: answers(self.epmd), 10, 'epmd')
-        for i in range(3):
+        for i in range(self.size):
             os.mkdir(os.path.join(self.directory, f'rabbit{i}'))
             self.spawn(f'rabbit{i}', [RABBIT + 'rabbitmq-server'], self.environment(i))
             self.wait(lambda: answers(self.ports[i]), 60, f'rabbit{i}')
-        self.wait(lambda: self.running() == 3, 60, 'three nodes in one cluster')
+        self.wait(lambda: self.running() == self.size, 60, 'all nodes in one cluster')
 
     def running(self):
         said = self.control('cluster_status', '--formatter', 'json')
@@ -160,8 +162,19 @@ class Rabbit(Servers):
             time.sleep(1)
 
 
+class Redis(Servers):
+    """One server that syncs its log before it answers."""
+    dialect, targets = 'redis', (QUEUE,)
+
+    def start(self):
+        self.ports = free_ports(1)
+        self.spawn('redis', ['redis-server', '--port', str(self.ports[0]), '--bind', '127.0.0.1', '--save', '',
+                             '--appendonly', 'yes', '--appendfsync', 'always'])
+        self.wait(lambda: answers(self.ports[0]), 10, 'Redis')
+
+
 class Nats(Servers):
-    """Three servers and a stream of three replicas, in files. JetStream of 2.9 acknowledges before anything is synced."""
+    """A stream in files, with a replica on each server. JetStream of 2.9 acknowledges before anything is synced."""
     dialect, targets = 'nats', (QUEUE, QUEUE)
 
     @staticmethod
@@ -170,18 +183,19 @@ class Nats(Servers):
 
     def start(self):
         ports = free_ports(6)
-        self.ports, routes = ports[:3], ports[3:]
+        self.ports, routes = ports[:self.size], ports[3:]
         every = ', '.join(f'nats://127.0.0.1:{p}' for p in routes)
-        for i in range(3):
+        for i in range(self.size):
             path = os.path.join(self.directory, f'nats{i}.conf')
             with open(path, 'w') as f:
                 f.write(f'server_name: n{i}\nlisten: 127.0.0.1:{self.ports[i]}\n'
-                        f'jetstream {{ store_dir: "{self.directory}/nats{i}", max_file_store: 20G }}\n'
-                        f'cluster {{ name: bench, listen: 127.0.0.1:{routes[i]}, routes: [{every}] }}\n')
+                        f'jetstream {{ store_dir: "{self.directory}/nats{i}", max_file_store: 20G }}\n')
+                if self.size > 1:
+                    f.write(f'cluster {{ name: bench, listen: 127.0.0.1:{routes[i]}, routes: [{every}] }}\n')
             self.spawn(f'nats{i}', ['nats-server', '-c', path])
         self.wait(lambda: all(map(answers, self.ports)), 20, 'NATS')
-        wanted = {'name': QUEUE, 'subjects': [QUEUE], 'storage': 'file', 'num_replicas': 3, 'retention': 'limits'}
-        self.wait(lambda: 'config' in self.request(f'STREAM.CREATE.{QUEUE}', wanted), 60, 'a stream of three replicas')
+        wanted = {'name': QUEUE, 'subjects': [QUEUE], 'storage': 'file', 'num_replicas': self.size}
+        self.wait(lambda: 'config' in self.request(f'STREAM.CREATE.{QUEUE}', wanted), 60, 'the stream')
 
     def request(self, what, body=None):
         """One request to JetStream's API: its JSON, or {} while nobody answers."""

@@ -50,7 +50,7 @@ def pair(name, seconds, sqs_first):
                 load(node, 'http-batch', PATH + 'q', node.http, seconds * 1.5, 10)
             kind = {'send': 'sqs' if sqs else 'http', 'batch': 'sqs-batch' if sqs else 'http-batch',
                     'take': 'sqs-take' if sqs else 'http-take'}[name]
-            target = 'q' if sqs else PATH + ('q/m' if name == 'send' else 'q')
+            target = 'q' if sqs else PATH + 'q'
             out[sqs] = load(node, kind, target, port if sqs else node.http, seconds, WORKLOADS[name][1])
     return out[False], out[True]
 

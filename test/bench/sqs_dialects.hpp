@@ -22,6 +22,15 @@ inline void ask_native(std::string& out, const std::string& path, const std::str
          std::to_string(members.size()) + "\r\n\r\n" + members;
 }
 
+inline std::vector<std::string> values_of(std::string_view name, std::string_view body) {
+  std::vector<std::string> out;
+  for (auto at = body.find(name); at != std::string_view::npos; at = body.find(name, at)) {
+    at += name.size();
+    out.emplace_back(body.substr(at, body.find('"', at) - at));
+  }
+  return out;
+}
+
 class sqs_sender final : public http_dialect {
  public:
   using http_dialect::http_dialect;
@@ -89,15 +98,6 @@ class taker final : public http_dialect {
     if (!sqs_) ids_ = values_of("{\"id\": \"", body);
     if (receipts_.size() != 10)
       throw std::runtime_error("a take found " + std::to_string(receipts_.size()) + " messages");
-  }
-
-  static std::vector<std::string> values_of(std::string_view name, std::string_view body) {
-    std::vector<std::string> out;
-    for (auto at = body.find(name); at != std::string_view::npos; at = body.find(name, at)) {
-      at += name.size();
-      out.emplace_back(body.substr(at, body.find('"', at) - at));
-    }
-    return out;
   }
 
   bool sqs_;
