@@ -28,9 +28,10 @@ public:
     return {
       [this](const load& m) {
         auto values = std::make_shared<std::vector<loaded_item>>();
-        values->reserve(m.what.items.size());
-        for (const auto& item : m.what.items)
-          values->push_back(m.what.session.value == 0 ? read_item(*data_, item) : read_pinned(m, item));
+        if (m.what.session.value == 0)
+          *values = read_items(*data_, m.what.items);
+        else
+          for (const auto& item : m.what.items) values->push_back(read_pinned(m, item));
         self_->send(m.from, loaded{m.start, m.what.id, std::move(values)});
       },
       [this](const pin_session& m) { m.on ? pin(m) : unpin(m); },

@@ -70,7 +70,8 @@ std::optional<response_bodies::outcome> response_bodies::add_to(response what) {
     found[i] = in_.bodies.find(key_of(ref));
     if (found[i].present()) continue;
     auto key = keys::body(in_.options.shard, in_.record.generation, ref.index, ref.n);
-    auto got = in_.source.get(family::body, key, read_tier::memory);
+    // Where one is not in memory the others mostly are not either, and the reader has them cheaper together.
+    const auto got = items.empty() ? in_.source.get(family::body, key, read_tier::memory) : errc::not_here;
     if (got) {
       if (got->found) found[i] = shared_bytes(std::move(got->value));
       if (auto damage = check_body(ref, found[i], load.may_be_gone)) return outcome{std::move(load.what), damage};

@@ -82,6 +82,25 @@ loaded_item read_item(const store& from, const load_item& item) {
   return wrapped(from.scan(item.where, std::get<scan_request>(item.what), disk));
 }
 
+std::vector<loaded_item> read_items(const store& from, const std::vector<load_item>& items) {
+  std::vector<loaded_item> out;
+  out.reserve(items.size());
+  while (out.size() < items.size()) {
+    const auto& first = items[out.size()];
+    std::vector<std::string_view> keys; // in a row, of one family
+    for (auto i = out.size(); i < items.size() && items[i].where == first.where; ++i) {
+      const auto* const key = std::get_if<std::string>(&items[i].what);
+      if (key == nullptr) break;
+      keys.push_back(*key);
+    }
+    if (keys.size() < 2)
+      out.push_back(read_item(from, first));
+    else
+      for (auto& got : from.get_all(first.where, keys)) out.push_back(wrapped(std::move(got)));
+  }
+  return out;
+}
+
 loaded_item read_item(const pinned_state& from, const load_item& item) {
   if (const auto* const key = std::get_if<std::string>(&item.what)) return wrapped(from.get(item.where, *key));
   return wrapped(from.scan(item.where, std::get<scan_request>(item.what)));

@@ -1,6 +1,8 @@
 // Writing and reading.
 #include "cluster/storage/rocks_internal.hpp"
 
+#include <algorithm>
+#include <numeric>
 #include <rocksdb/iterator.h>
 #include <rocksdb/perf_level.h>
 #include <rocksdb/snapshot.h>
@@ -149,6 +151,47 @@ result<scan_page> scan_with(const rocks_store::implementation& self, rocksdb::Re
   return page;
 }
 
+/// Steps from one key to the next instead of looking up each. Gives up where they are not neighbours, and where a range
+/// was erased (see scan_with).
+class neighbours {
+ public:
+  neighbours(const rocks_store::implementation& self, family f, std::string_view first, std::string_view last)
+      : end_(std::string(last) + '\0')
+      , bound_(end_) {
+    auto options = read_options(read_tier::disk);
+    options.iterate_upper_bound = &bound_;
+    options.max_skippable_internal_keys = erased_between_max;
+    options.ignore_range_deletions = true;
+    at_.reset(self.db->NewIterator(options, self.handle(f)));
+    if (self.erased_in(f).touch(first, end_)) at_.reset();
+  }
+
+  /// Keys ascend. Nothing: it may be there all the same.
+  [[nodiscard]] std::optional<std::string> find(std::string_view key) {
+    if (!at_) return std::nullopt;
+    for (int i = 0; i < steps_max && at_->Valid() && view(at_->key()) < key; ++i) at_->Next();
+    const bool stepped = at_->Valid() && view(at_->key()) == key;
+    if (!stepped && met_ > 0) {
+      at_->Seek(slice(key));
+      met_ = 0;
+    }
+    if (!at_->Valid() || view(at_->key()) != key) {
+      at_.reset();
+      return std::nullopt;
+    }
+    met_ += stepped ? 1 : 0;
+    return at_->value().ToString();
+  }
+
+ private:
+  static constexpr int steps_max = 4;
+  static constexpr std::uint64_t erased_between_max = 64;
+  std::string end_;
+  Slice bound_;
+  std::unique_ptr<rocksdb::Iterator> at_;
+  int met_ = 1; ///< by steps since the last search; the first is free
+};
+
 class rocks_pin final : public pinned_state {
 public:
   explicit rocks_pin(const rocks_store::implementation& of) : of_(of), options_(read_options(read_tier::disk)) {
@@ -185,6 +228,23 @@ result<bool> rocks_store::implementation::holds(const rocksdb::ReadOptions& like
 
 result<store::lookup> rocks_store::get(family f, std::string_view key, read_tier tier) const {
   return get_with(*self_, read_options(tier), tier, f, key);
+}
+
+std::vector<result<store::lookup>> rocks_store::get_all(family f, const std::vector<std::string_view>& keys) const {
+  std::vector<result<lookup>> out(keys.size(), lookup{});
+  if (keys.empty()) return out;
+  count_nothing();
+  std::vector<std::size_t> order(keys.size());
+  std::iota(order.begin(), order.end(), std::size_t{0});
+  std::ranges::sort(order, {}, [&](std::size_t i) { return keys[i]; });
+  neighbours near(*self_, f, keys[order.front()], keys[order.back()]);
+  for (const auto i : order) {
+    if (auto value = near.find(keys[i]))
+      out[i] = lookup{true, std::move(*value)};
+    else
+      out[i] = get(f, keys[i], read_tier::disk); // which also says why it is not there
+  }
+  return out;
 }
 
 result<scan_page> rocks_store::scan(family f, const scan_request& request, read_tier tier) const {

@@ -71,6 +71,7 @@ public:
   result<void> write(const write_batch& batch) override;
   result<void> sync() override;
   [[nodiscard]] result<lookup> get(family f, std::string_view key, read_tier tier) const override;
+  [[nodiscard]] std::vector<result<lookup>> get_all(family f, const std::vector<std::string_view>& keys) const override;
   [[nodiscard]] result<scan_page> scan(family f, const scan_request& request, read_tier tier) const override;
   [[nodiscard]] result<std::shared_ptr<const pinned_state>> pin() const override;
   [[nodiscard]] std::uint64_t sequence() const override;

@@ -102,6 +102,13 @@ public:
     std::string value;
   };
   [[nodiscard]] virtual result<lookup> get(family f, std::string_view key, read_tier tier) const = 0;
+  /// The same at disk tier for several keys, in their order: cheaper where they are neighbours.
+  [[nodiscard]] virtual std::vector<result<lookup>> get_all(family f, const std::vector<std::string_view>& keys) const {
+    std::vector<result<lookup>> out;
+    out.reserve(keys.size());
+    for (const auto key : keys) out.push_back(get(f, key, read_tier::disk));
+    return out;
+  }
   /// Errors as get. In the memory tier a page is whole or not_here, never cut short by the tier.
   [[nodiscard]] virtual result<scan_page> scan(family f, const scan_request& request, read_tier tier) const = 0;
 

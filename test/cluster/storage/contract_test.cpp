@@ -3,6 +3,7 @@
 #include "cluster/storage/memory_store.hpp"
 #include "test/support/rocks_directory.hpp"
 
+#include <algorithm>
 #include <doctest/doctest.h>
 #include <map>
 
@@ -176,6 +177,33 @@ TEST_CASE_TEMPLATE("a page ends by bytes, but never before its first pair", Stor
   CHECK(scan(1) == "a");
   CHECK(scan(12) == "ab");
   CHECK(scan(33) == "abc.");
+}
+
+TEST_CASE_TEMPLATE("several keys are found as each of them is", Store, BOTH_STORES) {
+  Store of;
+  store& s = of.get();
+  random chance(7);
+  const auto key = [](std::uint64_t n) { return "k" + std::to_string(10'000 + n); };
+  for (std::uint64_t n = 0; n < 2000; ++n) put_one(s, family::body, key(n), std::to_string(n));
+  write_batch holes;
+  for (std::uint64_t n = 300; n < 900; ++n) holes.erase(family::body, key(n));
+  holes.erase_range(family::body, key(1200), key(1400));
+  REQUIRE(s.write(holes).ok());
+  for (int round = 0; round < 300; ++round) {
+    std::vector<std::string> keys;
+    auto at = chance.below(2000);
+    const auto stride = chance.chance(500) ? 1 : chance.between(2, 400);
+    for (auto left = chance.below(20); left > 0; --left, at = (at + chance.between(1, stride)) % 2100)
+      keys.push_back(key(at));
+    if (chance.chance(300)) std::ranges::reverse(keys);
+    if (!keys.empty() && chance.chance(200)) keys.push_back(keys.front());
+    const auto found = s.get_all(family::body, {keys.begin(), keys.end()});
+    REQUIRE(found.size() == keys.size());
+    for (std::size_t i = 0; i < keys.size(); ++i) {
+      REQUIRE(found[i].ok());
+      CHECK((found[i]->found ? found[i]->value : "(absent)") == value_at(s, family::body, keys[i]));
+    }
+  }
 }
 
 TEST_CASE_TEMPLATE("the sequence counts every operation written", Store, BOTH_STORES) {
