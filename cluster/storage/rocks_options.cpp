@@ -1,10 +1,10 @@
 // The settings of RocksDB and why each is not its default (cluster/storage/README.md).
 #include "cluster/storage/rocks_internal.hpp"
+#include "cluster/storage/rocks_memtable.hpp"
 
 #include <algorithm>
 #include <rocksdb/cache.h>
 #include <rocksdb/filter_policy.h>
-#include <rocksdb/slice_transform.h>
 #include <rocksdb/table.h>
 #include <rocksdb/utilities/table_properties_collectors.h>
 
@@ -33,6 +33,7 @@ rocksdb::ColumnFamilyOptions family_options(const rocks_options& options,
                                             const rocksdb::BlockBasedTableOptions& table) {
   rocksdb::ColumnFamilyOptions family;
   family.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
+  family.memtable_factory = bytewise_skip_list();
   // A memtable is never full by itself: the bound of the WAL, and that of all memtables, have it flushed. One that
   // filled up in a replay would be flushed there and then, and the start would wait for it and for all the others.
   family.write_buffer_size = 4 * options.wal_bytes_max;
@@ -107,9 +108,7 @@ std::vector<rocksdb::ColumnFamilyDescriptor> rocks_families(const rocks_options&
   auto queue = family_options(options, queue_table);
   queue.memtable_whole_key_filtering = true;
   queue.memtable_prefix_bloom_size_ratio = 0.004; // 1 MiB
-  // Each kind of key is written about in order, so the last place of its kind is near the next: takes cost 12 % fewer
-  // instructions. A range must not begin with a prefix this long (rocks_store.cpp).
-  queue.memtable_insert_with_hint_prefix_extractor.reset(rocksdb::NewFixedPrefixTransform(hinted_prefix_bytes));
+  queue.memtable_insert_with_hint_prefix_extractor = hints_by_queue();
   queue.table_properties_collector_factories.push_back(rocksdb::NewCompactOnDeletionCollectorFactory(4096, 2048));
 
   rocksdb::ColumnFamilyOptions none;
