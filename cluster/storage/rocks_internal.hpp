@@ -5,6 +5,7 @@
 #include "cluster/storage/keys.hpp"
 #include "cluster/storage/rocks_erased.hpp"
 #include "cluster/storage/rocks_marker.hpp"
+#include "cluster/storage/rocks_replay.hpp"
 #include "cluster/storage/rocks_store.hpp"
 
 #include <array>
@@ -47,7 +48,8 @@ private:
   std::function<void()> told_;
 };
 
-/// Of keys of family queue: shard, generation and kind. RocksDB remembers for each where it inserted last.
+/// Keys of family queue that are at least so long have a hint (rocks_memtable.hpp). A range must begin with a shorter
+/// one.
 inline constexpr std::size_t hinted_prefix_bytes = keys::prefix_bytes + 1;
 
 /// How strict an opening is: normal, or for what is left of a damaged store.
@@ -70,7 +72,7 @@ enum class recovery : std::uint8_t { to_a_point, past_gaps };
 
 struct rocks_store::implementation {
   rocks_options options;
-  std::unique_ptr<rocksdb::Env> env; ///< only when a file system was given
+  std::unique_ptr<rocksdb::Env> env;
   std::shared_ptr<rocksdb::Cache> cache;
   std::shared_ptr<stall_listener> listener = std::make_shared<stall_listener>();
   std::shared_ptr<damage_listener> damage = std::make_shared<damage_listener>();
@@ -80,6 +82,7 @@ struct rocks_store::implementation {
   std::optional<synced_marker> marker;
   std::array<erased_ranges, family_count> erased; ///< where an iterator may show pairs that are not there any more
   erased_in_wal replayed;
+  std::optional<gapless_replay> gapless;
 
   std::vector<std::string> mended;
 

@@ -2,6 +2,7 @@
 #include "cluster/storage/rocks_found_wals.hpp"
 #include "cluster/storage/rocks_internal.hpp"
 #include "cluster/storage/rocks_mend.hpp"
+#include "cluster/storage/rocks_prepared_wal.hpp"
 #include "cluster/storage/rocks_refusal.hpp"
 #include "cluster/storage/rocks_salvage.hpp"
 #include "cluster/storage/rocks_write_watch.hpp"
@@ -52,9 +53,10 @@ void rocks_store::implementation::close_database() {
 result<void> rocks_store::implementation::open_database(recovery mode, bool create) {
   auto settings = rocks_db_options(options, mode);
   settings.create_if_missing = create;
-  if (env) settings.env = env.get();
+  settings.env = env.get();
   settings.listeners.push_back(listener);
   settings.wal_filter = &replayed;
+  if (mode == recovery::to_a_point) settings.wal_filter = &gapless.emplace(replayed);
   settings.listeners.push_back(damage);
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
   rocksdb::DB* opened = nullptr;
@@ -108,7 +110,7 @@ result<void> rocks_store::implementation::settle(bool repair) {
   rocksdb::Status status;
   if (repair) {
     auto settings = rocks_db_options(options, recovery::past_gaps);
-    if (env) settings.env = env.get();
+    settings.env = env.get();
     status = rocksdb::RepairDB(rocks_directory(options), settings, rocks_families(options, cache, recovery::past_gaps));
   }
   if (!status.ok()) return rocks_error(errc::io_failed, "repair the store", status);
@@ -144,10 +146,9 @@ result<std::unique_ptr<rocks_store>> rocks_store::open(const rocks_options& opti
   if (failed) return error{errc::io_failed, "make " + options.directory + ": " + failed.message()};
   auto self = std::make_unique<implementation>();
   self->options = options;
-  auto disk = options.file_system;
-  if (options.write_failed)
-    disk = watch_writes(disk ? disk : rocksdb::FileSystem::Default(), rocks_directory(options), options.write_failed);
-  if (disk) self->env = rocksdb::NewCompositeEnv(disk);
+  auto disk = options.file_system ? options.file_system : rocksdb::FileSystem::Default();
+  if (options.write_failed) disk = watch_writes(disk, rocks_directory(options), options.write_failed);
+  self->env = rocksdb::NewCompositeEnv(prepare_wals(disk, rocks_directory(options)));
   self->cache = rocksdb::NewLRUCache(options.block_cache_bytes);
   auto opened = self->open_strict();
   const bool damaged = opened.code() == errc::lost_writes || opened.code() == errc::corrupt;

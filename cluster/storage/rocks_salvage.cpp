@@ -142,6 +142,10 @@ result<std::string> read_all(const std::filesystem::path& path) {
 
 } // namespace
 
+std::uint64_t first_sequence(std::string_view batch) {
+  return little(batch.substr(0, 4)) | std::uint64_t{little(batch.substr(4, 4))} << 32U;
+}
+
 std::string salvage_wal(std::string_view damaged) {
   std::string out;
   read_records(damaged, [&](std::string_view record) { append_record(out, record); }, [](flaw) {});
@@ -158,7 +162,7 @@ result<std::uint64_t> last_whole_sequence(const std::string& database, std::uint
     const auto count = [&](std::string_view record) {
       // A batch begins with its first sequence number (8 bytes) and its number of operations (4).
       if (broken || record.size() < 12) return;
-      const auto begins = little(record.substr(0, 4)) | std::uint64_t{little(record.substr(4, 4))} << 32U;
+      const auto begins = first_sequence(record);
       broken = reached != 0 && begins > reached + 1;
       if (!broken) reached = std::max(reached, begins + little(record.substr(8, 4)) - 1);
     };
@@ -179,7 +183,7 @@ result<void> salvage_wals(const std::string& database, const std::string& kept) 
     const auto bytes = read_all(path);
     if (!bytes) return bytes.error();
     const auto readable = salvage_wal(*bytes);
-    if (readable == *bytes) continue;
+    if (bytes->starts_with(readable) && bytes->find_first_not_of('\0', readable.size()) == bytes->npos) continue;
     fs::create_directories(kept, failed);
     if (!failed) fs::copy_file(path, fs::path(kept) / path.filename(), fs::copy_options::skip_existing, failed);
     if (failed) return error{errc::io_failed, "keep " + path.string() + ": " + failed.message()};

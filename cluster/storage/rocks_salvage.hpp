@@ -11,6 +11,9 @@
 
 namespace burrow {
 
+/// Of a write batch as it stands in a WAL.
+[[nodiscard]] std::uint64_t first_sequence(std::string_view batch);
+
 /// The whole records of a WAL file, written anew one after the other; what fails its checksum is left out.
 [[nodiscard]] std::string salvage_wal(std::string_view damaged);
 

@@ -7,6 +7,8 @@ import collections
 import os
 import shutil
 
+SECTOR = 512
+
 
 class Log:
     """The lines of power_cut.c, read up to now."""
@@ -68,6 +70,16 @@ def undo_entries(log, rng):
     return lost
 
 
+def lose_sectors(wal, synced, written, rng):
+    """What was written over zeros reaches the disk in any order. How many bytes did not."""
+    share, lost = 1 if rng.random() < 0.5 else 0.2, 0
+    for sector in range(synced - synced % SECTOR, written, SECTOR):
+        if rng.random() < share:
+            begin = wal.seek(max(sector, synced))
+            lost += wal.write(b'\0' * (min(sector + SECTOR, written) - begin))
+    return lost
+
+
 def cut_content(path, log, rng):
     """How many bytes of a file are lost."""
     info = os.stat(path)
@@ -80,6 +92,11 @@ def cut_content(path, log, rng):
     size = log.synced.get(info.st_ino, info.st_size)
     if size >= info.st_size:
         return 0
+    if path.endswith('.log'):
+        with open(path, 'r+b') as wal:
+            written = len(wal.read().rstrip(b'\0'))
+            if written < info.st_size:
+                return lose_sectors(wal, size, written, rng)
     left = size if rng.random() < 0.5 else rng.randint(size, info.st_size)
     os.truncate(path, left)
     if left > size and rng.random() < 0.3:  # a block whose length came down and whose bytes did not

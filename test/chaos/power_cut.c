@@ -99,6 +99,12 @@ static int synced(const char* name, int fd) {
   struct stat info;
   // Its size before: what is written meanwhile may or may not be covered.
   if (!path_of(fd, path) || fstat(fd, &info) != 0) return real(fd);
+  // A WAL is written over zeros, so its size says nothing: what counts is how far its writer has come.
+  const char* extension = strrchr(path, '.');
+  if (extension && strcmp(extension, ".log") == 0 && !(fcntl(fd, F_GETFL) & O_APPEND)) {
+    off_t written = lseek(fd, 0, SEEK_CUR);
+    if (written > 0) info.st_size = written;
+  }
   int result = real(fd), saved = errno;
   if (result == 0) {
     pthread_mutex_lock(&lock);

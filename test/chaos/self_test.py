@@ -145,6 +145,7 @@ def shims():
     scratch = tempfile.mkdtemp(prefix='burrow-chaos-')
     try:
         power_cut(Disk(os.path.join(scratch, 'power')))
+        power_cut_over_zeros(Disk(os.path.join(scratch, 'zeros')))
         clock_and_sync(Disk(os.path.join(scratch, 'clock')))
     finally:
         shutil.rmtree(scratch, ignore_errors=True)
@@ -174,6 +175,15 @@ def power_cut(disk):
     checks.check('power cut: it is counted', found['bytes'] >= 1000 and found['entries'] >= 4, str(found))
     again = power.cut(disk.root, disk.log, disk.kept, random.Random(1))
     checks.check('power cut: what is left is synced', again == {'syncs': 0, 'entries': 0, 'bytes': 0}, str(again))
+
+
+def power_cut_over_zeros(disk):
+    python(disk, 'import os, sys; f = os.open(sys.argv[1] + "/1.log", os.O_WRONLY | os.O_CREAT); '
+                 'os.fsync(os.open(sys.argv[1], os.O_RDONLY)); os.write(f, b"a" * 700); '
+                 'os.pwrite(f, bytes(100000), 700); os.fsync(f); os.write(f, b"b" * 2000)')
+    found = power.cut(disk.root, disk.log, disk.kept, Least())
+    with open(disk.root + '/1.log', 'rb') as wal:
+        checks.check('power cut: what was written over zeros is lost', wal.read() == b'a' * 700 + bytes(100000), found)
 
 
 def clock_and_sync(disk):

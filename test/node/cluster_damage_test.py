@@ -14,7 +14,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..'
 from burrow_cluster import Cluster, Member, free_ports  # noqa: E402
 from burrow_node import Checks, Client  # noqa: E402
 from cluster_load import Writers, names_stored  # noqa: E402
-from damage_test import VICTIM, flip_last, is_in_a_table, put, write_until  # noqa: E402
+from damage_test import VICTIM, flip_last, is_in_a_table, put, write_until, written  # noqa: E402
 
 checks = Checks()
 
@@ -35,7 +35,7 @@ def noted(member):
     def look():
         nonlocal before, since
         try:
-            sizes = {log: os.path.getsize(log) for log in sorted(glob.glob(member.data + '/rocks/*.log'))}
+            sizes = {log: written(log) for log in sorted(glob.glob(member.data + '/rocks/*.log'))}
         except FileNotFoundError:  # a log that was just deleted
             return False
         newest = list(sizes.values())[-1] if sizes else 0

@@ -69,12 +69,18 @@ def put(client, path, body):
         raise RuntimeError(f'PUT {path}: {answer.status} {answer.body[:200]!r}')
 
 
+def written(wal):
+    """Its size without the zeros that are kept ahead."""
+    with open(wal, 'rb') as f:
+        return len(f.read().rstrip(b'\0'))
+
+
 def until_quiet(node):
     """Waits until the WAL has not grown for a while: deltas follow what was acknowledged within 50 ms."""
     sizes = []
 
     def is_quiet():
-        sizes.append(sum(os.path.getsize(path) for path in files(node, '.log')))
+        sizes.append(sum(written(path) for path in files(node, '.log')))
         return len(sizes) > 10 and len(set(sizes[-10:])) == 1
     until(is_quiet, 'the WAL does not grow')
 
@@ -234,7 +240,7 @@ def lone_burst(checks):
         until(lambda: os.stat(os.path.join(node.data, 'SYNCED')).st_mtime > last, 'the mark follows the burst', 20)
         node.kill()
         for path in files(node, '.log'):
-            os.truncate(path, os.path.getsize(path) // 2)
+            os.truncate(path, written(path) // 2)
         starts_not(checks, node)
 
 

@@ -75,6 +75,20 @@ private:
   std::string path_;
 };
 
+/// What was written over zeros reaches the disk in any order.
+void lose_sectors(const std::string& path, std::uint64_t from, std::uint64_t to, random& chance) {
+  constexpr std::uint64_t sector = 512;
+  const bool loses_all = chance.chance(300);
+  std::fstream bytes(path, std::ios::in | std::ios::out | std::ios::binary);
+  while (from < to) {
+    const auto end = std::min(to, (from / sector + chance.between(1, 64)) * sector);
+    if (loses_all || chance.chance(400))
+      bytes.seekp(static_cast<std::streamoff>(from)) << std::string(end - from, '\0');
+    from = end;
+  }
+  BURROW_ASSERT(bytes.good());
+}
+
 std::string directory_of(const std::string& path) {
   return std::filesystem::path(path).lexically_normal().parent_path().string();
 }
@@ -174,6 +188,10 @@ void lossy_file_system::lose(random& chance) {
       continue;
     }
     if (file.size == file.synced) continue;
+    if (!file.unwritten && std::filesystem::file_size(path) > file.size) {
+      lose_sectors(path, file.synced, file.size, chance);
+      continue;
+    }
     const auto keep = file.unwritten ? file.synced : chance.between(file.synced, file.size);
     std::filesystem::resize_file(path, keep);
     if (keep == file.synced || !chance.chance(400)) continue;
