@@ -4,6 +4,7 @@
 #include "cluster/queue/groups.hpp"
 
 #include <algorithm>
+#include <map>
 
 namespace burrow::queue {
 namespace {
@@ -67,15 +68,23 @@ void ask_for_line(work& w, const queue_state& q, std::size_t count, std::size_t 
 }
 
 void ask_for_messages(work& w, const queue_state& q, std::span<const place> places) {
+  std::vector<message> grouped;
+  std::map<std::string, std::size_t> of_group;
   for (const place at : places) {
-    const auto h = read(w, q, at);
+    auto h = read(w, q, at);
     if (!h) continue;
     const auto deadline = [&](instant when, std::uint64_t group) {
       if (group != 0) static_cast<void>(w.state().get(key::group(q.record.number, when, group)));
     };
     deadline(h->item().hidden_until, h->now.hide_group);
     deadline(h->item().expires, h->now.ttl_group);
-    ask_for_group_of(w, q, h->item(), places.size(), places.size());
+    if (mode_of(q.record, h->item()) == group_mode::none) continue;
+    ++of_group[h->item().attributes.group];
+    grouped.push_back(std::move(h->item()));
+  }
+  for (const message& m : grouped) {
+    const std::size_t count = of_group[m.attributes.group]; // so many of its followers move up
+    ask_for_group_of(w, q, m, count, count);
   }
 }
 

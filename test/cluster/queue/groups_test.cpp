@@ -168,6 +168,25 @@ TEST_CASE("an entry on a cold state is loaded in a few rounds, however many grou
   }
 }
 
+TEST_CASE("an acknowledgement on a cold state loads only the messages that move up") {
+  grouped_queue q(group_mode::fifo);
+  auto what = q.items(100);
+  for (std::size_t n = 0; n < 100; ++n) what.items[n].attributes.group = "g" + std::to_string(n % 10);
+  q.put(what);
+  static_cast<void>(q.get(10));
+  queue::remove done;
+  for (const auto& m : std::get<take_reply>(q.last.replies[0]).items)
+    done.targets.emplace_back().guard.receipt_place = m.place;
+  q.state.is_cold = [] { return true; };
+  std::size_t messages = 0;
+  for (int round = 0; round < 8; ++round) {
+    const auto out = queue::apply({q.shard, {q.index + 1}, q.now}, {{{q.ref, {}, done}}}, q.state);
+    for (const auto& one : out.missing) messages += one.key && queue::key::is_message(*one.key) ? 1 : 0;
+    q.state.load(out.missing);
+  }
+  CHECK(messages == 20);
+}
+
 TEST_CASE("groups take turns, and none has more in flight than it may") {
   grouped_queue q(group_mode::fair, 2);
   q.send("a1 a2 a3 a4 b1 c1 b2");
