@@ -4,7 +4,11 @@
 
 #include "cluster/base/ids.hpp"
 
+#include <array>
+#include <bit>
 #include <cstdint>
+#include <cstring>
+#include <endian.h>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -35,11 +39,12 @@ public:
   void u32(std::uint32_t x) { fixed(x, 4); }
   void u64(std::uint64_t x) { fixed(x, 8); }
   void varint(std::uint64_t x) {
-    while (x >= 0x80) {
-      u8(static_cast<std::uint8_t>(x | 0x80U));
-      x >>= 7;
-    }
-    u8(static_cast<std::uint8_t>(x));
+    if (x < 0x80) return u8(static_cast<std::uint8_t>(x));
+    std::array<char, 10> bytes{};
+    std::size_t size = 0;
+    for (; x >= 0x80; x >>= 7) bytes[size++] = static_cast<char>(x | 0x80U);
+    bytes[size++] = static_cast<char>(x);
+    out_.append(bytes.data(), size);
   }
   void hash(hash128 h) { u64(h.high); u64(h.low); }
   void raw(std::string_view bytes) { out_.append(bytes); }
@@ -47,9 +52,10 @@ public:
   void sized(std::string_view bytes) { varint(bytes.size()); raw(bytes); }
 
 private:
-  void fixed(std::uint64_t x, int width) {
-    for (int i = width; i-- > 0;) out_.push_back(static_cast<char>(x >> (8 * i)));
-  }
+ void fixed(std::uint64_t x, std::size_t width) {
+   const auto bytes = std::bit_cast<std::array<char, 8>>(htobe64(x));
+   out_.append(bytes.data() + bytes.size() - width, width);
+ }
   std::string& out_;
 };
 
@@ -67,11 +73,13 @@ public:
   std::uint64_t u64() { return fixed(8); }
   std::uint64_t varint() {
     std::uint64_t x = 0;
-    for (unsigned shift = 0; shift < 64; shift += 7) {
-      const auto b = fixed(1);
-      if (shift == 63 && b > 1) break;
-      x |= (b & 0x7fU) << shift;
-      if (b < 0x80) return ok_ ? x : 0;
+    for (std::size_t i = 0; i < in_.size(); ++i) {
+      const std::uint64_t b = static_cast<std::uint8_t>(in_[i]);
+      if (i == 9 && b > 1) break;
+      x |= (b & 0x7fU) << (7 * i);
+      if (b >= 0x80) continue;
+      in_.remove_prefix(i + 1);
+      return x;
     }
     return fail();
   }
@@ -90,9 +98,9 @@ private:
   std::uint64_t fixed(std::size_t width) {
     if (in_.size() < width) return fail();
     std::uint64_t x = 0;
-    for (std::size_t i = 0; i < width; ++i) x = (x << 8) | static_cast<std::uint8_t>(in_[i]);
+    std::memcpy(&x, in_.data(), width);
     in_.remove_prefix(width);
-    return x;
+    return be64toh(x) >> (8 * (sizeof x - width));
   }
   std::string_view in_;
   bool ok_ = true;

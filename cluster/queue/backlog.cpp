@@ -171,23 +171,28 @@ void leave_group(work& w, const queue_state& q, instant deadline, std::uint64_t 
   const std::string key = key::group(q.record.number, deadline, group);
   const auto stored = w.state().get(key);
   if (!stored) return;
-  auto places = decode_places(*stored);
-  const auto found = std::find(places.begin(), places.end(), at);
-  if (found == places.end()) return;
-  places.erase(found);
-  if (places.empty()) return w.state().erase(key, *stored);
-  std::string rest;
-  byte_writer out(rest);
-  for (const place p : places) out.varint(p.value);
-  w.state().put(key, std::move(rest), *stored);
+  for (byte_reader in(*stored); in.left() > 0;) {
+    const std::size_t before = stored->size() - in.left();
+    if (in.varint() != at.value) continue;
+    if (before == 0 && in.left() == 0) return w.state().erase(key, *stored);
+    std::string rest = stored->substr(0, before);
+    rest.append(in.rest());
+    return w.state().put(key, std::move(rest), *stored);
+  }
+}
+
+std::optional<held> hold(place at, std::string stored) {
+  std::optional<held> out(std::in_place);
+  const bool is_whole = decode_message(at, stored, out->now);
+  BURROW_ASSERT(is_whole);
+  out->stored = std::move(stored);
+  return out;
 }
 
 std::optional<held> read(work& w, const queue_state& q, place at) {
   auto bytes = w.state().get(key::message(q.record.number, at));
   if (!bytes) return std::nullopt;
-  auto decoded = decode_message(at, *bytes);
-  BURROW_ASSERT(decoded);
-  return held{std::move(*decoded), std::move(*bytes)};
+  return hold(at, std::move(*bytes));
 }
 
 std::optional<held> find(work& w, queue_state& q, std::string_view id) {

@@ -16,6 +16,8 @@ struct held {
   [[nodiscard]] const message& item() const { return now.item; }
 };
 
+/// The message of these bytes of the state. Always one: it is made where callers keep it, since a move costs as much.
+[[nodiscard]] std::optional<held> hold(place at, std::string stored);
 /// The message at this place, expired or not. Check w.ok() when there is none.
 [[nodiscard]] std::optional<held> read(work& w, const queue_state& q, place at);
 

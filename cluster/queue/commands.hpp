@@ -45,7 +45,7 @@ struct taking_order {
 [[nodiscard]] taking_order order_of(const queue_record& q, take_action what, take_order asked, const position& from);
 
 /// The message as a reader sees it: a hide that has run out is none, unless the message waits for its turn to move.
-[[nodiscard]] message as_seen(const queue_record& q, message m, instant now);
+[[nodiscard]] message as_seen(const queue_record& q, message&& m, instant now);
 
 /// So many messages of a task have arrived.
 void task_left(work& w, queue_state& q, task_id task, std::uint64_t count);

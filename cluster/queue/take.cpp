@@ -130,15 +130,15 @@ void take_only(taking& t, const walk_request& range) {
 
 } // namespace
 
-message as_seen(const queue_record& q, message m, instant now) {
-  if (m.hidden_until == no_instant || m.hidden_until > now) return m;
+message as_seen(const queue_record& q, message&& m, instant now) {
+  if (m.hidden_until == no_instant || m.hidden_until > now) return std::move(m);
   if (is_doomed(q, m)) {
     m.hidden_until = now + duration{1};
   } else {
     m.hidden_until = no_instant;
     m.claimed = false;
   }
-  return m;
+  return std::move(m);
 }
 
 place_range range_of(work& w, queue_state& q, const position& at, bool lifo) {

@@ -103,9 +103,7 @@ class line_front {
     }
     stopped_ = !w_.spend();
     if (stopped_) return;
-    auto read = decode_message({number}, value);
-    BURROW_ASSERT(read);
-    held h{std::move(*read), value};
+    held h = *hold({number}, std::move(value));
     const bool gone = h.item().is_gone(w_.now());
     if (!gone && h.item().hidden_until == no_instant) {
       front_.emplace(standing{number, {}, std::move(h)});
@@ -144,6 +142,7 @@ class line_taker {
       , front_(t.w, t.q, limit_ + 1) {}
 
   void begin() {
+    t_.out.items.reserve(std::min<std::size_t>(limit_, t_.q.record.visible));
     while (t_.out.count < limit_ && t_.has_room(nullptr) && t_.w.ok()) {
       auto* const first = front_.peek();
       if (!t_.w.ok() || front_.stopped()) break;

@@ -134,16 +134,11 @@ walk::stream* walk::ahead() {
 
 std::optional<held> walk::load(const segment& s, draft::pair& pair) {
   const place at{key::last_number(pair.first)};
-  if (s.what != kind::records) {
-    if (at >= request_.below) return std::nullopt;
-    auto h = read(w_, q_, at);
-    BURROW_ASSERT(h || !w_.ok());
-    return h;
-  }
-  auto decoded = decode_message(at, pair.second);
-  BURROW_ASSERT(decoded);
-  if (s.priority != any && decoded->item.attributes.priority != s.priority) return std::nullopt;
-  return held{std::move(*decoded), std::move(pair.second)};
+  const bool is_record = s.what == kind::records;
+  auto h = is_record ? hold(at, std::move(pair.second)) : at < request_.below ? read(w_, q_, at) : std::nullopt;
+  BURROW_ASSERT(h || !w_.ok() || at >= request_.below);
+  if (is_record && s.priority != any && h->item().attributes.priority != s.priority) h.reset();
+  return h;
 }
 
 std::optional<held> walk::next() {

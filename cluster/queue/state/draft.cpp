@@ -27,45 +27,37 @@ draft::page draft::scan(const scan_request& request) {
 
 draft::page draft::merge(const scan_request& request, slots::const_iterator low, slots::const_iterator high) {
   const bool up = request.order == direction::ascending;
-  const auto before = [up](const std::string& a, const std::string& b) { return up ? a < b : b < a; };
-  std::vector<slots::const_iterator> own;
-  for (auto at = low; at != high; ++at) own.push_back(at);
-  if (!up) std::reverse(own.begin(), own.end());
-
-  page result;
-  std::size_t next_own = 0;
+  page out;
+  const auto is_full = [&] { return out.items.size() >= request.items_max; };
+  const auto own_key = [&]() -> const std::string& { return (up ? low : std::prev(high))->first; };
+  const auto take_own = [&] {
+    const auto& [key, changed] = up ? *low++ : *--high;
+    if (changed.value) out.items.emplace_back(key, *changed.value);
+  };
   scan_request rest = request;
-  for (bool more = true; more && result.items.size() < request.items_max;) {
+  for (bool more = true; more;) {
+    if (is_full()) return out;
     auto got = view_.scan(rest);
     if (!got.here) {
       missing_.push_back({std::nullopt, rest});
       return {{}, true};
     }
-    for (auto& item : got.items) {
-      for (; next_own < own.size() && before(own[next_own]->first, item.first); ++next_own)
-        if (own[next_own]->second.value) result.items.emplace_back(own[next_own]->first, *own[next_own]->second.value);
-      if (next_own < own.size() && own[next_own]->first == item.first) {
-        if (own[next_own]->second.value) result.items.emplace_back(item.first, *own[next_own]->second.value);
-        ++next_own;
-      } else {
-        result.items.push_back(item);
-      }
-    }
     more = !got.complete && !got.items.empty();
-    if (!more) break;
-    if (up) rest.from = got.items.back().first + '\0';
-    else rest.to = got.items.back().first;
-    result.complete = false;
-    if (result.items.size() >= request.items_max) {
-      result.items.resize(request.items_max);
-      return result;
+    if (more && up) rest.from = got.items.back().first + '\0';
+    if (more && !up) rest.to = got.items.back().first;
+    out.items.reserve(got.items.size());
+    for (auto& item : got.items) {
+      while (!is_full() && low != high && (up ? own_key() < item.first : own_key() > item.first)) take_own();
+      if (is_full()) return out;
+      if (low != high && own_key() == item.first)
+        take_own();
+      else
+        out.items.push_back(std::move(item));
     }
   }
-  for (; next_own < own.size(); ++next_own)
-    if (own[next_own]->second.value) result.items.emplace_back(own[next_own]->first, *own[next_own]->second.value);
-  result.complete = result.items.size() <= request.items_max;
-  if (!result.complete) result.items.resize(request.items_max);
-  return result;
+  while (!is_full() && low != high) take_own();
+  out.complete = low == high;
+  return out;
 }
 
 template <class Old>

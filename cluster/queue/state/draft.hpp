@@ -3,6 +3,7 @@
 // whoever uses it must stop and give up without effect.
 #pragma once
 
+#include "cluster/base/key_order.hpp"
 #include "cluster/queue/state/view.hpp"
 
 #include <map>
@@ -55,7 +56,7 @@ private:
     std::optional<std::string> value;
     std::optional<hash128> old_hash;
   };
-  using slots = std::map<std::string, slot, std::less<>>;
+  using slots = std::map<std::string, slot, key_order>;
 
   /// `old` makes the hash of what was there, if this entry has not changed the key before.
   template <class Old>

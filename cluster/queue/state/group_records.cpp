@@ -36,6 +36,7 @@ std::string regroup(queue_number number) {
 
 std::string encode(const group_record& x) {
   std::string bytes;
+  bytes.reserve(16 + 4 * x.ahead.size());
   byte_writer out(bytes);
   for (const std::uint64_t n : {std::uint64_t{x.followers}, x.next.value, x.turn, x.claimed, x.passes}) out.varint(n);
   std::uint64_t last = x.next.value;

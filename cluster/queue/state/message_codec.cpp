@@ -146,7 +146,11 @@ std::string encode(const stored_message& x) {
 
 std::optional<stored_message> decode_message(place at, std::string_view bytes) {
   std::optional<stored_message> read(std::in_place);
-  stored_message& x = *read;
+  if (!decode_message(at, bytes, *read)) read.reset();
+  return read;
+}
+
+bool decode_message(place at, std::string_view bytes, stored_message& x) {
   message& m = x.item;
   byte_reader in(bytes);
   const auto flags = static_cast<std::uint32_t>(in.varint());
@@ -179,8 +183,7 @@ std::optional<stored_message> decode_message(place at, std::string_view bytes) {
   if (flags & ttl_group) x.ttl_group = in.varint();
   read_attributes(in, m.attributes, flags);
   if (flags & dead_letter) m.dead_letter = read_origin(in);
-  if (!in.done()) return std::nullopt;
-  return read;
+  return in.done();
 }
 
 } // namespace burrow::queue

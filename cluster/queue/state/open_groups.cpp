@@ -3,6 +3,7 @@
 #include "cluster/base/assert.hpp"
 
 #include <optional>
+#include <tuple>
 
 namespace burrow::queue {
 namespace {
@@ -12,12 +13,13 @@ bool is_kept(const group_record& g) { return g.next != place{} || g.claimed != 0
 } // namespace
 
 group_record& open_groups::open(const std::string& key) {
-  const auto at = open_.lower_bound(key);
-  if (at != open_.end() && at->first == key) {
-    if (!is_kept(at->second.now)) at->second.now = {}; // it ended, and begins anew
-    return at->second.now;
+  bool is_new = false;
+  if (last_ == open_.end() || last_->first != key) std::tie(last_, is_new) = open_.try_emplace(key);
+  slot& g = last_->second;
+  if (!is_new) {
+    if (!is_kept(g.now)) g.now = {}; // it ended, and begins anew
+    return g.now;
   }
-  slot& g = open_.emplace_hint(at, key, slot{})->second;
   if (auto bytes = state_.get(key)) {
     auto read = decode_group(*bytes);
     BURROW_ASSERT(read);
@@ -36,7 +38,12 @@ void open_groups::store() {
     else
       state_.put(key, std::move(bytes), g.stored.empty() ? std::nullopt : std::optional<std::string_view>(g.stored));
   }
+  close_all();
+}
+
+void open_groups::close_all() {
   open_.clear();
+  last_ = open_.end();
 }
 
 } // namespace burrow::queue

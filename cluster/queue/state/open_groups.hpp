@@ -21,7 +21,7 @@ class open_groups {
   /// Hands what has changed to the draft, and begins anew.
   void store();
   /// The draft is what it was when store() was last called.
-  void roll_back() { open_.clear(); }
+  void roll_back() { close_all(); }
 
  private:
   struct slot {
@@ -29,8 +29,11 @@ class open_groups {
     group_record now;
   };
 
+  void close_all();
+
   draft& state_;
-  std::map<std::string, slot, std::less<>> open_;
+  std::map<std::string, slot, key_order> open_;
+  decltype(open_)::iterator last_ = open_.end(); ///< one message opens its group several times in a row
 };
 
 } // namespace burrow::queue

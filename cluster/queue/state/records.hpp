@@ -216,6 +216,8 @@ inline constexpr std::size_t kind_bytes = 10; ///< of a series: all that begin l
 [[nodiscard]] std::optional<queue_record> decode_queue(std::string_view bytes);
 [[nodiscard]] std::optional<tenant_record> decode_tenant(std::string_view bytes);
 [[nodiscard]] std::optional<stored_message> decode_message(place at, std::string_view bytes);
+/// The same into a new `x`.
+[[nodiscard]] bool decode_message(place at, std::string_view bytes, stored_message& x);
 /// Adds labels and zone to `to`; false if these are not bytes that encode_more() could have made.
 [[nodiscard]] bool decode_more(std::string_view bytes, settings& to);
 /// Places one after another, as names (one) and groups (several) keep them.
