@@ -20,26 +20,31 @@ constexpr std::array<std::uint8_t, 256> inverse(std::string_view alphabet) {
 constexpr auto from_standard = inverse(standard), from_urls = inverse(for_urls);
 
 void encode(std::string& out, std::string_view bytes, std::string_view alphabet) {
-  out.reserve(out.size() + (bytes.size() + 2) / 3 * 4);
-  for (std::size_t i = 0; i < bytes.size(); i += 3) {
-    const auto left = std::min<std::size_t>(3, bytes.size() - i);
-    std::uint32_t x = 0;
-    for (std::size_t k = 0; k < 3; ++k) x = x << 8 | (k < left ? static_cast<unsigned char>(bytes[i + k]) : 0U);
-    for (std::size_t k = 0; k <= left; ++k) out.push_back(alphabet[x >> (18 - 6 * k) & 63]);
+  const std::size_t before = out.size(), size = bytes.size();
+  out.resize(before + (size + 2) / 3 * 4);
+  const auto byte = [&](std::size_t i) { return i < size ? static_cast<unsigned char>(bytes[i]) : 0U; };
+  char* to = out.data() + before;
+  for (std::size_t i = 0; i < size; i += 3) {
+    const std::uint32_t x = byte(i) << 16 | byte(i + 1) << 8 | byte(i + 2);
+    *to++ = alphabet[x >> 18];
+    *to++ = alphabet[x >> 12 & 63];
+    *to++ = alphabet[x >> 6 & 63];
+    *to++ = alphabet[x & 63];
   }
+  out.resize(before + (size * 4 + 2) / 3);
 }
 
 std::optional<std::string> decode(std::string_view text, const std::array<std::uint8_t, 256>& table) {
   if (text.size() % 4 == 1) return std::nullopt;
-  std::string out;
-  out.reserve(text.size() / 4 * 3 + 2);
+  std::string out(text.size() * 3 / 4, '\0');
+  char* to = out.data();
   std::uint32_t x = 0;
   int bits = 0;
   for (const char c : text) {
     const auto digit = table[static_cast<unsigned char>(c)];
     if (digit == none) return std::nullopt;
     x = (x << 6 | digit) & 0xFFFFFF;
-    if ((bits += 6) >= 8) out.push_back(static_cast<char>(x >> (bits -= 8)));
+    if ((bits += 6) >= 8) *to++ = static_cast<char>(x >> (bits -= 8));
   }
   if ((x & ((1U << bits) - 1)) != 0) return std::nullopt;
   return out;

@@ -1,5 +1,7 @@
 #include "actors/gateway/json_scan.hpp"
 
+#include "actors/gateway/json_plain.hpp"
+
 #include <simdjson.h>
 
 #include <cstdint>
@@ -10,13 +12,6 @@ namespace {
 
 bool is_space(char c) { return c == ' ' || c == '\n' || c == '\r' || c == '\t'; }
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
-
-/// Whether one of eight bytes is a quote, a backslash or below 0x20 (the well-known zero-byte trick, twice).
-bool has_special(std::uint64_t x) {
-  constexpr std::uint64_t ones = 0x0101010101010101ULL, highs = 0x8080808080808080ULL;
-  const auto zero = [&](std::uint64_t v) { return (v - ones) & ~v & highs; };
-  return (zero(x ^ (ones * '"')) | zero(x ^ (ones * '\\')) | ((x - ones * 0x20) & ~x & highs)) != 0;
-}
 
 void append_utf8(std::string& out, std::uint32_t c) {
   const auto put = [&](std::uint32_t b) { out.push_back(static_cast<char>(b)); };
@@ -93,12 +88,7 @@ bool json_scan::string() {
   if (peek() != '"') return false;
   ++at_;
   for (;;) {
-    std::uint64_t eight = 0;
-    while (end_ - at_ >= 8) {
-      std::memcpy(&eight, at_, 8);
-      if (has_special(eight)) break;
-      at_ += 8;
-    }
+    at_ = skip_json_plain(at_, end_);
     if (at_ == end_) return false;
     const auto c = static_cast<unsigned char>(*at_++);
     if (c == '"') return true;

@@ -1,27 +1,17 @@
 #include "actors/gateway/json_write.hpp"
 
+#include "actors/gateway/json_plain.hpp"
+
 #include <cmath>
-#include <cstring>
+#include <utility>
 
 namespace burrow {
 namespace {
 
-void padded(std::string& out, std::int64_t x, int width) {
-  std::string digits = std::to_string(x);
-  for (int i = static_cast<int>(digits.size()); i < width; ++i) out.push_back('0');
-  out += digits;
+/// `x` is not negative, and has no more digits than `width`.
+void put_digits(char* at, std::int64_t x, int width) {
+  for (; width > 0; x /= 10) at[--width] = static_cast<char>('0' + x % 10);
 }
-
-/// Eight bytes none of which is below 0x20, a quote or a backslash (see json_scan.cpp).
-bool are_plain(const char* p) {
-  constexpr std::uint64_t ones = 0x0101010101010101ULL, highs = 0x8080808080808080ULL;
-  std::uint64_t x = 0;
-  std::memcpy(&x, p, 8);
-  const auto zero = [&](std::uint64_t v) { return (v - ones) & ~v & highs; };
-  return (zero(x ^ (ones * '"')) | zero(x ^ (ones * '\\')) | ((x - ones * 0x20) & ~x & highs)) == 0;
-}
-
-bool is_plain(char c) { return static_cast<unsigned char>(c) >= 0x20 && c != '"' && c != '\\'; }
 
 void escaped(std::string& out, char c) {
   constexpr std::string_view special = "\"\\\b\f\n\r\t", shown = "\"\\bfnrt", hex = "0123456789abcdef";
@@ -37,15 +27,12 @@ void escaped(std::string& out, char c) {
 
 void json_string(std::string& out, std::string_view text) {
   out.push_back('"');
-  std::size_t from = 0;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    while (i + 8 < text.size() && are_plain(text.data() + i)) i += 8;
-    if (is_plain(text[i])) continue;
-    out.append(text.substr(from, i - from));
-    escaped(out, text[i]);
-    from = i + 1;
+  const char* const end = text.data() + text.size();
+  for (const char* at = text.data(); at != end;) {
+    const char* const from = std::exchange(at, skip_json_plain(at, end));
+    out.append(from, static_cast<std::size_t>(at - from));
+    if (at != end) escaped(out, *at++);
   }
-  out.append(text.substr(from));
   out.push_back('"');
 }
 
@@ -73,21 +60,15 @@ void json_time(std::string& out, instant t) {
   const auto day = floor<days>(point);
   const year_month_day date{day};
   const hh_mm_ss<milliseconds> clock{point - day};
-  out.push_back('"');
-  padded(out, static_cast<int>(date.year()), 4);
-  out.push_back('-');
-  padded(out, static_cast<unsigned>(date.month()), 2);
-  out.push_back('-');
-  padded(out, static_cast<unsigned>(date.day()), 2);
-  out.push_back('T');
-  padded(out, clock.hours().count(), 2);
-  out.push_back(':');
-  padded(out, clock.minutes().count(), 2);
-  out.push_back(':');
-  padded(out, clock.seconds().count(), 2);
-  out.push_back('.');
-  padded(out, clock.subseconds().count(), 3);
-  out += "Z\"";
+  char text[] = "\"YYYY-MM-DDThh:mm:ss.fffZ\"";
+  put_digits(text + 1, static_cast<int>(date.year()), 4);
+  put_digits(text + 6, static_cast<unsigned>(date.month()), 2);
+  put_digits(text + 9, static_cast<unsigned>(date.day()), 2);
+  put_digits(text + 12, clock.hours().count(), 2);
+  put_digits(text + 15, clock.minutes().count(), 2);
+  put_digits(text + 18, clock.seconds().count(), 2);
+  put_digits(text + 21, clock.subseconds().count(), 3);
+  out.append(text, sizeof text - 1);
 }
 
 } // namespace burrow

@@ -213,7 +213,7 @@ http_response native_dialect::listed(const http_request& request, const plan& ma
   } else {
     const message_view view{&made.what->queue, &sealer_, list.now, context.is_claim, list.lifo, list.by_priority};
     std::string body = "[";
-    std::size_t expected = list.items->size() * 256;
+    std::size_t expected = list.items->size() * 512;
     for (const auto& b : outcome.bodies) expected += b.size() + b.size() / 8;
     body.reserve(expected);
     for (std::size_t i = 0; i < list.items->size(); ++i) {

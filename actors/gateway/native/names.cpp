@@ -22,6 +22,7 @@ bool is_unreserved(char c) {
 } // namespace
 
 std::optional<std::string> percent_decoded(std::string_view text, bool plus_is_space) {
+  if (text.find('%') == text.npos && (!plus_is_space || text.find('+') == text.npos)) return std::string{text};
   std::string out;
   out.reserve(text.size());
   for (std::size_t i = 0; i < text.size(); ++i) {
@@ -64,6 +65,7 @@ std::string_view name_problem(std::string_view name) {
 
 std::vector<std::string_view> path_segments(std::string_view path) {
   std::vector<std::string_view> out;
+  out.reserve(5); // as many as the longest route has
   if (path.starts_with('/')) path.remove_prefix(1);
   for (;;) {
     const auto slash = path.find('/');

@@ -58,6 +58,19 @@ TEST_CASE("what is written as a string is read back the same") {
   CHECK(json_unquoted(text) == all);
 }
 
+TEST_CASE("a byte that needs an escape is found wherever it stands") {
+  for (const char special : {'"', '\\', '\x1F', '\0'}) {
+    for (std::size_t at = 0; at < 50; ++at) {
+      const auto plain = std::string(at, ' ') + special + "é" + std::string(49 - at, 'x');
+      std::string text;
+      json_string(text, plain);
+      CHECK(text == nlohmann::json(plain).dump());
+      CHECK(json_is_valid(text));
+      CHECK_FALSE(json_is_valid('"' + plain + '"'));
+    }
+  }
+}
+
 TEST_CASE("compacting takes white space away between tokens only") {
   CHECK(json_compact("{ \"a b\" : [ 1 , \" \\\" x \" ] }") == "{\"a b\":[1,\" \\\" x \"]}");
 }
