@@ -11,6 +11,8 @@
 namespace burrow {
 namespace {
 
+constexpr std::size_t gathered_items_max = 128; ///< the first load waits for all of them
+
 class reader {
 public:
   static constexpr const char* actor_name = "reader";
@@ -26,25 +28,36 @@ public:
 
   caf::behavior behavior() {
     return {
-      [this](const load& m) {
-        auto values = std::make_shared<std::vector<loaded_item>>();
-        if (m.what.session.value == 0)
-          *values = read_items(*data_, m.what.items);
-        else
-          for (const auto& item : m.what.items) values->push_back(read_pinned(m, item));
-        self_->send(m.from, loaded{m.start, m.what.id, std::move(values)});
-      },
-      [this](const pin_session& m) { m.on ? pin(m) : unpin(m); },
-      [this](const recover& m) {
-        if (const auto known = damage_ ? damage_(m.options.shard) : std::nullopt)
-          return self_->send(m.from, recovered{m.start, *known});
-        self_->send(m.from, recovered{m.start, load_replica(*data_, m.options)});
-      },
-      [this](stop_atom) { self_->quit(); },
+        [this](load& m) { m.what.session.value == 0 ? gather(std::move(m)) : read_pinned(m); },
+        [this](flush_atom) { read_gathered(); },
+        [this](const pin_session& m) { m.on ? pin(m) : unpin(m); },
+        [this](const recover& m) {
+          if (const auto known = damage_ ? damage_(m.options.shard) : std::nullopt)
+            return self_->send(m.from, recovered{m.start, *known});
+          self_->send(m.from, recovered{m.start, load_replica(*data_, m.options)});
+        },
+        [this](stop_atom) { self_->quit(); },
     };
   }
 
 private:
+ /// The takes of one entry ask for bodies that lie side by side: loads that wait together are read in one pass.
+ void gather(load m) {
+   if (gathered_.empty()) self_->send(self_, flush_atom_v);
+   std::ranges::move(m.what.items, std::back_inserter(items_));
+   gathered_.push_back({std::move(m.from), m.start, m.what.id, m.what.items.size()});
+   const bool is_of_bodies = !items_.empty() && items_.back().where == family::body;
+   if (!is_of_bodies || items_.size() >= gathered_items_max) read_gathered();
+ }
+ void read_gathered() {
+   auto values = read_items(*data_, std::exchange(items_, {}));
+   auto next = std::make_move_iterator(values.begin());
+   for (const auto& one : std::exchange(gathered_, {})) {
+     const auto first = std::exchange(next, next + static_cast<std::ptrdiff_t>(one.count));
+     self_->send(one.from, loaded{one.start, one.id, std::make_shared<std::vector<loaded_item>>(first, next)});
+   }
+ }
+
   // ---- installs ---------------------------------------------------------------------------------------------------
 
   struct pinned {
@@ -73,6 +86,11 @@ private:
     pins_.erase(at);
   }
 
+  void read_pinned(const load& m) {
+    auto values = std::make_shared<std::vector<loaded_item>>();
+    for (const auto& item : m.what.items) values->push_back(read_pinned(m, item));
+    self_->send(m.from, loaded{m.start, m.what.id, std::move(values)});
+  }
   [[nodiscard]] loaded_item read_pinned(const load& m, const load_item& item) {
     const auto at = find(m.what.session, m.from);
     if (at == pins_.end()) return {error{errc::unavailable, "nothing is pinned for this session"}};
@@ -88,6 +106,14 @@ private:
   std::shared_ptr<store> data_;
   std::function<std::optional<error>(shard_id)> damage_;
   std::vector<pinned> pins_;
+  struct gathered_load {
+    caf::actor from;
+    start_number start;
+    load_id id;
+    std::size_t count = 0; ///< of items_
+  };
+  std::vector<gathered_load> gathered_;
+  std::vector<load_item> items_;
 };
 
 } // namespace

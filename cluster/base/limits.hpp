@@ -120,6 +120,7 @@ inline constexpr std::size_t questions_waiting_max = 4096;      ///< of a shard
 inline constexpr std::size_t questions_loading_max = 64;        ///< of these, with pages read for them in memory
 inline constexpr std::size_t rated_queues_max = 16'384;         ///< of a shard, with anything in the last minute
 inline constexpr std::size_t body_cache_bytes_max = 4 * mib;    ///< of a busy shard: bodies of its last entries
+inline constexpr std::size_t scan_cache_bytes_max = 1 * mib;    ///< of a busy shard: records that its takes come to
 inline constexpr std::size_t recent_values_bytes_max = 4 * mib; ///< of a busy shard: records that its entries ask for
 inline constexpr std::size_t writer_batch_bytes_max = 8 * mib;  ///< or one entry
 inline constexpr std::size_t writer_batch_entries_max = 4096;

@@ -5,6 +5,9 @@
 namespace burrow {
 namespace {
 
+/// More bodies, and those behind one that is not in memory, the reader has cheaper together.
+constexpr std::size_t looked_up_max = 4;
+
 struct references {
   std::vector<queue::body_ref> bodies;
   bool replayed = false; ///< of an earlier reply: its messages, and so their bodies, may be gone
@@ -13,6 +16,7 @@ struct references {
 references bodies_of(const queue::reply& reply) {
   references out;
   if (const auto* const take = std::get_if<queue::take_reply>(&reply)) {
+    out.bodies.reserve(take->items.size());
     for (const auto& m : take->items) out.bodies.push_back(m.body);
     out.replayed = take->replayed;
   } else if (const auto* const targets = std::get_if<queue::targets_reply>(&reply)) {
@@ -70,12 +74,13 @@ std::optional<response_bodies::outcome> response_bodies::add_to(response what) {
     found[i] = in_.bodies.find(key_of(ref));
     if (found[i].present()) continue;
     auto key = keys::body(in_.options.shard, in_.record.generation, ref.index, ref.n);
-    // Where one is not in memory the others mostly are not either, and the reader has them cheaper together.
-    const auto got = items.empty() ? in_.source.get(family::body, key, read_tier::memory) : errc::not_here;
+    const bool is_for_reader = !items.empty() || load.bodies.size() - i > looked_up_max;
+    const auto got = is_for_reader ? errc::not_here : in_.source.get(family::body, key, read_tier::memory);
     if (got) {
       if (got->found) found[i] = shared_bytes(std::move(got->value));
       if (auto damage = check_body(ref, found[i], load.may_be_gone)) return outcome{std::move(load.what), damage};
     } else if (got.code() == errc::not_here) {
+      items.reserve(load.bodies.size());
       items.push_back({family::body, std::move(key)});
       load.asked.push_back(i);
       pins_.insert(key_of(ref));

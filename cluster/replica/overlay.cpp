@@ -21,11 +21,14 @@ std::size_t size_of(const queue::delta& d) {
 
 void overlay::add(const codec::applied_record& state, queue::delta changes) {
   const auto size = size_of(changes);
-  deltas_.push_back({state, std::move(changes), size, {}});
+  deltas_.push_back({state, std::move(changes), size, {}, {}});
   ++last_;
   bytes_ += size;
   unsent_bytes_ += size;
-  for (const auto& c : deltas_.back().changes.changes) put(c, last_);
+  auto& d = deltas_.back();
+  d.slot_of.reserve(d.changes.changes.size());
+  auto near = slots_.begin();
+  for (auto& c : d.changes.changes) near = std::next(d.slot_of.emplace_back(put(c, near)));
 }
 
 void overlay::keep(std::string_view key, const store::lookup& stored) const {
@@ -58,25 +61,18 @@ void overlay::note_first_left(std::string_view from, std::string_view first) con
   }
 }
 
-void overlay::put(const queue::delta::change& change, std::uint64_t number) {
+overlay::slots::iterator overlay::put(queue::delta::change& change, slots::iterator near) {
   if (const auto series = queue::key::series_of(change.key); !series.empty() && change.value) {
     // A gap may reach into the ready keys of other priorities.
     const auto kind = series.substr(0, queue::key::kind_bytes);
     for (auto at = gaps_.lower_bound(kind); at != gaps_.end() && at->first.starts_with(kind); ++at)
       if (gap& known = at->second; change.key >= known.from && change.key < known.to) known.to = change.key;
   }
-  const auto at = slots_.lower_bound(change.key);
-  if (at == slots_.end() || at->first != change.key) {
-    slots_.emplace_hint(at, change.key, slot{&change, number, change.old_hash.has_value()});
-    return;
-  }
+  scans_.follow(change);
+  const auto at = slots_.try_emplace(near, std::move(change.key));
   const bool is_stored = at->second.number > sent_ ? at->second.is_stored : change.old_hash.has_value();
-  // The key must point into the delta that lives longest, so the node is moved over, without a new allocation.
-  const auto next = std::next(at);
-  auto node = slots_.extract(at);
-  node.key() = change.key;
-  node.mapped() = {&change, number, is_stored};
-  slots_.insert(next, std::move(node));
+  at->second = {&change, last_, is_stored};
+  return at;
 }
 
 std::uint64_t overlay::write_to(write_batch& batch, const target& where, const std::set<body_key>& pinned) {
@@ -87,17 +83,19 @@ std::uint64_t overlay::write_to(write_batch& batch, const target& where, const s
     if (!pinned.empty() && std::any_of(bodies.begin(), bodies.end(), is_pinned)) break;
   }
   if (end == sent_) return 0;
+  batch.operations.reserve(batch.operations.size() + unsent_bytes_ / change_overhead_bytes);
   for (auto number = sent_ + 1; number <= end; ++number) {
     const auto& d = numbered(number);
-    for (const auto& c : d.changes.changes) {
+    for (std::size_t i = 0; i < d.slot_of.size(); ++i) {
+      const auto& c = d.changes.changes[i];
       // Overwritten within this batch: the later value stands for both. Later than the batch: it cannot.
-      auto& latest = slots_.at(c.key);
+      auto& [relative, latest] = *d.slot_of[i];
       if (latest.number != number && latest.number <= end) continue;
       if (latest.number > end)
         latest.is_stored = true;
       else if (!c.value && !latest.is_stored)
         continue; // it came and went meanwhile
-      auto key = keys::queue(where.shard, where.generation, c.key);
+      auto key = keys::queue(where.shard, where.generation, relative);
       if (c.value) batch.put(family::queue, std::move(key), *c.value);
       else batch.erase(family::queue, std::move(key));
     }
@@ -124,12 +122,14 @@ void overlay::written(std::uint64_t number, load_id last_load) {
 
 void overlay::retire(std::optional<load_id> oldest_load) {
   while (first_ <= written_ && (!oldest_load || *oldest_load > deltas_.front().written_before)) {
-    for (auto& c : deltas_.front().changes.changes) {
-      const auto at = slots_.find(c.key);
-      if (at->second.number != first_) continue;
-      slots_.erase(at);
+    auto& d = deltas_.front();
+    for (std::size_t i = 0; i < d.slot_of.size(); ++i) {
+      if (d.slot_of[i]->second.number != first_) continue;
+      auto& c = d.changes.changes[i];
+      c.key = std::move(slots_.extract(d.slot_of[i]).key());
       // A record that this delta made is mostly read by scans, which do not look into the cache.
       const bool is_new = !c.old_hash && !queue::key::is_of_most_entries(c.key);
+      if (!queue::key::is_asked_for(c.key)) continue;
       if (is_new)
         recent_.forget(c.key);
       else

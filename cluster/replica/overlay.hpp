@@ -3,10 +3,12 @@
 // that is in use any more: a value read too early must never win over it.
 #pragma once
 
+#include "cluster/base/key_order.hpp"
 #include "cluster/codec/log_codec.hpp"
 #include "cluster/queue/state/view.hpp"
 #include "cluster/replica/effect.hpp"
 #include "cluster/replica/recent_values.hpp"
+#include "cluster/replica/scan_cache.hpp"
 
 #include <deque>
 #include <functional>
@@ -27,8 +29,8 @@ public:
     std::uint64_t number;               ///< of the delta it comes from
     bool is_stored;                     ///< the key may be in the store, or in what is on its way there
   };
-  /// Keys are relative and point into the deltas.
-  using slots = std::map<std::string_view, slot>;
+  /// Keys are relative, and moved here from the deltas.
+  using slots = std::map<std::string, slot, key_order>;
 
   void add(const codec::applied_record& state, queue::delta changes);
 
@@ -38,9 +40,13 @@ public:
   void keep(std::string_view key, const store::lookup& stored) const;
   /// The value now, or that there is none, of a key that map() lacks; nullptr if it is not remembered.
   [[nodiscard]] const std::optional<std::string>* kept(std::string_view key) const { return recent_.find(key); }
+  [[nodiscard]] scan_cache& scans() const { return scans_; }
   /// An idle shard remembers nothing.
-  void forget_recent() { recent_.clear(); }
-  [[nodiscard]] std::size_t recent_bytes() const { return recent_.bytes(); }
+  void forget_recent() {
+    recent_.clear();
+    scans_.clear();
+  }
+  [[nodiscard]] std::size_t recent_bytes() const { return recent_.bytes() + scans_.bytes(); }
 
   /// Who takes from the front of a series (queue::key::series_of) leaves erased keys there, which a store has to pass
   /// each time until it has got rid of them: takes of a deep queue would cost ever more. So a scan begins where the
@@ -76,9 +82,11 @@ private:
     queue::delta changes;
     std::size_t bytes = 0;
     load_id written_before; ///< set when written: reads up to this one may not have seen it
+    std::vector<slots::iterator> slot_of; ///< each change: a slot lives as long as the last delta with its key
   };
   [[nodiscard]] applied_delta& numbered(std::uint64_t number) { return deltas_[number - first_]; }
-  void put(const queue::delta::change& change, std::uint64_t number);
+  /// `near`: where its slot probably belongs.
+  slots::iterator put(queue::delta::change& change, slots::iterator near);
   void remember(std::string key, std::optional<std::string> value) const;
 
   std::deque<applied_delta> deltas_; ///< numbers first_..last_
@@ -88,7 +96,8 @@ private:
   };
   // Caches: they change no answer.
   mutable recent_values recent_{limits::recent_values_bytes_max};
-  mutable std::map<std::string, gap, std::less<>> gaps_; ///< by series; the one next to its front
+  mutable scan_cache scans_{limits::scan_cache_bytes_max};
+  mutable std::map<std::string, gap, key_order> gaps_; ///< by series; the one next to its front
   std::uint64_t first_ = 1, last_ = 0, sent_ = 0, written_ = 0;
   std::size_t bytes_ = 0, unsent_bytes_ = 0;
   std::optional<codec::applied_record> written_state_;

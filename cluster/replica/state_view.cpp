@@ -185,7 +185,7 @@ queue::view::page state_view::scan(const scan_request& request) {
   auto from_first = request;
   from_first.from = overlay_.first_left(request.from);
   if (!request.to.empty() && from_first.from >= request.to) return {true, {}, true};
-  auto out = merged(from_first);
+  auto out = overlay_.scans().scan(from_first, [this](const scan_request& rest) { return merged(rest); });
   const std::string& first = out.items.empty() ? request.to : out.items.front().first;
   const bool is_found = out.here && (!out.items.empty() || out.complete);
   // Or of another priority of the same queue: one scan looks for all above the lowest.
@@ -223,7 +223,7 @@ queue::view::page state_view::merged(const scan_request& request) {
                                      : std::string_view{};
     bool from_overlay = m.has_overlay();
     if (from_overlay && m.has_stored()) {
-      const auto key = m.overlay_next().first;
+      const std::string_view key = m.overlay_next().first;
       if (key == stored_key) ++m.at; // hidden by the overlay, whatever that says
       else from_overlay = m.order == direction::ascending ? key < stored_key : key > stored_key;
     }
@@ -237,7 +237,8 @@ queue::view::page state_view::merged(const scan_request& request) {
     } else {
       auto& item = m.stored.items[m.at++];
       bytes += item.first.size() + item.second.size();
-      out.items.emplace_back(item.first.substr(prefix_.size()), std::move(item.second));
+      item.first.erase(0, prefix_.size());
+      out.items.push_back(std::move(item));
     }
   }
 }
