@@ -84,6 +84,7 @@ private:
     }
     const std::chrono::duration<double> took = std::chrono::steady_clock::now() - began;
     if (o_.metrics) o_.metrics->synced(took.count());
+    if (o_.flights) o_.flights->synced(std::chrono::duration_cast<std::chrono::microseconds>(took));
     synced_at_ = o_.clock().steady;
     if (o_.after_sync) o_.after_sync(*synced_at_);
     arm(o_.mark_after);

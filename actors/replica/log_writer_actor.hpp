@@ -7,6 +7,7 @@
 #include "actors/common/messages.hpp"
 #include "actors/common/shell.hpp"
 #include "cluster/base/limits.hpp"
+#include "cluster/replica/flight_limit.hpp"
 
 #include <caf/fwd.hpp>
 
@@ -19,6 +20,7 @@ struct log_writer_options {
   std::shared_ptr<store> data;
   clock_source clock;
   std::shared_ptr<actor_metrics> metrics; ///< may be null
+  std::shared_ptr<flight_limit> flights;  ///< may be null
   /// Called, from this actor's thread, when the store failed; the actor then ends with an error. Must end the process.
   std::function<void(const error&)> fatal;
   /// After each sync, and once more `mark_after` the last one of a burst; the node moves the SYNCED marker, at most

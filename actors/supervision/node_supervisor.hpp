@@ -52,6 +52,7 @@ struct node_supervisor_options {
   /// Whether a shard has to be checked before it serves (replica_options::check_state); null: none.
   std::function<bool(shard_id)> must_check;
   std::shared_ptr<apply_crash_marker> witness; ///< may be null
+  std::shared_ptr<flight_limit> flights;       ///< may be null
   notice_sink notice;                     ///< may be null
   /// Which shards have a replica here; no value: all, each a group of one.
   std::optional<std::vector<hosted_replica>> hosted;

@@ -4,15 +4,13 @@
 #include "cluster/codec/commands.hpp"
 #include "cluster/codec/hashes.hpp"
 
+#include <array>
 #include <utility>
 
 namespace burrow::codec {
 namespace {
 
 using codec::write; // functions of this name in here would hide them
-
-// Buffers of a message are kept for the next one, unless it was a large one: an idle shard must stay small.
-constexpr std::size_t kept_bytes_max = 64 * limits::kib;
 
 std::uint64_t ms(duration d) { return static_cast<std::uint64_t>(d.count()); }
 
@@ -59,7 +57,7 @@ void write(proto::command& out, const queue::insert& in) {
   auto& c = *out.mutable_insert();
   for (const auto& item : in.items) write(*c.add_items(), item);
   c.set_atomic(in.atomic);
-  c.set_idempotency_key(in.idempotency_key);
+  if (!in.idempotency_key.empty()) c.set_idempotency_key(in.idempotency_key);
   if (in.request_hash != hash128{}) write(*c.mutable_request_hash(), in.request_hash);
   if (in.fallback != queue::defaults{}) write(*c.mutable_fallback(), in.fallback);
   if (in.bounds != queue::dedupe_bounds{}) write(*c.mutable_bounds(), in.bounds);
@@ -77,7 +75,7 @@ void write(proto::command& out, const queue::take& in) {
   if (in.from != queue::position{}) write(*c.mutable_from(), in.from);
   if (in.below) c.set_below(in.below->value);
   for (const auto p : in.only) c.add_only(p.value);
-  c.set_idempotency_key(in.idempotency_key);
+  if (!in.idempotency_key.empty()) c.set_idempotency_key(in.idempotency_key);
   if (in.request_hash != hash128{}) write(*c.mutable_request_hash(), in.request_hash);
   if (in.fallback != queue::defaults{}) write(*c.mutable_fallback(), in.fallback);
   if (in.bounds != queue::dedupe_bounds{}) write(*c.mutable_bounds(), in.bounds);
@@ -142,7 +140,7 @@ void write(proto::command& out, const queue::redrive& in) {
   c.set_limit(in.limit);
   c.set_max_per_second(in.max_per_second);
   if (in.fallback != queue::defaults{}) write(*c.mutable_fallback(), in.fallback);
-  c.set_idempotency_key(in.idempotency_key);
+  if (!in.idempotency_key.empty()) c.set_idempotency_key(in.idempotency_key);
   if (in.request_hash != hash128{}) write(*c.mutable_request_hash(), in.request_hash);
   if (in.bounds != queue::dedupe_bounds{}) write(*c.mutable_bounds(), in.bounds);
 }
@@ -169,19 +167,20 @@ void write(proto::command& out, const queue::begin_life& in) { out.mutable_begin
 
 } // namespace
 
+// Protobuf allocates a string that is set, also an empty one.
 void write(proto::attributes& out, const queue::message_attributes& in) {
-  out.set_content_type(in.content_type);
+  if (!in.content_type.empty()) out.set_content_type(in.content_type);
   for (const auto& [name, value] : in.meta) {
     auto& field = *out.add_meta();
     field.set_name(name);
     field.set_value(value);
   }
   out.set_priority(in.priority);
-  out.set_group(in.group);
-  out.set_sender(in.sender);
-  out.set_producer(in.producer);
-  out.set_traceparent(in.traceparent);
-  out.set_tracestate(in.tracestate);
+  if (!in.group.empty()) out.set_group(in.group);
+  if (!in.sender.empty()) out.set_sender(in.sender);
+  if (!in.producer.empty()) out.set_producer(in.producer);
+  if (!in.traceparent.empty()) out.set_traceparent(in.traceparent);
+  if (!in.tracestate.empty()) out.set_tracestate(in.tracestate);
   if (in.persistent) out.set_persistent(*in.persistent);
 }
 
@@ -195,7 +194,7 @@ void write(proto::position& out, const queue::position& in) {
 void write(proto::unclaim& out, const queue::unclaim& in) {
   out.set_claim(in.claim.value);
   for (const auto p : in.places) out.add_places(p.value);
-  out.set_idempotency_key(in.idempotency_key);
+  if (!in.idempotency_key.empty()) out.set_idempotency_key(in.idempotency_key);
   out.set_step(in.step);
 }
 
@@ -266,27 +265,13 @@ void write(proto::command& out, const queue::command& in) {
   std::visit([&](const auto& what) { write(out, what); }, in.what);
 }
 
-// Cleared, not destroyed, between two commands: strings and repeated fields keep their memory, so encoding allocates
-// nothing but its result.
-struct command_encoder::buffers {
-  proto::logged_command message;
-};
-
-command_encoder::command_encoder() = default;
-command_encoder::~command_encoder() = default;
-command_encoder::command_encoder(command_encoder&&) noexcept = default;
-command_encoder& command_encoder::operator=(command_encoder&&) noexcept = default;
-
-std::string command_encoder::encode(const logged_command& command) {
-  if (!buffers_) buffers_ = std::make_unique<buffers>();
-  auto& m = buffers_->message;
-  m.Clear();
+std::string encode_command(const logged_command& command) {
+  alignas(std::max_align_t) std::array<char, 16 * limits::kib> first_block;
+  google::protobuf::Arena arena(first_block.data(), first_block.size());
+  auto& m = *google::protobuf::Arena::CreateMessage<proto::logged_command>(&arena);
   m.set_time_ms(command.now.ms);
   for (const auto& c : command.what.commands) write(*m.add_commands(), c);
-  std::string out;
-  m.SerializeToString(&out);
-  if (out.size() > kept_bytes_max) buffers_.reset();
-  return out;
+  return m.SerializeAsString();
 }
 
 } // namespace burrow::codec

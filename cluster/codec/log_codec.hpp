@@ -24,21 +24,8 @@ struct logged_command {
 /// decoder refuses later is a damaged shard. Errors: too_large, invalid_parameter.
 [[nodiscard]] result<void> check_limits(const queue::command& command);
 
-/// Encodes commands; keeps its buffers between calls, so one a replica. About 1 µs an insert.
-class command_encoder {
-public:
-  command_encoder();
-  ~command_encoder();
-  command_encoder(command_encoder&&) noexcept;
-  command_encoder& operator=(command_encoder&&) noexcept;
-
-  /// Insert items carry their body's index only: its size and hash stand beside the command. A refused one has none.
-  [[nodiscard]] std::string encode(const logged_command& command);
-
-private:
-  struct buffers;
-  std::unique_ptr<buffers> buffers_;
-};
+/// Insert items carry their body's index only: its size and hash stand beside the command. A refused one has none.
+[[nodiscard]] std::string encode_command(const logged_command& command);
 
 /// `bodies` as the entry has them. Errors: malformed, too_large.
 [[nodiscard]] result<logged_command> decode_command(std::string_view bytes, const std::vector<raft::body_part>& bodies);

@@ -42,7 +42,7 @@ admission_options admission_options::standard() {
           limits::entry_messages_max - limits::entry_due_max};
 }
 
-result<void> admission::add(proposal& what) {
+result<void> admission::add(proposal& what, std::optional<std::size_t> unwritten_max) {
   const auto size = size_of(what);
   if (waiting_ >= options_.waiting_commands_max || (waiting_ > 0 && bytes_ + size > options_.waiting_bytes_max)) {
     return errc::busy;
@@ -54,6 +54,7 @@ result<void> admission::add(proposal& what) {
   if (l.waiting.empty()) turns_.push_back(at);
   const auto work = work_of(what.what);
   l.weight = what.weight;
+  l.unwritten_max = unwritten_max;
   l.waiting.push_back({std::move(what), size, work});
   ++waiting_;
   bytes_ += size;
@@ -61,6 +62,7 @@ result<void> admission::add(proposal& what) {
 }
 
 bool admission::may_go(const line& l) const {
+  if (l.unwritten_max && l.unwritten >= *l.unwritten_max * l.weight) return false;
   const auto all = options_.flight_commands_max;
   const auto left = turns_.size() > 1 ? all / (l.weight + 1) : 0; // for those who wait as well
   return l.flight < all - left;
@@ -91,6 +93,7 @@ std::vector<proposal> admission::take_entry() {
     l.waiting.pop_front();
     --waiting_;
     ++l.flight;
+    ++l.unwritten;
     ++flight_;
     passed_over = 0;
     if (!l.waiting.empty() && ++l.in_a_row < l.weight) continue;
@@ -99,6 +102,12 @@ std::vector<proposal> admission::take_entry() {
     if (!l.waiting.empty()) turns_.push_back(at);
   }
   return out;
+}
+
+void admission::written(const tenant_id& tenant) {
+  const auto at = tenants_.find(tenant);
+  BURROW_ASSERT(at != tenants_.end() && at->second.unwritten > 0);
+  --at->second.unwritten;
 }
 
 void admission::done(const tenant_id& tenant) {

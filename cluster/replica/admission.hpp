@@ -8,6 +8,7 @@
 
 #include <deque>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -30,11 +31,14 @@ class admission {
 public:
   explicit admission(admission_options options = admission_options::standard()) : options_(options) {}
 
-  /// Queues a proposal; moves from it only if it is accepted. Error: busy.
-  result<void> add(proposal& what);
+  /// Queues a proposal; moves from it only if it is accepted. Error: busy. `unwritten_max`: how many of its
+  /// tenant's may be on their way to the disk from now on, times its weight (flight_limit.hpp).
+  result<void> add(proposal& what, std::optional<std::size_t> unwritten_max = {});
   /// What the next entry carries, empty if nothing may go now. Counts as in flight until done(). O(commands taken).
   [[nodiscard]] std::vector<proposal> take_entry();
-  /// Commands of this tenant that take_entry() gave out are applied or failed.
+  /// A command of this tenant that take_entry() gave out is on disk here; once for each, before done().
+  void written(const tenant_id& tenant);
+  /// It is applied or failed.
   void done(const tenant_id& tenant);
   /// Gives up everything that waits.
   [[nodiscard]] std::vector<proposal> drop_all();
@@ -50,8 +54,9 @@ private:
   };
   struct line {
     std::deque<waiting_proposal> waiting;
-    std::size_t flight = 0;
+    std::size_t flight = 0, unwritten = 0;
     std::uint32_t weight = 1, in_a_row = 0;
+    std::optional<std::size_t> unwritten_max;
   };
   [[nodiscard]] bool may_go(const line& l) const;
 

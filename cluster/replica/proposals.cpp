@@ -55,7 +55,7 @@ raft::command_bytes proposal_queue::build_entry(std::vector<proposal> items) {
 }
 
 raft::command_bytes proposal_queue::encode(std::shared_ptr<local_entry> local, raft::command_bytes with) {
-  with.command = shared_bytes(encoder_.encode(local->command));
+  with.command = shared_bytes(codec::encode_command(local->command));
   local->bytes = with.size();
   bytes_ += local->bytes;
   open_.push_back({local, {}});
@@ -63,7 +63,18 @@ raft::command_bytes proposal_queue::encode(std::shared_ptr<local_entry> local, r
   return with;
 }
 
+void proposal_queue::written(const open_entry& what) {
+  const auto& local = *what.local;
+  for (std::size_t i = 0; i < local.origins.size(); ++i) waiting_.written(local.command.what.commands[i].queue.tenant);
+}
+
+void proposal_queue::count_written() {
+  const auto on_disk = in_.core.status().persisted;
+  for (; written_ < open_.size() && open_[written_].index <= on_disk; ++written_) written(open_[written_]);
+}
+
 void proposal_queue::propose_waiting() {
+  count_written();
   std::vector<raft::command_bytes> entries;
   while (has_room() && bytes_ < limits::inflight_bytes_max) {
     auto items = waiting_.take_entry();
@@ -95,6 +106,10 @@ bool proposal_queue::propose_own(queue::command what) {
 
 std::shared_ptr<const local_entry> proposal_queue::finish(const local_entry& applied) {
   if (open_.empty() || open_.front().local.get() != &applied) return nullptr;
+  if (written_ > 0)
+    --written_;
+  else
+    written(open_.front());
   auto out = std::move(open_.front().local);
   open_.pop_front();
   bytes_ -= applied.bytes;
@@ -105,6 +120,10 @@ std::shared_ptr<const local_entry> proposal_queue::finish(const local_entry& app
 
 void proposal_queue::give_up(const open_entry& what) {
   const auto& local = *what.local;
+  if (written_ == open_.size())
+    --written_;
+  else
+    written(what);
   for (std::size_t i = 0; i < local.origins.size(); ++i) {
     waiting_.done(local.command.what.commands[i].queue.tenant);
     in_.effects.push_back(reply_effect{local.origins[i].from, errc::unknown_outcome, {}});

@@ -7,6 +7,7 @@
 
 #include <deque>
 #include <memory>
+#include <optional>
 #include <vector>
 
 namespace burrow {
@@ -17,7 +18,9 @@ class proposal_queue {
       : in_(with) {}
 
   /// Moves from it only if it is accepted. Error: busy.
-  [[nodiscard]] result<void> add(proposal& what) { return waiting_.add(what); }
+  [[nodiscard]] result<void> add(proposal& what, std::optional<std::size_t> unwritten_max) {
+    return waiting_.add(what, unwritten_max);
+  }
   /// Whoever waits for a turn is told that nothing was done.
   void refuse_waiting(errc why);
   /// Joins what waits into entries, as many as there is room for, and proposes them.
@@ -48,12 +51,14 @@ class proposal_queue {
   [[nodiscard]] raft::command_bytes build_entry(std::vector<proposal> items);
   [[nodiscard]] raft::command_bytes encode(std::shared_ptr<local_entry> local, raft::command_bytes with);
   void propose(std::vector<raft::command_bytes> entries);
+  void count_written();
+  void written(const open_entry& what);
   void give_up(const open_entry& what);
 
   replica_context& in_;
-  burrow::admission waiting_; ///< not that of placement
-  codec::command_encoder encoder_;
+  burrow::admission waiting_;   ///< not that of placement
   std::deque<open_entry> open_; ///< in log order
+  std::size_t written_ = 0;     ///< of these, from the first on
   std::size_t bytes_ = 0;
   bool has_clock_ = false;
 };

@@ -1,5 +1,6 @@
 // What becomes an entry: what is refused at once, and what the shard adds by itself.
 #include "cluster/queue/version.hpp"
+#include "cluster/replica/flight_limit.hpp"
 #include "cluster/replica/impl.hpp"
 
 #include <algorithm>
@@ -81,7 +82,8 @@ void replica::impl::propose(proposal what) {
     version.is_needed = true;
   }
   active = now.steady;
-  if (auto taken = proposals.add(what); !taken) refuse(taken.error());
+  const auto most = options.flights ? options.flights->of(what.what.queue.tenant, now.steady) : std::nullopt;
+  if (auto taken = proposals.add(what, most); !taken) refuse(taken.error());
 }
 
 // While this replica is about to lead, proposals wait: in a group of one the election takes one sync.

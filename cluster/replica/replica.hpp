@@ -26,6 +26,7 @@ struct replica_bounds {
 };
 
 class catch_up_budget;
+class flight_limit;
 
 struct replica_options {
   shard_id shard;
@@ -35,6 +36,7 @@ struct replica_options {
   bool check_state = false;
   std::shared_ptr<apply_crash_marker> witness; ///< may be null: then no entry is ever suspected
   std::shared_ptr<catch_up_budget> catch_up = {}; ///< shared by all shards of a node; null: only each has its bounds
+  std::shared_ptr<flight_limit> flights = {};     ///< likewise; null: a tenant has no limit of its own
   /// Of a shard that was never here: its members. No value: this replica alone. Without voters it knows nobody, and
   /// waits for a leader that takes it in as a learner.
   std::optional<raft::configuration> initial = {};

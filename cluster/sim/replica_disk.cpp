@@ -58,15 +58,13 @@ void replica_world::read(replica_node& n, replica_slot& s, std::uint64_t load) {
   auto& l = s.loads.at({load});
   const auto pinned = s.pins.find(l.what.session);
   put_decay_before(n, s, 8);
-  for (const auto& item : l.what.items) {
-    if (l.what.session.value != 0 && pinned == s.pins.end()) {
-      l.values.push_back({errc::unavailable});
-    } else if (l.what.session.value != 0) {
-      pinned->second.used = now_;
-      l.values.push_back(read_item(*pinned->second.state, item));
-    } else {
-      l.values.push_back(read_item(*n.store, item));
-    }
+  if (l.what.session.value == 0)
+    l.values = read_items(*n.store, l.what.items);
+  else if (pinned == s.pins.end())
+    l.values.resize(l.what.items.size(), {errc::unavailable});
+  else {
+    pinned->second.used = now_;
+    for (const auto& item : l.what.items) l.values.push_back(read_item(*pinned->second.state, item));
   }
   if (s.decays && !n.store->rot_waits()) ++met_.blocks_unreadable;
   n.store->rot_border(0);
@@ -91,6 +89,7 @@ void replica_world::start(replica_node& n, replica_slot& s) {
   // Other worlds stay with the first machine, whose states nodes may have for long.
   if (plan_.ordered > 0) o.version_known = queue::version_supported;
   o.catch_up = n.catch_up;
+  o.flights = n.flights;
   put_decay_before(n, s, 64);
   const auto stored = load_replica(*n.store, o);
   const bool unreadable = s.decays && !calm_ && !n.store->rot_waits();

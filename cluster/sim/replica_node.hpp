@@ -2,6 +2,7 @@
 // front of it, clocks, and for each shard the replica with the little that its shell does. It decides nothing.
 #pragma once
 
+#include "cluster/replica/flight_limit.hpp"
 #include "cluster/replica/snapshot_transfer/catch_up_budget.hpp"
 #include "cluster/replica/writer_queue.hpp"
 #include "cluster/sim/log_image.hpp"
@@ -74,6 +75,7 @@ struct replica_node {
   bool low = false;
   std::unique_ptr<memory_store> store;
   std::shared_ptr<catch_up_line> catch_up;
+  std::shared_ptr<flight_rule> flights; ///< may be null
   writer_queue writer;
   struct writing_batch {
     writer_queue::batch what;

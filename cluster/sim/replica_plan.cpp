@@ -38,6 +38,8 @@ replica_plan draw_replica_plan(std::uint64_t seed) {
   if (p.rot > 0 || p.forget > 0) p.base.decay = 0; // one kind of loss at a time
   random last(seed ^ 0x7D7);                       // likewise
   if (last.chance(250)) p.ordered = last.between(100, 600);
+  random shared(seed ^ 0xF119);
+  if (shared.chance(200)) p.flight = shared.between(1, 8);
   return p;
 }
 
@@ -49,6 +51,7 @@ std::string replica_plan::text() const {
          n(catch_up) + (wild_clock ? ", a wild clock" : "") + (repeats > 0 ? ", " + n(repeats) + " repeatable" : "") +
          (rot > 0 ? ", bits flip" : "") + (forget > 0 ? ", disks forget" : "") +
          (moving > 0 ? ", " + n(moving) + " moving" : "") + (ordered > 0 ? ", " + n(ordered) + " ordered" : "") +
+         (flight > 0 ? ", " + n(flight) + " unwritten beside others" : "") +
          (through_codec > 0 ? ", through the codec" : "") + ", " + base.text();
 }
 

@@ -20,6 +20,7 @@ replica_world::replica_world(const replica_plan& p)
     n.drift = 1000 + chance_.below(p.base.drift_per_mille + 1) - p.base.drift_per_mille / 2;
     n.wall_offset_ms = static_cast<std::int64_t>(chance_.below(2 * clocks_apart_ms)) - clocks_apart_ms;
     n.catch_up = std::make_shared<catch_up_line>(p.catch_up);
+    if (p.flight > 0) n.flights = std::make_shared<flight_rule>(p.flight);
     n.store = std::make_unique<memory_store>(
         memory_options{p.base.seed ^ (i + 77), p.not_here, 64, synced_batches_undoable});
     n.store->miss_borders(p.base.borders);

@@ -6,6 +6,7 @@
 #include "actors/gateway/gateway_actor.hpp"
 #include "actors/replica/log_writer_actor.hpp"
 #include "actors/replica/reader_actor.hpp"
+#include "actors/replica/shared_flight_limit.hpp"
 #include "actors/supervision/node_supervisor.hpp"
 #include "actors/transport/caf_config.hpp"
 #include "node/admin/admin_api.hpp"
@@ -111,6 +112,7 @@ void running_node::spawn_tree(std::shared_ptr<apply_crash_marker> witness) {
   if (s.auth != "none") options.weight = weights_in(identities_);
   options.must_check = [loss = data_.loss](shard_id shard) { return loss->must_check(shard); };
   options.witness = std::move(witness);
+  options.flights = std::make_shared<shared_flight_limit>();
   options.notice = log_notice;
   options.registry = registry_;
   options.metrics = metrics_;
@@ -121,6 +123,7 @@ void running_node::spawn_tree(std::shared_ptr<apply_crash_marker> witness) {
   writer.data = data_.store;
   writer.clock = read_clocks;
   writer.metrics = metrics_;
+  writer.flights = options.flights;
   writer.fatal = end_process;
   writer.after_sync = [store = data_.store](duration now) {
     if (auto marked = store->mark_synced(now.count()); !marked) end_process(marked.error());

@@ -11,8 +11,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   std::vector<raft::body_part> bodies(4);
   const auto command = codec::decode_command(bytes, bodies);
   if (command.ok()) {
-    codec::command_encoder encoder;
-    const auto again = codec::decode_command(encoder.encode(*command), bodies);
+    const auto again = codec::decode_command(codec::encode_command(*command), bodies);
     if (!again.ok() || !(*again == *command)) std::abort();
   }
   (void)codec::decode_entry({1}, {1}, bytes);

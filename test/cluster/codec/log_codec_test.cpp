@@ -206,23 +206,22 @@ logged_command any_command(dice& r, std::vector<raft::body_part>& bodies) {
   return out;
 }
 
-raft::entry any_entry(dice& r, codec::command_encoder& encoder) {
+raft::entry any_entry(dice& r) {
   raft::entry out{{r.next()}, {r.between(1, 1000)}, raft::entry_kind::command, {}, {}};
   const auto command = any_command(r, out.payload.bodies);
-  out.payload.command = shared_bytes(encoder.encode(command));
+  out.payload.command = shared_bytes(codec::encode_command(command));
   return out;
 }
 
 } // namespace
 
 TEST_CASE("every command is decoded as it was encoded") {
-  codec::command_encoder encoder;
   for (std::uint64_t seed = 1; seed <= 500; ++seed) {
     CAPTURE(seed);
     dice r(seed);
     std::vector<raft::body_part> bodies;
     const auto command = any_command(r, bodies);
-    const auto bytes = encoder.encode(command);
+    const auto bytes = codec::encode_command(command);
     const auto back = codec::decode_command(bytes, bodies);
     REQUIRE(back.ok());
     CHECK(*back == command);
@@ -230,11 +229,10 @@ TEST_CASE("every command is decoded as it was encoded") {
 }
 
 TEST_CASE("a log entry keeps term, command and what its bodies must hash to") {
-  codec::command_encoder encoder;
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
     CAPTURE(seed);
     dice r(seed);
-    const auto e = any_entry(r, encoder);
+    const auto e = any_entry(r);
     const auto back = codec::decode_entry({3}, e.index, codec::encode_entry({3}, e));
     REQUIRE(back.ok());
     CHECK(back->term == e.term);
@@ -249,9 +247,8 @@ TEST_CASE("a log entry keeps term, command and what its bodies must hash to") {
 }
 
 TEST_CASE("a log entry with any bit flipped or any end cut off is refused") {
-  codec::command_encoder encoder;
   dice r(7);
-  auto e = any_entry(r, encoder);
+  auto e = any_entry(r);
   const auto bytes = codec::encode_entry({3}, e);
   for (std::size_t bit = 0; bit < bytes.size() * 8; ++bit) {
     auto bad = bytes;
@@ -264,9 +261,8 @@ TEST_CASE("a log entry with any bit flipped or any end cut off is refused") {
 }
 
 TEST_CASE("a log entry under another key is refused") {
-  codec::command_encoder encoder;
   dice r(8);
-  const auto e = any_entry(r, encoder);
+  const auto e = any_entry(r);
   const auto bytes = codec::encode_entry({3}, e);
   CHECK(codec::decode_entry({4}, e.index, bytes).code() == errc::corrupt);
   CHECK(codec::decode_entry({3}, {e.index.value + 1}, bytes).code() == errc::corrupt);
@@ -276,23 +272,20 @@ TEST_CASE("an insert that names a body the entry does not have is refused") {
   queue::insert what;
   what.items.resize(1);
   what.items[0].body = 1;
-  codec::command_encoder encoder;
-  const auto bytes = encoder.encode({{5}, {{{{"t", "q"}, {}, what}}}});
+  const auto bytes = codec::encode_command({{5}, {{{{"t", "q"}, {}, what}}}});
   CHECK(codec::decode_command(bytes, {raft::body_part{}}).code() == errc::malformed);
   CHECK(codec::decode_command(bytes, {raft::body_part{}, raft::body_part{}}).ok());
 }
 
 TEST_CASE("an entry without a command is refused") {
-  codec::command_encoder encoder;
-  CHECK(codec::decode_command(encoder.encode({{1}, {}}), {}).code() == errc::malformed);
+  CHECK(codec::decode_command(codec::encode_command({{1}, {}}), {}).code() == errc::malformed);
   CHECK(codec::decode_command("", {}).code() == errc::malformed);
 }
 
 TEST_CASE("what is over a limit is refused when proposed and when decoded") {
   queue::command c{{std::string(300, 't'), "q"}, {}, queue::purge{}};
   CHECK(codec::check_limits(c).code() == errc::too_large);
-  codec::command_encoder encoder;
-  CHECK(codec::decode_command(encoder.encode({{1}, {{c}}}), {}).code() == errc::too_large);
+  CHECK(codec::decode_command(codec::encode_command({{1}, {{c}}}), {}).code() == errc::too_large);
   c = {{"t", "q"}, {}, queue::take{}};
   std::get<queue::take>(c.what).limit = 1001;
   CHECK(codec::check_limits(c).code() == errc::invalid_parameter);

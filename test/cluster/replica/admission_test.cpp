@@ -47,6 +47,26 @@ TEST_CASE("a tenant has as many turns in a row as it weighs") {
   CHECK(take(a) == numbers{1, 2, 3, 11, 4, 5, 12, 13});
 }
 
+TEST_CASE("beside others a tenant has as much on its way to the disk as it may, times its weight") {
+  admission a({16, 100'000, 16, 8, 4000, 10});
+  const auto add_bounded = [&](const std::string& tenant, std::uint64_t number, std::uint32_t weight) {
+    auto p = of(tenant, number);
+    p.weight = weight;
+    REQUIRE(a.add(p, 2).ok());
+  };
+  for (std::uint64_t n = 1; n <= 4; ++n) add_bounded("flood", n, 1);
+  CHECK(take(a) == numbers{1, 2});
+  CHECK(take(a).empty());
+  a.written("flood");
+  CHECK(take(a) == numbers{3});
+  a.done("flood");
+  CHECK(take(a).empty());
+  for (std::uint64_t n = 11; n <= 15; ++n) add_bounded("heavy", n, 2);
+  CHECK(take(a) == numbers{11, 12, 13, 14});
+  add(a, "flood", 5); // alone again: the bound is off, also for what waited
+  CHECK(take(a) == numbers{4, 5});
+}
+
 TEST_CASE("an entry ends at its count, its bytes and its work") {
   admission a(small);
   for (std::uint64_t n = 1; n <= 5; ++n) add(a, "t", n);

@@ -355,8 +355,7 @@ TEST_CASE("every pair of a golden shard is read, and would be written the same")
     if (e->kind != raft::entry_kind::command) continue;
     const auto command = codec::decode_command(e->payload.command.view(), e->payload.bodies);
     REQUIRE(command.ok());
-    codec::command_encoder encoder;
-    CHECK(encoder.encode(*command) == e->payload.command.view());
+    CHECK(codec::encode_command(*command) == e->payload.command.view());
   }
   for (const auto shard : {shard_zero.shard, shard_one.shard}) {
     const auto record = (*s)->get(family::raft_state, keys::raft_state(shard), read_tier::disk);
