@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <ctime>
 #include <utility>
 
 namespace burrow {
@@ -14,9 +15,17 @@ namespace {
 constexpr auto turn_max = std::chrono::microseconds{500};
 /// Whose turn was longer, as that of a replica that gets a snapshot, is with the workers for a while.
 constexpr auto long_turn = std::chrono::milliseconds{2}, long_for = std::chrono::milliseconds{500};
+/// Below this only CPU time counts: on a busy machine the kernel takes the thread away for milliseconds.
+constexpr auto blocked_turn = std::chrono::milliseconds{20};
 constexpr std::size_t messages_a_turn = 300; ///< as in caf_config
 /// With fewer there is no core that has nothing else to do: the log writer has one.
 constexpr std::size_t workers_to_help_min = 3;
+
+std::chrono::nanoseconds cpu_of_thread() {
+  timespec used{};
+  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+  return std::chrono::seconds{used.tv_sec} + std::chrono::nanoseconds{used.tv_nsec};
+}
 
 } // namespace
 
@@ -29,7 +38,7 @@ loop_unit::loop_unit(loop_scheduler& scheduler, boost::asio::io_context& loop, l
 void loop_unit::exec_later(caf::resumable* job) {
   if (is_long(job)) return scheduler_.to_workers(job);
   ready_.push_back(job);
-  turn_soon();
+  if (!in_turn_) turn_soon();
 }
 
 bool loop_unit::offer(caf::resumable* job) {
@@ -82,25 +91,34 @@ bool loop_unit::is_long(const caf::resumable* job) {
   return std::ranges::any_of(long_, [&](const auto& x) { return x.first == job; });
 }
 
-void loop_unit::note_long(const caf::resumable* job) {
-  if (!is_long(job)) long_.emplace_back(job, std::chrono::steady_clock::now() + long_for);
+void loop_unit::note_long(const caf::resumable* job, std::chrono::steady_clock::time_point begun) {
+  const auto now = std::chrono::steady_clock::now();
+  const auto used_at_least = cpu_of_thread() - sampled_cpu_ - (begun - sampled_at_);
+  const bool was_long = used_at_least > long_turn || now - begun > blocked_turn;
+  if (was_long && !is_long(job)) long_.emplace_back(job, now + long_for);
 }
 
 void loop_unit::turn() {
   take_inbox();
   auto now = std::chrono::steady_clock::now();
   const auto end = now + turn_max;
+  if (now - sampled_at_ > long_turn) { // a system call
+    sampled_at_ = now;
+    sampled_cpu_ = cpu_of_thread();
+  }
+  in_turn_ = true;
   while (!ready_.empty() && now < end) {
     auto* const job = ready_.front();
     ready_.pop_front();
     const bool more = job->resume(this, messages_a_turn) == caf::resumable::resume_later;
     const auto begun = std::exchange(now, std::chrono::steady_clock::now());
-    if (now - begun > long_turn) note_long(job);
+    if (now - begun > long_turn) note_long(job, begun);
     if (more)
       exec_later(job);
     else
       caf::intrusive_ptr_release(job);
   }
+  in_turn_ = false;
   if (ready_.empty()) return;
   if (scheduler_.num_workers() >= workers_to_help_min)
     hand_over();

@@ -30,7 +30,9 @@ class loop_unit final : public caf::execution_unit {
   void exec_later(caf::resumable* job) override;
   /// From any thread. False: it is closed.
   [[nodiscard]] bool offer(caf::resumable* job);
-  /// From the loop's thread, before the loop ends: what is here, and what would come, goes to the workers.
+  /// From the loop's thread, outside of any actor: those that are ready run now.
+  void turn();
+  /// From the loop's thread, or when that has ended: what is here, and what would come, goes to the workers.
   void close();
 
   loop_unit* const next; ///< of the scheduler's list
@@ -38,17 +40,20 @@ class loop_unit final : public caf::execution_unit {
  private:
   void turn_soon();
   void take_inbox();
-  void note_long(const caf::resumable* job);
+  /// Of a turn that took long by the clock.
+  void note_long(const caf::resumable* job, std::chrono::steady_clock::time_point begun);
   /// Whether a turn of it has held up the sockets a moment ago.
   [[nodiscard]] bool is_long(const caf::resumable* job);
-  void turn();
   void hand_over();
 
   loop_scheduler& scheduler_;
   boost::asio::io_context& loop_;
   std::deque<caf::resumable*> ready_;
   std::vector<std::pair<const caf::resumable*, std::chrono::steady_clock::time_point>> long_; ///< and until when
-  bool turning_ = false;
+  std::chrono::steady_clock::time_point sampled_at_;
+  std::chrono::nanoseconds sampled_cpu_{0}; ///< of the thread, at that time
+  bool turning_ = false;                    ///< a turn is posted
+  bool in_turn_ = false;
   std::mutex mutex_; ///< guards what follows
   std::vector<caf::resumable*> inbox_;
   bool woken_ = false, open_ = true;

@@ -8,6 +8,7 @@
 #include <boost/asio/dispatch.hpp>
 #include <caf/scoped_actor.hpp>
 #include <caf/send.hpp>
+#include <fmt/compile.h>
 
 #include <ctime>
 #include <random>
@@ -18,14 +19,8 @@ namespace {
 constexpr auto sweep_every = std::chrono::milliseconds{500};
 constexpr unsigned sweeps_a_measure = 20;
 constexpr std::size_t idle_looked_at_max = 64;
-constexpr std::size_t large_bytes = 256 * limits::kib;
-
-bool is_large(const call& one) {
-  if (!one.outcome) return false;
-  std::size_t bytes = 0;
-  for (const auto& body : one.outcome->bodies) bytes += body.size();
-  return bytes > large_bytes;
-}
+/// In one turn of the loop. With less, batches are so small that their syncs cost more than is won.
+constexpr auto answers_for = std::chrono::microseconds{400};
 
 native_options native_of(const gateway_options& options) {
   return {options.zone,
@@ -129,6 +124,7 @@ void io_thread::flush_soon() {
   net::post(io_, [this] {
     flushing_ = false;
     dispatcher_->eq_impl(caf::make_message_id(), nullptr, actors_, std::exchange(outbox_, {}));
+    if (actors_ != nullptr) actors_->turn();
   });
 }
 
@@ -137,14 +133,23 @@ void io_thread::withdraw(call_ptr what) { outbox_.withdraw.push_back(std::move(w
 void io_thread::unclaim(call_ptr what) { outbox_.unclaim.push_back(std::move(what)), flush_soon(); }
 
 void io_thread::deliver(std::vector<call_ptr> done) {
-  for (auto& one : done) {
-    if (!is_large(*one)) {
-      resume(std::move(one));
-    } else {
-      large_.push_back(std::move(one));
-      if (large_.size() == 1) resume_large();
-    }
-  }
+  const bool is_answering = !answers_.empty();
+  answers_.push_front({std::move(done)});
+  if (!is_answering) answer_some();
+}
+
+/// Sockets are read in between, so the log writer has the next batch while this one is answered. Deliveries take turns:
+/// one answer of a quiet queue does not wait for hundreds of a busy one, nor for several of 8 MiB.
+void io_thread::answer_some() {
+  const auto until = std::chrono::steady_clock::now() + answers_for;
+  do {
+    auto next = std::move(answers_.front());
+    answers_.pop_front();
+    auto one = std::move(next.calls[next.answered++]);
+    if (next.answered < next.calls.size()) answers_.push_back(std::move(next));
+    resume(std::move(one));
+  } while (!answers_.empty() && std::chrono::steady_clock::now() < until);
+  if (!answers_.empty()) net::post(io_, [this] { answer_some(); });
 }
 
 void io_thread::resume(call_ptr one) {
@@ -152,16 +157,6 @@ void io_thread::resume(call_ptr one) {
     std::exchange(one->resume, nullptr)->go();
   else
     unclaim(std::move(one)); // its client went while this was on the way here
-}
-
-/// One in each turn of the loop: an answer of 8 MiB takes as long as a thousand small ones, which go on in between.
-void io_thread::resume_large() {
-  net::post(io_, [this] {
-    auto one = std::move(large_.front());
-    large_.pop_front();
-    resume(std::move(one));
-    if (!large_.empty()) resume_large();
-  });
 }
 
 std::vector<std::shared_ptr<connection>> io_thread::all() const {
@@ -253,10 +248,8 @@ std::string_view io_thread::date() {
 
 std::string io_thread::new_request_id() {
   // Unique is enough: the prefix tells threads and starts apart.
-  char text[40];
-  const auto n = std::snprintf(text, sizeof text, "%08x%08x", static_cast<unsigned>(id_prefix_ >> 32),
-                               static_cast<unsigned>(id_prefix_ + ++id_next_));
-  return {text, static_cast<std::size_t>(n)};
+  return fmt::format(FMT_COMPILE("{:08x}{:08x}"), id_prefix_ >> 32,
+                     static_cast<std::uint32_t>(id_prefix_ + ++id_next_));
 }
 
 } // namespace burrow

@@ -106,7 +106,7 @@ private:
   void flush_soon();
   void deliver(std::vector<call_ptr> done);
   void resume(call_ptr one);
-  void resume_large();
+  void answer_some();
   void sweep();
   void measure_files();
   void refresh_certificate();
@@ -128,7 +128,11 @@ private:
   refusal_pace refusals_;
   caf::actor dispatcher_;
   dispatcher_work outbox_;
-  std::deque<call_ptr> large_; ///< done, and more work to answer than others may wait for
+  struct delivery {
+    std::vector<call_ptr> calls;
+    std::size_t answered = 0;
+  };
+  std::deque<delivery> answers_; ///< with calls that are not answered yet
   bool flushing_ = false, stopping_ = false;
   std::string date_;
   std::int64_t date_at_ = 0;

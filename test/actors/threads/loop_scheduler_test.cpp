@@ -102,11 +102,28 @@ TEST_CASE("an actor runs on the loop that woke it, and stays there until the loo
 
 TEST_CASE("an actor whose turns are long leaves the loop to its sockets") {
   loop_world w(2);
-  const auto teller = spawn_teller(w.system, 5ms);
+  const auto teller = spawn_teller(w.system, 10ms);
   REQUIRE(gets_to_loop(w, teller));
   int elsewhere = 0;
   for (int i = 0; i < 20; ++i) elsewhere += ask_from(w, teller, true) != w.thread.get_id() ? 1 : 0;
   CHECK(elsewhere > 15);
+}
+
+TEST_CASE("a turn in which the thread did not run for a moment is no long one") {
+  loop_world w(2);
+  const auto sleeper = w.system.spawn([]() -> caf::behavior {
+    return {[](const answer& out) {
+      std::this_thread::sleep_for(3ms);
+      out->set_value(std::this_thread::get_id());
+    }};
+  });
+  int stayed = 0;
+  for (int i = 0; i < 10; ++i) {
+    REQUIRE(gets_to_loop(w, sleeper));
+    await_turn(w);
+    stayed += ask_from(w, sleeper, true) == w.thread.get_id() ? 1 : 0;
+  }
+  CHECK(stayed > 5);
 }
 
 TEST_CASE("a loop that ends under load loses no message") {
