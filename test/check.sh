@@ -177,8 +177,10 @@ part_node() {
   for script in test/conformance/*/run; do
     if [ -x "$script" ]; then nodes "conformance $(basename "$(dirname "$script")")" 300 "$script"; fi
   done
-  # Its packages come from the npm registry, which a machine may not reach.
-  if [ -n "$full" ]; then nodes "SQS from JavaScript" 300 test/conformance/sqs/run --only javascript; fi
+  # Its packages come from the npm registry, which a machine need not reach.
+  if timeout 20 npm view @aws-sdk/client-sqs version >/dev/null 2>&1; then
+    nodes "SQS from JavaScript" 300 test/conformance/sqs/run --only javascript
+  else echo "-- SQS from JavaScript: no npm, or no registry"; fi
   for script in test/conformance/native-smoke ../shared/conformance/native-smoke; do
     if [ -f "$script" ]; then
       nodes "native smoke" 180 python3 test/support/with_node.py python3 "$script" URL

@@ -27,6 +27,15 @@ bool is_json(const http_request& request) {
          (!request.field("x-amz-target").empty() && !is_form(request));
 }
 
+/// Of a refused request, whose form is not worth parsing and may not have been read.
+bool may_be_receive(const http_request& request) {
+  if (is_json(request)) return request.field("x-amz-target").ends_with(".ReceiveMessage");
+  const auto says = [&](std::string_view text) {
+    return request.query.find(text) != text.npos || request.body.find(text) != text.npos;
+  };
+  return says("Action=ReceiveMessage") || !says("Action=");
+}
+
 /// The access key id of a signature, for show.
 std::string signer_of(const http_request& request) {
   const auto text = request.field("authorization");
@@ -173,7 +182,10 @@ http_response dialect_sqs::finish(const http_request& request, const plan& made,
 }
 
 http_response dialect_sqs::refuse(const http_request& request, const problem& why) const {
-  return refused(refusal_of(why), !is_json(request), request.request_id);
+  auto told = refusal_of(why);
+  // A 403 to a receive ends a Celery worker (proto/api/sqs.md section 5.5).
+  if (told.why == fault::throttled && may_be_receive(request)) told.why = fault::unavailable;
+  return refused(told, !is_json(request), request.request_id);
 }
 
 std::unique_ptr<request_signature> dialect_sqs::signature_of(const http_request& head) const {

@@ -262,3 +262,28 @@ def a_large_message(sqs):
     eq(sqs.send(body)['MD5OfMessageBody'], hashlib.md5(body.encode()).hexdigest())
     eq(sqs.receive()[0]['Body'], body)
     sqs.refused('SendMessage', 400, 'InvalidParameterValue', '1048576', QueueUrl=sqs.queue, MessageBody=body + 'x')
+
+
+@check
+def every_allowed_character(sqs):
+    """In bodies of 1 MiB, each sent by one protocol and received by the other."""
+    allowed = [9, 10, 13, *range(0x20, 0xD800), *range(0xE000, 0xFFFE), *range(0x10000, 0x110000)]
+    for at in range(0, len(allowed), 1 << 18):
+        body = ''.join(map(chr, allowed[at:at + (1 << 18)]))
+        body += 'x' * ((1 << 20) - len(body.encode()))
+        sqs.send(body)
+        that(sqs.form('ReceiveMessage', QueueUrl=sqs.queue).findtext('.//Body') == body, f'XML, from {at} on')
+        sqs.form('SendMessage', QueueUrl=sqs.queue, MessageBody=body)
+        that(sqs.receive()[0]['Body'] == body, f'JSON, from {at} on')
+
+
+@check
+def a_queue_ends_under_a_long_poll(sqs):
+    url, other, got = sqs.queue, Sqs(sqs.port), []
+    thread = threading.Thread(target=lambda: got.append(other.receive(url, WaitTimeSeconds=3)))
+    thread.start()
+    sqs.until(lambda: sqs.client.call('GET', f'/v1.0/default/{sqs.name}/~stats').json()['waiters'], 10, 'it waits')
+    sqs.json('DeleteQueue', QueueUrl=url)
+    thread.join(10)
+    eq(got, [[]])
+    other.refused('ReceiveMessage', 400, NO_QUEUE, QueueUrl=url)

@@ -36,17 +36,22 @@ class World:
             raise RuntimeError(f'{words}: {done.stderr}')
         return json.loads(done.stdout or '{}')
 
-    def signed(self, key, action, members, secret=None, unsigned=()):
-        """Header fields and body of a JSON request."""
+    def signed(self, key, action, members, secret=None, unsigned=(), ahead=0):
+        """Header fields and body of a JSON request, by a clock that is so many seconds `ahead`."""
         from botocore.auth import SigV4Auth
         from botocore.awsrequest import AWSRequest
         from botocore.credentials import Credentials
+
+        class Signer(SigV4Auth):
+            def _modify_request_before_signing(self, request):
+                request.context['timestamp'] = time.strftime('%Y%m%dT%H%M%SZ', time.gmtime(time.time() + ahead))
+                super()._modify_request_before_signing(request)
         body = json.dumps(members)
         headers = {'Content-Type': 'application/x-amz-json-1.0', 'X-Amz-Target': 'AmazonSQS.' + action,
                    'Host': self.host}
         request = AWSRequest('POST', f'http://{self.host}/', data=body,
                              headers={k: v for k, v in headers.items() if k not in unsigned})
-        SigV4Auth(Credentials(key['id'], secret or key['secret']), 'sqs', 'us-east-1').add_auth(request)
+        Signer(Credentials(key['id'], secret or key['secret']), 'sqs', 'us-east-1').add_auth(request)
         return {**headers, **dict(request.headers.items())}, body
 
     def ask(self, key, action, **members):
@@ -88,6 +93,10 @@ def who_signs(checks, w):
     for name, field in changed.items():
         cases[name] = w.send({**headers, **field}, body), (403, 'SignatureDoesNotMatch')
     cases['another body'] = w.send(headers, body.replace('orders', 'bills!')), (403, 'SignatureDoesNotMatch')
+    for minutes in (-16, -14, 14, 16):
+        got = w.send(*w.signed(owner, 'GetQueueAttributes', {'QueueUrl': 'orders'}, ahead=60 * minutes))
+        wanted = (403, 'SignatureDoesNotMatch') if abs(minutes) > 15 else (200, {})
+        cases[f'a clock {minutes} minutes off'] = got, wanted
     cases['as it was signed'] = w.send(headers, body), (200, {})
     for name, (got, wanted) in cases.items():
         checks.check(f'signed: {name}', got == wanted, f'{got}, not {wanted}')
