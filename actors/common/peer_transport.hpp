@@ -14,6 +14,10 @@
 #include <string>
 #include <string_view>
 
+namespace boost::asio {
+class io_context;
+}
+
 namespace burrow {
 
 /// Numbers are on the wire.
@@ -68,6 +72,8 @@ public:
   virtual void ask(std::string host, std::uint16_t port, std::string question,
                    std::function<void(result<std::string>)> done) = 0;
   [[nodiscard]] virtual std::uint16_t port() const = 0;
+  /// The event loop that calls the sinks; null if there is none.
+  [[nodiscard]] virtual boost::asio::io_context* loop() { return nullptr; }
   virtual void stop() = 0;
 };
 

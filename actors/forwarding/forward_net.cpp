@@ -26,7 +26,7 @@ void forward_net::serve_by(caf::actor who) {
   server_ = std::move(who);
 }
 
-void forward_net::received(node_id from, std::string bytes) {
+void forward_net::received(node_id from, std::string bytes, caf::execution_unit* here) {
   const auto port = port_told(bytes);
   caf::actor to;
   {
@@ -35,7 +35,7 @@ void forward_net::received(node_id from, std::string bytes) {
       to = server_;
     else if (const auto found = ports_.find(*port); found != ports_.end()) to = found->second;
   }
-  if (to) caf::anon_send(to, forward_in{from, std::move(bytes)});
+  if (to) to->eq_impl(caf::make_message_id(), nullptr, here, forward_in{from, std::move(bytes)});
 }
 
 void forward_net::lost(node_id peer, bool link) {

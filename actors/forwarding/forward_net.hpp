@@ -52,8 +52,8 @@ public:
   /// How this node's replica of a shard, if there is one, is asked to see to it that there is a leader. Any thread;
   /// said once, before anybody asks.
   void wake_by(std::function<void(shard_id)> how) { wake_ = std::move(how); }
-  /// For the peer transport's sink: a frame of kind forward came.
-  void received(node_id from, std::string bytes);
+  /// For the peer transport's sink: a frame of kind forward came. Its actor runs on `here`, if that is given.
+  void received(node_id from, std::string bytes, caf::execution_unit* here = nullptr);
   /// For the sink and for membership: its stream ended (`link`), or it is suspect or dead.
   void lost(node_id peer, bool link);
 

@@ -318,8 +318,9 @@ std::vector<node_seen> nodes_in(const std::map<node_id, node_seen>& seen) {
   return out;
 }
 
-caf::actor spawn_placement_actor(caf::actor_system& system, placement_options options) {
-  return system.spawn(run_shell<placement_shell, placement_options>, std::move(options));
+caf::actor spawn_placement_actor(caf::actor_system& system, placement_options options, bool detached) {
+  return detached ? system.spawn<caf::detached>(run_shell<placement_shell, placement_options>, std::move(options))
+                  : system.spawn(run_shell<placement_shell, placement_options>, std::move(options));
 }
 
 } // namespace burrow

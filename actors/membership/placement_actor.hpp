@@ -95,7 +95,9 @@ struct operator_answer {
 
 /// Understands the above, control_order_said (of kind admin.proto), members_changed, node_status, replicas,
 /// shard_results and stop_atom.
-[[nodiscard]] caf::actor spawn_placement_actor(caf::actor_system& system, placement_options options);
+/// `detached`: on a thread of its own, where `keep` waits for a disk.
+[[nodiscard]] caf::actor spawn_placement_actor(caf::actor_system& system, placement_options options,
+                                               bool detached = false);
 
 } // namespace burrow
 

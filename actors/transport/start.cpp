@@ -61,6 +61,7 @@ public:
   }
 
   [[nodiscard]] std::uint16_t port() const override { return core_.port(); }
+  [[nodiscard]] boost::asio::io_context* loop() override { return &core_.io(); }
 
   void stop() override {
     {

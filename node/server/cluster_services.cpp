@@ -1,6 +1,7 @@
 #include "node/server/cluster_services.hpp"
 
 #include "actors/common/cluster_metrics.hpp"
+#include "actors/common/loop_scheduler.hpp"
 #include "actors/forwarding/shard_calls.hpp"
 #include "actors/identity/rates_actor.hpp"
 #include "actors/membership/membership_actor.hpp"
@@ -218,7 +219,9 @@ result<void> cluster_services::start(caf::actor_system& system, const caf::actor
   o.news = news_;
   o.status = std::move(status);
   o.lost = [net = net_](node_id peer) { net->lost(peer, false); };
-  placement_ = spawn_placement_actor(system, std::move(o));
+  placement_ = spawn_placement_actor(system, std::move(o), true);
+  on_transport_ = &loop_scheduler::of(system)->add(*transport_->loop());
+  targets_->run_on(on_transport_);
   targets_->actors(net_, membership_, control_);
   start_looks(system, std::move(identities), std::move(rates));
   caf::anon_send(control_, control_sinks{membership_, looks_});
@@ -360,6 +363,7 @@ void cluster_services::stop() {
     *one = nullptr;
   }
   if (transport_) transport_->stop();
+  if (on_transport_ != nullptr) std::exchange(on_transport_, nullptr)->close();
 }
 
 } // namespace burrow

@@ -19,6 +19,7 @@
 
 namespace burrow {
 
+class loop_unit;
 class transport_targets;
 
 class cluster_services {
@@ -82,6 +83,7 @@ private:
   std::shared_ptr<transport_targets> targets_;
   std::shared_ptr<join_handler> joins_;
   std::shared_ptr<peer_transport> transport_;
+  loop_unit* on_transport_ = nullptr; ///< the actors on its thread
   std::shared_ptr<leaders> table_;
   std::shared_ptr<forward_net> net_;
   codec::node_record identity_;

@@ -26,11 +26,12 @@ void transport_targets::received(frame_received f) {
   switch (f.kind) {
     case frame_kind::replica:
     case frame_kind::bulk: {
-      if (auto to = replica(f.shard)) caf::anon_send(to, peer_said{f.from, std::move(f.bytes)});
+      if (auto to = replica(f.shard))
+        to->eq_impl(caf::make_message_id(), nullptr, unit_, peer_said{f.from, std::move(f.bytes)});
       return;
     }
     case frame_kind::forward: {
-      if (auto net = this->net()) net->received(f.from, std::move(f.bytes));
+      if (auto net = this->net()) net->received(f.from, std::move(f.bytes), unit_);
       return;
     }
     case frame_kind::probe: {

@@ -6,6 +6,7 @@
 
 #include <caf/actor.hpp>
 
+#include <atomic>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -21,6 +22,9 @@ public:
   void replicas(std::vector<caf::actor> all);
   /// From now on these; they are told at once who is linked.
   void actors(std::shared_ptr<forward_net> net, caf::actor membership, caf::actor control);
+  /// Replicas and forwarding take their turns on the transport's thread, whose unit this is. Membership does not: it
+  /// must not wait behind them.
+  void run_on(caf::execution_unit* unit) { unit_ = unit; }
 
   void received(frame_received f);
   void link(const peer_link& l);
@@ -32,6 +36,7 @@ private:
   [[nodiscard]] caf::actor membership();
   void tell(const peer_link& l) const;
 
+  std::atomic<caf::execution_unit*> unit_{nullptr};
   std::mutex mutex_; // taken for each frame, for a few instructions
   std::vector<caf::actor> replicas_;
   std::shared_ptr<forward_net> net_;
