@@ -100,7 +100,7 @@ void take_behind(std::size_t blocked) {
   take one;
   one.hide = std::chrono::hours(1);
   m.run({of(one)});
-  m.send(10'000, 1000);
+  m.send(10'000, 10'000); // none is acknowledged, so each needs a group of its own
   m.state.gets = m.state.scans = 0;
   const double took = m.time([&] {
     for (int n = 0; n < 1000; ++n) m.claim();

@@ -64,9 +64,10 @@ def load(servers, senders, seconds, target=None, **more):
 
 
 def warm(senders, **more):
-    """A workload that is measured after a second of the same."""
+    """A workload that is measured after some of the same: in a new cluster unused shards fall asleep after 5 s."""
     def run(servers, seconds):
-        load(servers, senders, 1, **more)
+        # RabbitMQ has a queue for this: it loses the last acknowledgements of a connection that closes.
+        load(servers, senders, 1 if servers.size == 1 else 6, servers.targets[-1], **more)
         return load(servers, senders, seconds, **more)
     return run
 
