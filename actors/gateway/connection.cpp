@@ -322,6 +322,10 @@ connection::task<void> connection::ask_elsewhere() {
 }
 
 connection::task<bool> connection::ask_dialect() {
+  while (signature_ && signature_->hash_some(request_)) {
+    co_await net::post(home_.io(), use);
+    if (closed_) co_return false;
+  }
   if (signature_ && !know_signer()) co_return true;
   call_ = std::make_shared<call>();
   call_->made = dialect().begin(request_);

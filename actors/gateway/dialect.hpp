@@ -69,6 +69,8 @@ struct body_rule {
 class request_signature {
  public:
   virtual ~request_signature() = default;
+  /// Does a part of check()'s work on a large body. False: little is left.
+  [[nodiscard]] virtual bool hash_some(const http_request& request) = 0;
   /// Whether the key's `secret` has signed the request, all of which is there. `owner` stands for the secret as long as
   /// it lives: another one has another owner.
   virtual void check(const http_request& request, std::string_view secret, std::shared_ptr<const void> owner) = 0;

@@ -1,5 +1,7 @@
 #include "actors/gateway/sqs/dialect_sqs.hpp"
 
+#include "actors/gateway/sqs/body_hasher.hpp"
+
 #include <algorithm>
 
 namespace burrow::sqs {
@@ -60,6 +62,11 @@ class sigv4_signature final : public request_signature {
     }
   }
 
+  bool hash_some(const http_request& request) override {
+    if (request.body.size() <= body_hasher::slice_bytes) return false;
+    given_.body_hash = hasher_.next(request.body);
+    return given_.body_hash.empty();
+  }
   void check(const http_request& request, std::string_view secret, std::shared_ptr<const void> owner) override {
     if (auto wrong = by_.check(request, given_, secret, std::move(owner))) refuse(std::move(*wrong));
   }
@@ -83,6 +90,7 @@ class sigv4_signature final : public request_signature {
 
   const signature_checker& by_;
   signature given_;
+  body_hasher hasher_;
   refusal refusal_;
 };
 

@@ -344,7 +344,8 @@ struct signature_checker::state {
     text += with.headers;
     text += '\n';
     const auto begin = text.size();
-    append_hex(text, hash(request.body));
+    text += with.body_hash;
+    if (with.body_hash.empty()) append_hex(text, hash(request.body));
     const auto said = request.field("x-amz-content-sha256");
     if (!said.empty() && said != std::string_view{text}.substr(begin)) return false;
     const auto whole = hash(text);

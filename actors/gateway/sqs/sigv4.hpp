@@ -21,6 +21,7 @@ struct signature {
   std::string headers;              ///< names of the signed ones, as given
   std::string digits;
   std::int64_t expires_s = 0; ///< of a presigned URL; 0: the signature is in a header field
+  std::string body_hash;      ///< by a body_hasher, never from the request; empty: the check makes it
 };
 /// Refuses what no secret could make good, too: no body is read for it.
 [[nodiscard]] std::variant<signature, refusal> read_signature(const http_request& head);

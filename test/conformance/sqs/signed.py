@@ -98,6 +98,12 @@ def who_signs(checks, w):
         wanted = (403, 'SignatureDoesNotMatch') if abs(minutes) > 15 else (200, {})
         cases[f'a clock {minutes} minutes off'] = got, wanted
     cases['as it was signed'] = w.send(headers, body), (200, {})
+    for size in (32768, 32769, 65536, 1000000):  # hashed in slices of 32 KiB
+        members = {'QueueUrl': 'orders', 'Padding': ''}
+        members['Padding'] = 'x' * (size - len(json.dumps(members)))
+        headers, body = w.signed(owner, 'GetQueueAttributes', members)
+        cases[f'{size} bytes'] = w.send(headers, body), (200, {})
+        cases[f'{size} bytes, the last one changed'] = w.send(headers, body[:-1] + ' '), (403, 'SignatureDoesNotMatch')
     for name, (got, wanted) in cases.items():
         checks.check(f'signed: {name}', got == wanted, f'{got}, not {wanted}')
 
