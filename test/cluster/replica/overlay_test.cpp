@@ -91,6 +91,11 @@ struct bench {
     r.from = chance.chance(200) ? "\x02" : any_key();
     r.to = chance.chance(200) ? "zzz" : any_key();
     r.order = chance.chance(500) ? direction::ascending : direction::descending;
+    if (!queue::key::series_of(r.from).empty() && chance.chance(700)) { // as a take does, through the scan cache
+      r.to = r.from;
+      r.to.back() = static_cast<char>(chance.between(4, 9));
+      r.order = direction::ascending;
+    }
     r.items_max = chance.between(1, 8);
     const auto page = look([&](state_view& v) { return v.scan(r); });
     std::vector<std::pair<std::string, std::string>> all;
@@ -116,7 +121,7 @@ TEST_CASE("overlay and store together read like one map") {
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {
     CAPTURE(seed);
     bench b(seed);
-    for (int step = 0; step < 100; ++step) {
+    for (int step = 0; step < 200; ++step) {
       b.change();
       if (b.chance.chance(300)) b.write();
       if (b.chance.chance(300)) b.above.retire({});
