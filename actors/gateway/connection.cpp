@@ -323,7 +323,7 @@ connection::task<void> connection::ask_elsewhere() {
 
 connection::task<bool> connection::ask_dialect() {
   while (signature_ && signature_->hash_some(request_)) {
-    co_await net::post(home_.io(), use);
+    co_await suspend([this](std::unique_ptr<resumer> resume) { home_.yield(std::move(resume)); });
     if (closed_) co_return false;
   }
   if (signature_ && !know_signer()) co_return true;

@@ -159,6 +159,19 @@ void io_thread::resume(call_ptr one) {
     unclaim(std::move(one)); // its client went while this was on the way here
 }
 
+void io_thread::yield(std::unique_ptr<resumer> who) {
+  yielded_.push_back(std::move(who));
+  if (yielded_.size() == 1) resume_yielded();
+}
+
+void io_thread::resume_yielded() {
+  net::post(io_, [this] {
+    yielded_.front()->go(); // it stays in line meanwhile, so that a yield() from there posts nothing
+    yielded_.pop_front();
+    if (!yielded_.empty()) resume_yielded();
+  });
+}
+
 std::vector<std::shared_ptr<connection>> io_thread::all() const {
   std::vector<std::shared_ptr<connection>> out;
   out.reserve(connections_.size());

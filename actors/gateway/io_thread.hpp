@@ -84,6 +84,8 @@ public:
   void submit(call_ptr what);
   void withdraw(call_ptr what);
   void unclaim(call_ptr what);
+  /// For long work in slices: of all who wait here, one goes on in each turn of the loop.
+  void yield(std::unique_ptr<resumer> who);
   void forget(connection* one);
   /// Connections that may be closed when there are too many: those without a request, the one idle for longest first.
   [[nodiscard]] std::list<connection*>& idle() { return idle_; }
@@ -107,6 +109,7 @@ private:
   void deliver(std::vector<call_ptr> done);
   void resume(call_ptr one);
   void answer_some();
+  void resume_yielded();
   void sweep();
   void measure_files();
   void refresh_certificate();
@@ -133,6 +136,7 @@ private:
     std::size_t answered = 0;
   };
   std::deque<delivery> answers_; ///< with calls that are not answered yet
+  std::deque<std::unique_ptr<resumer>> yielded_;
   bool flushing_ = false, stopping_ = false;
   std::string date_;
   std::int64_t date_at_ = 0;
