@@ -5,6 +5,7 @@
 #include "cluster/storage/keys.hpp"
 
 #include <algorithm>
+#include <set>
 
 namespace burrow::test {
 
@@ -32,6 +33,7 @@ struct moves_world::host {
   std::optional<duration> timer;
   map_view state; ///< as its log on disk makes it
   log_index followed;
+  std::set<correlation_id> calls_made; ///< over all its starts
   instant time;
   std::map<correlation_id, std::pair<shard_id, correlation_id>> callers; ///< ours to a caller's; shard 0: a client
 };
@@ -155,7 +157,9 @@ void moves_world::carry_out(host& h) {
     } else if (auto* const c = std::get_if<call_effect>(&effect)) {
       ++calls;
       step = true;
-      std::visit([&](auto& what) { send({h.shard, c->to, what.from, std::move(what), {}}); }, c->what);
+      const auto call = std::visit([](const auto& what) { return what.from; }, c->what);
+      if (!h.calls_made.insert(call).second) found_.add("calls", "a number is used again: a late answer would fit");
+      std::visit([&](auto& what) { send({h.shard, c->to, call, std::move(what), {}}); }, c->what);
     } else if (const auto* const t = std::get_if<timer_effect>(&effect)) {
       h.timer = t->steady;
     }
