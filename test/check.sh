@@ -234,7 +234,8 @@ part_asan() {
   # shellcheck disable=SC2046,SC2086
   step "asan build" 1500 deploy/build asan $(ninja_targets asan $asan_suites burrow_fuzz) || return
   sanitizers
-  for name in $asan_suites; do program asan "$name" 800; done
+  # The limit is for a hang: on a slow machine the unit suite takes a quarter of an hour.
+  for name in $asan_suites; do program asan "$name" 1500; done
 }
 
 # fuzz TARGET SECONDS: new inputs land outside the source tree; whoever wants to keep one moves it into test/fuzz/corpus/.
