@@ -58,7 +58,10 @@ if(TARGET burrow_unit)
   # These open the inner namespace, where a class has its name.
   list(FILTER sources EXCLUDE REGEX "/(raft/(log|paper)|membership/[a-z]*)_test\\.cpp$")
   foreach(source ${sources})
+    # The name of a group is in that of its source: with the checkout's path, no other checkout finds it in the cache.
     cmake_path(GET source PARENT_PATH folder)
+    cmake_path(RELATIVE_PATH folder)
+    string(MAKE_C_IDENTIFIER ${folder} folder)
     set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${folder})
   endforeach()
   set_target_properties(burrow_unit PROPERTIES UNITY_BUILD_MODE GROUP)
