@@ -26,6 +26,14 @@ burrow_library(burrow_checkers SOURCES ${checker_sources} LINK burrow_raft burro
 burrow_library(burrow_sim_world SOURCES ${sim_sources} LINK burrow_checkers burrow_raft burrow_replica)
 burrow_library(burrow_rocks SOURCES ${rocks_sources} LINK burrow_storage rocksdb::rocksdb xxhash::xxhash)
 
+# A fuzzer learns the bytes of a format from comparisons, at the price of a call for each. These get what is decoded
+# already, and the sanitized suites spend their time in them. Their branches are still counted.
+if(BURROW_FUZZ)
+  foreach(room queue raft replica membership placement checkers sim_world)
+    target_compile_options(burrow_${room} PRIVATE -fno-sanitize-coverage=trace-cmp,indirect-calls,stack-depth)
+  endforeach()
+endif()
+
 add_library(burrow_cluster INTERFACE)
 target_link_libraries(burrow_cluster INTERFACE
   burrow_replica burrow_codec burrow_raft burrow_queue burrow_storage burrow_placement burrow_membership burrow_identity

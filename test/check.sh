@@ -40,21 +40,38 @@ counts() {
     END { print p + 0, q + 0, s + 0 }'
 }
 
+# logged NAME SECONDS COMMAND...: runs it under a time limit; keeps its output and its exit status.
+logged() {
+  local log=$logs/${1//[ \/]/_}.log
+  timeout --kill-after=20 "$2" "${@:3}" >"$log" 2>&1
+  echo $? >"$log.status"
+}
+
+# beside COMMAND...: runs it in the background, as soon as a core is free. `wait` for all of them.
+beside() {
+  [ "$(jobs -rp | wc -l)" -lt "$(nproc)" ] || wait -n
+  "$@" &
+}
+
 # suite NAME SECONDS COMMAND...: runs it under a time limit and adds up what it counted.
 suite() {
+  echo "-- $1"
+  logged "$@"
+  add_up "$1" "$2"
+}
+
+# add_up NAME SECONDS: of a suite that was logged.
+add_up() {
   local name=$1 limit=$2 log=$logs/${1//[ \/]/_}.log p f s status
-  shift 2
-  echo "-- $name"
-  timeout --kill-after=20 "$limit" "$@" >"$log" 2>&1
-  status=$?
+  status=$(cat "$log.status")
   read -r p f s < <(counts "$log")
   passed=$((passed + p)) failed=$((failed + f)) skipped=$((skipped + s))
   [ "$s" = 0 ] || grep '^skipped: ' "$log"
-  if [ $status = 0 ] && [ "$f" = 0 ] && [ "$p" -gt 0 ]; then return 0; fi
+  if [ "$status" = 0 ] && [ "$f" = 0 ] && [ "$p" -gt 0 ]; then return 0; fi
   if [ "$f" = 0 ]; then failed=$((failed + 1)); fi
   failures+=("$name")
   tail -n 60 "$log"
-  if [ $status = 124 ]; then echo "FAIL $name: not done after $limit s (all of it: $log)"
+  if [ "$status" = 124 ]; then echo "FAIL $name: not done after $limit s (all of it: $log)"
   else echo "FAIL $name: exit status $status (all of it: $log)"; fi
   return 1
 }
@@ -85,6 +102,24 @@ program() {
   if [ -x "build/$1/test/$2" ]; then suite "$1 $2" "$3" "build/$1/test/$2" --no-colors=1; else absent "$2 ($1)"; fi
 }
 
+# sliced TREE SECONDS NAME...: suites that no real clock hurries, on all cores. Each is cut into slices of test cases.
+sliced() {
+  local tree=$1 limit=$2 name cases first size slices=()
+  echo "-- $tree ${*:3}"
+  for name in "${@:3}"; do
+    cases=$("build/$tree/test/$name" --no-colors=1 --count | sed -n 's/.*passing the current filters: //p')
+    [ "${cases:-0}" -gt 0 ] || { fail "$tree $name: no test cases"; continue; }
+    size=$((cases / 12 + 1))
+    for ((first = 1; first <= cases; first += size)); do
+      slices+=("$tree $name from $first")
+      beside logged "${slices[-1]}" "$limit" "build/$tree/test/$name" --no-colors=1 --duration=1 --first=$first \
+        --last=$((first + size - 1))
+    done
+  done
+  wait
+  for name in "${slices[@]}"; do add_up "$name" "$limit"; done
+}
+
 # A suite without sources is not there yet, which is no failure; one whose build failed has failed already.
 absent() { echo "-- $1: no sources"; }
 
@@ -113,8 +148,8 @@ part_release() { step "release build" 1500 deploy/build release; }
 
 part_suites() {
   local name
-  for name in burrow_unit burrow_storage_test burrow_actor_test burrow_gateway_test burrow_transport_test \
-    burrow_threads_test burrow_node_test; do
+  sliced release 300 burrow_unit burrow_actor_test
+  for name in burrow_storage_test burrow_gateway_test burrow_transport_test burrow_threads_test burrow_node_test; do
     program release "$name" 300
   done
 }
@@ -234,8 +269,8 @@ part_asan() {
   # shellcheck disable=SC2046,SC2086
   step "asan build" 1500 deploy/build asan $(ninja_targets asan $asan_suites burrow_fuzz) || return
   sanitizers
-  # The limit is for a hang: on a slow machine the unit suite takes a quarter of an hour.
-  for name in $asan_suites; do program asan "$name" 1500; done
+  sliced asan 900 burrow_unit burrow_storage_test burrow_actor_test
+  for name in burrow_gateway_test burrow_threads_test burrow_transport_test; do program asan "$name" 900; done
 }
 
 # fuzz TARGET SECONDS: new inputs land outside the source tree; whoever wants to keep one moves it into test/fuzz/corpus/.
@@ -248,15 +283,13 @@ fuzz() {
   echo $? >"$logs/run_$name.status"
 }
 
-# As many at a time as there are cores.
 part_fuzz() {
   local target name seconds=10
   [ -n "$full" ] && seconds=600
   sanitizers
   for target in build/asan/test/fuzz_*; do
     [ -x "$target" ] || continue
-    [ "$(jobs -rp | wc -l)" -lt "$(nproc)" ] || wait -n
-    fuzz "$(basename "$target")" $seconds &
+    beside fuzz "$(basename "$target")" $seconds
   done
   wait
   for target in build/asan/test/fuzz_*; do
