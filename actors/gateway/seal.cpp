@@ -1,13 +1,11 @@
 #include "actors/gateway/seal.hpp"
 
 #include "actors/gateway/base64.hpp"
+#include "actors/gateway/hmac.hpp"
 #include "cluster/base/assert.hpp"
 #include "cluster/base/bytes.hpp"
 
-#include <openssl/core_names.h>
 #include <openssl/crypto.h>
-#include <openssl/evp.h>
-#include <openssl/params.h>
 
 #include <array>
 
@@ -17,30 +15,12 @@ namespace {
 constexpr std::size_t mac_bytes = 16;
 using mac = std::array<unsigned char, mac_bytes>;
 
-struct context_free {
-  void operator()(EVP_MAC_CTX* c) const { EVP_MAC_CTX_free(c); }
-};
-using mac_context = std::unique_ptr<EVP_MAC_CTX, context_free>;
-
-mac_context mac_context_of(const seal_key& key) {
-  EVP_MAC* hmac = EVP_MAC_fetch(nullptr, "HMAC", nullptr);
-  BURROW_ASSERT(hmac != nullptr);
-  mac_context made{EVP_MAC_CTX_new(hmac)};
-  EVP_MAC_free(hmac);
-  char digest[] = "SHA256";
-  const OSSL_PARAM parameters[] = {OSSL_PARAM_construct_utf8_string(OSSL_MAC_PARAM_DIGEST, digest, 0),
-                                   OSSL_PARAM_construct_end()};
-  const auto* bytes = reinterpret_cast<const unsigned char*>(key.bytes.data());
-  BURROW_ASSERT(made && EVP_MAC_init(made.get(), bytes, key.bytes.size(), parameters) == 1);
-  return made;
-}
-
 } // namespace
 
 struct sealer::keys {
   struct one {
     std::uint32_t number;
-    mac_context made;
+    hmac_sha256 made;
   };
   std::vector<one> all;
 
@@ -51,13 +31,7 @@ struct sealer::keys {
     return nullptr;
   }
   static mac sign(const one& key, std::string_view bytes) {
-    std::array<unsigned char, 32> whole{};
-    std::size_t size = 0;
-    const auto* in = reinterpret_cast<const unsigned char*>(bytes.data());
-    const bool ok = EVP_MAC_init(key.made.get(), nullptr, 0, nullptr) == 1 &&
-                    EVP_MAC_update(key.made.get(), in, bytes.size()) == 1 &&
-                    EVP_MAC_final(key.made.get(), whole.data(), &size, whole.size()) == 1;
-    BURROW_ASSERT(ok && size == whole.size());
+    const auto whole = key.made.of(bytes);
     mac half{};
     std::copy_n(whole.begin(), mac_bytes, half.begin());
     return half;
@@ -72,6 +46,7 @@ constexpr std::uint8_t cursor_lifo = 1, cursor_priority = 2;
 /// What the MAC covers: the payload, and what it is bound to but does not carry.
 std::string bound(std::uint8_t kind, std::string_view tenant, std::string_view queue, std::string_view payload) {
   std::string out;
+  out.reserve(8 + tenant.size() + queue.size() + payload.size());
   byte_writer to{out};
   to.u8(kind);
   to.sized(tenant);
@@ -86,7 +61,7 @@ sealer::sealer(const std::vector<seal_key>& given, life_of lives)
     : keys_(std::make_unique<keys>())
     , lives_(std::move(lives)) {
   BURROW_ASSERT(!given.empty());
-  for (const auto& k : given) keys_->all.push_back({k.number, mac_context_of(k)});
+  for (const auto& k : given) keys_->all.push_back({k.number, hmac_sha256{k.bytes}});
 }
 sealer::~sealer() = default;
 
@@ -100,6 +75,7 @@ std::string sealer::owner(std::string_view tenant) const {
 std::string sealer::sealed(kind what, std::string_view tenant, std::string_view queue, std::string_view payload) const {
   const auto& key = keys_->all.back();
   std::string bytes;
+  bytes.reserve(8 + payload.size() + mac_bytes);
   byte_writer to{bytes};
   to.varint(key.number);
   to.raw(payload);

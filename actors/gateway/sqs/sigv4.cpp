@@ -1,14 +1,12 @@
 #include "actors/gateway/sqs/sigv4.hpp"
 
 #include "actors/gateway/hex.hpp"
+#include "actors/gateway/hmac.hpp"
 #include "actors/gateway/native/names.hpp"
 #include "cluster/base/assert.hpp"
 
-#include <openssl/core_names.h>
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
-#include <openssl/hmac.h>
-#include <openssl/params.h>
 
 #include <algorithm>
 #include <array>
@@ -22,7 +20,7 @@ constexpr std::string_view algorithm = "AWS4-HMAC-SHA256", terminator = "aws4_re
 constexpr std::int64_t skew_s = std::int64_t{15} * 60, expires_max = 604'800;
 constexpr std::size_t keys_of_one = 4, owners_max = 4096, signed_parameters_max = 2000, region_bytes_max = 64;
 
-using sum = std::array<unsigned char, 32>;
+using sum = hmac_sha256::sum;
 
 refusal incomplete(std::string why) { return {fault::incomplete_signature, std::move(why)}; }
 
@@ -196,53 +194,16 @@ void append_headers(std::string& out, const http_request& request, std::string_v
 
 std::string_view view_of(const sum& bytes) { return {reinterpret_cast<const char*>(bytes.data()), bytes.size()}; }
 
-sum hmac(std::string_view key, std::string_view text) {
-  sum out{};
-  unsigned size = 0;
-  const auto* const made = HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
-                                reinterpret_cast<const unsigned char*>(text.data()), text.size(), out.data(), &size);
-  BURROW_ASSERT(made != nullptr && size == out.size());
-  return out;
-}
-
-sum signing_key(std::string_view secret, const signature& with) {
-  auto key = hmac("AWS4" + std::string{secret}, with.day);
-  for (const std::string_view part : {std::string_view{with.region}, std::string_view{with.service}, terminator})
-    key = hmac(view_of(key), part);
+hmac_sha256 signer_of(std::string_view secret, const signature& with) {
+  hmac_sha256 key{"AWS4" + std::string{secret}};
+  for (const auto part : std::array<std::string_view, 4>{with.day, with.region, with.service, terminator})
+    key = hmac_sha256{view_of(key.of(part))};
   return key;
 }
 
-/// Signs with one key: beginning anew costs a quarter of making it.
-class signer {
- public:
-  signer(EVP_MAC* kind, const sum& key)
-      : made_(EVP_MAC_CTX_new(kind)) {
-    char digest[] = "SHA256";
-    const OSSL_PARAM parameters[] = {OSSL_PARAM_construct_utf8_string(OSSL_MAC_PARAM_DIGEST, digest, 0),
-                                     OSSL_PARAM_construct_end()};
-    BURROW_ASSERT(made_ && EVP_MAC_init(made_.get(), key.data(), key.size(), parameters) == 1);
-  }
-  [[nodiscard]] sum of(std::string_view text) const {
-    sum out{};
-    std::size_t size = 0;
-    const auto* const in = reinterpret_cast<const unsigned char*>(text.data());
-    const bool ok = EVP_MAC_init(made_.get(), nullptr, 0, nullptr) == 1 &&
-                    EVP_MAC_update(made_.get(), in, text.size()) == 1 &&
-                    EVP_MAC_final(made_.get(), out.data(), &size, out.size()) == 1;
-    BURROW_ASSERT(ok && size == out.size());
-    return out;
-  }
-
- private:
-  struct context_free {
-    void operator()(EVP_MAC_CTX* c) const { EVP_MAC_CTX_free(c); }
-  };
-  std::unique_ptr<EVP_MAC_CTX, context_free> made_;
-};
-
 struct kept_signer {
   std::string day, region, service;
-  signer made;
+  hmac_sha256 made;
 };
 struct kept_owner {
   std::shared_ptr<const void> owner;
@@ -286,14 +247,11 @@ std::variant<signature, refusal> read_signature(const http_request& head) {
 struct signature_checker::state {
   EVP_MD* digest = EVP_MD_fetch(nullptr, "SHA256", nullptr);
   EVP_MD_CTX* context = EVP_MD_CTX_new();
-  EVP_MAC* mac = EVP_MAC_fetch(nullptr, "HMAC", nullptr);
   std::unordered_map<const void*, kept_owner> owners;
   std::string text;
 
-  state() { BURROW_ASSERT(digest != nullptr && context != nullptr && mac != nullptr); }
+  state() { BURROW_ASSERT(digest != nullptr && context != nullptr); }
   ~state() {
-    owners.clear();
-    EVP_MAC_free(mac);
     EVP_MD_CTX_free(context);
     EVP_MD_free(digest);
   }
@@ -311,7 +269,7 @@ struct signature_checker::state {
   }
 
   /// Null: there is none yet.
-  [[nodiscard]] const signer* find(const std::shared_ptr<const void>& owner, const signature& with) const {
+  [[nodiscard]] const hmac_sha256* find(const std::shared_ptr<const void>& owner, const signature& with) const {
     const auto at = owners.find(owner.get());
     if (!owner || at == owners.end()) return nullptr;
     const auto key = std::ranges::find_if(at->second.keys, [&](const kept_signer& k) {
@@ -321,13 +279,13 @@ struct signature_checker::state {
   }
 
   /// The region may be any text, so there would be no end to them.
-  void keep(std::shared_ptr<const void> owner, const signature& with, signer made) {
+  void keep(std::shared_ptr<const void> owner, const signature& with, const hmac_sha256& made) {
     if (!owner) return;
     if (owners.size() >= owners_max && !owners.contains(owner.get())) owners.clear();
     auto& [who, keys] = owners[owner.get()];
     who = std::move(owner);
     if (keys.size() == keys_of_one) keys.erase(keys.begin());
-    keys.push_back({with.day, with.region, with.service, std::move(made)});
+    keys.push_back({with.day, with.region, with.service, made});
   }
 
   /// What is signed, into `text`. False: the body is not the one that a field speaks of.
@@ -350,7 +308,8 @@ struct signature_checker::state {
     if (!said.empty() && said != std::string_view{text}.substr(begin)) return false;
     const auto whole = hash(text);
     text = algorithm;
-    text += "\n" + with.date + "\n" + with.day + "/" + with.region + "/" + with.service + "/";
+    text.append("\n").append(with.date).append("\n");
+    for (const auto* part : {&with.day, &with.region, &with.service}) text.append(*part).append("/");
     text += terminator;
     text += '\n';
     append_hex(text, whole);
@@ -364,20 +323,22 @@ signature_checker::~signature_checker() = default;
 
 std::optional<refusal> signature_checker::check(const http_request& request, const signature& with,
                                                 std::string_view secret, std::shared_ptr<const void> owner) const {
-  const refusal wrong{fault::wrong_signature,
-                      "The request signature we calculated does not match the signature you provided. Check your "
-                      "secret, and whether a proxy has changed Host, which came as " +
-                          std::string{request.field("host").substr(0, 255)} + "."};
-  if (!state_->write(request, with)) return wrong;
-  std::optional<signer> fresh;
+  const auto wrong = [&] {
+    return refusal{fault::wrong_signature,
+                   "The request signature we calculated does not match the signature you provided. Check your "
+                   "secret, and whether a proxy has changed Host, which came as " +
+                       std::string{request.field("host").substr(0, 255)} + "."};
+  };
+  if (!state_->write(request, with)) return wrong();
+  std::optional<hmac_sha256> fresh;
   const auto* by = state_->find(owner, with);
-  if (by == nullptr) by = &fresh.emplace(state_->mac, signing_key(secret, with));
+  if (by == nullptr) by = &fresh.emplace(signer_of(secret, with));
   std::string digits;
   append_hex(digits, by->of(state_->text));
   const bool same =
       digits.size() == with.digits.size() && CRYPTO_memcmp(digits.data(), with.digits.data(), digits.size()) == 0;
-  if (!same) return wrong;
-  if (fresh) state_->keep(std::move(owner), with, std::move(*fresh));
+  if (!same) return wrong();
+  if (fresh) state_->keep(std::move(owner), with, *fresh);
   return std::nullopt;
 }
 

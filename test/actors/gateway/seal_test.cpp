@@ -1,4 +1,6 @@
 // Receipts, cursors and names: what clients must not be able to make.
+#include "actors/gateway/hex.hpp"
+#include "actors/gateway/hmac.hpp"
 #include "actors/gateway/native/names.hpp"
 #include "actors/gateway/seal.hpp"
 
@@ -26,6 +28,18 @@ TEST_CASE("a receipt opens where it was made, and says what it said") {
   CHECK(seals.open_receipt(mine, text) == sample);
   CHECK(seals.open_receipt(mine, seals.seal(mine, {claim_id{UINT64_MAX}, UINT32_MAX,
       burrow::place{UINT64_MAX}})).has_value());
+}
+
+// The values are those of Python's hmac.
+TEST_CASE("receipts outlive the program: they are HMAC-SHA256 to the letter") {
+  CHECK(sealer{keys({1})}.seal(mine, sample) == "r1.AU0DwMQHJkL3Zu6ufMl6mxCQd7p15A");
+  const auto digits = [](std::size_t key_bytes) {
+    std::string out;
+    append_hex(out, hmac_sha256{std::string(key_bytes, 'k')}.of("text"));
+    return out;
+  };
+  CHECK(digits(64) == "0414bb1d8c0c4556cdb2028727b16610ae377b1a194b6db1f853d4297f2329bc");
+  CHECK(digits(65) == "5b69580123e3d7e788b7e8352ac37a3247b911c5ec0837147b74109a6382d3f5"); // the key is hashed
 }
 
 TEST_CASE("one changed, added or missing character spoils a receipt") {
