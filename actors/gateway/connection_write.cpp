@@ -173,8 +173,8 @@ connection::task<bool> connection::write_all(std::array<net::const_buffer, 2> pa
     std::size_t n = 0;
     if (tls_)
       n = co_await write_tls(parts[0].size() > 0 ? parts[0] : parts[1], ec);
-    else
-      n = socket_.write_some(parts, ec);
+    else // send() is cheaper than sendmsg()
+      n = parts[1].size() == 0 ? socket_.write_some(parts[0], ec) : socket_.write_some(parts, ec);
     if (!tls_ && (ec == net::error::would_block || ec == net::error::try_again)) {
       ec = {};
       n = co_await socket_.async_write_some(parts, net::redirect_error(use, ec));
