@@ -26,6 +26,17 @@ void join_group(work& w, queue_state& q, instant deadline, std::uint64_t group, 
   q.record.group_due = earlier(q.record.group_due, deadline);
 }
 
+/// False: it is not in the list.
+bool remove_place(std::string& places, place at) {
+  for (byte_reader in(places); in.left() > 0;) {
+    const std::size_t left = in.left();
+    if (in.varint() != at.value) continue;
+    places.erase(places.size() - left, left - in.left());
+    return true;
+  }
+  return false;
+}
+
 void enter_line(work& w, queue_state& q, const message& m) {
   const queue_number number = q.record.number;
   w.state().put(key::line(number, m.place), {}, std::nullopt);
@@ -169,16 +180,14 @@ void hide_alone(work& w, queue_state& q, const message& m) {
 
 void leave_group(work& w, const queue_state& q, instant deadline, std::uint64_t group, place at) {
   const std::string key = key::group(q.record.number, deadline, group);
-  const auto stored = w.state().get(key);
-  if (!stored) return;
-  for (byte_reader in(*stored); in.left() > 0;) {
-    const std::size_t before = stored->size() - in.left();
-    if (in.varint() != at.value) continue;
-    if (before == 0 && in.left() == 0) return w.state().erase(key, *stored);
-    std::string rest = stored->substr(0, before);
-    rest.append(in.rest());
-    return w.state().put(key, std::move(rest), *stored);
+  std::string* places = w.state().own(key); // messages that were claimed together are mostly acknowledged together
+  if (places == nullptr) {
+    const auto stored = w.state().get(key);
+    std::string rest = stored.value_or("");
+    if (!remove_place(rest, at)) return;
+    return rest.empty() ? w.state().erase(key, *stored) : w.state().put(key, std::move(rest), *stored);
   }
+  if (remove_place(*places, at) && places->empty()) w.state().erase(key, {});
 }
 
 std::optional<held> hold(place at, std::string stored) {
