@@ -60,11 +60,12 @@ suite() {
   add_up "$1" "$2"
 }
 
-# add_up NAME SECONDS: of a suite that was logged.
+# add_up NAME SECONDS [CASES]: of a suite that was logged. doctest counts as passed what lies outside of a slice of CASES.
 add_up() {
   local name=$1 limit=$2 log=$logs/${1//[ \/]/_}.log p f s status
   status=$(cat "$log.status")
   read -r p f s < <(counts "$log")
+  if [ -n "${3:-}" ] && [ "$p" -gt 0 ]; then p=$(($3 - f)); fi
   passed=$((passed + p)) failed=$((failed + f)) skipped=$((skipped + s))
   [ "$s" = 0 ] || grep '^skipped: ' "$log"
   if [ "$status" = 0 ] && [ "$f" = 0 ] && [ "$p" -gt 0 ]; then return 0; fi
@@ -104,7 +105,7 @@ program() {
 
 # sliced TREE SECONDS NAME...: suites that no real clock hurries, on all cores. Each is cut into slices of test cases.
 sliced() {
-  local tree=$1 limit=$2 name cases first size slices=()
+  local tree=$1 limit=$2 name cases first size slice slices=() sizes=()
   echo "-- $tree ${*:3}"
   for name in "${@:3}"; do
     cases=$("build/$tree/test/$name" --no-colors=1 --count | sed -n 's/.*passing the current filters: //p')
@@ -112,12 +113,13 @@ sliced() {
     size=$((cases / 12 + 1))
     for ((first = 1; first <= cases; first += size)); do
       slices+=("$tree $name from $first")
-      beside logged "${slices[-1]}" "$limit" "build/$tree/test/$name" --no-colors=1 --duration=1 --first=$first \
+      sizes+=($((cases - first < size ? cases - first + 1 : size)))
+      beside logged "${slices[-1]}" "$limit" "build/$tree/test/$name" --no-colors=1 --first=$first \
         --last=$((first + size - 1))
     done
   done
   wait
-  for name in "${slices[@]}"; do add_up "$name" "$limit"; done
+  for slice in "${!slices[@]}"; do add_up "${slices[slice]}" "$limit" "${sizes[slice]}"; done
 }
 
 # A suite without sources is not there yet, which is no failure; one whose build failed has failed already.
