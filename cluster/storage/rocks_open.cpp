@@ -2,6 +2,7 @@
 #include "cluster/storage/rocks_found_wals.hpp"
 #include "cluster/storage/rocks_internal.hpp"
 #include "cluster/storage/rocks_mend.hpp"
+#include "cluster/storage/rocks_page_cache.hpp"
 #include "cluster/storage/rocks_prepared_wal.hpp"
 #include "cluster/storage/rocks_refusal.hpp"
 #include "cluster/storage/rocks_salvage.hpp"
@@ -146,7 +147,7 @@ result<std::unique_ptr<rocks_store>> rocks_store::open(const rocks_options& opti
   if (failed) return error{errc::io_failed, "make " + options.directory + ": " + failed.message()};
   auto self = std::make_unique<implementation>();
   self->options = options;
-  auto disk = options.file_system ? options.file_system : rocksdb::FileSystem::Default();
+  auto disk = options.file_system ? options.file_system : read_page_cache(rocksdb::FileSystem::Default());
   if (options.write_failed) disk = watch_writes(disk, rocks_directory(options), options.write_failed);
   self->env = rocksdb::NewCompositeEnv(prepare_wals(disk, rocks_directory(options)));
   self->cache = rocksdb::NewLRUCache(options.block_cache_bytes);

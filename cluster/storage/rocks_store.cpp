@@ -1,5 +1,6 @@
 // Writing and reading.
 #include "cluster/storage/rocks_internal.hpp"
+#include "cluster/storage/rocks_page_cache.hpp"
 
 #include <algorithm>
 #include <numeric>
@@ -24,7 +25,7 @@ Slice slice(std::string_view bytes) { return {bytes.data(), bytes.size()}; }
 std::string_view view(const Slice& bytes) { return {bytes.data(), bytes.size()}; }
 
 error read_error(const rocksdb::Status& status, read_tier tier) {
-  if (status.IsIncomplete() && tier == read_tier::memory) return errc::not_here;
+  if (status.IsBusy() || (status.IsIncomplete() && tier == read_tier::memory)) return errc::not_here;
   return rocks_error(rocks_unreadable(status) ? errc::corrupt : errc::io_failed, "read", status);
 }
 
@@ -32,6 +33,11 @@ rocksdb::ReadOptions read_options(read_tier tier) {
   rocksdb::ReadOptions options;
   options.read_tier = tier == read_tier::memory ? rocksdb::kBlockCacheTier : rocksdb::kReadAllTier;
   return options;
+}
+
+/// For the state, memory includes the page cache: what is not here costs an apply twice, and a reader in between.
+bool tries_page_cache(const rocks_options& options, family f, read_tier tier) {
+  return tier == read_tier::memory && f == family::queue && !options.file_system;
 }
 
 rocksdb::Status add(rocksdb::WriteBatch& batch, rocksdb::ColumnFamilyHandle* where, const write_batch::operation& op) {
@@ -227,7 +233,9 @@ result<bool> rocks_store::implementation::holds(const rocksdb::ReadOptions& like
 }
 
 result<store::lookup> rocks_store::get(family f, std::string_view key, read_tier tier) const {
-  return get_with(*self_, read_options(tier), tier, f, key);
+  const bool further = tries_page_cache(self_->options, f, tier);
+  const page_cache_only guard(further);
+  return get_with(*self_, read_options(further ? read_tier::disk : tier), tier, f, key);
 }
 
 std::vector<result<store::lookup>> rocks_store::get_all(family f, const std::vector<std::string_view>& keys) const {
@@ -248,7 +256,9 @@ std::vector<result<store::lookup>> rocks_store::get_all(family f, const std::vec
 }
 
 result<scan_page> rocks_store::scan(family f, const scan_request& request, read_tier tier) const {
-  auto options = read_options(tier);
+  const bool further = tries_page_cache(self_->options, f, tier);
+  const page_cache_only guard(further);
+  auto options = read_options(further ? read_tier::disk : tier);
   options.fill_cache = !request.is_kept;
   return scan_with(*self_, options, tier, f, request);
 }

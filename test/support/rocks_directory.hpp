@@ -13,13 +13,14 @@ namespace burrow::test {
 
 class temp_directory {
 public:
-  /// In memory where that can be: no test here depends on what a real disk does, and its syncs are slow.
-  temp_directory() {
-    const std::string place = std::filesystem::is_directory("/dev/shm") ? "/dev/shm" : "/tmp";
-    std::string name = place + "/burrow-store-XXXXXX";
-    path_ = ::mkdtemp(name.data()) != nullptr ? name : std::string{};
-    BURROW_ASSERT(!path_.empty());
-  }
+ /// In memory where that can be: few tests depend on what a real disk does, and its syncs are slow.
+ temp_directory()
+     : temp_directory(std::filesystem::is_directory("/dev/shm") ? "/dev/shm" : "/tmp") {}
+ explicit temp_directory(const std::string& place) {
+   std::string name = place + "/burrow-store-XXXXXX";
+   path_ = ::mkdtemp(name.data()) != nullptr ? name : std::string{};
+   BURROW_ASSERT(!path_.empty());
+ }
   ~temp_directory() {
     std::error_code failed;
     std::filesystem::remove_all(path_, failed);

@@ -5,8 +5,11 @@
 #include "test/support/rocks_directory.hpp"
 
 #include <doctest/doctest.h>
+#include <fcntl.h>
 #include <map>
 #include <rocksdb/metadata.h>
+#include <sys/uio.h>
+#include <unistd.h>
 
 namespace burrow::test {
 
@@ -25,7 +28,9 @@ std::string key(std::uint64_t n) {
 
 class deep_store {
  public:
-  deep_store() {
+  /// Below that directory, or in memory.
+  explicit deep_store(const char* place = nullptr)
+      : directory_(place != nullptr ? temp_directory(place) : temp_directory()) {
     options_.block_cache_bytes = 128 * kib;
     options_.wal_bytes_max = 256 * kib; // a table is no larger
     reopen();
@@ -70,6 +75,23 @@ class deep_store {
     write();
     REQUIRE(store_->flush_idle().ok());
     for (std::size_t f = 0; f < family_count; ++f) REQUIRE(store_->compact(static_cast<family>(f), "", "").ok());
+  }
+  /// Has the kernel forget the tables. False: this file system cannot be read without waiting.
+  [[nodiscard]] bool drop_page_cache() const {
+    bool can_tell = true;
+    for (const auto& path : files_with(directory_.database(), ".sst")) {
+      const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+      if (fd < 0) continue; // a compaction has removed it
+      char byte = 0;
+      const iovec into{&byte, 1};
+      can_tell = can_tell && (::preadv2(fd, &into, 1, 0, RWF_NOWAIT) >= 0 || errno == EAGAIN);
+      ::posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+      ::close(fd);
+    }
+    return can_tell;
+  }
+  [[nodiscard]] result<store::lookup> get(std::uint64_t n, read_tier tier) const {
+    return store_->get(family::queue, key(n), tier);
   }
   [[nodiscard]] std::size_t tables(family f) {
     rocksdb::ColumnFamilyMetaData found;
@@ -161,6 +183,35 @@ TEST_CASE("a deep backlog comes out whole, whatever of it is in memory") {
   s.look_everywhere();
   CHECK(s.answered > 1000);
   CHECK(s.refused > 1000);
+}
+
+TEST_CASE("the state is read from the page cache, and what that lacks is not here") {
+  deep_store s("/var/tmp");
+  for (std::uint64_t n = 0; n < keys_in_all; ++n) s.put(family::queue, n);
+  s.compact();
+  s.reopen();
+  REQUIRE(s.tables(family::queue) >= 2);
+  for (int round = 0; round < 100; ++round) {
+    if (!s.drop_page_cache()) {
+      MESSAGE("the file system of /var/tmp has no RWF_NOWAIT");
+      return;
+    }
+    const auto n = s.chance.below(keys_in_all);
+    const auto got = s.get(n, read_tier::memory);
+    const auto& stored = s.model[static_cast<std::size_t>(family::queue)].at(key(n));
+    REQUIRE((got.ok() ? got->value == stored : got.code() == errc::not_here));
+    const auto from = s.chance.below(keys_in_all);
+    REQUIRE(s.get(from, read_tier::disk)->found); // so the scan begins in memory, and leaves it on its way
+    s.check(family::queue, {key(from), key(keys_in_all), direction::ascending, 2000});
+    s.check(family::queue, {key(0), key(from + 1), direction::descending, 2000});
+  }
+  CHECK(s.refused > 0);
+
+  s.walk(family::queue, direction::ascending, 100); // ten times what the block cache holds
+  s.refused = 0;
+  s.walk(family::queue, direction::ascending, 100);
+  CHECK(s.refused == 0);
+  CHECK(s.get(0, read_tier::memory).ok());
 }
 
 TEST_CASE("what a range erased stays away, and hides nothing that was written later") {

@@ -114,7 +114,9 @@ TEST_CASE("a key on disk alone is not here in the memory tier, until the disk wa
     for (int i = 0; i < 2000; ++i) put(*s, family::queue, number(i), std::string(100, 'v'));
     REQUIRE(s->flush_idle().ok());
   }
-  const auto s = open(directory.path());
+  auto options = small_store(directory.path());
+  options.file_system = rocksdb::FileSystem::Default(); // without the page cache
+  const auto s = rocks_store::open(options).value();
   CHECK(s->get(family::queue, number(7), read_tier::memory).code() == errc::not_here);
   const scan_request range{.from = number(1000), .to = "", .items_max = 5};
   CHECK(s->scan(family::queue, range, read_tier::memory).code() == errc::not_here);
