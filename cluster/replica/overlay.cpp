@@ -9,7 +9,7 @@ namespace burrow {
 namespace {
 
 constexpr std::size_t change_overhead_bytes = 128;
-constexpr std::size_t recent_value_bytes_max = 1024, gaps_max = 64;
+constexpr std::size_t gaps_max = 64;
 
 std::size_t size_of(const queue::delta& d) {
   std::size_t total = change_overhead_bytes;
@@ -32,13 +32,13 @@ void overlay::add(const codec::applied_record& state, queue::delta changes) {
 }
 
 void overlay::keep(std::string_view key, const store::lookup& stored) const {
-  remember(std::string(key), stored.found ? std::optional{stored.value} : std::nullopt);
+  remember(key, stored.found ? recent_values::value{stored.value} : std::nullopt);
 }
 
-void overlay::remember(std::string key, std::optional<std::string> value) const {
+void overlay::remember(std::string_view key, recent_values::value value) const {
   if (!queue::key::is_asked_for(key)) return;
-  if (value ? value->size() <= recent_value_bytes_max : queue::key::is_of_most_entries(key))
-    recent_.put(std::move(key), std::move(value));
+  if (value || queue::key::is_of_most_entries(key))
+    recent_.put(key, value);
   else
     recent_.forget(key);
 }
@@ -133,7 +133,7 @@ void overlay::retire(std::optional<load_id> oldest_load) {
       if (is_new)
         recent_.forget(c.key);
       else
-        remember(std::move(c.key), std::move(c.value));
+        remember(c.key, c.value);
     }
     bytes_ -= deltas_.front().bytes;
     deltas_.pop_front();

@@ -36,10 +36,10 @@ public:
 
   [[nodiscard]] const slots& map() const { return slots_; }
 
-  /// What the store had under a key that map() lacks. That, and what leaves with a delta, is remembered for a while.
+  /// What the store had under a key. That, and what leaves with a delta, is remembered for a while.
   void keep(std::string_view key, const store::lookup& stored) const;
-  /// The value now, or that there is none, of a key that map() lacks; nullptr if it is not remembered.
-  [[nodiscard]] const std::optional<std::string>* kept(std::string_view key) const { return recent_.find(key); }
+  /// The value now, or that there is none, of a key that map() lacks; nothing if it is not remembered.
+  [[nodiscard]] std::optional<recent_values::value> kept(std::string_view key) const { return recent_.find(key); }
   [[nodiscard]] scan_cache& scans() const { return scans_; }
   /// An idle shard remembers nothing.
   void forget_recent() {
@@ -87,7 +87,7 @@ private:
   [[nodiscard]] applied_delta& numbered(std::uint64_t number) { return deltas_[number - first_]; }
   /// `near`: where its slot probably belongs.
   slots::iterator put(queue::delta::change& change, slots::iterator near);
-  void remember(std::string key, std::optional<std::string> value) const;
+  void remember(std::string_view key, recent_values::value value) const;
 
   std::deque<applied_delta> deltas_; ///< numbers first_..last_
   slots slots_;

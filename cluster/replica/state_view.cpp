@@ -4,9 +4,17 @@
 #include "cluster/storage/keys.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace burrow {
 namespace {
+
+/// In places. An insert may draw a few numbers for one message.
+constexpr std::uint64_t neighbour_distance_max = 3, read_ahead_places = 48;
+
+queue::view::lookup lookup_of(recent_values::value kept) {
+  return {kept ? queue::view::state::found : queue::view::state::absent, std::string(kept.value_or(""))};
+}
 
 bool is_past(const scan_request& r) { return !r.to.empty() && r.from >= r.to; }
 
@@ -103,14 +111,13 @@ queue::view::lookup state_view::get(std::string_view key) {
     const auto& value = changed->second.latest->value;
     return value ? lookup{state::found, *value} : lookup{state::absent, {}};
   }
-  if (const auto* const kept = overlay_.kept(key)) {
-    return *kept ? lookup{state::found, **kept} : lookup{state::absent, {}};
-  }
+  if (const auto kept = overlay_.kept(key)) return lookup_of(*kept);
   std::string full_key = prefix_;
   full_key.append(key);
   if (const auto* const got = loaded_.find(full_key)) {
     return {got->found ? state::found : state::absent, got->value};
   }
+  if (const auto kept = read_ahead(key) ? overlay_.kept(key) : std::nullopt) return lookup_of(*kept);
   auto got = store_.get(family::queue, full_key, read_tier::memory);
   if (got) {
     overlay_.keep(key, *got);
@@ -119,6 +126,25 @@ queue::view::lookup state_view::get(std::string_view key) {
   if (got.code() == errc::not_here) wanted_.push_back({family::queue, std::move(full_key)});
   else if (!failure_) failure_ = got.error();
   return {state::not_here, {}};
+}
+
+// Messages of groups are read one by one, mostly in the order in which they came: a step of a scan costs a tenth of a
+// get. The range is bounded in places, so the scan passes few tombstones however many there are.
+bool state_view::read_ahead(std::string_view key) {
+  if (!queue::key::is_message(key)) return false;
+  const auto at = queue::key::last_number(key);
+  if (at - std::exchange(last_stored_, at) - 1 >= neighbour_distance_max) return false;
+  std::string to(queue::key::series_of(key));
+  byte_writer(to).u64(at + read_ahead_places);
+  auto got = store_.scan(family::queue, full({std::string(key), to, direction::ascending, read_ahead_places}),
+                         read_tier::memory);
+  if (!got) return false; // the get says why
+  for (auto& [full_key, value] : got->items) {
+    // The store may be behind the overlay. The cache is asked after that, and corrected when a delta leaves.
+    overlay_.keep(std::string_view(full_key).substr(prefix_.size()), {true, std::move(value)});
+  }
+  last_stored_ = at + read_ahead_places - 1;
+  return true;
 }
 
 scan_request state_view::full(const scan_request& relative) const {

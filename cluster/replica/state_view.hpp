@@ -54,6 +54,8 @@ public:
 
 private:
   struct merge;
+  /// True if the message of that key may be in the overlay's cache now, with those that follow it.
+  [[nodiscard]] bool read_ahead(std::string_view key);
   [[nodiscard]] page merged(const scan_request& request);
   [[nodiscard]] std::optional<scan_page> piece(const scan_request& full);
   [[nodiscard]] scan_request full(const scan_request& relative) const;
@@ -64,6 +66,7 @@ private:
   const std::string& prefix_;
   std::vector<load_item> wanted_;
   std::optional<error> failure_;
+  std::uint64_t last_stored_ = 0; ///< place of the last message that the store was asked for
 };
 
 } // namespace burrow

@@ -79,6 +79,20 @@ struct bench {
     }
   }
 
+  /// Messages that one call reads in a row, which has the view read ahead.
+  std::string neighbours_differ() {
+    const auto from = chance.below(8), to = chance.between(from, 8);
+    return look([&](state_view& v) {
+      for (auto at = from; at < to; ++at) {
+        const auto key = queue::key::message({1}, {at});
+        const auto got = v.get(key);
+        if (got.what == queue::view::state::not_here) break;
+        if (got.value != (model.contains(key) ? model.at(key) : "")) return "message " + std::to_string(at);
+      }
+      return std::string{};
+    });
+  }
+
   /// One get and one scan against the plain map; what differs, or nothing.
   std::string difference() {
     const auto key = any_key();
@@ -86,6 +100,8 @@ struct bench {
     const auto expected = model.find(key);
     if ((got.what == queue::view::state::found) != (expected != model.end())) return "presence of " + key;
     if (expected != model.end() && got.value != expected->second) return "value of " + key;
+
+    if (auto wrong = neighbours_differ(); !wrong.empty()) return wrong;
 
     scan_request r;
     r.from = chance.chance(200) ? "\x02" : any_key();
@@ -164,6 +180,26 @@ TEST_CASE("a scan does not pass again what was erased at the front") {
     CHECK(first() == 5);
     CHECK(above.first_left(key(6)) == key(6)); // whoever begins further back begins there
   }
+}
+
+TEST_CASE("messages that are read in a row are read ahead, and others are not") {
+  const auto message = [](std::uint64_t n) { return queue::key::message({1}, {n}); };
+  memory_store store;
+  write_batch batch;
+  for (std::uint64_t n = 100; n < 1000; ++n) batch.put(family::queue, prefix + message(n), std::to_string(n));
+  REQUIRE(store.write(batch).ok());
+  const overlay above;
+  const loaded_set loaded;
+  state_view view(store, above, loaded, prefix);
+  const auto read = [&](std::uint64_t n) { REQUIRE(view.get(message(n)).value == std::to_string(n)); };
+  for (const std::uint64_t n : {700, 600, 800}) read(n);
+  for (const std::uint64_t n : {701, 601, 801}) CHECK_FALSE(above.kept(message(n)));
+  std::size_t from_store = 0;
+  for (std::uint64_t n = 100; n < 500; ++n) {
+    from_store += above.kept(message(n)) ? 0 : 1;
+    read(n);
+  }
+  CHECK(from_store <= 10);
 }
 
 TEST_CASE("a delta stays while a read that began before it was written is in use") {
