@@ -38,7 +38,7 @@ SETTINGS = {'default_ttl': 3600, 'default_hide': 0, 'max_body': 65536, 'max_mess
             'dead_letter': {'queue': 'dead', 'max_claims': 1000}}
 
 
-def one(binary, name, seconds, stored, settings):
+def one(binary, name, seconds, stored, settings, groups):
     """CPU microseconds of a fresh node for each message, and messages a second."""
     mode, flags = MODES[name]
     ours, burrow_node.BINARY = burrow_node.BINARY, binary
@@ -53,7 +53,7 @@ def one(binary, name, seconds, stored, settings):
             if mode == 'take':
                 flags = {**flags, 'prefill': stored, 'messages': stored}
             if settings and 'groups' in settings:
-                flags = {**flags, 'groups': 10000}
+                flags = {**flags, 'groups': groups}
             before = cpu_seconds(node.process)
             result = sound(bench(node.http, mode, seconds, account='compare', **COMMON, **flags))
             return (cpu_seconds(node.process) - before) * 1e6 / max(1, result['messages']), result['rate']
@@ -121,6 +121,7 @@ def main():
     parser.add_argument('--other', help='the program to compare with')
     parser.add_argument('--settings', action='store_true', help='with settings on the queue against none, one program')
     parser.add_argument('--groups', choices=('fair', 'fifo'), help='messages with groups against none, one program')
+    parser.add_argument('--group-count', type=int, default=10000, help='how many groups take turns with --groups')
     parser.add_argument('--tls', action='store_true', help='requests over HTTPS against HTTP, one program')
     parser.add_argument('--rounds', type=int, default=5)
     parser.add_argument('--seconds', type=float, default=4)
@@ -136,7 +137,8 @@ def main():
     sides = {'other': (flags.other, None), 'ours': (ours, None)} if flags.other else {
         'without': (ours, None), 'with': (ours, settings)}
     for name in flags.only or MODES:
-        compare(name, sides, flags.rounds, lambda side, name=name: one(side[0], name, flags.seconds, flags.stored, side[1]))
+        compare(name, sides, flags.rounds,
+                lambda side, name=name: one(side[0], name, flags.seconds, flags.stored, side[1], flags.group_count))
 
 
 if __name__ == '__main__':
