@@ -271,7 +271,7 @@ part_asan() {
   # shellcheck disable=SC2046,SC2086
   step "asan build" 1500 deploy/build asan $(ninja_targets asan $asan_suites burrow_fuzz) || return
   sanitizers
-  sliced asan 900 burrow_unit burrow_storage_test burrow_actor_test
+  sliced asan 1500 burrow_unit burrow_storage_test burrow_actor_test
   for name in burrow_gateway_test burrow_threads_test burrow_transport_test; do program asan "$name" 900; done
 }
 

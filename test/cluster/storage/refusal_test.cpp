@@ -226,6 +226,7 @@ TEST_CASE("a read that fails for a moment is no loss, wherever it happens") {
 
 TEST_CASE("too few file descriptors are no loss") {
   const healthy_store healthy;
+  REQUIRE(healthy.is_whole()); // UBSan needs a pipe for each type that it meets for the first time
   rlimit before{};
   REQUIRE(::getrlimit(RLIMIT_NOFILE, &before) == 0);
   const int next = ::open("/dev/null", O_RDONLY | O_CLOEXEC);
