@@ -29,7 +29,8 @@ def taken(node):
                      '--no-verify', '--output', 'json', key=os.path.join(node.scratch, tenant + '.key'))
               for tenant, connections in TENANTS.items()]
     done = [json.loads(f.communicate(timeout=60)[0]) for f in floods]
-    return [d['messages'] for d in done]
+    # Each connection's last message is answered after the time is over, whatever its tenant weighs.
+    return [d['messages'] - connections for d, connections in zip(done, TENANTS.values())]
 
 
 def main():
