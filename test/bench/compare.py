@@ -130,6 +130,8 @@ def main():
     flags = parser.parse_args()
     if bool(flags.other) + flags.settings + bool(flags.groups) + flags.tls != 1:
         parser.error('one of --other PROGRAM, --settings, --groups and --tls')
+    if flags.groups == 'fifo' and flags.group_count < 10 * COMMON['connections']:
+        parser.error('with fifo, workers could hold every group, and a round ends at its first empty take: more groups')
     if flags.tls:
         return with_tls(flags)
     ours = burrow_node.BINARY

@@ -79,11 +79,12 @@ costs measure(group_mode mode, std::size_t groups) {
 }
 
 void compare() {
-  const auto none = measure(group_mode::none, 0);
+  auto none = measure(group_mode::none, 0);
   std::printf("%-30s insert 10 %6.1f us, take 10 %6.1f us, acknowledge 10 %6.1f us\n", "none", none.insert, none.take,
               none.acknowledge);
   for (const auto mode : {group_mode::fair, group_mode::fifo}) {
     for (const std::size_t groups : {0, 10, 1000, 100'000}) {
+      none = measure(group_mode::none, 0); // in turns: the machine's speed changes meanwhile
       const auto cost = measure(mode, groups);
       const auto name =
           std::string{mode == group_mode::fair ? "fair, " : "fifo, "} + std::to_string(groups) + " groups";
