@@ -9,8 +9,8 @@
 
 namespace burrow {
 
-// OpenSSL 3 would have EVP_MAC used instead, which allocates, copies and wipes three contexts for each text. That takes
-// longer than hashing it.
+// OpenSSL 3 deprecates SHA256_* for EVP_MAC, which allocates, copies and wipes contexts for each text. A SHA256_CTX is
+// copied on the stack.
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations"
 

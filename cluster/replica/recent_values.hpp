@@ -22,7 +22,7 @@ class recent_values {
 
   /// Nothing: not here. Good until the next change.
   [[nodiscard]] std::optional<value> find(std::string_view key);
-  /// A pair of more than about 1 KiB is not kept.
+  /// A pair of more than 1.5 KiB is not kept.
   void put(std::string_view key, value now);
   void forget(std::string_view key);
   void clear();

@@ -128,7 +128,7 @@ queue::view::lookup state_view::get(std::string_view key) {
   return {state::not_here, {}};
 }
 
-// Messages of groups are read one by one, mostly in the order in which they came: a step of a scan costs a tenth of a
+// Messages of groups are read one by one, mostly in the order in which they came: a step of a scan is cheaper than a
 // get. The range is bounded in places, so the scan passes few tombstones however many there are.
 bool state_view::read_ahead(std::string_view key) {
   if (!queue::key::is_message(key)) return false;
