@@ -1,0 +1,66 @@
+# Assigns the sources of every target to unity batches. Include this after all targets exist.
+#
+# A batch never spans folders, so a new file changes only the batches of its own folder in the compiler cache.
+# deploy/build lists the sources that differ from the last commit, and these compile alone: the first edit of a file
+# rebuilds its batch, and later edits compile one file.
+
+foreach(kind added edited)
+  set(list_file ${PROJECT_BINARY_DIR}/${kind}_sources.txt)
+  if(NOT EXISTS ${list_file})
+    file(TOUCH ${list_file})
+  endif()
+  file(STRINGS ${list_file} ${kind}_sources)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${list_file})
+endforeach()
+
+# Divides the sources of one folder, given relative to the project, into batches of nearly equal size.
+function(burrow_batch_folder target folder)
+  get_target_property(limit ${target} UNITY_BUILD_BATCH_SIZE)
+  list(LENGTH ARGN count)
+  math(EXPR batches "(${count} + ${limit} - 1) / ${limit}")
+  set(index 0)
+  foreach(source ${ARGN})
+    math(EXPR batch "${index} * ${batches} / ${count}")
+    math(EXPR index "${index} + 1")
+    if(NOT source IN_LIST edited_sources)
+      set_source_files_properties(${PROJECT_SOURCE_DIR}/${source} TARGET_DIRECTORY ${target}
+        PROPERTIES UNITY_GROUP ${folder}_${batch})
+    endif()
+  endforeach()
+endfunction()
+
+function(burrow_batch_target target)
+  get_target_property(sources ${target} SOURCES)
+  get_target_property(base ${target} SOURCE_DIR)
+  list(FILTER sources INCLUDE REGEX "\\.cpp$")
+  list(SORT sources)
+  foreach(source ${sources})
+    cmake_path(ABSOLUTE_PATH source BASE_DIRECTORY ${base})
+    get_source_file_property(alone ${source} TARGET_DIRECTORY ${target} SKIP_UNITY_BUILD_INCLUSION)
+    # The name of a batch must not contain the path of the checkout, or other checkouts miss it in the cache.
+    cmake_path(RELATIVE_PATH source BASE_DIRECTORY ${PROJECT_SOURCE_DIR})
+    if(NOT alone AND NOT source IN_LIST added_sources)
+      cmake_path(GET source PARENT_PATH folder)
+      string(MAKE_C_IDENTIFIER ${folder} folder)
+      list(APPEND folders ${folder})
+      list(APPEND sources_in_${folder} ${source})
+    endif()
+  endforeach()
+  list(REMOVE_DUPLICATES folders)
+  foreach(folder ${folders})
+    burrow_batch_folder(${target} ${folder} ${sources_in_${folder}})
+  endforeach()
+  set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
+endfunction()
+
+get_directory_property(directories SUBDIRECTORIES)
+foreach(directory ${directories})
+  get_directory_property(targets DIRECTORY ${directory} BUILDSYSTEM_TARGETS)
+  foreach(target ${targets})
+    get_target_property(type ${target} TYPE)
+    get_target_property(unity ${target} UNITY_BUILD)
+    if(unity AND type MATCHES "^(STATIC_LIBRARY|OBJECT_LIBRARY|EXECUTABLE|MODULE_LIBRARY)$")
+      burrow_batch_target(${target})
+    endif()
+  endforeach()
+endforeach()
