@@ -12,7 +12,7 @@ import subprocess
 import tempfile
 import time
 
-from burrow_cluster import free_ports
+from ports import free_ports
 
 RABBIT = '/usr/lib/rabbitmq/bin/'
 TICKS = os.sysconf('SC_CLK_TCK')

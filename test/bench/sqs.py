@@ -14,7 +14,8 @@ import sys
 
 sys.dont_write_bytecode = True
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import ROOT, Client, Node, free_ports  # noqa: E402
+from burrow_node import ROOT, Client, Node  # noqa: E402
+from ports import free_ports  # noqa: E402
 from workloads import cpu_seconds  # noqa: E402
 
 LOAD = os.environ.get('BURROW_BENCH_PUBLISH', os.path.join(ROOT, 'build/release/test/bench_publish_load'))

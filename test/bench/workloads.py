@@ -6,7 +6,8 @@ import tempfile
 import time
 
 import burrow_node
-from burrow_node import Client, Node, free_ports
+from burrow_node import Client, Node
+from ports import free_ports
 from floors import bench
 
 MIB = 1048576

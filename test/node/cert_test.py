@@ -12,8 +12,8 @@ import tempfile
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import free_ports  # noqa: E402
 from burrow_node import BINARY, Checks, Node  # noqa: E402
+from ports import free_ports  # noqa: E402
 
 PLACE = tempfile.mkdtemp(prefix='burrow-cert-')
 AT = os.path.join(PLACE, 'certs')

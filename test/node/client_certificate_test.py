@@ -12,8 +12,9 @@ import sys
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Cluster, free_ports  # noqa: E402
+from burrow_cluster import Cluster  # noqa: E402
 from burrow_node import BINARY, Checks, Client, operator_token  # noqa: E402
+from ports import free_ports  # noqa: E402
 
 checks = Checks()
 ORDERS = '/v1.0/shop/orders'

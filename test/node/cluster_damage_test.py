@@ -11,8 +11,9 @@ import sys
 import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'support'))
-from burrow_cluster import Cluster, Member, free_ports  # noqa: E402
+from burrow_cluster import Cluster, Member  # noqa: E402
 from burrow_node import Checks, Client  # noqa: E402
+from ports import free_ports  # noqa: E402
 from cluster_load import Writers, names_stored  # noqa: E402
 from damage_test import VICTIM, flip_last, is_in_a_table, put, write_until, written  # noqa: E402
 

@@ -13,7 +13,8 @@ import time
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, os.path.join(HERE, '../support')]
-from burrow_node import Checks, Client, Node, free_ports  # noqa: E402
+from burrow_node import Checks, Client, Node  # noqa: E402
+from ports import free_ports  # noqa: E402
 
 MIB = 1048576
 FILES = 320

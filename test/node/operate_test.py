@@ -15,7 +15,8 @@ import time
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import BINARY, Checks, Client, Node, free_ports  # noqa: E402
+from burrow_node import BINARY, Checks, Client, Node  # noqa: E402
+from ports import free_ports  # noqa: E402
 
 HOME = tempfile.mkdtemp(prefix='burrow-home-')
 CLEAN = {k: v for k, v in os.environ.items() if not k.startswith('BURROW_')}

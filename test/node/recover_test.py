@@ -10,8 +10,9 @@ import subprocess
 import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'support'))
-from burrow_cluster import Cluster, Member, free_ports  # noqa: E402
+from burrow_cluster import Cluster, Member  # noqa: E402
 from burrow_node import BINARY, Checks  # noqa: E402
+from ports import free_ports  # noqa: E402
 from cluster_load import names_stored  # noqa: E402
 
 ACCOUNTS, EACH = 24, 12

@@ -21,8 +21,9 @@ import yaml
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Cluster, Member, free_ports  # noqa: E402
+from burrow_cluster import Cluster, Member  # noqa: E402
 from burrow_node import BINARY, ROOT, Checks, Client  # noqa: E402
+from ports import free_ports  # noqa: E402
 
 SYSTEMD, CONTAINER = ROOT + '/deploy/systemd/', ROOT + '/deploy/container/'
 

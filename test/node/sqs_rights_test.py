@@ -9,7 +9,8 @@ import time
 sys.dont_write_bytecode = True
 sys.path[:0] = [os.path.join(os.path.dirname(os.path.abspath(__file__)), place)
                 for place in ('../support', '../conformance/sqs')]
-from burrow_node import Checks, Node, free_ports  # noqa: E402
+from burrow_node import Checks, Node  # noqa: E402
+from ports import free_ports  # noqa: E402
 from signed import ROLES, World  # noqa: E402
 
 checks = Checks()

@@ -12,8 +12,9 @@ import zlib
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Cluster, Member, free_ports  # noqa: E402
+from burrow_cluster import Cluster, Member  # noqa: E402
 from burrow_node import BINARY, Checks  # noqa: E402
+from ports import free_ports  # noqa: E402
 from cluster_load import Writers, names_stored  # noqa: E402
 
 ACCOUNTS, QUEUES = 160, 4  # an account has four shards of 64: enough for each to be written to

@@ -8,7 +8,8 @@ import sys
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import BINARY, Checks, Node, free_ports  # noqa: E402
+from burrow_node import BINARY, Checks, Node  # noqa: E402
+from ports import free_ports  # noqa: E402
 from stand_in import StandIn  # noqa: E402
 
 CLEAN = {k: v for k, v in os.environ.items() if not k.startswith('BURROW_')}

@@ -3,41 +3,17 @@ address of its own (test/chaos gives every node a network namespace).
 
 Every cluster has its own temporary directory and free ports; nothing else is ever signalled.
 """
-import contextlib
 import http.client
 import json
 import os
-import random
 import shutil
 import signal
-import socket
 import subprocess
 import tempfile
 import time
 
 from burrow_node import BINARY, Client, operator_token
-
-
-PORTS = os.environ.get('BURROW_TEST_PORTS', '20000-32000')
-
-
-def free_ports(count):
-    """Below what the kernel gives to outgoing connections, so that none of ours takes one meanwhile; each followed by
-    a free one, since the peer transport listens behind the control transport. BURROW_TEST_PORTS narrows them."""
-    low, high = (int(n) for n in PORTS.split('-'))
-    found = []
-    while len(found) < count:
-        port = random.randrange(low, high - 1, 2)
-        if port in found:
-            continue
-        with contextlib.ExitStack() as stack:
-            try:
-                for p in (port, port + 1):
-                    stack.enter_context(socket.socket()).bind(('127.0.0.1', p))
-                found.append(port)
-            except OSError:
-                pass
-    return found
+from ports import free_ports
 
 
 class Member:

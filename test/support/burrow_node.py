@@ -3,29 +3,20 @@
 The program is build/release/burrow, or what BURROW_BINARY names. Every node has its own temporary directory and free
 ports on loopback; nothing else is ever signalled.
 """
-import contextlib
 import http.client
 import json
 import os
 import shutil
 import signal
-import socket
 import subprocess
 import tempfile
 import time
 
+from ports import free_ports
+
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BINARY = os.environ.get('BURROW_BINARY', os.path.join(ROOT, 'build/release/burrow'))
 SHIM = os.environ.get('BURROW_SLOW_SYNC', os.path.join(ROOT, 'build/release/test/slow_sync.so'))
-
-
-def free_ports(count):
-    """Ports that were free a moment ago; a node that loses the race fails its start and says so."""
-    with contextlib.ExitStack() as stack:
-        sockets = [stack.enter_context(socket.socket()) for _ in range(count)]
-        for s in sockets:
-            s.bind(('127.0.0.1', 0))
-        return [s.getsockname()[1] for s in sockets]
 
 
 class Answer:

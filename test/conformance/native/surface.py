@@ -6,7 +6,8 @@ import socket
 import subprocess
 import tempfile
 
-from burrow_node import BINARY, Client, Node, free_ports
+from burrow_node import BINARY, Client, Node
+from ports import free_ports
 from harness import JSON, check, eq, near, that, want
 
 

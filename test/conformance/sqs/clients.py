@@ -7,7 +7,8 @@ import subprocess
 import tempfile
 import threading
 
-from burrow_node import ROOT, Node, free_ports
+from burrow_node import ROOT, Node
+from ports import free_ports
 from sqs_client import Failed, Sqs, check, eq, that
 
 # Whatever a machine has of its own settings is left out, and no client looks for credentials elsewhere.

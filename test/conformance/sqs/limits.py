@@ -1,5 +1,6 @@
 """What a client hears at the bounds of its account (proto/api/sqs.md sections 5.5 and 7), on nodes that have low ones."""
-from burrow_node import Node, free_ports
+from burrow_node import Node
+from ports import free_ports
 from signed import World
 from sqs_client import Refused, Sqs
 

@@ -8,7 +8,8 @@ import subprocess
 import time
 import urllib.parse
 
-from burrow_node import BINARY, Client, Node, free_ports
+from burrow_node import BINARY, Client, Node
+from ports import free_ports
 
 ROLES = 'reader', 'producer', 'consumer', 'owner'
 ACTIONS = {  # what each role may do

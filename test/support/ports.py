@@ -1,0 +1,50 @@
+"""The one source of ports for tests that start processes.
+
+Ports lie below the kernel's ephemeral range, so no outgoing connection takes one between its allocation and its use.
+A process locks whole blocks of ports until it exits, so suites that run side by side never get the same port.
+"""
+import contextlib
+import fcntl
+import os
+import socket
+import tempfile
+import threading
+
+FIRST, END, BLOCK = 10000, 32000, 100
+LOCKS = os.path.join(tempfile.gettempdir(), f'burrow-test-ports-{os.getuid()}')
+
+_mutex, _locks = threading.Lock(), []
+
+
+def _is_free(port):
+    with contextlib.ExitStack() as stack:
+        try:
+            for number in (port, port + 1):
+                stack.enter_context(socket.socket()).bind(('127.0.0.1', number))
+        except OSError:
+            return False
+    return True
+
+
+def _unused():
+    os.makedirs(LOCKS, exist_ok=True)
+    for first in range(FIRST, END, BLOCK):
+        lock = os.open(os.path.join(LOCKS, str(first)), os.O_RDWR | os.O_CREAT)
+        try:
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            os.close(lock)
+            continue
+        _locks.append(lock)
+        yield from filter(_is_free, range(first, first + BLOCK, 2))
+    raise RuntimeError(f'no free port is left between {FIRST} and {END}')
+
+
+_ports = _unused()
+
+
+def free_ports(count):
+    """Ports that this process has not handed out before. The port after each is free too: a node's peer transport
+    listens one above its control transport."""
+    with _mutex:
+        return [next(_ports) for _ in range(count)]
