@@ -17,6 +17,6 @@ inline constexpr std::uint16_t version_groups = 3;
 /// The record of a group names the messages that come next, so that a take need not search for them.
 inline constexpr std::uint16_t version_groups_ahead = 4;
 /// The highest that this binary can apply. The shard's record says which one is in force.
-inline constexpr std::uint16_t version_supported = 4;
+inline constexpr std::uint16_t version_supported = 5;
 
 } // namespace burrow::queue
