@@ -1,5 +1,7 @@
 #include "node/admin/account_views.hpp"
 
+#include "actors/gateway/json_document.hpp"
+
 #include <algorithm>
 
 namespace burrow {
@@ -14,7 +16,7 @@ constexpr std::size_t refused_accounts_told = 300;
 std::map<std::string, refusal_counts> sum_of(const std::vector<std::string>& told) {
   std::map<std::string, refusal_counts> out;
   for (const auto& text : told) {
-    const auto of_node = json::parse(text, nullptr, false);
+    const auto of_node = parse_json(text);
     if (!of_node.is_object()) continue;
     for (const auto& [account, counts] : of_node.items())
       for (std::size_t i = 0; i < std::min(counts.size(), refused_names.size()); ++i)

@@ -1,5 +1,6 @@
 #include "node/admin/admin_api.hpp"
 
+#include "actors/gateway/json_document.hpp"
 #include "cluster/base/assert.hpp"
 #include "node/admin/admin_json.hpp"
 #include "node/admin/admin_routes.hpp"
@@ -11,6 +12,7 @@
 
 #include <caf/all.hpp>
 #include <fmt/format.h>
+#include <spdlog/spdlog.h>
 
 #include <algorithm>
 
@@ -28,6 +30,19 @@ std::string_view method_text(http_method m) {
     case http_method::delete_: return "DELETE";
     default: return "";
   }
+}
+
+/// The error for a JSON request body that exceeds a limit.
+std::optional<problem> excess_of_body(std::string_view content_type, std::string_view body) {
+  const auto& most = json_request_limits;
+  const auto excess = says_json(content_type) ? find_json_excess(body, most) : json_excess::none;
+  if (excess == json_excess::none) return std::nullopt;
+  if (excess == json_excess::too_deep)
+    return problem{problem_type::malformed, fmt::format("The body is nested more than {} levels.", most.levels), {}};
+  return problem{problem_type::request_too_large,
+                 fmt::format("The body may have at most {} bytes, {} values, and {} fields per object.", most.bytes,
+                             most.values, most.fields),
+                 {}};
 }
 
 } // namespace
@@ -142,7 +157,7 @@ void admin_api::handle(const http_request& request, std::function<void(http_resp
   made.path = request.path;
   made.query = request.query;
   made.content_type = request.field("content-type");
-  made.body = request.body;
+  made.body = request.body.substr(0, json_request_limits.bytes + 1); // enough to tell that it is too large
   made.client = audit_name(request.who, request.client);
   made.request_id = request.request_id;
   made.who = request.who;
@@ -179,7 +194,15 @@ http_response admin_api::answer(const job& what) {
       // Orders come in the body.
       const auto extra = is_safe(op.method) ? std::string{} : first_name(what.query);
       const auto refused = extra.empty() ? std::nullopt : misspelt(what, extra, {});
-      return refused ? *refused : (this->*found)(what);
+      if (refused) return *refused;
+      if (const auto excess = excess_of_body(what.content_type, what.body); excess && !is_safe(op.method))
+        return trouble(what, excess->type, excess->detail);
+      try {
+        return (this->*found)(what);
+      } catch (const json::exception& failure) { // another node's reply or a file has an unexpected shape
+        spdlog::error("{} failed: {}", what.path, failure.what());
+        return trouble(what, problem_type::internal, "The node could not read some of its data. See its log.");
+      }
     }
     allowed += fmt::format("{}{}{}", allowed.empty() ? "" : ", ", method_text(op.method),
                            op.method == http_method::get ? ", HEAD" : "");
@@ -266,7 +289,7 @@ http_response admin_api::backup_create(const job& what) {
   if (facts_.placement && (!seen || seen->view.nodes.size() > 1))
     return trouble(what, problem_type::cluster_member, "What one member has is not all that the cluster acknowledged. "
                    "A backup of a whole cluster is not there yet.");
-  const auto body = json::parse(what.body, nullptr, false);
+  const auto body = parse_json(what.body, json_request_limits);
   if (!body.is_object() || body.size() != 1 || !body.contains("directory") || !body["directory"].is_string())
     return trouble(what, problem_type::invalid_directory, "{\"directory\": \"/absolute/path\"} is what it takes.");
   const std::string directory = body["directory"];

@@ -1,5 +1,6 @@
 // /admin/v1/members, shards, events and cluster: the cluster as this node, or the planner, sees it. Decided in
 // cluster/placement; here are questions, names and JSON.
+#include "actors/gateway/json_document.hpp"
 #include "node/admin/admin_api.hpp"
 #include "node/admin/admin_json.hpp"
 #include "node/admin/cluster_names.hpp"
@@ -195,7 +196,7 @@ http_response admin_api::events(const job& what) {
 
 http_response admin_api::order(const job& what) {
   if (!says_json(what.content_type)) return not_json(what);
-  const auto body = json::parse(what.body, nullptr, false);
+  const auto body = parse_json(what.body, json_request_limits);
   const auto bad = [&](const std::string& why) {
     return trouble(what, problem_type::malformed, why);
   };

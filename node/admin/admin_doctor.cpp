@@ -1,4 +1,5 @@
 // /admin/v1/doctor: facts of this node and, in a cluster, what the others say of themselves and what the map shows.
+#include "actors/gateway/json_document.hpp"
 #include "node/admin/admin_api.hpp"
 #include "node/admin/admin_json.hpp"
 #include "node/admin/cluster_doctor.hpp"
@@ -136,7 +137,7 @@ http_response admin_api::doctor(const job& what) {
     if (found == answers.end()) continue;
     report.ahead_s = found->second.ahead_ms / 1000;
     report.within_s = found->second.within_ms / 1000;
-    auto said = findings_of(nlohmann::ordered_json::parse(found->second.text, nullptr, false));
+    auto said = findings_of(parse_json(found->second.text));
     report.answered = said.has_value();
     if (said) report.findings = std::move(*said);
   }

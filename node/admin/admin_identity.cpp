@@ -1,4 +1,5 @@
 // /admin/v1/keys, tenants and auth as requests; what they do is in identity_api.
+#include "actors/gateway/json_document.hpp"
 #include "node/admin/admin_api.hpp"
 #include "node/admin/admin_json.hpp"
 #include "node/admin/identity_api.hpp"
@@ -15,7 +16,7 @@ http_response admin_api::identities(const job& what) {
     out = of_keys ? api.keys(query_value(what.query, "tenant"), query_value(what.query, "after")) : api.tenants();
   } else {
     if (!says_json(what.content_type)) return not_json(what);
-    const auto body = json::parse(what.body, nullptr, false);
+    const auto body = parse_json(what.body, json_request_limits);
     if (!body.is_object()) return trouble(what, problem_type::malformed, "The body must be a JSON object.");
     const auto& members = of_keys ? key_order::members : of_tenants ? tenant_order::members : of_auth;
     for (const auto& [name, value] : body.items())

@@ -1,4 +1,5 @@
 // /admin/v1/load: what the nodes are doing, as counters that whoever watches takes the differences of.
+#include "actors/gateway/json_document.hpp"
 #include "node/admin/admin_api.hpp"
 #include "node/admin/admin_json.hpp"
 #include "node/admin/cluster_names.hpp"
@@ -131,7 +132,7 @@ http_response admin_api::load(const job& what) {
     json shown;
     if (n.node == facts_.identity.node) shown = own_load();
     else if (const auto found = answers.find(n.node); found != answers.end())
-      shown = json::parse(found->second.text, nullptr, false);
+      shown = parse_json(found->second.text);
     nodes.push_back({{"node", n.name}, {"zone", n.zone}, {"state", state_text(*seen, n)},
                      {"load", shown.is_object() ? std::move(shown) : json()}});
   }

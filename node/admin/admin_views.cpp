@@ -1,4 +1,5 @@
 // What people look at, as requests: queues and their messages (queue_api), who ordered what (audit_lines), who asks.
+#include "actors/gateway/json_document.hpp"
 #include "node/admin/account_views.hpp"
 #include "node/admin/admin_api.hpp"
 #include "node/admin/admin_json.hpp"
@@ -54,7 +55,7 @@ queue_api::answer admin_api::history_of_node(const job& what, std::string_view n
   if (found == nullptr) return problem{problem_type::node_not_found, {}, {}};
   if (found->node == facts_.identity.node) return history_->page(back);
   for (auto& [id, shown] : others_->ask({found->node}, fmt::format("{}{}", history_asked, *span)))
-    if (auto told = json::parse(shown.text, nullptr, false); told.is_object()) return told;
+    if (auto told = parse_json(shown.text); told.is_object()) return told;
   return unknown_history(back, read_clocks().wall);
 }
 
@@ -94,7 +95,7 @@ http_response admin_api::views(const job& what) {
   } else if (!is_order) {
     out = queues_->ask(operation, what.query, what.of);
   } else {
-    const auto body = json::parse(what.body, nullptr, false);
+    const auto body = parse_json(what.body, json_request_limits);
     if (!body.is_object()) return trouble(what, problem_type::malformed, "The body must be a JSON object.");
     for (const auto& [name, value] : body.items())
       if (auto refused = misspelt(what, name, queue_api::purge_members)) return *refused;

@@ -1,5 +1,6 @@
 #include "node/admin/audit_lines.hpp"
 
+#include "actors/gateway/json_document.hpp"
 #include "node/admin/admin_json.hpp"
 #include "node/base/audit.hpp"
 #include "node/base/text.hpp"
@@ -27,11 +28,14 @@ std::string end_of(const std::string& path, std::size_t bytes_max) {
 
 /// What every line has by its name, the rest as facts.
 json entry_of(const json& line) {
-  json out{{"at", line.value("time", "")},
-           {"event", line.value("event", "")},
-           {"who", line.value("who", "")},
-           {"outcome", line.value("outcome", "")},
-           {"request_id", line.value("request_id", "")}};
+  const auto text = [&](const char* name) {
+    return line.contains(name) && line[name].is_string() ? line[name] : json("");
+  };
+  json out{{"at", text("time")},
+           {"event", text("event")},
+           {"who", text("who")},
+           {"outcome", text("outcome")},
+           {"request_id", text("request_id")}};
   json facts = json::object();
   for (const auto& [name, value] : line.items())
     if (name != "time" && !out.contains(name))
@@ -51,7 +55,7 @@ json audit_entries(std::string_view text, const audit_choice& what) {
     const auto line = begin == text.npos ? text : text.substr(begin + 1);
     text = begin == text.npos ? std::string_view{} : text.substr(0, begin + 1);
     if (!about.empty() && lower_case(line).find(about) == std::string::npos) continue;
-    const auto read = json::parse(line, nullptr, false);
+    const auto read = parse_json(line);
     if (!read.is_object() || !read.contains("time") || !read["time"].is_string()) continue;
     // In one form, so the order of the texts is that of the times; they only go on.
     if (!what.since.empty() && read["time"].get_ref<const std::string&>() < what.since) break;

@@ -1,6 +1,7 @@
 #include "node/admin/backup_task.hpp"
 
 #include "actors/common/whole_file.hpp"
+#include "actors/gateway/json_document.hpp"
 #include "cluster/storage/apply_marker.hpp"
 #include "node/base/accepted_loss.hpp"
 #include "node/base/durable_file.hpp"
@@ -35,8 +36,10 @@ std::int64_t unix_now() { return std::time(nullptr); }
 backup_task::backup_task(backup_options options) : o_(std::move(options)) {
   remove_all(o_.data + '/' + checkpoint_name);
   state_ = {{"state", "none"}};
-  if (const auto last = read_whole_file(o_.data + '/' + last_name)) last_ = json::parse(*last, nullptr, false);
-  if (!last_.is_object()) last_ = nullptr;
+  if (const auto last = read_whole_file(o_.data + '/' + last_name)) last_ = parse_json(*last);
+  const auto is_valid = [&](const char* name) { return !last_.contains(name) || last_[name].is_number(); };
+  if (!last_.is_object() || !is_valid("unix") || !is_valid("bytes") || !is_valid("seconds"))
+    last_ = nullptr;
   else o_.metrics->backup_known(last_.value("unix", std::int64_t{0}), last_.value("bytes", std::uint64_t{0}),
                                 last_.value("seconds", 0.0));
 }

@@ -1,5 +1,6 @@
 #include "node/admin/taker_views.hpp"
 
+#include "actors/gateway/json_document.hpp"
 #include "node/admin/cluster_names.hpp"
 
 #include <fmt/format.h>
@@ -71,13 +72,13 @@ std::string takers_told(const recent_takers& known, std::string_view question) {
   if (hash.size() != 2 * hash_digits) return {};
   std::from_chars(hash.data(), hash.data() + hash_digits, queue.high, 16);
   std::from_chars(hash.data() + hash_digits, hash.data() + hash.size(), queue.low, 16);
-  return text_of_takers(known.of(queue)).dump();
+  return text_of_takers(known.of(queue)).dump(-1, ' ', false, json::error_handler_t::replace);
 }
 
 void name_takers(json& out, const std::vector<std::string>& told, const identity_store& keys, bool for_account) {
   json all = json::array();
   for (const auto& text : told)
-    if (const auto more = json::parse(text, nullptr, false); more.is_array()) add_takers(all, more);
+    if (const auto more = parse_json(text); more.is_array()) add_takers(all, more);
   std::sort(all.begin(), all.end(), [](const json& a, const json& b) {
     return a.at("last").get<std::int64_t>() > b.at("last").get<std::int64_t>();
   });

@@ -1,6 +1,7 @@
 #include "node/cli/cli_client.hpp"
 
 #include "actors/gateway/base64.hpp"
+#include "actors/gateway/json_document.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/keys.hpp"
 
@@ -24,7 +25,7 @@ int exit_of(int status) {
 } // namespace
 
 std::string explain(const http_reply& reply) {
-  const auto problem = cli_json::parse(reply.body, nullptr, false);
+  const auto problem = parse_json(reply.body);
   if (!problem.is_object()) return fmt::format("the node answered {}", reply.status);
   std::string text = problem.value("title", fmt::format("the node answered {}", reply.status));
   if (const auto detail = problem.value("detail", ""); !detail.empty() && detail != text) text += ": " + detail;
@@ -78,7 +79,7 @@ std::optional<std::string> queue_path(const std::string& name) {
 }
 
 std::optional<cli_json> parse_answer(const http_reply& reply) {
-  auto parsed = cli_json::parse(reply.body, nullptr, false);
+  auto parsed = parse_json(reply.body);
   if (!parsed.is_discarded()) return parsed;
   cli_error(exit_failed, "the node's answer is no JSON; is the endpoint a Burrow?");
   return std::nullopt;

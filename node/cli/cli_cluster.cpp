@@ -1,4 +1,5 @@
 // `burrow members, shards, events`: how a cluster is. Changes to it: cli_change.cpp.
+#include "actors/gateway/json_document.hpp"
 #include "node/base/output.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
@@ -143,7 +144,7 @@ private:
                                     url_segment(context_.option("about")), since);
     const auto reply = client_.call("GET", target);
     if (!reply) return told_ ? exit_unreachable : cli_error(exit_unreachable, reply.error().context);
-    const auto page = cli_json::parse(reply->body, nullptr, false);
+    const auto page = parse_json(reply->body);
     if (reply->status != 200 || !page.is_object() || !page.contains("events")) {
       const int code = reply->status == 400 ? exit_usage : exit_failed;
       return told_ ? code : cli_error(code, explain(*reply));

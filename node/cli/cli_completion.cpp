@@ -1,5 +1,6 @@
 // `burrow completion`: what a shell asks when somebody presses tab. The scripts are thin; what may come next is
 // answered here, from the one table of commands and flags, and names from the node that is meant, if it answers soon.
+#include "actors/gateway/json_document.hpp"
 #include "node/base/settings.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
@@ -69,7 +70,7 @@ candidates listed(const cli_context& context, const char* list, const char* name
   if (!client) return {};
   const auto reply = client->call("GET", fmt::format("/admin/v1/{}", list));
   if (!reply || reply->status != 200) return {};
-  const auto page = cli_json::parse(reply->body, nullptr, false);
+  const auto page = parse_json(reply->body);
   candidates out;
   if (!page.is_object() || !page.contains(list) || !page[list].is_array()) return out;
   for (const auto& one : page[list]) {
@@ -120,7 +121,7 @@ candidates queues_like(const cli_context& context, const std::string& begin) {
                                            url_segment(begin.substr(slash + 1)));
   const auto reply = client->call("GET", path + "&limit=100&detail=id");
   if (!reply || reply->status != 200) return {};
-  const auto list = cli_json::parse(reply->body, nullptr, false);
+  const auto list = parse_json(reply->body);
   candidates out;
   if (list.is_array())
     for (const auto& one : list)

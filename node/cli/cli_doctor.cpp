@@ -1,6 +1,7 @@
 // `burrow doctor`: what may be wrong with a node and what to do about it; of a running one, or of a stopped one's
 // directory. Changes nothing.
 #include "actors/common/whole_file.hpp"
+#include "actors/gateway/json_document.hpp"
 #include "actors/transport/certificates.hpp"
 #include "cluster/replica/recovery/repair.hpp"
 #include "cluster/storage/keys.hpp"
@@ -170,8 +171,8 @@ int stopped(const cli_context& context) {
     if (!is_free(one)) facts.ports_taken.push_back(fmt::format("{}:{}", one.host, one.port));
   if (!facts.restore_unfinished) look_at_store(facts, context.has("shards"));
   const auto told = read_whole_file(s.data + '/' + backup_task::last_name);
-  const auto last = told ? cli_json::parse(*told, nullptr, false) : cli_json{};
-  if (last.is_object()) facts.backup_unix = last.value("unix", std::int64_t{0});
+  const auto last = told ? parse_json(*told) : cli_json{};
+  if (last.contains("unix") && last["unix"].is_number()) facts.backup_unix = last["unix"].get<std::int64_t>();
   look_at_cluster(facts);
   ::close(*lock);
   return report(context, to_json(diagnose(facts)));

@@ -1,5 +1,6 @@
 // `burrow queue settings, pause, resume`: what a queue's owner may set, shown with where each value comes from, and
 // changed by name.
+#include "actors/gateway/json_document.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
 
@@ -13,7 +14,7 @@ const http_client::fields patch_fields{{"Content-Type", "application/merge-patch
 /// `true`, `3`, `null` and `"x"` as JSON has them; everything else is a text. Nothing at all is the default again.
 cli_json value_of(const std::string& text) {
   if (text.empty()) return nullptr;
-  auto parsed = cli_json::parse(text, nullptr, false);
+  auto parsed = parse_json(text);
   const bool scalar = !parsed.is_discarded() && !parsed.is_structured() && !parsed.is_number_float();
   return scalar ? parsed : cli_json(text);
 }

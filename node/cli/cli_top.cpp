@@ -1,5 +1,6 @@
 // `burrow top`: what the nodes, queues and shards are doing, live. On a terminal a screen of its own that is given back
 // whatever ends it; elsewhere one block, or one line of JSON, an interval.
+#include "actors/gateway/json_document.hpp"
 #include "node/base/output.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
@@ -172,7 +173,7 @@ private:
     const auto reply = client_.call("GET", target, {}, {}, std::min(answer_s, context_.timeout_s));
     problem_.clear();
     if (reply && reply->status == 200)
-      if (auto parsed = cli_json::parse(reply->body, nullptr, false); !parsed.is_discarded()) return parsed;
+      if (auto parsed = parse_json(reply->body); !parsed.is_discarded()) return parsed;
     code_ = reply ? exit_failed : exit_unreachable;
     problem_ = reply ? fmt::format("{}: {}", client_.url(), explain(*reply)) : reply.error().context;
     return std::nullopt;

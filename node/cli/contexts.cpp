@@ -1,5 +1,6 @@
 #include "node/cli/contexts.hpp"
 
+#include "actors/gateway/json_document.hpp"
 #include "node/base/plain_text.hpp"
 #include "node/base/private_file.hpp"
 
@@ -42,7 +43,7 @@ result<contexts> contexts::load() {
   if (path().empty() || !std::filesystem::exists(path(), unseen)) return out;
   const auto text = read_text_file(path());
   if (!text) return error{errc::config_invalid, text.error().context};
-  const auto read = json::parse(*text, nullptr, false);
+  const auto read = parse_json(*text);
   const error wrong{errc::config_invalid, fmt::format("{} cannot be understood; remove it, and add the contexts anew",
                                                       path())};
   if (!read.is_object() || !read.contains("contexts") || !read["contexts"].is_object()) return wrong;

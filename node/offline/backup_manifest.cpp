@@ -1,6 +1,7 @@
 #include "node/offline/backup_manifest.hpp"
 
 #include "actors/common/whole_file.hpp"
+#include "actors/gateway/json_document.hpp"
 #include "node/base/text.hpp"
 
 #include <fmt/chrono.h>
@@ -116,7 +117,7 @@ result<backup_manifest> read_manifest(const std::string& directory) {
                  fmt::format("{} holds no backup: there is no {}", directory, backup_manifest::file_name)};
   if (!bytes) return error{errc::io_failed, fmt::format("{}: cannot be read: {}", path, bytes.error().context)};
   const auto& text = *bytes;
-  auto all = json::parse(text, nullptr, false);
+  auto all = parse_json(text);
   const error damaged{errc::corrupt, path + " is damaged"};
   if (!all.is_object()) return damaged;
   if (all.value("burrow_backup", json()) != backup_manifest::format)

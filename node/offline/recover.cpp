@@ -1,6 +1,7 @@
 #include "node/offline/recover.hpp"
 
 #include "actors/common/whole_file.hpp"
+#include "actors/gateway/json_document.hpp"
 #include "cluster/storage/apply_marker.hpp"
 #include "cluster/storage/format.hpp"
 #include "cluster/storage/keys.hpp"
@@ -37,7 +38,7 @@ result<std::vector<placement::survivor>> read_survivors(const std::string& path)
   if (!text && errno == ENOENT)
     return wrong(fmt::format("{}: there is no data directory and no file of that name", path));
   if (!text) return wrong(fmt::format("{}: cannot be read: {}", path, text.error().context));
-  const auto all = json::parse(*text, nullptr, false);
+  const auto all = parse_json(*text);
   std::vector<placement::survivor> out;
   const auto list = all.is_object() && all.contains("survivors") ? all["survivors"] : json::array({all});
   for (const auto& one : list) {
