@@ -204,7 +204,7 @@ private:
           fmt::format("{:.0f} since the start {} ago", times, human_time(static_cast<double>(f.uptime_s))),
           name.starts_with("burrow_restarts") ? "the log says which actor failed, and why"
                                               : "the node was at a bound: look at the load, the limits.* settings, and "
-                                                "deploy/metrics.md for the metric");
+                                                "the manual's list of metrics");
     if (f.refusals.empty()) say(severity::ok, "refusals", "requests", "none was turned away by a bound of the node");
   }
 

@@ -1,5 +1,5 @@
 // The table of metrics: every figure that /metrics can show, read from the same objects that count, so that the list
-// for operators (deploy/metrics.md) cannot differ from what is served.
+// for operators (deploy/manual/reference/metrics.md) cannot differ from what is served.
 #pragma once
 
 #include <string>

@@ -161,7 +161,7 @@ def main():
     t, found = tree(root_of(sys.argv)), []
     for path in t.paths:
         text = comments_of(path, t.texts[path])
-        if not text.strip():
+        if not text.strip() or path == 'deploy/manual/reference/cli.md':  # its examples name the user's files
             continue
         checks = [page_findings, file_findings] + ([document_findings] if path.endswith('.md') else [])
         places = sorted({finding for check in checks for finding in check(t, path, text)})

@@ -1,8 +1,11 @@
 #!/usr/bin/env python3
-"""What the pages for users show works as it is printed: the examples of deploy/api.md, and the first message of README.md.
+"""The examples of README.md and of the manual work as printed.
 
-In api.md the blocks `sh` are one session, in which each curl names its status behind a #; the block `python` is a worker.
+Blocks marked `sh` or `python` are run. In http-api.md each curl command names its expected status after a #. In all
+other blocks, the `burrow` commands and their flags must exist.
 """
+import contextlib
+import glob
 import os
 import re
 import subprocess
@@ -12,16 +15,20 @@ import time
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'support'))
-from burrow_node import BINARY, ROOT, Checks, Node  # noqa: E402
+from burrow_node import ROOT, Checks, Node  # noqa: E402
+from cli_help import commands, help_of  # noqa: E402
+from manual_pages import ThreeZones, blocks, cluster_of, pasted, read, replaced  # noqa: E402
+from ports import free_ports  # noqa: E402
 
+MANUAL = 'deploy/manual/'
+HTTP_API = MANUAL + 'http-api.md'
 SHOWN = '127.0.0.1:8080'
 # The statuses go to standard error, in order; what curl prints is left as it is.
 CURL = 'curl() { command curl -sS -w "%{stderr}<%{http_code}>\\n" "$@"; }\n'
-
-
-def blocks(path, language):
-    with open(os.path.join(ROOT, path)) as f:
-        return re.findall(rf'^```{language}\n(.*?)^```', f.read(), re.M | re.S)
+# What Debian's nginx.conf provides around the file that the manual adds.
+NGINX = '''daemon off; master_process off; pid nginx.pid; events {}
+http { access_log off; client_body_temp_path tmp; proxy_temp_path tmp; fastcgi_temp_path tmp; uwsgi_temp_path tmp;
+       scgi_temp_path tmp; include conf.d/*.conf; }'''
 
 
 def until(ready, seconds):
@@ -33,33 +40,35 @@ def until(ready, seconds):
     return True
 
 
-def session(node, script, scratch):
-    """Runs it in bash against the node; returns what it printed, errors apart."""
-    environment = {**os.environ, 'PATH': os.path.dirname(BINARY) + ':' + os.environ['PATH'],
-                   'BURROW_ENDPOINT': f'http://127.0.0.1:{node.admin}'}
-    script = script.replace(SHOWN, f'127.0.0.1:{node.http}')
-    return subprocess.run(['bash', '-e', '-c', script], cwd=scratch, env=environment, capture_output=True, text=True, timeout=60)
+def session(node, checks, scratch, script, what):
+    """Runs the script as an operator on the node's machine."""
+    script = replaced(script, {SHOWN: f'127.0.0.1:{node.http}', '127.0.0.1:9324': f'127.0.0.1:{node.http}'})
+    return pasted(checks, script, scratch, what, BURROW_ENDPOINT=f'http://127.0.0.1:{node.admin}', BURROW_DATA=node.data)
+
+
+def first_message(node, checks, scratch):
+    script = ''.join(blocks('README.md', 'sh')) + f"echo; python3 - <<'END'\n{blocks('README.md', 'python')[0]}END\n"
+    printed = session(node, checks, scratch, script, 'the examples of README.md run').stdout
+    found = re.findall(r'"body": "hello"|^first message$|^HTTP/1.1 201|^can lose |^hello from boto3$', printed, re.M)
+    checks.check('and print their messages', len(found) == 5, printed[-800:])
 
 
 def api_examples(node, checks, scratch):
-    script = ''.join(blocks('deploy/api.md', 'sh'))
+    script = ''.join(blocks(HTTP_API, 'sh'))
     wanted = re.findall(r'# (\d{3})$', script, re.M)
-    run = session(node, CURL + script, scratch)
-    got = re.findall(r'<(\d{3})>', run.stderr)
-    checks.check('each curl of api.md says its status', len(wanted) == len(re.findall(r'^curl ', script, re.M)))
-    checks.check('the examples of api.md are answered as it says', run.returncode == 0 and got == wanted,
-                 f'exit {run.returncode}, {got} for {wanted}: {run.stdout[-500:]} {run.stderr[-500:]}')
+    done = session(node, checks, scratch, CURL + script, 'the examples of http-api.md run')
+    got = re.findall(r'<(\d{3})>', done.stderr)
+    checks.check('each curl command names its status', len(wanted) == len(re.findall(r'^curl ', script, re.M)))
+    checks.check('and gets that status', got == wanted, f'{got} for {wanted}: {done.stdout[-500:]}')
 
 
 def api_tables(node, checks, _):
-    """What a node can answer, or lets be set, and api.md does not name."""
     client = node.client()
-    with open(os.path.join(ROOT, 'deploy/api.md')) as f:
-        named = set(re.findall(r'`([\w-]+)`', f.read()))
+    named = set(re.findall(r'`([\w-]+)`', read(f'{ROOT}/{HTTP_API}')))
     problems = set(re.findall(r'/problems/([a-z-]+)', client.call('GET', '/openapi.json').body.decode()))
-    checks.check('api.md has every problem', len(problems) > 40 and problems <= named, sorted(problems - named))
+    checks.check('http-api.md lists every problem', len(problems) > 40 and problems <= named, sorted(problems - named))
     settings = set(client.call('GET', '/v1.0/shop/orders/~settings').json())
-    checks.check('api.md has every setting of a queue', len(settings) > 10 and settings <= named, sorted(settings - named))
+    checks.check('http-api.md lists every queue setting', len(settings) > 10 and settings <= named, sorted(settings - named))
 
 
 def api_worker(node, checks, scratch):
@@ -68,7 +77,7 @@ def api_worker(node, checks, scratch):
     names = ['a', 'b?ü &', 'c']
     for name in names:
         client.call('POST', '/v1.0/shop/orders/~messages', {'messages': [{'id': name, 'body': name}]})
-    script = ''.join(blocks('deploy/api.md', 'python')).replace(SHOWN, f'127.0.0.1:{node.http}')
+    script = ''.join(blocks(HTTP_API, 'python')).replace(SHOWN, f'127.0.0.1:{node.http}')
     with open(os.path.join(scratch, 'printed'), 'w+') as out:
         worker = subprocess.Popen([sys.executable, '-u', '-c', script], stdout=out, stderr=subprocess.STDOUT)
         try:
@@ -79,25 +88,94 @@ def api_worker(node, checks, scratch):
             worker.wait()
         out.seek(0)
         printed = out.read()
-    checks.check('the worker of api.md finishes each message and goes on waiting',
+    checks.check('the worker of http-api.md finishes each message and keeps waiting',
                  empty and alive and printed.split('\n')[:3] == [f'{n} {n}' for n in names], printed[-500:])
 
 
-def first_message(node, checks, scratch):
-    """Those blocks of README.md that talk to the node which deploy/run has started."""
-    script = '\n'.join(b for b in blocks('README.md', '') if 'deploy/run' not in b).replace('export PATH', '# export PATH')
-    run = session(node, script, scratch)
-    answers = re.findall(r'"body": "hello"|^first message$|^HTTP/1.1 201|^can lose ', run.stdout, re.M)
-    checks.check('the first messages of README.md come out as it says', run.returncode == 0 and len(answers) == 4,
-                 f'exit {run.returncode}: {run.stdout[-800:]} {run.stderr[-500:]}')
+def monitoring(node, checks, scratch):
+    client = node.client()
+    client.call('PATCH', '/v1.0/shop/mail/~settings', {'dead_letter': {'queue': 'orders-dead', 'max_claims': 1}})
+    client.call('PUT', '/v1.0/shop/mail/failing', b'x')
+    client.call('POST', '/v1.0/shop/mail?hide=60')
+    client.call('POST', '/v1.0/shop/mail/failing?hide=0')
+    until(lambda: client.call('GET', '/v1.0/shop/orders-dead/failing').status == 200, 20)
+    session(node, checks, scratch, ''.join(blocks(MANUAL + 'monitoring.md', 'sh')), 'the examples of monitoring.md run')
+    checks.check('and redrive a dead letter', client.call('GET', '/v1.0/shop/mail/failing').status == 200)
+
+
+def security(node, checks, scratch):
+    done = session(node, checks, scratch, ''.join(blocks(MANUAL + 'security.md', 'sh')), 'the examples of security.md run')
+    checks.check('and create both keys', 'till-7' in done.stdout and os.path.exists(scratch + '/anna.key'), done.stdout)
+
+
+def backup(node, checks, scratch):
+    local = {'sudo -u burrow ': '', 'sudo ': '', '-o burrow -g burrow ': '', '/var/backups/burrow': scratch + '/backups',
+             '/var/lib/burrow': node.data}
+    prepare, create, restore = (replaced(block, local) for block in blocks(MANUAL + 'backup.md', 'sh')[:3])
+    node.client().call('PUT', '/v1.0/demo/kept/before', b'x')
+    session(node, checks, scratch, prepare + create, 'a backup is created and verified as backup.md says')
+    node.client().call('PUT', '/v1.0/demo/kept/after', b'x')
+    node.kill()
+    session(node, checks, scratch, restore, 'and restored')
+    node.start()
+    kept = node.client().call('GET', '/v1.0/demo/kept?detail=id').json()
+    checks.check('with the messages sent before it', kept == ['before'], kept)
+
+
+def commands_exist(checks):
+    known, wrong, count = commands(), [], 0
+    for page in [ROOT + '/README.md', *sorted(glob.glob(f'{ROOT}/{MANUAL}*.md'))]:
+        code = ''.join(re.findall(r'^ *```\w*\n(.*?)^ *```', read(page), re.M | re.S))
+        for line in re.findall(r'(?:^ *|&& )burrow ([a-z][^#&|;\n]*)', code, re.M):
+            count += 1
+            command = next((c for c in known if (line + ' ').startswith(c + ' ')), None)
+            if not command or not set(re.findall(r'--[\w-]+', line)) <= set(re.findall(r'--[\w-]+', help_of(command))):
+                wrong.append(f'{os.path.basename(page)}: burrow {line}')
+    checks.check('the commands and flags in all code blocks exist', count > 50 and not wrong, wrong)
+
+
+@contextlib.contextmanager
+def nginx(directory):
+    with open(directory + '/nginx.conf', 'w') as f:
+        f.write(NGINX)
+    process = subprocess.Popen(['/usr/sbin/nginx', '-p', directory, '-c', 'nginx.conf', '-e', 'stderr'])
+    try:
+        until(lambda: os.path.exists(directory + '/nginx.pid') or process.poll() is not None, 30)
+        yield
+    finally:
+        process.kill()
+        process.wait()
+
+
+def production(checks, scratch):
+    """cluster.md, then production.md: three zones with keys and TLS behind nginx, used by curl and boto3."""
+    on_nodes, on_balancer, with_curl, with_boto3 = blocks(MANUAL + 'production.md', 'sh')[:4]
+    zones = ThreeZones(checks, scratch)
+    os.makedirs(scratch + '/nginx/conf.d')
+    pasted(checks, zones.local(on_balancer), scratch, 'nginx is configured as production.md says')
+    with cluster_of(zones.members, scratch) as cluster, nginx(scratch + '/nginx'):
+        for member in zones.members:
+            pasted(checks, zones.local(on_nodes, member.name), scratch, f'and so is {member.name}')
+            member.start()
+        cluster.wait(lambda: cluster.settled() and all(m.ready() for m in zones.members), 120, 'the cluster to form')
+        first = zones.members[0]
+        pasted(checks, zones.first_message, scratch, 'a tenant, a key and a message are created',
+               BURROW_DATA=first.data, BURROW_ENDPOINT=f'http://{first.host}:{first.admin}')
+        printed = pasted(checks, zones.local(with_curl), scratch, 'curl reaches the cluster through nginx').stdout
+        checks.check('and reads the message', printed.strip() == '["hello"]', printed)
+        printed = pasted(checks, zones.local(with_boto3), scratch, 'boto3 reaches the cluster through nginx').stdout
+        checks.check('and receives what it sent', printed == 'hello from boto3\n', printed)
 
 
 def main():
     checks = Checks()
-    with tempfile.TemporaryDirectory() as scratch, Node() as node:
+    commands_exist(checks)
+    with tempfile.TemporaryDirectory() as scratch, Node(arguments=['--sqs', f'127.0.0.1:{free_ports(1)[0]}']) as node:
         node.start()
-        for test in (first_message, api_examples, api_tables, api_worker):
+        for test in (first_message, api_examples, api_tables, api_worker, monitoring, security, backup):
             test(node, checks, scratch)
+    with tempfile.TemporaryDirectory() as scratch:
+        production(checks, scratch)
     return checks.finish()
 
 

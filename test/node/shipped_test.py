@@ -21,45 +21,12 @@ import yaml
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Cluster, Member  # noqa: E402
+from burrow_cluster import Member  # noqa: E402
 from burrow_node import BINARY, ROOT, Checks, Client  # noqa: E402
+from manual_pages import SYSTEMD, Shipped, ThreeZones, cluster_of, pasted, read, run, unit_values  # noqa: E402
 from ports import free_ports  # noqa: E402
 
-SYSTEMD, CONTAINER = ROOT + '/deploy/systemd/', ROOT + '/deploy/container/'
-
-
-def read(path):
-    with open(path) as f:
-        return f.read()
-
-
-def unit_values(name):
-    return re.findall(rf'^{name}=(.*)$', read(SYSTEMD + 'burrow.service'), re.M)
-
-
-def run(*command, **more):
-    return subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60, **more)
-
-
-class Shipped(Member):
-    """A member that runs a shipped command line."""
-
-    def __init__(self, directory, name, zone, ports, command, environment=None):
-        super().__init__(directory, name, zone, ports)
-        self.command, self.environment = command, environment or {}
-
-    def start(self, *_):
-        with open(self.log_path, 'ab') as log:
-            self.process = subprocess.Popen(self.command, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-                                            env={**os.environ, **self.environment})
-
-
-def cluster_of(members, directory):
-    """A Cluster of given members, for its way to wait."""
-    cluster = Cluster(0)
-    shutil.rmtree(cluster.directory)
-    cluster.directory, cluster.members = directory, members
-    return cluster
+CONTAINER = ROOT + '/deploy/container/'
 
 
 def installed(checks, scratch):
@@ -118,50 +85,9 @@ def unit_runs(checks, scratch):
                      f'exit {code}')
 
 
-def commands_of(page, heading):
-    """The blocks of commands below a heading, each as one text."""
-    part = re.search(rf'^## {heading}\n(.*?)^## ', read(f'{ROOT}/{page}'), re.M | re.S)[1]
-    return re.findall(r'^```\n(.*?)^```', part, re.M | re.S)
-
-
-def pasted(checks, script, scratch, what, **environment):
-    """Runs what a page shows, as it stands there but for addresses and directories."""
-    env = {k: v for k, v in os.environ.items() if not k.startswith('BURROW_')}
-    env.update({'PATH': os.path.dirname(BINARY) + ':' + env['PATH'], 'HOME': scratch, **environment})
-    done = run('bash', '-euc', 'systemctl() { :; }\n' + script, cwd=scratch, env=env)
-    checks.check(what, done.returncode == 0, f'{script}\n{done.stdout}{done.stderr}')
-
-
 def zone_settings(checks, scratch):
-    """Three machines as the README sets them up. Each has an address of its own on loopback, 127.0.1.1 for 10.0.1.1."""
-    certify, settle, use = commands_of('deploy/README.md', 'Three zones')[:3]
-    https, cluster, *admins = free_ports(5)
-
-    def here(text, name):
-        for shown, ours in (('10.0.', '127.0.'), (':8443', f':{https}'), (':7700', f':{cluster}'), ('-g burrow ', ''),
-                            ('/usr/share/doc/burrow', f'{scratch}/{name}/doc'), ('/etc/burrow', f'{scratch}/{name}/etc'),
-                            ('/var/lib/burrow', f'{scratch}/{name}/data')):
-            text = text.replace(shown, ours)
-        return text
-
-    def put(path, text):
-        with open(path, 'w') as f:
-            f.write(text)
-    pasted(checks, here(certify, ''), scratch, 'certificates are made as the README says')
-    members = []
-    for i, (name, zone, admin) in enumerate(zip(('n1', 'n2', 'n3'), 'abc', admins), 1):
-        for directory in ('etc', 'data', 'doc'):
-            os.makedirs(f'{scratch}/{name}/{directory}')
-        put(f'{scratch}/{name}/doc/zone.conf.example', here(read(SYSTEMD + 'zone.conf.example'), name))
-        own = settle.replace('node=n1 zone=a address=10.0.1.1', f'node={name} zone={zone} address=10.0.{i}.1')
-        pasted(checks, here(own, name), scratch, f'and {name} is set up')
-        path = f'{scratch}/{name}/etc/burrow.conf'
-        put(path, read(path).replace('127.0.0.1:8081', f'127.0.{i}.1:{admin}'))  # they share one machine
-        command = [here(w, name).replace('/usr/local/bin/burrow', BINARY) for w in shlex.split(unit_values('ExecStart')[0])]
-        members.append(Shipped(scratch, name, zone, (https, admin, cluster), command))
-        members[-1].host, members[-1].data = f'127.0.{i}.1', f'{scratch}/{name}/data'
-        members[-1].context = ssl.create_default_context(cafile=scratch + '/certs/http-ca.pem')
-    form(checks, members, scratch, 'three machines with the settings of a member', here(use, ''))
+    zones = ThreeZones(checks, scratch)
+    form(checks, zones.members, scratch, 'three machines with the settings of a member', zones.first_message)
 
 
 def without_its_disk(member, cluster):

@@ -1,6 +1,6 @@
 """Tasks for a Celery worker, each of which notes what it did. As a program: sends those that are named.
 
-The environment has the settings as deploy/sqs.md shows them (TASKS_SETTINGS), a queue and the file for the notes.
+The environment has the settings as deploy/manual/sqs.md shows them (TASKS_SETTINGS), a queue and the file for the notes.
 """
 import os
 import sys

@@ -1,4 +1,4 @@
-"""Clients that people use, with any credentials and the one line that deploy/sqs.md gives for each: boto3, the AWS
+"""Clients that people use, with any credentials and the one line that deploy/manual/sqs.md gives for each: boto3, the AWS
 command line, kombu and Celery, and the SDK for JavaScript."""
 import base64
 import json
@@ -22,8 +22,8 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 
 
 def shown(client, port):
-    """What deploy/sqs.md says to write for a client, with our port."""
-    with open(os.path.join(ROOT, 'deploy/sqs.md'), encoding='utf-8') as page:
+    """What deploy/manual/sqs.md says to write for a client, with our port."""
+    with open(os.path.join(ROOT, 'deploy/manual/sqs.md'), encoding='utf-8') as page:
         row = next(line for line in page if line.startswith(f'| {client} |'))
     return row.split('`')[1].replace(':9324', f':{port}')
 

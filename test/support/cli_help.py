@@ -1,0 +1,17 @@
+"""The commands of the program and their help texts."""
+import functools
+import re
+import subprocess
+
+from burrow_node import BINARY
+
+
+@functools.cache
+def help_of(command=''):
+    return subprocess.run([BINARY, *command.split(), '--help'], stdin=subprocess.DEVNULL, capture_output=True, text=True,
+                          check=True, timeout=60).stdout
+
+
+def commands():
+    """Every command that `burrow --help` lists, such as `status` and `queue put`."""
+    return re.findall(r'^  (\w[\w-]*(?: \w[\w-]*)?)  +[A-Z]', help_of(), re.M)

@@ -1,0 +1,104 @@
+"""Runs the commands that the manual prints, with test addresses and directories in place of the real ones."""
+import os
+import re
+import shlex
+import shutil
+import ssl
+import subprocess
+
+from burrow_cluster import Cluster, Member
+from burrow_node import BINARY, ROOT
+from ports import free_ports
+
+SYSTEMD = ROOT + '/deploy/systemd/'
+# The tests have no service manager, and Debian's python3 is the one that has boto3.
+PRELUDE = 'systemctl() { :; }; python3() { /usr/bin/python3 "$@"; }\n'
+
+
+def read(path):
+    with open(path) as f:
+        return f.read()
+
+
+def unit_values(name):
+    return re.findall(rf'^{name}=(.*)$', read(SYSTEMD + 'burrow.service'), re.M)
+
+
+def run(*command, **more):
+    return subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=120, **more)
+
+
+class Shipped(Member):
+    """A member that runs a shipped command line."""
+
+    def __init__(self, directory, name, zone, ports, command, environment=None):
+        super().__init__(directory, name, zone, ports)
+        self.command, self.environment = command, environment or {}
+
+    def start(self, *_):
+        with open(self.log_path, 'ab') as log:
+            self.process = subprocess.Popen(self.command, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+                                            env={**os.environ, **self.environment})
+
+
+def cluster_of(members, directory):
+    """A Cluster of given members, for its way to wait."""
+    cluster = Cluster(0)
+    shutil.rmtree(cluster.directory)
+    cluster.directory, cluster.members = directory, members
+    return cluster
+
+
+def blocks(page, language):
+    """The code blocks of a page that are marked with this language."""
+    return re.findall(rf'^```{language}\n(.*?)^```', read(f'{ROOT}/{page}'), re.M | re.S)
+
+
+def replaced(text, replacements):
+    """Replaces in one pass, so that no replacement is applied to the result of another."""
+    return re.sub('|'.join(map(re.escape, replacements)), lambda match: replacements[match[0]], text)
+
+
+def pasted(checks, script, scratch, what, **environment):
+    """Checks that every command of the script succeeds; returns the finished process."""
+    env = {k: v for k, v in os.environ.items() if not k.startswith(('BURROW_', 'AWS_')) and not k.lower().endswith('_proxy')}
+    env.update({'HOME': scratch, 'AWS_EC2_METADATA_DISABLED': 'true', **environment})
+    program = f'burrow() {{ {shlex.quote(os.path.abspath(BINARY))} "$@"; }}\n'
+    done = run('bash', '-euc', PRELUDE + program + script, cwd=scratch, env=env)
+    checks.check(what, done.returncode == 0, f'{script}\n{done.stdout}{done.stderr}')
+    return done
+
+
+class ThreeZones:
+    """Three members, not yet started, configured as deploy/manual/cluster.md says. Each has its own loopback address:
+    127.0.1.1 stands for 10.0.1.1. The load balancer is localhost."""
+
+    def __init__(self, checks, scratch):
+        certify, configure, first_message = blocks('deploy/manual/cluster.md', 'sh')[:3]
+        self.scratch, self.members = scratch, []
+        self.https, self.cluster, self.balancer, *ports = free_ports(9)
+        self.sqs = dict(zip(('n1', 'n2', 'n3'), ports[3:]))
+        self.first_message = self.local(first_message)
+        pasted(checks, self.local(certify), scratch, 'certificates are created as the manual says')
+        for i, (name, zone, admin) in enumerate(zip(self.sqs, 'abc', ports), 1):
+            for directory in ('etc', 'data', 'doc'):
+                os.makedirs(f'{scratch}/{name}/{directory}')
+            example = self.local(read(SYSTEMD + 'zone.conf.example'), name)
+            with open(f'{scratch}/{name}/doc/zone.conf.example', 'w') as f:
+                f.write(example.replace('127.0.0.1:8081', f'127.0.1.1:{admin}'))
+            own = configure.replace('node=n1 zone=a address=10.0.1.1', f'node={name} zone={zone} address=10.0.{i}.1')
+            pasted(checks, self.local(own, name), scratch, f'and {name} is configured')
+            command = [BINARY, *shlex.split(self.local(unit_values('ExecStart')[0], name))[1:]]
+            member = Shipped(scratch, name, zone, (self.https, admin, self.cluster), command)
+            member.host, member.data = f'127.0.{i}.1', f'{scratch}/{name}/data'
+            member.context = ssl.create_default_context(cafile=scratch + '/certs/http-ca.pem')
+            self.members.append(member)
+
+    def local(self, text, name=''):
+        """The text with the addresses of this test, and the directories of the member `name`."""
+        home = f'{self.scratch}/{name}'
+        return replaced(text, {
+            '10.0.': '127.0.', ':8443': f':{self.https}', ':7700': f':{self.cluster}', ':9324': f':{self.sqs.get(name)}',
+            'https://queue.example.org': f'https://localhost:{self.balancer}', 'queue.example.org': 'localhost',
+            'listen 443': f'listen 127.0.0.1:{self.balancer}', '/etc/nginx': f'{self.scratch}/nginx', '-g burrow ': '',
+            '/usr/share/doc/burrow-queue': f'{home}/doc', '/etc/burrow': f'{home}/etc', '/var/lib/burrow': f'{home}/data'})
