@@ -2,7 +2,7 @@
 """What deploy/ ships for systemd and containers, as far as it can be judged without running it.
 
 The unit: `systemd-analyze verify` and `security`. Compose: yamllint and `docker-compose config`. The Dockerfile: rules of
-our own, since Debian packages no linter for it. Shell scripts of deploy/: shellcheck.
+our own, since Debian packages no linter for it. Shell scripts of deploy/: shellcheck. The Debian package: its name.
 usage: deploy.py [--root DIR]     prints `file:line: what is wrong`, then `N passed, N failed`; exit 1 if anything is
 """
 import glob
@@ -20,6 +20,7 @@ sys.dont_write_bytecode = True
 from source_tree import root_of  # noqa: E402
 
 UNIT, IMAGE, COMPOSE = 'deploy/systemd/burrow.service', 'deploy/container/Dockerfile', 'deploy/container/compose.yaml'
+CONTROL, PACKAGE = 'deploy/debian/control', 'burrow-queue'
 PROGRAM = '/usr/local/bin/burrow'
 EXPOSURE_MAX = 1.5  # of 10; the design asks for 2.5
 YAML_RULES = '{extends: default, rules: {line-length: {max: 120}, truthy: {check-keys: false}}}'
@@ -133,14 +134,27 @@ def dockerfile(path, root):
 def scripts(path, root):
     code, said = run('shellcheck', '--format', 'gcc', *sorted(
         p for p in glob.glob(root + '/deploy/**', recursive=True)
-        if os.path.isfile(p) and open(p, 'rb').read(20).startswith(b'#!/usr/bin/env bash')))
+        if os.path.isfile(p) and open(p, 'rb').read(20).startswith((b'#!/usr/bin/env bash', b'#!/bin/sh'))))
     if code != 0:
         yield from (line.replace(root + '/', '') for line in said.split('\n'))
 
 
+def package_name(path, root):
+    """Debian has its own `burrow`, which would replace a package of that name. debhelper silently ignores a
+    maintainer script that is named after another package."""
+    fields = dict(re.findall(r'^([\w-]+): (.*)$', open(path).read(), re.M))
+    for name, wanted in (('Source', PACKAGE), ('Package', PACKAGE), ('Conflicts', 'burrow')):
+        if wanted not in fields.get(name, '').split(', '):
+            yield f'{CONTROL}:1: {name} must name {wanted}'
+    for name in sorted(os.listdir(os.path.dirname(path))):
+        if re.search(r'\.(pre|post)(inst|rm)$', name) and not name.startswith(PACKAGE + '.'):
+            yield f'deploy/debian/{name}:1: is not a script of the package {PACKAGE}'
+
+
 CHECKS = [(UNIT, 'systemd-analyze', unit_verified), (UNIT, 'systemd-analyze', unit_exposure),
           (COMPOSE, 'yamllint', compose_style), (COMPOSE, 'docker-compose', compose_read),
-          (IMAGE, 'true', dockerfile), ('deploy/systemd/install', 'shellcheck', scripts)]
+          (IMAGE, 'true', dockerfile), ('deploy/systemd/install', 'shellcheck', scripts),
+          (CONTROL, 'true', package_name)]
 
 
 def main():

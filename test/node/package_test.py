@@ -1,9 +1,13 @@
 #!/usr/bin/env python3
-"""The Debian package as its users meet it: installed, removed, installed again and purged on a bare Debian 12, which
-debootstrap makes and systemd-nspawn boots. Needs root, and some minutes; test/check.sh does not run it.
+"""The Debian package on a bare Debian 12, which debootstrap creates and systemd-nspawn boots without a network:
+install, remove and purge; the move from the package "burrow" of 0.1.0; Debian's own "burrow". Needs root and some
+minutes, so it belongs to the full check.
 
-usage: package_test.py [--package FILE] [--debian DIR]     prints `N passed, N failed`
-       FILE: the package, else what deploy/package makes. DIR: a Debian made by debootstrap before; it is copied
+usage: package_test.py [--package FILE] [--released FILE] [--debian DIR]     prints `N passed, N failed`
+       --package: the package; by default deploy/package builds it around BURROW_BINARY or the release build
+       --released: the package of 0.1.0; by default that release's packaging is built around BURROW_RELEASED_BINARY,
+                   or around the current program if that is not set
+       --debian: a root that debootstrap created before; it is copied
 """
 import argparse
 import glob
@@ -14,11 +18,14 @@ import sys
 import tempfile
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import ROOT, Checks  # noqa: E402
+HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path.insert(0, os.path.join(HERE, '../support'))
+from burrow_node import BINARY, ROOT, Checks  # noqa: E402
 
 TOOLS = ['debootstrap', 'systemd-nspawn']
-BOOT_SECONDS = 900
+RELEASED_COMMIT = 'ed327ef'
+STEPS = os.path.join(HERE, 'package_steps.sh')
+BOOT_SECONDS = 1800
 
 UNIT = '''[Unit]
 After=multi-user.target
@@ -31,81 +38,80 @@ StandardError=file:/root/errors
 WantedBy=multi-user.target
 '''
 
-# What a person types, and what must be true then. The packages that burrow depends on are in apt's cache by now: the
-# machine that boots has a network of its own, so that no other node's ports are in its way.
-TEST = r'''export DEBIAN_FRONTEND=noninteractive HOME=/root
-check() { if eval "$2" >&2; then echo "ok $1"; else echo "FAIL $1"; fi; }
-check 'apt installs the package' 'apt-get install -y /root/burrow.deb'
-check 'the service runs' 'systemctl is-active burrow'
-check 'the service starts with the machine' 'systemctl is-enabled burrow'
-check 'the service has a user of its own' '[ "$(stat -c %U /var/lib/burrow)" = burrow ]'
-check 'burrow status answers' 'burrow status | grep "^node .* ok "'
-check 'nobody else is operator' '! setpriv --reuid=nobody --clear-groups burrow status'
-check 'a message is put' 'burrow tenant create demo && burrow queue put demo/jobs first'
-check 'the manual is there' 'zcat /usr/share/man/man1/burrow.1.gz | grep "^.SH SYNOPSIS"'
-check 'apt installs it again, as for an upgrade' 'apt-get install -y --reinstall /root/burrow.deb'
-check 'the service runs after an upgrade' 'burrow status | grep "^node .* ok "'
-check 'apt removes it' 'apt-get remove -y burrow'
-check 'nothing runs after that' '! systemctl is-active burrow && ! grep -x burrow /proc/[0-9]*/comm'
-check 'data and settings stay' '[ -d /var/lib/burrow/rocks ] && [ -f /etc/burrow/burrow.conf ]'
-check 'apt installs it once more' 'apt-get install -y /root/burrow.deb'
-check 'the message is still there' '[ "$(burrow queue take demo/jobs --ack --body)" = first ]'
-check 'apt purges it' 'apt-get purge -y burrow'
-check 'nothing is left of data and settings' '! [ -e /var/lib/burrow ] && ! [ -e /etc/burrow ]'
-'''
+# Fills apt's cache, because the machine that boots has no network.
+PREPARE = '''cd /root && apt-get update && apt-get install -y --download-only ./new.deb &&
+apt-get install -y --download-only ./old.deb && apt-get install -y --download-only burrow &&
+systemctl enable package-test'''
 
 
-def write(path, text):
-    with open(path, 'w') as f:
-        f.write(text)
+def read(path):
+    if not os.path.exists(path):
+        return ''
+    with open(path, errors='replace') as f:
+        return f.read()
 
 
-def run(*command, seconds=BOOT_SECONDS):
+def run(*command, **more):
     done = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                          text=True, errors='replace', timeout=seconds)
+                          text=True, errors='replace', timeout=BOOT_SECONDS, check=False, **more)
     if done.returncode != 0:
         print(done.stdout[-3000:])
     return done.returncode == 0
 
 
-def test(checks, root, package):
-    shutil.copy(package, root + '/root/burrow.deb')
-    write(root + '/root/test', TEST)
-    write(root + '/etc/systemd/system/package-test.service', UNIT)
+def build(tree, name, binary):
+    """Runs the deploy/package of that source tree and returns the package."""
+    subprocess.run([tree + '/deploy/package'], stdin=subprocess.DEVNULL, check=True,
+                   env={**os.environ, 'BURROW_BINARY': os.path.abspath(binary)})
+    return glob.glob(f'{tree}/build/package/{name}_*.deb')[0]
+
+
+def build_released(tree):
+    os.mkdir(tree)
+    files = subprocess.run(['git', '-C', ROOT, 'archive', RELEASED_COMMIT, 'deploy', 'CMakeLists.txt'],
+                           stdout=subprocess.PIPE, check=True).stdout
+    subprocess.run(['tar', '-x', '-C', tree], input=files, check=True)
+    return build(tree, 'burrow', os.environ.get('BURROW_RELEASED_BINARY', BINARY))
+
+
+def test(checks, root, package, released):
+    shutil.copy(package, root + '/root/new.deb')
+    shutil.copy(released, root + '/root/old.deb')
+    shutil.copy(STEPS, root + '/root/test')
+    with open(root + '/etc/systemd/system/package-test.service', 'w') as f:
+        f.write(UNIT)
     nspawn = ['systemd-nspawn', '--quiet', '--register=no', '--keep-unit', '--directory=' + root]
-    prepared = 'apt-get update && apt-get install -y --download-only /root/burrow.deb && systemctl enable package-test'
-    if not checks.check('what it depends on is in Debian 12', run(*nspawn, '/bin/sh', '-c', prepared)):
+    if not checks.check('what it depends on is in Debian 12', run(*nspawn, '/bin/sh', '-c', PREPARE)):
         return
     checks.check('the machine boots and ends', run(*nspawn, '--boot', '--private-network'))
-    results = open(root + '/root/results').read().splitlines() if os.path.exists(root + '/root/results') else []
+    results = read(root + '/root/results').splitlines()
     for line in results:
-        checks.check(line.partition(' ')[2], line.startswith('ok '))
-    if not checks.check('every step was done', len(results) == TEST.count("\ncheck '")) or checks.failed:
-        print(open(root + '/root/errors').read()[-6000:] if os.path.exists(root + '/root/errors') else 'no output')
+        if line != 'finished':
+            checks.check(line.partition(' ')[2], line.startswith('ok '))
+    if not checks.check('every step was done', results[-1:] == ['finished']) or checks.failed:
+        print(read(root + '/root/errors')[-12000:] or 'no output')
 
 
 def main():
     parser = argparse.ArgumentParser()
-    parser.add_argument('--package')
-    parser.add_argument('--debian')
+    for option in ('--package', '--released', '--debian'):
+        parser.add_argument(option)
     options = parser.parse_args()
     checks = Checks()
     missing = [tool for tool in TOOLS if not shutil.which(tool)]
     if os.getuid() != 0 or missing:
-        checks.skip('package', 'needs root' if os.getuid() != 0 else 'not installed: ' + ', '.join(missing))
-        return 1
-    package = options.package
-    if not package:
-        subprocess.run([ROOT + '/deploy/package'], stdin=subprocess.DEVNULL, check=True)
-        package = glob.glob(ROOT + '/build/package/burrow_*.deb')[0]
+        checks.check('the package can be tested', False, f'not installed: {missing}' if missing else 'needs root')
+        return checks.finish()
+    package = options.package or build(ROOT, 'burrow-queue', BINARY)
     with tempfile.TemporaryDirectory(prefix='burrow-debian-') as scratch:
+        released = options.released or build_released(scratch + '/released')
         root = scratch + '/root'
         if options.debian:
             made = run('cp', '-a', options.debian, root)
         else:
             made = run('debootstrap', '--variant=minbase', '--include=systemd-sysv', 'bookworm', root)
         if checks.check('there is a bare Debian 12', made):
-            test(checks, root, package)
+            test(checks, root, package, released)
     return checks.finish()
 
 
