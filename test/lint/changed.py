@@ -1,35 +1,31 @@
 #!/usr/bin/env python3
 """Linters on what is new: on files that came after a commit, and on the lines of older ones that changed since. A file
-that was moved is an older one. C++: clang-format, clang-tidy (.clang-tidy). Shell: shellcheck. Python: flake8.
+that was moved is an older one. C++: clang-format, clang-tidy (.clang-tidy). Shell: shellcheck. Python: flake8,
+and mypy outside test/.
 
-usage: changed.py [--since COMMIT] [--fix] [--all] [--part I/N] [format|tidy|shell|python...]     default: all four
-       --fix: formats the C++    --all: clang-tidy for every changed source, tests too; else for those that changed most
-       --part: clang-tidy for one of N parts of them
+usage: changed.py [--root DIR] [--since COMMIT] [--fix] [format|shell|python|types|tidy...]     default: all
+       --fix: formats the C++
 Prints `file:line: what is wrong`; exit 1 if anything is. clang-tidy needs generated headers: deploy/build asan
 burrow_generated
 """
 import argparse
 import collections
 import concurrent.futures
-import json
 import os
 import re
-import shlex
 import subprocess
 import sys
 
 sys.dont_write_bytecode = True
+from clang_tidy import ClangTidy  # noqa: E402
 from source_tree import root_of  # noqa: E402
 
 SINCE = '5085720'
 # Until this commit older files were moved and words were renamed in them, which changed lines but not their layout.
 LAYOUT_SINCE = '2c8235d'
-ROOT = root_of([])
-TREE = os.path.join(ROOT, 'build/asan')
-# A renamed word changes a line or two of nearly every source, and reading the headers of one takes seconds.
-TIDY_LINES_MIN = 40
+TYPES_SINCE = 'ed327ef'
+ROOT = root_of(sys.argv)
 ALL = [(1, 10 ** 6)]
-DROPPED = re.compile(r'-(fsanitize|fno-sanitize|Winvalid-pch|fpch|fno-pch|O\d|g1|Werror|W[a-z])')
 
 
 def run(*command):
@@ -71,6 +67,11 @@ def changed_lines(since):
 def is_shell(path):
     with open(os.path.join(ROOT, path), 'rb') as f:
         return re.match(rb'#!.*\b(ba|da)?sh\b', f.readline()) is not None
+
+
+def is_python(path):
+    with open(os.path.join(ROOT, path), 'rb') as f:
+        return path.endswith('.py') or re.match(rb'#!.*\bpython3\b', f.readline()) is not None
 
 
 def within(ranges, line):
@@ -117,69 +118,39 @@ def shell(changed, _):
 
 
 def python(changed, _):
-    scripts = [path for path in changed if path.endswith('.py')]
+    scripts = [path for path in changed if is_python(path)]
     # Not the length of lines: the tests have long tables of cases.
     output = run('flake8', '--extend-ignore=E501', *scripts).stdout if scripts else ''
     yield from reported(output, changed)
 
 
-def batches():
-    """{source: (batch, header, flags)}: the build compiles several sources in one file, whose flags are theirs. Each
-    includes the header first: as `-include` it would be looked for as the build has precompiled it, for other flags."""
-    found = {}
-    for entry in json.load(open(os.path.join(TREE, 'compile_commands.json'))):
-        words, flags, skip = shlex.split(entry['command'])[1:], [], False
-        batch = re.search(r'(\w+)\.dir/', entry['command'])[1] + '_' + os.path.basename(entry['file']).split('.')[0]
-        for i, word in enumerate(words):
-            if skip or word == '-Xclang' or DROPPED.match(word):
-                skip = False
-            elif word in ('-o', '-c', '-include-pch', '-include'):
-                skip = True
-            elif not word.endswith(('.cxx', '.hxx', '.pch')):
-                flags.append(word)
-        header = re.search(r'\S+/cmake_pch\.hxx', entry['command'])
-        if '/Unity/' in entry['file']:
-            sources = re.findall(r'#include "(.*)"', open(entry['file']).read())
-        else:
-            sources = [entry['file']]
-        found.update({os.path.relpath(source, ROOT): (batch, header and header[0], flags) for source in sources})
-    return found
+def types(changed, options):
+    """mypy on the Python files outside test/ that were added after the rule on type annotations."""
+    if options.since == SINCE:
+        changed = changed_lines(first_commit(TYPES_SINCE))
+    for path, lines in changed.items():
+        if lines == ALL and is_python(path) and not path.startswith('test/'):
+            done = run('mypy', '--strict', '--ignore-missing-imports', '--no-error-summary', '--cache-dir=build/mypy', path)
+            if done.returncode != 0:
+                yield from (done.stdout + done.stderr).splitlines()
 
 
-def tidy(changed, options):
-    """One run a batch of the build, over a file that includes what changed of it: most of a run is reading headers."""
-    work = collections.defaultdict(list)
-    for source, (batch, header, flags) in batches().items():
-        count = sum(last - first + 1 for first, last in changed.get(source, ()))
-        if count and (options.all or count >= TIDY_LINES_MIN and not source.startswith('test/')):
-            work[(batch, header or '', tuple(flags))].append(source)
-    places = json.dumps([{'name': path, 'lines': lines} for path, lines in changed.items() if path.endswith('pp')])
-    os.makedirs(os.path.join(ROOT, 'build/lint'), exist_ok=True)
-
-    def look(item):
-        (batch, header, flags), sources = item
-        file = os.path.join(ROOT, 'build/lint', batch + '.cpp')
-        with open(file, 'w') as f:
-            f.writelines(f'#include "{path}"\n' for path in [header, *sources] if path)
-        done = run('clang-tidy-14', '--quiet', '--header-filter=.*', '--line-filter=' + places, file, '--', *flags)
-        # What does not compile is not looked at; its error may lie in a line that did not change.
-        errors = re.findall(r'^.*: error: .*$|^Error while processing.*$', done.stdout + done.stderr, re.M)
-        return [*reported(done.stdout, changed), *(f'{batch}: {error}' for error in errors)]
-
-    part, parts = (int(n) for n in options.part.split('/'))
-    for found in in_parallel(look, sorted(work.items())[part % parts::parts]):
+def tidy(changed, _):
+    linter = ClangTidy(ROOT)
+    work = sorted(linter.plan(changed).items(), key=lambda item: -len(item[1]))
+    print(f'clang-tidy: {sum(len(files) for _, files in work)} files are not in the cache', flush=True)
+    for found in in_parallel(lambda item: linter.check(*item, changed), work):
         yield from found
 
 
-LINTERS = {'format': format_cpp, 'shell': shell, 'python': python, 'tidy': tidy}
+LINTERS = {'format': format_cpp, 'shell': shell, 'python': python, 'types': types, 'tidy': tidy}
 
 
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument('--since', default=SINCE)
     parser.add_argument('--fix', action='store_true')
-    parser.add_argument('--all', action='store_true')
-    parser.add_argument('--part', default='0/1')
+    parser.add_argument('--root')
     parser.add_argument('linter', nargs='*')
     options = parser.parse_args()
     changed = changed_lines(first_commit(options.since))

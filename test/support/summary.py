@@ -1,0 +1,53 @@
+#!/usr/bin/env python3
+"""Adds up CTest's JUnit reports. Prints the slowest suites, the failures, and `N passed, N failed` as the last line.
+
+usage: summary.py [--failed STEP]... [REPORT...]
+A suite counts with the cases that it reports (doctest's totals, or a line `N passed, N failed`), or else as one case.
+With CI=true, a line `skipped: ...` in a suite's output is a failure.
+"""
+import argparse
+import os
+import re
+import sys
+import xml.etree.ElementTree as ElementTree
+
+TOTALS = re.compile(r'^(?:\[doctest\] test cases:.*?(\d+) passed \|\s*(\d+) failed|(\d+) passed, (\d+) failed)', re.M)
+
+
+def count(case):
+    """(passed, failed, skipped lines) of one suite. Its exit status outweighs what it printed."""
+    output, succeeded = case.findtext('system-out') or '', case.get('status') == 'run'
+    totals = [[int(number) for number in match if number] for match in TOTALS.findall(output)]
+    passed, failed = totals[-1] if totals else (int(succeeded), 0)
+    if not succeeded or passed == 0:
+        failed = max(failed, 1)
+    return passed, failed, re.findall(r'^skipped: .*', output, re.M)
+
+
+def main():
+    parser = argparse.ArgumentParser(usage=__doc__)
+    parser.add_argument('--failed', action='append', default=[])
+    parser.add_argument('reports', nargs='*')
+    options = parser.parse_args()
+    cases = [case for report in options.reports for case in ElementTree.parse(report).iter('testcase')]
+    print('slowest suites:')
+    for case in sorted(cases, key=lambda case: -float(case.get('time')))[:10]:
+        print(f'{float(case.get("time")):7.0f} s  {case.get("name")}')
+    passed, failed, failures = 0, len(options.failed), options.failed
+    for case in cases:
+        good, bad, skipped = count(case)
+        for line in skipped:
+            print(f'{case.get("name")}: {line}')
+        if os.environ.get('CI') == 'true':
+            bad += len(skipped)
+        passed, failed = passed + good, failed + bad
+        if bad:
+            failures.append(case.get('name'))
+    for name in failures:
+        print(f'failed: {name}')
+    print(f'{passed} passed, {failed} failed')
+    return 1 if failed else 0
+
+
+if __name__ == '__main__':
+    sys.exit(main())
