@@ -1,12 +1,12 @@
 // Moves between shards while everything that may go wrong does: crashes between every two steps, arrivals lost,
 // repeated and out of order. A failure prints the seed that replays it:
-//   BURROW_MOVES_SEED=4711 burrow_unit -tc='moves*'
+//   BURROW_SEED=4711 burrow_unit -tc='moves*'
 // BURROW_MOVES_LIVES=500 runs that many seeds from there on.
 #include "test/support/moves_world.hpp"
+#include "test/support/seeds.hpp"
 
 #include <doctest/doctest.h>
 
-#include <cstdlib>
 
 using namespace burrow;
 using namespace burrow::test;
@@ -174,18 +174,16 @@ std::string life(std::uint64_t seed, totals& sum) {
 } // namespace
 
 TEST_CASE("moves lose no message and double none, whatever crashes between their steps") {
-  std::uint64_t first = 1, count = 60;
-  if (const char* given = std::getenv("BURROW_MOVES_SEED")) first = std::strtoull(given, nullptr, 10), count = 1;
-  if (const char* more = std::getenv("BURROW_MOVES_LIVES")) count = std::strtoull(more, nullptr, 10);
+  const auto seeds = burrow::test::seeds(60);
   totals sum;
-  for (std::uint64_t seed = first; seed < first + count; ++seed) {
+  for (const auto seed : seeds) {
     const auto wrong = life(seed, sum);
-    CHECK_MESSAGE(wrong.empty(), "BURROW_MOVES_SEED=" << seed << " burrow_unit -tc='moves*': " << wrong);
+    CHECK_MESSAGE(wrong.empty(), "BURROW_SEED=" << seed << " burrow_unit -tc='moves*': " << wrong);
     if (!wrong.empty()) return;
   }
   MESSAGE("crashes " << sum.crashes << ", left " << sum.left << ", arrived " << sum.arrived << ", again "
                      << sum.repeated << ", within a shard " << sum.local << ", removed " << sum.removed);
-  if (count < 60) return;
+  if (seeds.size() < 60) return;
   // Else nothing was tested.
   CHECK(sum.crashes > 200);
   CHECK(sum.left > 500);

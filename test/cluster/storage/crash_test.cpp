@@ -4,10 +4,10 @@
 #include "cluster/storage/rocks_internal.hpp"
 #include "test/support/lossy_file_system.hpp"
 #include "test/support/rocks_directory.hpp"
+#include "test/support/seeds.hpp"
 
 #include <algorithm>
 #include <array>
-#include <cstdlib>
 #include <doctest/doctest.h>
 #include <map>
 
@@ -136,10 +136,8 @@ verdict run_rocks(std::uint64_t seed, syncing how, int lives) {
 } // namespace
 
 TEST_CASE("after a power cut the store is a prefix of what was written, at least up to the last sync") {
-  // RocksDB sleeps for a second after a flush that failed, so a few seeds must do; BURROW_SEEDS=N runs more.
-  const char* const wanted = std::getenv("BURROW_SEEDS");
-  const auto seeds = wanted != nullptr ? std::strtoull(wanted, nullptr, 10) : 8;
-  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+  // RocksDB sleeps for a second after a flush that failed, so a few seeds must do.
+  for (const auto seed : burrow::test::seeds(8)) {
     CAPTURE(seed);
     CHECK(run_rocks(seed, syncing::real, 6) == verdict::prefix);
   }
