@@ -296,32 +296,34 @@ caf::behavior fake_queue(caf::stateful_actor<queue_fake>* self, std::shared_ptr<
     self->send(s.from, std::move(out));
   };
   return {
-    [=](const submit& s) {
-      if (service->silent) return;
-      if (service->crossing && std::holds_alternative<queue::take>(s.what->what))
-        return ++service->held, self->state.crossing.push_back(s);
-      auto r = service->run(*s.what);
-      if (!is_empty(*r) || s.what->wait.count() == 0) return reply(s, std::move(r));
-      self->state.held.push_back({s, std::chrono::steady_clock::now() + s.what->wait});
-      ++service->held;
-      if (self->state.held.size() == 1) self->send(self, look_atom::value);
-    },
-    [=](const withdraw& w) {
-      ++service->withdrawn;
-      for (const auto& s : std::exchange(self->state.crossing, {})) reply(s, service->run(*s.what));
-      std::erase_if(self->state.held, [&](const held_request& h) { return h.what.number == w.number; });
-    },
-    [=](look_atom) {
-      auto held = std::exchange(self->state.held, {});
-      for (auto& h : held) {
-        const bool gone = h.what.what->client && h.what.what->client->gone;
-        auto r = gone ? std::make_shared<operation_result>() : service->run(*h.what.what);
-        const bool late = std::chrono::steady_clock::now() >= h.until;
-        if (!gone && (late || !is_empty(*r))) reply(h.what, std::move(r));
-        else if (!gone) self->state.held.push_back(std::move(h));
-      }
-      if (!self->state.held.empty()) self->delayed_send(self, std::chrono::milliseconds{10}, look_atom::value);
-    },
+      [=](const submit& s) {
+        if (service->silent) return static_cast<void>(++service->unanswered);
+        if (service->crossing && std::holds_alternative<queue::take>(s.what->what))
+          return ++service->held, self->state.crossing.push_back(s);
+        auto r = service->run(*s.what);
+        if (!is_empty(*r) || s.what->wait.count() == 0) return reply(s, std::move(r));
+        self->state.held.push_back({s, std::chrono::steady_clock::now() + s.what->wait});
+        ++service->held;
+        if (self->state.held.size() == 1) self->send(self, look_atom::value);
+      },
+      [=](const withdraw& w) {
+        ++service->withdrawn;
+        for (const auto& s : std::exchange(self->state.crossing, {})) reply(s, service->run(*s.what));
+        std::erase_if(self->state.held, [&](const held_request& h) { return h.what.number == w.number; });
+      },
+      [=](look_atom) {
+        auto held = std::exchange(self->state.held, {});
+        for (auto& h : held) {
+          const bool gone = h.what.what->client && h.what.what->client->gone;
+          auto r = gone ? std::make_shared<operation_result>() : service->run(*h.what.what);
+          const bool late = std::chrono::steady_clock::now() >= h.until;
+          if (!gone && (late || !is_empty(*r)))
+            reply(h.what, std::move(r));
+          else if (!gone)
+            self->state.held.push_back(std::move(h));
+        }
+        if (!self->state.held.empty()) self->delayed_send(self, std::chrono::milliseconds{10}, look_atom::value);
+      },
   };
 }
 

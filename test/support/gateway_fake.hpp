@@ -30,6 +30,7 @@ public:
   std::atomic<errc> broken{errc::ok};
   /// A test sets it: operations are taken and never answered.
   std::atomic<bool> silent{false};
+  std::atomic<std::size_t> unanswered{0}; ///< operations that arrived while `silent` was set
   /// A test sets it: takes are done just when they are withdrawn, and answered all the same.
   std::atomic<bool> crossing{false};
   std::atomic<std::size_t> withdrawn{0}, unclaimed{0}, submitted{0}, resolved{0}, held{0};

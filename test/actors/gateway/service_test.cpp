@@ -18,7 +18,7 @@ std::string request(std::string_view line, std::string_view fields = "", std::st
 
 template <class Condition>
 bool comes_true(Condition condition) {
-  for (int i = 0; i < 400; ++i) {
+  for (int i = 0; i < 4000; ++i) {
     if (condition()) return true;
     std::this_thread::sleep_for(std::chrono::milliseconds{5});
   }
@@ -160,7 +160,7 @@ TEST_CASE("a queue actor that crashes leaves changes unknown, and reads are aske
   raw_client change{world.port()}, read{world.port()};
   change.send(request("PUT /v1.0/a/q/m"));
   read.send(request("GET /v1.0/a/q/m?detail=id"));
-  std::this_thread::sleep_for(std::chrono::milliseconds{100});
+  REQUIRE(comes_true([&] { return world.service->unanswered == 2; }));
   world.service->silent = false;
   caf::anon_send_exit(queue_actor_of(world, {"a", "q"}), caf::exit_reason::kill);
   const auto unknown = change.receive();
