@@ -374,7 +374,7 @@ def main():
             part(large, b, check, s)
             part(foreign, b, check, client, s)
             part(first_look, b, check)
-            part(keyboard, b, check)
+            part(keyboard, b, check, client)
             part(many_messages, b, check, client, batch)
             part(many_tabs, b, check)
             s.close()

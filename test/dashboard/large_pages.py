@@ -78,7 +78,7 @@ def many_messages(b, check, client, batch):
     check('and the last one is found', b.shows('looked at 10,000') and b.shows('body 9999', 'table'))
 
 
-def keyboard(b, check):
+def keyboard(b, check, client):
     """From one page to a message and back, without a pointer."""
     def press(*keys):
         for key in keys:
@@ -94,6 +94,7 @@ def keyboard(b, check):
                 return True
         return False
 
+    client.call('PUT', '/v1.0/shop/about-to-go/1?ttl=0', b'x')
     b.open('')
     b.shows('/s', '.tiles')
     b.js('document.querySelector("canvas").focus()')
@@ -101,10 +102,14 @@ def keyboard(b, check):
         b.driver.switch_to.active_element.send_keys('\ue008\ue012')  # Shift and the left arrow
     press('\ue007')
     check('a part of a chart is marked, and stands in the address', 'from=' in b.driver.current_url, b.driver.current_url)
-    press('g', 'q')
-    b.shows('shop/orders', 'table')
+    press('gq')  # in one call: the second key must follow within 1.5 s
+    b.shows('Queues', 'h1')
+    b.until(lambda: b.again() or 'shop/about-to-go' in b.text('table'), 'the new queue')
     check('keys lead to a page, whose heading has the focus', focus() == 'Queues', focus())
     check('Tab reaches a queue', walk_to('shop/orders'))
+    client.call('DELETE', '/v1.0/shop/about-to-go/1')
+    b.until(lambda: b.again() or 'shop/about-to-go' not in b.text('table'), 'the queue to disappear', 60)
+    check('the queue keeps the focus when a row above it disappears', focus() == 'shop/orders', focus()[:80])
     press('\ue007')  # Enter
     b.shows('Takers waiting')
     check('and its messages', walk_to('Messages'))

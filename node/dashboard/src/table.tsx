@@ -19,7 +19,7 @@ interface Options<T> {
   open?: (row: T) => void;
   whole?: boolean;                     // a few hundred at most, all of them elements: then a row may have several lines
 }
-interface Line { tr: HTMLTableRowElement; cells: HTMLElement[]; box: HTMLInputElement; at: number }
+interface Line { tr: HTMLTableRowElement; cells: HTMLElement[]; box: HTMLInputElement; at: number; key?: string }
 const height = 36, spare = 6;
 
 /** A table of any length that scrolls with the page. Only the rows in sight are elements, and these are used again. */
@@ -29,12 +29,18 @@ export class Table<T> {
   private lines: Line[] = [];
   private above = <td />;
   private below = <td />;
-  private heads = this.columns.map(c => <th scope="col" class={(c.text ? "text" : "") + (c.wide ? " wide" : "")} style={`width: ${(c.part ?? 1) * 10}%`}>
-    {c.sort ? <button type="button" onClick={() => this.order(c.sort!)}>{c.name}</button> : c.name}</th>);
-  private all = <input type="checkbox" aria-label="Choose all that are loaded" onChange={e => this.choose(this.rows, e.currentTarget.checked)} />;
+  private heads = this.columns.map(c =>
+    <th scope="col" class={(c.text ? "text" : "") + (c.wide ? " wide" : "")} style={`width: ${(c.part ?? 1) * 10}%`}>
+      {c.sort ? <button type="button" onClick={() => this.order(c.sort!)}>{c.name}</button> : c.name}
+    </th>);
+  private all = <input type="checkbox" aria-label="Choose all that are loaded"
+    onChange={e => this.choose(this.rows, e.currentTarget.checked)} />;
   private end = <tr class="gap" aria-hidden="true">{this.below}</tr>;
   private body = <tbody><tr class="gap" aria-hidden="true">{this.above}</tr>{this.end}</tbody>;
-  root = <table aria-label={this.label}><thead><tr>{this.o.pick && <th class="box">{this.all}</th>}{this.heads}</tr></thead>{this.body}</table>;
+  root = <table aria-label={this.label}>
+    <thead><tr>{this.o.pick && <th class="box">{this.all}</th>}{this.heads}</tr></thead>
+    {this.body}
+  </table>;
 
   constructor(private label: string, private columns: Column<T>[], private o: Options<T>, end: AbortSignal) {
     const draw = () => this.draw();
@@ -76,32 +82,44 @@ export class Table<T> {
     const top = this.body.getBoundingClientRect().top, count = Math.ceil(innerHeight / height) + 2 * spare;
     const first = this.o.whole ? 0 : Math.max(0, Math.min(this.rows.length - count, Math.floor(-top / height) - spare));
     const last = this.o.whole ? this.rows.length : Math.min(this.rows.length, first + count);
-    while (this.lines.length < last - first) this.lines.push(this.line());
-    // A row keeps its element while it is in sight, or the focus would jump as one scrolls.
-    const free = this.lines.filter(l => l.at < first || l.at >= last);
-    const taken = new Map(this.lines.filter(l => !free.includes(l)).map(l => [l.at, l]));
-    let missing = -1;
-    for (let i = first; i < last; ++i) {
-      const line = taken.get(i) ?? free.pop()!;
-      line.at = i;
-      line.tr.hidden = false;
-      if (this.rows[i] === undefined && missing < 0) missing = i;
-      this.fill(line, this.rows[i]);
-      taken.set(i, line);
-    }
-    for (const line of free) {
-      line.tr.hidden = true;
-      line.at = -1;
-    }
-    let before = this.end as Element;
-    for (let i = last - 1; i >= first; --i) {
-      const { tr } = taken.get(i)!;
-      if (tr.nextElementSibling !== before) before.before(tr);
-      before = tr;
-    }
+    const shown = this.rows.slice(first, last), lines = this.linesFor(shown, first);
+    lines.forEach((line, i) => this.fill(line, shown[i]));
+    this.arrange(lines);
     this.above.style.height = `${first * height}px`;
     this.below.style.height = `${(this.rows.length - last) * height}px`;
-    if (missing >= 0) this.o.need?.(missing);
+    const missing = shown.findIndex(row => row === undefined);
+    if (missing >= 0) this.o.need?.(first + missing);
+  }
+
+  /** A row keeps its element while it is in sight, so the focus stays on it when the list scrolls or changes. */
+  private linesFor(rows: (T | undefined)[], first: number) {
+    const free = new Set(this.lines), byKey = new Map(this.lines.map(line => [line.key, line]));
+    const keys = Array.from(rows, row => row === undefined ? undefined : this.o.key(row));
+    const take = (line?: Line) => line && free.delete(line) ? line : undefined;
+    const kept = keys.map(key => key === undefined ? undefined : take(byKey.get(key)));
+    // A placeholder keeps its element when its row arrives.
+    const placed = kept.map((line, i) => line ?? take([...free].find(other => other.at === first + i)));
+    const lines = placed.map(line => line ?? take([...free][0]) ?? this.line());
+    lines.forEach((line, i) => Object.assign(line, { at: first + i, key: keys[i] }));
+    for (const line of free) {
+      line.tr.remove();
+      Object.assign(line, { at: -1, key: undefined });
+    }
+    this.lines = [...lines, ...free];
+    return lines;
+  }
+
+  /** Moving an element removes its focus, so the other rows move around the focused one. */
+  private arrange(lines: Line[]) {
+    let next: Element = this.end;
+    for (const { tr } of [...lines].reverse()) {
+      if (tr.contains(document.activeElement)) {
+        while (tr.nextElementSibling && tr.nextElementSibling !== next) tr.nextElementSibling.remove();
+      } else if (tr.nextElementSibling !== next) {
+        next.before(tr);
+      }
+      next = tr;
+    }
   }
 
   private fill({ tr, cells, box, at }: Line, row: T | undefined) {
@@ -121,10 +139,13 @@ export class Table<T> {
   }
 
   private line(): Line {
-    const cells = this.columns.map((c, i) => c.link ? <a /> : this.o.open && !i ? <button type="button" class="link" onClick={() => this.open(line)} /> : <span />);
-    const box = <input type="checkbox" onChange={() => this.rows[line.at] && this.choose([this.rows[line.at]], box.checked)} /> as HTMLInputElement;
+    const cells = this.columns.map((c, i) => c.link ? <a />
+      : this.o.open && !i ? <button type="button" class="link" onClick={() => this.open(line)} /> : <span />);
+    const box = <input type="checkbox"
+      onChange={() => this.rows[line.at] && this.choose([this.rows[line.at]], box.checked)} /> as HTMLInputElement;
     const tr = <tr>{this.o.pick && <td class="box">{box}</td>}{cells.map((cell, i) =>
-      <td class={(this.columns[i].text ? "text" : "") + (this.columns[i].wide ? " wide" : "")}>{cell}</td>)}</tr> as HTMLTableRowElement;
+      <td class={(this.columns[i].text ? "text" : "") + (this.columns[i].wide ? " wide" : "")}>{cell}</td>)}
+    </tr> as HTMLTableRowElement;
     const line: Line = { tr, cells, box, at: -1 };
     return line;
   }
