@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Planted mistakes: each is put into one source, and the named test must fail.
 
-usage: run.py [--tree release] [--jobs N] [--list] [--part I/N] [NAME...]      default: all of planted.txt
+usage: run.py [--tree release] [--jobs N] [--list] [--dry-run] [NAME...]      default: all of planted.txt
 Ends with `N passed, N failed`: a mistake that its test does not catch counts as failed, as does one that no longer
 applies. The source tree is never touched: the patched copy and what is built of it lie in build/mutations/. Only that
 source is compiled, and what is compiled together with it only if the test passes all the same (patched_build.py).
@@ -104,7 +104,7 @@ def main():
     options.add_argument('--tree', default='release')
     options.add_argument('--jobs', type=int, default=os.cpu_count())
     options.add_argument('--list', action='store_true')
-    options.add_argument('--part', default='0/1', help='every N-th from the I-th on; all must apply and have a test')
+    options.add_argument('--dry-run', action='store_true', help='only check that each applies and that its test exists')
     options.add_argument('names', nargs='*')
     given = options.parse_args()
     wanted = planted(LIST)
@@ -127,14 +127,14 @@ def main():
         except Failed as why:
             print(f'FAIL {m.name}: {why}', flush=True)
             wrong += 1
-    part, parts = (int(x) for x in given.part.split('/'))
-    applied, wanted = len(wanted) - wrong, wanted[part::parts]
+    if wrong or given.dry_run:
+        print(f'{len(wanted) - wrong} passed, {wrong} failed')
+        return 1 if wrong else 0
     with concurrent.futures.ThreadPoolExecutor(given.jobs) as pool:
         for m, why in zip(wanted, pool.map(lambda m: check(builder, m), wanted)):
             print(f'{"FAIL" if why else "caught"} {m.name}' + (f': {why}' if why else f' by "{m.test}"'), flush=True)
             wrong += why is not None
-    print(f'{applied} apply')
-    print(f'{max(len(wanted) - wrong, 0)} passed, {wrong} failed')
+    print(f'{len(wanted) - wrong} passed, {wrong} failed')
     return 1 if wrong else 0
 
 

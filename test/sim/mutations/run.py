@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Plants each mistake of this folder and sees that it is caught: the test of the tests.
 
-usage: run.py [--part I/N] [NAME...]     replays what caught.txt says, all or every N-th from the I-th on
+usage: run.py [NAME...]                  replays what caught.txt says
+       run.py --dry-run [NAME...]        only checks that each applies and is in caught.txt
        run.py --search [NAME...]         looks for a seed, or a unit test, that catches it, and writes caught.txt
 Needs the release build of burrow_sim and burrow_unit. Only the patched sources are compiled, into build/mutations/; if
 nothing catches the mistake, what is compiled together with them, too (test/mutations/patched_build.py).
@@ -93,6 +94,11 @@ def read_caught():
     return caught
 
 
+def applies(name, _, caught):
+    patched_sources(name)
+    return name, name in caught, caught.get(name, 'not in caught.txt: run.py --search')
+
+
 def replay(name, builder, caught):
     how = caught.get(name)
     if how is None:
@@ -149,16 +155,11 @@ def write_caught(caught):
 def main():
     arguments = sys.argv[1:]
     looks = '--search' in arguments
-    part, parts = 0, 1
-    if '--part' in arguments:
-        at = arguments.index('--part')
-        part, parts = (int(x) for x in arguments[at + 1].split('/'))
-        del arguments[at:at + 2]
     names = [a for a in arguments if not a.startswith('--')]
     every = sorted(x[:-4] for x in os.listdir(HERE) if x.endswith('.txt') and x != 'caught.txt')
-    names = names or every[part % parts::parts]
+    names = names or every
     builder, caught = PatchedBuild('release'), read_caught()
-    work = search if looks else replay
+    work = search if looks else applies if '--dry-run' in arguments else replay
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         results = []
         for name, good, how in pool.map(lambda n: work(n, builder, caught), names):

@@ -1,0 +1,131 @@
+# The suites that CTest runs. A label is a part of test/check.sh. COST is the usual duration in seconds: the longest
+# suites start first.
+
+enable_testing()
+
+# burrow_test(name PART label [COST seconds] [TIMEOUT seconds] [ALONE] [ENVIRONMENT name=value...] COMMAND word...)
+function(burrow_test name)
+  cmake_parse_arguments(arg "ALONE" "PART;COST;TIMEOUT" "ENVIRONMENT;COMMAND" ${ARGN})
+  if(NOT arg_COST)
+    set(arg_COST 10)
+  endif()
+  if(NOT arg_TIMEOUT)
+    # The limit only ends a suite that hangs, so it leaves room for a slow machine.
+    math(EXPR arg_TIMEOUT "240 + 4 * ${arg_COST}")
+  endif()
+  add_test(NAME ${arg_PART}/${name} COMMAND ${arg_COMMAND} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+  # glibc in the C++ suites and jemalloc in the node overwrite freed memory, so a use after free is likely to show.
+  set(environment PYTHONDONTWRITEBYTECODE=1 MALLOC_PERTURB_=165 MALLOC_CONF=junk:true ${arg_ENVIRONMENT})
+  set_tests_properties(${arg_PART}/${name} PROPERTIES LABELS ${arg_PART} COST ${arg_COST} TIMEOUT ${arg_TIMEOUT}
+    RUN_SERIAL ${arg_ALONE} ENVIRONMENT "${environment}")
+endfunction()
+
+# The C++ suites of this tree. burrow_unit runs as one test per folder, so that it uses all cores.
+function(burrow_cpp_tests part slowdown)
+  set(cost_queue 60)
+  set(cost_placement 40)
+  set(cost_replica 30)
+  set(cost_storage 40)
+  set(cost_actor 30)
+  set(cost_gateway 30)
+  set(cost_transport 30)
+  foreach(suite ${cores} unit storage actor gateway transport threads node)
+    if(suite IN_LIST cores)
+      set(command burrow_unit --source-file=*test/cluster/${suite}/*)
+      list(APPEND covered *test/cluster/${suite}/*)
+    elseif(suite STREQUAL "unit")
+      list(JOIN covered "," covered)
+      set(command burrow_unit --source-file-exclude=${covered})
+    else()
+      set(command burrow_${suite}_test)
+    endif()
+    math(EXPR cost "(0${cost_${suite}} + 5) * ${slowdown}")
+    burrow_test(${suite} PART ${part} COST ${cost} ENVIRONMENT ${ARGN} COMMAND ${command} --no-colors=1)
+  endforeach()
+endfunction()
+
+if(BURROW_SANITIZE STREQUAL "thread")
+  # These fail: CAF's library is not instrumented, so TSan does not see what orders two turns of an actor and reports
+  # races between them. A suppression would hide our own races too. The fix is to call __tsan_release where a message is
+  # enqueued and __tsan_acquire where the actor resumes.
+  foreach(suite threads gateway transport)
+    burrow_test(${suite} PART tsan COST 60 COMMAND burrow_${suite}_test --no-colors=1
+      ENVIRONMENT TSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}/support/tsan.supp:second_deadlock_stack=1)
+  endforeach()
+  return()
+endif()
+
+if(BURROW_SANITIZE)
+  set(sanitizers ASAN_OPTIONS=detect_leaks=1:strict_string_checks=1:check_initialization_order=1
+    UBSAN_OPTIONS=print_stacktrace=1)
+  burrow_cpp_tests(asan 3 ${sanitizers} BURROW_SEED_PERCENT=10)
+  foreach(dialect native sqs)
+    burrow_test(conformance_${dialect} PART asan COST 200 ALONE
+      ENVIRONMENT ${sanitizers} BURROW_BINARY=${PROJECT_BINARY_DIR}/burrow
+      COMMAND test/support/no_sanitizer_report.sh test/conformance/${dialect}/run)
+  endforeach()
+  foreach(target ${fuzz_targets})
+    # libFuzzer writes new inputs to its first directory, so the corpus in the source tree comes second.
+    set(found ${PROJECT_BINARY_DIR}/fuzz/${target})
+    file(MAKE_DIRECTORY ${found})
+    file(GLOB corpus LIST_DIRECTORIES true fuzz/corpus/${target})
+    burrow_test(${target} PART fuzz COST 30 ENVIRONMENT ${sanitizers} COMMAND ${target} -max_total_time=30 -timeout=10
+      -rss_limit_mb=2048 -artifact_prefix=${found}- ${found} ${corpus})
+  endforeach()
+  return()
+endif()
+
+# The quick check: lint, suites, node and chaos. Nothing here depends on the date or draws a seed.
+
+foreach(script layers tidy references deploy lint_test changed_test)
+  burrow_test(${script} PART lint COMMAND python3 test/lint/${script}.py)
+endforeach()
+burrow_test(batches PART lint COMMAND test/lint/batches.py ${PROJECT_BINARY_DIR})
+burrow_test(new_code PART lint COST 30 COMMAND test/lint/changed.py format shell python types)
+burrow_test(clang_tidy PART lint COST 60 TIMEOUT 3000 ALONE COMMAND test/lint/changed.py tidy)
+burrow_test(dashboard_types PART lint COMMAND tsc -p node/dashboard)
+burrow_test(generated_types PART lint COMMAND test/lint/fresh_types.sh)
+
+burrow_cpp_tests(suites 1)
+burrow_test(kept_seeds PART suites COMMAND burrow_sim --kept test/sim/seeds.txt)
+burrow_test(raft_world PART suites COMMAND burrow_sim --world raft --from 1 --count 1000)
+burrow_test(replica_world PART suites COMMAND burrow_sim --world replicas --from 1 --count 100)
+burrow_test(mutations_apply PART suites COMMAND python3 test/mutations/run.py --dry-run)
+burrow_test(sim_mutations_apply PART suites COMMAND python3 test/sim/mutations/run.py --dry-run)
+
+# Every test/node/NAME_test.py is a quick suite unless it is listed here.
+set(timing_suites fairness floods rates weights)
+set(other_suites package upgrade)
+file(GLOB node_suites CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/node node/*_test.py)
+list(TRANSFORM node_suites REPLACE "_test\\.py$" "")
+list(REMOVE_ITEM node_suites ${timing_suites} ${other_suites})
+foreach(suite ${node_suites})
+  burrow_test(${suite} PART node COST ${cost_${suite}} COMMAND python3 test/node/${suite}_test.py)
+endforeach()
+burrow_test(crash_loop PART node COST 30 COMMAND python3 test/node/crash_loop.py --rounds 10 --seed 1)
+burrow_test(dashboard PART node COST 90 COMMAND test/dashboard/browser_test.py)
+burrow_test(generated_settings PART node COST 1 COMMAND test/lint/fresh_settings.sh)
+foreach(dialect native sqs)
+  burrow_test(conformance_${dialect} PART node COST 80 COMMAND test/conformance/${dialect}/run)
+endforeach()
+
+burrow_test(short PART chaos COST 120 ALONE COMMAND python3 test/chaos/run.py --short --seconds 2 --seed 1)
+
+# The parts that --full adds.
+
+foreach(world raft replicas)
+  burrow_test(fresh_${world} PART sim COST 120 COMMAND burrow_sim --world ${world} --seconds 120)
+endforeach()
+burrow_test(last_long_run PART sim COST 30 COMMAND burrow_sim --sampled test/sim/last_run.json)
+
+burrow_test(planted PART mutations COST 900 ALONE COMMAND python3 test/mutations/run.py)
+burrow_test(simulation PART mutations COST 400 ALONE COMMAND python3 test/sim/mutations/run.py)
+
+foreach(suite ${timing_suites})
+  burrow_test(${suite} PART timing COST 40 ALONE COMMAND python3 test/node/${suite}_test.py)
+endforeach()
+
+burrow_test(all PART scenarios COST 900 ALONE COMMAND python3 test/chaos/run.py)
+burrow_test(loop PART crash COST 300 COMMAND python3 test/node/crash_loop.py --rounds 100 --seconds 1200)
+burrow_test(javascript PART clients COST 30 COMMAND test/conformance/sqs/run --only javascript)
+burrow_test(install PART package COST 900 ALONE COMMAND python3 test/node/package_test.py)
