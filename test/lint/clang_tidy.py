@@ -15,6 +15,8 @@ import subprocess
 
 DROPPED = re.compile(r'-(fsanitize|fno-sanitize|Winvalid-pch|fpch|fno-pch|O\d|g1|Werror|W[a-z])')
 Unit = collections.namedtuple('Unit', 'group header flags')
+# Names in these folders clash often, so their sources are joined only as the build joins them.
+BY_BATCH = ('node/', 'test/')
 
 
 def flags_of(command):
@@ -33,18 +35,19 @@ class ClangTidy:
         self.cache = os.path.join(os.environ.get('XDG_CACHE_HOME') or os.path.expanduser('~/.cache'), 'burrow/clang-tidy')
         version = subprocess.run(['clang-tidy-14', '--version'], capture_output=True, text=True, check=True).stdout
         self.settings = re.search(r'version \S+', version)[0] + self.read('.clang-tidy')
+        self.batches = {}
         self.units = dict(self.read_units())
 
     def read_units(self):
         """(source, Unit) for every source of the clang build tree."""
         for entry in json.loads(self.read(os.path.join(self.tree, 'compile_commands.json'))):
-            target = re.search(r'(\w+)\.dir/', entry['command'])[1]
+            target = re.search(r' -o \S*?(\w+)\.dir/', entry['command'])[1]
             header = re.search(r'\S+/cmake_pch\.hxx', entry['command'])
             batch = '/Unity/' in entry['file']
             for source in re.findall(r'#include "(.*)"', self.read(entry['file'])) if batch else [entry['file']]:
                 source = os.path.relpath(source, self.root)
-                # Tests open the namespace of what they test, so only those that the build joins can be joined.
-                group = target if not source.startswith('test/') else os.path.dirname(source) if batch else source
+                self.batches[source] = entry['file']
+                group = entry['file'] if source.startswith(BY_BATCH) else target
                 if not source.startswith('build/'):
                     yield source, Unit(group, header[0] if header else '', flags_of(entry['command']))
 
@@ -98,6 +101,10 @@ class ClangTidy:
         done = subprocess.run(['clang-tidy-14', '--quiet', '--header-filter=.*', '--line-filter=' + lines, joined, '--',
                                *unit.flags], cwd=self.root, capture_output=True, text=True, errors='replace')
         output = (done.stdout + done.stderr).replace(self.root + '/', '')
+        batches = sorted({self.batches[source] for source, _ in files.values()})
+        if done.returncode != 0 and len(batches) > 1:  # names may clash between batches of the build
+            parts = [{path: item for path, item in files.items() if self.batches[item[0]] == one} for one in batches]
+            return [line for part in parts for line in self.check(unit, part, changed)]
         if done.returncode != 0:
             return re.findall(r'^.*: error: .*$', output, re.M) or [f'{unit.group}: clang-tidy failed: {output[-1000:]}']
         findings = [line.removeprefix('./') for line in re.findall(r'^\S+:\d+:\d+: warning: .*$', output, re.M)]
