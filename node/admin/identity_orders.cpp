@@ -33,6 +33,23 @@ void check_import(order_reader& order, const key_order& what) {
   if (is_of_service(what.made->role)) order.wrong("Keys of operators and monitors are drawn, not imported.");
 }
 
+std::optional<duration> requested_lifetime(order_reader& order) {
+  const auto life = order.number("expires_s", key_life_s_max);
+  if (!life) return std::nullopt;
+  if (*life == 0) order.wrong("\"expires_s\" is 1 or more: the key would end as it begins.");
+  return std::chrono::seconds(*life);
+}
+
+/// The key that replaces `old`: the same rights, and the requested lifetime or that of `old`, counted from now.
+identity::credential successor_of(const identity::credential& old, order_reader& order, instant now) {
+  auto out = old;
+  if (const auto life = requested_lifetime(order))
+    out.expires = now + *life;
+  else if (old.expires != no_instant)
+    out.expires = now + std::max<duration>(old.expires - old.created, std::chrono::seconds(1));
+  return out;
+}
+
 /// A key as the order describes it.
 identity::credential described(order_reader& order, const identity_store& known, instant now) {
   identity::credential out;
@@ -55,10 +72,7 @@ identity::credential described(order_reader& order, const identity_store& known,
           fmt::format("\"{}\" is no queue of the account, nor a pattern like orders*. {}", one_line(one, 64), why));
   }
   out.label = order.text("label");
-  if (const auto life = order.number("expires_s", key_life_s_max)) {
-    if (*life == 0) order.wrong("\"expires_s\" is 1 or more: the key would end as it begins.");
-    out.expires = now + std::chrono::seconds(*life);
-  }
+  if (const auto life = requested_lifetime(order)) out.expires = now + *life;
   return out;
 }
 
@@ -163,7 +177,7 @@ key_order read_key_order(order_reader& order, const identity_store& known, insta
       order.wrong("The key has no secret but a certificate: burrow cert client makes a new one for the same subject.",
                   problem_type::refused);
     else if (old)
-      out.made = *old;
+      out.made = successor_of(*old, order, now);
     else
       order.wrong("No key has this id.", problem_type::key_not_found);
   }

@@ -112,6 +112,7 @@ int rotate_key(const cli_context& context) {
   cli_json what{{"action", "rotate"}, {"id", context.words[0]}};
   int code = exit_usage;
   if (!add_seconds(context, "overlap", what, "overlap_s")) return code;
+  if (!add_seconds(context, "expires", what, "expires_s", 1)) return code;
   const auto made = send_order(context, "/admin/v1/keys", what, code);
   return made ? show_new(context, *made, code) : code;
 }
@@ -304,10 +305,10 @@ std::vector<cli_command> key_commands() {
        enable_keys},
       of_id("delete", "Ends a key for good."),
       {"key rotate",
-       "burrow key rotate ID [--overlap 24h] [--out FILE]",
-       "Makes a new key like an old one, which ends after the overlap.",
+       "burrow key rotate ID [--overlap 24h] [--expires 90d] [--out FILE]",
+       "Creates a key with the same rights and, by default, lifetime. The old key expires after the overlap.",
        fmt::format("  burrow key rotate {} --overlap 24h\n", an_id),
-       {"overlap=", "out="},
+       {"overlap=", "expires=", "out="},
        1,
        1,
        rotate_key},
