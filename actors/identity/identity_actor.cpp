@@ -32,6 +32,7 @@ class identity_shell {
         [this](ask_key_uses& m) { ask_uses(m); },
         [this](const control_order_said& m) { heard(m); },
         [this](const members_changed& m) { members_ = m.members; },
+        [this](const mapped_nodes& m) { mapped_ = m.states; },
         [this](const spread_overdue& m) { overdue(m.number); },
         [this](tick_atom) { compare(); },
         [this](stop_atom) { self_->quit(); },
@@ -50,6 +51,14 @@ class identity_shell {
     std::set<node_id> open;
   };
 
+  /// Membership keeps a dead node for a day, even one that was replaced or decommissioned.
+  [[nodiscard]] bool was_removed(const membership::member& one) const {
+    const auto entry = mapped_.find(one.id);
+    if (entry != mapped_.end() && entry->second == placement::node_state::gone) return true;
+    if (mapped_.empty() || membership::is_here(one.state)) return false;
+    return entry == mapped_.end() || entry->second == placement::node_state::leaving;
+  }
+
   /// Every node that may still serve somebody. One that is held dead is told, too: perhaps only we are cut off from it.
   template <class Use>
   void each_other(Use use) const {
@@ -64,6 +73,7 @@ class identity_shell {
     bool waits = false;
     each_other([&](const membership::member& one) {
       if (o_.send) o_.send(one.id, bytes);
+      if (was_removed(one)) return;
       made.missing.insert(one.id);
       waits = waits || membership::is_here(one.state);
     });
@@ -105,7 +115,7 @@ class identity_shell {
   void answer(const change& made) {
     identity_spread out;
     each_other([&](const membership::member& one) {
-      if (made.missing.contains(one.id)) out.missing.push_back(one.facts.name);
+      if (made.missing.contains(one.id) && !was_removed(one)) out.missing.push_back(one.facts.name);
     });
     self_->send(made.from, std::move(out));
   }
@@ -166,6 +176,7 @@ class identity_shell {
   shell<identity_shell>* self_;
   identity_actor_options o_;
   member_list members_;
+  std::map<node_id, placement::node_state> mapped_;
   std::map<std::uint64_t, change> changes_;     ///< that are on their way
   std::map<std::uint64_t, question> questions_; ///< that others have not all answered
   std::uint64_t last_change_ = 0;               ///< or question

@@ -5,10 +5,12 @@
 #include "actors/common/cluster_messages.hpp"
 #include "actors/common/shell.hpp"
 #include "actors/identity/identity_store.hpp"
+#include "cluster/placement/shard_map.hpp"
 
 #include <caf/fwd.hpp>
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -36,6 +38,10 @@ struct spread_identity {
 struct identity_spread {
   std::vector<std::string> missing; ///< names of nodes that have not said that they have it
 };
+/// To the actor: the nodes of the cluster map. A change does not wait for a node that was removed from the cluster.
+struct mapped_nodes {
+  std::map<node_id, placement::node_state> states;
+};
 /// To the actor: when were these keys last used, as far as the nodes know that run? Answered by key_uses.
 struct ask_key_uses {
   std::vector<std::string> ids; ///< at most codec::identity_uses_max
@@ -49,7 +55,7 @@ struct spread_overdue {
   std::uint64_t number = 0;
 };
 
-/// Understands spread_identity, ask_key_uses, control_order_said, members_changed and stop_atom.
+/// Understands spread_identity, ask_key_uses, control_order_said, members_changed, mapped_nodes and stop_atom.
 [[nodiscard]] caf::actor spawn_identity_actor(caf::actor_system& system, identity_actor_options options);
 
 } // namespace burrow
@@ -59,3 +65,4 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::identity_spread)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::spread_overdue)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::ask_key_uses)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::key_uses)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::mapped_nodes)

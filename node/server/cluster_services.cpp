@@ -213,7 +213,13 @@ result<void> cluster_services::start(caf::actor_system& system, const caf::actor
   o.send = [control = control_](node_id to, std::string order) {
     caf::anon_send(control, control_order_send{to, order_kind, std::move(order)});
   };
-  o.introduce = [to = membership_](const std::vector<placement::node_entry>& nodes) { introduce(to, nodes); };
+  start_identities(system, std::move(identities));
+  o.introduce = [to = membership_, spreader = identities_](const std::vector<placement::node_entry>& nodes) {
+    introduce(to, nodes);
+    mapped_nodes mapped;
+    for (const auto& n : nodes) mapped.states.emplace(n.node, n.state);
+    caf::anon_send(spreader, std::move(mapped));
+  };
   o.bytes_of = [store = store_](shard_id shard) { return store->bytes_of(shard); };
   o.event = [](const cluster_event& e) { spdlog::info("cluster: {}", e.text); };
   o.news = news_;
@@ -223,7 +229,7 @@ result<void> cluster_services::start(caf::actor_system& system, const caf::actor
   on_transport_ = &loop_scheduler::of(system)->add(*transport_->loop());
   targets_->run_on(on_transport_);
   targets_->actors(net_, membership_, control_);
-  start_looks(system, std::move(identities), std::move(rates));
+  start_looks(system, std::move(rates));
   caf::anon_send(control_, control_sinks{membership_, looks_});
   caf::anon_send(membership_, get_members{placement_, true});
   caf::anon_send(supervisor, get_replicas{membership_}); // it wakes them when a node may be gone
@@ -234,8 +240,7 @@ result<void> cluster_services::start(caf::actor_system& system, const caf::actor
   return {};
 }
 
-void cluster_services::start_looks(caf::actor_system& system, std::shared_ptr<identity_store> identities,
-                                   std::shared_ptr<rate_keeper> rates) {
+void cluster_services::start_identities(caf::actor_system& system, std::shared_ptr<identity_store> identities) {
   identity_actor_options i;
   i.self = identity_.node;
   i.store = std::move(identities);
@@ -246,6 +251,9 @@ void cluster_services::start_looks(caf::actor_system& system, std::shared_ptr<id
   i.compares = with_.auth != "none";
   identities_ = spawn_identity_actor(system, std::move(i));
   caf::anon_send(membership_, get_members{identities_, true});
+}
+
+void cluster_services::start_looks(caf::actor_system& system, std::shared_ptr<rate_keeper> rates) {
   status_server_options o;
   o.send = [control = control_](node_id to, std::string bytes) {
     caf::anon_send(control, control_order_send{to, look_order_kind, std::move(bytes)});

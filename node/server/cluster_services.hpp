@@ -73,8 +73,8 @@ private:
   void host_as_founder();
   [[nodiscard]] result<void> check_learners(const data_directory& data) const;
   void watch(caf::actor_system& system);
-  void start_looks(caf::actor_system& system, std::shared_ptr<identity_store> identities,
-                   std::shared_ptr<rate_keeper> rates);
+  void start_identities(caf::actor_system& system, std::shared_ptr<identity_store> identities);
+  void start_looks(caf::actor_system& system, std::shared_ptr<rate_keeper> rates);
   [[nodiscard]] result<void> start_membership(caf::actor_system& system);
   [[nodiscard]] membership::member_facts own_facts(bool draining) const;
 
