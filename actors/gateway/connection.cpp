@@ -139,6 +139,7 @@ connection::task<bool> connection::read_request() {
       keep_ = false;
       co_return true;
     }
+    if (parser_->done() && !in_head) admit_again();
     if (parser_->done()) co_return true;
     if (in_head && parser_->head_done()) {
       body_until_ = std::chrono::steady_clock::now() + limits::http_body_time_max;

@@ -65,6 +65,10 @@ private:
   task<void> refuse(problem_type type);
   /// The head is read: whether its sender may do this. False: answer() says why not.
   [[nodiscard]] bool admit();
+  /// Checks the credential of an unsigned request against the current keys and tenants, and sets admitted_.
+  void check_credential(const identity::demand& what);
+  /// Repeats the check of admit() for a body that arrived after its headers. A failure shows in is_refused().
+  void admit_again();
   /// False: its account is over a rate.
   [[nodiscard]] bool take_of_rates(const identity::demand& what);
   /// For whoever answers below /admin/ on a public listener.
@@ -81,6 +85,8 @@ private:
   void tell_limits(operation& what) const;
   /// What the credential bounds beside the path. False: it is refused.
   [[nodiscard]] bool bound_by_credential();
+  /// Removes from the call's outcome what it shows of queues outside the key's patterns.
+  void filter_outcome();
   task<bool> list_in_ranges();
   /// Whether the head's signature may be good. False: it is refused.
   [[nodiscard]] bool may_be_signed();

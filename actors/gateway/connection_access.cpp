@@ -32,6 +32,14 @@ signing_secret secret_for(const gate& by, request_signature& signature) {
   return out;
 }
 
+/// What a request needs of its sender, unless the dialect signs it.
+identity::demand demand_of_unsigned(const http_request& head, const gate& by, const dialect& spoken) {
+  if (!is_of_admin(head.path)) return spoken.demand_of(head);
+  identity::demand out;
+  out.need = by.account_right(head).value_or(by.admin_right(head));
+  return out;
+}
+
 } // namespace
 
 void connection::take_origin() {
@@ -73,15 +81,19 @@ bool connection::admit() {
     home_.shared().metrics.would_turn_away(gate.rehearse(request_, dialect().demand_of(request_)));
   if (!gate.asks(request_)) return true;
   identity::demand what;
-  const auto of_account = is_of_admin(request_.path) ? gate.account_right(request_) : std::nullopt;
-  if (is_of_admin(request_.path))
-    what.need = of_account.value_or(gate.admin_right(request_));
-  else if (!dialect().is_signed())
-    what = dialect().demand_of(request_);
+  if (is_of_admin(request_.path) || !dialect().is_signed())
+    what = demand_of_unsigned(request_, gate, dialect());
   else if (!gate.is_on())
     what.account = payer();
   else
     return may_be_signed(); // who is a stranger all the same shows when the body is there
+  check_credential(what);
+  return admitted_.why == identity::refusal::none && take_of_rates(what);
+}
+
+void connection::check_credential(const identity::demand& what) {
+  const auto& gate = home_.gate();
+  const bool of_account = is_of_admin(request_.path) && gate.account_right(request_).has_value();
   needed_ = what.need;
   admitted_ = gate.admit(request_, what);
   // The listener of operators serves nobody else, but for what monitors look at.
@@ -94,15 +106,19 @@ bool connection::admit() {
   // Views of an account are for its own people: operators belong to none, and have a listener of their own.
   if (of_account && admitted_.why == identity::refusal::none && admitted_.who && !gate.tenant_of(*admitted_.who))
     admitted_.why = identity::refusal::forbidden;
-  return admitted_.why == identity::refusal::none && take_of_rates(what);
+}
+
+void connection::admit_again() {
+  // A signed request has no credential yet: know_signer() checks it.
+  if (!admitted_.who || is_refused()) return;
+  check_credential(demand_of_unsigned(request_, home_.gate(), dialect()));
 }
 
 void connection::take_viewer() {
-  if (admin_ || !admitted_.who) return;
-  const auto owner = home_.gate().tenant_of(*admitted_.who);
-  if (!owner) return; // it was deleted a moment ago
-  request_.tenant = owner->name;
+  if (!admitted_.who || home_.gate().is_local(*admitted_.who)) return;
   request_.viewer = admitted_.who;
+  // The handler refuses a request on a public listener that has no tenant.
+  if (const auto owner = home_.gate().tenant_of(*admitted_.who)) request_.tenant = owner->name;
 }
 
 /// Only who has a good key comes so far: strangers cannot use up what is an account's. Operators belong to none.
@@ -213,7 +229,7 @@ bool connection::bound_by_credential() {
   if (!admitted_.who) return true;
   if (const auto& needs = call_->made.needs) {
     needed_ = needs->need;
-    admitted_.why = home_.gate().admit_signer(admitted_.who, *needs).why;
+    admitted_ = home_.gate().admit_signer(admitted_.who, *needs);
     if (admitted_.why != identity::refusal::none) return false;
   }
   const auto& who = *admitted_.who;
@@ -224,7 +240,7 @@ bool connection::bound_by_credential() {
   if (const auto& tell = home_.shared().options.bodies_read;
       tell && what.want_bodies && who.role == identity::role::operator_)
     tell(what.queue, identity::shown_name(who), client_);
-  if (!covers_targets(who.queues, what)) {
+  if (!confine_to_patterns(who.queues, call_->made, home_.shared().options.redrive_part != nullptr)) {
     admitted_.why = identity::refusal::forbidden;
     return false;
   }
@@ -232,18 +248,22 @@ bool connection::bound_by_credential() {
   return true;
 }
 
+void connection::filter_outcome() {
+  if (admitted_.who && !admitted_.who->queues.empty()) hide_other_queues(admitted_.who->queues, *call_->outcome);
+}
+
 connection::task<bool> connection::list_in_ranges() {
   const auto asked = std::move(call_);
-  ranged_list all{admitted_.who->queues, *asked->made.what, asked->made.after_is_marker};
-  for (auto part = all.next(); part; part = all.next()) {
+  const auto all = read_in_ranges(admitted_.who->queues, asked->made);
+  for (auto part = all->next(); part; part = all->next()) {
     call_ = std::make_shared<call>();
     call_->made.what = std::move(part);
     const bool there = co_await carry_out();
     if (!there) co_return false;
-    if (!all.take(*call_->outcome)) break;
+    if (!all->take(*call_->outcome)) break;
   }
   call_ = asked;
-  call_->outcome = std::make_shared<operation_result>(all.result());
+  call_->outcome = std::make_shared<operation_result>(all->result());
   co_return true;
 }
 

@@ -2,6 +2,8 @@
 // operations are carried out for it.
 #include "actors/gateway/connection.hpp"
 
+#include "actors/gateway/queue_rights.hpp"
+#include "actors/gateway/router/dispatcher.hpp"
 #include "actors/gateway/suspend.hpp"
 #include "cluster/base/limits.hpp"
 
@@ -61,8 +63,7 @@ connection::task<bool> connection::go_on() {
 }
 
 connection::task<bool> connection::carry_out_all() {
-  const bool ranged = admitted_.who && !admitted_.who->queues.empty() &&
-                      std::holds_alternative<queue::list_queues>(call_->made.what->what);
+  const bool ranged = admitted_.who && !admitted_.who->queues.empty() && reads_whole_account(*call_->made.what);
   bool there = false;
   if (ranged)
     there = co_await list_in_ranges();
@@ -107,6 +108,7 @@ void connection::ask_node() {
   home_.shared().options.redrive_part(asked.what, asked.part,
                                       [this, self = shared_from_this(), waits = call_](operation_result told) {
                                         net::post(home_.io(), [self, waits, told = std::move(told)]() mutable {
+                                          if (!waits->resume) return; // the connection was closed meanwhile
                                           waits->outcome = std::make_shared<operation_result>(std::move(told));
                                           std::exchange(waits->resume, nullptr)->go();
                                         });
@@ -128,8 +130,18 @@ connection::task<bool> connection::carry_out() {
   }
   data_ahead_ = false;
   if (gone_) co_return false;
+  // The sweep may not have noticed yet that a waiter's key was revoked. What a DELETE removed cannot be put back, so
+  // it is still delivered.
+  const auto& what = *call_->made.what;
+  const bool revoked = what.wait.count() > 0 && admitted_.who && !home_.gate().is_still_good(*admitted_.who);
+  if (revoked && (is_claim(what) || is_read(what))) {
+    if (is_claim(what)) home_.unclaim(std::exchange(call_, nullptr));
+    close();
+    co_return false;
+  }
   note_settings();
   note_taker();
+  filter_outcome();
   co_return true;
 }
 

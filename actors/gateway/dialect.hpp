@@ -37,6 +37,8 @@ struct plan {
   /// configure: members of its dead-letter rule (rule_member) that it leaves as the queue has them. If the queue has no
   /// rule to take them from the outcome is errc::invalid_settings.
   std::uint8_t rule_kept = 0;
+  /// With `rule_kept`: the key's queue patterns. A rule whose target is outside them counts as absent.
+  std::vector<std::string> patterns{};
   /// What is to be changed must be at none of these versions (messages) or revisions (queues, settings), or with
   /// `unless_there` must not be there; the dispatcher looks first. It need not look again: none of them ever comes
   /// back.

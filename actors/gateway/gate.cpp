@@ -180,6 +180,7 @@ identity::verdict gate::admit_signer(identity::table::credential_ptr who, const 
     // It may have ended since its secret was asked for.
     const auto held = all.find(who->id);
     if (!held || !identity::same(held->secret, who->secret)) return identity::refusal::unknown;
+    who = held; // it may have been imported again with other rights
     const auto found = identity::judge(all, *held, now.wall);
     if (found == identity::refusal::none) held->used.note(now.wall);
     return found == identity::refusal::none ? identity::allows(all, *held, what) : found;
@@ -202,16 +203,18 @@ identity::refusal gate::noted(identity::refusal why, const identity::demand& wha
   return why;
 }
 
-bool gate::is_still_good(const identity::credential& who) const {
-  if (o_.local && o_.local->id == who.id) return true;
-  const auto now = o_.clock();
-  const bool good = o_.identities->read([&](const auto& all) {
+bool is_still_valid(const identity_store& known, const identity::credential& who, const clock_reading& now) {
+  const bool good = known.read([&](const auto& all) {
     const auto held = all.find(who.id);
     const bool same = held && (held.get() == &who || (held->secret == who.secret && held->role == who.role &&
                                                       held->tenant == who.tenant && held->queues == who.queues));
     return same && identity::judge(all, *held, now.wall) == identity::refusal::none;
   });
-  return good && o_.identities->is_fresh(now.steady);
+  return good && known.is_fresh(now.steady);
+}
+
+bool gate::is_still_good(const identity::credential& who) const {
+  return is_local(who) || is_still_valid(*o_.identities, who, o_.clock());
 }
 
 std::shared_ptr<const identity::tenant> gate::tenant_of(const identity::credential& who) const {

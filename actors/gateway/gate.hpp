@@ -42,6 +42,10 @@ struct gate_options {
 /// Of the key that a certificate with this subject belongs to. It follows from the subject, so there is one at most.
 [[nodiscard]] std::string id_of_certificate(std::string_view subject);
 
+/// Whether a key that was accepted earlier still exists with the same rights, and is neither disabled nor expired.
+[[nodiscard]] bool is_still_valid(const identity_store& known, const identity::credential& who,
+                                  const clock_reading& now);
+
 class gate {
  public:
   explicit gate(const gate_options& options);
@@ -66,6 +70,8 @@ class gate {
                                                   const identity::demand& what) const;
   /// A credential that was let in a while ago, for a request that goes on.
   [[nodiscard]] bool is_still_good(const identity::credential& who) const;
+  /// Whether this is the key in operator.key, which is not in the identity table.
+  [[nodiscard]] bool is_local(const identity::credential& who) const { return o_.local && o_.local->id == who.id; }
   [[nodiscard]] identity::right admin_right(const http_request& head) const { return o_.admin_right(head); }
   [[nodiscard]] bool shows_bodies_to(const identity::credential& who) const {
     return o_.operators_see_bodies || who.role != identity::role::operator_;

@@ -37,6 +37,12 @@ native_options native_of(const gateway_options& options) {
           options.redrive_part != nullptr};
 }
 
+sqs::options sqs_options_of(const gateway_options& options) {
+  auto out = options.sqs;
+  out.partial_redrives = options.redrive_part != nullptr;
+  return out;
+}
+
 } // namespace
 
 gateway_shared::gateway_shared(gateway_options given)
@@ -60,7 +66,8 @@ io_thread::io_thread(gateway_shared& shared, caf::actor_system& system, caf::act
     , system_(system)
     , supervisor_(std::move(supervisor))
     , native_(native_of(shared.options))
-    , sqs_(shared.options.sqs, shared.options.seal_keys, shared.options.defaults, account_lives(shared.options.gate))
+    , sqs_(sqs_options_of(shared.options), shared.options.seal_keys, shared.options.defaults,
+           account_lives(shared.options.gate))
     , gate_(shared.options.gate) {
   std::random_device chance;
   id_prefix_ = std::uint64_t{chance()} << 32 | chance();

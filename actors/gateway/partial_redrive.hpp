@@ -16,6 +16,7 @@ namespace burrow {
 struct partial_redrive {
   std::string from, reason;            ///< empty: any; reason none: those that are no dead letters
   bool dry_run = false;                ///< only count
+  std::vector<std::string> patterns;   ///< of the key: a dead letter from a queue outside them has no origin
   std::vector<queue::task_view> tasks; ///< of list_tasks: what the queue has said
   // What a dry run found.
   std::uint64_t messages = 0, skipped = 0;

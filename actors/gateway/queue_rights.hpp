@@ -2,7 +2,7 @@
 // show, and the tenant's own bounds.
 #pragma once
 
-#include "actors/common/operation.hpp"
+#include "actors/gateway/dialect.hpp"
 #include "cluster/identity/credential.hpp"
 
 #include <memory>
@@ -10,27 +10,33 @@
 
 namespace burrow {
 
-/// Whether patterns cover the queues that the operation names beside its own: dead-letter targets, those of a redrive.
-[[nodiscard]] bool covers_targets(const std::vector<std::string>& patterns, const operation& what);
+/// Limits the plan to the queues that the patterns cover. False: it names another queue, or it is a redrive to the
+/// messages' origins, which only the node can limit, and the node runs no redrives.
+[[nodiscard]] bool confine_to_patterns(const std::vector<std::string>& patterns, plan& made, bool node_redrives);
 /// Bounds that a tenant has of its own take the place of the node's.
 void apply_bounds(const identity::tenant& owner, operation& what);
 
-/// A list of queues as patterns let it be seen: one list for each range of names, put together.
-class ranged_list {
+/// A dead letter from a queue outside the patterns looks like a message that was put into its queue.
+void hide_origin(const std::vector<std::string>& patterns, queue::message& what);
+/// Removes the names of queues outside the patterns from messages, settings, tasks and errors.
+void hide_other_queues(const std::vector<std::string>& patterns, operation_result& outcome);
+
+/// A read of a whole account, answered from the queues that patterns cover: lists of each range of names, combined.
+class ranged_read {
  public:
-  ranged_list(const std::vector<std::string>& patterns, const operation& what, bool after_is_marker);
+  virtual ~ranged_read() = default;
   /// The next list to ask for; null: that was all.
-  [[nodiscard]] std::shared_ptr<operation> next();
+  [[nodiscard]] virtual std::shared_ptr<operation> next() = 0;
   /// False: it failed, and that is the outcome of all.
-  [[nodiscard]] bool take(operation_result& outcome);
+  [[nodiscard]] virtual bool take(operation_result& outcome) = 0;
   [[nodiscard]] operation_result result() { return std::move(out_); }
 
- private:
-  queue::list_queues asked_;
-  std::vector<identity::name_range> ranges_;
-  std::size_t at_ = 0;
-  queue::queues_answer found_;
+ protected:
   operation_result out_;
 };
+/// Whether the operation lists or sums the queues of an account.
+[[nodiscard]] bool reads_whole_account(const operation& what);
+/// For a plan of such an operation.
+[[nodiscard]] std::unique_ptr<ranged_read> read_in_ranges(const std::vector<std::string>& patterns, const plan& made);
 
 } // namespace burrow

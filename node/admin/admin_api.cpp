@@ -164,8 +164,9 @@ void admin_api::handle(const http_request& request, std::function<void(http_resp
   if (request.path == "/admin/v1/session")
     made.cookie = session_cookie_for(request, facts_.identity.cluster,
                                      facts_.with.values.auth != "none" ? facts_.identities->keys() : nullptr);
+  made.key = request.viewer;
   if (!request.admin) made.of.emplace();
-  if (request.viewer) made.of = account_view{request.tenant, request.viewer->queues, request.viewer->role};
+  if (made.of && request.viewer) made.of = account_view{request.tenant, request.viewer->queues, request.viewer->role};
   const auto path = made.path, request_id = made.request_id;
   if (!made.of) {
     if (own_.add([this, made = std::move(made), done] { done(answer(made)); })) return;
@@ -185,6 +186,17 @@ void admin_api::redrive(const std::shared_ptr<operation>& what, const std::share
 }
 
 http_response admin_api::answer(const job& what) {
+  // An empty account selects all accounts in the views, so only what is open to everyone is served without one.
+  const bool lacks_tenant =
+      what.of && what.of->account.empty() && right_of_account(what.method, what.path) != identity::right::open;
+  const auto now = read_clocks();
+  if (lacks_tenant || (what.key && !is_still_valid(*facts_.identities, *what.key, now))) {
+    const bool fresh = facts_.identities->is_fresh(now.steady);
+    const auto why = problem_of(identity::verdict{fresh ? identity::refusal::unknown : identity::refusal::stale, {}});
+    auto out = trouble(what, why.type, why.detail);
+    if (fresh) out.fields.emplace_back("WWW-Authenticate", "Bearer realm=\"burrow\"");
+    return out;
+  }
   std::string allowed;
   for (const auto& op : admin_operations()) {
     if (op.path != what.path) continue;

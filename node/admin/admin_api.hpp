@@ -105,6 +105,8 @@ private:
     std::string path, query, content_type, body, client, request_id;
     std::string who, cookie; ///< cookie: of a request for a session alone
     queue_api::viewer of;    ///< came in on a public listener
+    /// Checked again when the job's turn comes. Null: the request needed none, or used operator.key.
+    std::shared_ptr<const identity::credential> key;
   };
   using handler = http_response (admin_api::*)(const job&);
   [[nodiscard]] static handler handler_of(std::string_view operation);

@@ -64,12 +64,17 @@ http_response admin_api::accounts(const job& what) {
   const auto account = what.of ? what.of->account : asked;
   if (!asked.empty() && asked != account) return trouble(what, not_theirs().type, not_theirs().detail);
   const auto after = query_value(what.query, "after");
-  const auto page = account.empty() ? ask_usage(system_, reach(), after, shown_accounts_max)
-                                    : ask_usage_of(system_, reach(), account);
+  const bool has_patterns = what.of && !what.of->queues.empty();
+  const auto page = has_patterns      ? queues_->usage_seen_by(*what.of)
+                    : account.empty() ? ask_usage(system_, reach(), after, shown_accounts_max)
+                                      : ask_usage_of(system_, reach(), account);
   auto tenants = facts_.identities->read([](const auto& all) { return all.tenants(); });
   if (!account.empty()) std::erase_if(tenants, [&](const auto& one) { return one->name != account; });
-  auto told = others_->ask_all(std::string(refusals_asked));
-  told.push_back(refusals_told(*facts_.refusals, read_clocks().wall));
+  std::vector<std::string> told;
+  if (!has_patterns) { // refusals are counted for the whole account
+    told = others_->ask_all(std::string(refusals_asked));
+    told.push_back(refusals_told(*facts_.refusals, read_clocks().wall));
+  }
   auto out = accounts_json(page, after, tenants, told, facts_.with.values, facts_.rates.get());
   if (!account.empty() && out["accounts"].empty() && page.exact)
     return trouble(what, problem_type::account_not_found, "It holds no queue.");

@@ -3,6 +3,7 @@
 #include "actors/gateway/base64.hpp"
 #include "actors/gateway/json_scan.hpp"
 #include "cluster/base/limits.hpp"
+#include "cluster/identity/credential.hpp"
 #include "node/admin/cluster_names.hpp"
 
 #include <algorithm>
@@ -68,7 +69,8 @@ void put_preview(json& into, std::string_view body) {
 }
 
 std::optional<message_views::walked> message_views::walk(const queue_ref& queue, place after, const messages_seen& see,
-                                                         bool newest_first) const {
+                                                         bool newest_first,
+                                                         const std::vector<std::string>& patterns) const {
   walked out;
   out.last = after;
   const auto shard = placement::shard_of(queue, routing_);
@@ -78,11 +80,12 @@ std::optional<message_views::walked> message_views::walk(const queue_ref& queue,
     page.lifo = newest_first;
     page.limit = limits::list_items_max;
     if (out.last.value > 0) page.from.after = out.last;
-    const auto found = ask_one<queue::messages_answer>(system_, shards_, {shard, {queue, std::move(page)}});
+    auto found = ask_one<queue::messages_answer>(system_, shards_, {shard, {queue, std::move(page)}});
     if (!found) return std::nullopt;
     out.exists = out.exists || found->queue_exists;
     out.more = found->more;
-    for (const auto& m : found->items) {
+    for (auto& m : found->items) {
+      if (m.dead_letter && !identity::matches(patterns, m.dead_letter->queue)) m.dead_letter.reset();
       wanted = see(m, found->now);
       if (!wanted) {
         out.more = true;
@@ -125,7 +128,7 @@ result<json> message_views::messages(const message_choice& what) const {
         if (wanted) found.push_back(message_json(m, now));
         return true;
       },
-      what.newest_first);
+      what.newest_first, what.patterns);
   if (!seen) return errc::not_leader;
   if (!seen->exists && what.after.value == 0) return errc::queue_not_found;
   std::vector<std::pair<queue_ref, json*>> shown;
@@ -267,7 +270,7 @@ json message_views::dead(const survey& all, const dead_letter_choice& what) cons
       complete = false;
       break;
     }
-    const auto seen = walk(queue, {}, [&](const queue::message& m, instant now) {
+    const auto add = [&](const queue::message& m, instant now) {
       const auto from = m.dead_letter.value_or(queue::dead_letter_origin{});
       if ((!what.from.empty() && from.queue != what.from) || (!what.reason.empty() && from.reason != what.reason))
         return true;
@@ -281,7 +284,8 @@ json message_views::dead(const survey& all, const dead_letter_choice& what) cons
       group.last = std::max(group.last, at);
       if (what.with_ids && group.ids.size() < limits::redrive_ids_max) group.ids.push_back(m.shown_id());
       return true;
-    });
+    };
+    const auto seen = walk(queue, {}, add, false, what.patterns);
     complete = complete && seen && !seen->more;
     if (seen) looked_at += seen->looked_at;
   }

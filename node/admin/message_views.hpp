@@ -20,6 +20,7 @@ struct message_choice {
   std::size_t limit = 50;
   place after; ///< only those behind it
   bool newest_first = false, previews = true;
+  std::vector<std::string> patterns{}; ///< of the viewer's key: origins outside them are not shown
 };
 
 struct message_question {
@@ -33,6 +34,7 @@ struct dead_letter_choice {
   std::string from, reason;   ///< of one group; empty: all
   bool with_ids = false;      ///< the first limits::redrive_ids_max of a group, to redrive them
   bool previews = true;
+  std::vector<std::string> patterns{}; ///< as in message_choice
 };
 
 class message_views {
@@ -66,7 +68,8 @@ class message_views {
     bool more = false, exists = false;
   };
   [[nodiscard]] std::optional<walked> walk(const queue_ref& queue, place after, const messages_seen& see,
-                                           bool newest_first = false) const;
+                                           bool newest_first = false,
+                                           const std::vector<std::string>& patterns = {}) const;
   /// What stands between a visible message and the next worker.
   struct line_before {
     std::uint64_t count = 0;             ///< visible ones that are taken sooner

@@ -18,28 +18,18 @@ using namespace std::chrono_literals;
 constexpr auto redrive_poll = 100ms;
 /// A shard that elects, or has no room, is asked again for a minute.
 constexpr int redrive_tries_max = 600;
-/// A forecast reads about so many.
-constexpr std::uint64_t redrive_forecast_max = 100'000;
 /// Of a queue in which nothing fits the others have their turn in between.
 constexpr int pages_at_once = 10;
 
 std::string hash_text(const hash128& x) { return fmt::format("{:016x}{:016x}", x.high, x.low); }
 std::string hash_text(const queue_ref& queue) { return hash_text(hash_of(queue.tenant, queue.queue)); }
 
-enum class fit : std::uint8_t { no, stays, moves };
-fit fit_of(const queue::message& m, instant now, const queue::redrive& order, const partial_redrive& part) {
-  const auto& from = m.dead_letter;
-  if (!part.from.empty() && (!from || from->queue != part.from)) return fit::no;
-  if (!part.reason.empty() && part.reason != (from ? from->reason : "none")) return fit::no;
-  if (!order.ids.empty() && std::ranges::find(order.ids, m.shown_id()) == order.ids.end()) return fit::no;
-  return m.is_visible(now) && (order.to || from) ? fit::moves : fit::stays;
-}
-
 json json_of(const queue::task_view& t) {
   return {{"id", t.id.value},        {"state", static_cast<int>(t.state)},
           {"moved", t.moved},        {"skipped", t.skipped},
           {"failed", t.failed},      {"remaining", t.remaining},
-          {"started", t.started.ms}, {"finished", t.finished.ms}};
+          {"started", t.started.ms}, {"finished", t.finished.ms},
+          {"to", t.to.value_or("")}, {"rate", t.max_per_second}};
 }
 
 queue::task_view view_of(const json& t) {
@@ -52,6 +42,8 @@ queue::task_view view_of(const json& t) {
   out.remaining = t.value("remaining", std::uint64_t{0});
   out.started = {t.value("started", std::int64_t{0})};
   out.finished = {t.value("finished", no_instant.ms)};
+  if (auto to = t.value("to", std::string{}); !to.empty()) out.to = std::move(to);
+  out.max_per_second = t.value("rate", std::uint32_t{0});
   return out;
 }
 
@@ -81,7 +73,8 @@ struct partial_redrives::task {
   std::uint64_t total = 0, moved = 0, skipped = 0, failed = 0; ///< without the step under way
   place at;
   bool walked = false;
-  std::vector<std::string> ids; ///< of the next step
+  redrive_selection selected;
+  redrive_batch batch; ///< of the next step
   std::optional<queue::task_view> step;
   int tries = 0;
 };
@@ -105,35 +98,16 @@ void partial_redrives::stop() {
   if (thread_.joinable()) thread_.join();
 }
 
-std::optional<queue::messages_answer> partial_redrives::next_page(const queue_ref& queue, place after) const {
-  queue::list_messages page;
-  page.match_hidden = true;
-  page.limit = limits::list_items_max;
-  if (after.value > 0) page.from.after = after;
-  return ask_one<queue::messages_answer>(system_, shards_,
-                                         {placement::shard_of(queue, routing_), {queue, std::move(page)}});
+redrive_source partial_redrives::source(const queue_ref& queue) const {
+  return {system_, shards_, placement::shard_of(queue, routing_), queue};
 }
 
-/// Counts what it would move. False: the shard did not answer.
-bool partial_redrives::look(const queue_ref& queue, const queue::redrive& order, partial_redrive& part,
-                            instant& now) const {
-  place at;
-  for (std::uint64_t seen = 0; part.exact;) {
-    const auto page = next_page(queue, at);
-    if (!page) return false;
-    now = page->now;
-    for (const auto& m : page->items) {
-      const auto fits = fit_of(m, page->now, order, part);
-      part.messages += fits == fit::moves ? 1 : 0;
-      part.skipped += fits == fit::stays ? 1 : 0;
-    }
-    if (!page->more || page->items.empty()) break;
-    at = page->items.back().place;
-    seen += page->items.size();
-    part.exact = seen < redrive_forecast_max;
-  }
-  if (order.limit > 0) part.messages = std::min(part.messages, order.limit);
-  return true;
+std::optional<queue::task_id> partial_redrives::running_task(const queue_ref& queue) {
+  auto own = ask_one<queue::tasks_answer>(system_, shards_, {source(queue).shard, {queue, queue::list_tasks{}}});
+  const auto all = all_tasks(std::move(own).value_or(queue::tasks_answer{}).items,
+                             ask_all_nodes(std::string(redrives_asked) + hash_text(queue)));
+  const auto found = std::ranges::find(all.items, queue::task_state::running, &queue::task_view::state);
+  return found == all.items.end() ? std::nullopt : std::optional{found->id};
 }
 
 queue::task_id partial_redrives::next_id(instant now) {
@@ -156,14 +130,31 @@ std::optional<queue::task_reply> partial_redrives::repeated(const queue_ref& que
 
 queue::task_reply partial_redrives::begin(const queue_ref& queue, const queue::redrive& order, partial_redrive& part) {
   if (auto known = repeated(queue, order)) return *known;
+  // Without a filter it stands in for a task of the queue, and is refused in the same cases.
+  const bool whole = part.from.empty() && part.reason.empty();
+  if (const auto running = whole ? running_task(queue) : std::nullopt) {
+    queue::task_reply refused{errc::task_running, {}};
+    refused.task.id = *running;
+    return refused;
+  }
+  auto found = source(queue).count(order, part);
+  if (!found) return {errc::not_leader, {}};
+  if (whole && !order.to && part.exact && !found->has_origin) return {errc::invalid_parameter, {}};
   auto one = std::make_shared<task>();
-  if (!look(queue, order, part, one->began)) return {errc::not_leader, {}};
+  one->began = found->now;
+  if (!order.ids.empty()) {
+    one->selected = std::move(found->by_id);
+    one->skipped = part.skipped;
+    one->failed = found->missing;
+    one->walked = true;
+  }
   one->queue = queue;
   one->order = order;
   one->part = part;
-  one->total = part.messages + part.skipped;
+  one->total = part.messages + part.skipped + found->missing;
   one->order.ids.clear();
-  if (order.to) one->order.to_shard = placement::shard_of({queue.tenant, *order.to}, routing_);
+  one->shown.to = order.to;
+  one->shown.max_per_second = order.max_per_second;
   const auto now = clock_().wall;
   const std::lock_guard lock(mutex_);
   const auto runs = [](const task_ptr& t) { return t->shown.state == queue::task_state::running; };
@@ -227,9 +218,8 @@ operation_result partial_redrives::carry_out(const operation& what, partial_redr
     return std::nullopt;
   };
   if (const auto* const order = std::get_if<queue::redrive>(&what.what)) {
-    instant now;
     if (part.dry_run)
-      out.what = queue::task_reply{look(what.queue, *order, part, now) ? errc::ok : errc::not_leader, {}};
+      out.what = queue::task_reply{source(what.queue).count(*order, part) ? errc::ok : errc::not_leader, {}};
     else
       out.what = begin(what.queue, *order, part);
   } else if (const auto* const asked = std::get_if<queue::get_task>(&what.what)) {
@@ -277,7 +267,8 @@ void partial_redrives::note(task& one, queue::task_state state) {
   shown.skipped = one.skipped + now.skipped;
   shown.failed = one.failed + now.failed;
   const auto handled = shown.moved + shown.skipped + shown.failed;
-  const auto open = one.ids.size() - std::min(one.ids.size(), now.moved + now.skipped + now.failed);
+  const auto chosen = one.batch.ids.size() + one.selected.size();
+  const auto open = chosen - std::min(chosen, now.moved + now.skipped + now.failed);
   shown.remaining = std::max(one.total - std::min(one.total, handled), open);
   if (shown.state != queue::task_state::running || state == queue::task_state::running) return;
   shown.state = state;
@@ -300,9 +291,12 @@ void partial_redrives::advance(task& one) {
   if (one.step && !follow_step(one)) return;
   if (one.cancelled) return note(one, cancelled);
   const bool enough = one.order.limit > 0 && one.moved >= one.order.limit;
-  if (one.ids.empty() && !enough && !one.walked) pick(one);
-  if (enough || (one.ids.empty() && one.walked)) return note(one, done);
-  if (!one.ids.empty()) begin_step(one);
+  if (one.batch.ids.empty() && !enough) {
+    if (one.selected.empty() && !one.walked) pick(one);
+    one.batch = one.selected.take_batch(one.order, one.part, one.moved);
+  }
+  if (enough || (one.batch.ids.empty() && one.walked)) return note(one, done);
+  if (!one.batch.ids.empty()) begin_step(one);
 }
 
 bool partial_redrives::follow_step(task& one) {
@@ -324,7 +318,7 @@ bool partial_redrives::follow_step(task& one) {
     // Somebody ended the step: he means all of it.
     if (one.step->state == queue::task_state::cancelled) one.cancelled = true;
     one.step.reset();
-    one.ids.clear();
+    one.batch = {};
   }
   note(one, queue::task_state::running);
   return !runs;
@@ -332,27 +326,29 @@ bool partial_redrives::follow_step(task& one) {
 
 /// Hidden ones stay, as in every redrive.
 void partial_redrives::pick(task& one) {
-  for (int pages = 0; pages < pages_at_once && !one.walked && one.ids.size() < limits::redrive_ids_max; ++pages) {
-    const auto page = next_page(one.queue, one.at);
+  for (int pages = 0; pages < pages_at_once && !one.walked && one.selected.size() < limits::redrive_ids_max; ++pages) {
+    const auto page = source(one.queue).page(one.at, one.part.patterns);
     if (!page) return put_off(one);
     one.walked = !page->more || page->items.empty();
     for (const auto& m : page->items) {
-      if (one.ids.size() == limits::redrive_ids_max) {
+      if (one.selected.size() == limits::redrive_ids_max) {
         one.walked = false;
         return;
       }
       one.at = m.place;
       const bool came_back = m.dead_letter && m.dead_letter->at > one.began;
-      const auto fits = came_back ? fit::no : fit_of(m, page->now, one.order, one.part);
-      if (fits == fit::moves) one.ids.push_back(m.shown_id());
-      if (fits == fit::stays) ++one.skipped;
+      const auto fits = came_back ? redrive_fit::no : fit_of(m, page->now, one.order, one.part);
+      if (fits == redrive_fit::moves) one.selected.add(m);
+      if (fits == redrive_fit::stays) ++one.skipped;
     }
   }
 }
 
 void partial_redrives::begin_step(task& one) {
   auto order = one.order;
-  order.ids = one.ids;
+  order.ids = one.batch.ids;
+  order.to = one.batch.to;
+  if (order.to) order.to_shard = placement::shard_of({one.queue.tenant, *order.to}, routing_);
   order.idempotency_key.clear();
   order.bounds = {};
   if (order.limit > 0) order.limit -= one.moved;
@@ -363,8 +359,8 @@ void partial_redrives::begin_step(task& one) {
   if (reply->problem == errc::task_running) return; // it has its turn when that has ended
   if (reply->problem == errc::invalid_parameter) {
     // None of them is there any more.
-    one.failed += one.ids.size();
-    one.ids.clear();
+    one.failed += one.batch.ids.size();
+    one.batch = {};
     return;
   }
   if (reply->problem != errc::ok) return put_off(one);

@@ -6,7 +6,7 @@
 #include "actors/common/shell.hpp"
 #include "actors/gateway/partial_redrive.hpp"
 #include "cluster/placement/route.hpp"
-#include "node/admin/shard_questions.hpp"
+#include "node/admin/redrive_source.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -42,9 +42,8 @@ class partial_redrives {
  private:
   struct task;
   using task_ptr = std::shared_ptr<task>;
-  [[nodiscard]] std::optional<queue::messages_answer> next_page(const queue_ref& queue, place after) const;
-  [[nodiscard]] bool look(const queue_ref& queue, const queue::redrive& order, partial_redrive& part,
-                          instant& now) const;
+  [[nodiscard]] redrive_source source(const queue_ref& queue) const;
+  [[nodiscard]] std::optional<queue::task_id> running_task(const queue_ref& queue);
   [[nodiscard]] queue::task_reply begin(const queue_ref& queue, const queue::redrive& order, partial_redrive& part);
   [[nodiscard]] std::optional<queue::task_reply> repeated(const queue_ref& queue, const queue::redrive& order);
   [[nodiscard]] queue::task_id next_id(instant now);

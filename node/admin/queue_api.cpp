@@ -114,6 +114,20 @@ std::shared_ptr<const survey> queue_api::seen_by(const viewer& of) {
   return all && of ? std::make_shared<survey>(part_of(*all, *of)) : all;
 }
 
+usage_page queue_api::usage_seen_by(const account_view& of) {
+  const auto seen = seen_by(of);
+  usage_page out;
+  out.exact = seen && seen->complete;
+  if (!seen) return out;
+  auto& sum = out.accounts[of.account];
+  for (const auto& one : *seen->queues) {
+    ++sum.queues;
+    sum.messages += one.messages();
+    sum.bytes += one.bytes;
+  }
+  return out;
+}
+
 json queue_api::purges_seen_by(const viewer& of) {
   json out = json::array();
   for (auto& one : purges_.shown())
@@ -165,6 +179,7 @@ queue_api::answer queue_api::messages(std::string_view query, const viewer& of) 
   what.limit = read.number("limit", 50, 1, messages_page_max);
   what.after = {read.number("after", 0, 0, ~std::uint64_t{0})};
   what.previews = shows_bodies_to(of);
+  if (of) what.patterns = of->queues;
   if (read.mistake()) return *read.mistake();
   auto found = views_.messages(what);
   if (!found) return problem_of_error(found.error());
@@ -199,6 +214,7 @@ queue_api::answer queue_api::dead(std::string_view query, const viewer& of) {
                           read.text("reason"),
                           read.one_of("ids", flags) == "true",
                           shows_bodies_to(of)};
+  if (of) what.patterns = of->queues;
   if (read.mistake()) return *read.mistake();
   const auto seen = seen_by(of);
   return seen ? answer{views_.dead(*seen, what)} : no_survey();

@@ -38,6 +38,9 @@ class queue_api {
   /// Of one operation of admin_operations() that asks; the query as it was sent. Any thread.
   [[nodiscard]] answer ask(std::string_view operation, std::string_view query, const viewer& of);
 
+  /// The sum over the queues that the viewer's patterns cover, from the latest survey.
+  [[nodiscard]] usage_page usage_seen_by(const account_view& of);
+
   struct order {
     const nlohmann::ordered_json& body;
     std::string who, request_id;

@@ -60,7 +60,8 @@ private:
   /// it is replaced.
   void complete(dispatcher_state& dispatcher, const queue::settings_answer& own) {
     const auto kept = owner_->made.rule_kept;
-    const auto& old = own.value.rules.dead_letter;
+    auto old = own.value.rules.dead_letter;
+    if (old && !identity::matches(owner_->made.patterns, old->queue)) old.reset();
     if (!old && (kept & (rule_queue | rule_max_claims)) != 0) return fail(dispatcher, errc::invalid_settings);
     if (old && (kept & rule_queue) != 0) rule().queue = old->queue;
     if (old && (kept & rule_max_claims) != 0) rule().max_claims = old->max_claims;

@@ -161,6 +161,9 @@ plan dialect_sqs::begin(http_request& request) const {
   }
   out.what = talk->next(nullptr);
   out.needs = talk->needs();
+  const auto* const cancel = out.what ? std::get_if<queue::cancel_task>(&out.what->what) : nullptr;
+  if (cancel != nullptr && is_partial(cancel->task) && options_.partial_redrives)
+    out.part = std::make_shared<partial_redrive>();
   out.recent_will_do = given_what == action::send_message || given_what == action::send_message_batch ||
                        given_what == action::receive_message;
   if (talk->refused) out.answer = refused(*talk->refused, !json, request.request_id);
@@ -173,6 +176,13 @@ bool dialect_sqs::goes_on(const http_request&, plan& made, operation_result& out
   if (const auto* why = outcome.failed()) {
     talk.refused = refusal_of(*why);
     return false;
+  }
+  // The nodes add their tasks to those of the queue.
+  auto* const tasks = std::get_if<queue::tasks_answer>(&outcome.what);
+  if (tasks != nullptr && !made.part && options_.partial_redrives) {
+    made.part = std::make_shared<partial_redrive>();
+    made.part->tasks = std::move(tasks->items);
+    return true;
   }
   auto next = talk.next(&outcome);
   if (!next) return false;

@@ -354,6 +354,27 @@ bool allows_source(const queue::settings& target, std::string_view source_arn) {
   return policy->permission == "byQueue" && std::ranges::find(policy->sources, source_arn) != policy->sources.end();
 }
 
+void rename_allowed_sources(queue::settings& of, const std::function<std::string_view(std::string_view)>& shown) {
+  constexpr std::string_view attribute = "RedriveAllowPolicy";
+  const auto policy = read_allow(text_in(of, attribute));
+  if (!policy) return;
+  std::string sources;
+  bool renamed = false;
+  for (const std::string_view arn : policy->sources) {
+    const auto start = arn.rfind(':') + 1;
+    const auto name = shown(arn.substr(start));
+    renamed = renamed || name != arn.substr(start);
+    if (!sources.empty()) sources += ',';
+    json_string(sources, std::string{arn.substr(0, start)}.append(name));
+  }
+  if (!renamed) return;
+  queue::settings_change change;
+  put_text(attribute, R"({"redrivePermission":"byQueue","sourceQueueArns":[)" + sources + "]}", of, change);
+  // Surplus parts stay as empty labels: a later change of the policy erases the parts that it finds here.
+  for (const auto& label : change.labels_erased) of.labels[label].clear();
+  for (auto& [label, text] : change.values.labels) of.labels[label] = std::move(text);
+}
+
 std::int64_t seconds_in(const queue::settings& of, std::string_view attribute) {
   const auto* row = number_named(attribute);
   const auto at = of.labels.find(label_of(attribute));

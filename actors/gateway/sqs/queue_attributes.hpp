@@ -5,6 +5,7 @@
 #include "actors/gateway/sqs/input.hpp"
 #include "cluster/queue/settings.hpp"
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -53,6 +54,9 @@ void note_times(const queue::settings& now, instant at, queue::settings_change& 
 
 /// Whether the RedriveAllowPolicy of a dead-letter queue lets this one send to it.
 [[nodiscard]] bool allows_source(const queue::settings& target, std::string_view source_arn);
+
+/// Replaces the queue name in each source of the RedriveAllowPolicy with what `shown` returns for it.
+void rename_allowed_sources(queue::settings& of, const std::function<std::string_view(std::string_view)>& shown);
 
 [[nodiscard]] std::int64_t seconds_in(const queue::settings& of, std::string_view attribute);
 

@@ -122,7 +122,8 @@ class move_tasks final : public conversation {
     to.text("Status", state_of(task.state));
     to.text("SourceArn", by_.names.arn_of(queue_));
     if (task.to) to.text("DestinationArn", by_.names.arn_of(*task.to));
-    if (task.max_per_second <= rate_max) to.number("MaxNumberOfMessagesPerSecond", task.max_per_second);
+    if (task.max_per_second > 0 && task.max_per_second <= rate_max)
+      to.number("MaxNumberOfMessagesPerSecond", task.max_per_second);
     to.number("ApproximateNumberOfMessagesMoved", static_cast<std::int64_t>(task.moved));
     to.number("ApproximateNumberOfMessagesToMove", static_cast<std::int64_t>(task.moved + task.remaining));
     to.number("StartedTimestamp", task.started.ms);
