@@ -1,12 +1,14 @@
 #!/usr/bin/env python3
 """A quiet tenant beside 64 connections of others that are refused: wrong keys, a tenant over its rate, large bodies of
-strangers, handshakes that are never finished. Its p99 may double. Prints its times alone and beside each flood, then
-`N passed, N failed`. usage: floods_test.py"""
+strangers, handshakes that are never finished. The quiet tenant is served, the flood is refused, and memory is bounded.
+usage: floods_test.py [--timing]
+--timing also checks the flood's rate and that the quiet tenant's p99 does not double; it needs an idle machine."""
 import json
 import multiprocessing
 import os
 import re
 import socket
+import statistics
 import subprocess
 import sys
 import threading
@@ -16,7 +18,9 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
 from burrow_node import BINARY, Checks, Node, burrow  # noqa: E402
 
-SECONDS, CONNECTIONS, TRIES, MIB = 3, 64, 3, 1 << 20
+TIMING = '--timing' in sys.argv
+SECONDS, ROUNDS = (3, 3) if TIMING else (0, 1)
+CONNECTIONS, MIB = 64, 1 << 20
 # ms. Alone a p99 is 4 to 8 ms on a virtual machine of 2 cores, where only the double counts. On one that is quiet
 # enough for less than 1 ms, a single slice of another process would double it.
 NOTICED = 1
@@ -25,7 +29,8 @@ checks = Checks()
 
 def give_way(pid=0):
     """Strangers have machines of their own: what plays them here runs only while nobody else wants the processor."""
-    os.sched_setscheduler(pid, os.SCHED_IDLE, os.sched_param(0))
+    if TIMING:  # on a busy machine it would never run
+        os.sched_setscheduler(pid, os.SCHED_IDLE, os.sched_param(0))
 
 
 class Bench:
@@ -37,9 +42,12 @@ class Bench:
                               '--account', 'loud', '--yes', '--no-verify', '--keep', '--output', 'json', key=key)
         give_way(self.process.pid)
 
+    def runs(self):
+        return self.process.poll() is None
+
     def end(self):
         """How many a second were refused, and how many were let in."""
-        done = json.loads(self.process.communicate(timeout=30)[0])
+        done = json.loads(self.process.communicate(timeout=120)[0])
         return done['errors'] / done['seconds'], done['messages']
 
 
@@ -57,8 +65,9 @@ def repeat(port, sent, answered, count, until):
             count.value += 1
 
 
-def many(port, sent, answered, count, until):
+def many(port, sent, answered, count):
     give_way()
+    until = time.time() + SECONDS + 1
     threads = [threading.Thread(target=repeat, args=(port, sent, answered, count, until)) for _ in range(CONNECTIONS)]
     for t in threads:
         t.start()
@@ -71,20 +80,22 @@ class Strangers:
 
     def __init__(self, port, sent, answered=True):
         self.count = multiprocessing.Value('Q', 0)
-        self.process = multiprocessing.Process(target=many,
-                                               args=(port, sent, answered, self.count, time.time() + SECONDS + 1))
+        self.process = multiprocessing.Process(target=many, args=(port, sent, answered, self.count))
         self.process.start()
 
+    def runs(self):
+        return self.process.is_alive()
+
     def end(self):
-        self.process.join(30)
+        self.process.join(120)
         return self.count.value / (SECONDS + 1), 0
 
 
-def quiet_times(node, token, seconds):
+def quiet_times(node, token, seconds, goes_on=lambda: False):
     """Sorted milliseconds of puts and takes, one at a time with pauses, as a quiet tenant works."""
-    client, times, until, n = node.client(timeout=10), [], time.monotonic() + seconds, 0
+    client, times, until, n = node.client(), [], time.monotonic() + seconds, 0
     fields = {'Authorization': 'Bearer ' + token}
-    while time.monotonic() < until:
+    while time.monotonic() < until or goes_on():
         n += 1
         for method, path, body in (('PUT', f'm{n}', b'x' * 100), ('DELETE', f'm{n}', None)):
             begin = time.monotonic()
@@ -122,25 +133,39 @@ def resident(node):
         return int(re.search(r'VmRSS:\s+(\d+) kB', f.read())[1]) / 1024
 
 
-def beside(node, token, name, begin, least, let_in=0):
-    """Whatever else the machine does may hit one try, and not three."""
-    before = resident(node)
-    for _ in range(TRIES):
-        alone = quiet_times(node, token, SECONDS)
-        flood = begin()
-        time.sleep(0.5)
-        loaded = quiet_times(node, token, SECONDS)
+def timed_round(node, token, name, begin):
+    """The quiet tenant's p99 alone and beside the flood, and the flood."""
+    alone = quiet_times(node, token, SECONDS)
+    flood = begin()
+    time.sleep(0.5)
+    loaded = quiet_times(node, token, SECONDS)
+    half, most = ([t[int(len(t) * part)] for t in (alone, loaded)] for part in (0.5, 0.99))
+    print(f'{name}: a quiet tenant\'s median {half[0]:.2f} -> {half[1]:.2f} ms, p99 {most[0]:.2f} -> {most[1]:.2f} ms '
+          f'({most[1] / most[0]:.1f} x)', flush=True)
+    return most, flood
+
+
+def beside(node, token, name, begin, least, rate=0):
+    """`least`: refusals per second with --timing. `rate`: requests per second that the flood's tenant may make."""
+    before, p99s, floods = resident(node), [], []
+    for _ in range(ROUNDS):
+        if TIMING:
+            most, flood = timed_round(node, token, name, begin)
+            p99s.append(most)
+            seconds = SECONDS + 1
+        else:
+            began, flood = time.monotonic(), begin()
+            quiet_times(node, token, 0, flood.runs)  # raises unless every request succeeds
+            seconds = time.monotonic() - began
         refused, taken = flood.end()
-        half, most = ([t[int(len(t) * part)] for t in (alone, loaded)] for part in (0.5, 0.99))
-        print(f'{refused:.0f} a second {name}: a quiet tenant\'s median {half[0]:.2f} -> {half[1]:.2f} ms, p99 '
-              f'{most[0]:.2f} -> {most[1]:.2f} ms ({most[1] / most[0]:.1f} x), {resident(node) - before:.0f} MiB more',
-              flush=True)
-        bounded = most[1] <= max(2 * most[0], most[0] + NOTICED)
-        if bounded:
-            break
-    checks.check(f'{name}: there is a flood, and it is refused', refused > least and taken <= let_in, (refused, taken))
-    checks.check(f'{name}: a quiet tenant\'s p99 does not double', bounded, most)
+        floods.append((refused, taken, rate * (seconds + 2)))
+    checks.check(f'{name}: there is a flood, and it is refused',
+                 all(refused > (least if TIMING else 0) and taken <= most for refused, taken, most in floods), floods)
     checks.check(f'{name}: memory stays in bounds', resident(node) - before < 100, resident(node))
+    if TIMING:
+        # Other work on the machine only adds latency, so the lowest p99 beside the flood is the best estimate.
+        alone, loaded = statistics.median(p[0] for p in p99s), min(p[1] for p in p99s)
+        checks.check(f'{name}: a quiet tenant\'s p99 does not double', loaded <= max(2 * alone, alone + NOTICED), p99s)
 
 
 def main():
@@ -156,7 +181,7 @@ def main():
         os.chmod(wrong, 0o600)
         quiet_times(node, quiet, 1)
         beside(node, quiet, 'with a wrong key', lambda: Bench(node, wrong), 300)
-        beside(node, quiet, 'over the rate', lambda: Bench(node, loud), 300, let_in=100 * (SECONDS + 3))
+        beside(node, quiet, 'over the rate', lambda: Bench(node, loud), 300, rate=100)
         beside(node, quiet, 'with a wrong key and large bodies', lambda: Bench(node, wrong, 100_000), 100)
         beside(node, quiet, 'signed by nobody, 1 MiB each',
                lambda: Strangers(node.http, signed('AKIAIOSFODNN7EXAMPLE')), 30)

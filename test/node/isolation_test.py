@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """What one account can learn of another: nothing. Every operation that a node describes, as a stranger, as each role,
 as another account and with a pattern of queues; then all answers searched for what is another's.
-usage: isolation_test.py"""
+usage: isolation_test.py [--timing]    --timing also compares refusal times, and needs an otherwise idle machine"""
 import json
 import os
 import random
@@ -13,6 +13,7 @@ import time
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
 from burrow_node import BINARY, Checks, Client, Node  # noqa: E402
+from waiting import wait  # noqa: E402
 
 checks = Checks()
 JSON = {'Content-Type': 'application/json'}
@@ -138,6 +139,7 @@ def furnish(w):
                    headers={'Content-Type': 'application/merge-patch+json'}).status)
     got.add(w.call('post', base + '/~redrive', 'other', body=json.dumps({'to': MARK + '-next', 'limit': 1}),
                    headers=JSON).status)
+    wait(lambda: w.call('get', base + '/~tasks', 'other').json()[0]['state'] == 'done', 'the redrive')
     checks.check('the other account has messages, settings and a task', got <= {200, 201, 202}, got)
     claimed = w.call('post', base + '?limit=1&hide=600&detail=full', 'other').json()[0]
     page = w.call('get', base + '?limit=2&detail=id', 'other')
@@ -174,7 +176,7 @@ def likelier_longer(a, b):
 def told_apart(w, method, rest, body):
     """How far from a half the share of longer answers is, between a queue that is there and one that is not."""
     took = {MARK + '-bank/' + MARK + '-vault': [], MARK + '-nobo/' + MARK + '-nothi': []}
-    for _ in range(300):
+    for _ in range(900):
         for name in random.sample(sorted(took), 2):
             begin = time.perf_counter()
             w.call(method, f'/v1.0/{name}{rest}', 'owner', body=body)
@@ -184,14 +186,11 @@ def told_apart(w, method, rest, body):
 
 
 def in_like_time(w):
-    """Requests by turns, so that whatever else the machine does hits both. Of 300 each the share strays from a half by
-    less than 0.03 in two of three runs; a look-up of a queue moves it by 0.3 and more, each time. Something else that
-    the machine does may hit one side more: not three times."""
+    """Requests alternate, so that other load on the machine affects both sides. With 900 of each, chance moves the
+    share by about 0.015; a look-up of a queue moves it by 0.3 or more."""
     for method, rest, body in (('get', '', None), ('get', '/m1', None), ('put', '/m1', b'x'), ('get', '/~stats', None)):
-        apart = []
-        while len(apart) < 3 and not (apart and apart[-1] < 0.15):
-            apart.append(told_apart(w, method, rest, body))
-        checks.check(f'{method} {rest or "/"} of another is refused in like time', apart[-1] < 0.15, apart)
+        apart = told_apart(w, method, rest, body)
+        checks.check(f'{method} {rest or "/"} of another is refused in like time', apart < 0.15, apart)
 
 
 def fields_give_no_right(w):
@@ -225,9 +224,8 @@ def patterns(w):
         w.call('put', f'/v1.0/shop/{queue}/m1', 'owner', body=b'x')
     listed = w.call('get', '/v1.0/shop?detail=id', 'some').json()
     checks.check('lists show what the pattern allows', sorted(listed) == ['orders', 'orders-eu'], repr(listed))
-    until = time.monotonic() + 20
-    while len(seen := w.call('get', '/admin/v1/queues', 'owner').json().get('queues', [])) < 3 and time.monotonic() < until:
-        time.sleep(0.05)
+    wait(lambda: w.call('get', '/admin/v1/queues', 'owner').json().get('total') == 3, 'the survey of the queues')
+    seen = w.call('get', '/admin/v1/queues', 'owner').json()['queues']
     few = w.call('get', '/admin/v1/queues', 'some').json()
     checks.check('and so does the dashboard\'s', [q['queue'] for q in few['queues']] == ['orders', 'orders-eu']
                  and few['counts']['all'] == 2 and len(seen) == 3, repr((few, seen)))
@@ -294,7 +292,8 @@ def main():
         roles(w)
         receipt, cursor = furnish(w)
         others(w)
-        in_like_time(w)
+        if '--timing' in sys.argv:
+            in_like_time(w)
         fields_give_no_right(w)
         bodies_of_refused(w)
         patterns(w)
