@@ -16,14 +16,35 @@ namespace {
 problem bad_json(std::string detail) { return {problem_type::invalid_json, std::move(detail), {}}; }
 problem too_many() { return {problem_type::batch_too_large, "A batch has at most 100 entries.", {}}; }
 
+/// Of the envelope and all entries together; a message body is one field. Each unknown field costs a search for a
+/// similar name. A full batch with every known field has about 2500.
+constexpr std::size_t batch_fields_max = 10'000;
+/// Repeated names count each time.
+constexpr std::size_t meta_fields_max = 4 * limits::meta_count_max;
+
+problem too_many_fields() {
+  return {problem_type::request_too_large, "A batch has at most 10000 fields outside of message bodies.", {}};
+}
+
+/// A scan with a limit on the objects and fields that object() interprets.
+struct field_scan : json_scan {
+  field_scan(std::string_view text, std::size_t fields_max)
+      : json_scan(text)
+      , most(fields_max) {}
+  [[nodiscard]] bool count_field() { return ++fields <= most; }
+  [[nodiscard]] bool is_over_limit() const { return fields > most; }
+
+  std::size_t most, fields = 0;
+};
+
 /// Calls member(name) with the scan at each value of an object; it must read the value.
 template <class Member>
-bool object(json_scan& scan, Member member) {
-  if (!scan.take('{')) return false;
+bool object(field_scan& scan, Member member) {
+  if (!scan.count_field() || !scan.take('{')) return false;
   if (scan.take('}')) return true;
   for (;;) {
     const char* from = scan.at();
-    if (!scan.string()) return false;
+    if (!scan.count_field() || !scan.string()) return false;
     const auto name = json_unquoted({from, static_cast<std::size_t>(scan.at() - from)});
     if (!scan.take(':') || !member(std::string_view{name})) return false;
     if (scan.take('}')) return true;
@@ -89,7 +110,7 @@ struct raw_message {
   }
 };
 
-bool read_raw(json_scan& scan, raw_message& out) {
+bool read_raw(field_scan& scan, raw_message& out) {
   return object(scan, [&](std::string_view name) {
     const auto value = raw_value(scan);
     if (!value) return false;
@@ -136,7 +157,7 @@ bool body_of(const raw_message& raw, batch_message& out) {
 
 bool meta_of(std::string_view raw, queue::message_attributes& out) {
   if (raw.empty()) return true;
-  json_scan scan{raw};
+  field_scan scan{raw, meta_fields_max};
   return raw.front() == '{' && object(scan, [&](std::string_view name) {
     const auto value = raw_value(scan);
     std::string text;
@@ -193,11 +214,10 @@ std::optional<problem_type> interpret(const raw_message& raw, batch_message& out
 
 /// The text as one object, its members given to `member`.
 template <class Member>
-bool whole_object(std::string_view text, Member member) {
+bool whole_object(std::string_view text, field_scan& scan, Member member) {
   if (!utf8_is_valid(text)) return false;
-  json_scan scan{text};
   scan.space();
-  return object(scan, [&](std::string_view name) { return member(scan, name); }) && scan.done();
+  return object(scan, member) && scan.done();
 }
 
 } // namespace
@@ -225,7 +245,8 @@ std::variant<message_batch, problem> read_message_batch(std::string_view text, u
   message_batch out;
   std::string unknown;
   bool too_long = false;
-  const bool ok = whole_object(text, [&](json_scan& scan, std::string_view name) {
+  field_scan scan{text, batch_fields_max};
+  const bool ok = whole_object(text, scan, [&](std::string_view name) {
     if (name == "atomic") {
       const auto value = raw_value(scan);
       if (!value || (*value != "true" && *value != "false" && *value != "null")) return false;
@@ -251,6 +272,7 @@ std::variant<message_batch, problem> read_message_batch(std::string_view text, u
     });
   });
   if (too_long) return too_many();
+  if (scan.is_over_limit()) return too_many_fields();
   if (!ok) return bad_json("The body is not {\"messages\": [{...}, ...]} in valid JSON.");
   if (strict && !unknown.empty()) return bad_json(std::move(unknown));
   if (out.entries.empty()) return bad_json("A batch has at least one entry.");
@@ -262,7 +284,8 @@ std::variant<receipt_batch, problem> read_receipt_batch(std::string_view text, u
   receipt_batch out;
   std::string unknown;
   bool too_long = false;
-  const bool ok = whole_object(text, [&](json_scan& scan, std::string_view name) {
+  field_scan scan{text, batch_fields_max};
+  const bool ok = whole_object(text, scan, [&](std::string_view name) {
     if (name == "hide") {
       const auto value = raw_value(scan);
       if (!value) return false;
@@ -296,6 +319,7 @@ std::variant<receipt_batch, problem> read_receipt_batch(std::string_view text, u
     });
   });
   if (too_long) return too_many();
+  if (scan.is_over_limit()) return too_many_fields();
   if (!ok) return bad_json("The body is not {\"messages\": [{\"id\", \"receipt\"}, ...]} in valid JSON.");
   if (strict && !unknown.empty()) return bad_json(std::move(unknown));
   if (out.entries.empty()) return bad_json("A batch has at least one entry.");

@@ -1,5 +1,6 @@
 // AwsJson1.0: the action in a header field, its members in one JSON object.
 #include "actors/gateway/base64.hpp"
+#include "actors/gateway/json_limits.hpp"
 #include "actors/gateway/json_members.hpp"
 #include "actors/gateway/sqs/input.hpp"
 
@@ -7,6 +8,9 @@
 
 namespace burrow::sqs {
 namespace {
+
+/// Each value may become an entry or attribute that is a hundred times its size. Ten full messages have about 600.
+constexpr json_limits sqs_json_limits{.values = 10'000, .levels = limits::json_depth_max + 1};
 
 /// Calls member(name, raw value) for each member of an object; null is one without any.
 template <class Member>
@@ -113,6 +117,9 @@ std::variant<input, refusal> read_json(std::string_view target, std::string_view
   constexpr std::string_view service = "AmazonSQS.";
   const auto what = target.starts_with(service) ? action_named(target.substr(service.size())) : std::nullopt;
   if (!what) return refusal{fault::unknown_action, "There is no such action in X-Amz-Target."};
+  if (find_json_excess(body, sqs_json_limits) == json_excess::too_large)
+    return refusal{facts_of(*what).is_batch ? fault::too_many_entries : fault::malformed,
+                   "The request has more than 10000 JSON values."};
   input out;
   out.what = *what;
   if (!facts_of(*what).is_batch) out.entries.emplace_back();

@@ -4,6 +4,7 @@
 #include "actors/gateway/hmac.hpp"
 #include "actors/gateway/native/names.hpp"
 #include "cluster/base/assert.hpp"
+#include "cluster/base/limits.hpp"
 
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
@@ -232,6 +233,9 @@ std::variant<signature, refusal> read_signature(const http_request& head) {
   } else {
     out.date = trimmed(head.field("x-amz-date"));
   }
+  // A name may be repeated, and its header is hashed each time.
+  if (static_cast<std::size_t>(std::ranges::count(out.headers, ';')) >= limits::http_fields_max)
+    return incomplete("'SignedHeaders' names more headers than a request may have.");
   if (!has_header(out.headers, "host")) return incomplete("'Host' must be a 'SignedHeader' in the AWS Authorization.");
   if (!head.field("x-amz-target").empty() && !has_header(out.headers, "x-amz-target"))
     return incomplete("'X-Amz-Target' must be a 'SignedHeader' in the AWS Authorization.");
