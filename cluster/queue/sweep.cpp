@@ -163,10 +163,10 @@ std::uint64_t empty_queue(work& w, queue_state& q) {
 }
 
 void sweep(work& w) {
+  std::string next(1, key::sweep_family); // past the queues that this entry has finished
   while (w.shard_state().sweeps > 0 && w.budget() > 0 && w.ok()) {
-    const auto open = w.state().scan({.from = std::string(1, key::sweep_family),
-                                      .to = key::family_end(key::sweep_family),
-                                      .order = direction::ascending, .items_max = 1});
+    const auto open = w.state().scan(
+        {.from = next, .to = key::family_end(key::sweep_family), .order = direction::ascending, .items_max = 1});
     if (!w.ok()) return;
     BURROW_ASSERT(!open.items.empty());
     const queue_number number{key::last_number(open.items.front().first)};
@@ -190,6 +190,7 @@ void sweep(work& w) {
     }
     w.state().erase(open.items.front().first, {});
     w.note_sweep(-1);
+    next = open.items.front().first + '\0';
   }
 }
 

@@ -9,7 +9,6 @@ namespace burrow {
 namespace {
 
 constexpr std::size_t change_overhead_bytes = 128;
-constexpr std::size_t gaps_max = 64;
 
 std::size_t size_of(const queue::delta& d) {
   std::size_t total = change_overhead_bytes;
@@ -43,31 +42,8 @@ void overlay::remember(std::string_view key, recent_values::value value) const {
     recent_.forget(key);
 }
 
-std::string_view overlay::first_left(std::string_view from) const {
-  const auto series = queue::key::series_of(from);
-  const auto at = series.empty() ? gaps_.end() : gaps_.find(series);
-  return at == gaps_.end() || from < at->second.from || from > at->second.to ? from : at->second.to;
-}
-
-void overlay::note_first_left(std::string_view from, std::string_view first) const {
-  const auto series = queue::key::series_of(from);
-  const auto at = gaps_.find(series);
-  if (at == gaps_.end()) {
-    if (gaps_.size() >= gaps_max) gaps_.clear();
-    gaps_.emplace(series, gap{std::string(from), std::string(first)});
-  } else if (gap& known = at->second; from <= known.to) {
-    if (from < known.from) known.from = from;
-    known.to = first;
-  }
-}
-
 overlay::slots::iterator overlay::put(queue::delta::change& change, slots::iterator near) {
-  if (const auto series = queue::key::series_of(change.key); !series.empty() && change.value) {
-    // A gap may reach into the ready keys of other priorities.
-    const auto kind = series.substr(0, queue::key::kind_bytes);
-    for (auto at = gaps_.lower_bound(kind); at != gaps_.end() && at->first.starts_with(kind); ++at)
-      if (gap& known = at->second; change.key >= known.from && change.key < known.to) known.to = change.key;
-  }
+  gaps_.follow(change);
   scans_.follow(change);
   const auto at = slots_.try_emplace(near, std::move(change.key));
   const bool is_stored = at->second.number > sent_ ? at->second.is_stored : change.old_hash.has_value();

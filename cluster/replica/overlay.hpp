@@ -7,6 +7,7 @@
 #include "cluster/codec/log_codec.hpp"
 #include "cluster/queue/state/view.hpp"
 #include "cluster/replica/effect.hpp"
+#include "cluster/replica/empty_ranges.hpp"
 #include "cluster/replica/recent_values.hpp"
 #include "cluster/replica/scan_cache.hpp"
 
@@ -48,12 +49,7 @@ public:
   }
   [[nodiscard]] std::size_t recent_bytes() const { return recent_.bytes() + scans_.bytes(); }
 
-  /// Who takes from the front of a series (queue::key::series_of) leaves erased keys there, which a store has to pass
-  /// each time until it has got rid of them: takes of a deep queue would cost ever more. So a scan begins where the
-  /// last one found something. The first key of the series from `from` on, or one before it.
-  [[nodiscard]] std::string_view first_left(std::string_view from) const;
-  /// Nothing is left in [from, first), keys of one queue and kind.
-  void note_first_left(std::string_view from, std::string_view first) const;
+  [[nodiscard]] empty_ranges& gaps() const { return gaps_; }
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
   [[nodiscard]] std::size_t unsent_bytes() const { return unsent_bytes_; }
   [[nodiscard]] bool has_unsent() const { return sent_ < last_; }
@@ -91,13 +87,10 @@ private:
 
   std::deque<applied_delta> deltas_; ///< numbers first_..last_
   slots slots_;
-  struct gap {
-    std::string from, to;
-  };
   // Caches: they change no answer.
   mutable recent_values recent_{limits::recent_values_bytes_max};
   mutable scan_cache scans_{limits::scan_cache_bytes_max};
-  mutable std::map<std::string, gap, key_order> gaps_; ///< by series; the one next to its front
+  mutable empty_ranges gaps_; ///< kept while the shard is idle: a purge goes on then
   std::uint64_t first_ = 1, last_ = 0, sent_ = 0, written_ = 0;
   std::size_t bytes_ = 0, unsent_bytes_ = 0;
   std::optional<codec::applied_record> written_state_;

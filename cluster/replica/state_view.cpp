@@ -154,18 +154,37 @@ scan_request state_view::full(const scan_request& relative) const {
   return out;
 }
 
-std::optional<scan_page> state_view::piece(const scan_request& full) {
+result<scan_page> state_view::piece(const scan_request& full) const {
   if (is_past(full)) return scan_page{{}, true};
-  auto loaded = loaded_.piece(full);
-  if (loaded) return loaded;
+  if (auto loaded = loaded_.piece(full)) return std::move(*loaded);
   auto got = store_.scan(family::queue, full, read_tier::memory);
-  if (got) {
-    if (got->items.empty()) got->complete = true;
-    return std::move(got).value();
+  if (got && got->items.empty()) got->complete = true;
+  return got;
+}
+
+std::optional<scan_page> state_view::next_piece(scan_request& rest) {
+  const empty_ranges& gaps = overlay_.gaps();
+  gaps.skip(rest);
+  const auto part = gaps.first_part(rest, empty_ranges::stop::at_any);
+  auto got = piece(full(part));
+  if (!got) {
+    // A load costs far more than the few tombstones around one sample.
+    if (got.code() == errc::not_here)
+      wanted_.push_back({family::queue, full(gaps.first_part(rest, empty_ranges::stop::at_joined))});
+    else if (!failure_)
+      failure_ = got.error();
+    return std::nullopt;
   }
-  if (got.code() == errc::not_here) wanted_.push_back({family::queue, full});
-  else if (!failure_) failure_ = got.error();
-  return std::nullopt;
+  if (!got->complete) {
+    go_on_behind(rest, got->items.back().first.substr(prefix_.size()));
+  } else if (part.to != rest.to) {
+    rest.from = part.to;
+    got->complete = false;
+  } else if (part.from != rest.from) {
+    rest.to = part.from;
+    got->complete = false;
+  }
+  return std::move(got).value();
 }
 
 void state_view::want(const queue::load_request& request) {
@@ -206,23 +225,26 @@ struct state_view::merge {
 };
 
 queue::view::page state_view::scan(const scan_request& request) {
-  const auto series = queue::key::series_of(request.from);
-  if (request.order != direction::ascending || series.empty()) return merged(request);
-  auto from_first = request;
-  from_first.from = overlay_.first_left(request.from);
-  if (!request.to.empty() && from_first.from >= request.to) return {true, {}, true};
-  auto out = overlay_.scans().scan(from_first, [this](const scan_request& rest) { return merged(rest); });
-  const std::string& first = out.items.empty() ? request.to : out.items.front().first;
-  const bool is_found = out.here && (!out.items.empty() || out.complete);
-  // Or of another priority of the same queue: one scan looks for all above the lowest.
-  if (is_found && first > request.from && first.starts_with(series.substr(0, queue::key::kind_bytes)))
-    overlay_.note_first_left(request.from, first);
+  return overlay_.scans().scan(request, [this](const scan_request& rest) { return skipping_gaps(rest); });
+}
+
+queue::view::page state_view::skipping_gaps(const scan_request& request) {
+  auto rest = request;
+  overlay_.gaps().skip(rest);
+  // One pair more, so that `complete` does not depend on which gaps are known: machine versions up to 4 observe it.
+  rest.items_max = std::max(request.items_max, request.items_max + 1);
+  auto out = merged(rest);
+  overlay_.gaps().learn(request, out);
+  if (out.items.size() > request.items_max) {
+    out.items.pop_back();
+    out.complete = false;
+  }
   return out;
 }
 
 queue::view::page state_view::merged(const scan_request& request) {
   merge m(overlay_.map(), request);
-  auto rest = full(request);
+  auto rest = request;
   page out;
   std::size_t bytes = 0;
   for (;;) {
@@ -232,11 +254,10 @@ queue::view::page state_view::merged(const scan_request& request) {
     }
     if (!m.has_stored() && !m.stored.complete) {
       rest.items_max = request.items_max - out.items.size() + (m.has_overlay() ? 8 : 0);
-      auto got = piece(rest);
+      auto got = next_piece(rest);
       if (!got) return {false, {}, false};
       m.stored = std::move(*got);
       m.at = 0;
-      if (!m.stored.items.empty()) go_on_behind(rest, m.stored.items.back().first);
     }
     if (!m.has_stored() && !m.has_overlay()) {
       out.complete = m.stored.complete;

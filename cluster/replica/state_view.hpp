@@ -57,7 +57,10 @@ private:
   /// True if the message of that key may be in the overlay's cache now, with those that follow it.
   [[nodiscard]] bool read_ahead(std::string_view key);
   [[nodiscard]] page merged(const scan_request& request);
-  [[nodiscard]] std::optional<scan_page> piece(const scan_request& full);
+  [[nodiscard]] page skipping_gaps(const scan_request& request);
+  /// The next pairs of the store, with full keys. Leaves in `rest` what lies beyond them.
+  [[nodiscard]] std::optional<scan_page> next_piece(scan_request& rest);
+  [[nodiscard]] result<scan_page> piece(const scan_request& full) const;
   [[nodiscard]] scan_request full(const scan_request& relative) const;
 
   const store& store_;

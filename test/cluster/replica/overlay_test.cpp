@@ -44,7 +44,9 @@ struct bench {
     }
     for (const auto& [key, value] : changes) {
       const auto old = model.find(key);
-      d.changes.push_back({key, value, old == model.end() ? std::nullopt : std::optional(hash_of(key, old->second))});
+      // Every other deleted key is a sample for empty_ranges.
+      const hash128 old_hash{1, chance.below(2)};
+      d.changes.push_back({key, value, old == model.end() ? std::nullopt : std::optional(old_hash)});
       if (value) model[key] = *value;
       else model.erase(key);
     }
@@ -106,6 +108,7 @@ struct bench {
     scan_request r;
     r.from = chance.chance(200) ? "\x02" : any_key();
     r.to = chance.chance(200) ? "zzz" : any_key();
+    const bool is_open = chance.chance(100);
     r.order = chance.chance(500) ? direction::ascending : direction::descending;
     if (!queue::key::series_of(r.from).empty() && chance.chance(700)) { // as a take does, through the scan cache
       r.to = r.from;
@@ -113,7 +116,12 @@ struct bench {
       r.order = direction::ascending;
     }
     r.items_max = chance.between(1, 8);
-    const auto page = look([&](state_view& v) { return v.scan(r); });
+    auto asked = r;
+    if (is_open) {
+      asked.to.clear();
+      r.to = "zzz";
+    }
+    const auto page = look([&](state_view& v) { return v.scan(asked); });
     std::vector<std::pair<std::string, std::string>> all;
     if (r.from < r.to) all.assign(model.lower_bound(r.from), model.lower_bound(r.to));
     if (r.order == direction::descending) std::reverse(all.begin(), all.end());
@@ -143,42 +151,6 @@ TEST_CASE("overlay and store together read like one map") {
       if (b.chance.chance(300)) b.above.retire({});
       CHECK(b.difference() == "");
     }
-  }
-}
-
-TEST_CASE("a scan does not pass again what was erased at the front") {
-  const auto ready = [](std::uint64_t n) { return queue::key::ready({1}, 0, {n}); };
-  const auto message = [](std::uint64_t n) { return queue::key::message({1}, {n}); };
-  for (const std::function<std::string(std::uint64_t)>& key : {std::function(ready), std::function(message)}) {
-    memory_store store;
-    overlay above;
-    const loaded_set loaded;
-    const auto change = [&](std::uint64_t n, std::optional<std::string> value) {
-      queue::delta d;
-      const auto old = value ? std::nullopt : std::optional(hash_of(key(n), ""));
-      d.changes.push_back({key(n), std::move(value), old});
-      above.add({}, std::move(d));
-      write_batch batch;
-      const auto number = above.write_to(batch, where, {});
-      REQUIRE(store.write(batch).ok());
-      above.written(number, {});
-      above.retire({});
-    };
-    const auto first = [&] {
-      const auto page = state_view(store, above, loaded, prefix)
-                            .scan({.from = key(0), .to = key(100), .order = direction::ascending, .items_max = 1});
-      return page.items.empty() ? 100 : queue::key::last_number(page.items[0].first);
-    };
-    for (std::uint64_t n = 10; n < 20; ++n) change(n, "");
-    for (std::uint64_t n = 10; n < 20; ++n) {
-      CHECK(first() == n);
-      change(n, std::nullopt);
-      CHECK(first() == (n < 19 ? n + 1 : 100));
-      CHECK(above.first_left(key(0)) == key(n < 19 ? n + 1 : 100));
-    }
-    change(5, "");
-    CHECK(first() == 5);
-    CHECK(above.first_left(key(6)) == key(6)); // whoever begins further back begins there
   }
 }
 
