@@ -111,6 +111,9 @@ errc draw_new(work& w, queue_state& q, message& m) {
 
 bool has_own_id(const message& m) { return m.id.low != m.place.value; }
 
+/// A message that is inserted hidden ends the fresh part, so that no take has to step over delayed messages.
+constexpr std::uint16_t version_delay_ends_fresh = 5;
+
 // Writes a message that has its id and place, and is not in the queue yet. It was made sure that its name is free.
 void enter(work& w, queue_state& q, stored_message& x) {
   queue_record& r = q.record;
@@ -124,6 +127,8 @@ void enter(work& w, queue_state& q, stored_message& x) {
   r.bytes += item.body.size;
   r.raised += item.attributes.priority > 0 ? 1 : 0;
   r.moves.lettered += item.dead_letter ? 1 : 0;
+  if (item.hidden_until != no_instant && is_fresh(r, item) && w.version() >= version_delay_ends_fresh)
+    r.tail = item.place;
   enter_hide(w, q, x);
   if (mode_of(r, item) != group_mode::none) group_gains(w, q, item);
   enter_expiry(w, q, x, true);

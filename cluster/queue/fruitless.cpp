@@ -4,6 +4,7 @@
 #include "cluster/queue/commands.hpp"
 #include "cluster/queue/machine.hpp"
 #include "cluster/queue/quota.hpp"
+#include "cluster/queue/settings_guard.hpp"
 #include "cluster/queue/sweep.hpp"
 #include "cluster/queue/work_bound.hpp"
 
@@ -127,7 +128,8 @@ std::optional<reply> fruitless_within(std::size_t messages_max, const apply_meta
       [&]<class A>(const A& given) -> answer_if_idle {
         if constexpr (requires(queue_state & q) { try_it(w, q, given); }) {
           queue_state& q = w.open(what.queue);
-          auto made = w.ok() ? try_it(w, q, given) : std::nullopt;
+          const bool runs = w.ok() && accepts_settings(given, q.record.settings_revision);
+          auto made = runs ? try_it(w, q, given) : std::nullopt;
           return w.ok() ? std::move(made) : std::nullopt;
         } else {
           return std::nullopt;

@@ -3,6 +3,7 @@
 #include "cluster/queue/quota.hpp"
 #include "cluster/queue/retries/deduplication.hpp"
 #include "cluster/queue/retries/idempotency.hpp"
+#include "cluster/queue/shares.hpp"
 #include "cluster/queue/walk.hpp"
 
 #include <algorithm>
@@ -76,6 +77,8 @@ errc drop_oldest(work& w, queue_state& q, std::uint64_t size, const held* replac
            (bytes_max > 0 && r.bytes - kept + size > bytes_max);
   };
   if (!over()) return errc::ok;
+  // The share of an item covers the first message that it displaces, or a full queue would need twice its share.
+  if (w.version() >= version_shares) w.refund(1);
   walk oldest(w, q, {.match_hidden = true, .page = 16});
   bool first_left = false;
   while (over()) {

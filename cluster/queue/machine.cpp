@@ -8,6 +8,8 @@
 #include "cluster/queue/read_ahead.hpp"
 #include "cluster/queue/retries/idempotency.hpp"
 #include "cluster/queue/retries/retry_cache.hpp"
+#include "cluster/queue/settings_guard.hpp"
+#include "cluster/queue/shares.hpp"
 #include "cluster/queue/sweep.hpp"
 #include "cluster/queue/version.hpp"
 #include "cluster/queue/work_bound.hpp"
@@ -120,6 +122,8 @@ reply run(work& w, const command& c) {
           if (!is_name(c.queue.tenant) || !is_name(c.queue.queue)) return refusal{errc::invalid_name, w}(what);
           queue_state& q = w.open(c.queue);
           if (!w.ok()) return {};
+          if (w.version() >= version_settings_guard && !accepts_settings(what, q.record.settings_revision))
+            return refusal{errc::queue_not_found, w}(what);
           return run(w, q, what);
         }
       },
@@ -219,10 +223,14 @@ outcome apply_within(std::size_t messages_max, const apply_meta& meta, const ent
   work w(meta, state, messages_max);
   work_off_shard(w, due_within(messages_max));
   out.replies.reserve(entry.commands.size());
+  entry_shares shares(entry);
   for (const auto& c : entry.commands) {
     if (!w.ok()) break;
+    const std::size_t reserved = shares.reserved_after(c, w.budget());
+    const bool reserves = w.version() >= version_shares && w.spend(reserved);
     bool repeated = false;
     auto made = is_numbered(c) ? once(w, c, [&] { return run(w, c); }, repeated) : run(w, c);
+    if (reserves) w.refund(reserved);
     if (repeated) out.repeated.push_back(out.replies.size());
     out.replies.push_back(std::move(made));
     w.end_command();

@@ -1,6 +1,7 @@
 #include "cluster/queue/groups.hpp"
 #include "cluster/queue/moves/moving.hpp"
 #include "cluster/queue/retries/idempotency.hpp"
+#include "cluster/queue/shares.hpp"
 #include "cluster/queue/sweep.hpp"
 #include "cluster/queue/taking.hpp"
 
@@ -204,6 +205,12 @@ take_reply take_now(work& w, queue_state& q, const take& what) {
   else if (q.exists() && from_line && !t.is_rest())
     take_in_line(t);
   else if (q.exists()) take_in_order(t, range);
+  // Its share did not reach the messages whose hide has run out. The next step starts at the same position.
+  const bool is_behind = q.exists() && q.record.group_due != no_instant && q.record.group_due <= w.now();
+  if (out.count == 0 && !out.more && is_behind && what.only.empty() && w.version() >= version_shares) {
+    out.more = true;
+    out.last = {};
+  }
   out.queue_exists = q.exists();
   out.visible_left = q.record.takeable() > 0;
   return out;

@@ -1,28 +1,10 @@
 #include "cluster/replica/admission.hpp"
 
 #include "cluster/base/limits.hpp"
+#include "cluster/queue/shares.hpp"
 
 namespace burrow {
 namespace {
-
-struct work_counter {
-  std::size_t operator()(const queue::insert& c) const { return c.items.size(); }
-  std::size_t operator()(const queue::take& c) const { return c.limit; }
-  std::size_t operator()(const queue::change& c) const { return c.targets.size(); }
-  std::size_t operator()(const queue::remove& c) const { return c.targets.size(); }
-  std::size_t operator()(const queue::unclaim& c) const { return c.places.size(); }
-  std::size_t operator()(const queue::clock&) const { return limits::entry_messages_max; }
-  std::size_t operator()(const queue::purge&) const { return 1; }
-  std::size_t operator()(const queue::configure&) const { return 1; }
-  std::size_t operator()(const queue::redrive& c) const { return 1 + c.ids.size(); }
-  std::size_t operator()(const queue::cancel_task&) const { return 1; }
-  std::size_t operator()(const queue::redrive_step&) const { return limits::entry_messages_max; }
-  std::size_t operator()(const queue::arrive& c) const { return c.items.size(); }
-  std::size_t operator()(const queue::left& c) const { return c.numbers.size(); }
-  std::size_t operator()(const queue::begin_life&) const { return 1; }
-  std::size_t operator()(const queue::registry_put&) const { return 1; }
-  std::size_t operator()(const queue::set_version&) const { return limits::entry_messages_max; }
-};
 
 constexpr std::size_t command_overhead_bytes = 256;
 
@@ -33,8 +15,6 @@ std::size_t size_of(const proposal& p) {
 }
 
 } // namespace
-
-std::size_t work_of(const queue::command& command) { return std::visit(work_counter{}, command.what); }
 
 admission_options admission_options::standard() {
   return {limits::waiting_commands_max, limits::inflight_bytes_max,       limits::flight_commands_max,
@@ -52,7 +32,7 @@ result<void> admission::add(proposal& what, std::optional<std::size_t> unwritten
   // Half of the room stays for others, or a flood of one tenant would be everybody's 503.
   if (l.waiting.size() >= (options_.waiting_commands_max + 1) / 2) return errc::busy;
   if (l.waiting.empty()) turns_.push_back(at);
-  const auto work = work_of(what.what);
+  const auto work = queue::share_of(what.what);
   l.weight = what.weight;
   l.unwritten_max = unwritten_max;
   l.waiting.push_back({std::move(what), size, work});

@@ -24,9 +24,6 @@ struct admission_options {
   static admission_options standard();
 };
 
-/// How many messages a command may change or examine, at most.
-[[nodiscard]] std::size_t work_of(const queue::command& command);
-
 class admission {
 public:
   explicit admission(admission_options options = admission_options::standard()) : options_(options) {}

@@ -8,6 +8,7 @@
 #include "cluster/queue/moves/tasks.hpp"
 #include "cluster/queue/quota.hpp"
 #include "cluster/queue/retries/idempotency.hpp"
+#include "cluster/queue/shares.hpp"
 #include "cluster/queue/sweep.hpp"
 #include "cluster/queue/walk.hpp"
 
@@ -21,6 +22,8 @@ constexpr std::uint64_t us_per_s = 1'000'000, burst_us_max = 200'000;
 constexpr std::uint64_t steps_per_s = 20, step_messages_max = 500;
 constexpr duration room_pause{50};
 constexpr std::size_t ids_a_page = 64;
+/// A slow task makes up for a step that came late, by up to half of the time between two messages.
+constexpr std::uint16_t version_keeps_pace = 5;
 
 std::uint64_t us(instant t) { return static_cast<std::uint64_t>(t.ms) * 1000; }
 std::uint64_t us_for(const task_record& t, std::uint64_t messages) {
@@ -29,8 +32,9 @@ std::uint64_t us_for(const task_record& t, std::uint64_t messages) {
 }
 
 // How many the rate lets go now. What was not used up is kept for a moment only.
-std::uint64_t allowance(task_record& t, instant now) {
-  const std::uint64_t kept = std::max(burst_us_max, us_for(t, 1));
+std::uint64_t allowance(task_record& t, instant now, std::uint16_t version) {
+  const std::uint64_t late = version >= version_keeps_pace ? us_for(t, 1) / 2 : 0;
+  const std::uint64_t kept = std::max(burst_us_max, us_for(t, 1) + late);
   if (us(now) > t.paced_us + kept) t.paced_us = us(now) - kept;
   return us(now) > t.paced_us ? (us(now) - t.paced_us) * t.view.max_per_second / us_per_s : 0;
 }
@@ -210,7 +214,7 @@ bool step_one(work& w, queue_state& q, task_record& t, const held& h, const std:
 }
 
 void step(work& w, queue_state& q, task_record& t, const redrive_step& what) {
-  std::uint64_t allowed = allowance(t, w.now());
+  std::uint64_t allowed = allowance(t, w.now(), w.version());
   const std::uint64_t moved_before = t.view.moved;
   const auto at_limit = [&] { return t.view.limit > 0 && t.view.moved >= t.view.limit; };
   bool no_room = false, at_end = at_limit();
@@ -245,7 +249,8 @@ namespace {
 
 task_reply start_task(work& w, queue_state& q, const redrive& what) {
   // So that what is only logically gone is not counted, within bounds.
-  if (q.exists()) work_off(w, q, w.budget() / 2);
+  const std::size_t for_ids = w.version() >= version_shares ? std::min(w.budget(), what.ids.size()) : 0;
+  if (q.exists()) work_off(w, q, (w.budget() - for_ids) / 2);
   task_reply out;
   out.problem = w.ok() ? check(w, q, what) : errc::ok;
   if (out.problem == errc::task_running) out.task.id = {q.record.moves.task}; // whoever is refused may look at that one

@@ -68,6 +68,8 @@ public:
    return true;
  }
   [[nodiscard]] std::size_t budget() const { return budget_; }
+  /// Undoes spend(n).
+  void refund(std::size_t n) { budget_ += n; }
 
   /// Never the same number twice in a shard, ascending: the log index, then a count within the entry. Places, claims,
   /// groups and queue numbers are all drawn here, so no counter has to be kept in the state.
