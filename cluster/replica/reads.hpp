@@ -19,6 +19,8 @@ class read_queue {
   void add(question what);
   [[nodiscard]] std::size_t size() const { return waiting_.size(); }
 
+  /// Whether some were added since the last ask_core().
+  [[nodiscard]] bool has_new() const { return !new_.empty(); }
   /// Has the core find the index for each that was added. Only while it leads.
   void ask_core();
   /// What the core found. Returns the answer if there can be none.
