@@ -8,6 +8,9 @@
 namespace burrow {
 namespace {
 
+/// Each such step passes hidden or expired messages for good, up to a thousand of them.
+constexpr std::uint32_t empty_steps_max = 100'000;
+
 template <class... Ts>
 bool is_any(const operation_body& what) {
   return (std::holds_alternative<Ts>(what) || ...);
@@ -131,6 +134,12 @@ bool continue_take(queue_request& r, queue::take_reply& step) {
   const auto whole = step.replayed ? step.first_count : step.count;
   r.counted += whole;
   r.found += step.count;
+  // A take from a line of groups has no cursor: the queue itself notes how far the step came.
+  const bool is_empty_step = step.problem == errc::ok && step.more && whole == 0 && step.last == place{};
+  if (is_empty_step && ++r.empty_steps <= empty_steps_max) {
+    if (r.step > 0) ++r.step;
+    return true;
+  }
   const auto done = step.problem != errc::ok || !step.more || step.last == place{} ||
                     (r.further && r.next.after == step.last && r.next.priority.value_or(0) == step.last_priority);
   const auto full = r.what->in_steps ? r.what->steps_limit != 0 && r.counted >= r.what->steps_limit : r.counted > 0;

@@ -33,6 +33,7 @@ struct queue_request {
   std::uint64_t counted = 0;    ///< in steps: handled so far, by an earlier request with the same key too
   std::uint64_t found = 0;      ///< in steps: of these, what the answer counts
   std::uint32_t step = 0;       ///< in steps: how many are remembered under the key
+  std::uint32_t empty_steps = 0;      ///< steps that reached the work bound before they found a message or a position
   queue::position next;               ///< in steps: where the next one begins
   std::optional<place> below;   ///< in steps: the bound that the first one set
   std::optional<bool> lifo;     ///< in steps: the order that the first one found
