@@ -87,8 +87,11 @@ void connection::note_settings() {
   const auto& what = *call_->made.what;
   auto& known = home_.shared().known_settings;
   if (std::holds_alternative<queue::configure>(what.what)) known.forget(what.queue);
-  const auto* read = call_->made.recent_will_do ? std::get_if<queue::settings_answer>(&call_->outcome->what) : nullptr;
-  if (read != nullptr) known.keep(what.queue, *read, std::chrono::steady_clock::now());
+  const auto* read = std::get_if<queue::settings_answer>(&call_->outcome->what);
+  if (read == nullptr) return;
+  // Any read corrects a cached copy.
+  const auto now = std::chrono::steady_clock::now();
+  if (call_->made.recent_will_do || known.find(what.queue, now)) known.keep(what.queue, *read, now);
 }
 
 void connection::note_taker() const {

@@ -41,6 +41,9 @@ class conversation : public dialect_context {
   /// Null: there was no operation.
   virtual void answer(reply& to, operation_result* last) = 0;
 
+  /// False: answer() does not need the last operation to have succeeded.
+  [[nodiscard]] virtual bool needs_outcome() const { return true; }
+
   [[nodiscard]] const input& asked() const { return in_; }
   /// What the next operation needs of who signed the request.
   [[nodiscard]] identity::demand needs() const { return {need_, by_.names.tenant, queue_}; }

@@ -174,7 +174,7 @@ plan dialect_sqs::begin(http_request& request) const {
 bool dialect_sqs::goes_on(const http_request&, plan& made, operation_result& outcome) const {
   auto& talk = static_cast<conversation&>(*made.context);
   if (const auto* why = outcome.failed()) {
-    talk.refused = refusal_of(*why);
+    if (talk.needs_outcome()) talk.refused = refusal_of(*why);
     return false;
   }
   // The nodes add their tasks to those of the queue.
@@ -187,6 +187,7 @@ bool dialect_sqs::goes_on(const http_request&, plan& made, operation_result& out
   auto next = talk.next(&outcome);
   if (!next) return false;
   made.what = std::move(next);
+  made.recent_will_do = false; // settings are read a second time only if the cached ones are in doubt
   made.needs = talk.needs();
   return true;
 }

@@ -2,8 +2,10 @@
 #include "actors/gateway/base64.hpp"
 #include "actors/gateway/sqs/conversation.hpp"
 #include "actors/gateway/sqs/fifo.hpp"
+#include "cluster/queue/settings_guard.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace burrow::sqs {
 namespace {
@@ -23,14 +25,47 @@ std::optional<refusal> check_range(std::string_view name, std::optional<std::int
   return bad_range(name, *value, low, high);
 }
 
+/// A request that starts with this node's cached settings (recent_settings.hpp). The queue may have been changed or
+/// deleted through another node since. Unless the log confirms them, they are read from the leader and it starts again.
+class message_conversation : public queue_conversation {
+ protected:
+  using queue_conversation::queue_conversation;
+
+  /// Builds the command from `known`. Null: the response follows without one.
+  virtual operation_ptr build() = 0;
+
+  operation_ptr begin() final {
+    auto out = build();
+    return out || is_current_ ? out : read_current();
+  }
+  operation_ptr read_current() {
+    refused.reset();
+    is_current_ = true;
+    return read_again();
+  }
+  /// The log has refused the command for its guard().
+  operation_ptr settings_differ() { return is_current_ ? refuse_missing_queue() : read_current(); }
+
+  /// A change of settings that were read during this request is concurrent with it: only a deletion matters then.
+  [[nodiscard]] hash128 guard() const {
+    return queue::settings_guard(is_current_ ? queue::any_settings : known.revision);
+  }
+  [[nodiscard]] bool is_current() const { return is_current_; }
+
+ private:
+  bool is_current_ = false;
+};
+
 /// SendMessage and SendMessageBatch.
-class send_messages final : public queue_conversation {
+class send_messages final : public message_conversation {
  public:
   send_messages(const tools& with, const caller& by, input& given)
-      : queue_conversation(with, by, std::move(given))
+      : message_conversation(with, by, std::move(given))
       , batch_(facts_of(in_.what).is_batch) {}
 
-  operation_ptr begin() override {
+  operation_ptr build() override {
+    for (const auto& earlier : std::exchange(sent_, {})) in_.entries[earlier.entry].body = earlier.body.view();
+    failed_.clear();
     if (auto why = check_batch(in_)) return refuse(std::move(*why));
     std::size_t bytes = 0;
     for (const auto& one : in_.entries) bytes += one.body.size() + size_of(one.attributes);
@@ -41,6 +76,7 @@ class send_messages final : public queue_conversation {
     if (auto why = in_order ? check_fifo(in_, known.value) : std::nullopt) return refuse(std::move(*why));
     queue::insert insert;
     insert.fallback = with_.defaults;
+    insert.request_hash = guard();
     if (in_order) insert.bounds.window = remembered_for;
     auto out = on_queue(queue::insert{});
     for (std::size_t i = 0; i < in_.entries.size(); ++i) {
@@ -53,8 +89,8 @@ class send_messages final : public queue_conversation {
       }
       auto& made = std::get<queue::insert_item>(item);
       made.body = static_cast<std::uint32_t>(out->bodies.size());
-      sent_.push_back({i, with_.digests.of(one.body)});
-      out->bodies.emplace_back(std::move(one.body));
+      auto digest = with_.digests.of(one.body);
+      sent_.push_back({i, std::move(digest), out->bodies.emplace_back(std::move(one.body))});
       insert.items.push_back(std::move(made));
     }
     if (insert.items.empty()) return nullptr;
@@ -63,7 +99,9 @@ class send_messages final : public queue_conversation {
   }
 
   operation_ptr go_on(operation_result& last) override {
-    came_ = std::move(std::get<queue::insert_reply>(last.what));
+    auto& result = std::get<queue::insert_reply>(last.what);
+    if (result.problem == errc::queue_not_found) return settings_differ();
+    came_ = std::move(result);
     if (came_.problem != errc::ok) return refuse(refusal_of(error{came_.problem}));
     if (!batch_ && came_.items[0].problem != errc::ok) return refuse(refusal_of(error{came_.items[0].problem}));
     return nullptr;
@@ -91,6 +129,7 @@ class send_messages final : public queue_conversation {
   struct sent_entry {
     std::size_t entry;
     std::string digest;
+    shared_bytes body;
   };
 
   [[nodiscard]] std::variant<queue::insert_item, refusal> item_of(entry& from) const {
@@ -140,12 +179,13 @@ class send_messages final : public queue_conversation {
   queue::insert_reply came_;
 };
 
-class receive_messages final : public queue_conversation {
+class receive_messages final : public message_conversation {
  public:
   receive_messages(const tools& with, const caller& by, input& given)
-      : queue_conversation(with, by, std::move(given)) {}
+      : message_conversation(with, by, std::move(given)) {}
 
-  operation_ptr begin() override {
+  operation_ptr build() override {
+    if (found_nothing_) return nullptr;
     const auto wanted = in_.entries.front().visibility;
     if (auto why = check_range("MaxNumberOfMessages", in_.messages_max, 1, messages_max)) return refuse(*why);
     if (auto why = check_range("WaitTimeSeconds", in_.wait, 0, wait_max)) return refuse(*why);
@@ -158,6 +198,7 @@ class receive_messages final : public queue_conversation {
     // Received and visible again at once: without any hide it would not count as received.
     take.hide = hide == 0 ? duration{1} : duration{std::chrono::seconds(hide)};
     take.fallback = with_.defaults;
+    take.request_hash = guard();
     if (!in_.attempt.empty() && is_fifo(queue_)) {
       if (!is_fifo_id(in_.attempt))
         return refuse(fault::invalid_parameter, "ReceiveRequestAttemptId can only include alphanumeric and punctuation "
@@ -167,18 +208,27 @@ class receive_messages final : public queue_conversation {
     auto out = on_queue(std::move(take));
     out->want_bodies = true;
     out->wait = std::chrono::seconds(in_.wait.value_or(seconds_in(known.value, "ReceiveMessageWaitTimeSeconds")));
+    out->wait -= std::clamp(waited_, duration{0}, out->wait);
     out->client = std::make_shared<client_presence>();
     return out;
   }
 
   operation_ptr go_on(operation_result& last) override {
-    const auto problem = std::get<queue::take_reply>(last.what).problem;
-    return problem == errc::ok ? nullptr : refuse(refusal_of(error{problem}));
+    const auto& came = std::get<queue::take_reply>(last.what);
+    if (came.problem == errc::queue_not_found) {
+      waited_ = came.now - by_.now;
+      return settings_differ();
+    }
+    if (came.problem != errc::ok) return refuse(refusal_of(error{came.problem}));
+    // A poll that finds nothing is not logged, so its guard was not checked.
+    found_nothing_ = came.items.empty();
+    return found_nothing_ && !is_current() ? read_current() : nullptr;
   }
+  [[nodiscard]] bool needs_outcome() const override { return !found_nothing_; }
 
   void answer(reply& to, operation_result* last) override {
+    if (found_nothing_) return;
     const auto& came = std::get<queue::take_reply>(last->what);
-    if (came.items.empty()) return;
     to.begin_list("Messages");
     for (std::size_t i = 0; i < came.items.size(); ++i) {
       to.begin_item("Message");
@@ -251,6 +301,9 @@ class receive_messages final : public queue_conversation {
     if (m.dead_letter) add("DeadLetterQueueSourceArn", by_.names.arn_of(m.dead_letter->queue));
     return out;
   }
+
+  bool found_nothing_ = false;
+  duration waited_{0}; ///< by a long poll that has to start again
 };
 
 } // namespace

@@ -2,6 +2,7 @@
 #include "test/support/gateway_sqs.hpp"
 
 #include "cluster/base/limits.hpp"
+#include "cluster/queue/settings_guard.hpp"
 
 namespace burrow::sqs {
 namespace {
@@ -39,6 +40,9 @@ operation_result taken(std::vector<queue::message> items, std::vector<std::strin
   for (auto& b : bodies) out.bodies.emplace_back(std::move(b));
   return out;
 }
+
+/// A refusal is confirmed with settings that are not from the cache.
+std::list<operation_result> settings_twice() { return {settings_of_queue(), settings_of_queue()}; }
 
 bool has(const http_response& r, std::string_view text) { return r.body.find(text) != std::string::npos; }
 
@@ -120,8 +124,7 @@ TEST_CASE("a message is stored with the defaults of this API and answered with i
 TEST_CASE("messages that are refused") {
   sqs_client client;
   const auto why = [&](const std::string& members) {
-    const auto got =
-        client.ask(client.json("SendMessage", R"({"QueueUrl": "q", )" + members + "}"), {settings_of_queue()});
+    const auto got = client.ask(client.json("SendMessage", R"({"QueueUrl": "q", )" + members + "}"), settings_twice());
     const auto error = field_of(got, "x-amzn-query-error");
     return error.substr(0, error.find(';'));
   };
@@ -137,6 +140,39 @@ TEST_CASE("messages that are refused") {
             std::string(1'048'570, 'x') + "\"") == "InvalidParameterValue");
 }
 
+TEST_CASE("a send whose cached settings are outdated starts again with the same bodies") {
+  sqs_client client;
+  const auto* const body = R"({"QueueUrl": "q", "MessageBody": "hello"})";
+  queue::insert_reply outdated;
+  outdated.problem = errc::queue_not_found;
+  const auto sent = client.ask(client.json("SendMessage", body),
+                               {settings_of_queue({}, 5), came(outdated), settings_of_queue({}, 6), came(stored(1))});
+  CHECK(has(sent, "5d41402abc4b2a76b9719d911017c592"));
+  CHECK(client.asked<queue::insert>(1).request_hash == queue::settings_guard(5));
+  CHECK(client.asked<queue::insert>(3).request_hash == queue::settings_guard(queue::any_settings));
+  CHECK(client.operations[3]->bodies.at(0).view() == "hello");
+  CHECK(has(client.ask(client.json("SendMessage", body), {settings_of_queue(), came(outdated), no_queue()}),
+            missing_type));
+  CHECK(has(client.ask(client.json("SendMessage", body),
+                       {settings_of_queue(), came(outdated), settings_of_queue(), came(outdated)}),
+            missing_type));
+}
+
+TEST_CASE("a receive confirms that the queue exists, and does not wait twice") {
+  sqs_client client;
+  const auto* const body = R"({"QueueUrl": "q", "WaitTimeSeconds": 20})";
+  const auto receive = [&](std::list<operation_result> outcomes) {
+    return client.ask(client.json("ReceiveMessage", body), std::move(outcomes));
+  };
+  CHECK(has(receive({settings_of_queue(), taken({}, {}), no_queue()}), missing_type));
+  CHECK(receive({settings_of_queue(), taken({}, {}), came(error{errc::draining})}).body == "{}");
+  queue::take_reply outdated;
+  outdated.problem = errc::queue_not_found;
+  outdated.now = instant{1'700'000'015'000};
+  CHECK(receive({settings_of_queue(), came(outdated), settings_of_queue({}, 6), taken({}, {})}).body == "{}");
+  CHECK(client.operations[3]->wait == std::chrono::seconds{5});
+}
+
 TEST_CASE("a batch is refused as a whole, or entry by entry") {
   sqs_client client;
   const auto entries = [](const std::vector<std::string>& ids) {
@@ -146,7 +182,7 @@ TEST_CASE("a batch is refused as a whole, or entry by entry") {
     return out + "]}";
   };
   const auto why = [&](const std::vector<std::string>& ids) {
-    const auto got = client.ask(client.json("SendMessageBatch", entries(ids)), {settings_of_queue()});
+    const auto got = client.ask(client.json("SendMessageBatch", entries(ids)), settings_twice());
     const auto error = field_of(got, "x-amzn-query-error");
     return error.substr(0, error.find(';'));
   };
@@ -157,7 +193,7 @@ TEST_CASE("a batch is refused as a whole, or entry by entry") {
   const std::string big(600'000, 'x');
   const auto two = R"({"QueueUrl": "q", "Entries": [{"Id": "a", "MessageBody": ")" + big +
                    R"("}, {"Id": "b", "MessageBody": ")" + big + "\"}]}";
-  CHECK(has(client.ask(client.json("SendMessageBatch", two), {settings_of_queue()}), "BatchRequestTooLong"));
+  CHECK(has(client.ask(client.json("SendMessageBatch", two), settings_twice()), "BatchRequestTooLong"));
 
   auto partly = stored(2);
   partly.items[1].status = queue::insert_status::failed;
@@ -176,22 +212,21 @@ TEST_CASE("a receive is a claim, held for as long as request or queue say") {
   sqs_client client;
   queue::settings own;
   own.labels = {{"sqs.VisibilityTimeout", "45"}, {"sqs.ReceiveMessageWaitTimeSeconds", "7"}};
-  CHECK(
-      client.ask(client.json("ReceiveMessage", R"({"QueueUrl": "q"})"), {settings_of_queue(own), taken({}, {})}).body ==
-      "{}");
+  const std::list<operation_result> nothing{settings_of_queue(own), taken({}, {}), settings_of_queue(own)};
+  CHECK(client.ask(client.json("ReceiveMessage", R"({"QueueUrl": "q"})"), nothing).body == "{}");
   CHECK(client.asked<queue::take>(1).hide == std::chrono::seconds{45});
   CHECK(client.asked<queue::take>(1).limit == 1);
   CHECK(client.operations[1]->wait == std::chrono::seconds{7});
   const auto asked = R"({"QueueUrl": "q", "WaitTimeSeconds": 0, "VisibilityTimeout": 0, "MaxNumberOfMessages": 10})";
-  static_cast<void>(client.ask(client.json("ReceiveMessage", asked), {settings_of_queue(own), taken({}, {})}));
+  static_cast<void>(client.ask(client.json("ReceiveMessage", asked), nothing));
   CHECK(client.asked<queue::take>(1).hide == duration{1}); // counted all the same
   CHECK(client.asked<queue::take>(1).limit == 10);
   CHECK(client.operations[1]->wait == duration{0});
   for (const auto* bad : {"\"WaitTimeSeconds\": 21", "\"VisibilityTimeout\": 43201", "\"MaxNumberOfMessages\": 11",
                           "\"MaxNumberOfMessages\": 0"})
-    CHECK(has(client.ask(client.json("ReceiveMessage", std::string{R"({"QueueUrl": "q", )"} + bad + "}"),
-                         {settings_of_queue()}),
-              "InvalidParameterValue"));
+    CHECK(has(
+        client.ask(client.json("ReceiveMessage", std::string{R"({"QueueUrl": "q", )"} + bad + "}"), settings_twice()),
+        "InvalidParameterValue"));
 }
 
 TEST_CASE("a received message shows what was asked for") {
