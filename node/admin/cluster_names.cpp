@@ -8,17 +8,18 @@
 
 namespace burrow {
 
-using namespace placement;
+using placement::node_entry;
+using placement::node_state;
 
 std::string id_text(node_id node) { return fmt::format("{:016x}", node.value); }
 
 std::string name_of(const std::vector<node_entry>& nodes, node_id node) {
-  const auto* const entry = find(nodes, node);
+  const auto* const entry = placement::find(nodes, node);
   return entry != nullptr ? entry->name : id_text(node);
 }
 
 const node_entry* named(const std::vector<node_entry>& nodes, const std::string& text) {
-  if (const auto* const found = find_name(nodes, text)) return found;
+  if (const auto* const found = placement::find_name(nodes, text)) return found;
   for (const auto& n : nodes)
     if (id_text(n.node) == text) return &n;
   return nullptr;
