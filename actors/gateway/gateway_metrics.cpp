@@ -19,6 +19,14 @@ void add_refusals(prometheus::Registry& to, const char* name, const char* help,
     into[i] = &family.Add({{"reason", std::string{to_string(static_cast<identity::refusal>(i))}}});
 }
 
+prometheus::Counter& reload_failure_counter(prometheus::Registry& registry) {
+  return prometheus::BuildCounter()
+      .Name("burrow_http_certificate_reload_failures_total")
+      .Help("Reloads of the HTTPS certificate files that failed; the previous ones stay in use.")
+      .Register(registry)
+      .Add({});
+}
+
 } // namespace
 
 gateway_metrics::gateway_metrics(std::shared_ptr<prometheus::Registry> registry)
@@ -72,6 +80,7 @@ gateway_metrics::gateway_metrics(std::shared_ptr<prometheus::Registry> registry)
                   .Help("When tls.certificate expires, in seconds since 1970; 0 without TLS.")
                   .Register(*registry_)
                   .Add({});
+  reload_failures_ = &reload_failure_counter(*registry_);
   streams_ = &prometheus::BuildGauge().Name("burrow_http_streams").Help("Event streams open.")
                 .Register(*registry_).Add({});
   events_ = &prometheus::BuildCounter().Name("burrow_http_stream_events_total").Help("Messages sent in event streams.")
@@ -92,6 +101,7 @@ void gateway_metrics::connections(std::size_t open) { connections_->Set(static_c
 void gateway_metrics::connections_max(std::size_t most) { connections_max_->Set(static_cast<double>(most)); }
 void gateway_metrics::closed_for_room() { closed_for_room_->Increment(); }
 void gateway_metrics::certificate_expires(std::int64_t at_s) { expires_->Set(static_cast<double>(at_s)); }
+void gateway_metrics::certificate_reload_failed() { reload_failures_->Increment(); }
 void gateway_metrics::streams(int change) { streams_->Increment(change); }
 void gateway_metrics::events(std::size_t count, std::size_t bytes) {
   events_->Increment(static_cast<double>(count));

@@ -38,6 +38,7 @@ public:
   void refused(reason why);
   /// Of the certificate that clients see, in seconds since 1970.
   void certificate_expires(std::int64_t at_s);
+  void certificate_reload_failed();
   /// A request whose sender may not do this, or did not say who it is.
   void turned_away(identity::refusal why);
   /// A request whose account was over its rate.
@@ -62,7 +63,7 @@ public:
   std::array<prometheus::Counter*, identity::rate_kinds> rate_limited_{};
   prometheus::Histogram* seconds_ = nullptr;
   prometheus::Counter *bytes_in_ = nullptr, *bytes_out_ = nullptr, *accepted_ = nullptr, *events_ = nullptr,
-                      *closed_for_room_ = nullptr, *refusals_delayed_ = nullptr;
+                      *closed_for_room_ = nullptr, *refusals_delayed_ = nullptr, *reload_failures_ = nullptr;
   prometheus::Gauge *connections_ = nullptr, *connections_max_ = nullptr, *streams_ = nullptr, *expires_ = nullptr;
 };
 

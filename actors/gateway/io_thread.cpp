@@ -198,6 +198,8 @@ void io_thread::sweep() {
     if (++shared_.sweeps % (sweeps_a_measure * std::max(1U, shared_.options.threads)) == 0) {
       measure_files();
       refresh_certificate();
+    } else if (shared_.options.tls && shared_.options.tls->is_reload_requested()) {
+      refresh_certificate();
     }
     sweep();
   });
@@ -217,6 +219,7 @@ void io_thread::refresh_certificate() {
   net::post(shared_.background, [&shared = shared_] {
     const auto read = shared.options.tls->refresh();
     shared.metrics.certificate_expires(shared.options.tls->expires_s());
+    if (!read) shared.metrics.certificate_reload_failed();
     if ((!read || *read) && shared.options.tls_changed) shared.options.tls_changed(read);
   });
 }

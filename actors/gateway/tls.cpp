@@ -1,7 +1,7 @@
 #include "actors/gateway/tls.hpp"
 
-#include "actors/common/whole_file.hpp"
 #include "actors/gateway/gate.hpp"
+#include "actors/gateway/tls_ciphers.hpp"
 #include "actors/transport/certificates.hpp"
 #include "cluster/base/assert.hpp"
 
@@ -17,34 +17,10 @@
 namespace burrow {
 namespace {
 
-error bad_file(const std::string& path, std::string_view why) {
-  return {errc::config_invalid, path + ": " + std::string(why)};
-}
-
-/// The reason that OpenSSL noted last.
-std::string noted() {
-  const auto code = ERR_peek_last_error();
-  const char* const text = ERR_reason_error_string(code);
-  ERR_clear_error();
-  return text != nullptr ? text : "cannot be read";
-}
-
-/// A passphrase is never asked for: a node starts without anybody at the terminal.
-int no_passphrase(char*, int, int, void* asked) {
-  *static_cast<bool*>(asked) = true;
-  return -1;
-}
-
 /// Clients may show a certificate of this CA. One that is bad ends the handshake; who has none goes on without.
 result<void> ask_clients(SSL_CTX* context, const tls_files& files) {
   if (files.client_ca.empty()) return {};
   if (auto apart = check_authorities_apart(files.client_ca, files.cluster_ca); !apart) return apart;
-  auto* const names = SSL_load_client_CA_file(files.client_ca.c_str());
-  if (names == nullptr || SSL_CTX_load_verify_file(context, files.client_ca.c_str()) != 1) {
-    sk_X509_NAME_pop_free(names, X509_NAME_free);
-    return bad_file(files.client_ca, noted());
-  }
-  SSL_CTX_set_client_CA_list(context, names);
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
   // Sessions that clients resume bring their certificate along, and are good for this context alone.
   constexpr std::string_view whose = "burrow";
@@ -115,47 +91,30 @@ BIO* socket_bio(int socket) {
 // ---- certificates -------------------------------------------------------------------------------------------------
 
 result<void> tls_identity::load() {
-  for (const auto* path : {&files_.certificate, &files_.key, &files_.client_ca})
-    if (const auto file = check_is_file(*path); !file) return bad_file(*path, "is " + file.error().context);
-  ERR_clear_error();
+  const auto set = certificate_set::load_https({files_.certificate, files_.key, files_.client_ca}, std::time(nullptr));
+  if (!set) return set.error();
   const std::shared_ptr<SSL_CTX> made{SSL_CTX_new(TLS_server_method()), ::SSL_CTX_free};
   BURROW_ASSERT(made != nullptr);
   auto* const c = made.get();
-  bool asked = false;
-  SSL_CTX_set_default_passwd_cb(c, no_passphrase);
-  SSL_CTX_set_default_passwd_cb_userdata(c, &asked);
-  if (SSL_CTX_use_certificate_chain_file(c, files_.certificate.c_str()) != 1)
-    return bad_file(files_.certificate, noted());
-  const bool has_key = SSL_CTX_use_PrivateKey_file(c, files_.key.c_str(), SSL_FILETYPE_PEM) == 1;
-  if (asked) return bad_file(files_.key, "has a passphrase, and nobody can type it");
-  if (!has_key) return bad_file(files_.key, noted());
-  const auto* const shown = SSL_CTX_get0_certificate(c);
-  std::tm until{};
-  if (ASN1_TIME_to_tm(X509_get0_notAfter(shown), &until) != 1) return bad_file(files_.certificate, "has no last date");
-  if (X509_cmp_current_time(X509_get0_notAfter(shown)) <= 0) return bad_file(files_.certificate, "has expired");
-  if (X509_cmp_current_time(X509_get0_notBefore(shown)) > 0) return bad_file(files_.certificate, "is not valid yet");
+  // First, since the list may set the security level that the certificate must meet.
+  if (!set_tls_ciphers(c, files_.ciphers)) return error{errc::config_invalid, "tls.ciphers selects no cipher suite"};
+  if (auto configured = set->configure(c); !configured) return configured;
   SSL_CTX_set_min_proto_version(c, TLS1_2_VERSION);
-  SSL_CTX_set_options(c, SSL_OP_NO_RENEGOTIATION | SSL_OP_CIPHER_SERVER_PREFERENCE);
+  SSL_CTX_set_options(c, SSL_OP_NO_RENEGOTIATION);
   // Buffers are released while a connection is idle: there are many.
   SSL_CTX_set_mode(c, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
   SSL_CTX_set_alpn_select_cb(c, choose_protocol, nullptr);
-  SSL_CTX_set_default_passwd_cb_userdata(c, nullptr);
   if (auto asked_for = ask_clients(c, files_); !asked_for) return asked_for;
   const std::lock_guard lock{mutex_};
   context_ = made;
-  expires_s_ = static_cast<std::int64_t>(::timegm(&until));
+  expires_s_ = set->expires_s();
   return {};
 }
 
 result<std::shared_ptr<tls_identity>> tls_identity::open(tls_files files) {
   std::shared_ptr<tls_identity> made{new tls_identity{std::move(files)}};
-  made->seen_ = made->state();
   if (auto loaded = made->load(); !loaded) return loaded.error();
   return made;
-}
-
-std::string tls_identity::state() const {
-  return state_of_files({files_.certificate, files_.key, files_.client_ca, files_.cluster_ca});
 }
 
 std::shared_ptr<SSL_CTX> tls_identity::context() const {
@@ -169,10 +128,9 @@ std::int64_t tls_identity::expires_s() const {
 }
 
 result<bool> tls_identity::refresh() {
-  auto now = state();
-  if (now == seen_) return false;
-  seen_ = std::move(now);
-  if (auto loaded = load(); !loaded) return loaded.error();
+  const auto news = reload_.poll([this] { return load(); });
+  if (!news) return false;
+  if (!*news) return news->error();
   return true;
 }
 

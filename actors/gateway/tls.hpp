@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/gateway/http.hpp"
+#include "actors/transport/certificate_reload.hpp"
 #include "cluster/base/result.hpp"
 
 #include <openssl/ssl.h>
@@ -22,6 +23,7 @@ struct tls_files {
   std::string certificate, key;
   std::string client_ca;  ///< who signs certificates of clients; empty: none is asked for
   std::string cluster_ca; ///< who signs those of nodes, and so may sign none of clients
+  std::string ciphers{};  ///< not a file: the setting tls.ciphers
 };
 
 /// What clients are shown. A pair of files that is wrong is not used: the one before goes on.
@@ -34,17 +36,19 @@ class tls_identity {
   [[nodiscard]] std::shared_ptr<SSL_CTX> context() const;
   /// Reads the files anew if they have changed. True: they are in use from now on. Errors: as open(), once a change.
   [[nodiscard]] result<bool> refresh();
+  /// Whether SIGHUP asks for a refresh() now. Any thread.
+  [[nodiscard]] bool is_reload_requested() const { return reload_.is_requested(); }
   /// When the certificate expires, in seconds since 1970.
   [[nodiscard]] std::int64_t expires_s() const;
 
  private:
   explicit tls_identity(tls_files files)
-      : files_(std::move(files)) {}
+      : files_(std::move(files))
+      , reload_({files_.certificate, files_.key, files_.client_ca, files_.cluster_ca}) {}
   result<void> load();
-  [[nodiscard]] std::string state() const;
 
   const tls_files files_;
-  std::string seen_; ///< touched by open() and refresh() alone
+  certificate_reload reload_;
   mutable std::mutex mutex_;
   std::shared_ptr<SSL_CTX> context_;
   std::int64_t expires_s_ = 0;

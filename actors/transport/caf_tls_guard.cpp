@@ -6,7 +6,8 @@
 // For Asio, which empties the queue itself, nothing changes.
 //
 // CAF also takes whatever version of TLS its peer offers, and has no setting for it. It alone gives OpenSSL a socket to
-// use (Asio moves the bytes itself), so that is where its connections are told apart from all others.
+// use (Asio moves the bytes itself), so that is where its connections are told apart from all others. For the same
+// reason, that is where they are told to trust an intermediate CA without its root.
 #include "actors/transport/caf_tls_guard.hpp"
 
 #include "cluster/base/assert.hpp"
@@ -50,6 +51,7 @@ int SSL_accept(SSL* ssl) {
 int SSL_set_fd(SSL* ssl, int socket) {
   static auto* const real = next<int(SSL*, int)>("SSL_set_fd");
   BURROW_ASSERT(SSL_set_min_proto_version(ssl, TLS1_3_VERSION) == 1);
+  X509_VERIFY_PARAM_set_flags(SSL_get0_param(ssl), X509_V_FLAG_PARTIAL_CHAIN);
   return real(ssl, socket);
 }
 

@@ -24,28 +24,20 @@ result<void> certificate_watch::use_files() {
   return {};
 }
 
-std::vector<std::string> certificate_watch::paths() const {
-  const auto& files = options_.tls->files;
-  return {files.certificate, files.key, files.ca};
-}
-
 result<void> certificate_watch::load() {
   if (!options_.tls) return {};
-  files_seen_ = state_of_files(paths());
+  const auto& files = options_.tls->files;
+  reload_.emplace(std::vector{files.certificate, files.key, files.ca});
   look_at_ = steady_clock::now() + options_.reload_every;
   return use_files();
 }
 
 std::optional<result<void>> certificate_watch::look(steady_time now) {
-  if (!options_.tls || now < look_at_) return std::nullopt;
+  if (!reload_ || (now < look_at_ && !reload_->is_requested())) return std::nullopt;
   look_at_ = steady_clock::now() + options_.reload_every;
-  auto seen = state_of_files(paths());
-  if (seen == files_seen_ && !failed_) return std::nullopt;
-  const bool changed = std::exchange(files_seen_, std::move(seen)) != files_seen_;
-  auto used = use_files();
-  failed_ = !used;
-  if (failed_ && changed) metrics_.reload_failed();
-  return used || changed ? std::optional{std::move(used)} : std::nullopt;
+  auto news = reload_->poll([this] { return use_files(); });
+  if (news && !*news) metrics_.reload_failed();
+  return news;
 }
 
 } // namespace burrow::transport

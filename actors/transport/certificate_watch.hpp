@@ -1,14 +1,13 @@
 // The certificates that the transport shows: those of the files, which are looked at again now and then.
 #pragma once
 
+#include "actors/transport/certificate_reload.hpp"
 #include "actors/transport/metrics.hpp"
 #include "actors/transport/start.hpp"
 #include "actors/transport/tls.hpp"
 
 #include <memory>
 #include <optional>
-#include <string>
-#include <vector>
 
 namespace burrow::transport {
 
@@ -28,14 +27,12 @@ class certificate_watch {
 
  private:
   [[nodiscard]] result<void> use_files();
-  [[nodiscard]] std::vector<std::string> paths() const;
 
   const peer_transport_options& options_;
   metrics& metrics_;
   std::shared_ptr<net::ssl::context> context_;
-  std::string files_seen_;
+  std::optional<certificate_reload> reload_; ///< empty without TLS
   steady_time look_at_{};
-  bool failed_ = false;
 };
 
 } // namespace burrow::transport

@@ -1,5 +1,6 @@
 #include "actors/transport/certificates.hpp"
 
+#include "actors/common/whole_file.hpp"
 #include "actors/transport/openssl_ptr.hpp"
 #include "cluster/base/limits.hpp"
 
@@ -7,11 +8,11 @@
 
 #include <openssl/err.h>
 #include <openssl/pem.h>
+#include <openssl/ssl.h>
 #include <openssl/x509_vfy.h>
 #include <openssl/x509v3.h>
 
 #include <fcntl.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -33,6 +34,7 @@ error invalid(const std::string& path, std::string_view why) {
 }
 
 result<std::string> read_file(const std::string& path) {
+  if (const auto regular = check_is_file(path); !regular) return invalid(path, "is " + regular.error().context);
   const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
   if (file < 0) return invalid(path, std::strerror(errno));
   std::string out(file_bytes_max + 1, '\0');
@@ -58,7 +60,7 @@ std::vector<x509_ptr> parse_certificates(const std::string& pem) {
   std::vector<x509_ptr> out;
   const auto in = reading(pem);
   ERR_clear_error();
-  while (auto* one = PEM_read_bio_X509(in.get(), nullptr, nullptr, nullptr)) out.emplace_back(one);
+  while (auto* one = PEM_read_bio_X509_AUX(in.get(), nullptr, nullptr, nullptr)) out.emplace_back(one);
   const bool clean = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
   ERR_clear_error();
   if (!clean) out.clear();
@@ -85,8 +87,49 @@ std::string day_of(std::int64_t at) {
 
 struct parsed_set {
   std::vector<x509_ptr> chain, authorities;
+  key_ptr key;
   store_ptr store;
 };
+
+/// By default OpenSSL accepts only chains that end at a self-signed root.
+void trust_authorities(X509_STORE* store, const std::vector<x509_ptr>& authorities) {
+  for (const auto& one : authorities) X509_STORE_add_cert(store, one.get());
+  X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
+}
+
+/// The checks that every set must pass: each file parses, the key matches, and the CA file holds only CAs.
+result<void> parse_set(const certificate_set& pem, const certificate_files& files, parsed_set& set) {
+  set.chain = parse_certificates(pem.certificate());
+  if (set.chain.empty()) return invalid(files.certificate, "holds no certificate in PEM form, or a broken one");
+  set.authorities = parse_certificates(pem.ca());
+  if (set.authorities.empty() && !files.ca.empty())
+    return invalid(files.ca, "holds no certificate in PEM form, or a broken one");
+  bool asked = false;
+  auto& key = set.key;
+  key.reset(PEM_read_bio_PrivateKey(reading(pem.key()).get(), nullptr, no_passphrase, &asked));
+  ERR_clear_error();
+  if (asked) return invalid(files.key, "has a passphrase, and nobody can type it");
+  if (!key) return invalid(files.key, "holds no private key in PEM form");
+  if (X509_check_private_key(set.chain[0].get(), key.get()) != 1) {
+    ERR_clear_error();
+    return invalid(files.key, fmt::format("is not the key of {}", files.certificate));
+  }
+  for (const auto& one : set.authorities)
+    if (X509_check_ca(one.get()) == 0) return invalid(files.ca, "holds a certificate that is no authority's");
+  return {};
+}
+
+error refused_by_openssl(const std::string& path) {
+  const char* const reason = ERR_reason_error_string(ERR_peek_last_error());
+  ERR_clear_error();
+  return invalid(path, reason != nullptr ? reason : "is refused by OpenSSL");
+}
+
+bool is_issued_by(X509* certificate, X509* issuer) {
+  const bool issued = X509_verify(certificate, X509_get0_pubkey(issuer)) == 1;
+  ERR_clear_error();
+  return issued;
+}
 
 /// Empty: the certificate leads to a CA and may be used for this.
 std::string why_not(const parsed_set& set, int purpose, std::int64_t now_s) {
@@ -181,53 +224,70 @@ result<void> check_authorities_apart(const std::string& clients, const std::stri
                        fmt::format("holds {}, which is in {} too: it signs nodes, so whoever has a certificate "
                                    "of it is one. Clients need a CA of their own: burrow cert client makes it",
                                    text_of_name(X509_get_subject_name(one.get())), nodes));
+    for (const auto& other : all[1])
+      if (is_issued_by(one.get(), other.get()))
+        return invalid(clients, fmt::format("holds {}, which was issued by a CA in {} that signs nodes, so its clients "
+                                            "could act as nodes. Put only the nodes' own CA into that file",
+                                            text_of_name(X509_get_subject_name(one.get())), nodes));
   }
   return {};
 }
 
-std::string state_of_files(const std::vector<std::string>& paths) {
-  std::string out;
-  for (const auto& path : paths) {
-    struct stat now {};
-    if (::stat(path.c_str(), &now) != 0) now = {};
-    out += fmt::format("{} {} {}.{} ", now.st_ino, now.st_size, now.st_mtim.tv_sec, now.st_mtim.tv_nsec);
+result<certificate_set> certificate_set::read(const certificate_files& files) {
+  certificate_set out;
+  out.files_ = files;
+  const std::pair<const std::string*, std::string*> parts[] = {
+      {&files.certificate, &out.certificate_}, {&files.key, &out.key_}, {&files.ca, &out.ca_}};
+  for (const auto& [path, into] : parts) {
+    if (path == &files.ca && path->empty()) continue;
+    auto bytes = read_file(*path);
+    if (!bytes) return bytes.error();
+    *into = std::move(*bytes);
   }
   return out;
 }
 
 result<certificate_set> certificate_set::load(const certificate_files& files, std::int64_t now_s) {
-  certificate_set out;
-  const std::pair<const std::string*, std::string*> parts[] = {
-    {&files.certificate, &out.certificate_}, {&files.key, &out.key_}, {&files.ca, &out.ca_}};
-  for (const auto& [path, into] : parts) {
-    auto bytes = read_file(*path);
-    if (!bytes) return bytes.error();
-    *into = std::move(*bytes);
-  }
-  if (auto good = out.check(files, now_s); !good) return good.error();
+  auto out = read(files);
+  if (!out) return out;
+  if (auto good = out->check(files, now_s); !good) return good.error();
   return out;
+}
+
+result<certificate_set> certificate_set::load_https(const certificate_files& files, std::int64_t now_s) {
+  auto out = read(files);
+  if (!out) return out;
+  parsed_set set;
+  if (auto parsed = parse_set(*out, files, set); !parsed) return parsed.error();
+  auto* const own = set.chain[0].get();
+  const auto starts_s = seconds_of(X509_get0_notBefore(own));
+  out->expires_s_ = seconds_of(X509_get0_notAfter(own));
+  if (out->expires_s_ <= now_s)
+    return invalid(files.certificate, "has expired; its last day was " + day_of(out->expires_s_));
+  if (starts_s > now_s) return invalid(files.certificate, "is not valid yet, only from " + day_of(starts_s));
+  if ((X509_get_extended_key_usage(own) & (XKU_SSL_SERVER | XKU_ANYEKU)) == 0)
+    return invalid(files.certificate, "is not a server certificate: its extended key usage lacks serverAuth");
+  return out;
+}
+
+result<void> certificate_set::configure(SSL_CTX* context) const {
+  parsed_set set;
+  if (auto parsed = parse_set(*this, files_, set); !parsed) return parsed;
+  if (SSL_CTX_use_certificate(context, set.chain[0].get()) != 1) return refused_by_openssl(files_.certificate);
+  for (std::size_t i = 1; i < set.chain.size(); ++i)
+    if (SSL_CTX_add1_chain_cert(context, set.chain[i].get()) != 1) return refused_by_openssl(files_.certificate);
+  if (SSL_CTX_use_PrivateKey(context, set.key.get()) != 1) return refused_by_openssl(files_.key);
+  trust_authorities(SSL_CTX_get_cert_store(context), set.authorities);
+  for (const auto& one : set.authorities)
+    if (SSL_CTX_add_client_CA(context, one.get()) != 1) return refused_by_openssl(files_.ca);
+  return {};
 }
 
 result<void> certificate_set::check(const certificate_files& files, std::int64_t now_s) {
   parsed_set set;
-  set.chain = parse_certificates(certificate_);
-  if (set.chain.empty()) return invalid(files.certificate, "holds no certificate in PEM form, or a broken one");
-  set.authorities = parse_certificates(ca_);
-  if (set.authorities.empty()) return invalid(files.ca, "holds no certificate in PEM form, or a broken one");
-  bool asked = false;
-  const key_ptr key{PEM_read_bio_PrivateKey(reading(key_).get(), nullptr, no_passphrase, &asked)};
-  ERR_clear_error();
-  if (asked) return invalid(files.key, "has a passphrase, and nobody can type it");
-  if (!key) return invalid(files.key, "holds no private key in PEM form");
-  if (X509_check_private_key(set.chain[0].get(), key.get()) != 1) {
-    ERR_clear_error();
-    return invalid(files.key, fmt::format("is not the key of {}", files.certificate));
-  }
+  if (auto parsed = parse_set(*this, files, set); !parsed) return parsed;
   set.store.reset(X509_STORE_new());
-  for (const auto& one : set.authorities) {
-    if (X509_check_ca(one.get()) == 0) return invalid(files.ca, "holds a certificate that is no authority's");
-    X509_STORE_add_cert(set.store.get(), one.get());
-  }
+  trust_authorities(set.store.get(), set.authorities);
   for (const int purpose : {X509_PURPOSE_SSL_SERVER, X509_PURPOSE_SSL_CLIENT})
     if (const auto why = why_not(set, purpose, now_s); !why.empty())
       return invalid(files.certificate, fmt::format("{} (checked with {} as a certificate of a {})", why, files.ca,

@@ -1,6 +1,6 @@
 // The certificates of a node: three files of the operator, checked as a whole before anything uses them, and copied to
 // where CAF reads them. CAF opens its files for every connection and ends the process when one is broken,
-// so it is never shown the operator's own.
+// so it is never shown the operator's own. The HTTPS listeners load their certificates here too.
 #pragma once
 
 #include "cluster/base/result.hpp"
@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+struct ssl_ctx_st;   // SSL_CTX
 struct x509_st;      // X509 of OpenSSL
 struct X509_name_st; // X509_NAME
 
@@ -21,13 +22,21 @@ struct certificate_files {
 };
 
 class certificate_set {
-public:
+ public:
   /// Reads and checks. `now_s` is the time that dates are held against, in seconds since 1970.
   /// Errors: config_invalid, naming the file and what is wrong with it; never a part of the key.
   [[nodiscard]] static result<certificate_set> load(const certificate_files& files, std::int64_t now_s);
   /// As `load`, of what was read: each parses, the key belongs to the certificate, and the certificate leads to the CA,
   /// may be shown to clients and to servers, and is within its dates.
   [[nodiscard]] result<void> check(const certificate_files& files, std::int64_t now_s);
+
+  /// As `load`, for an HTTPS listener. `files.ca` is optional and names the CAs of clients, so the certificate need
+  /// not lead to it.
+  [[nodiscard]] static result<certificate_set> load_https(const certificate_files& files, std::int64_t now_s);
+
+  /// Makes `context` present the certificate and trust each CA of the set, whether it is a root or an intermediate.
+  /// Errors: config_invalid, if OpenSSL refuses a certificate or the key, for example as too weak.
+  [[nodiscard]] result<void> configure(ssl_ctx_st* context) const;
 
   /// Copies the set into a directory of its own below `directory` (made if need be, both 0700) and has the link
   /// `directory/current` lead there, by a rename. There are then cert.pem, key.pem and ca.pem. Sets that are neither
@@ -42,7 +51,10 @@ public:
   [[nodiscard]] bool is_for(std::string_view node) const;
   [[nodiscard]] std::int64_t expires_s() const { return expires_s_; }
 
-private:
+ private:
+  [[nodiscard]] static result<certificate_set> read(const certificate_files& files);
+
+  certificate_files files_;
   std::string certificate_, key_, ca_;
   std::vector<std::string> names_;
   std::int64_t expires_s_ = 0;
@@ -56,12 +68,9 @@ private:
 /// Whether text_of_name() could say this: parts under their short names, without spaces around them.
 [[nodiscard]] bool is_name_text(std::string_view text);
 
-/// Errors: config_invalid, if the file `clients` holds no CA, or one that the file `nodes` (a path, or empty) has too:
-/// whoever has a certificate of that one is a node.
+/// Errors: config_invalid, if the file `clients` holds no CA, or one that is in the file `nodes` (a path, or empty)
+/// or was issued by a CA in that file: its certificates would be accepted as those of nodes.
 [[nodiscard]] result<void> check_authorities_apart(const std::string& clients, const std::string& nodes);
-
-/// Changes whenever one of the files does.
-[[nodiscard]] std::string state_of_files(const std::vector<std::string>& paths);
 
 /// Where an installed set lies.
 [[nodiscard]] certificate_files installed_certificates(const std::string& directory);

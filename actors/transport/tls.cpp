@@ -18,12 +18,7 @@ result<std::shared_ptr<net::ssl::context>> make_tls_context(const certificate_se
   SSL_CTX_set_num_tickets(raw, 0);
   // Records are released when they are idle: a connection to each peer is open all the time.
   SSL_CTX_set_mode(raw, SSL_MODE_RELEASE_BUFFERS);
-  made->use_certificate_chain(net::buffer(set.certificate()), ec);
-  if (ec) return failed("certificate");
-  made->use_private_key(net::buffer(set.key()), net::ssl::context::pem, ec);
-  if (ec) return failed("key");
-  made->add_certificate_authority(net::buffer(set.ca()), ec);
-  if (ec) return failed("CA");
+  if (auto configured = set.configure(raw); !configured) return configured.error();
   made->set_verify_mode(net::ssl::verify_peer | net::ssl::verify_fail_if_no_peer_cert, ec);
   if (ec) return failed("verification");
   return made;

@@ -5,6 +5,7 @@
 #include "actors/common/whole_file.hpp"
 #include "actors/gateway/native/names.hpp"
 #include "actors/gateway/proxies.hpp"
+#include "actors/gateway/tls_ciphers.hpp"
 #include "node/base/brand.hpp"
 #include "node/base/plain_text.hpp"
 #include "node/base/settings_file.hpp"
@@ -67,8 +68,8 @@ std::vector<std::string> keys() {
   return names;
 }
 
-std::string suggestion(std::string_view word, const std::vector<std::string>& candidates) {
-  const auto near = nearest(word, candidates);
+std::string suggestion(std::string_view word, const std::vector<std::string>& names) {
+  const auto near = nearest(word, names);
   return near ? fmt::format("; did you mean {}?", *near) : std::string{};
 }
 
@@ -199,6 +200,7 @@ void check_tls(const settings& s, std::vector<mistake>& out) {
   if (certificate != key)
     out.push_back(
         {{certificate ? "tls.certificate" : "tls.key"}, "needs the other one of tls.certificate and tls.key"});
+  if (!is_tls_cipher_list(s.tls_ciphers)) out.push_back({{"tls.ciphers"}, "selects no TLS 1.2 cipher suite"});
   if (!s.tls_client_ca.empty() && !certificate && !key)
     out.push_back({{"tls.client_ca", "tls.certificate"},
                    "clients show certificates to https:// addresses alone, which need tls.certificate and tls.key"});

@@ -27,7 +27,7 @@ struct settings {
   std::string auth = "none";
   std::uint64_t auth_stale = 30;
   bool insecure_http = false;
-  std::string tls_certificate, tls_key, tls_client_ca;
+  std::string tls_certificate, tls_key, tls_client_ca, tls_ciphers;
   std::string cluster;
   std::string join;
   std::uint64_t bootstrap_expect = 0;

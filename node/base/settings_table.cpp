@@ -60,6 +60,9 @@ const setting_row setting_rows[] = {
     {"tls.client_ca", unit::text, &own::tls_client_ca, 0, 0, true,
      "The CA (PEM) of client certificates, each of which stands for a key (burrow key create --certificate); never the "
      "CA of the nodes."},
+    {"tls.ciphers", unit::text, &own::tls_ciphers, 0, 0, true,
+     "TLS 1.2 cipher suites of https:// addresses, as an OpenSSL cipher list. By default the system's suites are "
+     "allowed, and those with forward secrecy and AEAD are preferred. ECDHE+AESGCM:ECDHE+CHACHA20 forbids the rest."},
     {"auth.stale", unit::seconds, &own::auth_stale, 5, 3600, true,
      "A node that has heard no other for so long refuses all keys, since it cannot know which ones were revoked."},
     {"sqs.account", unit::text, &own::sqs_account, 0, 0, true,

@@ -45,6 +45,7 @@ result<std::shared_ptr<SSL_CTX>> trusting(const std::string& ca) {
   if (!out) return error{errc::config_invalid, "no TLS here"};
   SSL_CTX_set_min_proto_version(out.get(), TLS1_2_VERSION);
   SSL_CTX_set_verify(out.get(), SSL_VERIFY_PEER, nullptr);
+  X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(out.get()), X509_V_FLAG_PARTIAL_CHAIN); // `ca` may be an intermediate
   const bool known = ca.empty() ? SSL_CTX_set_default_verify_paths(out.get()) == 1
                                 : SSL_CTX_load_verify_locations(out.get(), ca.c_str(), nullptr) == 1;
   ERR_clear_error();
@@ -187,8 +188,11 @@ result<void> http_client::show_certificate(const std::string& file) {
   auto* const c = tls_.get();
   const bool known = SSL_CTX_use_certificate_chain_file(c, file.c_str()) == 1;
   const auto beside = file.substr(0, file.ends_with(".pem") ? file.size() - 4 : file.size()) + ".key";
-  const bool good = known && (SSL_CTX_use_PrivateKey_file(c, file.c_str(), SSL_FILETYPE_PEM) == 1 ||
-                              SSL_CTX_use_PrivateKey_file(c, beside.c_str(), SSL_FILETYPE_PEM) == 1);
+  // OpenSSL accepts a key of another type than the certificate's, and then presents no certificate.
+  const auto use_key = [&](const std::string& path) {
+    return SSL_CTX_use_PrivateKey_file(c, path.c_str(), SSL_FILETYPE_PEM) == 1 && SSL_CTX_check_private_key(c) == 1;
+  };
+  const bool good = known && (use_key(file) || use_key(beside));
   ERR_clear_error();
   if (good) return {};
   return error{errc::config_invalid, known ? fmt::format("its key is neither in {} nor in {}", file, beside)

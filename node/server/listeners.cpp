@@ -41,7 +41,7 @@ result<std::vector<shown_listener>> set_listeners(const settings& s, gateway_opt
   out.pages = std::move(*pages);
   if (s.http_dashboard) out.account_pages = dashboard_files(s, true).value();
   if (s.tls_certificate.empty()) return shown;
-  auto opened = tls_identity::open({s.tls_certificate, s.tls_key, s.tls_client_ca, s.cluster_ca});
+  auto opened = tls_identity::open({s.tls_certificate, s.tls_key, s.tls_client_ca, s.cluster_ca, s.tls_ciphers});
   if (!opened) return error{errc::config_invalid, "tls: " + opened.error().context};
   out.tls = std::move(*opened);
   out.tls_changed = tell_certificate;
