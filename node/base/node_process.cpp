@@ -1,10 +1,10 @@
 #include "node/base/node_process.hpp"
 
 #include "node/base/exit_code.hpp"
+#include "node/base/signals.hpp"
 
 #include <spdlog/spdlog.h>
 
-#include <signal.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -44,12 +44,7 @@ void prepare_process() {
   }
 }
 
-bool asked_to_end() {
-  sigset_t waiting;
-  sigemptyset(&waiting);
-  ::sigpending(&waiting);
-  return sigismember(&waiting, SIGINT) == 1 || sigismember(&waiting, SIGTERM) == 1;
-}
+bool asked_to_end() { return is_stop_signal_pending(); }
 
 void notify_service_manager(std::string_view state) {
   const char* where = std::getenv("NOTIFY_SOCKET");

@@ -14,7 +14,7 @@ void prepare_process();
 [[nodiscard]] int exit_status_of(const error& why);
 /// Nobody knows what reached the disk, or the tree cannot go on: leave at once, without destructors that would write.
 [[noreturn]] void end_process(const error& why);
-/// Whether SIGINT or SIGTERM waits. Threads leave them to main, which takes them only when the node is open.
+/// Whether a stop signal waits. Threads leave them to main, which takes them only when the node is open.
 [[nodiscard]] bool asked_to_end();
 /// One datagram to systemd's $NOTIFY_SOCKET; nothing without one.
 void notify_service_manager(std::string_view state);

@@ -5,6 +5,7 @@
 #include "node/base/node_process.hpp"
 #include "node/base/operator_key.hpp"
 #include "node/base/output.hpp"
+#include "node/base/signals.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli.hpp"
 #include "node/server/assembly.hpp"
@@ -14,19 +15,18 @@
 #include <fmt/ranges.h>
 #include <spdlog/spdlog.h>
 
-#include <csignal>
 #include <cstdlib>
-#include <thread>
 
 namespace burrow {
 namespace {
 
 std::string serve_help() {
   std::string out =
-    "Starts a node and serves until it is stopped (Ctrl-C or SIGTERM drains, a second one stops at once).\n\n"
-    "  burrow serve\n"
-    "  burrow serve --data /var/lib/burrow --http 127.0.0.1:9080 --config burrow.conf\n\n"
-    "Settings come from --config FILE, then BURROW_* variables, then flags; the later wins.\n\n";
+      "Starts a node and serves until it is stopped (Ctrl-C or SIGTERM drains, a second one stops at once).\n"
+      "SIGHUP reloads certificates and reopens log files.\n\n"
+      "  burrow serve\n"
+      "  burrow serve --data /var/lib/burrow --http 127.0.0.1:9080 --config burrow.conf\n\n"
+      "Settings come from --config FILE, then BURROW_* variables, then flags; the later wins.\n\n";
   std::vector<std::vector<std::string>> rows;
   const settings shipped;
   for (const auto& row : settings_table())
@@ -71,12 +71,9 @@ int serve_command(const std::vector<std::string>& arguments) {
   const auto with = load_settings(arguments, process_environment());
   if (!with) return cli_error(exit_usage, with.error().context);
   outlive_readers();
-  // Before any thread is made, so that all of them leave these signals to us.
-  sigset_t signals;
-  sigemptyset(&signals);
-  for (const int one : {SIGINT, SIGTERM}) sigaddset(&signals, one);
-  ::pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+  block_node_signals();
   start_logging(with->values.log_level);
+  handle_reload_signals();
   for (const auto& one : with->warnings) spdlog::warn("settings: {}", one);
 
   auto opened = node::open(*with);
@@ -90,15 +87,10 @@ int serve_command(const std::vector<std::string>& arguments) {
     spdlog::info("burrow doctor --data will not know these settings: {}", kept.error().context);
   print_banner(*with, (*opened)->about());
   notify_service_manager("READY=1");
-  int caught = 0;
-  ::sigwait(&signals, &caught);
+  wait_for_stop_signal();
   notify_service_manager("STOPPING=1");
   fmt::print(stderr, "stopping; once more to stop at once\n");
-  std::thread([signals] {
-    int again = 0;
-    ::sigwait(&signals, &again);
-    std::_Exit(exit_interrupted);
-  }).detach();
+  exit_on_next_stop_signal();
   (*opened)->stop();
   fmt::print(stderr, "stopped\n");
   // Whatever still waits for a signal must not outlive the statics.
