@@ -1,6 +1,7 @@
 #include "node/base/audit.hpp"
 
 #include "cluster/identity/token.hpp"
+#include "node/base/control_characters.hpp"
 #include "node/base/durable_file.hpp"
 
 #include <fmt/chrono.h>
@@ -30,7 +31,7 @@ result<void> audit(const std::string& directory, const audit_event& what) {
   for (const auto& [name, value] : what.facts) line[name] = value;
   auto text = line.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + '\n';
   identity::mask_secrets(text);
-  return append_to_file(directory, audit_file, text);
+  return append_to_file(directory, audit_file, escape_controls(text, "\n"));
 }
 
 std::string audit_name(std::string_view credential, std::string_view client) {

@@ -2,6 +2,7 @@
 
 #include "actors/gateway/native/names.hpp"
 #include "cluster/identity/token.hpp"
+#include "node/base/control_characters.hpp"
 #include "node/base/text.hpp"
 
 #include <spdlog/async.h>
@@ -16,7 +17,8 @@ namespace {
 constexpr std::size_t access_lines_max = 8192; ///< that wait
 constexpr std::size_t path_columns = 300;
 
-/// Whoever writes the line, and whatever stands in it: a token in it loses its secret.
+/// Whoever writes the line, and whatever stands in it: a token in it loses its secret, and control
+/// characters are escaped, so that one message is one line.
 class masking_formatter final : public spdlog::formatter {
  public:
   explicit masking_formatter(std::unique_ptr<spdlog::formatter> lines)
@@ -27,9 +29,10 @@ class masking_formatter final : public spdlog::formatter {
   void format(const spdlog::details::log_msg& message, spdlog::memory_buf_t& to) override {
     const auto from = to.size();
     lines_->format(message, to);
-    if (!identity::has_secret({to.data() + from, to.size() - from})) return;
     std::string line(to.data() + from, to.size() - from);
-    identity::mask_secrets(line);
+    if (identity::has_secret(line)) identity::mask_secrets(line);
+    if (line.ends_with('\n')) line.pop_back();
+    line = escape_controls(line) + '\n';
     to.resize(from);
     to.append(line.data(), line.data() + line.size());
   }

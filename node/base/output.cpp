@@ -1,5 +1,6 @@
 #include "node/base/output.hpp"
 
+#include "node/base/control_characters.hpp"
 #include "node/base/exit_code.hpp"
 
 #include <fmt/format.h>
@@ -23,6 +24,8 @@ namespace {
 constexpr int patience_ms = 1000;
 
 std::atomic<bool> serves{false};
+std::atomic<bool> exact_output{false};
+thread_local bool unescaped = false; ///< during print_unescaped()
 std::atomic<int> errors_lost{0}; ///< errno of the first text that standard error did not take
 
 bool waits_for(int file, short what, int most_ms) {
@@ -90,19 +93,23 @@ int code_of(int why) { return why == EPIPE ? exit_no_reader : exit_failed; }
 
 ::ssize_t write_output(void*, const char* data, std::size_t size) {
   static log_stream log(STDOUT_FILENO);
+  static control_filter filter;
+  const auto text = exact_output || unescaped ? std::string(data, size) : filter.pass({data, size});
   if (serves)
-    log.write(data, size);
-  else if (const int why = write_all(STDOUT_FILENO, data, size); why != 0)
+    log.write(text.data(), text.size());
+  else if (const int why = write_all(STDOUT_FILENO, text.data(), text.size()); why != 0)
     end_unheard(why);
   return static_cast<::ssize_t>(size);
 }
 
 ::ssize_t write_errors(void*, const char* data, std::size_t size) {
   static log_stream log(STDERR_FILENO);
+  static control_filter filter;
   std::fflush(stdout);
+  const auto text = unescaped ? std::string(data, size) : filter.pass({data, size});
   if (serves)
-    log.write(data, size);
-  else if (const int why = write_all(STDERR_FILENO, data, size); why != 0 && errors_lost == 0)
+    log.write(text.data(), text.size());
+  else if (const int why = write_all(STDERR_FILENO, text.data(), text.size()); why != 0 && errors_lost == 0)
     errors_lost = why;
   return static_cast<::ssize_t>(size);
 }
@@ -142,6 +149,16 @@ void end_with_reader() {
     }
     if ((out.revents & (POLLERR | POLLHUP)) != 0) ::_exit(exit_no_reader);
   }).detach();
+}
+
+void keep_piped_output_exact() { exact_output = ::isatty(STDOUT_FILENO) == 0; }
+
+void print_unescaped(std::FILE* stream, std::string_view text) {
+  std::fflush(stdout);
+  unescaped = true;
+  std::fwrite(text.data(), 1, text.size(), stream);
+  std::fflush(stream);
+  unescaped = false;
 }
 
 int output_code(int code) {

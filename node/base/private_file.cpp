@@ -20,6 +20,7 @@ result<void> write_private_file(const std::string& path, std::string_view text, 
   (void)::unlink(draft.c_str());
   const int file = ::open(draft.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, mode);
   if (file < 0) return failed("make");
+  (void)::fchmod(file, mode); // undoes the umask for public certificates; if it fails, the file stays private
   bool good = true;
   while (good && !text.empty()) {
     const auto wrote = ::write(file, text.data(), text.size());

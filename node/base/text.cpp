@@ -1,5 +1,7 @@
 #include "node/base/text.hpp"
 
+#include "node/base/control_characters.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -113,7 +115,7 @@ std::string table_text(const std::vector<std::string>& heads, const std::vector<
   if (with_heads) for (std::size_t i = 0; i < heads.size(); ++i) widths[i] = columns_of(heads[i]);
   for (const auto& row : rows) {
     for (std::size_t i = 0; i < heads.size(); ++i) {
-      widths[i] = std::max(widths[i], columns_of(row[i]));
+      widths[i] = std::max(widths[i], columns_of(escape_controls(row[i])));
       if (!numeric(row[i])) right[i] = false;
     }
   }
@@ -121,8 +123,9 @@ std::string table_text(const std::vector<std::string>& heads, const std::vector<
   const auto line = [&](const std::vector<std::string>& cells) {
     std::string text;
     for (std::size_t i = 0; i < heads.size(); ++i) {
-      const std::string pad(widths[i] - columns_of(cells[i]), ' ');
-      text += right[i] ? pad + cells[i] : cells[i] + pad;
+      const auto cell = escape_controls(cells[i]);
+      const std::string pad(widths[i] - columns_of(cell), ' ');
+      text += right[i] ? pad + cell : cell + pad;
       text += "  ";
     }
     text.erase(text.find_last_not_of(' ') + 1);
@@ -135,11 +138,11 @@ std::string table_text(const std::vector<std::string>& heads, const std::vector<
 
 std::string one_line(std::string_view text, std::size_t columns) {
   std::string out;
-  std::size_t used = 0;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    if ((byte & 0xC0U) != 0x80U && ++used > columns) return out + "...";
-    out += byte < 0x20 || byte == 0x7F ? '.' : c;
+  for (std::size_t used = 0; !text.empty(); ++used) {
+    if (used == columns) return out + "...";
+    const auto c = first_character(text);
+    out += c.what == text_character::kind::plain ? text.substr(0, c.size) : std::string_view{"."};
+    text.remove_prefix(c.size);
   }
   return out;
 }

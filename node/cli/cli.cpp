@@ -7,7 +7,9 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <nlohmann/json.hpp>
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -254,6 +256,7 @@ int run_command(const cli_command& command, const std::vector<std::string>& word
   if (context.words.size() > command.words_max)
     return cli_error(exit_usage, fmt::format("\"{}\" is too much; what has spaces in it needs quotes\nusage: {}",
                                              one_line(context.words[command.words_max], 60), command.usage));
+  if (context.output != output_format::table || context.has("body")) keep_piped_output_exact();
   return command.run(context);
 }
 
@@ -367,7 +370,13 @@ int run_words(std::vector<std::string> words, int (*simulator)(const cli_context
 
 int run_cli(int argc, char** argv, int (*simulator)(const cli_context&)) {
   open_output();
-  return output_code(run_words({argv + std::min(argc, 1), argv + argc}, simulator));
+  // The umask also covers the directories and files that RocksDB creates.
+  ::umask(S_IRWXG | S_IRWXO);
+  try {
+    return output_code(run_words({argv + std::min(argc, 1), argv + argc}, simulator));
+  } catch (const nlohmann::json::exception& failure) {
+    return output_code(cli_error(exit_failed, fmt::format("unexpected JSON in a response: {}", failure.what())));
+  }
 }
 
 } // namespace burrow

@@ -1,6 +1,7 @@
 // `burrow bench`: load against a scratch account, throughput and latencies, and whether any message was lost or came
 // twice. Removes what it made. Figures hold for this machine and this moment only.
 #include "node/base/data_directory.hpp"
+#include "node/base/output.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/bench_sources.hpp"
 #include "node/cli/cli.hpp"
@@ -39,7 +40,8 @@ std::function<void(std::uint64_t, double)> bar(const cli_context& context, const
     const double share = what.count ? count / static_cast<double>(what.count) : seconds / what.seconds;
     const auto rate = static_cast<std::uint64_t>(seconds > 0 ? count / seconds : 0);
     const auto full = static_cast<std::size_t>(std::min(share, 1.0) * 24);
-    fmt::print(stderr, "\r[{}{}] {:>12} messages  {:>9}/s ", std::string(full, '#'), std::string(24 - full, '-'),
+    print_unescaped(stderr, "\r");
+    fmt::print(stderr, "[{}{}] {:>12} messages  {:>9}/s ", std::string(full, '#'), std::string(24 - full, '-'),
                human_count(done), human_count(rate));
   };
 }
@@ -67,7 +69,7 @@ void print_outcome(const char* name, const json& o) {
 
 /// Notes one part of the run under `name`; the main one (no name) stands in the object itself.
 result<void> part(run_state& state, const char* title, const char* name, result<outcome> done) {
-  if (state.what.show) fmt::print(stderr, "\r{:60}\r", "");
+  if (state.what.show) print_unescaped(stderr, fmt::format("\r{:60}\r", ""));
   if (!done) return done.error();
   const json figures = outcome_json(*done);
   if (state.context.output == output_format::table) print_outcome(title, figures);

@@ -9,6 +9,7 @@
 #include "node/admin/doctor.hpp"
 #include "node/base/cluster_files.hpp"
 #include "node/base/data_directory.hpp"
+#include "node/base/output.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
 
@@ -32,8 +33,9 @@ void print_finding(const cli_context& context, const cli_json& one, bool with_no
   const std::string how = text_of(one, "severity"), advice = one.value("advice", "");
   const char* begin = !context.color ? "" : how == "bad" ? "\033[31m" : how == "warn" ? "\033[33m" : "\033[32m";
   const auto node = with_node ? text_of(one, "node") + " " : std::string{};
-  fmt::print("{}{:<5}{} {:<12} {}{}: {}\n", begin, how, context.color ? "\033[0m" : "", text_of(one, "check"),
-             node == "- " ? "" : node, one_line(text_of(one, "object"), 60), one_line(text_of(one, "evidence"), 300));
+  print_unescaped(stdout, fmt::format("{}{:<5}{}", begin, one_line(how, 8), context.color ? "\033[0m" : ""));
+  fmt::print(" {:<12} {}{}: {}\n", text_of(one, "check"), node == "- " ? "" : node,
+             one_line(text_of(one, "object"), 60), one_line(text_of(one, "evidence"), 300));
   if (!advice.empty()) fmt::print("                   do: {}\n", one_line(advice, 300));
 }
 
@@ -134,10 +136,10 @@ result<loaded_settings> settings_of_stopped(const cli_context& context, bool& kn
   const auto last = s.data + '/' + last_settings_file;
   if (std::error_code unseen; !named->file.empty() || !fs::exists(last, unseen)) return named;
   arguments.insert(arguments.end(), {"--config", last});
-  auto own = load_settings(arguments, process_environment());
-  if (!own) return named; // of a later version
+  auto saved = load_settings(arguments, process_environment());
+  if (!saved) return named; // of a later version
   known = true;
-  return own;
+  return saved;
 }
 
 std::vector<endpoint> ports_of(const settings& s) {

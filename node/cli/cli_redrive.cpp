@@ -1,5 +1,6 @@
 // `burrow queue redrive, tasks, cancel`: messages of one queue on to another, or back to where they came from. The node
 // does it by itself; the command only starts it, looks and, if asked to, waits.
+#include "node/base/output.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
 
@@ -25,7 +26,8 @@ void draw_bar(const cli_json& task) {
   const auto handled = count_of(task, "moved") + count_of(task, "skipped");
   const auto all = handled + count_of(task, "remaining");
   const auto full = static_cast<std::size_t>(all == 0 ? 24 : handled * 24 / all);
-  fmt::print(stderr, "\r[{}{}] {}, {} left   ", std::string(full, '#'), std::string(24 - full, '-'), summary(task),
+  print_unescaped(stderr, "\r");
+  fmt::print(stderr, "[{}{}] {}, {} left   ", std::string(full, '#'), std::string(24 - full, '-'), summary(task),
              human_count(count_of(task, "remaining")));
   std::fflush(stderr);
 }

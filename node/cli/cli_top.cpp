@@ -1,6 +1,7 @@
 // `burrow top`: what the nodes, queues and shards are doing, live. On a terminal a screen of its own that is given back
 // whatever ends it; elsewhere one block, or one line of JSON, an interval.
 #include "actors/gateway/json_document.hpp"
+#include "node/base/control_characters.hpp"
 #include "node/base/output.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
@@ -57,7 +58,7 @@ public:
     raw.c_lflag &= ~static_cast<tcflag_t>(ICANON | ECHO);
     terminal_is_ours = 1;
     ::tcsetattr(STDIN_FILENO, TCSANOW, &raw);
-    fmt::print("{}", screen_on);
+    print_unescaped(stdout, screen_on);
   }
   ~screen() {
     std::fflush(stdout);
@@ -74,9 +75,9 @@ public:
   void draw(const std::string& text) const {
     // Each line is cleared to its end, then what is below: no flicker as there is with a cleared screen.
     std::string out = "\033[H";
-    for (const char c : text) out += c == '\n' ? std::string("\033[K\n") : std::string(1, c);
-    fmt::print("{}\033[J", out);
-    std::fflush(stdout);
+    for (const char c : escape_controls(text, layout_characters))
+      out += c == '\n' ? std::string("\033[K\n") : std::string(1, c);
+    print_unescaped(stdout, out + "\033[J");
   }
   /// A key within that time, or 0.
   [[nodiscard]] char key(std::chrono::milliseconds most) const {

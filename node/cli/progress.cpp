@@ -1,5 +1,6 @@
 #include "node/cli/progress.hpp"
 
+#include "node/base/output.hpp"
 #include "node/base/text.hpp"
 
 #include <fmt/format.h>
@@ -35,8 +36,8 @@ void progress_bar::show(std::uint64_t done, std::uint64_t total) {
   const std::string left = share > 0.01 && share < 1 ? human_time(seconds * (1 - share) / share) + " left" : "";
   const auto of = unit_.empty() ? fmt::format("{}/{}", human_size(done), human_size(total))
                                 : fmt::format("{}/{}{}", done, total, unit_);
-  fmt::print(stderr, "\r{}  [{}{}]  {}  {:<16}", what_, std::string(full, '#'), std::string(cells - full, '-'), of,
-             left);
+  print_unescaped(stderr, "\r");
+  fmt::print(stderr, "{}  [{}{}]  {}  {:<16}", what_, std::string(full, '#'), std::string(cells - full, '-'), of, left);
   std::fflush(stderr);
 }
 

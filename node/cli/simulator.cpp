@@ -1,6 +1,7 @@
 // `burrow simulate`: runs the replication core that this program ships under faults, as the tests do, and prints what
 // it met: a sceptical user can watch it work. It touches no node and no file.
 #include "cluster/sim/replica_world.hpp"
+#include "node/base/output.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli.hpp"
 #include "node/version.hpp"
@@ -94,7 +95,8 @@ int run_simulator(const cli_context& context) {
     good = run_one(++seed, sum);
     if (!context.quiet && ::isatty(STDERR_FILENO) != 0 && clock::now() - told > std::chrono::milliseconds(200)) {
       told = clock::now();
-      fmt::print(stderr, "\r{} steps, {} worlds, no violation ", human_count(sum.steps), sum.seeds);
+      print_unescaped(stderr, "\r");
+      fmt::print(stderr, "{} steps, {} worlds, no violation ", human_count(sum.steps), sum.seeds);
     }
   }
   if (told != begin) fmt::print(stderr, "\n");
