@@ -26,7 +26,6 @@ std::string strong_ciphers_first(const SSL_CTX* context) {
 
 bool set_tls_ciphers(SSL_CTX* context, const std::string& list) {
   SSL_CTX_set_options(context, SSL_OP_CIPHER_SERVER_PREFERENCE);
-  SSL_CTX_set_dh_auto(context, 1); // without parameters, OpenSSL skips the DHE suites
   const auto chosen = list.empty() ? strong_ciphers_first(context) : list;
   const bool accepted = chosen.empty() || SSL_CTX_set_cipher_list(context, chosen.c_str()) == 1;
   ERR_clear_error();

@@ -98,7 +98,7 @@ def refused_starts():
                '--cluster-key', 'n1.key']
     for certificate, key, more, error in (
             ('rsa', 'ec', [], 'is not the key of'), ('ec', 'rsa', [], 'is not the key of'),
-            ('client-only', 'client-only', [], 'serverAuth'), ('ec', 'ec', ['--tls-ciphers', 'NONE'], 'tls-ciphers'),
+            ('client-only', 'client-only', [], 'serverAuth'), ('ec', 'ec', ['--tls-ciphers', 'NONE'], 'tls.ciphers'),
             ('ec', 'ec', [*cluster, '--cluster-ca', 'root.pem', '--tls-client-ca', 'clients.pem'], 'act as nodes')):
         done = run(*serve, '--tls-certificate', certificate + '.pem', '--tls-key', key + '.key', *more)
         checks.check(f'no start with {certificate}.pem and {key}.key: {error}',
@@ -115,8 +115,8 @@ def listener(node):
     shutil.copy('rsa.key', 'mixed.key')
     checks.check('the CLI refuses a mismatched pair', run(*cli, '--client-certificate', 'mixed.pem').returncode == 2)
     got = [cipher(node.https, offered) for offered in
-           (f'{WEAK}:ECDHE-RSA-AES256-SHA:AES256-GCM-SHA384:{STRONG}', f'{WEAK}:DHE-RSA-AES128-GCM-SHA256', WEAK)]
-    checks.check('strong suites are preferred, others allowed', got == [STRONG, 'DHE-RSA-AES128-GCM-SHA256', WEAK], got)
+           (f'{WEAK}:ECDHE-RSA-AES256-SHA:AES256-GCM-SHA384:{STRONG}', WEAK)]
+    checks.check('strong suites are preferred, others allowed', got == [STRONG, WEAK], got)
 
 
 def renewal(node):

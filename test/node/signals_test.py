@@ -7,19 +7,20 @@ import sys
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import Checks, Client, Node, burrow  # noqa: E402
+from burrow_node import Checks, Client, Node, burrow, operator_token  # noqa: E402
 from waiting import eventually  # noqa: E402
 
 checks = Checks()
 
 
 def rotation(node):
-    def order():
-        Client(node.admin).call('POST', '/admin/v1/tenants', {'action': 'create', 'tenant': f't{number}'})
+    def create_tenant(name):
+        admin = Client(node.admin, token=operator_token(node.data))
+        admin.call('POST', '/admin/v1/tenants', {'action': 'create', 'tenant': name})
 
     audit = node.data + '/audit.log'
     for number in (signal.SIGHUP, signal.SIGUSR1):
-        order()
+        create_tenant(f'before{number}')
         for path in (node.log_path, audit):
             os.rename(path, path + '.1')
         node.process.send_signal(number)
@@ -27,7 +28,7 @@ def rotation(node):
         node.client().call('GET', '/v1.0/after/rotation')
         checks.check(f'{number.name} reopens the log and the access log',
                      reopened and eventually(lambda: '/after/rotation' in node.log_tail()))
-        order()
+        create_tenant(f'after{number}')
         checks.check('the audit log continues in a new file', eventually(lambda: os.path.exists(audit)))
 
 
@@ -41,10 +42,10 @@ def ignored(node):
 def modes(node):
     top = node.scratch
     commands = (('backup', 'create', top + '/backups/new/one', '--endpoint', f'http://127.0.0.1:{node.admin}'),
-                ('restore', top + '/backups/new/one', '--data', top + '/restored/data', '--yes'),
+                ('restore', '--from', top + '/backups/new/one', '--data', top + '/restored/data', '--yes'),
                 ('cert', 'ca', '--out', top + '/certificates/cluster'),
                 ('cert', 'server', 'localhost', '--out', top + '/certificates/https'),
-                ('context', 'add', 'here', '--endpoint', f'http://127.0.0.1:{node.admin}'))
+                ('context', 'add', 'here', f'http://127.0.0.1:{node.admin}'))
     for words in commands:
         process = burrow(node, *words)
         errors = process.communicate(timeout=60)[1]
