@@ -17,7 +17,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../
 from burrow_cluster import Cluster  # noqa: E402
 from burrow_node import BINARY, Checks, Client, Node  # noqa: E402
 from ports import free_ports  # noqa: E402
-from waiting import eventually  # noqa: E402
+from waiting import wait  # noqa: E402
 
 checks = Checks()
 STRONG, WEAK = 'ECDHE-RSA-AES128-GCM-SHA256', 'AES128-SHA'
@@ -123,16 +123,18 @@ def renewal(node):
     install('rsa', 'ec')
     node.process.send_signal(signal.SIGHUP)
     checks.check('a mismatched renewal is logged, and the old pair stays',
-                 eventually(lambda: 'is not the key of' in node.log_tail()) and presents(node.https, 'rsa'))
+                 wait(lambda: 'is not the key of' in node.log_tail(), 'the error') and presents(node.https, 'rsa'))
     metrics = Client(node.admin).call('GET', '/metrics').body
     checks.check('it is counted', b'\nburrow_http_certificate_reload_failures_total 0' not in metrics
                  and b'\nburrow_http_certificate_reload_failures_total ' in metrics)
     install('ec', 'ec')
     node.process.send_signal(signal.SIGHUP)
-    checks.check('a good renewal is used', eventually(lambda: presents(node.https, 'ec')))
+    checks.check('a good renewal is used', wait(lambda: presents(node.https, 'ec'), 'the new certificate'))
+    wait(lambda: 'is in use' in node.log_tail(), 'the log line')
     before = node.log_tail().count('is in use')
     node.process.send_signal(signal.SIGHUP)
-    checks.check('SIGHUP reloads unchanged files too', eventually(lambda: node.log_tail().count('is in use') > before))
+    checks.check('SIGHUP reloads unchanged files too',
+                 wait(lambda: node.log_tail().count('is in use') > before, 'another reload'))
 
 
 def cluster_of_intermediate():
@@ -152,7 +154,7 @@ def cluster_of_intermediate():
             checks.check(f'port +{port - c[0].cluster} refuses the certificate of a sibling CA', got == b'', got)
         c[0].send(signal.SIGHUP)
         checks.check('SIGHUP reloads the cluster certificates',
-                     eventually(lambda: 'new certificates are in use' in c[0].log_tail(100000)))
+                     wait(lambda: 'new certificates are in use' in c[0].log_tail(100000), 'the reload'))
 
 
 def main():

@@ -14,7 +14,7 @@ import urllib.parse
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
 from burrow_node import BINARY, Checks, Client, Node  # noqa: E402
-from waiting import eventually  # noqa: E402
+from waiting import wait  # noqa: E402
 
 checks = Checks()
 NAME = 'n\x85\x9b\u202e\u2066\u2028é'
@@ -76,10 +76,10 @@ def logs(node):
             raw.recv(4096)
     directory = f'{node.scratch}/backup\n{NAME}\x1b\x7f'
     Client(node.admin).call('POST', '/admin/v1/backup', {'directory': directory})
-    logged = eventually(lambda: all(text in node.log_tail(100000) for text in ('backup of', '/a/c1', '/a/raw')))
+    wait(lambda: all(text in node.log_tail(100000) for text in ('backup of', '/a/c1', '/a/raw')), 'the log lines')
     with open(node.log_path, 'rb') as f:
         log = f.read()
-    checks.check('the log and the access log', logged and not controls_in(log) and b'backup\\u000an' in log, log[-900:])
+    checks.check('the log and the access log', not controls_in(log) and b'backup\\u000an' in log, log[-900:])
     with open(node.data + '/audit.log', 'rb') as f:
         audit = f.read()
     checks.check('the audit log keeps the value, escaped', not controls_in(audit)

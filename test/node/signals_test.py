@@ -8,7 +8,7 @@ import sys
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
 from burrow_node import Checks, Client, Node, burrow, operator_token  # noqa: E402
-from waiting import eventually  # noqa: E402
+from waiting import wait  # noqa: E402
 
 checks = Checks()
 
@@ -24,12 +24,12 @@ def rotation(node):
         for path in (node.log_path, audit):
             os.rename(path, path + '.1')
         node.process.send_signal(number)
-        reopened = eventually(lambda: os.path.exists(node.log_path) and 'reload requested' in node.log_tail())
+        wait(lambda: os.path.exists(node.log_path) and 'reload requested' in node.log_tail(), 'a new log file')
         node.client().call('GET', '/v1.0/after/rotation')
         checks.check(f'{number.name} reopens the log and the access log',
-                     reopened and eventually(lambda: '/after/rotation' in node.log_tail()))
+                     wait(lambda: '/after/rotation' in node.log_tail(), 'the request in the new file'))
         create_tenant(f'after{number}')
-        checks.check('the audit log continues in a new file', eventually(lambda: os.path.exists(audit)))
+        checks.check('the audit log continues in a new file', os.path.exists(audit))
 
 
 def ignored(node):
