@@ -84,6 +84,8 @@ void placement_shell::tick() {
     else
       tell_planner(groups_request{o_.cluster, number});
   }
+  pins_.settle(known_.map, now());
+  for (const auto& pin : pins_.unconfirmed()) submit(pin);
   for (auto& line : step_lines_.due(now())) say(std::move(line));
   self_->send(o_.supervisor, get_status{me()});
   // Whoever has news for the planner says so sooner, too: a newcomer that was told of a moment ago has caught up.
@@ -139,8 +141,9 @@ void placement_shell::on_order(const control_order_said& m) {
   if (!read) return;
   if (auto* const map = std::get_if<map_order>(&*read)) return take(*map);
   if (const auto* const group = std::get_if<group_order>(&*read)) return carry_out(*group);
-  if (const auto* const node = std::get_if<node_order>(&*read)) return ordered(*node);
-  if (const auto* const move = std::get_if<move_order>(&*read)) return ordered(*move);
+  const bool of_operator = std::holds_alternative<node_order>(*read) || std::holds_alternative<move_order>(*read) ||
+                           std::holds_alternative<pin_order>(*read);
+  if (of_operator && lead_) return submit(std::move(*read));
   if (const auto* const groups = std::get_if<groups_reply>(&*read)) return looked(*groups);
   if (const auto* const question = std::get_if<groups_request>(&*read)) {
     if (!lead_ || question->cluster != o_.cluster || lead_->asking.size() >= asking_max) return;
@@ -208,6 +211,7 @@ void placement_shell::take(const map_order& m) {
   busy_until_ = now() + busy_after_news;
   act_by_map();
   tell_version(false);
+  pins_.settle(known_.map, now());
 }
 
 void placement_shell::act_by_map() {

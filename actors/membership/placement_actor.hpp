@@ -78,11 +78,11 @@ struct cluster_groups {
 };
 /// Administration → placement actor. Answered by `operator_answer`, when it is begun.
 struct operator_request {
-  enum class kind : unsigned char { drain, undo, decommission, move, transfer, rebalance };
+  enum class kind : unsigned char { drain, undo, decommission, move, transfer, unpin, rebalance };
   kind what = kind::drain;
   node_id node;                     ///< of drain, undo, decommission; whence of move
   node_id to;                       ///< of move and transfer
-  shard_id shard;                   ///< of move and transfer
+  shard_id shard;                   ///< of move, transfer and unpin
   bool dry_run = false, force = false;
   std::string reason;               ///< of a forced one
   caf::actor from;

@@ -14,6 +14,21 @@ using namespace placement;
 
 constexpr duration look_patience{3'000};
 constexpr std::size_t looking_max = 64;
+constexpr std::uint16_t pins_since_machine = 5; ///< programs that announce this machine version know pins
+
+bool coordinator_keeps_pins(const cluster_view& seen, const std::vector<membership::member>& members, node_id self) {
+  const auto metadata = std::ranges::find(seen.shards, shard_id{0}, &shard_seen::shard);
+  if (metadata == seen.shards.end() || metadata->leader == self) return true;
+  const auto leader = std::ranges::find(members, metadata->leader, &membership::member::id);
+  return leader == members.end() || leader->facts.machine >= pins_since_machine;
+}
+
+/// Tells the operator how long a transferred leader stays.
+std::string pin_note(shard_id shard, bool pinned, bool all_keep_pins) {
+  if (!pinned) return " The leader of shard 0 runs 0.1.0 and may move it back; repeat this after upgrading all nodes.";
+  const auto note = " It stays there until you run: burrow shard unpin " + std::to_string(shard.value) + ".";
+  return all_keep_pins ? note : note + " The pin is lost if a node that runs 0.1.0 becomes the leader of shard 0.";
+}
 
 } // namespace
 
@@ -87,7 +102,12 @@ void placement_shell::on_request(const operator_request& m) {
       case kind::decommission: out.plan = decommission_plan(seen, m.node); break;
       case kind::move: out.plan = move_plan(seen, m.shard, m.node, m.to); break;
       case kind::transfer: out.plan = transfer_plan(seen, m.shard, m.to); break;
+      case kind::unpin: out.plan = unpin_plan(seen, m.shard); break;
       case kind::rebalance: out.plan = rebalance_plan(seen); break;
+    }
+    if (m.what == kind::transfer && out.plan.allowed()) {
+      const bool all_keep_pins = version_known(known_, members_, o_.self.node) >= pins_since_machine;
+      out.plan.summary += pin_note(m.shard, coordinator_keeps_pins(seen, members_, o_.self.node), all_keep_pins);
     }
     const bool may = out.plan.allowed() || (m.force && out.plan.forceable);
     if (may && !m.dry_run && m.what != kind::rebalance) do_request(m, out, seen);
@@ -100,11 +120,14 @@ void placement_shell::do_request(const operator_request& m, operator_answer out,
   if (out.plan.state) {
     const auto* const node = find(seen.nodes, m.node);
     if (node == nullptr) return self_->send(m.from, std::move(out));
-    const node_order what{o_.cluster, m.node, node->state, *out.plan.state, m.reason};
-    lead_ ? ordered(what) : tell_planner(what);
+    submit(node_order{o_.cluster, m.node, node->state, *out.plan.state, m.reason});
   } else if (m.what == operator_request::kind::move) {
-    const move_order what{o_.cluster, m.shard, m.node, m.to};
-    lead_ ? ordered(what) : tell_planner(what);
+    submit(move_order{o_.cluster, m.shard, m.node, m.to});
+  } else if (m.what == operator_request::kind::unpin || coordinator_keeps_pins(seen, members_, o_.self.node)) {
+    const pin_order what{o_.cluster, m.shard, m.what == operator_request::kind::unpin ? node_id{} : m.to};
+    pins_.add({what, m.from, std::move(out), now()});
+    submit(what);
+    return pins_.settle(known_.map, now());
   } else {
     for (const auto& one : out.plan.steps) {
       const auto* const move = std::get_if<transfer>(&one);

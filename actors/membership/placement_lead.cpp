@@ -4,6 +4,7 @@
 #include "actors/membership/placement_shell.hpp"
 
 #include "cluster/codec/admin_codec.hpp"
+#include "cluster/placement/announced.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -14,7 +15,17 @@ namespace {
 using namespace placement;
 
 constexpr duration write_patience{10'000};
+constexpr std::size_t queued_requests_max = 256;
 constexpr std::string_view both_prefix = "placement/";
+
+/// The steps for a move_order or pin_order; none if it is not valid in this view.
+std::vector<step> requested_steps(const cluster_view& view, const hash128& cluster, const admin_message& request) {
+  if (const auto* const pin = std::get_if<pin_order>(&request); pin != nullptr && pin->cluster == cluster)
+    return pin_steps(view, pin->shard, pin->to);
+  if (const auto* const move = std::get_if<move_order>(&request); move != nullptr && move->cluster == cluster)
+    return move_plan(view, move->shard, move->from, move->to).steps;
+  return {};
+}
 
 } // namespace
 
@@ -47,6 +58,7 @@ void placement_shell::on_results(const shard_results& m) {
     if (done == nullptr || done->problem != errc::ok) writing_->failed = true;
     if (--writing_->left == 0) written();
   }
+  run_queued();
 }
 
 void placement_shell::took(const queue::registry_answer& m) {
@@ -106,8 +118,8 @@ void placement_shell::plan() {
   }
   if (writing_) return;
   if (!lead_->read) return read_shard0();
-  // This node's own entry, should it have moved or been upgraded.
-  auto nodes = lead_->nodes;
+  // Any node may have moved or been upgraded, this one too.
+  auto nodes = with_announced(lead_->nodes, members_);
   for (auto& n : nodes) {
     if (n.node != o_.self.node) continue;
     auto mine = o_.self;
@@ -236,22 +248,30 @@ void placement_shell::admit(join_in& m, const join_request& q) {
 
 // ---- operators -----------------------------------------------------------------------------------------------------
 
-void placement_shell::ordered(const node_order& m) {
-  if (!lead_ || !lead_->read || m.cluster != o_.cluster) return;
-  auto nodes = lead_->nodes;
-  const auto at = std::ranges::find(nodes, m.node, &node_entry::node);
-  if (at == nodes.end() || at->state != m.expected || at->state == node_state::gone) return;
-  at->state = m.wanted;
-  say(at->name + " is to be " + std::string(to_string(m.wanted)) + (m.reason.empty() ? "" : ", forced: " + m.reason));
-  write(lead_->map, std::move(nodes), {}, nullptr);
+void placement_shell::submit(admin_message request) {
+  if (!lead_) return tell_planner(request);
+  if (lead_->queued.size() < queued_requests_max) lead_->queued.push_back(std::move(request));
+  run_queued();
 }
 
-void placement_shell::ordered(const move_order& m) {
-  if (!lead_ || !lead_->read || m.cluster != o_.cluster) return;
-  auto wanted = move_plan(view(), m.shard, m.from, m.to);
-  if (!wanted.allowed()) return;
-  auto next = applied(lead_->map, lead_->nodes, wanted.steps);
-  write(std::move(next.map), std::move(next.nodes), std::move(wanted.steps), nullptr);
+/// Only one write to shard 0 runs at a time, and each request is checked against the result of the one before.
+void placement_shell::run_queued() {
+  while (lead_ && lead_->read && !writing_ && !lead_->queued.empty()) {
+    const auto request = std::move(lead_->queued.front());
+    lead_->queued.pop_front();
+    if (const auto* const m = std::get_if<node_order>(&request); m != nullptr && m->cluster == o_.cluster) {
+      auto nodes = lead_->nodes;
+      const auto at = std::ranges::find(nodes, m->node, &node_entry::node);
+      if (at == nodes.end() || at->state != m->expected || at->state == node_state::gone) continue;
+      at->state = m->wanted;
+      say(at->name + " is to be " + std::string(to_string(m->wanted)) +
+          (m->reason.empty() ? "" : ", forced: " + m->reason));
+      write(lead_->map, std::move(nodes), {}, nullptr);
+    } else if (auto steps = requested_steps(view(), o_.cluster, request); !steps.empty()) {
+      auto next = applied(lead_->map, lead_->nodes, steps);
+      write(std::move(next.map), std::move(next.nodes), std::move(steps), nullptr);
+    }
+  }
 }
 
 } // namespace burrow

@@ -2,6 +2,7 @@
 // where shard 0 leads.
 #pragma once
 
+#include "actors/membership/pin_requests.hpp"
 #include "actors/membership/placement_actor.hpp"
 #include "cluster/placement/orders.hpp"
 
@@ -27,6 +28,7 @@ struct placement_leading {
   placement::report_book reports;
   std::vector<placement::transfer_seen> transfers;
   std::vector<std::pair<node_id, std::uint64_t>> asking; ///< for a view, before there is one; requests' numbers
+  std::deque<placement::admin_message> queued; ///< operators' requests that wait for a read or write of shard 0
 
   /// Asked again while there is none, it is answered once.
   void ask(node_id who, std::uint64_t number) {
@@ -161,8 +163,9 @@ private:
   void publish_to(node_id node);
   void order(const std::vector<placement::step>& steps);
   void admit(join_in& m, const placement::join_request& q);
-  void ordered(const placement::node_order& m);
-  void ordered(const placement::move_order& m);
+  /// Takes a node_order, move_order or pin_order. A node that does not lead shard 0 sends it to the one that does.
+  void submit(placement::admin_message request);
+  void run_queued();
   void answer_asking();
   [[nodiscard]] placement::cluster_view view() const;
 
@@ -179,6 +182,7 @@ private:
   std::optional<placement_leading> lead_;
   std::optional<placement_writing> writing_;
   placement_view_requests looking_;
+  pin_requests pins_;
   std::deque<cluster_event> events_;
   placement::step_lines step_lines_;
   caf::actor handing_over_to_; ///< who waits until nothing is led here

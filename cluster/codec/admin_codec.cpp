@@ -69,6 +69,7 @@ void write(proto::placed_map& out, const shard_map& in) {
       shard.add_newcomers(c.instead_of.value);
     }
     for (const auto n : p.leaders) shard.add_leaders(number(n));
+    shard.set_pinned(p.pinned);
   }
 }
 
@@ -118,6 +119,7 @@ struct writer {
   void operator()(const groups_request& in) const { write_order(*out.mutable_groups_request(), in); }
   void operator()(const groups_reply& in) const { write_order(*out.mutable_groups_reply(), in); }
   void operator()(const move_order& in) const { write_order(*out.mutable_move(), in); }
+  void operator()(const pin_order& in) const { write_order(*out.mutable_pin(), in); }
 };
 
 // ---- reading ----------------------------------------------------------------------------------------------------
@@ -165,6 +167,7 @@ result<shard_place> read(const proto::placed_shard& in, const proto::placed_map&
     out.newcomers.push_back({{{in.newcomers(i)}, node(in.newcomers(i + 1))}, {in.newcomers(i + 2)}});
   }
   for (const auto at : in.leaders()) out.leaders.push_back(node(at));
+  out.pinned = in.pinned();
   return out;
 }
 
@@ -322,6 +325,7 @@ result<admin_message> decode_admin(std::string_view bytes) {
   case proto::admin_envelope::kGroupsRequest: return read_order(m.groups_request());
   case proto::admin_envelope::kGroupsReply: return read_order(m.groups_reply());
   case proto::admin_envelope::kMove: return read_order(m.move());
+  case proto::admin_envelope::kPin: return read_order(m.pin());
   case proto::admin_envelope::WHAT_NOT_SET: break;
   }
   return bad("an admin message of an unknown kind");

@@ -140,6 +140,12 @@ void write_order(proto::move_order& out, const move_order& in) {
   out.set_to(in.to.value);
 }
 
+void write_order(proto::pin_order& out, const pin_order& in) {
+  write(*out.mutable_cluster(), in.cluster);
+  out.set_shard(in.shard.value);
+  out.set_to(in.to.value);
+}
+
 result<admin_message> read_order(const proto::groups_request& in) {
   if (!in.has_cluster()) return bad_order("a question of no cluster");
   return admin_message{groups_request{read(in.cluster()), in.number()}};
@@ -156,6 +162,11 @@ result<admin_message> read_order(const proto::move_order& in) {
     return bad_order("a move of nothing");
   const shard_id shard{static_cast<std::uint16_t>(in.shard())};
   return admin_message{move_order{read(in.cluster()), shard, {in.from()}, {in.to()}}};
+}
+
+result<admin_message> read_order(const proto::pin_order& in) {
+  if (!in.has_cluster() || in.shard() > limits::shards_max) return bad_order("a pin without a valid cluster or shard");
+  return admin_message{pin_order{read(in.cluster()), {static_cast<std::uint16_t>(in.shard())}, {in.to()}}};
 }
 
 } // namespace burrow::codec

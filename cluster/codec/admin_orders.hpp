@@ -12,11 +12,13 @@ void write_order(proto::group_order& out, const placement::group_order& in);
 void write_order(proto::groups_request& out, const placement::groups_request& in);
 void write_order(proto::groups_reply& out, const placement::groups_reply& in);
 void write_order(proto::move_order& out, const placement::move_order& in);
+void write_order(proto::pin_order& out, const placement::pin_order& in);
 /// Errors: malformed, too_large.
 [[nodiscard]] result<placement::admin_message> read_order(const proto::report_order& in);
 [[nodiscard]] result<placement::admin_message> read_order(const proto::group_order& in);
 [[nodiscard]] result<placement::admin_message> read_order(const proto::groups_request& in);
 [[nodiscard]] result<placement::admin_message> read_order(const proto::groups_reply& in);
 [[nodiscard]] result<placement::admin_message> read_order(const proto::move_order& in);
+[[nodiscard]] result<placement::admin_message> read_order(const proto::pin_order& in);
 
 } // namespace burrow::codec

@@ -113,8 +113,7 @@ struct node_order {
   std::string reason; ///< of a forced one, for the audit log
   bool operator==(const node_order&) const = default;
 };
-using admin_message =
-  std::variant<join_request, join_answer, map_order, node_order, report_order, group_order, groups_request,
-               groups_reply, move_order>;
+using admin_message = std::variant<join_request, join_answer, map_order, node_order, report_order, group_order,
+                                   groups_request, groups_reply, move_order, pin_order>;
 
 } // namespace burrow::placement

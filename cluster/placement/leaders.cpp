@@ -28,6 +28,7 @@ class choosing {
 
  private:
   std::vector<node_id> candidates(std::size_t n) const {
+    if (seen_.place(n).pinned) return {seen_.place(n).pinned_to()};
     std::vector<node_id> all, stay;
     for (const auto& v : seen_.place(n).voters) {
       all.push_back(v.node);

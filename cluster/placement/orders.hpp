@@ -46,6 +46,14 @@ struct move_order {
   bool operator==(const move_order&) const = default;
 };
 
+/// To the leader of shard 0: transfer a shard's leadership to this node and keep it there. 0.1.0 ignores it.
+struct pin_order {
+  hash128 cluster;
+  shard_id shard;
+  node_id to; ///< 0: remove the pin
+  bool operator==(const pin_order&) const = default;
+};
+
 /// The report with times as the receiver's clock would have shown them.
 [[nodiscard]] report_order as_of(report_order report, instant now);
 

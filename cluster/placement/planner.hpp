@@ -42,6 +42,12 @@ struct set_leaders {
   std::vector<node_id> order;
   bool operator==(const set_leaders&) const = default;
 };
+/// Makes a voter's node the preferred leader for as long as it is a voter. Node 0 removes the pin.
+struct pin_leader {
+  shard_id shard;
+  node_id node;
+  bool operator==(const pin_leader&) const = default;
+};
 /// An emptied node that was to leave.
 struct mark_gone {
   node_id node;
@@ -64,7 +70,8 @@ struct transfer {
   bool operator==(const transfer&) const = default;
 };
 
-using step = std::variant<add_learner, drop_learner, note_voters, set_leaders, mark_gone, change_members, transfer>;
+using step =
+    std::variant<add_learner, drop_learner, note_voters, set_leaders, pin_leader, mark_gone, change_members, transfer>;
 
 /// The same view gives the same steps; a cluster that is as it should be gives none. Shard 0 comes first.
 [[nodiscard]] std::vector<step> plan(const cluster_view& view);

@@ -223,14 +223,32 @@ request_plan transfer_plan(const cluster_view& view, shard_id shard, node_id to)
   if (!seen.takes(to)) return refused(name_of(view, to) + " leads nothing: it is down, draining or leaving");
   if (!seen.ready(shard.value, *at)) return refused(name_of(view, to) + " has not caught up with " + name);
   request_plan out;
-  auto order = seen.place(shard.value).leaders;
-  const auto preferred = std::find(order.begin(), order.end(), to);
-  if (preferred != order.end()) std::rotate(order.begin(), preferred, preferred + 1);
-  if (order != seen.place(shard.value).leaders) out.steps.push_back(set_leaders{shard, order});
+  if (seen.place(shard.value).pinned_to() != to) out.steps.push_back(pin_leader{shard, to});
   out.steps.push_back(transfer{shard, r->leader, to});
   out.leaders = {{shard, r->leader, to, 0}};
   out.summary = name + " is handed from " + name_of(view, r->leader) + " to " + name_of(view, to) + ".";
   return out;
+}
+
+request_plan unpin_plan(const cluster_view& view, shard_id shard) {
+  if (shard.value >= view.map.shards.size()) return refused("no such shard");
+  const auto name = "shard " + std::to_string(shard.value);
+  const auto& place = view.map.shards[shard.value];
+  if (!place.pinned) return refused("the leader of " + name + " is not pinned");
+  request_plan out;
+  out.steps.push_back(pin_leader{shard, {}});
+  out.summary = name + " is unpinned from " + name_of(view, place.pinned_to()) + "; balancing may move its leader.";
+  return out;
+}
+
+std::vector<step> pin_steps(const cluster_view& view, shard_id shard, node_id to) {
+  if (shard.value >= view.map.shards.size()) return {};
+  if (to.value == 0) return unpin_plan(view, shard).steps;
+  const auto& place = view.map.shards[shard.value];
+  if (std::ranges::find(place.leaders, to) == place.leaders.end()) return {};
+  if (auto whole = transfer_plan(view, shard, to); whole.allowed()) return std::move(whole.steps);
+  if (place.pinned_to() == to) return {};
+  return {pin_leader{shard, to}};
 }
 
 request_plan rebalance_plan(const cluster_view& view) {

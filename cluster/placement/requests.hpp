@@ -32,7 +32,11 @@ struct request_plan {
 [[nodiscard]] request_plan undo_plan(const cluster_view& view, node_id node);
 [[nodiscard]] request_plan decommission_plan(const cluster_view& view, node_id node);
 [[nodiscard]] request_plan move_plan(const cluster_view& view, shard_id shard, node_id from, node_id to);
+/// Transfers the leadership and pins it to that node.
 [[nodiscard]] request_plan transfer_plan(const cluster_view& view, shard_id shard, node_id to);
+[[nodiscard]] request_plan unpin_plan(const cluster_view& view, shard_id shard);
+/// The steps for a pin_order, which may arrive late or twice. If no transfer is possible now, a later plan makes it.
+[[nodiscard]] std::vector<step> pin_steps(const cluster_view& view, shard_id shard, node_id to);
 /// What the planner would do from here, replicas and leaders, if nothing else happened.
 [[nodiscard]] request_plan rebalance_plan(const cluster_view& view);
 

@@ -34,6 +34,9 @@ struct shard_place {
   config_mark noted;                ///< what is reported from before that is old
   std::vector<newcomer> newcomers;  ///< wanted as learners
   std::vector<node_id> leaders;     ///< the voters' nodes, the preferred leader first
+  bool pinned = false;              ///< an operator chose the preferred leader, so balancing does not change it
+  /// The node that the leadership is pinned to, or 0.
+  [[nodiscard]] node_id pinned_to() const { return pinned ? leaders.front() : node_id{}; }
   bool operator==(const shard_place&) const = default;
 };
 

@@ -45,9 +45,16 @@ struct applying {
     for (const auto& v : p.voters) {
       if (std::find(order.begin(), order.end(), v.node) == order.end()) order.push_back(v.node);
     }
+    p.pinned = p.pinned && order.front() == p.leaders.front();
     p.leaders = std::move(order);
   }
   void operator()(const set_leaders& s) const { place(s.shard).leaders = s.order; }
+  void operator()(const pin_leader& s) const {
+    auto& p = place(s.shard);
+    const auto chosen = std::ranges::find(p.leaders, s.node);
+    p.pinned = chosen != p.leaders.end();
+    if (p.pinned) std::rotate(p.leaders.begin(), chosen, chosen + 1);
+  }
   void operator()(const mark_gone& s) const {
     for (auto& e : nodes) {
       if (e.node == s.node) e.state = node_state::gone;
@@ -79,6 +86,9 @@ struct telling {
   std::string operator()(const drop_learner& s) const { return "no copy to " + name(s.who.node) + " any more"; }
   std::string operator()(const note_voters& s) const { return "voters are " + list(s.voters); }
   std::string operator()(const set_leaders& s) const { return "preferred leaders " + list(s.order); }
+  std::string operator()(const pin_leader& s) const {
+    return s.node.value == 0 ? "leader unpinned" : "leader pinned to " + name(s.node);
+  }
   std::string operator()(const mark_gone& s) const { return name(s.node) + " is empty and gone"; }
   std::string operator()(const change_members& s) const {
     return "voters to be " + list(s.voters) + (s.learners.empty() ? "" : ", learners " + list(s.learners));

@@ -236,6 +236,7 @@ class arranging {
     // The highest shard that `from` does not lead, so that shard 0 stays and as few leaders as possible move.
     for (std::size_t n = targets_.size(); n-- > 0;) {
       if (!targets_[n].grown || !is_free(n, to)) continue;
+      if (seen_.place(n).pinned_to() == from) continue;
       for (auto& s : targets_[n].slots) {
         if (s.to != from || !movable(s)) continue;
         if (spread_with(nodes_of(n, &s), to) < seen_.spread(nodes_of(n))) continue;

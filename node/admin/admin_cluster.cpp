@@ -45,6 +45,7 @@ json shard_json(const cluster_view& view, std::size_t i) {
   const auto seen = std::ranges::find(view.shards, shard_id{static_cast<std::uint16_t>(i)}, &shard_seen::shard);
   const bool led = seen != view.shards.end();
   out["leader"] = led ? json(name_of(view.nodes, seen->leader)) : json();
+  out["pinned"] = place.pinned ? json(name_of(view.nodes, place.pinned_to())) : json();
   out["term"] = led ? json(seen->term.value) : json();
   out["voters"] = json::array();
   for (const auto& v : led ? seen->config.voters : place.voters) out["voters"].push_back(name_of(view.nodes, v.node));
@@ -208,12 +209,12 @@ http_response admin_api::order(const job& what) {
     return body.contains(key) && body[key].is_string() ? body[key].get<std::string>() : std::string{};
   };
   using kind = operator_request::kind;
-  static const std::map<std::string, kind> actions{{"drain", kind::drain}, {"undo", kind::undo},
-                                                   {"decommission", kind::decommission}, {"move", kind::move},
-                                                   {"transfer", kind::transfer}, {"rebalance", kind::rebalance}};
+  static const std::map<std::string, kind> actions{
+      {"drain", kind::drain},       {"undo", kind::undo},   {"decommission", kind::decommission}, {"move", kind::move},
+      {"transfer", kind::transfer}, {"unpin", kind::unpin}, {"rebalance", kind::rebalance}};
   const auto action = actions.find(text("action"));
   if (action == actions.end())
-    return bad("\"action\" is one of drain, undo, decommission, move, transfer, rebalance.");
+    return bad("\"action\" is one of drain, undo, decommission, move, transfer, unpin, rebalance.");
   if (!facts_.placement)
     return trouble(what, problem_type::no_cluster, "This node runs alone: there is nowhere to move anything to.");
   const auto seen = picture();
@@ -229,12 +230,12 @@ http_response admin_api::order(const job& what) {
     *to = node->node;
   }
   if (of_node && ask.node.value == 0) return bad("\"node\" names no node.");
-  if (ask.what == kind::move || ask.what == kind::transfer) {
+  if (ask.what == kind::move || ask.what == kind::transfer || ask.what == kind::unpin) {
     if (!body.contains("shard") || !body["shard"].is_number_unsigned() ||
         body["shard"].get<std::uint64_t>() >= seen->view.map.shards.size())
       return bad("\"shard\" is no shard of this cluster.");
     ask.shard = {body["shard"].get<std::uint16_t>()};
-    if (ask.to.value == 0 || (ask.what == kind::move && ask.node.value == 0))
+    if ((ask.what != kind::unpin && ask.to.value == 0) || (ask.what == kind::move && ask.node.value == 0))
       return bad("\"from\" and \"to\" name nodes.");
   }
   for (const auto& [key, to] : {std::pair{"dry_run", &ask.dry_run}, std::pair{"force", &ask.force}}) {

@@ -1,4 +1,4 @@
-// `burrow node drain|decommission|leave, shard transfer-leader|move, rebalance`: changes to a cluster. Every one shows
+// `burrow node drain|decommission|leave, shard transfer-leader|unpin|move, rebalance`: changes to a cluster. Each shows
 // its plan first, and is refused where it would lower safety. The work is the cluster's: these commands only watch.
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
@@ -222,14 +222,18 @@ int shard_order(const cli_context& context, cli_json what) {
   if (!shard || *shard > 1024)
     return cli_error(exit_usage, fmt::format("a shard is a number, not \"{}\"", one_line(context.words[0], 40)));
   what["shard"] = *shard;
-  what["to"] = context.option("to");
-  if (what["to"].get<std::string>().empty()) return cli_error(exit_usage, "--to NODE is missing");
+  if (what["action"] != "unpin") {
+    if (context.option("to").empty()) return cli_error(exit_usage, "--to NODE is missing");
+    what["to"] = context.option("to");
+  }
   if (const auto ended = carry_out(context, *client, std::move(what))) return *ended;
   if (!context.quiet) fmt::print(stderr, "begun; watch with: burrow shards {}\n", *shard);
   return exit_done;
 }
 
 int transfer_leader(const cli_context& context) { return shard_order(context, {{"action", "transfer"}}); }
+
+int unpin_leader(const cli_context& context) { return shard_order(context, {{"action", "unpin"}}); }
 
 int shard_move(const cli_context& context) {
   if (context.option("from").empty()) return cli_error(exit_usage, "--from NODE is missing");
@@ -249,28 +253,62 @@ int rebalance(const cli_context& context) {
 
 std::vector<cli_command> change_commands() {
   return {
-    {"node drain", "burrow node drain NODE [--undo] [--check] [--dry-run] [--force REASON]",
-     "Moves all leaders off a node, as before a restart; can be undone.",
-     "  burrow node drain n2\n  burrow node drain n2 --undo\n", {"undo", "check", "dry-run", "force="}, 1, 1,
-     node_drain},
-    {"node decommission", "burrow node decommission NODE [--dry-run] [--no-wait] [--force REASON]",
-     "Moves everything off a node for good.",
-     "  burrow node decommission n2 --dry-run\n  burrow node decommission n2 --yes --timeout 600\n",
-     {"dry-run", "no-wait", "force="}, 1, 1, node_decommission},
-    {"node leave", "burrow node leave [NODE] [--dry-run] [--wait SECONDS] [--force REASON]",
-     "Empties the asked node, takes it out of the cluster for good, and ends it; may be repeated.",
-     "  burrow node leave --dry-run\n  burrow node leave n2 --endpoint http://127.0.0.1:8181 --yes\n",
-     {"dry-run", "wait=", "force="}, 0, 1, node_leave},
-    {"shard transfer-leader", "burrow shard transfer-leader SHARD --to NODE [--dry-run]",
-     "Hands the leadership of a shard to another of its nodes.",
-     "  burrow shard transfer-leader 7 --to n2\n  burrow shard transfer-leader 7 --to n2 --dry-run\n",
-     {"to=", "dry-run"}, 1, 1, transfer_leader},
-    {"shard move", "burrow shard move SHARD --from NODE --to NODE [--dry-run]",
-     "Moves a replica from one node to another of the same zone.",
-     "  burrow shard move 7 --from n2 --to n5\n  burrow shard move 7 --from n2 --to n5 --dry-run\n",
-     {"from=", "to=", "dry-run"}, 1, 1, shard_move},
-    {"rebalance", "burrow rebalance [--dry-run]", "Shows what the planner would move; it does so by itself.",
-     "  burrow rebalance --dry-run\n  burrow rebalance --dry-run --output json\n", {"dry-run"}, 0, 0, rebalance},
+      {"node drain",
+       "burrow node drain NODE [--undo] [--check] [--dry-run] [--force REASON]",
+       "Moves all leaders off a node, as before a restart; can be undone.",
+       "  burrow node drain n2\n  burrow node drain n2 --undo\n",
+       {"undo", "check", "dry-run", "force="},
+       1,
+       1,
+       node_drain},
+      {"node decommission",
+       "burrow node decommission NODE [--dry-run] [--no-wait] [--force REASON]",
+       "Moves everything off a node for good.",
+       "  burrow node decommission n2 --dry-run\n  burrow node decommission n2 --yes --timeout 600\n",
+       {"dry-run", "no-wait", "force="},
+       1,
+       1,
+       node_decommission},
+      {"node leave",
+       "burrow node leave [NODE] [--dry-run] [--wait SECONDS] [--force REASON]",
+       "Empties the asked node, takes it out of the cluster for good, and ends it; may be repeated.",
+       "  burrow node leave --dry-run\n  burrow node leave n2 --endpoint http://127.0.0.1:8181 --yes\n",
+       {"dry-run", "wait=", "force="},
+       0,
+       1,
+       node_leave},
+      {"shard transfer-leader",
+       "burrow shard transfer-leader SHARD --to NODE [--dry-run]",
+       "Move a shard's leader to another of its voters and pin it there.",
+       "  burrow shard transfer-leader 7 --to n2\n  burrow shard transfer-leader 7 --to n2 --dry-run\n",
+       {"to=", "dry-run"},
+       1,
+       1,
+       transfer_leader},
+      {"shard unpin",
+       "burrow shard unpin SHARD [--dry-run]",
+       "Let the cluster choose a shard's leader again.",
+       "  burrow shard unpin 7\n  burrow shard unpin 7 --dry-run\n",
+       {"dry-run"},
+       1,
+       1,
+       unpin_leader},
+      {"shard move",
+       "burrow shard move SHARD --from NODE --to NODE [--dry-run]",
+       "Moves a replica from one node to another of the same zone.",
+       "  burrow shard move 7 --from n2 --to n5\n  burrow shard move 7 --from n2 --to n5 --dry-run\n",
+       {"from=", "to=", "dry-run"},
+       1,
+       1,
+       shard_move},
+      {"rebalance",
+       "burrow rebalance [--dry-run]",
+       "Shows what the planner would move; it does so by itself.",
+       "  burrow rebalance --dry-run\n  burrow rebalance --dry-run --output json\n",
+       {"dry-run"},
+       0,
+       0,
+       rebalance},
   };
 }
 

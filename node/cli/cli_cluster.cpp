@@ -81,8 +81,10 @@ int shards(const cli_context& context) {
       std::string coming;
       for (const auto& n : s.value("newcomers", cli_json::array()))
         coming += (coming.empty() ? "" : " ") + (n.is_string() ? n.get<std::string>() : "-");
+      const auto pinned = text_of(s, "pinned");
       rows.push_back({number_of(s, "shard"), text_of(s, "leader"), replicas_of(s), coming.empty() ? "-" : coming,
-                      number_of(s, "term"), size_of(s), text_of(s, "state")});
+                      number_of(s, "term"), size_of(s),
+                      text_of(s, "state") + (pinned == "-" ? "" : ", pinned to " + pinned)});
     }
     if (rows.empty() && !context.quiet) fmt::print(stderr, "none\n");
     else fmt::print("{}", table_text({"SHARD", "LEADER", "REPLICAS (lag)", "COMING", "TERM", "SIZE", "STATE"}, rows,

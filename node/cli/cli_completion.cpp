@@ -137,7 +137,8 @@ candidates words_for(const cli_command& command, const cli_context& context, con
     return context.words.empty() ? queues_like(context, begin) : candidates{};
   if (name.starts_with("context ") && name != "context add") return values_of(name, context, "context");
   if (name.starts_with("node ")) return listed(context, "members", "node");
-  const bool of_shard = name == "shards" || name == "shard move" || name == "shard transfer-leader";
+  const bool of_shard =
+      name == "shards" || name == "shard move" || name == "shard transfer-leader" || name == "shard unpin";
   if (of_shard) return listed(context, "shards", "shard");
   if (name == "completion") return {"bash", "zsh", "fish"};
   if (name == "queue list" || name == "tenant usage") {

@@ -52,6 +52,7 @@ TEST_CASE("reports, orders and pictures survive the wire") {
   CHECK(there_and_back(answer) == answer);
   const move_order wanted{{1, 2}, {7}, {11}, {12}};
   CHECK(there_and_back(wanted) == wanted);
+  for (const auto& pin : {pin_order{{1, 2}, {7}, {12}}, pin_order{{1, 2}, {0}, {0}}}) CHECK(there_and_back(pin) == pin);
 }
 
 TEST_CASE("what does not agree with itself is refused") {
@@ -69,4 +70,5 @@ TEST_CASE("what does not agree with itself is refused") {
   CHECK(refused_order(group_order{{1, 2}, change_members{{7}, {11}, {{one}, {}, {}}, {one, one}, {}}}) ==
         errc::malformed);
   CHECK(refused_order(move_order{{1, 2}, {7}, {0}, {12}}) == errc::malformed);
+  CHECK(refused_order(pin_order{{1, 2}, {0xFFFF}, {12}}) == errc::malformed);
 }

@@ -1,0 +1,126 @@
+#!/usr/bin/env python3
+"""`burrow shard transfer-leader` pins a leader, and `burrow shard unpin` releases it.
+
+usage: pinned_leader_test.py [--full]     prints `N passed, N failed`
+       --full adds a drain and, if BURROW_RELEASED_BINARY names the program of 0.1.0, a mixed cluster"""
+import os
+import subprocess
+import sys
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
+from burrow_cluster import Cluster  # noqa: E402
+from burrow_node import BINARY, Checks, Client  # noqa: E402
+
+checks = Checks()
+PATIENCE = 90
+SHARDS = ('--shards', '5')
+
+
+def check_equal(name, got, wanted):
+    checks.check(name, got == wanted, f'{got!r}, not {wanted!r}')
+
+
+def burrow(m, *words):
+    return subprocess.run([BINARY, *words, '--endpoint', f'http://127.0.0.1:{m.admin}'], capture_output=True, text=True,
+                          timeout=PATIENCE, stdin=subprocess.DEVNULL, check=False)
+
+
+def shards(c, field):
+    """That field of every shard, once every shard has a leader."""
+    def known():
+        page = c[1].ask('/admin/v1/shards')
+        return page and page['complete'] and all(s['leader'] for s in page['shards']) and page['shards']
+    return [s.get(field) for s in c.wait(known, PATIENCE, 'a leader of every shard')]
+
+
+def plan(m, **request):
+    response = Client(m.admin).call('POST', '/admin/v1/cluster', {**request, 'dry_run': True})
+    return response.json() if response.status == 200 else {}
+
+
+def await_rest(c):
+    """Returns the leaders once the planner wants to move none of them."""
+    c.wait(lambda: all(m.ready() for m in c.members), PATIENCE, 'all nodes to be ready')
+    c.wait(lambda: shards(c, 'leader') and plan(c[1], action='rebalance').get('leaders') == [], PATIENCE,
+           'the leaders to come to rest')
+    return shards(c, 'leader')
+
+
+def transfer(c, asked, shard, to):
+    c.wait(lambda: plan(asked, action='transfer', shard=shard, to=to).get('allowed'), PATIENCE, f'{to} to catch up')
+    done = burrow(asked, 'shard', 'transfer-leader', str(shard), '--to', to)
+    check_equal(f'{asked.name} transfers shard {shard} to {to}', done.returncode, 0)
+    c.wait(lambda: shards(c, 'leader')[shard] == to, PATIENCE, f'{to} to lead shard {shard}')
+    return done.stdout
+
+
+def pins(full):
+    with Cluster(3, SHARDS) as c:
+        c.form()
+        leaders = await_rest(c)
+        to = next(m.name for m in c.members if m.name != leaders[0])
+        # More than its share, and last of all shard 0, whose leader coordinates placement.
+        pinned = [n for n in range(5, -1, -1) if leaders[n] != to]
+        for i, shard in enumerate(pinned):
+            output = transfer(c, c[i % 3], shard, to)
+        checks.check('the plan says how to undo it', 'burrow shard unpin 0' in output and '0.1.0' not in output, output)
+
+        def check_pinned(what):
+            now = await_rest(c)
+            check_equal(what, [now[n] for n in pinned], [to] * len(pinned))
+        check_pinned('the leaders stay under a new coordinator')
+        check_equal('the API shows the pins', shards(c, 'pinned'), [to if n in pinned else None for n in range(6)])
+        checks.check('the CLI shows the pin', f'pinned to {to}' in burrow(c[0], 'shards', '0').stdout)
+
+        for m in c.members:
+            m.kill()
+        c.form()
+        check_pinned('the pins survive kill -9 of all nodes')
+        if full:
+            check_equal('a pinned node is drained', burrow(c[0], 'node', 'drain', to, '--timeout', '60').returncode, 0)
+            checks.check('it leads nothing', to not in shards(c, 'leader'))
+            burrow(c[0], 'node', 'drain', to, '--undo').check_returncode()
+            c.wait(lambda: all(shards(c, 'leader')[n] == to for n in pinned), PATIENCE, 'the leaders to return')
+
+        check_equal('unpin', [burrow(c[n % 3], 'shard', 'unpin', str(n)).returncode for n in pinned], [0] * len(pinned))
+        again = burrow(c[0], 'shard', 'unpin', '0')
+        checks.check('unpin without a pin is refused', again.returncode == 5 and 'not pinned' in again.stderr,
+                     again.stderr)
+        check_equal('unpin of no shard is refused', burrow(c[0], 'shard', 'unpin', '99').returncode, 2)
+        check_equal('the leaders spread again', sorted(await_rest(c)), ['n1', 'n1', 'n2', 'n2', 'n3', 'n3'])
+
+
+def mixed(released):
+    """An upgrade that has not reached n3 yet."""
+    with Cluster(3, SHARDS) as c:
+        for m in c.members:
+            m.program = released
+        c.form()
+        await_rest(c)
+        for m in c.members[:2]:
+            m.kill()
+            m.program = BINARY
+            m.start()
+        leaders = await_rest(c)
+        checks.check('mixed: a new node coordinates', leaders[0] != 'n3', leaders)
+        shard = next(n for n in range(5, 0, -1) if leaders[n] != 'n3')
+        output = transfer(c, c[1], shard, 'n3')
+        checks.check('mixed: the plan warns that the pin can be lost', 'The pin is lost if' in output, output)
+        check_equal('mixed: the leader stays on the old node', await_rest(c)[shard], 'n3')
+        checks.check('mixed: the old node reads the map', c[2].ask('/admin/v1/shards')['complete'])
+        transfer(c, c[1], 0, 'n3')
+        output = transfer(c, c[0], shard, 'n1')
+        checks.check('mixed: the plan warns of an old coordinator', 'may move it back' in output, output)
+
+
+def main():
+    full = '--full' in sys.argv
+    pins(full)
+    if full and os.environ.get('BURROW_RELEASED_BINARY'):
+        mixed(os.environ['BURROW_RELEASED_BINARY'])
+    return checks.finish()
+
+
+if __name__ == '__main__':
+    sys.exit(main())
