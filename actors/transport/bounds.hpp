@@ -31,6 +31,9 @@ inline constexpr duration dial_time_max = 2s;
 inline constexpr duration redial_min = 50ms, redial_max = 1s;
 inline constexpr duration higher_dials_after = 100ms;     ///< the node of the lower id dials first
 inline constexpr duration steady_after = 1s;              ///< a stream that lived so long starts the delays anew
+inline constexpr duration lookup_poll_every = 5ms;        ///< of a dial that waits for the first lookup of its name
+inline constexpr duration search_every = 1s;              ///< seeds are probed while a known peer is not connected
+inline constexpr std::size_t seed_addresses_max = 128;
 inline constexpr duration sweep_every = 250ms, log_every = 5s, reload_every = 10s;
 
 static_assert(frame_bytes_max < fast_waiting_max);

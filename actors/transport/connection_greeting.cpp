@@ -15,8 +15,6 @@
 namespace burrow::transport {
 namespace {
 
-using resolver = net::ip::basic_resolver<net::ip::tcp, io_executor>;
-
 std::string frame_of(std::string_view payload, frame_kind kind) {
   std::string out;
   append_header(out, payload.size(), static_cast<std::uint8_t>(kind), {});
@@ -24,18 +22,15 @@ std::string frame_of(std::string_view payload, frame_kind kind) {
   return out;
 }
 
-/// `host`: an address or a name.
-task<error_code> connect_to(tcp_socket& socket, const std::string& host, std::uint16_t port) {
-  error_code ec;
-  resolver::results_type found;
-  if (const auto numeric = net::ip::make_address(host, ec); !ec) {
-    found = resolver::results_type::create(net::ip::tcp::endpoint{numeric, port}, host, "");
-  } else {
-    resolver names(socket.get_executor());
-    found = co_await names.async_resolve(host, std::to_string(port), net::redirect_error(use, ec));
+/// Waits for the first lookup of the name, if there was none yet. The connection's deadline bounds the wait.
+task<void> await_lookup(core& home, const connection& one) {
+  steady_timer pause(home.io());
+  while (!one.closed()) {
+    if (!home.locator().lookup(one.address()).pending()) break;
+    error_code ec;
+    pause.expires_after(bounds::lookup_poll_every);
+    co_await pause.async_wait(net::redirect_error(use, ec));
   }
-  if (!ec || !found.empty()) co_await net::async_connect(socket, found, net::redirect_error(use, ec));
-  co_return ec;
 }
 
 /// `tls`: if there is, the other side has a certificate, which must be for its name.
@@ -75,11 +70,14 @@ task<void> connection::answer_call() {
 
 task<void> connection::call() {
   address_ = host_;
-  auto ec = co_await connect_to(socket_, host_, port_);
-  if (closed_) {
-    socket_.close(ec); // one that was closed while the name was looked up is opened again by async_connect
-    co_return;
-  }
+  co_await await_lookup(home_, *this);
+  if (closed_) co_return;
+  const auto found = home_.locator().lookup(host_);
+  if (!found.failure.empty()) co_return close(found.failure);
+  const auto endpoints = home_.locator().dial_order(found, port_);
+  error_code ec;
+  co_await net::async_connect(socket_, endpoints, net::redirect_error(use, ec));
+  if (closed_) co_return;
   if (ec) co_return close(ec.message());
   tune_socket(socket_.native_handle());
   if (!co_await secure()) co_return;
@@ -104,6 +102,7 @@ task<void> connection::call() {
 task<void> connection::serve() {
   if (closed_) co_return;
   if (stream_ == stream_kind::join) {
+    if (dialed_ && !done_) co_return home_.locator().identified(*this); // a probe has no question
     parser_.allow(bounds::join_bytes_max);
     if (dialed_) co_await put_question();
     else co_await take_question();

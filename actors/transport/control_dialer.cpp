@@ -1,11 +1,13 @@
 #include "actors/transport/control_dialer.hpp"
 
 #include "actors/common/shell.hpp"
+#include "actors/transport/host_cache.hpp"
 
 #include <caf/all.hpp>
 #include <caf/io/all.hpp>
 #include <caf/openssl/all.hpp>
 
+#include <algorithm>
 #include <cerrno>
 #include <fcntl.h>
 #include <memory>
@@ -20,11 +22,11 @@ namespace {
 
 constexpr int reach_ms = 500;
 
-/// Whether a connection to one of the host's addresses opens in time.
+/// Whether a connection to this numeric address opens in time.
 bool is_reachable(const std::string& host, std::uint16_t port) {
   addrinfo wanted{};
   wanted.ai_socktype = SOCK_STREAM;
-  wanted.ai_flags = AI_NUMERICSERV;
+  wanted.ai_flags = AI_NUMERICSERV | AI_NUMERICHOST;
   addrinfo* found = nullptr;
   if (getaddrinfo(host.c_str(), std::to_string(port).c_str(), &wanted, &found) != 0) return false;
   const std::unique_ptr<addrinfo, decltype(&freeaddrinfo)> all(found, freeaddrinfo);
@@ -63,13 +65,17 @@ private:
     const auto answer = [this, m](caf::actor handle) {
       self_->send(m.from, control_dialled{m.peer, m.attempt, std::move(handle)});
     };
-    if (!is_reachable(m.host, m.port)) return answer({});
+    // CAF gets a numeric address: it would block on a name, and cache the connection under it.
+    const auto addresses = hosts_.lookup(m.host).addresses;
+    const auto address = std::ranges::find_if(addresses, [&](const auto& one) { return is_reachable(one, m.port); });
+    if (address == addresses.end()) return answer({});
     const auto& system = self_->system();
     auto& mutable_system = const_cast<caf::actor_system&>(system);
     const auto middleman = o_.tls ? caf::actor_cast<caf::actor>(mutable_system.openssl_manager().actor_handle())
                                   : caf::actor_cast<caf::actor>(mutable_system.middleman().actor_handle());
-    self_->request(middleman, caf::timespan{std::chrono::seconds(3)}, caf::connect_atom::value, m.host, m.port)
-      .then([answer](const caf::node_id&, caf::strong_actor_ptr& there, const std::set<std::string>&) {
+    self_->request(middleman, caf::timespan{std::chrono::seconds(3)}, caf::connect_atom::value, *address, m.port)
+        .then(
+            [answer](const caf::node_id&, caf::strong_actor_ptr& there, const std::set<std::string>&) {
               answer(there ? caf::actor_cast<caf::actor>(there) : caf::actor{});
             },
             [answer](const caf::error&) { answer({}); });
@@ -77,6 +83,7 @@ private:
 
   shell<dialer>* self_;
   dialer_options o_;
+  transport::host_cache hosts_;
 };
 
 } // namespace

@@ -32,10 +32,10 @@ void core::end() {
     listener_.close();
     sweep_timer_.cancel();
     for (auto& [id, p] : peers_) p.fast.again.reset(), p.bulk.again.reset();
-    end_all("the node stops");
+    for (const auto& one : connections_) one->close("the node stops", true);
     work_.reset();
     if (connections_.empty()) return;
-    // All of them end in their next turn, unless one is looking up a name, which nothing can hurry.
+    // All of them end within a few turns; this bounds the wait.
     end_timer_.expires_after(std::chrono::milliseconds{200});
     end_timer_.async_wait([this](error_code wrong) {
       if (!wrong) io_.stop();
@@ -43,13 +43,9 @@ void core::end() {
   });
 }
 
-void core::end_all(std::string_view why) {
-  for (const auto& one : connections_) one->close(std::string(why), true);
-}
-
 void core::become(node_identity self) {
   options_.self = std::move(self);
-  end_all("this node has another identity now");
+  for (const auto& one : connections_) one->close("this node has another identity now", true);
   for (auto& [id, p] : peers_) dial_later(id, stream_kind::fast, duration{0});
 }
 
@@ -89,6 +85,10 @@ void core::sweep() {
     if (ec || ending_) return;
     const auto now = steady_clock::now();
     for (const auto& one : connections_) one->check(now);
+    if (std::ranges::any_of(peers_, [](const auto& p) { return p.second.known && !p.second.fast.up; })) {
+      const auto connected = [this](node_id id) { return peers_.contains(id) && peers_.at(id).fast.up != nullptr; };
+      for (auto& probe : discovery_.search(now, connected)) connections_.insert(std::move(probe));
+    }
     if (const auto news = certificates_.look(now)) {
       if (*news) {
         say(level::info, "new certificates are in use");

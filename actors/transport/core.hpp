@@ -4,6 +4,7 @@
 
 #include "actors/transport/certificate_watch.hpp"
 #include "actors/transport/connection.hpp"
+#include "actors/transport/discovery.hpp"
 #include "actors/transport/listener.hpp"
 #include "actors/transport/metrics.hpp"
 #include "actors/transport/start.hpp"
@@ -45,9 +46,8 @@ public:
   void begin();
 
   // The thread, and its end.
-  void run() { io_.run(); }
   void end();
-  /// After run() has returned.
+  /// After io().run() has returned.
   void clear();
   [[nodiscard]] net::io_context& io() { return io_; }
   [[nodiscard]] std::uint16_t port() const { return listener_.port(); }
@@ -72,6 +72,9 @@ public:
   /// Whether a node that may have this stream gets it now: not if our own call is further on.
   [[nodiscard]] refusal called_by(const std::shared_ptr<connection>& one);
   [[nodiscard]] bool may_greet(const connection& one) const;
+  [[nodiscard]] discovery& locator() { return discovery_; }
+  /// A node of this cluster listens at that seed.
+  void found_at(const node_identity& who, const peer_address& address);
   void opened(const std::shared_ptr<connection>& one);
   void ended(const std::shared_ptr<connection>& one);
   void received(frame_received what) { options_.sinks.received(std::move(what)); }
@@ -92,7 +95,9 @@ private:
     std::uint16_t port = 0;
     std::uint64_t life = 0;
     bool known = false;
+    std::optional<peer_address> found_at; ///< the seed where it responded; dialed instead of `host` until that fails
     lane fast, bulk;
+    [[nodiscard]] peer_address address() const { return found_at.value_or(peer_address{host, port}); }
     [[nodiscard]] lane& of(stream_kind stream) { return stream == stream_kind::bulk ? bulk : fast; }
   };
   /// Lets answers come in from any thread for as long as there is a loop to post to.
@@ -109,7 +114,6 @@ private:
   void lane_down(node_id id, peer& of, stream_kind stream, std::string_view why);
   void tell(node_id id, bool up, std::uint64_t life);
   void remove_if_strange(node_id id);
-  void end_all(std::string_view why);
   void say(level how, std::string text) const;
 
   peer_transport_options options_;
@@ -119,6 +123,7 @@ private:
   std::shared_ptr<gate> gate_ = std::make_shared<gate>();
   line_limiter limiter_;
   certificate_watch certificates_{options_, metrics_};
+  discovery discovery_{*this, options_};
   bool ending_ = false;
   // Connections keep their sockets in this loop; what is below goes before it.
   net::io_context io_{1};

@@ -21,6 +21,7 @@ void core::know(node_id id, std::string name, std::string host, std::uint16_t po
   p.host = std::move(host);
   p.port = port;
   if (!moved) return;
+  p.found_at.reset();
   for (const auto stream : {stream_kind::fast, stream_kind::bulk}) {
     auto& l = p.of(stream);
     l.failures = 0;
@@ -29,10 +30,22 @@ void core::know(node_id id, std::string name, std::string host, std::uint16_t po
   }
 }
 
+void core::found_at(const node_identity& who, const peer_address& address) {
+  if (ending_) return;
+  auto& p = peers_[who.node]; // it is unknown here if it joined while this node was down
+  if (p.fast.up || p.address() == address) return;
+  p.name = who.name;
+  p.found_at = address;
+  p.fast.failures = p.bulk.failures = 0;
+  if (!p.fast.calling) return dial(who.node, stream_kind::fast);
+  if (!p.fast.calling->greeted()) p.fast.calling->close("found at another address", true);
+}
+
 void core::forget(node_id id) {
   const auto found = peers_.find(id);
   if (found == peers_.end()) return;
   found->second.known = false;
+  found->second.found_at.reset();
   for (auto* l : {&found->second.fast, &found->second.bulk}) {
     l->again.reset();
     for (const auto& one : {l->up, l->calling, l->called})
@@ -74,14 +87,16 @@ void core::dial_later(node_id id, stream_kind stream, duration delay) {
 
 void core::dial(node_id id, stream_kind stream) {
   const auto found = peers_.find(id);
-  if (ending_ || found == peers_.end() || !found->second.known || self().cluster == hash128{}) return;
+  if (ending_ || found == peers_.end() || self().cluster == hash128{}) return;
   auto& p = found->second;
+  if (!p.known && !p.found_at) return;
   auto& l = p.of(stream);
   // The second stream follows the first: a peer that refuses us would do so twice.
   if (l.up || l.calling || l.called || (stream == stream_kind::bulk && !p.fast.up)) return;
   l.calling = std::make_shared<connection>(*this, stream, id);
   connections_.insert(l.calling);
-  l.calling->dial(p.host, p.port);
+  auto to = p.address();
+  l.calling->dial(std::move(to.host), to.port);
 }
 
 bool core::may_greet(const connection& one) const {
@@ -149,8 +164,10 @@ void core::ended(const std::shared_ptr<connection>& one) {
     if (!one->quiet()) {
       ++l.failures;
       metrics_.dial_failed();
+      const auto at = p.address();
       if (limiter_.next(line_limiter::sorts - 1, steady_clock::now()))
-        say(level::info, fmt::format("no connection with node {} at {}:{}: {}", p.name, p.host, p.port, one->why()));
+        say(level::info, fmt::format("no connection with node {} at {}:{}: {}", p.name, at.host, at.port, one->why()));
+      if (stream == stream_kind::fast) p.found_at.reset();
       if (stream == stream_kind::fast && !l.up) tell(id, false, 0);
     }
   } else if (l.called == one) {

@@ -20,7 +20,7 @@ public:
    if (auto good = core_.load_certificates(); !good) return good;
    if (auto listening = core_.listen(); !listening) return listening;
    core_.begin();
-   thread_ = std::thread([this] { core_.run(); });
+   thread_ = std::thread([this] { core_.io().run(); });
    return {};
   }
 

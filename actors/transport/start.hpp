@@ -32,6 +32,12 @@ struct peer_transport_tls {
   std::string directory; ///< DATA/certificates: where good sets are copied to
 };
 
+struct peer_address {
+  std::string host; ///< an address or a name
+  std::uint16_t port = 0;
+  auto operator<=>(const peer_address&) const = default;
+};
+
 struct peer_transport_options {
   std::string address = "127.0.0.1"; ///< numeric
   std::uint16_t port = 0;            ///< 0: any
@@ -43,6 +49,7 @@ struct peer_transport_options {
   duration patience = std::chrono::seconds(10); ///< of an join question, on both sides
   std::uint64_t seed = 0;                       ///< of the delays between dials
   duration reload_every = std::chrono::seconds(10); ///< how often the certificate files are looked at
+  std::vector<peer_address> seeds{};                ///< where to look for peers that are not at their known addresses
 };
 
 /// Errors: config_invalid, naming the address or the file that is to blame.
