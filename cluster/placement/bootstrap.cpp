@@ -55,7 +55,7 @@ join_answer bootstrap::own_answer() const {
   return out;
 }
 
-void bootstrap::asked(std::uint64_t question, const join_request& what) {
+void bootstrap::asked(std::uint64_t question, const join_request& what, const std::optional<std::string>& listed_as) {
   // Meant for a member that was at this address before. Its asker may be this very node, which would take what it hears
   // back through others for theirs.
   if (what.passed) {
@@ -64,7 +64,7 @@ void bootstrap::asked(std::uint64_t question, const join_request& what) {
   }
   if (what.promise && !creator_) give(*what.promise);
   if (creator_ && promise_ && what.promised == promise_) {
-    others_.insert_or_assign(what.self.cluster, what.self);
+    others_.insert_or_assign(listed_as.value_or(what.self.cluster), what.self);
     conclude();
   }
   // What is being written may be on disk or not: nothing is said before that is known.

@@ -62,7 +62,8 @@ class bootstrap {
 
   void tick(instant now);
   /// A question of another node; `question` is the shell's own number, for join_answer_effect.
-  void asked(std::uint64_t question, const join_request& what);
+  /// `listed_as`: the asker's entry in the list of addresses, if that is spelled differently from its own address.
+  void asked(std::uint64_t question, const join_request& what, const std::optional<std::string>& listed_as = {});
   void answered(const std::string& address, const join_answer& answer);
   /// The promise of the last promise_effect is on disk.
   void promised();

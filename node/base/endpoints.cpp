@@ -4,7 +4,23 @@
 
 #include <fmt/format.h>
 
+#include <arpa/inet.h>
+
+#include <algorithm>
+
 namespace burrow {
+namespace {
+
+/// A host name, or an IPv4 or IPv6 address; the latter may name an interface after a `%`.
+bool is_host_text(std::string_view host) {
+  constexpr std::size_t host_bytes_max = 254;
+  return host.size() <= host_bytes_max && std::ranges::all_of(host, [](char c) {
+           return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+                  std::string_view{".-_:%"}.find(c) != std::string_view::npos;
+         });
+}
+
+} // namespace
 
 result<endpoint> parse_endpoint(std::string_view text) {
   while (text.starts_with(' ') || text.starts_with('\t')) text.remove_prefix(1);
@@ -16,7 +32,7 @@ result<endpoint> parse_endpoint(std::string_view text) {
   std::string host(text.substr(0, colon == std::string_view::npos ? 0 : colon));
   if (host.size() > 2 && host.front() == '[' && host.back() == ']') host = host.substr(1, host.size() - 2);
   if (host == "localhost") host = "127.0.0.1";
-  if (!port || *port > 65'535 || host.empty())
+  if (!port || *port > 65'535 || host.empty() || !is_host_text(host))
     return error{errc::config_invalid, fmt::format("an address is HOST:PORT, not \"{}\"", one_line(text, 60))};
   return endpoint{host, static_cast<std::uint16_t>(*port), tls};
 }
@@ -33,6 +49,9 @@ result<std::vector<endpoint>> parse_endpoints(std::string_view text) {
   }
 }
 
-bool is_loopback(std::string_view host) { return host.starts_with("127.") || host == "::1"; }
+bool is_loopback(std::string_view host) {
+  in_addr numeric{}; // a name such as 127.example.org may resolve to any address
+  return host == "::1" || (host.starts_with("127.") && ::inet_pton(AF_INET, std::string(host).c_str(), &numeric) == 1);
+}
 
 } // namespace burrow

@@ -13,8 +13,14 @@ prometheus::Gauge* gauge(prometheus::Registry& registry, const char* name, const
 
 } // namespace
 
+void mark_starting(prometheus::Registry& registry, bool starting) {
+  gauge(registry, "burrow_node_starting", "1 while the node waits for its store or its cluster and serves no client.")
+      ->Set(starting ? 1 : 0);
+}
+
 node_metrics::node_metrics(const std::shared_ptr<prometheus::Registry>& registry) : registry_(registry) {
   auto& r = *registry_;
+  mark_starting(r, false);
   last_ = gauge(r, "burrow_backup_last_timestamp_seconds",
                 "When the last good backup was finished, in Unix time; 0: never.");
   bytes_ = gauge(r, "burrow_backup_last_bytes", "Size of the last good backup.");

@@ -14,15 +14,19 @@ class Gauge;
 
 namespace burrow {
 
+/// Sets burrow_node_starting, the one metric that exists before the node's other parts do.
+void mark_starting(prometheus::Registry& registry, bool starting);
+
 class node_metrics {
 public:
-  explicit node_metrics(const std::shared_ptr<prometheus::Registry>& registry);
+ /// Created once the node has stopped waiting, so it also clears burrow_node_starting.
+ explicit node_metrics(const std::shared_ptr<prometheus::Registry>& registry);
 
-  /// The last good backup.
-  void backup_known(std::int64_t unix_seconds, std::uint64_t bytes, double seconds);
-  void backup_ended(bool good, bool cancelled);
-  /// As last_set_aside() says.
-  void store_set_aside(instant when);
+ /// The last good backup.
+ void backup_known(std::int64_t unix_seconds, std::uint64_t bytes, double seconds);
+ void backup_ended(bool good, bool cancelled);
+ /// As last_set_aside() says.
+ void store_set_aside(instant when);
 
 private:
   std::shared_ptr<prometheus::Registry> registry_;

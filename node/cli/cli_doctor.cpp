@@ -9,6 +9,7 @@
 #include "node/admin/doctor.hpp"
 #include "node/base/cluster_files.hpp"
 #include "node/base/data_directory.hpp"
+#include "node/base/listen_address.hpp"
 #include "node/base/output.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
@@ -170,7 +171,8 @@ int stopped(const cli_context& context) {
   facts.restore_unfinished = fs::exists(s.data + '/' + restoring_file, unseen);
   facts.ports_known = known;
   for (const auto& one : ports_of(s))
-    if (!is_free(one)) facts.ports_taken.push_back(fmt::format("{}:{}", one.host, one.port));
+    if (const auto address = listen_address(one.host); !address || !is_free({*address, one.port}))
+      facts.ports_taken.push_back(fmt::format("{}:{}", one.host, one.port));
   if (!facts.restore_unfinished) look_at_store(facts, context.has("shards"));
   const auto told = read_whole_file(s.data + '/' + backup_task::last_name);
   const auto last = told ? parse_json(*told) : cli_json{};

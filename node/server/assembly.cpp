@@ -24,6 +24,7 @@
 #include "node/server/listeners.hpp"
 #include "node/server/log_notices.hpp"
 #include "node/server/seal_keys.hpp"
+#include "node/server/startup.hpp"
 
 #include <fmt/format.h>
 #include <prometheus/registry.h>
@@ -54,7 +55,7 @@ public:
       damaged_(std::make_shared<damaged_replicas>(data_.store)) {}
   ~running_node() override { stop(); }
 
-  result<void> start();
+  result<void> start(std::unique_ptr<startup_server> startup);
   [[nodiscard]] const facts& about() const override { return facts_; }
   void stop() override;
 
@@ -92,6 +93,7 @@ private:
   caf::actor supervisor_;
   std::optional<damage_watch> damage_watch_;
   std::unique_ptr<admin_api> admin_;
+  std::unique_ptr<startup_server> startup_; ///< has the ports until the gateway starts
   std::mutex gateway_mutex_; ///< guards the pointer while the cluster's side may use it
   std::unique_ptr<gateway> gateway_;
   facts facts_;
@@ -233,6 +235,7 @@ result<void> running_node::start_gateway(std::vector<seal_key> keys) {
   gateway_options options;
   const auto shown = set_listeners(s, options);
   if (!shown) return shown.error();
+  if (auto resolved = resolve_listeners(options); !resolved) return resolved;
   options.threads = static_cast<unsigned>(s.http_threads);
   options.connections_max = s.http_connections;
   options.idle_max = std::chrono::seconds(s.http_idle);
@@ -265,6 +268,7 @@ result<void> running_node::start_gateway(std::vector<seal_key> keys) {
   options.not_ready = {"it is starting"};
   options.registry = registry_;
   if (cluster_) options.forward = cluster_->forward();
+  startup_->release_ports();
   auto made = gateway::start(*system_, supervisor_, std::move(options));
   if (!made) return made.error();
   const std::lock_guard lock(gateway_mutex_);
@@ -280,7 +284,8 @@ result<void> running_node::start_gateway(std::vector<seal_key> keys) {
   return {};
 }
 
-result<void> running_node::start() {
+result<void> running_node::start(std::unique_ptr<startup_server> startup) {
+  startup_ = std::move(startup);
   auto witness = apply_guard::open(with_.values.data, std::size_t{data_.identity.shards} + 1);
   if (!witness) return witness.error();
   spawn_tree(std::move(*witness));
@@ -362,6 +367,8 @@ result<std::unique_ptr<node>> node::open(const loaded_settings& with) {
   if (auto may = check_member(with.values); !may) return may.error();
   if (auto may = check_listeners(with.values); !may) return may.error();
   auto registry = std::make_shared<prometheus::Registry>();
+  auto startup = serve_while_starting(with.values, registry);
+  if (!startup) return startup.error();
   std::unique_ptr<cluster_services> cluster;
   if (in_cluster(with.values)) cluster = std::make_unique<cluster_services>(with.values, registry);
   auto data = data_directory::open(with.values, cluster ? cluster->former() : node_former{});
@@ -369,7 +376,7 @@ result<std::unique_ptr<node>> node::open(const loaded_settings& with) {
   if (cluster)
     if (auto fine = cluster->know(*data); !fine) return fine.error();
   auto made = std::make_unique<running_node>(begin, with, std::move(*data), std::move(registry), std::move(cluster));
-  if (auto started = made->start(); !started) {
+  if (auto started = made->start(std::move(*startup)); !started) {
     const error why = started.error();
     return why;
   }

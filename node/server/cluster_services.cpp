@@ -10,6 +10,7 @@
 #include "cluster/queue/version.hpp"
 #include "cluster/storage/keys.hpp"
 #include "node/base/durable_file.hpp"
+#include "node/base/listen_address.hpp"
 #include "node/base/logging.hpp"
 #include "node/base/node_process.hpp"
 #include "node/offline/recover.hpp"
@@ -41,6 +42,14 @@ void introduce(const caf::actor& to, const std::vector<placement::node_entry>& n
   caf::anon_send(to, introduce_members{std::move(who)});
 }
 
+/// The peer transports of the nodes in `join`.
+std::vector<peer_address> seeds_of(const settings& with) {
+  std::vector<peer_address> out;
+  if (const auto named = parse_endpoints(with.join))
+    for (const auto& one : *named) out.push_back({one.host, static_cast<std::uint16_t>(one.port + 1)});
+  return out;
+}
+
 } // namespace
 
 cluster_services::cluster_services(const settings& with, std::shared_ptr<prometheus::Registry> registry)
@@ -54,8 +63,13 @@ cluster_services::~cluster_services() { stop(); }
 result<void> cluster_services::start_transport(node_identity self) {
   const auto at = parse_endpoints(with_.cluster.empty() ? cluster_default : with_.cluster);
   if (!at) return at.error();
+  const auto address = await_listen_address("cluster", at->front().host);
+  if (!address) return address.error();
+  listen_address_ = *address;
+  if (listen_address_ != at->front().host) spdlog::info("cluster: {} is {}", at->front().host, listen_address_);
   peer_transport_options o;
-  o.address = at->front().host;
+  o.address = listen_address_;
+  o.seeds = seeds_of(with_);
   o.port = static_cast<std::uint16_t>(at->front().port + 1);
   o.self = std::move(self);
   const auto outlived = outlived_clusters(with_.data);
@@ -294,7 +308,7 @@ result<void> cluster_services::start_membership(caf::actor_system& system) {
   const auto warn = [](const std::string& line) { spdlog::warn("cluster: {}", line); };
   control_transport_options c;
   c.self = {identity_.cluster, identity_.node, with_.node, life_};
-  c.host = at->front().host;
+  c.host = listen_address_;
   c.port = at->front().port;
   c.tls = !with_.cluster_certificate.empty();
   c.clock = read_clocks;

@@ -88,6 +88,7 @@ private:
   std::shared_ptr<forward_net> net_;
   codec::node_record identity_;
   std::shared_ptr<const rocks_store> store_;
+  std::string listen_address_; ///< the host of `cluster`, resolved
   std::string news_; ///< of this start, for the cluster's events
   std::uint64_t life_ = 0;
   std::optional<placement::map_order> map_;

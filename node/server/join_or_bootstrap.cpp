@@ -8,6 +8,7 @@
 #include "node/base/durable_file.hpp"
 #include "node/base/node_process.hpp"
 #include "node/base/text.hpp"
+#include "node/server/join_list.hpp"
 #include "node/version.hpp"
 
 #include <fmt/format.h>
@@ -115,7 +116,8 @@ public:
     if (!promised) return promised.error();
     // Who was in a cluster makes no other one, however many of its members are gone.
     if (with_.bootstrap_expect > 0 && !was_in_) {
-      bootstrap_options o{self_.cluster, addresses(), {random_number(), random_number()}};
+      own_address_ = listed_.await_own_entry(self_.cluster).value_or(self_.cluster);
+      bootstrap_options o{own_address_, addresses(), {random_number(), random_number()}};
       if (auto fine = check_bootstrap(o, with_.bootstrap_expect); !fine) return fine.error();
       bootstrap_.emplace(std::move(o), *promised ? std::optional((**promised).cluster) : std::nullopt);
     }
@@ -159,7 +161,7 @@ private:
   }
 
   void ask(const std::string& address, std::optional<hash128> promise) {
-    if (address == self_.cluster || asking_.contains(address)) return;
+    if (address == own_address_ || asking_.contains(address)) return;
     const auto parsed = parse_endpoints(address);
     if (!parsed || parsed->size() != 1) return;
     join_request q;
@@ -193,7 +195,8 @@ private:
                                      read ? "another message" : read.error().context);
     }
     for (const auto& q : questions) {
-      if (bootstrap_) bootstrap_->asked(q.number, q.what);
+      if (bootstrap_)
+        bootstrap_->asked(q.number, q.what, listed_.entry_of(q.what.self.cluster));
       else in_->answer(q.number, no_admission(standing::empty, "waits to be let in itself"));
     }
     if (bootstrap_) carry_out();
@@ -268,6 +271,8 @@ private:
   node_entry self_;
   std::optional<map_order> was_in_;
   std::shared_ptr<inbox> in_;
+  join_list listed_{addresses()};
+  std::string own_address_ = self_.cluster; ///< as `join` spells it
   std::optional<bootstrap> bootstrap_;
   std::set<std::string> asking_;
   std::optional<formed> done_;

@@ -1,0 +1,22 @@
+// Turns the host of a listener setting into a numeric address of this machine.
+#pragma once
+
+#include "cluster/base/result.hpp"
+
+#include <chrono>
+#include <string>
+#include <string_view>
+
+namespace burrow {
+
+/// How long a starting node waits for its own name. A container's DNS record often appears after its process starts.
+inline constexpr std::chrono::seconds own_name_patience{30};
+
+/// Returns a numeric host as it is. Of a name's addresses it returns one that can be bound, loopback only if there is
+/// no other. Blocks on the resolver. Errors: config_invalid.
+[[nodiscard]] result<std::string> listen_address(const std::string& host);
+
+/// The same, but retries for own_name_patience or until the process is asked to stop. Errors name `setting`.
+[[nodiscard]] result<std::string> await_listen_address(std::string_view setting, const std::string& host);
+
+} // namespace burrow

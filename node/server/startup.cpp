@@ -1,0 +1,41 @@
+#include "node/server/startup.hpp"
+
+#include "node/base/listen_address.hpp"
+#include "node/base/node_metrics.hpp"
+#include "node/server/listeners.hpp"
+
+#include <prometheus/registry.h>
+
+namespace burrow {
+namespace {
+
+// During an ordinary restart the ports stay closed, which makes a proxy try the next node at once.
+constexpr std::chrono::seconds member_start_quiet{1}, single_start_quiet{5};
+
+} // namespace
+
+result<void> resolve_listeners(gateway_options& options) {
+  for (auto& one : options.listeners) {
+    auto address = await_listen_address(one.admin ? "admin" : one.sqs ? "sqs" : "http", one.address);
+    if (!address) return address.error();
+    if (*address != one.address) options.names.push_back(one.address);
+    one.address = std::move(*address);
+  }
+  return {};
+}
+
+result<std::unique_ptr<startup_server>> serve_while_starting(const settings& with,
+                                                             const std::shared_ptr<prometheus::Registry>& registry) {
+  gateway_options options;
+  if (const auto set = set_listeners(with, options); !set) return set.error();
+  if (const auto resolved = resolve_listeners(options); !resolved) return resolved.error();
+  options.public_metrics = with.http_metrics;
+  options.gate.keys = with.auth != "none";
+  // Keys are stored in shard 0 and cannot be verified yet, so the page then shows no more than /healthz/ready does.
+  options.registry = options.gate.keys ? std::make_shared<prometheus::Registry>() : registry;
+  mark_starting(*options.registry, true);
+  return std::make_unique<startup_server>(std::move(options),
+                                          in_cluster(with) ? member_start_quiet : single_start_quiet);
+}
+
+} // namespace burrow

@@ -1,0 +1,19 @@
+// The HTTP listeners of a node before its gateway runs.
+#pragma once
+
+#include "actors/gateway/startup_server.hpp"
+#include "node/base/settings.hpp"
+
+#include <memory>
+
+namespace burrow {
+
+/// Replaces the host names of listeners by addresses of this machine, and accepts those names in the Host header.
+/// Errors: config_invalid, unavailable (the process was asked to stop).
+[[nodiscard]] result<void> resolve_listeners(gateway_options& options);
+
+/// Serves liveness and metrics while the node starts. Errors: as resolve_listeners.
+[[nodiscard]] result<std::unique_ptr<startup_server>>
+serve_while_starting(const settings& with, const std::shared_ptr<prometheus::Registry>& registry);
+
+} // namespace burrow
