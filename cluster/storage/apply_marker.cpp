@@ -1,5 +1,8 @@
 #include "cluster/storage/apply_marker.hpp"
 
+#include "cluster/storage/format.hpp"
+
+#include <algorithm>
 #include <atomic>
 #include <cerrno>
 #include <cstring>
@@ -25,6 +28,8 @@ namespace {
 constexpr std::size_t marker_header_bytes = 4096, slot_bytes = 32, shards = 65'536;
 constexpr std::size_t file_bytes = marker_header_bytes + slot_bytes * shards;
 constexpr char magic[] = "burrow APPLYING 1";
+/// Of a word in the header: keys::format_latest of the last program that opened the file. 0.1.0 left it zero.
+constexpr std::size_t program_offset = 64;
 
 error marker_failed(const char* what) {
   const auto code = errno == ENOSPC || errno == EDQUOT ? errc::no_space : errc::io_failed;
@@ -63,6 +68,13 @@ result<apply_marker> apply_marker::open(const std::string& directory, std::size_
   if (!ours) std::memcpy(mapped, magic, sizeof magic);
   apply_marker marker(mapped);
   marker.count_findings(shard_count);
+  // A program with another queue machine may be able to apply a quarantined entry, so it gets one attempt.
+  auto& program = *reinterpret_cast<std::uint64_t*>(static_cast<std::byte*>(mapped) + program_offset);
+  for (std::size_t n = 0; program != keys::format_latest && n < shard_count; ++n) {
+    auto& s = marker.at(shard_id{static_cast<std::uint16_t>(n)});
+    s.found_times = std::min<std::uint64_t>(s.found_times, 1);
+  }
+  program = keys::format_latest;
   return marker;
 }
 

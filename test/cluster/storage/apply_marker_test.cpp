@@ -50,6 +50,20 @@ TEST_CASE("an entry in whose apply the process died is found once, then twice, i
   }
 }
 
+TEST_CASE("a program with another queue machine tries a quarantined entry once more") {
+  const temp_directory directory;
+  for (int life = 0; life < 2; ++life) open(directory).begin(marked_shard, log_index{5});
+  REQUIRE(open(directory).found(marked_shard).times == 2);
+  {
+    // The header of 0.1.0 has only zeros behind its first line.
+    std::fstream file(directory.path() + "/APPLYING", std::ios::in | std::ios::out | std::ios::binary);
+    file.seekp(32) << std::string(1000, '\0');
+  }
+  CHECK(open(directory).found(marked_shard).times == 1);
+  open(directory).begin(marked_shard, log_index{5});
+  CHECK(open(directory).found(marked_shard).times == 2);
+}
+
 TEST_CASE("a start that did not get as far keeps what was found and does not count it") {
   const temp_directory directory;
   open(directory).begin(marked_shard, log_index{5});
