@@ -11,6 +11,9 @@ namespace burrow::queue {
 
 namespace {
 
+/// A moved message draws only a few new ids, so that names cannot use up the numbers of an entry.
+constexpr std::uint16_t version_few_id_tries = 5;
+
 // Only a place in the fresh part is found without a ready key, and only at the lowest priority.
 bool is_fresh(const queue_record& r, const message& m) {
   return m.attributes.priority == 0 && m.place >= r.head && m.place < r.tail;
@@ -273,9 +276,10 @@ void append_moved(work& w, queue_state& q, message m, held& made) {
   const auto is_name = [&] {
     return m.name.empty() && r.id_like > 0 && w.state().get(key::name(r.number, m.id.text26())).has_value();
   };
-  for (int tries = 0; !fresh && w.ok() && (is_id() || is_name()); ++tries) {
-    // Each try is another place. A client cannot know more than a few of those to come.
-    BURROW_ASSERT(tries < 1000);
+  // Each try is another place. If a client has used all these ids as names, the last one stays: the name then wins
+  // a lookup, and the message is still listed, claimed and acknowledged.
+  const int tries_max = w.version() >= version_few_id_tries ? 4 : 1000;
+  for (int tries = 0; tries < tries_max && !fresh && w.ok() && (is_id() || is_name()); ++tries) {
     m.place = {w.number()};
     m.id = message_id::make(w.now().ms, w.shard(), m.place.value);
   }

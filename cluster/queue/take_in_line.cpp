@@ -13,6 +13,8 @@ namespace burrow::queue {
 namespace {
 
 constexpr std::uint64_t line_end = place_end.value;
+/// A group's followers cost budget even while a fresh message is at the front of the line.
+constexpr std::uint16_t version_followers_cost = 5;
 
 /// The front of a line: ready keys and fresh messages, in the order of their numbers.
 class line_front {
@@ -149,7 +151,8 @@ class line_taker {
       // The lower place goes first, so the answer is in the order of sending.
       const bool goes_on = !runs_.empty() && (first == nullptr || runs_.begin()->first.value < first->number);
       if (!goes_on && first == nullptr) break;
-      if (!(first != nullptr && first->fresh) && !t_.w.spend()) {
+      const bool is_paid = first != nullptr && first->fresh && (!goes_on || t_.w.version() < version_followers_cost);
+      if (!is_paid && !t_.w.spend()) {
         t_.out.more = true;
         return;
       }
