@@ -4,6 +4,7 @@
 #include "cluster/queue/backlog.hpp"
 #include "cluster/queue/claims.hpp"
 #include "cluster/queue/opened_group.hpp"
+#include "cluster/queue/state/rehash.hpp"
 
 #include <algorithm>
 
@@ -248,6 +249,34 @@ bool go_on(work& w, queue_state& q, std::size_t floor) {
   return true;
 }
 
+/// Removes an entry that version 3 or 4 left on the list when its queue disappeared. `q` has that queue's name now.
+void drop_stale_regroup(work& w, queue_state& q, const draft::pair& listed) {
+  w.state().erase(listed.first, listed.second);
+  if (q.record.groups.was == 0 && q.record.groups.sorted != place{}) {
+    q.record.groups.sorted = {};
+    q.passed = true;
+  }
+  begin_rehash(w.state()); // each visit to the entry removed a key that did not exist
+}
+
+/// Works on the queue that `listed` names. False: it continues in a later entry.
+bool regroup_listed(work& w, const draft::pair& listed, std::size_t floor) {
+  queue_state& q = w.open(key::queue_of(std::string(1, key::queue_family) + listed.second));
+  if (!w.ok()) return false;
+  const bool stale = q.record.groups.was == 0 || q.record.number.value != key::last_number(listed.first);
+  const std::size_t budget = w.budget();
+  if (w.version() >= version_repairs_regroups) {
+    if (stale) drop_stale_regroup(w, q, listed);
+    return (stale || go_on(w, q, floor)) && (w.budget() < budget || w.spend());
+  }
+  // Versions 3 and 4 count a stale entry down again and again without removing it. Once the count had wrapped around
+  // they never finished the log entry, so no replica has another result for it.
+  const bool wrapped = static_cast<std::int64_t>(w.shard_state().regrouping) < 0;
+  if (!go_on(w, q, floor)) return false;
+  if (stale && wrapped && w.budget() == budget) w.edit_shard().regrouping = 0;
+  return true;
+}
+
 } // namespace
 
 void begin_regroup(work& w, queue_state& q, group_mode was) {
@@ -264,9 +293,11 @@ void regroup(work& w, std::size_t messages_max) {
                                        .order = direction::ascending,
                                        .items_max = 1});
     if (!w.ok()) return;
-    BURROW_ASSERT(!first.items.empty());
-    queue_state& q = w.open(key::queue_of(std::string(1, key::queue_family) + first.items.front().second));
-    if (!w.ok() || !go_on(w, q, floor)) return;
+    if (first.items.empty()) {
+      if (!is_rehashing(w.state())) w.edit_shard().regrouping = 0;
+      return;
+    }
+    if (!regroup_listed(w, first.items.front(), floor)) return;
   }
 }
 

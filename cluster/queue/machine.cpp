@@ -100,7 +100,7 @@ done_reply run(work& w, const set_version& what) {
   // Decoders refuse what is not known here: it must not be guessed at.
   const bool known = what.version >= version_first && what.version <= version_supported;
   const bool later = known && what.version > w.version();
-  if (later) w.edit_shard().version = what.version;
+  if (later) raise_version(w, what.version);
   return {.problem = known ? errc::ok : errc::invalid_parameter, .changed = later, .value = {}};
 }
 

@@ -2,6 +2,7 @@
 
 #include "cluster/queue/backlog.hpp"
 #include "cluster/queue/state/idempotency_records.hpp"
+#include "cluster/queue/state/rehash.hpp"
 #include "cluster/queue/state/retry_records.hpp"
 
 namespace burrow::queue {
@@ -66,6 +67,7 @@ void rebuilder::pair(std::string_view key, std::string_view value) {
     case key::memory_family: case key::task_family: return void(++report_.lost_records);
     case key::remembered_family: case key::memory_due_family: case key::line_family: case key::step_family:
     case key::regroup_family:
+    case key::rehash_family:
     case key::ids_family:
     case key::forget_family:
     case key::gateway_family:

@@ -7,11 +7,13 @@
 namespace burrow {
 namespace {
 
-void follow(hash128& hash, const queue::delta& changes) {
+hash128 hash_change(const queue::delta& changes) {
+  hash128 hash;
   for (const auto& c : changes.changes) {
     if (c.old_hash) hash = hash - *c.old_hash;
     if (c.value) hash = hash + hash_of(c.key, *c.value);
   }
+  return hash;
 }
 
 /// One apply before the witness, who hears of its end whatever happens in between.
@@ -92,6 +94,7 @@ bool replica::impl::apply_command(const raft::entry& e) {
     return false;
   }
   applied.machine_version = out.version;
+  if (out.state_hash) applied.state_hash = *out.state_hash - hash_change(out.changes); // note_applied() adds it again
   note_applied(e, at, std::move(out.changes));
   counted.commands_applied += local.command.what.commands.size();
   for (auto& u : out.usage) effects.push_back(usage_effect{std::move(u)});
@@ -101,7 +104,7 @@ bool replica::impl::apply_command(const raft::entry& e) {
 
 void replica::impl::note_applied(const raft::entry& e, instant at, queue::delta changes) {
   BURROW_ASSERT(e.index.value == applied.index.value + 1);
-  follow(applied.state_hash, changes);
+  applied.state_hash = applied.state_hash + hash_change(changes);
   applied.index = e.index;
   applied.term = e.term;
   applied.time = at;

@@ -1,4 +1,5 @@
 // What a replica does by itself: deadlines, tasks and moves of its state, and the one timer that its shell keeps.
+#include "cluster/queue/state/rehash.hpp"
 #include "cluster/replica/impl.hpp"
 
 #include <algorithm>
@@ -12,6 +13,12 @@ constexpr duration look_every = 20ms;
 constexpr duration clock_every = 100ms;
 constexpr duration tell_ahead_every = 10s;
 constexpr std::size_t recent_bytes_idle = 4096; ///< an idle shard that somebody looks at need not wake for less
+
+/// Such a shard may hold queues that deliver nothing until the switch, and polling them writes no entry.
+bool needs_regroup_repair(std::uint16_t in_force, std::uint16_t known) {
+  return in_force >= queue::version_groups && in_force < queue::version_repairs_regroups &&
+         known >= queue::version_repairs_regroups;
+}
 
 } // namespace
 
@@ -45,6 +52,7 @@ void replica::impl::check_due() {
     for (const auto to : found.leaving_to) moves.note_open(to);
   }
   if (due_stale || draining) return;
+  if (needs_regroup_repair(version.in_force, version.known)) switch_version();
   moves.start_tasks(found);
   if (proposals.has_clock()) return;
   const bool is_due = found.earliest != no_instant && found.earliest <= shard_now();

@@ -2,12 +2,14 @@
 // answer not_here until a key or range has been loaded, as a store whose pages are cold would.
 #pragma once
 
+#include "cluster/base/random.hpp"
 #include "cluster/queue/machine.hpp"
 #include "cluster/queue/state/records.hpp"
 
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -20,6 +22,8 @@ public:
   std::map<std::string, std::string, std::less<>> pairs;
   /// Asked before each read; true = answer not_here unless it has been loaded.
   std::function<bool()> is_cold;
+  /// If set, pages vary as view.hpp allows: they may be short, and may not say that they are complete.
+  std::optional<burrow::random> vary_pages;
   std::uint64_t gets = 0, scans = 0;
 
   lookup get(std::string_view key) override {
@@ -33,6 +37,10 @@ public:
   page scan(const scan_request& request) override {
     ++scans;
     page result = answer(request);
+    if (vary_pages && !result.items.empty() && vary_pages->chance(500)) {
+      result.complete = false;
+      if (vary_pages->chance(200)) result.items.resize(vary_pages->between(1, result.items.size()));
+    }
     if (is_cold && !is_loaded(request, result) && is_cold()) return {false, {}, false};
     return result;
   }
@@ -100,5 +108,11 @@ private:
   std::set<std::string> loaded_keys_;
   std::vector<piece> loaded_pieces_;
 };
+
+[[nodiscard]] inline bool same_changes(const queue::delta& a, const queue::delta& b) {
+  return std::ranges::equal(a.changes, b.changes, [](const auto& x, const auto& y) {
+    return x.key == y.key && x.value == y.value && x.old_hash == y.old_hash;
+  });
+}
 
 } // namespace burrow::test

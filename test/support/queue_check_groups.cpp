@@ -1,6 +1,7 @@
 // Whether what a state keeps of groups follows from its messages (cluster/queue/state/group_records.hpp).
 #include "cluster/queue/state/group_records.hpp"
 #include "cluster/queue/state/idempotency_records.hpp"
+#include "cluster/queue/state/rehash.hpp"
 #include "test/support/queue_check.hpp"
 
 #include <algorithm>
@@ -120,8 +121,10 @@ std::string check_regrouping(const map_view& state) {
     if (k[0] == key::regroup_family) found.emplace(k, v);
   }
   const auto shard = state.pairs.find(key::shard());
-  const auto count = shard == state.pairs.end() ? 0 : decode_shard(shard->second)->regrouping;
-  return wanted == found && count == wanted.size() ? "" : "queues to be indexed anew\n";
+  const auto record = shard == state.pairs.end() ? shard_record{} : *decode_shard(shard->second);
+  const bool counted = record.version < version_repairs_regroups ? record.regrouping == wanted.size()
+                                                                 : record.regrouping == 1 || wanted.empty();
+  return wanted == found && counted ? "" : "queues to be indexed anew\n";
 }
 
 std::string check_ids(const map_view& state) {

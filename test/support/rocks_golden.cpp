@@ -5,6 +5,7 @@
 #include "cluster/queue/state/idempotency_records.hpp"
 #include "cluster/queue/state/move_records.hpp"
 #include "cluster/queue/state/records.hpp"
+#include "cluster/queue/state/rehash.hpp"
 #include "cluster/queue/state/retry_records.hpp"
 #include "cluster/storage/keys.hpp"
 #include "cluster/storage/memory_store.hpp"
@@ -78,6 +79,7 @@ std::string rewritten(shard_id shard, std::string_view relative, std::string_vie
     case queue::key::due_family:
     case queue::key::regroup_family:
       return queue::key::queue(queue::key::queue_of(queue::key::queue_family + std::string(value))).substr(1);
+    case queue::key::rehash_family: return encode(queue::decode_rehash(value).value());
     case queue::key::memory_family: return encode(queue::decode_memory(value).value());
     case queue::key::memory_due_family: return encode(queue::decode_name(value).value());
     case queue::key::remembered_family:

@@ -5,6 +5,11 @@
 #include <algorithm>
 
 namespace burrow::queue {
+namespace {
+
+constexpr std::size_t skipping_page_max = 128;
+
+} // namespace
 
 std::optional<std::string> draft::get(std::string_view key) {
   if (const auto at = slots_.find(key); at != slots_.end()) return at->second.value;
@@ -15,12 +20,19 @@ std::optional<std::string> draft::get(std::string_view key) {
 }
 
 draft::page draft::scan(const scan_request& request) {
+  page out = read_page(request);
+  if (canonical_pages_) out.complete = out.items.size() < request.items_max;
+  return out;
+}
+
+draft::page draft::read_page(const scan_request& request) {
   if (!request.to.empty() && request.from >= request.to) return {{}, true};
   const auto low = slots_.lower_bound(request.from);
   const auto high = request.to.empty() ? slots_.end() : slots_.lower_bound(request.to);
   if (low != high) return merge(request, low, high);
   auto got = view_.scan(request);
-  if (got.here) return {std::move(got.items), got.complete};
+  if (got.here && (got.complete || got.items.size() >= request.items_max)) return {std::move(got.items), got.complete};
+  if (got.here) return merge(request, low, high); // fills a short page
   missing_.push_back({std::nullopt, request});
   return {{}, true};
 }
@@ -45,6 +57,8 @@ draft::page draft::merge(const scan_request& request, slots::const_iterator low,
     more = !got.complete && !got.items.empty();
     if (more && up) rest.from = got.items.back().first + '\0';
     if (more && !up) rest.to = got.items.back().first;
+    // This entry may have removed many pairs: passing them must not take one scan each.
+    if (canonical_pages_ && rest.items_max < skipping_page_max) rest.items_max *= 2;
     out.items.reserve(got.items.size());
     for (auto& item : got.items) {
       while (!is_full() && low != high && (up ? own_key() < item.first : own_key() > item.first)) take_own();
@@ -101,6 +115,16 @@ void draft::roll_back() {
     else slots_.erase(at->first);
   }
   keep();
+}
+
+hash128 draft::hash_change_below(std::string_view end) const {
+  hash128 sum;
+  for (auto at = slots_.begin(), last = slots_.lower_bound(end); at != last; ++at) {
+    const auto& [key, changed] = *at;
+    if (changed.old_hash) sum = sum - *changed.old_hash;
+    if (changed.value) sum = sum + hash_of(key, *changed.value);
+  }
+  return sum;
 }
 
 std::vector<delta::change> draft::take() {

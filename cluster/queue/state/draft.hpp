@@ -32,6 +32,9 @@ public:
   };
   /// Pairs in [request.from, request.to), at most request.items_max.
   [[nodiscard]] page scan(const scan_request& request);
+  /// From now on a page is complete exactly if it is not full, so it depends on the state alone. Without this, a full
+  /// page is complete if the view happens to know that nothing follows.
+  void use_canonical_pages() { canonical_pages_ = true; }
 
   /// Sets a key. `old` is the value that the caller has read (nothing = surely not there): it need not be looked up
   /// again, and is used only if this entry has not changed the key before.
@@ -48,6 +51,9 @@ public:
   void keep();
   void roll_back();
 
+  /// What the changes to keys below `end` add to the state hash.
+  [[nodiscard]] hash128 hash_change_below(std::string_view end) const;
+
   /// All changes, ascending. The draft is empty afterwards.
   [[nodiscard]] std::vector<delta::change> take();
 
@@ -61,12 +67,14 @@ private:
   /// `old` makes the hash of what was there, if this entry has not changed the key before.
   template <class Old>
   slot& touch(std::string_view key, Old old);
+  [[nodiscard]] page read_page(const scan_request& request);
   [[nodiscard]] page merge(const scan_request& request, slots::const_iterator low, slots::const_iterator high);
 
   view& view_;
   slots slots_;
   std::vector<load_request> missing_;
   bool marked_ = false;
+  bool canonical_pages_ = false;
   std::vector<std::pair<std::string, std::optional<slot>>> undo_; ///< what each key was, oldest first
 };
 

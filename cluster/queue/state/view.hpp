@@ -31,8 +31,8 @@ public:
   [[nodiscard]] virtual lookup get(std::string_view key) = 0;
   struct page {
     bool here = true;
-    std::vector<std::pair<std::string, std::string>> items;
-    bool complete = false;
+    std::vector<std::pair<std::string, std::string>> items; ///< may be fewer than requested; empty only if complete
+    bool complete = false; ///< may be false although nothing follows, depending on what is cached
   };
   [[nodiscard]] virtual page scan(const scan_request& request) = 0;
 };

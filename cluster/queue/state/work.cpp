@@ -3,11 +3,19 @@
 #include "cluster/base/assert.hpp"
 #include "cluster/queue/quota.hpp"
 #include "cluster/queue/state/group_records.hpp"
+#include "cluster/queue/state/rehash.hpp"
 #include "cluster/queue/version.hpp"
 
 #include <algorithm>
 
 namespace burrow::queue {
+namespace {
+
+/// Apply cannot tell from a page what the replica has cached (draft::use_canonical_pages).
+constexpr std::uint16_t version_canonical_pages = 5;
+constexpr std::size_t rehash_pairs_max = 256; ///< per entry
+
+} // namespace
 
 std::uint64_t work::number() {
   BURROW_ASSERT(drawn_ < (std::uint64_t{1} << number_bits));
@@ -60,7 +68,16 @@ const shard_record& work::shard_state() {
     shard_before_ = shard_ = *read;
     shard_stored_ = std::move(*bytes);
   }
+  if (shard_.version >= version_canonical_pages) draft_.use_canonical_pages();
   return shard_;
+}
+
+void raise_version(work& w, std::uint16_t to) {
+  shard_record& shard = w.edit_shard();
+  // Earlier versions could miscount, so regroup() has to look at the list itself.
+  if (shard.version < version_repairs_regroups && to >= version_repairs_regroups) shard.regrouping = 1;
+  if (to >= version_canonical_pages) w.state().use_canonical_pages();
+  shard.version = to;
 }
 
 pair_record& work::pair(shard_id to) {
@@ -124,7 +141,10 @@ void work::note_regroup(queue_state& q, bool begins) {
     draft_.put(key, std::string(name), std::nullopt);
   else
     draft_.erase(key, name);
-  edit_shard().regrouping += begins ? 1 : ~std::uint64_t{0};
+  if (version() < version_repairs_regroups)
+    shard_.regrouping += begins ? 1 : ~std::uint64_t{0};
+  else if (begins)
+    shard_.regrouping = 1; // regroup() clears it
 }
 
 void work::note_due(instant deadline) {
@@ -162,6 +182,7 @@ void work::store(queue_state& q) {
   queue_record& r = q.record;
   if (r.number.value != 0) register_due(q);
   if (!r.is_kept()) {
+    if (r.groups.was != 0 && version() >= version_repairs_regroups) note_regroup(q, false);
     if (!q.stored.empty()) draft_.erase(q.key, q.stored);
     return;
   }
@@ -237,6 +258,8 @@ void work::finish(outcome& out) {
   store_shard();
   store_pairs();
   gateways_.store(index());
+  if (ok() && version() >= version_repairs_regroups && shard_.regrouping > 0)
+    out.state_hash = continue_rehash(draft_, std::min(budget_, rehash_pairs_max));
   if (!ok()) return;
   out.version = shard_state().version;
   out.leaving_to.assign(leaving_to_.begin(), leaving_to_.end());

@@ -167,4 +167,7 @@ private:
   std::optional<saved_rest> rest_saved_; ///< what else a message that expires meanwhile may change, when it moves on
 };
 
+/// Switches to a later machine version, starting with the next command.
+void raise_version(work& w, std::uint16_t to);
+
 } // namespace burrow::queue

@@ -65,7 +65,10 @@ class drained_shard {
   reply run(const command& c) {
     const auto meta = next_entry();
     const auto out = apply_within(work_max_, meta, {{c}}, state_);
-    ++index_;
+    state_.vary_pages.emplace(++index_);
+    if (!test::same_changes(out.changes, apply_within(work_max_, meta, {{c}}, state_).changes))
+      wrong_ += "the result depends on how the view cuts pages";
+    state_.vary_pages.reset();
     wrong_ += state_.accept(out.changes);
     if (const auto* i = std::get_if<insert>(&c.what))
       for (const auto& item : i->items)

@@ -80,6 +80,8 @@ private:
     // Even at the highest rate a task moves more than one message only when time has passed.
     if (!model_.tasks.empty()) now_ = now_ + duration{1};
     const apply_meta meta{shard, {++index_}, now_};
+    // Earlier machines could tell from a page what was cached.
+    if (model_.version == version_supported) view_.vary_pages.emplace(index_ + static_cast<std::uint64_t>(now_.ms));
     entry_command entry;
     draw_.begin_entry();
     // Some lives begin with the latest machine, some go over to it, and some never do.
@@ -137,7 +139,8 @@ private:
     test::map_view copy;
     copy.pairs = view_.pairs;
     const auto again = apply(meta, entry, copy);
-    if (test::to_text(again) != test::to_text(out)) return "a second apply differs";
+    if (test::to_text(again) != test::to_text(out) || !test::same_changes(again.changes, out.changes))
+      return "a second apply differs";
     return out.replies.size() == entry.commands.size() ? "" : "not one reply for each command";
   }
 

@@ -50,6 +50,19 @@ TEST_CASE("a group goes over to the machine that all nodes know, with the next e
   CHECK(g.subject(next).status().last.value == last.value + 1);
 }
 
+TEST_CASE(
+    "an idle group switches from a machine that could leave queues stuck, as soon as all nodes know a later one") {
+  replica_group g(3, 3);
+  REQUIRE(g.put("one", "body") != nullptr);
+  for (std::uint64_t n = 1; n <= 3; ++n) g.subject(n).know_version(4);
+  g.run(1s);
+  REQUIRE(g.put("two", "body") != nullptr);
+  expect_all(g, 4);
+  for (std::uint64_t n = 1; n <= 3; ++n) g.subject(n).know_version(5);
+  g.run(120s);
+  expect_all(g, 5);
+}
+
 TEST_CASE("what an older machine would skip is refused until all nodes know it, and then brings the machine along") {
   replica_group g(3, 3);
   REQUIRE(g.put("one", "body") != nullptr);

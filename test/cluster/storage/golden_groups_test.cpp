@@ -1,6 +1,8 @@
 // test/golden/format-N-queue-v3: what a shard keeps of groups and of ids that are stored once, and -v4: the same
 // commands with a machine whose groups' records name who comes next.
 // BURROW_GOLDEN_GROUPS_WRITE=DIR and BURROW_GOLDEN_GROUPS_AHEAD_WRITE=DIR write the present form there instead.
+// -v5 (BURROW_GOLDEN_REHASH_WRITE=DIR): a shard that version 4 left with a wrong state hash, halfway through its
+// repair.
 #include "cluster/codec/log_codec.hpp"
 #include "cluster/storage/keys.hpp"
 #include "test/support/direct_shard.hpp"
@@ -78,6 +80,30 @@ void play_groups(store& s) {
   shard.finish();
 }
 
+/// Never changed: what it leaves is in test/golden.
+void play_rehash(store& s) {
+  write_batch first;
+  first.put(family::raft_state, keys::node_wide("node"),
+            codec::encode_node({node_id{77}, {1, 2}, 8, 8, keys::format_version}));
+  REQUIRE(s.write(first).ok());
+  direct_shard shard(s, groups_shard(4));
+  shard.run({{}, {}, queue::set_version{4}});
+  send(shard, sorted_anew, 700, queue::once_in::always);
+  set_groups(shard, in_order, queue::group_mode::fifo, 0);
+  send(shard, in_order, 1, queue::once_in::always);
+  set_groups(shard, sorted_anew, queue::group_mode::fair, 0);
+  queue::configure forget;
+  forget.action = queue::configure_action::forget;
+  shard.run({in_order, {}, forget});
+  queue::take everything;
+  everything.action = queue::take_action::remove;
+  everything.match_hidden = true;
+  shard.run({in_order, {}, everything});
+  shard.run({{}, {}, queue::clock{}});
+  shard.run({{}, {}, queue::set_version{5}});
+  shard.finish();
+}
+
 } // namespace
 
 TEST_CASE("the commands of the golden directory of groups leave the same bytes today") {
@@ -86,7 +112,7 @@ TEST_CASE("the commands of the golden directory of groups leave the same bytes t
 }
 
 TEST_CASE("a golden shard with groups is whole, and goes on as it was, also with a later machine") {
-  for (const auto& versions : {std::pair<std::uint16_t, std::uint16_t>{3, 3}, {3, 4}, {4, 4}}) {
+  for (const auto& versions : {std::pair<std::uint16_t, std::uint16_t>{3, 3}, {3, 4}, {4, 4}, {4, 5}}) {
     const auto written = versions.first, known = versions.second; // clang 14 captures no structured bindings
     CAPTURE(written);
     CAPTURE(known);
@@ -109,6 +135,29 @@ TEST_CASE("a golden shard with groups is whole, and goes on as it was, also with
     shard.run({{}, {}, queue::clock{}});
     CHECK(claim(shard, sorted_anew, 10) == "abc");
   }
+}
+
+TEST_CASE("the commands of the golden directory of a rehash leave the same bytes today") {
+  check_golden("BURROW_GOLDEN_REHASH_WRITE", golden_groups(5), play_rehash);
+}
+
+TEST_CASE("a golden shard in the middle of a rehash completes it") {
+  const temp_directory copy;
+  copy_files(golden_groups(5), copy.path());
+  const auto s = rocks_store::open(small_store(copy.path()));
+  REQUIRE(s.ok());
+  const auto state = (*s)->scan(family::queue, {.from = "", .to = "", .items_max = 10'000}, read_tier::disk);
+  REQUIRE(state.ok());
+  auto checked = groups_shard(5);
+  for (const auto& [key, value] : state->items)
+    CHECK(hex(rewritten(checked.shard, std::string_view(key).substr(keys::prefix_bytes), value)) == hex(value));
+  checked.check_state = true;
+  CHECK(load_replica(**s, checked).code() == errc::corrupt);
+  direct_shard shard(**s, groups_shard(5));
+  CHECK(claim(shard, sorted_anew, 3) == "abc");
+  shard.pass(1s);
+  shard.finish();
+  CHECK(load_replica(**s, checked).ok());
 }
 
 } // namespace burrow::test
