@@ -14,7 +14,9 @@ operation clients::draw(std::size_t shard, random& chance) {
   operation op;
   op.shard = {static_cast<std::uint16_t>(shard + 1)};
   auto& s = plain_[shard];
-  if (plan_.ordered > 0 && chance.chance(plan_.ordered))
+  if (plan_.changing > 0 && (!s.planned.empty() || chance.chance(plan_.changing)))
+    draw_changing(op, s, chance);
+  else if (plan_.ordered > 0 && chance.chance(plan_.ordered))
     draw_ordered(op, s, chance);
   else if (plan_.moving > 0 && chance.chance(plan_.moving))
     draw_moving(op, s, chance);
@@ -24,10 +26,11 @@ operation clients::draw(std::size_t shard, random& chance) {
   return op;
 }
 
-void clients::draw_insert(operation& op, queue_ref queue, random& chance) {
+void clients::draw_insert(operation& op, queue_ref queue, random& chance, std::uint64_t count) {
   queue::insert what;
   const bool plain = queue.tenant == plain_tenant;
-  for (auto n = plain ? 1 : chance.between(1, 3); n > 0; --n) {
+  if (count == 0) count = plain ? 1 : chance.between(1, 3);
+  for (auto n = count; n > 0; --n) {
     queue::insert_item item;
     // The body names the insert, so that a reader can tell which one it sees.
     const std::string body = "body " + std::to_string(++last_body_) + std::string(chance.below(60), 'x');

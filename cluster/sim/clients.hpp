@@ -46,10 +46,12 @@ class clients {
     bool in_order = false;                                    ///< its ordered queue has its setting
     std::deque<operation> once; ///< inserts whose messages are stored once, to be sent again
     std::uint64_t last_id = 0;
+    std::deque<queue::command> planned; ///< the next operations on queues whose settings change
   };
   void draw_plain(operation& op, shard_memory& s, random& chance);
   void draw_busy(operation& op, shard_memory& s, random& chance);
-  void draw_insert(operation& op, queue_ref queue, random& chance);
+  /// Of `count` messages; 0 = a few.
+  void draw_insert(operation& op, queue_ref queue, random& chance, std::uint64_t count = 0);
   void draw_receipt(operation& op, shard_memory& s, random& chance);
   // clients_repeating.cpp
   void draw_repeatable(operation& op, shard_memory& s, queue_ref queue, random& chance);
@@ -57,6 +59,10 @@ class clients {
   // clients_ordered.cpp
   void draw_ordered(operation& op, shard_memory& s, random& chance);
   void draw_ordered_insert(operation& op, shard_memory& s, queue_ref queue, random& chance);
+  // clients_changing.cpp
+  void draw_changing(operation& op, shard_memory& s, random& chance);
+  void draw_changing_insert(operation& op, const queue_ref& queue, bool is_burst, random& chance);
+  [[nodiscard]] queue::configure draw_changing_settings(const queue_ref& queue, random& chance) const;
   // clients_moving.cpp
   void draw_moving(operation& op, shard_memory& s, random& chance);
   void draw_moving_insert(operation& op, queue_ref queue, random& chance);

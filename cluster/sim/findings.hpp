@@ -30,7 +30,7 @@ struct replica_coverage {
   std::uint64_t operations = 0, unknown_outcomes = 0, refused = 0, histories = 0, applies_abandoned = 0, sessions = 0,
                 clock_jumps = 0, bodies_gone = 0, disks_low = 0, calls = 0, moves_left = 0, arrivals = 0,
                 arrivals_repeated = 0, moves_resent = 0, repeats = 0, bits_flipped = 0, disks_forgot = 0,
-                replicas_lost = 0, borders_missed = 0, blocks_unreadable = 0;
+                replicas_lost = 0, borders_missed = 0, blocks_unreadable = 0, settings_changed = 0, long_regroups = 0;
 };
 
 /// How often rare things happened: a run that meets none of them proves little.
@@ -85,6 +85,8 @@ inline constexpr coverage_field coverage_fields[] = {
     {"replicas_lost", &coverage::replicas_lost},
     {"borders_missed", &coverage::borders_missed},
     {"blocks_unreadable", &coverage::blocks_unreadable},
+    {"settings_changed", &coverage::settings_changed},
+    {"long_regroups", &coverage::long_regroups},
 };
 
 template <class Function>

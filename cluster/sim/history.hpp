@@ -33,5 +33,8 @@ inline constexpr std::string_view plain_tenant = "plain", busy_tenant = "busy", 
 inline constexpr std::string_view moving_tenant = "moving";
 /// Queues of this one keep the messages of each group in order.
 inline constexpr std::string_view ordered_tenant = "ordered";
+/// The queues of these two change their settings. Only the second uses those that remove messages without naming them
+/// in a reply (drop_oldest, dead letters), so the ledger knows just what takes have returned from its queues.
+inline constexpr std::string_view changing_tenant = "changing", lossy_tenant = "lossy";
 
 } // namespace burrow::sim

@@ -1,6 +1,13 @@
 #include "cluster/sim/replica_plan.hpp"
 
 namespace burrow::sim {
+namespace {
+
+/// Three of four seeds from here on change settings. Kept seeds lie below or are the fourth, so their runs stay the
+/// same.
+constexpr std::uint64_t first_changing_seed = 1'000'000'000;
+
+} // namespace
 
 replica_plan draw_replica_plan(std::uint64_t seed) {
   replica_plan p;
@@ -40,6 +47,7 @@ replica_plan draw_replica_plan(std::uint64_t seed) {
   if (last.chance(250)) p.ordered = last.between(100, 600);
   random shared(seed ^ 0xF119);
   if (shared.chance(200)) p.flight = shared.between(1, 8);
+  if (seed >= first_changing_seed && seed % 4 != 0) p.changing = random(seed ^ 0xC4A6E).between(200, 900);
   return p;
 }
 
@@ -51,6 +59,7 @@ std::string replica_plan::text() const {
          n(catch_up) + (wild_clock ? ", a wild clock" : "") + (repeats > 0 ? ", " + n(repeats) + " repeatable" : "") +
          (rot > 0 ? ", bits flip" : "") + (forget > 0 ? ", disks forget" : "") +
          (moving > 0 ? ", " + n(moving) + " moving" : "") + (ordered > 0 ? ", " + n(ordered) + " ordered" : "") +
+         (changing > 0 ? ", " + n(changing) + " changing" : "") +
          (flight > 0 ? ", " + n(flight) + " unwritten beside others" : "") +
          (through_codec > 0 ? ", through the codec" : "") + ", " + base.text();
 }

@@ -1,5 +1,6 @@
 // What a shell does with a replica's effects, and what is looked at after each input.
 #include "cluster/codec/peer_codec.hpp"
+#include "cluster/queue/state/records.hpp"
 #include "cluster/sim/replica_world.hpp"
 
 namespace burrow::sim {
@@ -83,13 +84,17 @@ void replica_world::commit(replica_slot& s, log_index index) {
   ++met_.committed;
   facts.states.committed(index, record->second, [&](const state_hashes::told& t) {
     facts.answers.logged(t, found_);
-    facts.again.logged(t, found_);
+    if (t.command.queue.tenant != lossy_tenant) facts.again.logged(t, found_); // its dedupe_window changes
+    const auto* const set = std::get_if<queue::settings_reply>(&t.reply);
+    if (set != nullptr && set->problem == errc::ok) ++met_.settings_changed;
     live_claims::logged(t, facts.book, found_);
     facts.book.take(t);
     quotas::logged(t, facts.book, found_);
     if (std::holds_alternative<queue::left>(t.command.what)) aimed_ = std::max(aimed_, sometimes);
   }, [&](const queue::entry_command& entry, const queue::outcome& out) {
     if (plan_.moving > 0) moves_.applied(s.shard, entry, out, found_);
+    for (const auto& c : out.changes.changes)
+      if (c.value && c.key.front() == queue::key::regroup_family) ++met_.long_regroups;
   }, found_);
   facts.records.erase(record);
 }

@@ -159,6 +159,7 @@ class replica_world {
   void look_at_rest(std::size_t shard);
   [[nodiscard]] bool falls_asleep(std::size_t shard);
   void read_everything(std::size_t shard);
+  void drain_queue(std::size_t shard, const queue_ref& queue); ///< replica_drain.cpp
   [[nodiscard]] const operation* ask_leader(std::size_t shard, std::variant<queue::command, queue::query> what);
 
   const replica_plan plan_;

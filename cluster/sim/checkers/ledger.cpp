@@ -18,6 +18,9 @@ void ledger::take(const state_hashes::told& t, const queue::insert& c, const que
     const auto& done = r.items[i];
     if (done.status != queue::insert_status::created && done.status != queue::insert_status::replaced) continue;
     const auto& item = c.items[i];
+    // A message that is replaced into another group gets a new place.
+    if (done.status == queue::insert_status::replaced && !q.contains(done.place))
+      std::erase_if(q, [&](const auto& m) { return m.second.name == item.name; });
     q[done.place] = {item.name, item.attributes.group, item.body_size, item.body_hash, done.expires, {}, {}};
   }
 }
@@ -60,6 +63,10 @@ void ledger::take(const state_hashes::told& t) {
     take_targets(t, *r, std::holds_alternative<queue::remove>(what));
   }
   if (std::holds_alternative<queue::purge>(what)) queues_.erase(t.command.queue);
+  if (const auto* const r = std::get_if<queue::settings_reply>(&t.reply)) {
+    fifo_.erase(t.command.queue);
+    if (r->value.rules.grouping() == queue::group_mode::fifo) fifo_.insert(t.command.queue);
+  }
 }
 
 } // namespace burrow::sim

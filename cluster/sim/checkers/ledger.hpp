@@ -5,6 +5,7 @@
 #include "cluster/sim/checkers/state_hashes.hpp"
 
 #include <map>
+#include <set>
 #include <string>
 
 namespace burrow::sim {
@@ -26,12 +27,15 @@ class ledger {
   void take(const state_hashes::told& t);
   [[nodiscard]] const ledger_message* find(const queue_ref& queue, place at) const;
   [[nodiscard]] const std::map<queue_ref, queue_messages>& queues() const { return queues_; }
+  /// Whether the queue has groups=fifo now.
+  [[nodiscard]] bool is_fifo(const queue_ref& queue) const { return fifo_.contains(queue); }
 
  private:
   void take(const state_hashes::told& t, const queue::insert& c, const queue::insert_reply& r);
   void take(const state_hashes::told& t, const queue::take& c, const queue::take_reply& r);
   void take_targets(const state_hashes::told& t, const queue::targets_reply& r, bool removes);
   std::map<queue_ref, queue_messages> queues_; ///< of what was not removed; expired ones stay
+  std::set<queue_ref> fifo_;
 };
 
 } // namespace burrow::sim

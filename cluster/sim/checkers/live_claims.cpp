@@ -16,6 +16,7 @@ void check_take(const state_hashes::told& t, const queue::take& c, const queue::
                 findings& found) {
   for (const auto& m : r.items) {
     const auto* const ours = book.find(t.command.queue, m.place);
+    if (ours == nullptr && t.command.queue.tenant == lossy_tenant) continue; // a dead letter
     if (ours == nullptr) return found.add("claims", name_of(t, m.place) + " is taken after it was removed");
     if (ours->expires != no_instant && ours->expires <= t.at) {
       return found.add("claims", name_of(t, m.place) + " is taken after it expired");
@@ -60,8 +61,11 @@ void live_claims::logged(const state_hashes::told& t, const ledger& book, findin
   if (t.command.queue.tenant == moving_tenant) return;
   const auto& what = t.command.what;
   if (const auto* const c = std::get_if<queue::take>(&what)) {
-    check_take(t, *c, std::get<queue::take_reply>(t.reply), book, found);
-    if (t.command.queue.tenant == ordered_tenant) check_order(t, std::get<queue::take_reply>(t.reply), book, found);
+    const auto& reply = std::get<queue::take_reply>(t.reply);
+    check_take(t, *c, reply, book, found);
+    const bool in_order = c->action != queue::take_action::change && !c->match_hidden && !reply.lifo;
+    if (in_order && book.is_fifo(t.command.queue) && t.command.queue.tenant != lossy_tenant)
+      check_order(t, reply, book, found);
   } else if (const auto* const change = std::get_if<queue::change>(&what)) {
     check_targets(t, change->targets, std::get<queue::targets_reply>(t.reply), book, found);
   } else if (const auto* const remove = std::get_if<queue::remove>(&what)) {

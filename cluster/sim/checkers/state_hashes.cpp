@@ -44,11 +44,15 @@ void state_hashes::committed(log_index index, std::string_view record, const lis
   const auto out = queue::apply({shard_, index, time_}, command->what, state);
   auto& hash = hashes_.back();
   for (const auto& c : out.changes.changes) {
+    const auto old = state_.find(c.key);
+    if (c.old_hash != (old == state_.end() ? std::nullopt : std::optional(hash_of(c.key, old->second))))
+      found.add("states", "entry " + std::to_string(index.value) + " replaces a value that the state does not hold");
     if (c.old_hash) hash = hash - *c.old_hash;
     if (c.value) hash = hash + hash_of(c.key, *c.value);
     if (c.value) state_.insert_or_assign(c.key, *c.value);
     else state_.erase(c.key);
   }
+  if (out.state_hash) found.add("states", "entry " + std::to_string(index.value) + " has to repair the state");
   for (std::size_t i = 0; i < out.replies.size(); ++i) each({index, time_, command->what.commands[i], out.replies[i]});
   whole(command->what, out);
 }
