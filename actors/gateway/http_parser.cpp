@@ -79,6 +79,7 @@ std::size_t http_parser::feed(std::string_view bytes) {
   if (bytes.empty() || (head_done_ && chunked() && bytes.size() < 5)) return blank;
   error_code ec;
   const auto used = put({bytes.data(), bytes.size()}, ec);
+  if (ec == http::error::body_limit) refused_ = rule_.over; // the chunk sizes add up to more than 64 bits hold
   if (ec && ec != http::error::need_more && !refused_) {
     refused_ = ec == http::error::header_limit ? problem_type::headers_too_large : problem_type::bad_request;
   }
@@ -161,14 +162,16 @@ void http_parser::on_header_impl(error_code& ec) {
   fill_request();
   if (hosts_ == 0 && version_ >= 11) return refuse(problem_type::bad_request, ec);
   rule_ = host_.body_limit(request_);
-  if (const auto size = content_length()) static_cast<void>(over_limit(*size, ec));
+  if (const auto size = content_length()) announce(*size, ec);
 }
 
-bool http_parser::over_limit(std::uint64_t size, error_code& ec) {
-  if (size <= rule_.bytes_max) return false;
-  if (size > rule_.asked_max) refuse(rule_.over, ec);
-  else wants_limit_ = true;
-  return true;
+void http_parser::on_chunk_header_impl(std::uint64_t size, string_view, error_code& ec) { announce(size, ec); }
+
+void http_parser::announce(std::uint64_t size, error_code& ec) {
+  announced_ += size;
+  if (announced_ <= rule_.bytes_max) return;
+  if (announced_ > rule_.asked_max) return refuse(rule_.over, ec);
+  wants_limit_ = true;
 }
 
 void http_parser::allow(std::size_t body_bytes_max) {
@@ -176,7 +179,8 @@ void http_parser::allow(std::size_t body_bytes_max) {
   rule_.bytes_max = body_bytes_max;
   rule_.asked_max = 0;
   const auto size = content_length();
-  if (request_.body.size() > body_bytes_max || (size && *size > body_bytes_max)) refused_ = rule_.over;
+  if (announced_ > body_bytes_max)
+    refused_ = rule_.over;
   else if (size) request_.body.reserve(static_cast<std::size_t>(*size));
 }
 
@@ -187,9 +191,9 @@ void http_parser::on_body_init_impl(const boost::optional<std::uint64_t>& size, 
 }
 
 std::size_t http_parser::append(std::string_view bytes, error_code& ec) {
-  if (wants_limit_ || over_limit(request_.body.size() + bytes.size(), ec)) {
+  if (wants_limit_) {
     // Beast stops here as if bytes were missing, and is given the same ones again.
-    if (!ec) ec = http::error::need_more;
+    ec = http::error::need_more;
     return 0;
   }
   body_begun_ = true;

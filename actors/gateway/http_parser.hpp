@@ -70,15 +70,15 @@ public:
   void on_header_impl(error_code& ec) override;
   void on_body_init_impl(const boost::optional<std::uint64_t>& size, error_code& ec) override;
   std::size_t on_body_impl(string_view bytes, error_code& ec) override;
-  void on_chunk_header_impl(std::uint64_t, string_view, error_code&) override {}
+  void on_chunk_header_impl(std::uint64_t size, string_view extensions, error_code& ec) override;
   std::size_t on_chunk_body_impl(std::uint64_t left, string_view bytes, error_code& ec) override;
   void on_finish_impl(error_code&) override {}
 
   void refuse(problem_type type, error_code& ec);
   void fill_request();
   std::size_t append(std::string_view bytes, error_code& ec);
-  /// Whether a body of this size is to be asked about; it is refused if it is to be neither asked about nor taken.
-  [[nodiscard]] bool over_limit(std::uint64_t size, error_code& ec);
+  /// The client says that `size` more bytes of body follow. Over the limit: refuses the request, or sets wants_limit().
+  void announce(std::uint64_t size, error_code& ec);
 
   parser_host& host_;
   http_arena& arena_;
@@ -87,6 +87,7 @@ public:
   std::optional<problem_type> refused_;
   std::uint32_t method_size_ = 0, target_size_ = 0;
   std::size_t head_bytes_ = 0, fields_ = 0, host_at_ = 0;
+  std::uint64_t announced_ = 0; ///< the size of the body according to Content-Length, or the chunk headers so far
   int version_ = 11, empty_lines_ = 0; ///< before the request
   unsigned hosts_ = 0, codings_ = 0, lengths_ = 0;
   bool head_done_ = false, expects_ = false, body_begun_ = false, wants_limit_ = false;

@@ -128,6 +128,26 @@ TEST_CASE("a chunked body over the limit is refused where it passes it") {
   CHECK(p.request.body.size() <= 5);
 }
 
+TEST_CASE("a chunk that would pass the limit is refused by its header, before any of its bytes") {
+  const std::string head = "PUT / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n";
+  for (const char* const chunks : {"100000000\r\n", "065\r\n", "65;a=b\r\n", "1\r\na\r\n64\r\n", "ffffffffffffffff\r\n",
+                                   "1\r\na\r\nffffffffffffffff\r\n"}) {
+    CAPTURE(chunks);
+    parsing p;
+    p.trickle(head + chunks);
+    CHECK(p.parser.refused() == problem_type::body_too_large);
+  }
+  parsing at_limit;
+  at_limit.trickle(head + "1\r\na\r\n63\r\n");
+  CHECK_FALSE(at_limit.parser.refused().has_value());
+  parsing asked;
+  asked.host.asked = 1000;
+  asked.allowed = 255;
+  asked.trickle(head + "100\r\n");
+  CHECK(asked.asked == 1);
+  CHECK(asked.parser.refused() == problem_type::body_too_large);
+}
+
 TEST_CASE("a body over the limit that may be asked about is read once it is allowed, sized or chunked") {
   const std::string head = "PUT / HTTP/1.1\r\nHost: x\r\n";
   for (const std::string rest : {"Content-Length: 8\r\n\r\naaaabbbb",
