@@ -209,11 +209,11 @@ connection::task<void> connection::run() {
       co_await stream();
       break;
     }
+    if (abandon_long_poll()) break;
     hold_answer();
     if (answer_.close || home_.shared().draining) keep_ = false;
     const bool whole = co_await write_answer();
-    // Until it has arrived whoever was to have these messages does not know of them.
-    if (call_ && is_claim(*call_->made.what)) claim_ = std::move(call_);
+    if (call_ && is_claim(*call_->made.what)) track_claim(whole);
     call_.reset();
     uncharge();
     if (!whole) break;

@@ -117,6 +117,10 @@ private:
   /// Sends the call's outcome as events, then those that follow, until the client goes or the node stops.
   task<void> stream();
   task<bool> write_events(std::string text, bool last);
+  /// Writes no faster than the account's byte rate allows. False: the stream is over.
+  task<bool> write_paced(std::array<net::const_buffer, 2> parts);
+  /// Whether the credential of the current request has stopped being valid.
+  [[nodiscard]] bool is_revoked() const;
   /// Asks how large the body may be whose head was read. False: it is refused, or there is nobody to answer.
   task<bool> ask_limit();
   task<void> ask_elsewhere();
@@ -138,7 +142,17 @@ private:
   void cut();
   void end();
 
+  // A claim is given back only if its response certainly did not reach the client (connection_close.cpp).
+  /// Gives back the claim of a long poll if its client has closed. True: write no response.
+  [[nodiscard]] bool abandon_long_poll();
+  /// Called after the response to the current claim was handed to the kernel, completely or not.
+  void track_claim(bool written);
+  /// Whether the kernel holds bytes of the last response that it has not transmitted even once.
+  [[nodiscard]] bool has_unsent_bytes();
+
   void watch_client();
+  /// Finds out why the socket became readable during a long poll.
+  void inspect_input();
   void client_gone();
   [[nodiscard]] int tcp_state(); ///< TCP_ESTABLISHED, or that somebody has closed
 
@@ -168,13 +182,14 @@ private:
   buffer_share held_;
   /// Bytes of all answers so far; what of them the socket has, and what the client's side has acknowledged.
   std::uint64_t sent_ = 0, written_ = 0, taken_ = 0;
-  call_ptr claim_;                     ///< whose answer was sent and may not have arrived
+  call_ptr claim_;                     ///< whose response the kernel may not have sent yet
   std::list<connection*> place_{this}; ///< its node is in the thread's list while the connection is idle
   const std::list<connection*>::iterator node_ = place_.begin();
   phase phase_ = phase::busy;
   bool keep_ = true, timed_out_ = false, watching_ = false, data_ahead_ = false, closed_ = false;
   bool gone_ = false; ///< the client: there is nobody to answer
   bool counted_ = true;
+  bool streaming_ = false;               ///< the response is an event stream, and the last on this connection
   bool finished_ = false;                ///< our side: nothing more will be sent
   bool ended_ = false, broken_ = false;  ///< the client's side; the connection
 };

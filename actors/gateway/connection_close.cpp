@@ -1,6 +1,7 @@
 // How a connection ends: by its deadlines, for want of room, or after its last answer; and whether that answer arrived.
 #include "actors/gateway/connection.hpp"
 
+#include "actors/gateway/router/dispatcher.hpp"
 #include "cluster/base/limits.hpp"
 
 #include <boost/asio/redirect_error.hpp>
@@ -11,6 +12,8 @@
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 
+#include <ctime>
+
 namespace burrow {
 namespace {
 
@@ -18,6 +21,8 @@ namespace {
 constexpr std::size_t dropped_bytes_max = 32 * limits::mib;
 constexpr duration dropped_time_max{2000}, unread_over_max{1000};
 constexpr std::chrono::milliseconds taken_looked_every{100};
+/// What may follow a response in the send queue: a FIN, which counts as one byte, and with TLS an alert.
+constexpr int trailing_bytes_plain = 1, trailing_bytes_tls = 256;
 
 } // namespace
 
@@ -35,11 +40,12 @@ void connection::set_deadline(phase now, duration from_now) {
 }
 
 void connection::check(steady_time now) {
+  if (streaming_ && !closed_ && is_revoked()) return close();
   if (phase_ == phase::busy) {
     if (data_ahead_ && call_ && call_->resume && tcp_state() != TCP_ESTABLISHED) client_gone();
     // Who may no longer have what comes is not held until it does.
     const bool held = call_ && call_->resume && call_->made.what && call_->made.what->wait.count() > 0;
-    if (held && admitted_.who && !home_.gate().is_still_good(*admitted_.who)) close();
+    if (held && is_revoked()) close();
     return;
   }
   if (closed_) return;
@@ -57,6 +63,14 @@ void connection::check(steady_time now) {
     timed_out_ = true;
   error_code ec;
   socket_.cancel(ec);
+}
+
+bool connection::is_revoked() const {
+  if (!admitted_.who) return false;
+  const auto* const certificate = request_.certificate;
+  if (certificate != nullptr && certificate->id == admitted_.who->id && std::time(nullptr) >= certificate->until_s)
+    return true;
+  return !home_.gate().is_still_good(*admitted_.who);
 }
 
 bool connection::has_input() {
@@ -87,6 +101,28 @@ bool connection::keeps_taking(steady_time now) {
   return now < taking_until_ - less;
 }
 
+bool connection::abandon_long_poll() {
+  const bool long_poll = call_ && is_claim(*call_->made.what) && call_->made.what->wait.count() > 0;
+  if (!long_poll || tcp_state() == TCP_ESTABLISHED) return false;
+  home_.unclaim(std::exchange(call_, nullptr));
+  return true;
+}
+
+void connection::track_claim(bool written) {
+  if (!written)
+    home_.unclaim(std::move(call_));
+  else if (!closed_) // after a close the kernel goes on sending, and nobody can tell how far it gets
+    claim_ = std::move(call_);
+}
+
+/// A missing acknowledgement proves nothing: a client may read a response and reset the connection before its kernel
+/// acknowledges it. The count of unsent bytes stays valid after a reset.
+bool connection::has_unsent_bytes() {
+  int unsent = 0;
+  if (::ioctl(socket_.native_handle(), SIOCOUTQNSD, &unsent) != 0) return false;
+  return unsent > (tls_ ? trailing_bytes_tls : trailing_bytes_plain);
+}
+
 void connection::end() {
   error_code ec;
   closed_ = true;
@@ -96,14 +132,19 @@ void connection::end() {
 }
 
 void connection::close() {
-  if (written_ == sent_) claim_.reset(); // the kernel still delivers what it has
+  // The kernel may hold megabytes of events, which a revoked key must not get.
+  if (streaming_ && !closed_ && is_revoked() && has_unsent_bytes()) return cut();
+  claim_.reset(); // the kernel still delivers what it has
   end();
 }
 
 void connection::cut() {
   error_code ec;
   socket_.set_option(net::socket_base::linger{true, 0}, ec);
+  const bool undelivered = claim_ && has_unsent_bytes();
   end();
+  if (undelivered) home_.unclaim(std::move(claim_));
+  claim_.reset();
 }
 
 void connection::close_if_idle() {
@@ -142,18 +183,15 @@ connection::task<void> connection::leave() {
       if (!more) break;
     }
   }
-  // The client has ended its side. Whether it still takes the messages that it claimed shows soon.
-  while (claim_ && !closed_) {
-    const bool taking = keeps_taking(std::chrono::steady_clock::now());
-    if (!claim_) break;
-    if (!taking || broken_ || tcp_state() == TCP_CLOSE) {
+  // Stay until the response to a claim has been sent, or never will be.
+  while (claim_ && !closed_ && has_unsent_bytes()) {
+    if (tcp_state() == TCP_CLOSE || !keeps_taking(std::chrono::steady_clock::now())) {
       cut();
       break;
     }
     pause.expires_after(taken_looked_every);
     co_await pause.async_wait(net::redirect_error(use, ec));
   }
-  if (claim_) home_.unclaim(std::move(claim_));
   if (!closed_) socket_.close(ec);
 }
 

@@ -4,6 +4,8 @@
 
 #include "cluster/base/limits.hpp"
 
+#include <boost/asio/redirect_error.hpp>
+
 #include <charconv>
 
 namespace burrow {
@@ -22,6 +24,8 @@ private:
 };
 
 constexpr std::string_view comment = ":\n\n";
+/// How long a stream that has used its part of the byte rate waits before it asks for more.
+constexpr std::chrono::milliseconds stream_rate_pause{100};
 
 } // namespace
 
@@ -29,6 +33,7 @@ connection::task<void> connection::stream() {
   auto& shared = home_.shared();
   const open_stream counted{shared.metrics};
   keep_ = false;
+  streaming_ = true;
   write_head(out_, false, framing::stream);
   const auto seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - began_).count();
   shared.metrics.answered("stream", answer_.status, seconds, arena_.text.size() + body_read_, out_.size());
@@ -43,7 +48,6 @@ connection::task<void> connection::stream() {
     if (!page.text.empty()) written_at = std::chrono::steady_clock::now();
     const bool last = page.last || shared.draining;
     shared.metrics.events(page.events, page.text.size());
-    rate_.took(page.text.size());
     const bool written = co_await write_events(std::move(page.text), last);
     if (!written || last) co_return;
     auto next = std::make_shared<call>();
@@ -69,9 +73,36 @@ connection::task<bool> connection::write_events(std::string text, bool last) {
   if (chunked && last) text += "0\r\n\r\n";
   uncharge();
   if (text.size() > limits::http_uncharged_bytes) held_.take_anyway(payer(), text.size());
-  const bool written = co_await write_all({net::buffer(out_), net::buffer(text)});
+  const bool written = co_await write_paced({net::buffer(out_), net::buffer(text)});
   uncharge();
   co_return written;
+}
+
+connection::task<bool> connection::write_paced(std::array<net::const_buffer, 2> parts) {
+  const auto& gate = home_.gate();
+  for (;;) {
+    if (closed_) co_return false;
+    if (is_revoked()) {
+      close();
+      co_return false;
+    }
+    const auto wanted = parts[0].size() + parts[1].size();
+    std::size_t allowed = wanted;
+    if (gate.rates() != nullptr) { // the account's rate may change while the stream is open
+      const auto owner = admitted_.who ? gate.tenant_of(*admitted_.who) : nullptr;
+      allowed = rate_.take_up_to(wanted, gate.rates_of(owner.get()));
+    }
+    const std::array<net::const_buffer, 2> slice{net::buffer(parts[0], allowed),
+                                                 net::buffer(parts[1], allowed - std::min(allowed, parts[0].size()))};
+    const bool written = co_await write_all(slice);
+    if (!written || allowed == wanted) co_return written;
+    if (home_.shared().draining) co_return false; // the client resumes after its last complete event
+    parts[0] += slice[0].size();
+    parts[1] += slice[1].size();
+    error_code ec;
+    steady_timer pause{home_.io(), stream_rate_pause};
+    co_await pause.async_wait(net::redirect_error(use, ec));
+  }
 }
 
 } // namespace burrow

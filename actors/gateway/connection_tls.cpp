@@ -17,6 +17,7 @@ connection::task<void> connection::wait_for(waits what, error_code& ec) {
   } else {
     const auto side = what == waits::input ? tcp_socket::wait_read : tcp_socket::wait_write;
     co_await socket_.async_wait(side, net::redirect_error(use, ec));
+    if (closed_) ec = net::error::operation_aborted; // the session's descriptor may be another connection's by now
   }
 }
 

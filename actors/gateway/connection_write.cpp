@@ -30,13 +30,27 @@ void connection::watch_client() {
   watching_ = true;
   socket_.async_wait(tcp_socket::wait_read, [this, self = shared_from_this(), held = call_](error_code ec) {
     watching_ = false;
-    if (ec || !held->resume) return;
-    char byte = 0;
-    const auto n = ::recv(socket_.native_handle(), &byte, 1, MSG_PEEK | MSG_DONTWAIT);
-    if (n > 0) data_ahead_ = true; // the next request: the end of the stream hides behind it, so the sweep looks
-    else if (n < 0 && errno == EAGAIN) watch_client();
-    else client_gone();
+    if (!ec && held->resume) inspect_input();
   });
+}
+
+/// If the input is the next request, the end of the connection may hide behind it: the sweep then looks for that.
+void connection::inspect_input() {
+  if (tls_) { // a client's close_notify looks like a request until it is decrypted
+    make_room();
+    const auto step =
+        to_ < buffer_.size() ? tls_->read(buffer_.data() + to_, buffer_.size() - to_) : tls_session::step{};
+    to_ += step.bytes;
+    if (step.for_what == tls_session::waits::input) return watch_client();
+    if (step.for_what == tls_session::waits::ended || step.for_what == tls_session::waits::broken) return client_gone();
+    data_ahead_ = true;
+    return;
+  }
+  char byte = 0;
+  const auto n = ::recv(socket_.native_handle(), &byte, 1, MSG_PEEK | MSG_DONTWAIT);
+  if (n < 0 && errno == EAGAIN) return watch_client();
+  if (n <= 0) return client_gone();
+  data_ahead_ = true;
 }
 
 int connection::tcp_state() {
@@ -79,6 +93,7 @@ void connection::write_head(std::string& out, bool keep, framing how) const {
   out += request_.request_id;
   if (how == framing::stream) {
     if (!parser_->is_http_1_0()) out += "\r\nTransfer-Encoding: chunked";
+    out += "\r\nX-Accel-Buffering: no"; // by default nginx holds events back until its buffer is full
   } else if (status == 204 ? home_.shared().options.content_length_on_204 : status != 304) {
     out += "\r\nContent-Length: ";
     out += std::to_string(answer_.body.size());
@@ -164,10 +179,12 @@ connection::task<bool> connection::write_answer() {
 }
 
 connection::task<bool> connection::write_all(std::array<net::const_buffer, 2> parts) {
+  claim_.reset(); // from now on unsent bytes say nothing about an earlier response
   if (!is_taking()) taking_until_ = std::chrono::steady_clock::now() + home_.shared().options.unread_max;
   sent_ += parts[0].size() + parts[1].size();
   enter(phase::writing); // as long as the client keeps taking it, which the sweep looks after
   while (parts[0].size() + parts[1].size() > 0) {
+    if (closed_) co_return false; // the descriptor that TLS writes to may be another connection's by now
     error_code ec;
     // Most answers fit the socket's buffer: no trip through the loop for them.
     std::size_t n = 0;

@@ -23,6 +23,20 @@ void rated_request::took(std::uint64_t bytes) {
   if (open > 0) rates_->take_bytes(account_, most_, open);
 }
 
+std::uint64_t rated_request::take_up_to(std::uint64_t wanted, const identity::rate_bounds& most) {
+  constexpr auto bytes = static_cast<std::size_t>(identity::rate_kind::bytes);
+  constexpr std::uint64_t slice_min = 256;
+  if (rates_ == nullptr || most[bytes] == 0 || wanted == 0) return wanted;
+  identity::rate_bounds bytes_only{};
+  bytes_only[bytes] = most[bytes];
+  const auto standing = rates_->admit(account_, bytes_only, 0);
+  if (standing.refused) return 0;
+  // Half of what is left: an account in debt would have its other requests refused for as long as the stream is busy.
+  const auto taken = std::min(wanted, std::max(standing.left / 2, slice_min));
+  rates_->take_bytes(account_, most, taken);
+  return taken;
+}
+
 void rated_request::write_fields(std::string& head) const {
   if (rates_ == nullptr || now_.most == 0) return;
   const auto item = [&](std::string_view field) {

@@ -20,6 +20,8 @@ class rated_request {
   [[nodiscard]] identity::rate_kind over() const { return now_.kind; }
   /// The request and its answer, or another piece of it, had so many bytes.
   void took(std::uint64_t bytes);
+  /// For streams: takes as many of `wanted` bytes as may be sent now under the rates `most`, and returns that number.
+  [[nodiscard]] std::uint64_t take_up_to(std::uint64_t wanted, const identity::rate_bounds& most);
   /// RateLimit-Policy and RateLimit, each with the line's end before it.
   void write_fields(std::string& head) const;
   [[nodiscard]] problem refusal() const;
