@@ -1,6 +1,7 @@
 // The part of a connection that asks who sends a request. With auth = none it costs a comparison.
 #include "actors/gateway/connection.hpp"
 
+#include "actors/gateway/forwarded.hpp"
 #include "actors/gateway/queue_rights.hpp"
 
 #include <boost/asio/redirect_error.hpp>
@@ -55,6 +56,7 @@ void connection::take_origin() {
   request_.account.clear();
   if (!proxy_.empty()) client_ = home_.shared().options.proxies.client_of(request_, proxy_);
   request_.client = client_;
+  if (!proxy_.empty()) request_.forwarded = forwarded_url_of(request_);
   request_.certificate = tls_ ? tls_->client() : nullptr;
 }
 

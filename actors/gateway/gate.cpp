@@ -131,7 +131,8 @@ std::optional<session> sent_session(const http_request& head, instant until) {
 identity::verdict gate::identify(const http_request& head) const {
   auto sent = sent_with(head);
   if (const auto cookie = session_cookie(head); sent.why == identity::refusal::missing && !cookie.empty())
-    if (auto open = open_session(*o_.identities->keys(), o_.cluster, cookie, o_.clock().wall))
+    if (auto open = open_session(*o_.identities->keys(), o_.cluster, cookie, o_.clock().wall);
+        open && !(o_.signed_out && o_.signed_out->contains(*open)))
       sent = {identity::refusal::none, std::move(open->id), std::move(open->secret)};
   if (sent.why == identity::refusal::missing && head.certificate != nullptr && !is_of_a_page(head))
     return identify_by_certificate(head, o_.clock());

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/common/shell.hpp"
+#include "actors/gateway/ended_sessions.hpp"
 #include "actors/gateway/http.hpp"
 #include "actors/gateway/keyless_accounts.hpp"
 #include "actors/gateway/native/problem.hpp"
@@ -34,6 +35,7 @@ struct gate_options {
   std::function<std::optional<identity::right>(const http_request&)> account_right{};
   /// Where it is noted who would be refused, were `keys` true; null: nowhere.
   std::shared_ptr<keyless_accounts> keyless{};
+  std::shared_ptr<const ended_sessions> signed_out{}; ///< null: there are none
 };
 
 /// For the sealer: a tenant's own number where an earlier one may have had its name.

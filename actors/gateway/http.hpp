@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -32,6 +33,13 @@ struct client_certificate {
   std::int64_t until_s = 0; ///< since 1970
 };
 
+/// How the client addressed a request, according to a trusted proxy. Empty fields: the proxy did not say.
+struct forwarded_url {
+  std::optional<bool> https;
+  std::string host;   ///< with a port if it has one
+  std::string prefix; ///< what the proxy removed from the path: starts with a slash, and does not end with one
+};
+
 /// A whole request. Views point into the connection's arena and live until the answer is made; `body` is owned.
 struct http_request {
   http_method method = http_method::get;
@@ -55,6 +63,12 @@ struct http_request {
   /// Asks a public listener for views of `tenant`, and is one of its people. Null: for anything else.
   std::shared_ptr<const identity::credential> viewer;
   std::string request_id;
+  forwarded_url forwarded;
+
+  // The URL as the client sees it, for everything that a response says about this node.
+  [[nodiscard]] bool is_public_https() const { return forwarded.https.value_or(tls); }
+  [[nodiscard]] std::string_view public_host() const { return forwarded.host.empty() ? host : forwarded.host; }
+  [[nodiscard]] std::string public_path() const { return std::string{forwarded.prefix}.append(path); }
 
   /// The first field of that name (case-insensitive, `lower` given in lower case); empty if absent.
   [[nodiscard]] std::string_view field(std::string_view lower) const;

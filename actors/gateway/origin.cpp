@@ -51,7 +51,7 @@ bool is_of_other_page(const http_request& request, std::span<const std::string> 
   const auto site = request.field("sec-fetch-site");
   if (!site.empty()) return site != "same-origin" && site != "none";
   const auto origin = request.field("origin");
-  return !origin.empty() && is_foreign(origin, request.host, names);
+  return !origin.empty() && is_foreign(origin, request.host, names) && is_foreign(origin, request.public_host(), names);
 }
 
 } // namespace

@@ -7,11 +7,12 @@
 namespace burrow {
 namespace {
 
-/// The longer ones tell browsers to keep it for this host alone, and off connections without TLS. All ports of a host
-/// share their cookies, so who is an operator on one and in an account on another has two.
-std::string_view cookie_name(const http_request& head) {
-  if (head.admin) return head.tls ? "__Host-burrow" : "burrow";
-  return head.tls ? "__Host-burrow-account" : "burrow-account";
+/// Browsers accept a __Secure- or __Host- cookie only over TLS, and the latter only for the whole of one host. All
+/// ports of a host share their cookies, so the operators' and the accounts' have different names.
+std::string cookie_name(const http_request& head) {
+  std::string out;
+  if (head.is_public_https()) out = head.forwarded.prefix.empty() ? "__Host-" : "__Secure-";
+  return out + (head.admin ? "burrow" : "burrow-account");
 }
 
 /// What is sealed for a session opens for nothing else.
@@ -44,11 +45,12 @@ std::optional<session> open_session(const secret_keys& keys, const hash128& clus
   const auto id = value.substr(1, last - 1);
   auto sealed = base64url_decoded(value.substr(last + 1));
   if (!sealed) return std::nullopt;
+  const auto serial = static_cast<std::uint32_t>(hash_of(*sealed).low) | 1U;
   auto key = binding_of(cluster, id, until_s);
   key.sealed = std::move(*sealed);
   auto secret = keys.open(key);
   if (!secret) return std::nullopt;
-  return session{std::string(id), std::move(*secret), {until_s * 1000}};
+  return session{std::string(id), std::move(*secret), {until_s * 1000}, serial};
 }
 
 std::string_view session_cookie(const http_request& head) {
@@ -62,17 +64,20 @@ std::string_view session_cookie(const http_request& head) {
       auto one = list.substr(0, list.find(';'));
       list.remove_prefix(std::min(list.size(), one.size() + 1));
       while (one.starts_with(' ')) one.remove_prefix(1);
-      if (one.starts_with(name) && one.substr(name.size()).starts_with('=')) found = one.substr(name.size() + 1);
+      // Browsers list the cookie with the longest path first. Later ones belong to clusters higher up in the path.
+      if (found.empty() && one.starts_with(name) && one.substr(name.size()).starts_with('='))
+        found = one.substr(name.size() + 1);
     }
   });
   return found;
 }
 
 std::string session_field(std::string_view value, const http_request& head) {
-  std::string out(cookie_name(head));
-  out.append("=").append(value).append("; Path=/; HttpOnly; SameSite=Strict; Max-Age=");
+  auto out = cookie_name(head);
+  out.append("=").append(value).append("; Path=").append(head.forwarded.prefix);
+  out += "/; HttpOnly; SameSite=Strict; Max-Age=";
   out += value.empty() ? "0" : std::to_string(session_time.count() / 1000);
-  return head.tls ? out + "; Secure" : out;
+  return head.is_public_https() ? out + "; Secure" : out;
 }
 
 } // namespace burrow

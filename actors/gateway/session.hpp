@@ -1,5 +1,5 @@
 // How a browser stays signed in: a cookie that holds id and secret of a key, sealed for this cluster. So it is good at
-// every node, ends with its key, and nothing of it is kept anywhere.
+// every node and ends with its key. Nodes keep nothing of it until it is signed out (ended_sessions.hpp).
 #pragma once
 
 #include "actors/gateway/http.hpp"
@@ -16,6 +16,7 @@ inline constexpr duration session_time = std::chrono::hours(12);
 struct session {
   std::string id, secret;
   instant until;
+  std::uint32_t serial = 0; ///< set by open_session(), never to 0: tells sessions of one key and one second apart
 };
 /// The value of the cookie; empty if this node has nothing to seal with. `nonce`: secret_nonce_bytes of chance.
 [[nodiscard]] std::string seal_session(const secret_keys& keys, const hash128& cluster, const session& what,

@@ -1,5 +1,6 @@
 #include "node/admin/admin_api.hpp"
 
+#include "actors/gateway/forwarded.hpp"
 #include "actors/gateway/json_document.hpp"
 #include "cluster/base/assert.hpp"
 #include "node/admin/admin_json.hpp"
@@ -124,7 +125,10 @@ admin_api::admin_api(caf::actor_system& system, caf::actor supervisor, std::vect
       system_, reach(), placement::routing{facts_.identity.shards, facts_.identity.shards_per_tenant}, read_clocks,
       facts_.identity.node, [this](const std::string& question) { return others_->ask_all(question); });
   history_ = std::make_unique<node_history>([this] { return counters_of(facts_); }, read_clocks);
+  sign_outs_ =
+      std::make_unique<sign_outs>(s.data, [this](const std::string& question) { return others_->ask_all(question); });
   if (!facts_.source) return;
+  if (s.auth != "none") sign_outs_->start_catching_up();
   facts_.source->hand_to([this](std::string asked, status_source::answer told) {
     const bool taken = for_others_.add([this, asked = std::move(asked), told] { told(show_self(asked)); });
     if (!taken) told({});
@@ -144,6 +148,7 @@ void admin_api::stop() {
   queues_.reset();
   redrives_.reset();
   history_.reset();
+  sign_outs_.reset();
   others_.reset();
   backup_.reset();
   supervisor_ = nullptr;
@@ -161,6 +166,10 @@ void admin_api::handle(const http_request& request, std::function<void(http_resp
   made.client = audit_name(request.who, request.client);
   made.request_id = request.request_id;
   made.who = request.who;
+  made.prefix = request.forwarded.prefix;
+  if (request.path == "/admin/v1/session" && request.method == http_method::delete_)
+    if (const auto keys = facts_.identities->keys())
+      made.signs_out = open_session(*keys, facts_.identity.cluster, session_cookie(request), read_clocks().wall);
   if (request.path == "/admin/v1/session")
     made.cookie = session_cookie_for(request, facts_.identity.cluster,
                                      facts_.with.values.auth != "none" ? facts_.identities->keys() : nullptr);
@@ -173,7 +182,8 @@ void admin_api::handle(const http_request& request, std::function<void(http_resp
   } else if (const auto turn = views_.begin(made.of->account)) {
     if (for_accounts_.add([this, made = std::move(made), done, turn] { done(answer(made)); })) return;
   }
-  done(admin_problem(problem_type::overloaded, "Ask again a little later.", path, request_id));
+  done(admin_problem(problem_type::overloaded, "Ask again a little later.", request.forwarded.prefix + path,
+                     request_id));
 }
 
 void admin_api::redrive(const std::shared_ptr<operation>& what, const std::shared_ptr<partial_redrive>& part,
@@ -237,13 +247,13 @@ std::optional<http_response> admin_api::misspelt(const job& what, const std::str
 }
 
 http_response admin_api::trouble(const job& what, problem_type type, std::string_view why, json members) {
-  return admin_problem(type, why, what.path, what.request_id, std::move(members));
+  return admin_problem(type, why, what.prefix + what.path, what.request_id, std::move(members));
 }
 
-http_response admin_api::document(const job&) {
+http_response admin_api::document(const job& what) {
   http_response out;
   out.fields.emplace_back("Content-Type", "application/json");
-  out.body = admin_document();
+  out.body = with_openapi_server(admin_document(), what.prefix);
   return out;
 }
 

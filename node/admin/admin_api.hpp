@@ -19,6 +19,7 @@
 #include "node/admin/partial_redrives.hpp"
 #include "node/admin/queue_api.hpp"
 #include "node/admin/shard_questions.hpp"
+#include "node/admin/sign_outs.hpp"
 #include "node/admin/tenant_removal.hpp"
 #include "node/base/background_thread.hpp"
 #include "node/base/data_directory.hpp"
@@ -95,12 +96,15 @@ public:
                std::function<void(operation_result)> done);
   /// Answers what waits and ends the thread.
   void stop();
+  [[nodiscard]] std::shared_ptr<const ended_sessions> signed_out() const { return sign_outs_->sessions(); }
   static constexpr std::size_t requests_max = 64;
   /// Whether there is a function for this operation of admin_operations().
   [[nodiscard]] static bool serves(std::string_view operation) { return handler_of(operation) != nullptr; }
 
 private:
   struct job {
+    std::string prefix;               ///< what a proxy removed from the path
+    std::optional<session> signs_out; ///< the session whose cookie came with a request to sign out
     http_method method = http_method::get;
     std::string path, query, content_type, body, client, request_id;
     std::string who, cookie; ///< cookie: of a request for a session alone
@@ -166,6 +170,7 @@ private:
   std::unique_ptr<other_nodes> others_;
   std::unique_ptr<partial_redrives> redrives_;
   std::unique_ptr<node_history> history_;
+  std::unique_ptr<sign_outs> sign_outs_;
   std::shared_ptr<identity_events> identity_events_ = std::make_shared<identity_events>();
   std::uint64_t last_commands_ = 0;
   std::chrono::steady_clock::time_point last_asked_;

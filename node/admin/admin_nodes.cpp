@@ -24,6 +24,7 @@ std::string admin_api::show_self(const std::string& what) {
   if (what.starts_with(takers_asked)) return takers_told(*facts_.takers, what);
   if (what == refusals_asked) return refusals_told(*facts_.refusals, read_clocks().wall);
   if (what.starts_with(redrives_asked) || what.starts_with(redrive_ended)) return redrives_->told(what);
+  if (what.starts_with(sign_outs_asked)) return sign_outs_->reply_to(what);
   if (what.starts_with(history_asked))
     return history_->page(std::chrono::seconds(parse_number(what.substr(history_asked.size())).value_or(0))).dump();
   if (what != "doctor") return {};

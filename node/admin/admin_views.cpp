@@ -88,6 +88,7 @@ http_response admin_api::views(const job& what) {
   const auto& values = facts_.with.values;
   queue_api::answer out;
   if (operation == "session" && what.method == http_method::delete_) {
+    if (what.signs_out) sign_outs_->sign_out(*what.signs_out);
     out = json::object(); // anybody may end one, and learns nothing by it
   } else if (operation == "session") {
     out = session_json(values, what.who, what.of);

@@ -81,8 +81,9 @@ const setting_row setting_rows[] = {
      "Names by which a proxy or clients on this machine call it, separated by commas; a loopback address serves no "
      "others, so that no web page reaches it under a name of its own."},
     {"proxy.trusted", unit::text, &own::proxy_trusted, 0, 0, true,
-     "Proxies in front, as addresses or networks (10.0.0.0/8), separated by commas: for logs, the audit and counts a "
-     "client is at the last address in their X-Forwarded-For that is none of these. It gives no right."},
+     "Comma-separated addresses or networks (10.0.0.0/8) of proxies. Their X-Forwarded-For gives the client's address "
+     "for logs, and their X-Forwarded-Proto, -Host, -Port and -Prefix give the URL for links and cookies. It grants no "
+     "permissions."},
     {"http.dashboard", unit::flag, &own::http_dashboard, 0, 0, true,
      "Serves the dashboard on the public listeners, too, where a tenant signs in with a key and sees its account "
      "alone; needs auth = keys."},

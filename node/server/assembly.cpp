@@ -265,6 +265,7 @@ result<void> running_node::start_gateway(std::vector<seal_key> keys) {
   };
   options.gate = access_rights(s, data_.identity.cluster, identities_, operator_.key, rates_);
   options.gate.keyless = keyless_;
+  options.gate.signed_out = admin_->signed_out();
   options.not_ready = {"it is starting"};
   options.registry = registry_;
   if (cluster_) options.forward = cluster_->forward();

@@ -1,3 +1,4 @@
+#include "actors/gateway/forwarded.hpp"
 #include "actors/gateway/native/dialect_native_path.hpp"
 #include "actors/gateway/native/etags.hpp"
 #include "actors/gateway/native/openapi.hpp"
@@ -174,8 +175,12 @@ http_response native_dialect::service_document(const http_request& request, cons
         {options_.single_node, metrics, options_.unknown_parameters, options_.identity, options_.rates});
     etag = "\"" + std::to_string(hash_of(text).low) + "\"";
   }
-  auto out = instead_of(request, etag).value_or(
-    http_response{200, {{"ETag", etag}, {"Content-Type", "application/json"}}, text, false});
+  const auto& prefix = request.forwarded.prefix;
+  auto body = with_openapi_server(text, prefix);
+  const auto tag = prefix.empty() ? etag : "\"" + std::to_string(hash_of(body).low) + "\"";
+  auto out =
+      instead_of(request, tag)
+          .value_or(http_response{200, {{"ETag", tag}, {"Content-Type", "application/json"}}, std::move(body), false});
   if (out.status < 400) out.fields.emplace_back("Cache-Control", "no-cache");
   return out;
 }

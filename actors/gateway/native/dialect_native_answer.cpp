@@ -22,7 +22,7 @@ http_response json_response(std::string body) {
 /// The same list from the cursor on.
 std::string next_link(const http_request& request, std::string_view cursor) {
   std::string out = "<";
-  out += request.path;
+  out += request.public_path();
   out += '?';
   std::string_view query = request.query;
   while (!query.empty()) {
@@ -304,9 +304,10 @@ http_response native_dialect::one(const http_request& request, const plan& made,
       out.status = 201;
       out.fields.emplace_back("Content-Type", "application/json");
       out.body = "{\"id\": \"" + id + "\"}";
-      out.fields.emplace_back("Location", std::string{request.path.substr(0, request.path.rfind('/') + 1)} + id);
+      const auto path = request.public_path();
+      out.fields.emplace_back("Location", path.substr(0, path.rfind('/') + 1) + id);
     } else if (out.status == 201) {
-      out.fields.emplace_back("Location", request.path);
+      out.fields.emplace_back("Location", request.public_path());
     }
     out.fields.emplace_back("ETag", etag_of(queue::version_of(item.place, item.revision)));
     out.fields.emplace_back("Burrow-Ttl", std::to_string(std::chrono::ceil<std::chrono::seconds>(item.ttl).count()));

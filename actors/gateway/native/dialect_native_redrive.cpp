@@ -92,7 +92,8 @@ http_response native_dialect::redriven(const http_request& request, const plan& 
   auto out = task_response(202, reply.task);
   if (reply.replayed) add_replayed(out);
   if (starts) {
-    std::string location{request.path.substr(0, request.path.rfind('/') + 1)};
+    auto location = request.public_path();
+    location.erase(location.rfind('/') + 1);
     out.fields.emplace_back("Location", location + "~tasks/" + queue::text_of(reply.task.id));
   }
   change_fields(out);

@@ -94,7 +94,7 @@ std::string problem_json(const http_request& request, const problem& what, const
   json_string(out, what.detail.empty() ? facts.title : std::string_view{what.detail});
   if (!request.path.empty() && utf8_is_valid(request.path)) {
     out += ", \"instance\": ";
-    json_string(out, request.path);
+    json_string(out, request.public_path());
   }
   out += ", \"request_id\": ";
   json_string(out, request.request_id);

@@ -128,8 +128,9 @@ caller dialect_sqs::caller_of(const http_request& request) const {
   }
   out.base_url = options_.url;
   if (out.base_url.empty()) {
-    out.base_url = request.tls ? "https://" : "http://";
-    out.base_url += request.host.empty() ? "localhost" : request.host;
+    out.base_url = request.is_public_https() ? "https://" : "http://";
+    out.base_url += request.public_host().empty() ? "localhost" : request.public_host();
+    out.base_url += request.forwarded.prefix;
   }
   out.sender = signer_of(request);
   if (request.path != "/") out.path_queue = request.path;

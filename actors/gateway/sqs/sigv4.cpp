@@ -179,7 +179,24 @@ void append_value(std::string& out, std::string_view value) {
   }
 }
 
-void append_headers(std::string& out, const http_request& request, std::string_view names) {
+/// A host and path that the client may have signed. An empty host stands for the Host header.
+struct signed_address {
+  std::string_view host;
+  std::string path;
+};
+
+/// A proxy may have replaced the host and removed a prefix from the path. Clients sign an endpoint such as
+/// https://example.org/live with or without a final slash.
+std::vector<signed_address> signed_addresses(const http_request& request) {
+  const auto& proxy = request.forwarded;
+  std::vector<signed_address> out{{{}, request.public_path()}};
+  if (!proxy.prefix.empty() && request.path == "/") out.push_back({{}, proxy.prefix});
+  if (request.public_host() == request.host) return out;
+  for (std::size_t i = 0, paths = out.size(); i < paths; ++i) out.push_back({proxy.host, out[i].path});
+  return out;
+}
+
+void append_headers(std::string& out, const http_request& request, std::string_view names, std::string_view host) {
   while (!names.empty()) {
     const auto name = next_part(names, ';');
     out += name;
@@ -187,7 +204,7 @@ void append_headers(std::string& out, const http_request& request, std::string_v
     bool first = true;
     request.each_line(name, [&](std::string_view value) {
       if (!std::exchange(first, false)) out += ',';
-      append_value(out, value);
+      append_value(out, name == "host" && !host.empty() ? host : value);
     });
     out += '\n';
   }
@@ -293,15 +310,15 @@ struct signature_checker::state {
   }
 
   /// What is signed, into `text`. False: the body is not the one that a field speaks of.
-  bool write(const http_request& request, const signature& with) {
+  bool write(const http_request& request, const signature& with, const signed_address& address) {
     text.clear();
     text += request.method_text;
     text += '\n';
-    append_path(text, request.path);
+    append_path(text, address.path);
     text += '\n';
     append_query(text, request.query);
     text += '\n';
-    append_headers(text, request, with.headers);
+    append_headers(text, request, with.headers, address.host);
     text += '\n';
     text += with.headers;
     text += '\n';
@@ -333,15 +350,16 @@ std::optional<refusal> signature_checker::check(const http_request& request, con
                    "secret, and whether a proxy has changed Host, which came as " +
                        std::string{request.field("host").substr(0, 255)} + "."};
   };
-  if (!state_->write(request, with)) return wrong();
   std::optional<hmac_sha256> fresh;
   const auto* by = state_->find(owner, with);
   if (by == nullptr) by = &fresh.emplace(signer_of(secret, with));
-  std::string digits;
-  append_hex(digits, by->of(state_->text));
-  const bool same =
-      digits.size() == with.digits.size() && CRYPTO_memcmp(digits.data(), with.digits.data(), digits.size()) == 0;
-  if (!same) return wrong();
+  const auto is_signed_for = [&](const signed_address& address) {
+    if (!state_->write(request, with, address)) return false;
+    std::string digits;
+    append_hex(digits, by->of(state_->text));
+    return digits.size() == with.digits.size() && CRYPTO_memcmp(digits.data(), with.digits.data(), digits.size()) == 0;
+  };
+  if (!std::ranges::any_of(signed_addresses(request), is_signed_for)) return wrong();
   if (fresh) state_->keep(std::move(owner), with, *fresh);
   return std::nullopt;
 }
