@@ -2,11 +2,13 @@
 """Breaks clusters of real processes under load and checks what the clients saw. README.md says what there is.
 
 usage: run.py [--list] [--short] [--only NAME[,NAME...]] [--seed N] [--seconds N] [--loopback] [--identity] [--table]
+              [--matrix CORNER]
   --short      the selection of test/check.sh, on one cluster that is kept, and the checkers' own tests first
   --seed N     draws victims, moments and what a power cut takes; a run's own seed is printed
   --seconds N  how long a fault lasts, about (4)
   --loopback   without namespaces, as where they cannot be made; only what needs no network of its own
   --identity   with keys and TLS, as in production; some scenarios always have them
+  --matrix C   how the load reaches the nodes: plain, or some of tls,close,nginx,keys (test/support/matrix.py)
   --table      prints the results once more as rows of a table
 As root it moves into namespaces of its own first. Prints `N passed, N failed`; logs and histories of what failed, and a
 line that repeats it, lie in build/chaos/failed.
@@ -22,6 +24,7 @@ import time
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, os.path.join(HERE, '../support')]
+import matrix  # noqa: E402
 import net  # noqa: E402
 import scenarios_identity  # noqa: E402,F401
 import scenarios_machines  # noqa: E402,F401
@@ -41,6 +44,7 @@ def arguments():
     parser.add_argument('--only', default='')
     parser.add_argument('--seed', type=int, default=int.from_bytes(os.urandom(3), 'big'))
     parser.add_argument('--seconds', type=float, default=4)
+    matrix.add_flag(parser)
     return parser.parse_args()
 
 
@@ -103,7 +107,8 @@ def play(stage, name, spec, options, checks):
           f'workers, {row[6]} answers unknown, {row[7]}', flush=True)
     if not good:
         print(f'   logs and history: {stage.save(name, options.seed, run)}\n'
-              f'   repeat: test/chaos/run.py --only {name} --seed {options.seed} --seconds {options.seconds:g}', flush=True)
+              f'   repeat: test/chaos/run.py --only {name} --seed {options.seed} --seconds {options.seconds:g} '
+              f'--matrix {options.matrix}', flush=True)
     if run:
         run.end()
     if not stage.keep or not good:

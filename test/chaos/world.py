@@ -12,6 +12,7 @@ import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, '../support'))
+import matrix  # noqa: E402
 import net  # noqa: E402
 import power  # noqa: E402
 from burrow_cluster import Cluster  # noqa: E402
@@ -55,7 +56,7 @@ class Disk:
 
 class World(Cluster):
     """The nodes and their network (None on loopback). With `identity` they ask for keys, and speak TLS to clients and
-    between nodes."""
+    between nodes. The corner of test/support/matrix.py may add either, and says how the load reaches them."""
 
     def __init__(self, size=3, apart=True, disk_size=None, arguments=(), identity=False):
         loose = ['--insecure-http', '--insecure-cluster'] if apart and not identity else []
@@ -69,20 +70,25 @@ class World(Cluster):
             if self.network:
                 m.host, m.prefix = self.network.hosts[m.name], self.network.prefix(m.name)
                 m.http, m.admin, m.cluster = 8080, 8081, 7700
-        self.certificates = os.path.join(self.directory, 'certificates') if identity else None
-        if identity:
-            self.secure()
+        self.certificates = os.path.join(self.directory, 'certificates')
+        self.tls, self.keys, self.proxies = identity or matrix.corner.tls, identity or matrix.corner.keys, {}
+        if self.tls or self.keys:
+            self.secure(identity)
 
-    def secure(self):
+    def secure(self, between_nodes):
         at, names = self.certificates, [m.name for m in self.members]
         for words in (('ca',), *(('node', n, '--ca', at) for n in names), ('server', *{m.host for m in self.members})):
             subprocess.run([BINARY, 'cert', *words, '--out', at], check=True, capture_output=True)
         for m in self.members:
-            m.scheme, m.context = 'https://', ssl.create_default_context(cafile=at + '/http-ca.pem')
-            m.admin_context = m.context
-            m.arguments += ['--auth', 'keys', '--tls-certificate', at + '/http.pem', '--tls-key', at + '/http.key',
-                            '--cluster-certificate', f'{at}/{m.name}.pem', '--cluster-key', f'{at}/{m.name}.key',
-                            '--cluster-ca', at + '/ca.pem', '--secret-key-file', at + '/secret-keys']
+            if self.tls:
+                m.scheme, m.context = 'https://', ssl.create_default_context(cafile=at + '/http-ca.pem')
+                m.admin_context = m.context
+                m.arguments += ['--tls-certificate', at + '/http.pem', '--tls-key', at + '/http.key']
+            if self.keys:
+                m.arguments += ['--auth', 'keys', '--secret-key-file', at + '/secret-keys']
+            if between_nodes:
+                m.arguments += ['--cluster-certificate', f'{at}/{m.name}.pem', '--cluster-key', f'{at}/{m.name}.key',
+                                '--cluster-ca', at + '/ca.pem']
 
     def key(self, *words):
         """(id, token) of a new key."""
@@ -94,7 +100,7 @@ class World(Cluster):
 
     def open_account(self, name):
         """From now on clients have a key for this account."""
-        if not self.certificates:
+        if not self.keys:
             return
         code, said = self.command(self.members[0], 'tenant', 'create', name)
         if code != 0:
@@ -108,6 +114,8 @@ class World(Cluster):
             if m.alive():
                 m.send(signal.SIGCONT)
                 m.kill()
+        for proxy in self.proxies.values():
+            proxy.stop()
         for disk in self.disks.values():
             disk.unmount()
         if self.network:
@@ -118,12 +126,19 @@ class World(Cluster):
         return next(m for m in self.members if m.name == name)
 
     def endpoints(self):
-        return [m.endpoint for m in self.members]
+        """Where the load goes: to each node, or to the nginx in front of it."""
+        if not matrix.corner.nginx:
+            return [(*m.endpoint, matrix.corner.close) for m in self.members]
+        for m in self.members:
+            if m.name not in self.proxies:
+                self.proxies[m.name] = matrix.start_proxy(m.host, m.http, self.tls)
+        context = matrix.tls_context() if matrix.corner.tls else None
+        return [(matrix.HOST, self.proxies[m.name].port, context, m.token, matrix.corner.close) for m in self.members]
 
     def begin(self):
         """All nodes of a new cluster, with three voters in every shard."""
         self.grow()
-        if self.certificates:  # who sits at a node is its operator; the others need a key
+        if self.keys:  # who sits at a node is its operator; the others need a key
             _, token = self.key('--role', 'operator')
             for m in self.members:
                 m.operator = token
@@ -147,7 +162,7 @@ class World(Cluster):
 
     def run_command(self, member, *words, timeout=90):
         """`burrow WORDS` on that member's machine, to its administration."""
-        more = ['--tls-ca', self.certificates + '/http-ca.pem'] if self.certificates else []
+        more = ['--tls-ca', self.certificates + '/http-ca.pem'] if self.tls else []
         endpoint = f'{member.scheme or "http://"}{member.host}:{member.admin}'
         return subprocess.run([*member.prefix, BINARY, *words, *more, '--endpoint', endpoint], capture_output=True,
                               text=True, timeout=timeout, env={**os.environ, 'BURROW_DATA': member.data})

@@ -26,6 +26,7 @@ class Member:
         self.program = BINARY
         self.context, self.token = None, None  # as Client takes them
         self.scheme = ''  # https:// for both listeners
+        self.more_listeners = ''  # appended to --http
         self.admin_context, self.operator = None, None  # likewise, and an operator's token
         self.http, self.admin, self.cluster = ports
         self.arguments, self.process, self.may_end = list(arguments), None, False
@@ -44,7 +45,8 @@ class Member:
         with open(self.log_path, 'ab') as log:
             self.process = subprocess.Popen(
                 [*self.prefix, self.program, 'serve', '--node', self.name, '--zone', self.zone, '--data', self.data,
-                 '--http', f'{self.scheme}{self.host}:{self.http}', '--admin', f'{self.scheme}{self.host}:{self.admin}',
+                 '--http', f'{self.scheme}{self.host}:{self.http}{self.more_listeners}',
+                 '--admin', f'{self.scheme}{self.host}:{self.admin}',
                  '--cluster', self.address, *self.arguments, *arguments],
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log, env={**os.environ, **self.environment})
 

@@ -8,6 +8,8 @@ import json
 import os
 import shutil
 import signal
+import socket
+import struct
 import subprocess
 import tempfile
 import time
@@ -32,12 +34,16 @@ class Client:
     """One keep-alive connection. A broken one raises OSError or HTTPException and connects anew next time.
 
     The timeout finds answers that never come; what an answer may take is for the test to measure. `context` is one of
-    ssl: then it speaks HTTPS. `token` is the key that each request brings."""
+    ssl: then it speaks HTTPS. `token` is the key that each request brings. With `close` each request has a connection
+    of its own, which is reset as soon as the response is read."""
 
-    def __init__(self, port, timeout=60, host='127.0.0.1', context=None, token=None):
+    def __init__(self, port, timeout=60, host='127.0.0.1', context=None, token=None, close=False):
         self.connection = http.client.HTTPSConnection(host, port, timeout=timeout, context=context) if context else \
             http.client.HTTPConnection(host, port, timeout=timeout)
         self.fields = {'Authorization': 'Bearer ' + token} if token else {}
+        self.closes = close
+        if close:
+            self.fields['Connection'] = 'close'
 
     def call(self, method, path, body=None, headers=None):
         headers = {**self.fields, **(headers or {})}
@@ -45,6 +51,8 @@ class Client:
             if isinstance(body, (dict, list)):
                 body, headers = json.dumps(body), {'Content-Type': 'application/json', **headers}
             self.connection.request(method, path, body, headers)
+            if self.closes:
+                self.connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack('ii', 1, 0))
             return Answer(self.connection.getresponse())
         except (OSError, http.client.HTTPException):
             self.connection.close()

@@ -26,7 +26,10 @@ class AnyNode:
         except (OSError, http.client.HTTPException):
             self.leave()
             raise
-        if answer.headers.get('connection') == 'close':
+        if answer.status == 502:  # from nginx, in place of the node's broken or refused connection
+            self.leave()
+            raise ConnectionRefusedError() if answer.headers.get('x-connect-time') == '-' else ConnectionResetError()
+        if answer.headers.get('connection') == 'close' and not self.client.closes:
             self.leave()
         return answer
 

@@ -4,7 +4,7 @@ import concurrent.futures
 import re
 import time
 
-from burrow_node import Client, Node
+from matrix import Client, Node
 from harness import JSON, Case, check, eq, next_of, that, token, want
 
 MIB = 1 << 20
@@ -167,7 +167,7 @@ def all_at_once(_):
         t.put(other + '/m')
 
         def batches(count):
-            client = Client(node.http)
+            client = Client(node.http, bulk=True)
             for _ in range(count):
                 eq(client.call('POST', t.q + '/~messages?ttl=25', {'messages': entries}).json()['failed'], 0)
             client.close()
@@ -207,7 +207,7 @@ def forgetful(_):
         t.put(t.q + '/m')
 
         def ask(first):
-            client = Client(node.http)
+            client = Client(node.http, bulk=True)
             for n in range(first, 6000, 4):
                 for method, path, headers in (
                         ('GET', f'{t.a}/nothing{n}', {}), ('GET', t.q + '?cursor=x' + str(n), {}),

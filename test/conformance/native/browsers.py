@@ -1,5 +1,5 @@
 """What a web page can make its reader's browser send, and what a browser makes of an answer (native.md section 13.1)."""
-from burrow_node import Client, Node
+from matrix import Client, Node
 from harness import check, eq, that, want
 from surface import raw
 
@@ -28,7 +28,7 @@ def other_pages(t):
     admin.close()
 
 
-@check('on loopback a name that nobody has named is 421: an address and localhost are served')
+@check('on loopback a name that nobody has named is 421: an address and localhost are served', direct=True)
 def names(t):
     for host in ('evil.test', f'evil.test:{t.node.http}', '127.0.0.1.evil.test'):
         want(t.get('/', {'Host': host}), 421, 'misdirected-request')

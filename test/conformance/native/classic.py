@@ -1,11 +1,10 @@
 """What a client written in 2011 relies on: the rules tagged O in the contract, kept to the letter. Only what it knew is
 sent (no cursor, receipt, header field or parameter of later), and JSON is compared as a whole: nothing may be added."""
 import base64
-import socket
 import threading
 import time
 
-from burrow_node import Client
+from matrix import Client, connect
 from harness import check, eq, near, that, want
 
 
@@ -227,7 +226,7 @@ def bodies(t):
 @check('a client that closes each connection, and one that speaks HTTP/1.0')
 def connections(t):
     for line, more in (('HTTP/1.1', 'Host: localhost\r\nConnection: close\r\n'), ('HTTP/1.0', '')):
-        with socket.create_connection(('127.0.0.1', t.node.http), timeout=5) as s:
+        with connect(t.node.http, 5) as s:
             s.sendall(f'PUT {t.q}/m?ttl=0 {line}\r\n{more}Content-Length: 1\r\n\r\nx'.encode())
             got = b''
             while part := s.recv(65536):

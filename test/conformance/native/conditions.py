@@ -59,7 +59,7 @@ def unless(t):
     want(t.delete(t.q + '/m', {'If-None-Match': new}), 404, 'message-not-found')
 
 
-@check('several lines of If-Match and If-None-Match are one list')
+@check('several lines of If-Match and If-None-Match are one list', direct=True)
 def lines(t):
     tag = t.put(t.q + '/m', b'1').headers['etag']
     put = f'PUT {t.q}/m?ttl=0 HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n'

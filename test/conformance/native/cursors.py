@@ -1,7 +1,7 @@
 """Cursors (native.md section 8; checks 23 and 51's second half)."""
 import threading
 
-from burrow_node import Client
+from matrix import Client
 from harness import check, eq, flipped, next_of, that, token, want
 
 

@@ -11,7 +11,7 @@ import threading
 import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../../support'))
-from burrow_node import Client  # noqa: E402
+from matrix import Client  # noqa: E402
 from document import document_of  # noqa: E402
 
 JSON = {'Content-Type': 'application/json'}
@@ -42,11 +42,13 @@ PROBLEM_MEMBERS = {'type', 'title', 'status', 'detail', 'instance', 'request_id'
 REGISTRY = []
 
 
-def check(name, where='shared', heavy=False):
+def check(name, where='shared', heavy=False, direct=False):
     """Registers a check. `shared` ones run side by side on one node, in accounts of their own; those `alone` share a
     second node, one after the other from its empty start; `own` ones get None and start what they need. Heavy
-    shared ones wait until the others, whose answers are timed, are done."""
+    shared ones wait until the others, whose answers are timed, are done. `direct` ones are about what a proxy would
+    answer or change itself, and bypass nginx."""
     def keep(function):
+        function.direct = direct
         REGISTRY.append((name, function, where, heavy))
         return function
     return keep
@@ -146,6 +148,8 @@ class Case:
         self.node, self.client = node, Client(node.http) if node else None
         self.a = '/v1.0/c' + secrets.token_hex(6)
         self.q = self.a + '/q'
+        if node and node.keys:
+            node.keys.token(self.a)  # now, and not within a request that is timed
 
     def call(self, method, path, body=None, headers=None, client=None):
         """Sends it and measures the answer by the rules. A dict as body is sent as JSON."""
@@ -206,7 +210,7 @@ class Case:
     def pour(self, count, queue=None, threads=8):
         """As many nameless empty messages, in hundreds over several connections, in no order."""
         def run(batches):
-            client, body = Client(self.node.http), {'messages': [{'body': '', 'ttl': 0} for _ in range(100)]}
+            client, body = Client(self.node.http, bulk=True), {'messages': [{'body': '', 'ttl': 0} for _ in range(100)]}
             for _ in range(batches):
                 statuses.append(client.call('POST', (queue or self.q) + '/~messages', body).status)
             client.close()
@@ -272,7 +276,7 @@ def flipped(text, at=None):
 
 def run_one(node, name, function, print_line):
     """True if it passed."""
-    case = Case(node)
+    case = Case(node.without_proxy() if node and function.direct else node)
     try:
         function(case)
         why = None

@@ -2,10 +2,9 @@
 import http.client
 import json
 import select
-import socket
 import threading
 
-from burrow_node import Node
+from matrix import Node, connect, corner, direct
 from harness import Case, Failed, check, eq, problem_rules, that, want
 
 MIB = 1048576
@@ -25,11 +24,12 @@ class Early:
 def send(t, method, path, fields, parts):
     """Sends the parts of a body until all are sent or an answer comes: a refusal need not wait for the rest."""
     head = f'{method} {path} HTTP/1.1\r\nHost: localhost\r\n' + ''.join(f'{k}: {v}\r\n' for k, v in fields.items()) + '\r\n'
-    with socket.create_connection(('127.0.0.1', t.node.http), timeout=10) as s:
+    with connect(t.node.http, 10) as s:
         try:
             s.sendall(head.encode())
             for part in parts:
-                if select.select([s], [], [], 0)[0]:
+                # With TLS the socket is also readable for session tickets.
+                if not corner.tls and select.select([s], [], [], 0)[0]:
                     break
                 s.sendall(part)
         except (BrokenPipeError, ConnectionResetError):
@@ -67,6 +67,14 @@ def body(t):
     eq([len(b) for b in t.get(t.q + '?detail=body').json()], [MIB] * 2)
 
 
+@check('a chunk that would pass the limit is 413 before any of it is sent', direct=True)
+def announced_chunk(t):
+    fields = {'Transfer-Encoding': 'chunked'}
+    for announced in (b'100000000\r\n', b'%x\r\n' % (MIB + 1), b'1\r\nx\r\n%x\r\n' % MIB):
+        want(send(t, 'PUT', t.q + '/m', fields, [announced]), 413, 'body-too-large')
+    want(send(t, 'POST', t.q + '/~ack', fields, [b'100000000\r\n']), 413, 'request-too-large')
+
+
 @check('a JSON request of nearly 8 MiB is served, one of more is 413')
 def json_request(t):
     entries = [{'id': f'm{n}', 'body': 'x' * 1040000} for n in range(8)]
@@ -80,7 +88,7 @@ def json_request(t):
     want(t.get(t.a), 404)
 
 
-@check('a path and query of more than 8 KiB is 414')
+@check('a path and query of more than 8 KiB is 414', direct=True)
 def target(t):
     for path in (t.q + '?x=' + 'y' * 8192, '/v1.0/' + 'a/' * 4500):
         answer = send(t, 'GET', path, {}, [])
@@ -88,7 +96,7 @@ def target(t):
     want(t.get(t.q + '?x=' + 'y' * 8000), 404, 'queue-not-found')
 
 
-@check('a header block of more than 32 KiB is 431')
+@check('a header block of more than 32 KiB is 431', direct=True)
 def head(t):
     want(send(t, 'GET', '/', {f'X-{n}': 'y' * 1000 for n in range(40)}, []), 431, 'headers-too-large')
     want(send(t, 'GET', '/', {'X-Long': 'y' * 40000}, []), 431, 'headers-too-large')
@@ -97,7 +105,7 @@ def head(t):
 
 def put_many(port, paths, body, statuses):
     """PUTs on one connection, 32 in flight."""
-    with socket.create_connection(('127.0.0.1', port), timeout=60) as s:
+    with connect(direct(port)) as s:
         stream = s.makefile('rb')
         for at in range(0, len(paths), 32):
             part = paths[at:at + 32]

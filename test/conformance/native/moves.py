@@ -6,9 +6,9 @@ import random
 import threading
 import time
 
-from burrow_node import Client, Node
 from dead_letters import rule, settings, stats
 from harness import Case, check, eq, that, want
+from matrix import Client, Node
 from redrive import counts, start
 
 PAIRS, EACH = 4, 250  # of queues, and messages in each: some of them lie on one shard, most on two

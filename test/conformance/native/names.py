@@ -1,12 +1,12 @@
 """Names (native.md section 2.2), paths with `~` and parameters (native.md sections 2.1 and 3)."""
-from burrow_node import Node
+from matrix import Node
 from harness import check, eq, that, want
 
 BAD = ('a%2Fb', '%2f', '%00', '%01', '%1F', '%7F', '%FF', '%C3', '%ED%A0%80', '%C0%AF', '.', '..', '%2E', '%2E%2E', '%2e.',
        'x' * 256, '%C3%A9' * 128, '%', '%4', '%zz')
 
 
-@check('bad names are 400 in every place, and nothing is stored')
+@check('bad names are 400 in every place, and nothing is stored', direct=True)
 def bad(t):
     for name in BAD:
         want(t.call('PUT', f'{t.q}/{name}', b'x'), 400, 'invalid-name')
@@ -186,7 +186,7 @@ def priority(t):
     eq(t.get(t.q + '/m?detail=full').json()['priority'], 0)
 
 
-@check('meta comes back, is matched, and is bounded')
+@check('meta comes back, is matched, and is bounded', direct=True)
 def meta(t):
     t.put(t.q + '/a', headers={'Burrow-Meta-Region': 'north', 'Burrow-Meta-n-1': 'x'})
     t.put(t.q + '/b', headers={'Burrow-Meta-Region': 'south'})

@@ -3,7 +3,7 @@ import contextlib
 import signal
 import time
 
-from burrow_node import Node
+from matrix import Node
 from harness import Case, check, eq, flipped, near, that, token, want
 
 

@@ -1,9 +1,8 @@
 """Safe retries (native.md section 10): keys, claims that answer the same again, producers (checks 24, 25, 47, 49)."""
 import http.client
-import socket
 import time
 
-from burrow_node import Client, Node
+from matrix import Client, Node, connect, http_connection
 from harness import Case, check, eq, near, that, want
 from restart import fresh, reborn
 
@@ -52,7 +51,7 @@ def keys(t):
 def field_order(t):
     def send(fields):
         head = f'PUT {t.q}/m HTTP/1.1\r\nHost: localhost\r\n' + ''.join(f'{f}\r\n' for f in fields) + 'Content-Length: 1\r\n\r\nx'
-        with socket.create_connection(('127.0.0.1', t.node.http), timeout=10) as s:
+        with connect(t.node.http, 10) as s:
             s.sendall(head.encode())
             answer = http.client.HTTPResponse(s)
             answer.begin()
@@ -200,7 +199,7 @@ def cut(t):
     for n in range(25):
         queue = f'{t.a}/cut{n}'
         t.put_all('ab', queue)
-        connection = http.client.HTTPConnection('127.0.0.1', t.node.http, timeout=10)
+        connection = http_connection(t.node.http, 10)
         connection.request('POST', f'{queue}?hide=60&limit=1&detail=full', headers=keyed('c'))
         time.sleep(0.0005 * (n % 5))
         connection.close()

@@ -1,9 +1,9 @@
 """What the settings of a queue do to requests on its messages (native.md section 11; checks 22, 36, 45, 46, 51)."""
-import http.client
 import json
 import time
 
 from harness import check, eq, flipped, near, that, token, want
+from matrix import http_connection
 from settings import patch, put
 
 MIB = 1 << 20
@@ -56,7 +56,7 @@ def small_bodies(t):
 
 def chunked(t, path, body):
     """PUT without a length."""
-    connection = http.client.HTTPConnection('127.0.0.1', t.node.http, timeout=20)
+    connection = http_connection(t.node.http, 20)
     try:
         connection.request('PUT', path, iter([body[at:at + 65536] for at in range(0, len(body), 65536)]),
                            encode_chunked=True, headers={'Transfer-Encoding': 'chunked'})
@@ -84,7 +84,7 @@ def large_bodies(t):
     want(t.call('PUT', t.q + '/d', body[:2 * MIB + 1]), 413, 'body-too-large')
     eq(chunked(t, t.q + '/d', body[:2 * MIB + 1])[0], 413)
     # A client that waits for 100 Continue hears of it before it has sent anything.
-    connection = http.client.HTTPConnection('127.0.0.1', t.node.http, timeout=20)
+    connection = http_connection(t.node.http, 20)
     connection.putrequest('PUT', t.q + '/d')
     connection.putheader('Content-Length', str(3 * MIB))
     connection.putheader('Expect', '100-continue')

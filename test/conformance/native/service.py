@@ -1,7 +1,7 @@
 """The service and its accounts (native.md section 5.1; checks 2, 7 and 14), on a node where nothing else is."""
 import threading
 
-from burrow_node import Client
+from matrix import Client
 from harness import check, eq, that, token, want
 
 
@@ -53,7 +53,7 @@ def delete(t):
 @check('1000 queues in 1000 accounts are deleted by one request', where='alone')
 def thousand(t):
     def put(first):
-        client = Client(t.node.http)
+        client = Client(t.node.http, bulk=True)
         for n in range(first, 1000, 8):
             client.call('PUT', f'/v1.0/acc{n:04d}/q/m?ttl=0', b'x')
         client.close()

@@ -1,7 +1,7 @@
 """~settings: the resource itself (native.md section 11; checks 36, 47, 56)."""
 import json
 
-from burrow_node import Node
+from matrix import Node
 from harness import Case, JSON, check, eq, near, that, want
 
 PATCH = {'Content-Type': 'application/merge-patch+json'}

@@ -9,7 +9,7 @@ import socket
 import threading
 import time
 
-from burrow_node import Client, Node
+from matrix import Client, Node, connect
 from harness import Case, Failed, check, eq, flipped, that, token, want
 
 MIB = 1 << 20
@@ -20,7 +20,7 @@ class Stream:
     """An open stream. Events come as (id, data), comments as None; the end as the string `end`."""
 
     def __init__(self, t, path, headers=None):
-        self.socket = socket.create_connection(('127.0.0.1', t.node.http), timeout=60)
+        self.socket = connect(t.node.http, 60)
         head = ''.join(f'{k}: {v}\r\n' for k, v in {**EVENTS, **(headers or {})}.items())
         self.socket.sendall(f'GET {path} HTTP/1.1\r\nHost: localhost\r\n{head}\r\n'.encode())
         self.response = http.client.HTTPResponse(self.socket)
@@ -182,7 +182,7 @@ def options(t):
 @check('a client of HTTP/1.0 gets a stream too, without chunks')
 def old(t):
     t.put_all('a')
-    with socket.create_connection(('127.0.0.1', t.node.http), timeout=5) as s:
+    with connect(t.node.http, 5) as s:
         s.sendall(f'GET {t.q}?detail=id&limit=1 HTTP/1.0\r\nAccept: text/event-stream\r\n\r\n'.encode())
         got = b''
         while part := s.recv(65536):
@@ -218,7 +218,7 @@ def open_many(t, count, path):
     request = f'GET {path} HTTP/1.1\r\nHost: localhost\r\nAccept: text/event-stream\r\n\r\n'.encode()
     sockets = []
     for _ in range(count):
-        sockets.append(socket.create_connection(('127.0.0.1', t.node.http), timeout=20))
+        sockets.append(connect(t.node.http, 20))
         sockets[-1].sendall(request)
     return sockets
 

@@ -2,18 +2,18 @@
 import base64
 import http.client
 import re
-import socket
 import subprocess
 import tempfile
 
-from burrow_node import BINARY, Client, Node
+from burrow_node import BINARY
 from ports import free_ports
 from harness import JSON, check, eq, near, that, want
+from matrix import Client, Node, connect
 
 
 def raw(node, data, timeout=10):
     """Sends the bytes on a connection of its own and returns all that comes until the node closes or says no more."""
-    with socket.create_connection(('127.0.0.1', node.http), timeout=timeout) as s:
+    with connect(node.http, timeout) as s:
         s.sendall(data)
         response = http.client.HTTPResponse(s)
         response.begin()
@@ -138,7 +138,9 @@ def compat(_):
 
 @check('the serving zone is named')
 def zone(t):
-    for path in ('/', '/openapi.json', '/problems/internal', '/nothing', t.a + '?limit=0', t.q + '/~stats'):
+    for path in ('/', '/openapi.json', '/problems/internal'):  # with keys, open pages tell nothing about the node
+        eq(t.get(path).headers.get('burrow-zone'), None if t.node.keys else 'a', path)
+    for path in ('/nothing', t.a + '?limit=0', t.q + '/~stats'):
         eq(t.get(path).headers.get('burrow-zone'), 'a', path)
     eq(t.put(t.q + '/m').headers.get('burrow-zone'), 'a')
     eq(t.get(t.q).headers.get('burrow-zone'), 'a')
@@ -147,7 +149,7 @@ def zone(t):
 @check('Expect: 100-continue is honoured')
 def expect(t):
     head_ = (f'PUT {t.q}/m?ttl=0 HTTP/1.1\r\nHost: localhost\r\nContent-Length: 3\r\nExpect: 100-continue\r\n\r\n').encode()
-    with socket.create_connection(('127.0.0.1', t.node.http), timeout=5) as s:
+    with connect(t.node.http, 5) as s:
         s.sendall(head_)
         interim = s.recv(1000)
         that(interim.startswith(b'HTTP/1.1 100 '), f'{interim!r}')
@@ -160,7 +162,7 @@ def expect(t):
 def pipelined(t):
     t.put_all('ab')
     one = ''.join(f'GET {t.q}/{m}?detail=body HTTP/1.1\r\nHost: localhost\r\n\r\n' for m in 'abab' * 4).encode()
-    with socket.create_connection(('127.0.0.1', t.node.http), timeout=5) as s:
+    with connect(t.node.http, 5) as s:
         s.sendall(one + b'GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n')
         got = b''
         while part := s.recv(65536):
@@ -168,7 +170,7 @@ def pipelined(t):
     eq(re.findall(rb'\r\n\r\n(a|b|\["v1.0"\])', got), [b'a', b'b', b'a', b'b'] * 4 + [b'["v1.0"]'])
 
 
-@check('a target in absolute form is served; empty lines before a request are ignored')
+@check('a target in absolute form is served; empty lines before a request are ignored', direct=True)
 def absolute(t):
     t.put(t.q + '/m', b'abc')
     for target in (f'http://localhost:1{t.q}/m?detail=body', f'HTTPS://[::1]{t.q}/m?detail=body'):
@@ -177,7 +179,7 @@ def absolute(t):
     eq(raw(t.node, b'GET http://localhost HTTP/1.1\r\nHost: localhost\r\n\r\n')[2], b'["v1.0"]')
     # As some clients end a body.
     put = f'PUT {t.q}/m?ttl=0 HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n\r\nx\r\n'.encode()
-    with socket.create_connection(('127.0.0.1', t.node.http), timeout=5) as s:
+    with connect(t.node.http, 5) as s:
         s.sendall(b'\r\n' + put * 2 + b'GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n')
         got = b''
         while part := s.recv(65536):
@@ -188,7 +190,7 @@ def absolute(t):
 @check('Connection: close and HTTP/1.0 end the connection')
 def closing(t):
     for request in (b'GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n', b'GET / HTTP/1.0\r\n\r\n'):
-        with socket.create_connection(('127.0.0.1', t.node.http), timeout=5) as s:
+        with connect(t.node.http, 5) as s:
             s.sendall(request)
             got = b''
             while part := s.recv(65536):

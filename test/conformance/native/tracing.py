@@ -1,7 +1,6 @@
 """Trace contexts of messages (native.md section 16; check 33)."""
-import socket
 
-from burrow_node import Node
+from matrix import Node, connect
 from harness import Case, check, eq, that, want
 
 PARENT = '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01'
@@ -87,7 +86,7 @@ def states(t):
 @check('two fields of tracestate are one list; two of traceparent are none')
 def repeated(t):
     def put(name, fields):
-        with socket.create_connection(('127.0.0.1', t.node.http), timeout=5) as s:
+        with connect(t.node.http, 5) as s:
             head = ''.join(f'{k}: {v}\r\n' for k, v in fields)
             s.sendall(f'PUT {t.q}/{name} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n{head}\r\n'.encode())
             that(s.recv(100).startswith(b'HTTP/1.1 201'), name)

@@ -1,9 +1,9 @@
 """Waiting (native.md section 6; checks 15, 16, 17 and 31)."""
 import contextlib
-import socket
 import time
 
 from harness import check, eq, that, want
+from matrix import connect
 
 
 def soon(job, seconds_before, limit=0.5):
@@ -133,7 +133,7 @@ def readers(t):
 
 def gone_waiter(t, method, queue):
     """A waiter whose client goes away."""
-    s = socket.create_connection(('127.0.0.1', t.node.http), timeout=5)
+    s = connect(t.node.http, 5)
     s.sendall(f'{method} {queue}?wait=20&hide=30&detail=id&limit=1 HTTP/1.1\r\nHost: localhost\r\n\r\n'.encode())
     time.sleep(0.4)
     return s
@@ -169,7 +169,7 @@ def next_in_line(t):
 def too_many(t):
     request = f'GET {t.q}?wait=30&detail=id HTTP/1.1\r\nHost: localhost\r\n\r\n'.encode()
     with contextlib.ExitStack() as stack:
-        held = [stack.enter_context(socket.create_connection(('127.0.0.1', t.node.http))) for _ in range(1000)]
+        held = [stack.enter_context(connect(t.node.http)) for _ in range(1000)]
         for s in held:
             s.sendall(request)
         t.until(lambda: t.get(t.q + '/~stats').json()['waiters'] == 1000, 10, '1000 waiters')

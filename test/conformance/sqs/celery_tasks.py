@@ -16,7 +16,8 @@ app = Celery('tasks')
 app.conf.update({k: v for k, v in settings.items() if not k.startswith('_')}, task_default_queue=QUEUE,
                 task_acks_late=True, worker_prefetch_multiplier=1, broker_connection_retry_on_startup=True)
 # What a killed worker held comes back after so many seconds.
-app.conf.broker_transport_options = {'visibility_timeout': 4, 'wait_time_seconds': 1}
+app.conf.broker_transport_options = {'visibility_timeout': 4, 'wait_time_seconds': 1,
+                                     'is_secure': 'SQS_IS_SECURE' in os.environ}
 
 
 def note(line):

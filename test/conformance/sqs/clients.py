@@ -7,13 +7,18 @@ import subprocess
 import tempfile
 import threading
 
-from burrow_node import ROOT, Node
-from ports import free_ports
-from sqs_client import Failed, Sqs, check, eq, that
+from burrow_node import ROOT
+from matrix import Node, certificates, corner
+from sqs_client import KEY_ID, SECRET, Failed, Sqs, check, eq, that
 
 # Whatever a machine has of its own settings is left out, and no client looks for credentials elsewhere.
 SIGNED = {'AWS_ACCESS_KEY_ID': 'any', 'AWS_SECRET_ACCESS_KEY': 'thing', 'AWS_DEFAULT_REGION': 'us-east-1',
           'AWS_EC2_METADATA_DISABLED': 'true', 'AWS_CONFIG_FILE': os.devnull, 'AWS_SHARED_CREDENTIALS_FILE': os.devnull}
+if corner.keys:
+    SIGNED.update(AWS_ACCESS_KEY_ID=KEY_ID, AWS_SECRET_ACCESS_KEY=SECRET)
+if corner.tls:  # kombu has no scheme in its URL: our scripts for it look at SQS_IS_SECURE
+    SIGNED.update(AWS_CA_BUNDLE=certificates() + '/http-ca.pem', NODE_EXTRA_CA_CERTS=certificates() + '/http-ca.pem',
+                  SQS_IS_SECURE='1')
 os.environ.update(SIGNED)
 ONE_AT_A_TIME = threading.Lock()
 # Debian's, whatever else comes first in PATH: it has the packages of test/packages.txt.
@@ -25,7 +30,8 @@ def shown(client, port):
     """What deploy/manual/sqs.md says to write for a client, with our port."""
     with open(os.path.join(ROOT, 'deploy/manual/sqs.md'), encoding='utf-8') as page:
         row = next(line for line in page if line.startswith(f'| {client} |'))
-    return row.split('`')[1].replace(':9324', f':{port}')
+    text = row.split('`')[1].replace(':9324', f':{port}').replace('http://', corner.scheme + '://')
+    return text.replace('any:thing', f'{KEY_ID}:{SECRET}') if corner.keys else text
 
 
 def boto3_client(port):
@@ -45,7 +51,8 @@ def boto3_sends_receives_deletes(sqs):
     sent = client.send_message(QueueUrl=url, MessageBody=body, MessageAttributes=attributes)
     got, = client.receive_message(QueueUrl=url, MessageAttributeNames=['All'], AttributeNames=['All'])['Messages']
     eq((got['Body'], got['MessageId'], got['MessageAttributes']), (body, sent['MessageId'], attributes))
-    eq((got['Attributes']['SenderId'], got['MD5OfMessageAttributes']), ('any', sent['MD5OfMessageAttributes']))
+    eq(got['Attributes']['SenderId'], SIGNED['AWS_ACCESS_KEY_ID'])
+    eq(got['MD5OfMessageAttributes'], sent['MD5OfMessageAttributes'])
     client.change_message_visibility(QueueUrl=url, ReceiptHandle=got['ReceiptHandle'], VisibilityTimeout=0)
     again, = client.receive_message(QueueUrl=url, WaitTimeSeconds=5)['Messages']
     client.delete_message(QueueUrl=url, ReceiptHandle=again['ReceiptHandle'])
@@ -268,17 +275,16 @@ def queues_are_imported(sqs):
     sqs.json('TagQueue', QueueUrl=sqs.name, Tags={'team': 'blue'})
     sqs.json('CreateQueue', QueueName=sqs.name + '.fifo', Attributes={
         'FifoQueue': 'true', 'DeduplicationScope': 'messageGroup', 'FifoThroughputLimit': 'perMessageGroupId'})
-    port, = free_ports(1)
-    with Node(arguments=['--sqs', f'127.0.0.1:{port}', '--sqs-region', 'here']) as node:
+    with Node(['--sqs-region', 'here'], sqs=True) as node:
         node.start()
-        other = Sqs(port)
+        other = Sqs(node.sqs)
         for _ in range(2):
             done = subprocess.run(
-                [PYTHON, ROOT + '/deploy/sqs-import', '--from', f'http://127.0.0.1:{sqs.port}',
-                 '--to', f'http://127.0.0.1:{port}', '--prefix', sqs.name], capture_output=True, text=True, timeout=60)
+                [PYTHON, ROOT + '/deploy/sqs-import', '--from', sqs.endpoint,
+                 '--to', other.endpoint, '--prefix', sqs.name], capture_output=True, text=True, timeout=60)
             eq((done.returncode, done.stdout.splitlines()[-1:]), (0, ['3 of 3 queues are there']), done.stderr)
         for name in sqs.name, sqs.name + '-dead', sqs.name + '.fifo':
-            wanted = json.dumps(look(sqs, name)).replace(':us-east-1:', ':here:')
+            wanted = json.dumps(look(sqs, name)).replace(f':us-east-1:{sqs.account}:', f':here:{other.account}:')
             eq(json.dumps(look(other, name)), wanted)
 
 

@@ -2,16 +2,16 @@
 import threading
 import time
 
-from burrow_cluster import Cluster
 from clients import boto3_client
 from fifo_cluster import keeps_order
+from matrix import Cluster
 from sqs_client import Failed, Refused, Sqs, eq, that
 
 AFTER_THE_KILL = 30  # calls of each client
 
 
 def through_each(c):
-    first, second, third = (Sqs(m.http) for m in c.members)
+    first, second, third = (Sqs(m.front) for m in c.members)
     url, got = first.queue, []
     waits = threading.Thread(target=lambda: got.extend(third.receive(url, WaitTimeSeconds=20)))
     waits.start()
@@ -24,7 +24,7 @@ def through_each(c):
 
 def ends_everywhere(c):
     """Others go by what they knew for a moment."""
-    first, second = (Sqs(m.http) for m in c.members[:2])
+    first, second = (Sqs(m.front) for m in c.members[:2])
     second.json('SendMessage', QueueUrl=first.queue, MessageBody='x')
     first.json('DeleteQueue', QueueUrl=first.queue)
 
@@ -95,11 +95,11 @@ class Load:
 def an_election(c):
     """kill -9 of the node that leads the queue, while others serve senders, receivers and one that waits."""
     # A message whose receiver never heard of it comes back soon.
-    url, quiet = (Sqs(c[0].http).json('CreateQueue', QueueName=name, Attributes={'VisibilityTimeout': '5'})['QueueUrl']
+    url, quiet = (Sqs(c[0].front).json('CreateQueue', QueueName=name, Attributes={'VisibilityTimeout': '5'})['QueueUrl']
                   for name in ('busy', 'quiet'))
-    answer = c[0].client().call('GET', '/v1.0/default/busy?limit=1')
+    answer = Sqs(c[0].front).client.call('GET', '/v1.0/default/busy?limit=1')
     leader = next(m for m in c.members if m.zone == answer.headers['burrow-zone'])
-    ports = [m.http for m in c.members if m is not leader]
+    ports = [m.front for m in c.members if m is not leader]
     load, got = Load(ports, url), []
     waits = threading.Thread(target=lambda: got.extend(Sqs(ports[0]).receive(quiet, WaitTimeSeconds=20)), daemon=True)
     waits.start()

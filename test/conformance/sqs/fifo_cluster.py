@@ -52,11 +52,11 @@ def send_all(port, url, group):
 
 
 def keeps_order(c):
-    url = until_done(c[0].http, 'CreateQueue', QueueName='ordered.fifo',
+    url = until_done(c[0].front, 'CreateQueue', QueueName='ordered.fifo',
                      Attributes={'FifoQueue': 'true', 'VisibilityTimeout': '5'})['QueueUrl']
-    zone = c[0].client().call('GET', '/v1.0/default/ordered.fifo?limit=1').headers['burrow-zone']
+    zone = Sqs(c[0].front).client.call('GET', '/v1.0/default/ordered.fifo?limit=1').headers['burrow-zone']
     leader = next(m for m in c.members if m.zone == zone)
-    ports = [m.http for m in c.members if m is not leader]
+    ports = [m.front for m in c.members if m is not leader]
     Worker.seen.clear()
     workers = [Worker(ports[n % 2], url) for n in range(4)]
     senders = [threading.Thread(target=send_all, args=(ports[n % 2], url, f'g{n}'), daemon=True) for n in range(GROUPS)]

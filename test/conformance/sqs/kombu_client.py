@@ -2,13 +2,15 @@
 
 usage: kombu_client.py BROKER_URL QUEUE
 """
+import os
 import sys
 
 import kombu
 
 
 def main(url, name):
-    with kombu.Connection(url, transport_options={'wait_time_seconds': 1}) as connection:
+    options = {'wait_time_seconds': 1, 'is_secure': 'SQS_IS_SECURE' in os.environ}
+    with kombu.Connection(url, transport_options=options) as connection:
         queue = connection.SimpleQueue(name)
         for text in 'good', 'bad':
             queue.put({'text': text})

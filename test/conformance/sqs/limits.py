@@ -1,6 +1,5 @@
 """What a client hears at the bounds of its account (proto/api/sqs.md sections 5.5 and 7), on nodes that have low ones."""
-from burrow_node import Node
-from ports import free_ports
+from matrix import Node
 from signed import World
 from sqs_client import Refused, Sqs
 
@@ -18,10 +17,9 @@ def first_refusal(ask, *arguments, **members):
 
 def over_the_rate(checks):
     """A 403 to a receive ends a Celery worker."""
-    port, = free_ports(1)
-    with Node(arguments=['--sqs', f'127.0.0.1:{port}', '--limits-requests', '5']) as node:
+    with Node(['--limits-requests', '5'], sqs=True) as node:
         node.start()
-        sqs = Sqs(port)
+        sqs = Sqs(node.sqs)
         got = first_refusal(sqs.json, 'SendMessage', QueueUrl=sqs.queue, MessageBody='x')
         checks.check('over the rate: a send is throttled', got == (403, 'RequestThrottled'), got)
         for ask in (sqs.json, sqs.form):
@@ -31,10 +29,9 @@ def over_the_rate(checks):
 
 
 def over_the_rate_of_a_key(checks):
-    port, = free_ports(1)
-    with Node(arguments=['--sqs', f'127.0.0.1:{port}', '--auth', 'keys', '--limits-requests', '5']) as node:
+    with Node(['--auth', 'keys', '--limits-requests', '5'], sqs=True) as node:
         node.start()
-        w = World(node, port)
+        w = World(node, node.sqs)
         url = w.ask(w.keys['owner'], 'CreateQueue', QueueName='orders')[1]['QueueUrl']
         for action, wanted in {'ReceiveMessage': (503, 'ServiceUnavailable'),
                                'GetQueueAttributes': (403, 'RequestThrottled')}.items():
@@ -44,10 +41,9 @@ def over_the_rate_of_a_key(checks):
 
 
 def over_the_quota(checks):
-    port, = free_ports(1)
-    with Node(arguments=['--sqs', f'127.0.0.1:{port}', '--limits-stored-bytes', '1MiB']) as node:
+    with Node(['--limits-stored-bytes', '1MiB'], sqs=True) as node:
         node.start()
-        sqs = Sqs(port)
+        sqs = Sqs(node.sqs)
         got = first_refusal(sqs.send, 'x' * 300000), sqs.counts()
         checks.check('over the quota: refused, and not stored', got == ((403, 'OverLimit'), (3, 0, 0)), got)
 

@@ -12,7 +12,7 @@ NO_QUEUE = 'AWS.SimpleQueueService.NonExistentQueue'
 @check
 def a_queue_is_made_found_listed_and_ended(sqs):
     url = sqs.queue
-    eq(url, f'http://127.0.0.1:{sqs.port}/000000000000/{sqs.name}')
+    eq(url, f'{sqs.endpoint}/{sqs.account}/{sqs.name}')
     eq(sqs.json('CreateQueue', QueueName=sqs.name), {'QueueUrl': url})
     eq(sqs.json('GetQueueUrl', QueueName=sqs.name), {'QueueUrl': url})
     eq(sqs.form('GetQueueUrl', QueueName=sqs.name).findtext('GetQueueUrlResult/QueueUrl'), url)
@@ -139,8 +139,8 @@ def long_polls(sqs):
 def who_hangs_up_gets_nothing(sqs):
     gone = Sqs(sqs.port)
     body = json.dumps({'QueueUrl': sqs.queue, 'WaitTimeSeconds': 20})
-    gone.client.connection.request('POST', '/', body, {'Content-Type': 'application/x-amz-json-1.0',
-                                                       'X-Amz-Target': 'AmazonSQS.ReceiveMessage'})
+    headers = {'Content-Type': 'application/x-amz-json-1.0', 'X-Amz-Target': 'AmazonSQS.ReceiveMessage'}
+    gone.client.connection.request('POST', '/', body, {**headers, **gone.client.credentials('POST', '/', body, headers)})
     time.sleep(0.3)
     gone.client.close()
     time.sleep(0.2)

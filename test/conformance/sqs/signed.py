@@ -1,15 +1,13 @@
 """Signatures and roles (proto/api/sqs.md section 3), on a node with auth = keys: signed by botocore, then changed."""
 import contextlib
-import http.client
 import json
 import os
-import socket
 import subprocess
 import time
 import urllib.parse
 
-from burrow_node import BINARY, Client, Node
-from ports import free_ports
+from burrow_node import BINARY
+from matrix import Client, Node, connect, direct, http_connection
 
 ROLES = 'reader', 'producer', 'consumer', 'owner'
 ACTIONS = {  # what each role may do
@@ -60,7 +58,7 @@ class World:
 
     def send(self, headers, body, method='POST', path='/'):
         """The status, and the error's name or what came."""
-        answer = Client(self.port).call(method, path, body, headers)
+        answer = Client(self.port, anonymous=True).call(method, path, body, headers)
         error = answer.headers.get('x-amzn-query-error', '').partition(';')[0]
         if answer.status != 200 and not error:
             error = answer.body.decode().partition('<Code>')[2].partition('<')[0]
@@ -116,7 +114,7 @@ def heads(checks, w):
         headers.update({'Content-Length': '1000000', 'Expect': '100-continue', **changed})
         if 'region' in headers:
             headers['Authorization'] = headers['Authorization'].replace('us-east-1', headers.pop('region'))
-        with socket.create_connection(('127.0.0.1', w.port), 20) as s:
+        with connect(direct(w.port), 20, anonymous=True) as s:
             s.sendall(('POST / HTTP/1.1\r\n' + ''.join(f'{k}: {v}\r\n' for k, v in headers.items()) + '\r\n').encode())
             return s.recv(4096).decode().split()[1]
     owner = w.keys['owner']
@@ -134,10 +132,10 @@ def held_bodies(checks, w):
                                            if k.lower() != 'content-length') + f'Content-Length: {len(body)}\r\n\r\n'
     with contextlib.ExitStack() as stack:
         for _ in range(200):
-            s = stack.enter_context(socket.create_connection(('127.0.0.1', w.port), 20))
+            s = stack.enter_context(connect(direct(w.port), 20, anonymous=True))
             with contextlib.suppress(OSError):  # it is full
                 s.sendall(head.encode() + body[:-1])
-        other = http.client.HTTPConnection('127.0.0.1', w.port, 20, source_address=('127.0.0.5', 0))
+        other = http_connection(direct(w.port), 20, anonymous=True, source='127.0.0.5')
         headers, body = w.signed(w.keys['owner'], 'SendMessage', {'QueueUrl': 'orders', 'MessageBody': 'x' * 200000})
         other.request('POST', '/', body, headers)
         got = other.getresponse().status
@@ -175,10 +173,9 @@ def presigned_urls(checks, w):
 
 
 def run(checks):
-    port, = free_ports(1)
-    with Node(arguments=['--sqs', f'127.0.0.1:{port}', '--auth', 'keys']) as node:
+    with Node(['--auth', 'keys'], sqs=True) as node:
         node.start()
-        w = World(node, port)
+        w = World(node, node.sqs)
         for name in ('orders', 'bills'):
             w.url = w.ask(w.keys['owner'], 'CreateQueue', QueueName=name)[1]['QueueUrl']
         w.url = w.url.replace('bills', 'orders')

@@ -1,4 +1,5 @@
 """Speaks both protocols of SQS without a library, and measures every answer by what all of them have in common."""
+import functools
 import itertools
 import json
 import os
@@ -10,10 +11,12 @@ import xml.etree.ElementTree as ElementTree
 
 sys.dont_write_bytecode = True
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '../../support'))
-from burrow_node import Client  # noqa: E402
+import matrix  # noqa: E402
 
 UUID = re.compile(r'[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$')
 REGISTRY = []
+# With keys every node gets this one for the account `default`. Without, any credentials will do.
+KEY_ID, SECRET = 'CONFORMANCE000000001', 'conformance0secret0of0forty0characters00'
 
 
 def check(function):
@@ -43,12 +46,39 @@ class Refused(Exception):
         self.status, self.name, self.text = status, name, text
 
 
+@functools.cache
+def account_number(keys):
+    """The number in queue URLs and ARNs. With keys, the first call creates the tenant and its key."""
+    if not keys:
+        return '000000000000'
+    keys.token('/v1.0/default')
+    imported = keys.order('keys', action='import', id=KEY_ID, secret=SECRET, tenant='default', role='owner')
+    that(imported.status < 300, imported.body)
+    return str(matrix.Client(keys.node.admin).call('GET', '/admin/v1/tenants').json()['tenants'][0]['number'])
+
+
+class Client(matrix.Client):
+    """Signs SQS requests if the node has keys."""
+
+    def credentials(self, method, path, body, headers):
+        if not self.keys or path.startswith(('/v1.0', '/healthz')):
+            return super().credentials(method, path, body, headers)
+        from botocore.auth import SigV4Auth
+        from botocore.awsrequest import AWSRequest
+        from botocore.credentials import Credentials
+        account_number(self.keys)
+        request = AWSRequest(method, f'http://127.0.0.1:{self.connection.port}{path}', headers, body)
+        SigV4Auth(Credentials(KEY_ID, SECRET), 'sqs', 'us-east-1').add_auth(request)
+        return dict(request.headers.items())
+
+
 class Sqs:
     """A connection to one node. `queue` names a queue that is there, and no other check's."""
     made = itertools.count(100)
 
-    def __init__(self, port, host='127.0.0.1'):
-        self.client, self.port, self.host = Client(port), port, host
+    def __init__(self, port):
+        self.client, self.port = Client(port), port
+        self.endpoint, self.account = f'{matrix.corner.scheme}://127.0.0.1:{port}', account_number(self.client.keys)
         self.name = f'q{next(Sqs.made)}'
 
     @property
@@ -58,7 +88,7 @@ class Sqs:
         return self.url
 
     def arn(self, name):
-        return f'arn:aws:sqs:us-east-1:000000000000:{name}'
+        return f'arn:aws:sqs:us-east-1:{self.account}:{name}'
 
     def send_raw(self, target, body, headers=None):
         return self.client.call('POST', '/', body, {'Content-Type': 'application/x-amz-json-1.0',
@@ -66,6 +96,8 @@ class Sqs:
 
     def json(self, action, **members):
         answer = self.send_raw('AmazonSQS.' + action, json.dumps(members))
+        if answer.status == 502:
+            raise ConnectionResetError('nginx lost the node')
         that(UUID.match(answer.headers.get('x-amzn-requestid', '')), f'{action}: no request id')
         eq(answer.headers.get('content-type'), 'application/x-amz-json-1.0', action)
         eq(int(answer.headers['content-length']), len(answer.body), action)
