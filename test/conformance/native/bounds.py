@@ -21,7 +21,7 @@ def state(t):
             [stats[m] for m in ('visible', 'delayed', 'claimed', 'bytes', 'waiters')])
 
 
-@check('nothing that is refused leaves a trace: each refusal, then all as it was')
+@check('nothing that is refused leaves a trace: each refusal, then all as it was', direct=True)
 def traceless(t):
     t.put_all('ab')
     item = t.claim('&limit=1')[0]

@@ -53,7 +53,7 @@ def chunks(size):
     return [b'%x\r\n%s\r\n' % (len(p), p) for p in pieces(size)] + [b'0\r\n\r\n']
 
 
-@check('a body of 1 MiB is stored, one byte more is 413, sized or chunked, before all of it is sent')
+@check('a body of 1 MiB is stored, one byte more is 413, sized or chunked, before all of it is sent', direct=True)
 def body(t):
     for path, method in ((t.q + '/m', 'PUT'), (t.q + '/~messages', 'POST')):
         for size in (MIB + 1, 16 * MIB + 70000, 10 ** 15):

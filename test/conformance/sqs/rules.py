@@ -272,9 +272,10 @@ def every_allowed_character(sqs):
         body = ''.join(map(chr, allowed[at:at + (1 << 18)]))
         body += 'x' * ((1 << 20) - len(body.encode()))
         sqs.send(body)
-        that(sqs.form('ReceiveMessage', QueueUrl=sqs.queue).findtext('.//Body') == body, f'XML, from {at} on')
+        got = sqs.form('ReceiveMessage', QueueUrl=sqs.queue, VisibilityTimeout=3600)
+        that(got.findtext('.//Body') == body, f'XML, from {at} on')
         sqs.form('SendMessage', QueueUrl=sqs.queue, MessageBody=body)
-        that(sqs.receive()[0]['Body'] == body, f'JSON, from {at} on')
+        that(sqs.receive(VisibilityTimeout=3600)[0]['Body'] == body, f'JSON, from {at} on')
 
 
 @check
