@@ -125,8 +125,8 @@ admin_api::admin_api(caf::actor_system& system, caf::actor supervisor, std::vect
       system_, reach(), placement::routing{facts_.identity.shards, facts_.identity.shards_per_tenant}, read_clocks,
       facts_.identity.node, [this](const std::string& question) { return others_->ask_all(question); });
   history_ = std::make_unique<node_history>([this] { return counters_of(facts_); }, read_clocks);
-  sign_outs_ =
-      std::make_unique<sign_outs>(s.data, [this](const std::string& question) { return others_->ask_all(question); });
+  sign_outs_ = std::make_unique<sign_outs>(facts_.signed_out, s.data,
+                                           [this](const std::string& question) { return others_->ask_all(question); });
   if (!facts_.source) return;
   if (s.auth != "none") sign_outs_->start_catching_up();
   facts_.source->hand_to([this](std::string asked, status_source::answer told) {

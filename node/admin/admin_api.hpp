@@ -52,6 +52,7 @@ struct admin_facts {
   std::shared_ptr<keyless_accounts> keyless{};
   std::shared_ptr<recent_takers> takers{};
   std::shared_ptr<recent_refusals> refusals{};
+  std::shared_ptr<ended_sessions> signed_out{};
   std::shared_ptr<rate_keeper> rates{}; ///< null: accounts have none
 };
 
@@ -96,7 +97,6 @@ public:
                std::function<void(operation_result)> done);
   /// Answers what waits and ends the thread.
   void stop();
-  [[nodiscard]] std::shared_ptr<const ended_sessions> signed_out() const { return sign_outs_->sessions(); }
   static constexpr std::size_t requests_max = 64;
   /// Whether there is a function for this operation of admin_operations().
   [[nodiscard]] static bool serves(std::string_view operation) { return handler_of(operation) != nullptr; }

@@ -18,9 +18,10 @@ constexpr std::chrono::milliseconds catch_up_interval_min{250}, catch_up_interva
 
 } // namespace
 
-sign_outs::sign_outs(std::string directory, ask_others ask)
+sign_outs::sign_outs(std::shared_ptr<ended_sessions> sessions, std::string directory, ask_others ask)
     : directory_(std::move(directory))
-    , ask_(std::move(ask)) {
+    , ask_(std::move(ask))
+    , sessions_(std::move(sessions)) {
   const auto stored = read_file(directory_ + '/' + sign_outs_file);
   if (stored)
     sessions_->merge(stored->value_or(""), read_clocks().wall);

@@ -21,11 +21,10 @@ class sign_outs {
  public:
   using ask_others = std::function<std::vector<std::string>(const std::string& question)>;
 
-  /// Loads the list from the data directory.
-  sign_outs(std::string directory, ask_others ask);
+  /// Loads the list from the data directory into `sessions`.
+  sign_outs(std::shared_ptr<ended_sessions> sessions, std::string directory, ask_others ask);
 
   void start_catching_up();
-  [[nodiscard]] std::shared_ptr<const ended_sessions> sessions() const { return sessions_; }
   /// Blocks until the other nodes have replied or timed out.
   void sign_out(const session& which);
   [[nodiscard]] std::string reply_to(std::string_view question);
@@ -36,7 +35,7 @@ class sign_outs {
 
   const std::string directory_;
   const ask_others ask_;
-  const std::shared_ptr<ended_sessions> sessions_ = std::make_shared<ended_sessions>();
+  const std::shared_ptr<ended_sessions> sessions_;
   std::mutex file_mutex_;
   std::jthread catching_up_; ///< last, so that it stops first
 };

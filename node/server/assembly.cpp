@@ -89,6 +89,7 @@ private:
   std::shared_ptr<keyless_accounts> keyless_ = std::make_shared<keyless_accounts>();
   std::shared_ptr<recent_takers> takers_ = std::make_shared<recent_takers>();
   std::shared_ptr<recent_refusals> refusals_ = std::make_shared<recent_refusals>();
+  std::shared_ptr<ended_sessions> signed_out_ = std::make_shared<ended_sessions>();
   local_operator operator_ = make_local_operator();
   caf::actor supervisor_;
   std::optional<damage_watch> damage_watch_;
@@ -265,7 +266,7 @@ result<void> running_node::start_gateway(std::vector<seal_key> keys) {
   };
   options.gate = access_rights(s, data_.identity.cluster, identities_, operator_.key, rates_);
   options.gate.keyless = keyless_;
-  options.gate.signed_out = admin_->signed_out();
+  options.gate.signed_out = signed_out_;
   options.not_ready = {"it is starting"};
   options.registry = registry_;
   if (cluster_) options.forward = cluster_->forward();
@@ -328,6 +329,7 @@ result<void> running_node::start(std::unique_ptr<startup_server> startup) {
                                                    keyless_,
                                                    takers_,
                                                    refusals_,
+                                                   signed_out_,
                                                    rates_});
   if (auto serving = start_gateway(std::move(*keys)); !serving) return serving;
   facts_.new_cluster = data_.fresh && !(cluster_ && cluster_->joined());
