@@ -68,7 +68,8 @@ def chunked(t, path, body):
         connection.close()
 
 
-@check('max_body: above what the server ships, to the byte; more is refused before it is sent', heavy=True)
+@check('max_body: above what the server ships, to the byte; more is refused before it is sent', heavy=True,
+       direct=True)
 def large_bodies(t):
     most = 16 * MIB
     body = bytes(range(256)) * (most // 256)
