@@ -56,7 +56,7 @@ def sessions(check, browser, tokens):
 def urls(check, browser, token):
     def ask(method, path, body=None):
         return browser.open(method, '/live' + path, body, token)
-    queue = '/v1.0/shop/q'
+    queue = '/v1.0/shop/q' + browser.origin.rpartition(':')[2]  # the task of an earlier round may still run
     got = ask('PUT', queue + '/m', b'x').headers['Location']
     check('Location of a PUT', got == f'/live{queue}/m', got)
     got = ask('POST', queue + '/~redrive', b'{"to": "other", "max_per_second": 1}')

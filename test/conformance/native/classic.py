@@ -223,7 +223,7 @@ def bodies(t):
     eq(base64.b64decode(t.get(t.q + '/every').json()['body']), every)
 
 
-@check('a client that closes each connection, and one that speaks HTTP/1.0')
+@check('a client that closes each connection, and one that speaks HTTP/1.0', direct=True)
 def connections(t):
     for line, more in (('HTTP/1.1', 'Host: localhost\r\nConnection: close\r\n'), ('HTTP/1.0', '')):
         with connect(t.node.http, 5) as s:

@@ -187,7 +187,7 @@ def absolute(t):
     eq(re.findall(rb'HTTP/1.1 (\d+)', got), [b'204', b'204', b'200'])
 
 
-@check('Connection: close and HTTP/1.0 end the connection')
+@check('Connection: close and HTTP/1.0 end the connection', direct=True)
 def closing(t):
     for request in (b'GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n', b'GET / HTTP/1.0\r\n\r\n'):
         with connect(t.node.http, 5) as s:
