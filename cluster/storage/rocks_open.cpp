@@ -8,6 +8,7 @@
 #include "cluster/storage/rocks_salvage.hpp"
 #include "cluster/storage/rocks_write_watch.hpp"
 
+#include <algorithm>
 #include <filesystem>
 #include <rocksdb/cache.h>
 
@@ -27,6 +28,34 @@ bool holds_no_database(const std::string& directory) {
   std::error_code failed;
   const bool there = std::filesystem::exists(directory, failed);
   return !failed && (!there || std::filesystem::is_empty(directory, failed)) && !failed;
+}
+
+/// The highest sequence number in any table.
+std::uint64_t flushed_sequence(rocksdb::DB& db) {
+  std::vector<rocksdb::LiveFileMetaData> tables;
+  db.GetLiveFilesMetaData(&tables);
+  std::uint64_t highest = 0;
+  for (const auto& table : tables) highest = std::max(highest, table.largest_seqno);
+  return highest;
+}
+
+/// Checks that a strict replay reached everything that is known to have been synced. RocksDB takes zeros for unwritten
+/// space, so it does not notice when they end a WAL file that only some families were flushed from.
+result<void> check_replay(rocksdb::DB& db, const gapless_replay& replay, const std::string& directory,
+                          std::uint64_t marked) {
+  const auto reached = db.GetLatestSequenceNumber();
+  if (replay.flushed_past_zeros() || (replay.begins_with_zeros() && reached < marked))
+    return error{errc::lost_writes, "the WAL in " + directory + " begins with zeros; " + std::to_string(marked) +
+                                        " sequence numbers were synced, and what is left of them is unknown"};
+  if (reached < marked) return replay_refusal(directory, reached, marked);
+  const auto last = replay.last();
+  const auto flushed = flushed_sequence(db);
+  if (!last || *last >= flushed) return {};
+  auto refusal = replay_refusal(directory, *last, flushed);
+  if (refusal.code == errc::lost_writes)
+    refusal.context = std::to_string(flushed - *last) + " sequence numbers of synced data are gone: the WAL ends at " +
+                      std::to_string(*last) + ", but a table has " + std::to_string(flushed);
+  return refusal;
 }
 
 } // namespace
@@ -57,7 +86,7 @@ result<void> rocks_store::implementation::open_database(recovery mode, bool crea
   settings.env = env.get();
   settings.listeners.push_back(listener);
   settings.wal_filter = &replayed;
-  if (mode == recovery::to_a_point) settings.wal_filter = &gapless.emplace(replayed);
+  if (mode == recovery::to_a_point) settings.wal_filter = &gapless.emplace(replayed, rocks_directory(options));
   settings.listeners.push_back(damage);
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
   rocksdb::DB* opened = nullptr;
@@ -91,6 +120,20 @@ result<void> rocks_store::implementation::open_strict() {
   marker.emplace(std::move(found).value());
   const auto number = marker->number();
 
+  const auto check = [&] {
+    BURROW_ASSERT(gapless.has_value());
+    return check_replay(*db, *gapless, rocks_directory(options), number);
+  };
+  // An open for writing marks the WAL as obsolete for each family that had no record before the damage, and deletes it
+  // if none had. accept_loss needs those records, so a store that may be refused is opened read-only first.
+  if (!options.read_only && wals_end_before(rocks_directory(options), number)) {
+    options.read_only = true;
+    const auto trial = open_database(recovery::to_a_point, false) ? check() : result<void>{};
+    options.read_only = false;
+    close_database();
+    if (!trial) return trial.error();
+  }
+
   auto opened = open_database(recovery::to_a_point, number == 0);
   // One flipped bit may look like a later format, too.
   const bool now = opened.code() != errc::io_failed && opened.code() != errc::sync_failed;
@@ -101,9 +144,9 @@ result<void> rocks_store::implementation::open_strict() {
     if (!done->empty()) opened = open_database(recovery::to_a_point, number == 0);
   }
   if (!opened) return opened;
-  if (synced >= number) return {};
-  close_database();
-  return replay_refusal(rocks_directory(options), synced, number);
+  auto checked = check();
+  if (!checked) close_database();
+  return checked;
 }
 
 result<void> rocks_store::implementation::settle(bool repair) {

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <cstdint>
 #include <filesystem>
 #include <fstream>
 #include <functional>
+#include <rocksdb/file_checksum.h>
 #include <utility>
 #include <vector>
 
@@ -21,22 +23,14 @@ namespace fs = std::filesystem;
 constexpr std::size_t block_bytes = 32 * 1024, header_bytes = 7;
 enum fragment_type : std::uint8_t { whole = 1, first = 2, middle = 3, last = 4 };
 
-constexpr std::array<std::uint32_t, 256> crc_table = [] {
-  std::array<std::uint32_t, 256> table{};
-  for (std::uint32_t n = 0; n < table.size(); ++n) {
-    std::uint32_t crc = n;
-    for (int bit = 0; bit < 8; ++bit) crc = (crc & 1U) != 0 ? (crc >> 1) ^ 0x82f63b78U : crc >> 1;
-    table[n] = crc;
-  }
-  return table;
-}();
-
 std::uint32_t masked_crc(std::uint8_t type, std::string_view payload) {
-  std::uint32_t crc = ~std::uint32_t{0};
-  const auto add = [&](std::uint8_t byte) { crc = crc_table[(crc ^ byte) & 0xffU] ^ (crc >> 8); };
-  add(type);
-  for (const char c : payload) add(static_cast<std::uint8_t>(c));
-  crc = ~crc;
+  const auto generator = rocksdb::GetFileChecksumGenCrc32cFactory()->CreateFileChecksumGenerator({});
+  const auto type_byte = static_cast<char>(type);
+  generator->Update(&type_byte, 1);
+  generator->Update(payload.data(), payload.size());
+  generator->Finalize();
+  std::uint32_t crc = 0;
+  for (const char byte : generator->GetChecksum()) crc = crc << 8U | static_cast<std::uint8_t>(byte); // big endian
   return ((crc >> 15) | (crc << 17)) + 0xa282ead8U;
 }
 
@@ -103,7 +97,12 @@ void read_records(std::string_view wal, record_sink sink, const std::function<vo
     while (block.size() >= header_bytes) {
       const auto length = little(block.substr(4, 2));
       const auto type = static_cast<std::uint8_t>(block[6]);
-      if (type == 0 && length == 0) break; // the rest of the block was never written
+      if (type == 0 && length == 0) {
+        // Zeros: space that was never written, or damage. Fragments on both sides of them are not one record.
+        records.damage();
+        met(flaw::damaged);
+        break;
+      }
       const bool fits = header_bytes + length <= block.size();
       const auto payload = block.substr(header_bytes, length);
       const bool sound = fits && masked_crc(type, payload) == little(block.substr(0, 4));
@@ -171,8 +170,35 @@ result<std::uint64_t> last_whole_sequence(const std::string& database, std::uint
       broken = true;
     });
     if (unknown) return ~std::uint64_t{0};
+    if (broken && reached == 0) break; // the very first record is lost, so no later file continues anything
   }
   return reached;
+}
+
+bool wals_end_before(const std::string& database, std::uint64_t sequence) {
+  const auto paths = wals_of(database);
+  const auto has_bytes = [](const fs::path& path) {
+    std::error_code failed;
+    return !fs::is_empty(path, failed);
+  };
+  if (sequence == 0 || !paths || std::ranges::none_of(*paths, has_bytes)) return false;
+  const auto reached = last_whole_sequence(database, 0);
+  return reached && *reached < sequence;
+}
+
+std::optional<std::uint64_t> zeroed_first_wal(const std::string& database, std::uint64_t lowest) {
+  const auto paths = wals_of(database);
+  if (!paths) return std::nullopt;
+  for (const auto& path : *paths) {
+    const auto name = path.stem().string();
+    std::uint64_t number = 0;
+    if (std::from_chars(name.data(), name.data() + name.size(), number).ec != std::errc{} || number < lowest) continue;
+    std::array<char, header_bytes> header{};
+    if (!std::ifstream(path, std::ios::binary).read(header.data(), header.size())) continue;
+    const bool zeroed = header[4] == 0 && header[5] == 0 && header[6] == 0; // length and type
+    return zeroed ? std::optional(number) : std::nullopt;
+  }
+  return std::nullopt;
 }
 
 result<void> salvage_wals(const std::string& database, const std::string& kept) {

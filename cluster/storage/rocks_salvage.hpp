@@ -6,6 +6,7 @@
 #include "cluster/base/result.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -21,6 +22,12 @@ namespace burrow {
 /// wherever they begin). A replay that ends before it met something else than damage. Where a later version's records
 /// follow it is the highest number there is. Error: io_failed.
 [[nodiscard]] result<std::uint64_t> last_whole_sequence(const std::string& database, std::uint64_t reached);
+
+/// True if the WAL files are readable and not empty, and do not lead to `sequence` without damage or a gap.
+[[nodiscard]] bool wals_end_before(const std::string& database, std::uint64_t sequence);
+
+/// The number of the oldest non-empty WAL file from number `lowest` on, if its first header is zeroed.
+[[nodiscard]] std::optional<std::uint64_t> zeroed_first_wal(const std::string& database, std::uint64_t lowest);
 
 /// Replaces each WAL file of the database by what can be read of it. The originals go to `kept`, made if need be;
 /// files without damage stay untouched. Error: io_failed.

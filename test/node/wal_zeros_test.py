@@ -1,0 +1,109 @@
+#!/usr/bin/env python3
+"""Zeros in the WAL of a killed node have the same effect as any other damage: the node refuses to start, and after
+--accept-loss and a repair it serves the messages outside the damaged block. usage: wal_zeros_test.py
+"""
+import glob
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
+from burrow_cluster import Cluster  # noqa: E402
+from burrow_node import BINARY, Checks, Node  # noqa: E402
+
+ONE_SHARD = ['--shards', '1']
+COUNT, BLOCK = 200, 32 * 1024
+
+
+def body(n):
+    return f'{n:05}'.encode() * 600
+
+
+def fill(node):
+    """Returns when the node has recorded that all messages are synced."""
+    client = node.client()
+    for n in range(COUNT):
+        response = client.call('PUT', f'/v1.0/acme/q/m{n}?ttl=0', body(n))
+        assert response.status == 201, response.body
+    last = time.time()
+    while os.stat(os.path.join(node.data, 'SYNCED')).st_mtime <= last:
+        assert time.time() < last + 30, 'SYNCED does not advance'
+        time.sleep(0.05)
+
+
+def overwrite(data, offset, filler):
+    with open(max(glob.glob(os.path.join(data, 'rocks', '*.log')), key=os.path.getsize), 'r+b') as wal:
+        wal.seek(offset)
+        wal.write(filler * 4096)
+
+
+def read_all(node):
+    """The status for each message, or 'wrong' for a wrong body."""
+    client = node.client()
+    responses = [client.call('GET', f'/v1.0/acme/q/m{n}?detail=body') for n in range(COUNT)]
+    return ['wrong' if r.status == 200 and r.body != body(n) else r.status for n, r in enumerate(responses)]
+
+
+def recover(checks, name, data):
+    with Node(data, ONE_SHARD) as node:
+        try:
+            node.start()
+            refusal = 'it started'
+        except RuntimeError as error:
+            refusal = str(error)
+        checks.check(f'{name}: the node reports lost writes', '--accept-loss' in refusal, refusal)
+    with Node(data, [*ONE_SHARD, '--accept-loss', 'test']) as node:
+        node.start(60)
+        statuses = read_all(node)
+    if set(statuses) == {503}:
+        repair = subprocess.run([BINARY, 'shard', 'repair', '1', '--data', data, '--yes', '--accept-loss', 'test'],
+                                capture_output=True, text=True, timeout=60, check=False)
+        checks.check(f'{name}: the shard can be repaired', repair.returncode == 0, repair.stdout + repair.stderr)
+        with Node(data, ONE_SHARD) as node:
+            node.start(60)
+            statuses = read_all(node)
+    checks.check(f'{name}: only messages of one block are lost',
+                 set(statuses) <= {200, 404} and statuses.count(200) >= COUNT - 25, statuses)
+
+
+def single_node(checks):
+    with Node(arguments=ONE_SHARD) as original:
+        original.start()
+        fill(original)
+        original.kill()
+        for offset, filler in ((5 * BLOCK, b'\xff'), (5 * BLOCK, b'\0'), (8 * BLOCK, b'\0'), (9 * BLOCK - 2048, b'\0')):
+            with tempfile.TemporaryDirectory(prefix='burrow-test-') as scratch:
+                data = shutil.copytree(original.data, os.path.join(scratch, 'data'))
+                overwrite(data, offset, filler)
+                recover(checks, f'0x{filler.hex()} at {offset}', data)
+
+
+def cluster_member(checks):
+    with Cluster(3, ONE_SHARD) as cluster:
+        cluster.form()
+        cluster.wait(lambda: cluster.settled() and cluster[2].ready(), 90, 'three voters')
+        fill(cluster[2])
+        cluster[2].kill()
+        overwrite(cluster[2].data, 5 * BLOCK, b'\0')
+        cluster[2].start()
+        cluster.wait(lambda: cluster[2].ready() and cluster.settled(), 90, 'the member to return')
+        checks.check('a member sets its store aside', glob.glob(os.path.join(cluster[2].data, 'lost', '*', 'rocks')))
+        checks.check('and serves every message', read_all(cluster[2]) == [200] * COUNT)
+
+
+def main():
+    checks = Checks()
+    for part in (single_node, cluster_member):
+        try:
+            part(checks)
+        except (RuntimeError, AssertionError) as error:
+            checks.check(part.__name__, False, error)
+    return checks.finish()
+
+
+if __name__ == '__main__':
+    sys.exit(main())
