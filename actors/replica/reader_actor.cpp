@@ -64,7 +64,6 @@ private:
     raft::session_id session;
     caf::actor from;
     std::shared_ptr<const pinned_state> state;
-    std::uint64_t sequence = 0; ///< of the store, when it was pinned
   };
 
   [[nodiscard]] std::vector<pinned>::iterator find(raft::session_id session, const caf::actor& from) {
@@ -77,7 +76,7 @@ private:
     auto state = data_->pin();
     if (!state) return;
     self_->monitor(m.from);
-    pins_.push_back({m.session, m.from, std::move(state).value(), data_->sequence()});
+    pins_.push_back({m.session, m.from, std::move(state).value()});
   }
   void unpin(const pin_session& m) {
     const auto at = find(m.session, m.from);
@@ -94,11 +93,6 @@ private:
   [[nodiscard]] loaded_item read_pinned(const load& m, const load_item& item) {
     const auto at = find(m.what.session, m.from);
     if (at == pins_.end()) return {error{errc::unavailable, "nothing is pinned for this session"}};
-    // It keeps all that was there from being removed, so not for ever.
-    if (data_->sequence() - at->sequence > limits::pin_operations_max) {
-      unpin({m.what.session, false, m.from});
-      return {error{errc::unavailable, "too much was written since the session began"}};
-    }
     return read_item(*at->state, item);
   }
 

@@ -122,7 +122,7 @@ void stored_log::switch_to(generation into, const raft::snapshot_meta& meta, con
 
 // Metadata only: the state is on disk already. Entries below a written delta may go; some are kept for a look back, and
 // a leader keeps what a follower that is alive has not got, within a bound.
-log_index stored_log::cut_from(bool idle, std::optional<log_index> pinned) const {
+log_index stored_log::cut_from(bool idle, std::optional<log_index> pinned, bool disk_low) const {
   const auto& state = in_.unflushed.written_state();
   if (!state) return {};
   const auto& bounds = in_.options.bounds;
@@ -132,6 +132,9 @@ log_index stored_log::cut_from(bool idle, std::optional<log_index> pinned) const
   if (next < first_.value + kept + interval) return {};
   auto from = next - kept;
   if (in_.leads && in_.has_peers()) {
+    // Cutting these would restart the copy, and on a busy shard every later copy too.
+    if (pinned && !disk_low) from = std::min(from, pinned->value + 1);
+    if (from < first_.value + interval) return {};
     auto wanted = in_.core.status().at_all.value_or(log_index{}).value + 1;
     if (pinned) wanted = std::min(wanted, pinned->value + 1);
     from = std::max(std::min(from, wanted), std::min(from, sizes_.first_within(bounds.log_bytes_max).value));

@@ -19,8 +19,8 @@ class stored_log {
   void switched() { sizes_.clear(); }
 
   /// From which entry on the log is to be kept; 0: nothing is to be cut. `pinned`: the lowest state that followers take
-  /// over.
-  [[nodiscard]] log_index cut_from(bool idle, std::optional<log_index> pinned) const;
+  /// over; the entries after it are kept whatever their size, unless the disk is low.
+  [[nodiscard]] log_index cut_from(bool idle, std::optional<log_index> pinned, bool disk_low) const;
   [[nodiscard]] log_index first() const { return first_; }
 
  private:

@@ -43,11 +43,11 @@ void snapshot_receiver::give_up() {
 
 void snapshot_receiver::received(const raft::member& from, pull_chunk m) {
   if (!pull_ || !pull_->asked || from != pull_->offer.from || m.session != pull_->offer.session) return;
+  pull_->heard = in_.now.steady; // on a slow link the next chunk may wait behind duplicates
   if (m.where != pull_->where || m.from != pull_->from) return; // an answer that came twice
   if (m.lost || !take_chunk(m)) return give_up();
   pull_->gaps = pull_->gaps || m.gaps;
   pull_->asked = false;
-  pull_->heard = in_.now.steady;
   ++in_.counted.chunks_taken;
   std::size_t bytes = 0; // of keys: values have moved into the batch
   for (const auto& [key, value] : m.items) bytes += key.size() + value.size();
@@ -105,6 +105,7 @@ bool snapshot_receiver::take_pair(const std::string& key, std::string&& value) {
 bool snapshot_receiver::go_on() {
   if (!pull_) return false;
   const auto now = in_.now.steady;
+  if (!pull_->asked) pull_->heard = now; // time spent writing is not the sender's silence
   if (now - pull_->heard >= limits::install_silence_max) {
     give_up();
     return false;

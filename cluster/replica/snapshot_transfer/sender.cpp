@@ -5,12 +5,24 @@
 #include <algorithm>
 
 namespace burrow {
+namespace {
+
+/// How long a copy or the catch-up after it may make no progress: if the follower is silent, and if it still responds
+/// to heartbeats, as it does while its store stalls writes for a compaction.
+constexpr duration copy_silence_max = 3 * limits::install_silence_max, copy_stall_max = std::chrono::minutes(10);
+/// In cut intervals: how far a follower may fall behind, beyond twice its lag at the end of the copy.
+constexpr std::uint64_t catch_up_lag_margin = 100;
+
+} // namespace
 
 std::vector<snapshot_sender::session>::iterator snapshot_sender::find(raft::session_id id) {
   return std::find_if(sessions_.begin(), sessions_.end(), [&](const session& s) { return s.id == id; });
 }
 
 void snapshot_sender::open(node_id to) {
+  std::erase_if(catch_ups_, [&](const catch_up& one) { return one.to == to; });
+  // A follower that is down would hold one of the node's few pins, which other shards need for their copies.
+  if (const auto progress = follower(to); progress && !progress->active) return;
   // The core asks again with every heartbeat until it has something to offer.
   const auto known = std::find_if(sessions_.begin(), sessions_.end(), [&](const session& s) { return s.to == to; });
   if (known != sessions_.end()) {
@@ -29,7 +41,7 @@ void snapshot_sender::open(node_id to) {
   const raft::session_id id{in_.record.start.value << 24 | ++last_};
   // It may lead and not be able to commit anything, its own first entry included, before this follower has the state:
   // so it must hand over before it serves.
-  sessions_.push_back({id, to, {}, !in_.serves, in_.now.steady, in_.now.steady});
+  sessions_.push_back({id, to, {}, !in_.serves, in_.now.steady});
   ++in_.counted.sessions_opened;
   in_.effects.push_back(pin_effect{id});
   auto key = keys::queue(in_.options.shard, in_.record.generation, keys::applied_relative);
@@ -43,18 +55,57 @@ void snapshot_sender::close(raft::session_id id) {
 
 void snapshot_sender::close_all() {
   while (!sessions_.empty()) close(sessions_.back().id);
+  catch_ups_.clear();
+}
+
+std::optional<raft::follower_progress> snapshot_sender::follower(node_id node) const {
+  std::optional<raft::follower_progress> out;
+  // A damaged replica and its successor are on the same node for a while. Only the successor responds.
+  for (const auto& one : in_.core.followers())
+    if (one.who.node == node && (!out || one.active)) out = one;
+  return out;
+}
+
+bool snapshot_sender::is_stalled(node_id node, duration since) const {
+  const auto idle = in_.now.steady - since;
+  if (idle < copy_silence_max) return false;
+  const auto progress = follower(node);
+  return !progress || !progress->active || idle >= copy_stall_max;
+}
+
+void snapshot_sender::finish(const session& done) {
+  if (follower(done.to)) {
+    const auto lag = in_.applied.index.value - std::min(in_.applied.index, done.at).value;
+    const auto lag_max = 2 * lag + catch_up_lag_margin * in_.options.bounds.cut_interval;
+    catch_ups_.push_back({done.to, done.at, lag_max, in_.now.steady});
+  }
+  close(done.id);
+}
+
+bool snapshot_sender::advance(catch_up& one) {
+  const auto progress = follower(one.to);
+  if (!progress) return false;
+  if (progress->match > one.reached) {
+    one.reached = progress->match;
+    one.advanced = in_.now.steady;
+  }
+  const bool caught_up = progress->from_memory && progress->match >= one.reached &&
+                         progress->match.value + in_.options.bounds.log_entries_kept >= in_.applied.index.value;
+  return !caught_up && in_.applied.index.value <= one.reached.value + one.lag_max && !is_stalled(one.to, one.advanced);
 }
 
 void snapshot_sender::close_late() {
-  for (std::size_t i = 0; i < sessions_.size();) {
-    const auto& s = sessions_[i];
-    const bool over = !in_.leads || in_.now.steady - s.opened >= limits::install_time_max ||
-                      in_.now.steady - s.used >= 3 * limits::install_silence_max;
-    if (over)
-      close(s.id);
-    else
-      ++i;
+  if (!in_.leads) return close_all();
+  for (auto i = sessions_.size(); i-- > 0;) {
+    const auto one = sessions_[i];
+    const auto progress = follower(one.to);
+    const bool installed = one.at.value > 0 && progress && progress->match >= one.at; // its `done` was lost
+    if (installed)
+      finish(one);
+    else if (is_stalled(one.to, one.used))
+      close(one.id);
   }
+  for (auto at = catch_ups_.begin(); at != catch_ups_.end();) at = advance(*at) ? at + 1 : catch_ups_.erase(at);
 }
 
 std::optional<log_index> snapshot_sender::lowest() const {
@@ -62,6 +113,7 @@ std::optional<log_index> snapshot_sender::lowest() const {
   for (const auto& s : sessions_) {
     if (s.at.value > 0) out = out ? std::min(*out, s.at) : s.at;
   }
+  for (const auto& one : catch_ups_) out = std::min(out.value_or(one.reached), one.reached);
   return out;
 }
 
@@ -79,7 +131,7 @@ void snapshot_sender::received(const raft::member& from, const pull_request& m) 
     if (!m.done) send_lost(from, m);
     return;
   }
-  if (m.done) return close(m.session);
+  if (m.done) return finish(session(*at));
   at->used = in_.now.steady;
   const auto shard = in_.options.shard;
   const auto g = in_.record.generation;

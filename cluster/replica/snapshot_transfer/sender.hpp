@@ -21,10 +21,10 @@ class snapshot_sender {
   /// Errors: corrupt; then the store is damaged.
   [[nodiscard]] result<void> loaded(const session_load& load, std::vector<loaded_item> values);
 
-  /// Ends what has taken too long or is not asked for any more.
+  /// Ends sessions and catch-ups that have finished or stopped making progress. Neither has a limit on its duration.
   void close_late();
   void close_all();
-  /// The lowest index that a session hands out; the log from there on will be needed.
+  /// The log must be kept above this index: for a running copy, or for a follower that is catching up after one.
   [[nodiscard]] std::optional<log_index> lowest() const;
 
  private:
@@ -33,8 +33,21 @@ class snapshot_sender {
     node_id to;
     log_index at;      ///< 0 = not known yet
     bool gaps = false; ///< pull_chunk::gaps
-    duration opened{0}, used{0};
+    duration used{0};
   };
+  /// A follower that has its copy and now needs the entries that were written meanwhile.
+  struct catch_up {
+    node_id to;
+    log_index reached;
+    std::uint64_t lag_max = 0; ///< entries; beyond this it is losing ground and will not catch up
+    duration advanced{0};
+  };
+  void finish(const session& done);
+  /// Notes the follower's progress. False: the log need not be kept for it any longer.
+  [[nodiscard]] bool advance(catch_up& one);
+  [[nodiscard]] std::optional<raft::follower_progress> follower(node_id node) const;
+  /// Whether a follower has made no progress for too long, the last time being `since`.
+  [[nodiscard]] bool is_stalled(node_id node, duration since) const;
   [[nodiscard]] std::vector<session>::iterator find(raft::session_id id);
   void close(raft::session_id id);
   void send(const raft::member& to, pull_chunk chunk);
@@ -43,6 +56,7 @@ class snapshot_sender {
 
   replica_context& in_;
   std::vector<session> sessions_;
+  std::vector<catch_up> catch_ups_;
   std::uint64_t last_ = 0;
 };
 
