@@ -1,4 +1,5 @@
 // Commands that gateways send once more, in the model: whole replies kept in maps, and messages looked up again.
+#include "cluster/queue/quota_refusal.hpp"
 #include "cluster/queue/retries/retry_cache.hpp"
 #include "test/support/queue_model_turn.hpp"
 
@@ -28,7 +29,7 @@ reply queue_model::run(const command& c, const apply_meta& meta, const reply& re
   const std::pair name{c.request.number, what == nullptr ? 0 : what->step};
   if (const auto kept = g.replies.find(name); kept != g.replies.end()) return tell_again(c, meta, kept->second);
   auto out = run_anew(c, meta, real);
-  if (found_nothing(out)) return out;
+  if (found_nothing(out) || (version >= 5 && !c.request.again && lacked_room(out))) return out;
   g.replies.emplace(name, real);
   g.last = std::max(g.last, c.request.number);
   return out;

@@ -4,7 +4,8 @@
 #include "cluster/queue/backlog.hpp"
 #include "cluster/queue/claims.hpp"
 #include "cluster/queue/commands.hpp"
-#include "cluster/queue/state/times.hpp"
+#include "cluster/queue/quota_refusal.hpp"
+#include "cluster/queue/retries/retry_gateways.hpp"
 
 #include <algorithm>
 
@@ -14,44 +15,9 @@ namespace {
 
 // Pages: more than an entry adds, so that what is answered goes sooner than it comes.
 constexpr std::size_t dropped_with_each = 8;
-
-instant silent_at(const gateway_record& g) { return g.heard + limits::gateway_silence_max; }
-
-// What is dropped of a silent gateway is its replies. Where its numbers stood is kept: so a late copy of what was done
-// is told from what never was, and nothing is done twice however late it comes.
-void forget(gateway_record& g) { g.below = std::max(g.below, g.last + 1); }
-
-// Drops what is finished with: of this entry at once, of earlier ones `count` pages at most.
-void drop_finished(work& w, gateway_state& g, std::size_t count) {
-  const auto below = g.record.below;
-  while (!g.fresh.empty() && g.fresh.begin()->first.number < below) {
-    g.fresh_bytes -= g.fresh.begin()->second.size();
-    g.fresh.erase(g.fresh.begin());
-  }
-  std::erase_if(g.record.pages, [&](const kept_page& page) {
-    if (count == 0 || !page.finished(below)) return false;
-    --count;
-    w.state().erase_hashed(key::kept(g.id, page.entry), page.hash);
-    return true;
-  });
-}
-
-// One more gateway pushes out the longest silent one. False: that has more replies than this entry can drop.
-bool make_room(work& w) {
-  auto all = w.gateways().all();
-  if (!w.ok() || all.size() < limits::gateways_max) return w.ok();
-  const auto oldest = *std::min_element(all.begin(), all.end(), [](const auto* a, const auto* b) {
-    return a->record.heard < b->record.heard;
-  });
-  forget(oldest->record);
-  const std::size_t count = std::min(oldest->record.pages.size(), w.budget());
-  static_cast<void>(w.spend(count));
-  drop_finished(w, *oldest, count);
-  if (oldest->keeps()) return false;
-  w.gateways().erase(*oldest);
-  w.edit_shard().gateways_lost = true;
-  return true;
-}
+/// A first attempt that was refused for the account's limits is not kept. The leader may have proposed it under too
+/// tight a bound, and then proposes it again under the same number.
+constexpr std::uint16_t version_reruns_quota_refusals = 5;
 
 // ---- the first reply once more --------------------------------------------------------------------------------------
 
@@ -167,6 +133,8 @@ std::optional<std::string> kept_of(work& w, const gateway_state& g, const kept_n
 
 // The gateway's command, which is none that is finished with.
 reply run_or_repeat(work& w, const command& c, gateway_state& g, const std::function<reply()>& run, bool& repeated) {
+  // A new command may have created the record again after it was lost. Then a retry finds no reply, though it was run.
+  const bool unsure = c.request.again && w.version() >= version_many_gateways && w.shard_state().gateways_lost;
   const kept_number which{c.request.number, step_of(c)};
   const auto kept = kept_of(w, g, which);
   if (!w.ok()) return {};
@@ -174,11 +142,13 @@ reply run_or_repeat(work& w, const command& c, gateway_state& g, const std::func
     repeated = true;
     return tell_again(w, c, *kept);
   }
+  if (unsure) return refuse(w, c, errc::session_lost);
   if (g.replies() >= limits::gateway_replies_max ||
       g.bytes() + kept_bytes_max(c) > limits::gateway_reply_bytes_max)
     return refuse(w, c, errc::busy);
   reply made = run();
   if (!w.ok()) return made;
+  if (!c.request.again && w.version() >= version_reruns_quota_refusals && lacked_room(made)) return made;
   const auto what = to_keep(c, made);
   if (!what) return made;
   auto bytes = encode(*what);
@@ -202,42 +172,24 @@ bool is_numbered(const command& c) {
 }
 
 reply once(work& w, const command& c, const std::function<reply()>& run, bool& repeated) {
+  expire_gateway_loss(w);
   auto& g = w.gateways().open(c.request.gateway);
   if (!w.ok()) return {};
   if (!g.known) {
     // One that was pushed out may have had this done, and so may one whose record was lost.
     if (c.request.again && w.shard_state().gateways_lost) return refuse(w, c, errc::session_lost);
-    if (!make_room(w)) return refuse(w, c, errc::busy);
+    if (!make_room_for_gateway(w, g.id)) return refuse(w, c, errc::busy);
     g.known = true;
-  } else if (silent_at(g.record) <= w.now()) {
-    forget(g.record);
+  } else if (is_silent(g.record, w.now())) {
+    forget_replies(g.record);
   }
   g.record.heard = w.now();
   g.record.below = std::max(g.record.below, c.request.answered_below);
-  drop_finished(w, g, dropped_with_each);
+  drop_finished_replies(w, g, dropped_with_each);
   reply out = c.request.number < g.record.below ? refuse(w, c, errc::session_lost)
                                                 : run_or_repeat(w, c, g, run, repeated);
-  if (!w.ok() || !g.keeps() || w.shard_state().gateways_due != no_instant) return out;
-  // Not moved by what follows: when it is due, how long each has been silent is looked up.
-  w.edit_shard().gateways_due = removed_at(silent_at(g.record));
-  w.note_due(w.shard_state().gateways_due);
+  if (w.ok() && g.keeps()) schedule_gateway_expiry(w, g);
   return out;
-}
-
-void forget_gateways(work& w, std::size_t floor) {
-  const instant due = w.shard_state().gateways_due;
-  if (due == no_instant || due > w.now()) return;
-  instant next = no_instant;
-  for (auto* const g : w.gateways().all()) {
-    if (silent_at(g->record) <= w.now()) {
-      forget(g->record);
-      const auto count = std::min(g->record.pages.size(), w.budget() - std::min(w.budget(), floor));
-      static_cast<void>(w.spend(count));
-      drop_finished(w, *g, count);
-    }
-    if (g->keeps()) next = earlier(next, removed_at(silent_at(g->record)));
-  }
-  if (w.ok()) w.edit_shard().gateways_due = next;
 }
 
 void ask_ahead(work& w, const command& c) {

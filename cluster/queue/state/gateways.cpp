@@ -1,7 +1,6 @@
 #include "cluster/queue/state/gateways.hpp"
 
 #include "cluster/base/assert.hpp"
-#include "cluster/base/limits.hpp"
 #include "cluster/queue/state/records.hpp"
 
 namespace burrow::queue {
@@ -23,15 +22,21 @@ gateway_state& gateways::open(std::uint64_t id) {
   return known != open_.end() ? known->second : adopt(id, state_.get(key::gateway(id)));
 }
 
-std::vector<gateway_state*> gateways::all() {
-  auto page = state_.scan({.from = std::string(1, key::gateway_family),
-                           .to = key::family_end(key::gateway_family),
-                           .order = direction::ascending, .items_max = limits::gateways_max});
+gateways::listing gateways::list(std::uint64_t first, std::uint64_t last, std::size_t records_max) {
+  const bool to_the_end = last == ~std::uint64_t{0};
+  auto page = state_.scan({.from = key::gateway(first),
+                           .to = to_the_end ? key::family_end(key::gateway_family) : key::gateway(last + 1),
+                           .order = direction::ascending,
+                           .items_max = records_max});
+  listing out;
+  if (page.items.size() == records_max) {
+    last = key::last_number(page.items.back().first);
+    out.next = last + 1;
+  }
   for (auto& [key, bytes] : page.items)
     if (const auto id = key::last_number(key); !open_.contains(id)) adopt(id, std::move(bytes));
-  std::vector<gateway_state*> out;
-  for (auto& [id, g] : open_)
-    if (g.known) out.push_back(&g);
+  for (auto at = open_.lower_bound(first); at != open_.end() && at->first <= last; ++at)
+    if (at->second.known) out.items.push_back(&at->second);
   return out;
 }
 

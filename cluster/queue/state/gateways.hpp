@@ -31,8 +31,12 @@ public:
 
   /// Loaded when it is first asked for; known only if it has a record. The reference stays good until erase().
   [[nodiscard]] gateway_state& open(std::uint64_t id);
-  /// All that are known, those of this entry among them, by id.
-  [[nodiscard]] std::vector<gateway_state*> all();
+  struct listing {
+    std::vector<gateway_state*> items; ///< by id, those of this entry among them
+    std::uint64_t next = 0;            ///< where the next listing begins; 0 = nothing is left
+  };
+  /// The known gateways with ids from `first` to `last`. Reads at most `records_max` stored ones.
+  [[nodiscard]] listing list(std::uint64_t first, std::uint64_t last, std::size_t records_max);
   /// Forgets one that keeps nothing.
   void erase(const gateway_state& which);
 
