@@ -117,9 +117,4 @@ queue::insert_reply refused_reply(const queue::insert& what) {
   return out;
 }
 
-bool refused_for_room(const queue::insert_reply& reply) {
-  return std::ranges::all_of(reply.items, [](const auto& i) { return i.status == queue::insert_status::failed; }) &&
-         std::ranges::any_of(reply.items, [](const auto& i) { return i.problem == errc::quota_exceeded; });
-}
-
 } // namespace burrow

@@ -15,12 +15,15 @@
 
 namespace burrow {
 
+class usage_gate;
+
 /// The same for all queues of a tenant; shared, so that an idle queue is small.
 struct queue_settings {
   clock_source clock;
   caf::actor nodes_supervisor;  ///< asked for the replica when it has ended
   std::shared_ptr<tenant_budget> budget;
   std::shared_ptr<tenant_account> account; ///< may be null: then each shard keeps the account's bounds by itself
+  std::shared_ptr<usage_gate> gate;        ///< null without a cluster: then `account` is always exact
   std::shared_ptr<actor_metrics> metrics;
   tenant_weight weight; ///< null: all weigh the same
   /// Of the node. Where it says that the shard leads elsewhere, requests are handed back as not_leader, and so are

@@ -25,6 +25,7 @@ queue_shell::queue_shell(shell<queue_shell>* self, queue_actor_options options)
 }
 
 queue_shell::~queue_shell() {
+  while (!gated_.empty()) leave_usage_gate(gated_.begin()->first);
   // CAF keeps an entry for each monitor until the watched actor ends, and these two outlive many of us.
   self_->demonitor(o_.replica);
   self_->demonitor(o_.supervisor);
@@ -117,6 +118,7 @@ void queue_shell::ask(key k, queue::query what) {
 void queue_shell::propose(key k) {
   auto& r = at(k);
   if (client_gone(r)) return finish(k, errc::timed_out);
+  if (!pass_usage_gate(k)) return;
   if (!key_of(*r.what).empty() && !begin_key(k)) return;
   if (with_replica_ >= o_.common->window) {
     r.stage = request_stage::lined_up;
@@ -164,6 +166,7 @@ void queue_shell::on_reply(reply_effect& m) {
     return finish(k, m.outcome.error());
   }
   auto& reply = m.outcome.value();
+  if (retry_stale_refusal(k, reply)) return;
   if (const auto* refused = std::get_if<queue::refused_reply>(&reply)) {
     if (o_.common->metrics && refused->problem == errc::session_lost) o_.common->metrics->repeat(repeated::lost);
     return finish(k, refused->problem);
@@ -185,13 +188,6 @@ void queue_shell::on_reply(reply_effect& m) {
   out.bodies = std::move(m.bodies);
   finish(k, std::move(out));
   if (visible_left) wake_takers(1); // a release, or room below max_claimed
-}
-
-void queue_shell::note_inserted(const queue::insert_reply& r) {
-  for (const auto& item : r.items) {
-    if (item.status != queue::insert_status::failed) queue_exists_ = true;
-    else if (item.problem == errc::quota_exceeded) queue_exists_ = false;
-  }
 }
 
 void queue_shell::on_take(key k, reply_effect& m, queue::take_reply& r) {
@@ -252,6 +248,7 @@ void queue_shell::finish(key k, operation_result what) {
   if (line == answers_.end()) line = answers_.insert(line, {r.from, completed{}});
   what.claimed_before = std::move(r.claimed);
   end_key(r);
+  leave_usage_gate(k);
   line->second.items.emplace_back(r.number, std::make_shared<operation_result>(std::move(what)));
   if (r.waiter) {
     --waiters_;

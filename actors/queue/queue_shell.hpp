@@ -5,6 +5,7 @@
 
 #include "actors/queue/queue_actor.hpp"
 #include "actors/queue/queue_request.hpp"
+#include "actors/queue/usage_gate.hpp"
 #include "cluster/base/limits.hpp"
 
 #include <caf/all.hpp>
@@ -66,6 +67,13 @@ private:
   void stop();
   [[nodiscard]] queue_request& at(key k) { return requests_.find(k)->second; }
 
+  // The account's limits in a cluster (queue_quota.cpp).
+  /// False: the request waits for the account's usage to be read again.
+  [[nodiscard]] bool pass_usage_gate(key k);
+  /// True: it was refused on figures older than itself, and runs again after a refresh.
+  [[nodiscard]] bool retry_stale_refusal(key k, const queue::reply& reply);
+  void leave_usage_gate(key k);
+
   // Those who are held (queue_waiting.cpp).
   void hold(key k);
   void wake_same_key(const std::string& idempotency_key);
@@ -102,6 +110,8 @@ private:
   std::deque<key> lined_up_;       ///< for room in the window
   std::size_t with_replica_ = 0;   ///< commands there or in `outgoing_`
   std::vector<key> retrying_;
+  std::map<key, usage_gate::request> gated_; ///< requests that may add to the account
+  duration queue_charged_until_{0};
   shard_work outgoing_;            ///< sent at the end of this drain
   std::vector<std::pair<caf::actor, completed>> answers_;
   std::optional<duration> look_at_, retry_at_, armed_;

@@ -1,5 +1,6 @@
 #include "actors/queue/tenant_supervisor.hpp"
 
+#include "actors/queue/usage_refresh.hpp"
 #include "cluster/base/limits.hpp"
 
 #include <caf/all.hpp>
@@ -30,6 +31,7 @@ public:
     BURROW_ASSERT(o_.common && o_.queues_max > 0 && o_.queues_max <= limits::queues_per_tenant_max);
     self_->set_down_handler([this](const caf::down_msg& m) { down(m); });
     idle_since_ = began_ = now();
+    if (o_.common->gate) refresh_.emplace(o_.tenant, placement::shards_of(o_.tenant, o_.routing), o_.common);
     if (o_.common->account)
       for (const auto shard : placement::shards_of(o_.tenant, o_.routing)) ask_held(shard);
     rearm();
@@ -37,26 +39,27 @@ public:
 
   caf::behavior behavior() {
     return {
-      [this](const tenant_resolve& m) {
-        asked_.push_back({m.number, m.queue, now()});
-        answer_asked();
-      },
-      [this](const account_opened& m) { opened(m); },
-      [this](const shard_results& m) { told_elsewhere(m); },
-      [this](const replicas& m) { adopt(m); },
-      [this](const services& m) {
-        o_.helpers = m;
-        for (const auto& [name, child] : children_) self_->send(child.handle, m);
-        armed_.reset();
-        rearm();
-      },
-      [this](tick_atom) { tick(); },
-      [this](stop_atom) {
-        stopping_ = true;
-        answer_asked();
-        for (const auto& [name, child] : children_) self_->send(child.handle, stop_atom_v);
-        if (children_.empty()) self_->quit();
-      },
+        [this](const tenant_resolve& m) {
+          asked_.push_back({m.number, m.queue, now()});
+          answer_asked();
+        },
+        [this](const account_opened& m) { opened(m); },
+        [this](const shard_results& m) { told_elsewhere(m); },
+        [this](const replicas& m) { adopt(m); },
+        [this](const services& m) {
+          o_.helpers = m;
+          for (const auto& [name, child] : children_) self_->send(child.handle, m);
+          armed_.reset();
+          rearm();
+        },
+        [this](flush_atom) { refresh_usage(); }, // from a queue actor
+        [this](tick_atom) { tick(); },
+        [this](stop_atom) {
+          stopping_ = true;
+          answer_asked();
+          for (const auto& [name, child] : children_) self_->send(child.handle, stop_atom_v);
+          if (children_.empty()) self_->quit();
+        },
     };
   }
 
@@ -82,28 +85,40 @@ private:
     self_->send(o_.replicas[shard.value], account_open{o_.tenant, o_.common->account, me()});
   }
 
-  /// A shard that leads on another node is asked there; a replica of it here tells what changes from now on. Nobody
-  /// waits for the answer: an account that is served by several nodes is exact within what one of them hears later.
+  /// The usage of a shard that leads on another node is read when an insert needs it (usage_gate.hpp). A replica of it
+  /// here also reports what it applies.
   void held_elsewhere(shard_id shard) {
     o_.common->account->go_without(shard);
     silent_.erase(shard);
-    if (o_.helpers.router) {
-      shard_work work;
-      work.questions.push_back({correlation_id{shard.value}, {{o_.tenant, {}}, queue::tenant_total{o_.tenant}}, false});
-      work.from = me();
-      self_->send(o_.helpers.router, routed_work{shard, std::move(work)});
-    }
     answer_asked();
   }
 
-  void told_elsewhere(const shard_results& m) {
-    for (const auto& a : m.answers) {
-      const auto* const found = a.outcome ? std::get_if<queue::tenants_answer>(&*a.outcome) : nullptr;
-      if (found == nullptr || found->items.empty()) continue;
-      const auto& held = found->items.front();
-      o_.common->account->settle({static_cast<std::uint16_t>(a.to.value)}, {},
-                                 queue::tenant_usage{held.name, held.queues, held.bytes});
+  void refresh_usage() {
+    if (!refresh_) return;
+    for (auto& query : refresh_->begin()) {
+      // A replica reports changes only, so after it has installed a snapshot the account does not know its usage.
+      const auto& replica = o_.replicas[query.shard.value];
+      if (replica && o_.common->led_by->leads_here(query.shard))
+        self_->send(replica, account_open{o_.tenant, o_.common->account, me()});
+      send_query(std::move(query));
     }
+    if (!o_.helpers.router) refresh_->end();
+    rearm();
+  }
+
+  void send_query(routed_work query) {
+    query.work.from = me();
+    if (o_.helpers.router) self_->send(o_.helpers.router, std::move(query));
+  }
+
+  void told_elsewhere(const shard_results& m) {
+    if (!refresh_) return;
+    for (const auto& response : m.answers)
+      if (auto again = refresh_->receive(response)) send_query(std::move(*again));
+  }
+
+  [[nodiscard]] duration refresh_deadline() const {
+    return refresh_ ? refresh_->deadline().value_or(duration::max()) : duration::max();
   }
 
   void opened(const account_opened& m) {
@@ -208,6 +223,7 @@ private:
 
   void tick() {
     armed_.reset();
+    if (refresh_ && refresh_deadline() <= now()) refresh_->end();
     const bool impatient = now() >= began_ + ask_patience;
     for (const auto& [shard, at] : std::map(silent_)) {
       if (impatient) o_.common->account->go_without(shard);
@@ -224,6 +240,7 @@ private:
 
   void rearm() {
     auto first = idle_since_ ? *idle_since_ + o_.idle_after : duration::max();
+    first = std::min(first, refresh_deadline());
     if (!asked_.empty()) first = std::min(first, now() + room_every);
     for (const auto& [shard, at] : silent_)
       first = std::min(first, at + (now() < began_ + ask_patience ? ask_every : ask_seldom));
@@ -243,6 +260,7 @@ private:
   std::map<shard_id, duration> silent_; ///< those that did not tell yet what they hold, and when they were asked
   std::deque<asked> asked_;             ///< not answered yet
   duration began_{0}, room_asked_at_{-1'000'000};
+  std::optional<usage_refresh> refresh_;
   std::optional<duration> armed_;
   bool stopping_ = false;
 };

@@ -2,21 +2,11 @@
 #include "actors/replica/replica_shell.hpp"
 
 #include "cluster/base/limits.hpp"
+#include "cluster/queue/quota_refusal.hpp"
 
 #include <algorithm>
 
 namespace burrow {
-namespace {
-
-/// It changed nothing, and would not have been refused had there been more room in the account.
-bool lacked_room(const queue::reply& reply) {
-  if (const auto* const put = std::get_if<queue::insert_reply>(&reply)) return refused_for_room(*put);
-  if (const auto* const set = std::get_if<queue::settings_reply>(&reply)) return set->problem == errc::quota_exceeded;
-  const auto* const task = std::get_if<queue::task_reply>(&reply);
-  return task != nullptr && task->problem == errc::quota_exceeded;
-}
-
-} // namespace
 
 void replica_shell::flush_later() {
   if (flushing_) return;

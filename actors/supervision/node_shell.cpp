@@ -1,5 +1,6 @@
 #include "actors/supervision/node_shell.hpp"
 
+#include "actors/queue/usage_gate.hpp"
 #include "actors/replica/ticker_actor.hpp"
 #include "cluster/base/limits.hpp"
 #include "cluster/queue/version.hpp"
@@ -114,7 +115,9 @@ node_shell::tenant_child& node_shell::tenant_of(const tenant_id& name) {
   common->budget = std::make_shared<tenant_budget>();
   common->budget->inflight_max = o_.inflight_per_tenant_max;
   common->budget->waiters_max = o_.waiters_per_tenant_max;
-  common->account = std::make_shared<tenant_account>(placement::shards_of(name, o_.routing));
+  const auto shards = placement::shards_of(name, o_.routing);
+  common->account = std::make_shared<tenant_account>(shards);
+  if (o_.led_by) common->gate = std::make_shared<usage_gate>(shards.size());
   common->metrics = o_.metrics;
   common->weight = o_.weight;
   common->led_by = o_.led_by;
