@@ -225,5 +225,6 @@ def forgetful(_):
         before = resident(node)
         round_of()
         that(resident(node) - before < 24 * MIB, f'{(resident(node) - before) / MIB:.1f} MiB more')
+        t.close()  # the node may have closed it as idle by now
         eq(t.get(t.a).json(), ['q'])
         t.close()

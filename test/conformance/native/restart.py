@@ -85,7 +85,8 @@ def seals(_):
 
 @check('SIGTERM: waiters are answered at once with Connection: close, the exit is clean', where='own')
 def stop(_):
-    with fresh() as (node, t):
+    with fresh() as (node, _):
+        t = Case(node.without_proxy())  # Connection is a header of one hop
         jobs = [t.later('GET', t.q + '?wait=60'), t.later('POST', t.q + '?wait=60&hide=5&on_empty=200&detail=id')]
         t.until(lambda: t.get(t.q + '/~stats').json()['waiters'] == 2, 5, 'two waiters')
         t.put(t.a + '/other/m')

@@ -179,7 +179,7 @@ def options(t):
     eq(want(t.get(t.a, EVENTS), 200).json(), ['q'])
 
 
-@check('a client of HTTP/1.0 gets a stream too, without chunks')
+@check('a client of HTTP/1.0 gets a stream too, without chunks', direct=True)
 def old(t):
     t.put_all('a')
     with connect(t.node.http, 5) as s:
