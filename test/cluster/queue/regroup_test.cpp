@@ -156,8 +156,9 @@ TEST_CASE("a claim from a queue with groups writes the same whether or not the v
   fair.to.named = bit_of(setting::groups);
   fair.to.values.rules.groups = group_mode::fair;
   f.run_one<settings_reply>(fair);
-  f.put(test::machine_fixture::items(2, {}, 3600s));
-  f.put(test::machine_fixture::named({"c", "d"}));
+  // The claim's page is exactly full: two hidden messages in the fresh part, and one that it takes.
+  f.put(test::machine_fixture::named({"a", "b", "c", "d"}));
+  f.run_one<targets_reply>(change{{{"a", {}}, {"b", {}}}, {}, 3600s});
   f.run_one<targets_reply>(queue::remove{{{"d", {}}}});
   take what;
   what.limit = 2;

@@ -102,7 +102,10 @@ TEST_CASE("scans of a draft are those of the map that its changes would make") {
     const auto key = [&] { return std::string(1, static_cast<char>('a' + chance.below(20))); };
     for (int n = 0; n < 10; ++n) v.pairs[key()] = "old";
     auto wanted = v.pairs;
+    v.vary_pages.emplace(seed);
     draft d(v);
+    const bool canonical = seed % 2 == 0;
+    if (canonical) d.use_canonical_pages();
     for (int n = 0; n < 8; ++n) {
       const auto k = key();
       const auto at = wanted.find(k);
@@ -125,6 +128,7 @@ TEST_CASE("scans of a draft are those of the map that its changes would make") {
       CHECK_MESSAGE(a.items == b.items, "seed " << seed);
       // Complete may be said late, never early.
       if (a.complete) CHECK(b.complete);
+      if (canonical) CHECK(a.complete == (b.items.size() < r.items_max));
     }
   }
 }
