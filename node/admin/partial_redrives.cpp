@@ -1,5 +1,6 @@
 #include "node/admin/partial_redrives.hpp"
 
+#include "actors/gateway/json_document.hpp"
 #include "cluster/base/limits.hpp"
 
 #include <fmt/format.h>
@@ -181,8 +182,7 @@ json partial_redrives::ask_all_nodes(const std::string& question) {
   auto all = others_(question);
   all.push_back(told(question));
   for (const auto& text : all)
-    if (const auto more = json::parse(text, nullptr, false); more.is_array())
-      out.insert(out.end(), more.begin(), more.end());
+    if (const auto more = parse_json(text); more.is_array()) out.insert(out.end(), more.begin(), more.end());
   return out;
 }
 
