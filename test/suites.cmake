@@ -94,7 +94,7 @@ burrow_test(mutations_apply PART suites COMMAND python3 test/mutations/run.py --
 burrow_test(sim_mutations_apply PART suites COMMAND python3 test/sim/mutations/run.py --dry-run)
 
 # Every test/node/NAME_test.py is a quick suite unless it is listed here.
-set(timing_suites fairness floods rates weights)
+set(timing_suites fairness rates weights)
 set(other_suites package upgrade)
 file(GLOB node_suites CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/node node/*_test.py)
 list(TRANSFORM node_suites REPLACE "_test\\.py$" "")
@@ -124,6 +124,12 @@ burrow_test(simulation PART mutations COST 400 ALONE COMMAND python3 test/sim/mu
 foreach(suite ${timing_suites})
   burrow_test(${suite} PART timing COST 40 ALONE COMMAND python3 test/node/${suite}_test.py)
 endforeach()
+
+foreach(suite floods isolation)
+  burrow_test(${suite} PART timing COST 60 ALONE COMMAND python3 test/node/${suite}_test.py --timing)
+endforeach()
+burrow_test(dashboard PART timing COST 20 ALONE
+  COMMAND test/dashboard/browser_test.py --timing large first_look many_messages)
 
 burrow_test(all PART scenarios COST 900 ALONE COMMAND python3 test/chaos/run.py)
 burrow_test(loop PART crash COST 300 COMMAND python3 test/node/crash_loop.py --rounds 100 --seconds 1200)

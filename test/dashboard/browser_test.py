@@ -2,8 +2,8 @@
 """The dashboard in a real browser, against real nodes: every page and state, the ways that people take through it, and
 what must not happen. Prints `N passed, N failed`.
 
-usage: browser_test.py [NAME...]     parts by name; BURROW_PICTURES=DIR keeps pictures of the pages
-Selenium is Debian's, and so is known to Debian's Python.
+usage: browser_test.py [--timing] [NAME...]     parts by name; BURROW_PICTURES=DIR keeps pictures of the pages
+--timing also checks response times. Selenium is Debian's, and so is known to Debian's Python.
 """
 import contextlib
 import json
@@ -19,7 +19,7 @@ from burrow_cluster import Cluster  # noqa: E402
 from burrow_node import Checks, Client, Node, operator_token  # noqa: E402
 from browser import Browser  # noqa: E402
 from cluster_pages import cluster  # noqa: E402
-from large_pages import first_look, foreign, keyboard, large, many_messages, many_tabs  # noqa: E402
+from large_pages import TIMING, first_look, foreign, keyboard, large, many_messages, many_tabs  # noqa: E402
 from stand_in import StandIn  # noqa: E402
 from working_day import readme  # noqa: E402
 
@@ -346,7 +346,7 @@ def tenant(b, node, token):
 
 
 def main():
-    wanted = sys.argv[1:]
+    wanted = [word for word in sys.argv[1:] if word != '--timing']
     begin = time.monotonic()
 
     def part(name, *arguments):
@@ -373,7 +373,8 @@ def main():
             part(states, b, s)
             part(large, b, check, s)
             part(foreign, b, check, client, s)
-            part(first_look, b, check)
+            if TIMING:
+                part(first_look, b, check)
             part(keyboard, b, check, client)
             part(many_messages, b, check, client, batch)
             part(many_tabs, b, check)

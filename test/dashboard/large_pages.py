@@ -1,9 +1,12 @@
 """What the dashboard promises of speed, of the keyboard, and of pages that are not its own."""
 import json
 import re
+import statistics
+import sys
 import urllib.parse
 
 QUEUES = 100_000
+TIMING = '--timing' in sys.argv
 # Until the page has answered a key and could be drawn.
 ANSWERED = '''
     const done = arguments[1], field = document.querySelector("main input[type=search]"), begin = performance.now();
@@ -12,14 +15,8 @@ ANSWERED = '''
     requestAnimationFrame(() => setTimeout(() => done(performance.now() - begin)))'''
 
 
-def best(measure, good, tries=5):
-    """The machine does other things, too: the quickest of a few says what the page takes."""
-    least = measure(0)
-    for n in range(1, tries):
-        if least < good:
-            break
-        least = min(least, measure(n))
-    return least
+def median(measure):
+    return statistics.median(measure(n) for n in range(5))
 
 
 def queues_page(path):
@@ -46,8 +43,9 @@ def large(b, check, s):
     b.js('scrollTo(0, document.body.scrollHeight)')
     check('the last one comes as one scrolls there', b.shows('wide/q099999', 'table'))
     b.js('scrollTo(0, 0)')
-    took = best(lambda n: b.driver.execute_async_script(ANSWERED, f'q{n}'), 100)
-    check('and a key is answered within 100 ms', took < 100, took)
+    if TIMING:
+        took = median(lambda n: b.driver.execute_async_script(ANSWERED, f'q{n}'))
+        check('and a key is answered within 100 ms', took < 100, took)
     s.rules.clear()
     b.url = direct
 
@@ -60,7 +58,7 @@ def first_look(b, check):
         b.until(lambda: re.search(r'\d', b.text('.tiles')), 'figures')
         return b.js('return performance.getEntriesByName("first-contentful-paint")[0]?.startTime ?? 9999')
 
-    painted = best(load, 300)
+    painted = median(load)
     check('a page is painted within 0.3 s', painted < 300, painted)
     # Its answers are counted, not the polls of the test.
     figures = b.js('''return Math.min(...performance.getEntriesByType("resource")
@@ -72,8 +70,9 @@ def many_messages(b, check, client, batch):
     batch(client, 'shop/deep', [{'id': f'n{i:05}', 'body': f'body {i}'} for i in range(10_000)])
     b.open('#queue/shop/deep/messages')
     b.shows('n00009', 'table')
-    took = best(lambda n: b.driver.execute_async_script(ANSWERED, f'n0{n}'), 100)
-    check('ten thousand messages: a key is answered within 100 ms', took < 100, took)
+    if TIMING:
+        took = median(lambda n: b.driver.execute_async_script(ANSWERED, f'n0{n}'))
+        check('ten thousand messages: a key is answered within 100 ms', took < 100, took)
     b.type('main input[type=search]', 'n09999')
     check('and the last one is found', b.shows('looked at 10,000') and b.shows('body 9999', 'table'))
 
