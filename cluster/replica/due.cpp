@@ -108,7 +108,8 @@ std::optional<duration> replica::impl::next_wake() {
         std::find_if(found.tasks.begin(), found.tasks.end(), [&](const auto& t) { return !moves.is_driving(t.task); });
     if (next != found.tasks.end()) by(clock.steady_at(next->due, voters_time()));
   }
-  if (serves && reads.has_new()) by(now.steady); // added after this turn's last pass over the reads
+  // The step of a task starts with a read that the next turn answers. On an idle shard no input would cause one.
+  if (serves && reads.has_new()) by(now.steady);
   by(moves.wake(serves && !draining));
   by(ticks.wake());
   by(receiver.wake());

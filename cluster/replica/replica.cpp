@@ -207,9 +207,7 @@ std::vector<replica_effect> replica::take_effects() {
     r.answer_reads();
     r.check_due();
     // What is read is mostly in memory, and then the next piece can be read at once.
-    // The step of a task starts with a read, too, and on an idle shard no other input would come to answer it.
-    for (std::size_t n = 0; (r.drive_moves() || r.reads.has_new()) && n < limits::move_batches_max; ++n)
-      r.answer_reads();
+    for (std::size_t n = 0; r.drive_moves() && n < limits::move_batches_max; ++n) r.answer_reads();
     r.tell_time_ahead();
     r.sender.close_late();
     if (r.receiver.go_on()) r.begin_switch();
