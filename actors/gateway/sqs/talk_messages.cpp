@@ -185,7 +185,9 @@ class receive_messages final : public message_conversation {
       : message_conversation(with, by, std::move(given)) {}
 
   operation_ptr build() override {
-    if (found_nothing_) return nullptr;
+    const std::chrono::seconds wait{in_.wait.value_or(seconds_in(known.value, "ReceiveMessageWaitTimeSeconds"))};
+    if (found_nothing_ && wait.count() == 0) return nullptr;
+    found_nothing_ = false;
     const auto wanted = in_.entries.front().visibility;
     if (auto why = check_range("MaxNumberOfMessages", in_.messages_max, 1, messages_max)) return refuse(*why);
     if (auto why = check_range("WaitTimeSeconds", in_.wait, 0, wait_max)) return refuse(*why);
@@ -207,18 +209,14 @@ class receive_messages final : public message_conversation {
     }
     auto out = on_queue(std::move(take));
     out->want_bodies = true;
-    out->wait = std::chrono::seconds(in_.wait.value_or(seconds_in(known.value, "ReceiveMessageWaitTimeSeconds")));
-    out->wait -= std::clamp(waited_, duration{0}, out->wait);
+    if (is_current()) out->wait = wait; // a long poll waits only on a queue that is known to exist
     out->client = std::make_shared<client_presence>();
     return out;
   }
 
   operation_ptr go_on(operation_result& last) override {
     const auto& came = std::get<queue::take_reply>(last.what);
-    if (came.problem == errc::queue_not_found) {
-      waited_ = came.now - by_.now;
-      return settings_differ();
-    }
+    if (came.problem == errc::queue_not_found) return settings_differ();
     if (came.problem != errc::ok) return refuse(refusal_of(error{came.problem}));
     // A poll that finds nothing is not logged, so its guard was not checked.
     found_nothing_ = came.items.empty();
@@ -303,7 +301,6 @@ class receive_messages final : public message_conversation {
   }
 
   bool found_nothing_ = false;
-  duration waited_{0}; ///< by a long poll that has to start again
 };
 
 } // namespace

@@ -158,19 +158,20 @@ TEST_CASE("a send whose cached settings are outdated starts again with the same 
             missing_type));
 }
 
-TEST_CASE("a receive confirms that the queue exists, and does not wait twice") {
+TEST_CASE("an empty receive confirms that the queue exists before it responds or waits") {
   sqs_client client;
-  const auto* const body = R"({"QueueUrl": "q", "WaitTimeSeconds": 20})";
-  const auto receive = [&](std::list<operation_result> outcomes) {
+  const auto receive = [&](int wait, std::list<operation_result> outcomes) {
+    const auto body = R"({"QueueUrl": "q", "WaitTimeSeconds": )" + std::to_string(wait) + "}";
     return client.ask(client.json("ReceiveMessage", body), std::move(outcomes));
   };
-  CHECK(has(receive({settings_of_queue(), taken({}, {}), no_queue()}), missing_type));
-  CHECK(receive({settings_of_queue(), taken({}, {}), came(error{errc::draining})}).body == "{}");
+  for (const int wait : {0, 20})
+    CHECK(has(receive(wait, {settings_of_queue(), taken({}, {}), no_queue()}), missing_type));
+  CHECK(receive(0, {settings_of_queue(), taken({}, {}), came(error{errc::draining})}).body == "{}");
   queue::take_reply outdated;
   outdated.problem = errc::queue_not_found;
-  outdated.now = instant{1'700'000'015'000};
-  CHECK(receive({settings_of_queue(), came(outdated), settings_of_queue({}, 6), taken({}, {})}).body == "{}");
-  CHECK(client.operations[3]->wait == std::chrono::seconds{5});
+  CHECK(receive(20, {settings_of_queue(), came(outdated), settings_of_queue({}, 6), taken({}, {})}).body == "{}");
+  CHECK(client.operations[1]->wait == duration{0});
+  CHECK(client.operations[3]->wait == std::chrono::seconds{20});
 }
 
 TEST_CASE("a batch is refused as a whole, or entry by entry") {
@@ -213,10 +214,12 @@ TEST_CASE("a receive is a claim, held for as long as request or queue say") {
   queue::settings own;
   own.labels = {{"sqs.VisibilityTimeout", "45"}, {"sqs.ReceiveMessageWaitTimeSeconds", "7"}};
   const std::list<operation_result> nothing{settings_of_queue(own), taken({}, {}), settings_of_queue(own)};
-  CHECK(client.ask(client.json("ReceiveMessage", R"({"QueueUrl": "q"})"), nothing).body == "{}");
+  auto after_waiting = nothing;
+  after_waiting.push_back(taken({}, {}));
+  CHECK(client.ask(client.json("ReceiveMessage", R"({"QueueUrl": "q"})"), after_waiting).body == "{}");
   CHECK(client.asked<queue::take>(1).hide == std::chrono::seconds{45});
   CHECK(client.asked<queue::take>(1).limit == 1);
-  CHECK(client.operations[1]->wait == std::chrono::seconds{7});
+  CHECK(client.operations[3]->wait == std::chrono::seconds{7});
   const auto asked = R"({"QueueUrl": "q", "WaitTimeSeconds": 0, "VisibilityTimeout": 0, "MaxNumberOfMessages": 10})";
   static_cast<void>(client.ask(client.json("ReceiveMessage", asked), nothing));
   CHECK(client.asked<queue::take>(1).hide == duration{1}); // counted all the same
