@@ -89,7 +89,9 @@ burrow_test(generated_types PART lint COMMAND test/lint/fresh_types.sh)
 burrow_cpp_tests(suites 1)
 burrow_test(kept_seeds PART suites COMMAND burrow_sim --kept test/sim/seeds.txt)
 burrow_test(raft_world PART suites COMMAND burrow_sim --world raft --from 1 --count 1000)
-burrow_test(replica_world PART suites COMMAND burrow_sim --world replicas --from 1 --count 100)
+burrow_test(replica_world PART suites COMMAND burrow_sim --world replicas --from 1 --count 25)
+# Seeds from 1000000000 on also draw queue settings, purges and deletions.
+burrow_test(settings_world PART suites COMMAND burrow_sim --world replicas --from 1000000001 --count 25)
 burrow_test(mutations_apply PART suites COMMAND python3 test/mutations/run.py --dry-run)
 burrow_test(sim_mutations_apply PART suites COMMAND python3 test/sim/mutations/run.py --dry-run)
 
@@ -105,11 +107,27 @@ endforeach()
 burrow_test(crash_loop PART node COST 30 COMMAND python3 test/node/crash_loop.py --rounds 10 --seed 1)
 burrow_test(dashboard PART node COST 90 COMMAND test/dashboard/browser_test.py)
 burrow_test(generated_settings PART node COST 1 COMMAND test/lint/fresh_settings.sh)
-foreach(dialect native sqs)
-  burrow_test(conformance_${dialect} PART node COST 80 COMMAND test/conformance/${dialect}/run)
-endforeach()
 
-burrow_test(short PART chaos COST 120 ALONE COMMAND python3 test/chaos/run.py --short --seconds 2 --seed 1)
+# The corners of test/support/matrix.py. The quick check runs the conformance suites in two opposite corners, and chaos
+# in the one that is closest to production. The part `matrix` runs the others.
+execute_process(COMMAND python3 support/matrix.py WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} OUTPUT_VARIABLE corners)
+string(REGEX MATCHALL "[a-z,]+" corners "${corners}")
+foreach(corner ${corners})
+  set(conformance_part matrix)
+  set(chaos_part matrix)
+  if(corner STREQUAL "plain")
+    set(conformance_part node)
+  elseif(corner STREQUAL "tls,close,nginx,keys")
+    set(conformance_part node)
+    set(chaos_part chaos)
+  endif()
+  foreach(dialect native sqs)
+    burrow_test(${dialect}:${corner} PART ${conformance_part} COST 80
+      COMMAND test/conformance/${dialect}/run --matrix ${corner})
+  endforeach()
+  burrow_test(chaos:${corner} PART ${chaos_part} COST 100 ALONE
+    COMMAND python3 test/chaos/run.py --short --seconds 2 --seed 1 --matrix ${corner})
+endforeach()
 
 # The parts that --full adds.
 
@@ -132,6 +150,9 @@ burrow_test(dashboard PART timing COST 20 ALONE
   COMMAND test/dashboard/browser_test.py --timing large first_look many_messages)
 
 burrow_test(all PART scenarios COST 900 ALONE COMMAND python3 test/chaos/run.py)
+foreach(suite account_limits addresses pinned_leader queue_work)
+  burrow_test(${suite} PART scenarios COST 90 COMMAND python3 test/node/${suite}_test.py --full)
+endforeach()
 burrow_test(loop PART crash COST 300 COMMAND python3 test/node/crash_loop.py --rounds 100 --seconds 1200)
 burrow_test(javascript PART clients COST 30 COMMAND test/conformance/sqs/run --only javascript)
 burrow_test(install PART package COST 900 ALONE COMMAND python3 test/node/package_test.py)

@@ -92,6 +92,15 @@ class Load:
         that(not errors, f'{len(errors)} clients were refused: {errors[0] if errors else ""}')
 
 
+def wait_for_message(sqs, url, got):
+    """Polls again only after a poll that ran its full time, since the test may take longer than one."""
+    for _ in range(10):
+        begin = time.monotonic()
+        got.extend(sqs.receive(url, WaitTimeSeconds=20))
+        if got or time.monotonic() - begin < 19:
+            return
+
+
 def an_election(c):
     """kill -9 of the node that leads the queue, while others serve senders, receivers and one that waits."""
     # A message whose receiver never heard of it comes back soon.
@@ -101,7 +110,7 @@ def an_election(c):
     leader = next(m for m in c.members if m.zone == answer.headers['burrow-zone'])
     ports = [m.front for m in c.members if m is not leader]
     load, got = Load(ports, url), []
-    waits = threading.Thread(target=lambda: got.extend(Sqs(ports[0]).receive(quiet, WaitTimeSeconds=20)), daemon=True)
+    waits = threading.Thread(target=wait_for_message, args=(Sqs(ports[0]), quiet, got), daemon=True)
     waits.start()
     load.until_each(3)
     leader.kill()
