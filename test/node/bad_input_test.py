@@ -27,6 +27,7 @@ GROWTH_MAX = 450 * MIB   # 256 MiB of requests may be buffered (limits.hpp); the
 IDLE = 10000
 IDLE_GROWTH_MAX = 120 * MIB
 JSON = {'Content-Type': 'application/json'}
+draw = random.Random(1)
 
 
 def memory(node):
@@ -43,7 +44,7 @@ class Test:
 
     def ordinary_message(self):
         client = self.node.client(timeout=10)
-        name = f'/v1.0/ordinary/q/m{random.randrange(10 ** 9)}'
+        name = f'/v1.0/ordinary/q/m{draw.randrange(10 ** 9)}'
         statuses = [client.call('PUT', name, b'body').status, client.call('GET', name + '?detail=body').status]
         taken = client.call('DELETE', '/v1.0/ordinary/q?limit=1&detail=body')
         client.close()
@@ -303,7 +304,7 @@ def idle(t):
             t.ordinary_message()
             times.append(time.monotonic() - begin)
         t.checks.check(f'{IDLE} idle connections: others are served', sorted(times)[-2] < 0.5, f'{max(times):.2f} s')
-        sample = random.sample(sockets, 200)
+        sample = draw.sample(sockets, 200)
         for s in sample:
             s.sendall(b'GET / HTTP/1.1\r\nHost: localhost\r\n\r\n')
         good = sum(s.recv(1000).startswith(b'HTTP/1.1 200 ') for s in sample)

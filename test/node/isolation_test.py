@@ -24,6 +24,7 @@ MARK = 'zqxwv'  # stands in every name and text of the other account, and in the
 OF_ACCOUNT = {'accounts': READ, 'queues': READ, 'history': READ, 'messages': READ, 'why': READ, 'takers': READ,
               'dead': READ, 'purge': TAKE, 'session': set(ROLES[:4])}
 VIEWED = '?account={account}&queue={queue}&id={message}'  # what views are about stands in their query
+draw = random.Random(1)
 
 
 def allowed(method, path, of_account=False):
@@ -177,7 +178,7 @@ def told_apart(w, method, rest, body):
     """How far from a half the share of longer answers is, between a queue that is there and one that is not."""
     took = {MARK + '-bank/' + MARK + '-vault': [], MARK + '-nobo/' + MARK + '-nothi': []}
     for _ in range(900):
-        for name in random.sample(sorted(took), 2):
+        for name in draw.sample(sorted(took), 2):
             begin = time.perf_counter()
             w.call(method, f'/v1.0/{name}{rest}', 'owner', body=body)
             took[name].append(time.perf_counter() - begin)

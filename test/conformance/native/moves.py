@@ -12,6 +12,7 @@ from matrix import Client, Node
 from redrive import counts, start
 
 PAIRS, EACH = 4, 250  # of queues, and messages in each: some of them lie on one shard, most on two
+draw = random.Random(1)
 
 
 @contextlib.contextmanager
@@ -86,7 +87,7 @@ def killed(_):
             time.sleep(0.03)
         watch, kills, end = Watch(), 0, time.monotonic() + 40
         while time.monotonic() < end and sum(stats(t, d)['visible'] for d in targets) < PAIRS * EACH:
-            time.sleep(random.choice((0, 0.02, 0.1, 0.4)))  # at once: what fell due meanwhile is just leaving
+            time.sleep(draw.choice((0, 0.02, 0.1, 0.4)))  # at once: what fell due meanwhile is just leaving
             reborn(node, t)
             kills += 1
             if kills % 3:
@@ -172,7 +173,7 @@ def redriven(_):
         want(t.post(t.a + '/dead/m000007?hide=9000'), 204)
         path = start(t, to='q', max_per_second=200).headers['location']
         for _ in range(4):
-            time.sleep(random.uniform(0.2, 0.6))
+            time.sleep(draw.uniform(0.2, 0.6))
             reborn(node, t)
         t.until(lambda: want(t.get(path), 200).json()['state'] != 'running', 30, 'the task')
         task = t.get(path).json()
