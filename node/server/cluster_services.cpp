@@ -50,6 +50,12 @@ std::vector<peer_address> seeds_of(const settings& with) {
   return out;
 }
 
+mapped_nodes mapped_nodes_of(const std::vector<placement::node_entry>& nodes) {
+  mapped_nodes out;
+  for (const auto& n : nodes) out.states.emplace(n.node, n.state);
+  return out;
+}
+
 } // namespace
 
 cluster_services::cluster_services(const settings& with, std::shared_ptr<prometheus::Registry> registry)
@@ -230,9 +236,7 @@ result<void> cluster_services::start(caf::actor_system& system, const caf::actor
   start_identities(system, std::move(identities));
   o.introduce = [to = membership_, spreader = identities_](const std::vector<placement::node_entry>& nodes) {
     introduce(to, nodes);
-    mapped_nodes mapped;
-    for (const auto& n : nodes) mapped.states.emplace(n.node, n.state);
-    caf::anon_send(spreader, std::move(mapped));
+    caf::anon_send(spreader, mapped_nodes_of(nodes));
   };
   o.bytes_of = [store = store_](shard_id shard) { return store->bytes_of(shard); };
   o.event = [](const cluster_event& e) { spdlog::info("cluster: {}", e.text); };
