@@ -60,7 +60,7 @@ struct http_request {
   const client_certificate* certificate = nullptr; ///< null: none was shown
   std::string who; ///< on the admin listener, and for `viewer`: whose credential it brought; empty: nobody was asked
   std::string tenant, account; ///< whose key signed it, and the tenant's number; empty: nobody was asked
-  /// Asks a public listener for views of `tenant`, and is one of its people. Null: for anything else.
+  /// The key of a request below /admin/; on a public listener it belongs to `tenant`. Null: none, or operator.key.
   std::shared_ptr<const identity::credential> viewer;
   std::string request_id;
   forwarded_url forwarded;
