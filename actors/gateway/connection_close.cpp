@@ -2,6 +2,7 @@
 #include "actors/gateway/connection.hpp"
 
 #include "actors/gateway/router/dispatcher.hpp"
+#include "actors/gateway/session.hpp"
 #include "cluster/base/limits.hpp"
 
 #include <boost/asio/redirect_error.hpp>
@@ -69,6 +70,10 @@ bool connection::is_revoked() const {
   if (!admitted_.who) return false;
   const auto* const certificate = request_.certificate;
   if (certificate != nullptr && certificate->id == admitted_.who->id && std::time(nullptr) >= certificate->until_s)
+    return true;
+  // A session may be signed out or expire while its key stays valid.
+  if (!signature_ && !session_cookie(request_).empty() &&
+      home_.gate().admit(request_, {identity::right::known, {}, {}, false}).why != identity::refusal::none)
     return true;
   return !home_.gate().is_still_good(*admitted_.who);
 }

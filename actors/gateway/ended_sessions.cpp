@@ -1,10 +1,23 @@
 #include "actors/gateway/ended_sessions.hpp"
 
+#include "actors/gateway/base64.hpp"
+#include "actors/gateway/gate.hpp"
+
 #include <algorithm>
 #include <charconv>
 
 namespace burrow {
 namespace {
+
+/// An entry must fit into a question to another node (codec::status_what_max), so a long id is replaced by its digest.
+std::string session_entry_key(const std::string& id) {
+  constexpr std::size_t plain_bytes_max = 28, digest_bytes = 18;
+  if (id.size() <= plain_bytes_max) return id;
+  const auto digest = hash_of_secret(id);
+  std::string out = "#";
+  base64url_append(out, {reinterpret_cast<const char*>(digest.data()), digest_bytes});
+  return out;
+}
 
 std::string session_entry_line(std::int64_t until_s, std::uint32_t serial, std::string_view key) {
   return (std::to_string(until_s) + ' ' + std::to_string(serial) + ' ').append(key).append("\n");
@@ -30,13 +43,14 @@ bool ended_sessions::covers(const std::set<entry>& ended, entry which) {
 }
 
 bool ended_sessions::contains(const session& which) const {
+  const auto key = session_entry_key(which.id);
   const std::lock_guard lock{mutex_};
-  const auto found = by_key_.find(which.id);
+  const auto found = by_key_.find(key);
   return found != by_key_.end() && covers(found->second, {which.until.ms / 1000, which.serial});
 }
 
 std::string ended_sessions::entry_of(const session& which) {
-  return session_entry_line(which.until.ms / 1000, which.serial, which.id);
+  return session_entry_line(which.until.ms / 1000, which.serial, session_entry_key(which.id));
 }
 
 bool ended_sessions::add(std::string_view key, entry which) {

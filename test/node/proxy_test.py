@@ -1,9 +1,12 @@
 #!/usr/bin/env python3
 """nginx ends TLS and serves two clusters under /test/ and /live/. Sign-outs hold on every node."""
+import base64
 import http.cookiejar
 import json
 import os
+import socket
 import sys
+import time
 import urllib.error
 import urllib.request
 
@@ -127,8 +130,45 @@ def untrusted(checks):
         checks.check('the headers of other clients are ignored', got == '/v1.0/a/q/m', got)
 
 
+def stream_of_a_session(checks):
+    with matrix.Node(['--http-dashboard', 'true']) as node:
+        node.start()
+        owner = Client(node.http, token=node.keys.token('/v1.0/shop'))
+        cookie = owner.call('POST', SESSION, {}).headers['set-cookie'].split(';')[0]
+        with socket.create_connection(('127.0.0.1', node.http), 20) as stream:
+            stream.sendall(('GET /v1.0/shop/q HTTP/1.1\r\nHost: localhost\r\nAccept: text/event-stream\r\n'
+                            f'Cookie: {cookie}\r\n\r\n').encode())
+            begun = stream.recv(4096)
+            Client(node.http).call('DELETE', SESSION, None, {'Cookie': cookie})
+            owner.call('PUT', '/v1.0/shop/q/m', b'private')
+            deadline, got = time.monotonic() + 20, b''
+            while (more := stream.recv(4096)) and b'data:' not in got + more and time.monotonic() < deadline:
+                got += more
+        checks.check('a sign-out ends the event streams of the session',
+                     begun.startswith(b'HTTP/1.1 200') and not more, (begun, got + more))
+
+
+def sign_out_of_an_imported_key(checks, cluster):
+    def status(member, method='GET'):
+        return Client(member.http).call(method, SESSION, None, {'Cookie': cookie}).status
+    key = {'id': 'L' * 64, 'secret': 's' * 40}
+    cluster.keys.order('tenants', action='create', tenant='shop')
+    cluster.keys.order('keys', action='import', tenant='shop', role='owner', **key)
+    basic = {'Authorization': 'Basic ' + base64.b64encode(':'.join(key.values()).encode()).decode()}
+    cookie = Client(cluster[0].http).call('POST', SESSION, {}, basic).headers['set-cookie'].split(';')[0]
+    cluster.wait(lambda: all(status(m) == 200 for m in cluster.members), 60, 'the imported key')
+    signed_out = status(cluster[0], 'DELETE')
+    got = [status(m) for m in cluster.members]
+    checks.check('a key with the longest id is signed out everywhere at once', signed_out == 200 and 200 not in got,
+                 (signed_out, got))
+    # Nodes that have just started fetch each other's lists so often that a lost message would not show above.
+    with open(os.path.join(cluster[0].data, 'signed-out')) as entries:
+        sizes = [len('sign-outs ' + entry) for entry in entries]
+    checks.check('its entry fits into a question to another node', 0 < max(sizes, default=0) <= 64, sizes)
+
+
 def sign_out_in_a_cluster(checks):
-    with matrix.Cluster() as cluster:
+    with matrix.Cluster(arguments=['--http-dashboard', 'true']) as cluster:
         def wait_until_ready():
             cluster.wait(lambda: all(m.ready() for m in cluster.members), 90, 'all nodes')
 
@@ -138,6 +178,7 @@ def sign_out_in_a_cluster(checks):
         wait_until_ready()
         operator = Client(cluster[0].admin, token=cluster.keys.token(''))
         ended, kept = (operator.call('POST', SESSION, {}).headers['set-cookie'].split(';')[0] for _ in range(2))
+        sign_out_of_an_imported_key(checks, cluster)
         cluster[2].kill()
         status(cluster[0], ended, 'DELETE')
         got = [status(m, ended) for m in cluster[:2]]
@@ -157,6 +198,7 @@ def main():
     matrix.choose('keys')
     two_clusters(checks)
     untrusted(checks)
+    stream_of_a_session(checks)
     sign_out_in_a_cluster(checks)
     return checks.finish()
 
