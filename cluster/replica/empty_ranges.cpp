@@ -15,12 +15,12 @@ constexpr std::string_view lowest_range_key{"\0", 1}, highest_range_key{"\xFF"};
 
 void empty_ranges::follow(const queue::delta::change& change) {
   const std::string& key = change.key;
-  if (change.value) {
-    const auto at = ranges_.upper_bound(key);
-    if (at != ranges_.end() && at->second.from <= key) split(at, key);
-  } else if (change.old_hash && change.old_hash->low % sample_interval == 0) {
-    ranges_.try_emplace(key + '\0', range{key, key, key});
-  }
+  if (!change.value && (!change.old_hash || change.old_hash->low % sample_interval != 0)) return;
+  const auto at = ranges_.upper_bound(key);
+  const bool is_covered = at != ranges_.end() && at->second.from <= key;
+  if (change.value && is_covered) split(at, key);
+  // Machine versions up to 4 may delete a key that does not exist. Its sample must not overlap a range.
+  if (!change.value && !is_covered) ranges_.emplace_hint(at, key + '\0', range{key, key, key});
   if (ranges_.size() > ranges_max) drop_lightest();
 }
 

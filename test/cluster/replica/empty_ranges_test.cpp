@@ -181,6 +181,21 @@ TEST_CASE_FIXTURE(tombstone_shard, "tombstones: short delays do not pass the dea
   check_linear();
 }
 
+TEST_CASE("tombstones: deleting a key that does not exist hides no later insert") {
+  const auto key = [](std::uint64_t n) { return queue::key::message({1}, {n}); };
+  empty_ranges gaps;
+  gaps.follow({key(1), std::nullopt, hash128{}});
+  gaps.learn({key(0), key(100)}, {true, {}, true});
+  gaps.follow({key(50), std::nullopt, hash128{}});
+  gaps.follow({key(20), "", std::nullopt});
+  scan_request request{key(0), key(200)};
+  gaps.skip(request);
+  CHECK(request.from == key(20));
+  request = {key(0), key(100), direction::descending};
+  gaps.skip(request);
+  CHECK(request.to == key(20) + '\0');
+}
+
 TEST_CASE("tombstones: the number of ranges is bounded, and appended keys leave none behind") {
   const auto key = [](std::uint64_t n) { return queue::key::message({1}, {n}); };
   empty_ranges gaps;
