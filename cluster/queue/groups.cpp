@@ -270,10 +270,11 @@ bool regroup_listed(work& w, const draft::pair& listed, std::size_t floor) {
     return (stale || go_on(w, q, floor)) && (w.budget() < budget || w.spend());
   }
   // Versions 3 and 4 count a stale entry down again and again without removing it. Once the count had wrapped around
-  // they never finished the log entry, so no replica has another result for it.
+  // and a whole pass cost nothing, they never finished the log entry, so no replica has another result for it.
   const bool wrapped = static_cast<std::int64_t>(w.shard_state().regrouping) < 0;
+  const bool whole_pass = q.record.groups.sorted == place{};
   if (!go_on(w, q, floor)) return false;
-  if (stale && wrapped && w.budget() == budget) w.edit_shard().regrouping = 0;
+  if (stale && wrapped && whole_pass && w.budget() == budget) w.edit_shard().regrouping = 0;
   return true;
 }
 

@@ -128,6 +128,22 @@ TEST_CASE("a regroup that version 4 left stuck completes under version 5, and th
   CHECK(shard.remove_some("c") == (purged ? 0 : 1));
 }
 
+TEST_CASE("version 4 keeps a wrapped count of regroups in an entry that 0.1.0 finishes") {
+  regrouping_shard shard(4);
+  shard.delete_while_regrouping();
+  shard.put("b", due_within(shard.budget) + 2);
+  shard.run("c", purge{}); // the count wraps, and the pass over b stops before its last two messages
+  const auto count = [&] { return decode_shard(shard.state.pairs.at(key::shard())).value().regrouping; };
+  const auto before = count();
+  REQUIRE(static_cast<std::int64_t>(before) < 0);
+  take newest;
+  newest.action = take_action::remove;
+  newest.order = take_order::lifo;
+  newest.limit = 2;
+  REQUIRE(std::get<take_reply>(shard.run("b", newest)).count == 2);
+  CHECK(count() == before - 2); // the empty rest of that pass, and a whole one
+}
+
 TEST_CASE("version 5 repairs whatever random changes of groups left under version 4, while commands go on") {
   std::uint64_t rehashes = 0;
   for (std::uint64_t seed = 1; seed <= 150; ++seed) {
