@@ -1,7 +1,7 @@
 // Whatever happened to a queue, all that is stored comes out to consumers that keep asking: also under a bound of work
 // so low that nearly every command stops at it. A failure prints the seed that replays it:
-//   BURROW_QUEUE_SEED=4711 burrow_unit -tc='*keep asking*'
-// BURROW_QUEUE_LIVES=5000 runs that many seeds from there on.
+//   BURROW_SEED=4711 burrow_unit -tc='*keep asking*'
+// BURROW_SEED_PERCENT=1000 runs ten times as many seeds.
 #include "cluster/base/random.hpp"
 #include "cluster/queue/state/move_records.hpp"
 #include "cluster/queue/version.hpp"
@@ -9,10 +9,9 @@
 #include "test/support/map_view.hpp"
 #include "test/support/queue_check.hpp"
 #include "test/support/queue_generator.hpp"
+#include "test/support/seeds.hpp"
 
 #include <doctest/doctest.h>
-
-#include <cstdlib>
 
 using namespace burrow;
 using namespace burrow::queue;
@@ -184,12 +183,9 @@ class drained_shard {
 namespace {
 
 void drain_lives(bool groups) {
-  const char *const given = std::getenv("BURROW_QUEUE_SEED"), *const more = std::getenv("BURROW_QUEUE_LIVES");
-  const std::uint64_t first = given != nullptr ? std::strtoull(given, nullptr, 10) : 1;
-  const std::uint64_t count = more != nullptr ? std::strtoull(more, nullptr, 10) : given != nullptr ? 1 : 200;
-  for (auto seed = first; seed < first + count; ++seed) {
+  for (const auto seed : burrow::test::seeds(200)) {
     const auto wrong = drained_shard(seed, groups).run_and_drain();
-    REQUIRE_MESSAGE(wrong.empty(), "BURROW_QUEUE_SEED=" << seed << " burrow_unit -tc='*keep asking*': " << wrong);
+    REQUIRE_MESSAGE(wrong.empty(), "BURROW_SEED=" << seed << " burrow_unit -tc='*keep asking*': " << wrong);
   }
 }
 

@@ -1,6 +1,6 @@
 // Random commands with random steps of time, against the reference model. A failure prints the seed that replays it:
-//   BURROW_QUEUE_SEED=4711 burrow_unit -tc='*reference model*'
-// BURROW_QUEUE_LIVES=5000 runs that many seeds from there on.
+//   BURROW_SEED=4711 burrow_unit -tc='*reference model*'
+// BURROW_SEED_PERCENT=1000 runs ten times as many seeds.
 #include "cluster/base/limits.hpp"
 #include "cluster/base/random.hpp"
 #include "cluster/queue/rebuild.hpp"
@@ -10,10 +10,10 @@
 #include "test/support/queue_generator.hpp"
 #include "test/support/queue_model.hpp"
 #include "test/support/queue_text.hpp"
+#include "test/support/seeds.hpp"
 
 #include <doctest/doctest.h>
 
-#include <cstdlib>
 #include <utility>
 
 using namespace burrow;
@@ -297,17 +297,11 @@ private:
 };
 
 void run_lives(std::uint64_t first, std::uint64_t count, bool cold, bool groups = false) {
-  const char* given = std::getenv("BURROW_QUEUE_SEED");
-  if (given != nullptr) {
-    first = std::strtoull(given, nullptr, 10);
-    count = 1;
-  }
-  if (const char* more = std::getenv("BURROW_QUEUE_LIVES")) count = std::strtoull(more, nullptr, 10);
-  for (std::uint64_t seed = first; seed < first + count; ++seed) {
+  for (const auto seed : burrow::test::seeds(count, first)) {
     life one(seed, cold, groups);
     auto wrong = one.run(150);
     if (wrong.empty()) wrong = one.rebuilt();
-    CHECK_MESSAGE(wrong.empty(), "BURROW_QUEUE_SEED=" << seed << " burrow_unit -tc='*reference model*': " << wrong);
+    CHECK_MESSAGE(wrong.empty(), "BURROW_SEED=" << seed << " burrow_unit -tc='*reference model*': " << wrong);
     if (!wrong.empty()) return;
   }
 }
