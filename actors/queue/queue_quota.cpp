@@ -67,8 +67,10 @@ bool queue_shell::retry_stale_refusal(key k, const queue::reply& reply) {
 
 void queue_shell::note_inserted(const queue::insert_reply& r) {
   for (const auto& item : r.items) {
-    if (item.status != queue::insert_status::failed) queue_exists_ = true;
-    else if (item.problem == errc::quota_exceeded) queue_exists_ = false;
+    if (item.status != queue::insert_status::failed)
+      queue_exists_ = true;
+    else if (item.problem == errc::quota_exceeded)
+      queue_exists_ = false;
   }
 }
 

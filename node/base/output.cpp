@@ -26,7 +26,7 @@ constexpr int patience_ms = 1000;
 std::atomic<bool> serves{false};
 std::atomic<bool> exact_output{false};
 thread_local bool unescaped = false; ///< during print_unescaped()
-std::atomic<int> errors_lost{0}; ///< errno of the first text that standard error did not take
+std::atomic<int> errors_lost{0};     ///< errno of the first text that standard error did not take
 
 bool waits_for(int file, short what, int most_ms) {
   pollfd one{file, what, 0};

@@ -9,7 +9,7 @@ struct options {
   bool is_on = false;
   std::string account = "default"; ///< sqs.account: whose queues these are where nobody is asked who they are
   std::string region = "us-east-1";
-  std::string url; ///< sqs.url: what stands in QueueUrl in place of the address by which a request came
+  std::string url;               ///< sqs.url: what stands in QueueUrl in place of the address by which a request came
   bool partial_redrives = false; ///< the node runs move tasks of its own (partial_redrive.hpp)
 };
 
