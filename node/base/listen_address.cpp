@@ -39,7 +39,9 @@ result<std::string> listen_address(const std::string& host) {
   if (transport::is_numeric_host(host)) return host;
   auto found = transport::resolve_host(host);
   if (found.addresses.empty()) return error{errc::config_invalid, found.failure};
-  std::ranges::stable_partition(found.addresses, [](const std::string& one) { return !is_loopback(one); });
+  // clang 14 cannot compile libstdc++'s subrange, which the ranges version returns.
+  std::stable_partition(found.addresses.begin(), found.addresses.end(),
+                        [](const std::string& one) { return !is_loopback(one); });
   if (const auto own = std::ranges::find_if(found.addresses, can_bind); own != found.addresses.end()) return *own;
   return error{errc::config_invalid, fmt::format("{} resolves to {}, which is not an address of this machine", host,
                                                  fmt::join(found.addresses, ", "))};
