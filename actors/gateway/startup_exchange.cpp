@@ -1,6 +1,7 @@
 #include "actors/gateway/startup_exchange.hpp"
 
 #include "actors/gateway/origin.hpp"
+#include "actors/gateway/sqs/dialect_sqs.hpp"
 
 #include <boost/asio/post.hpp>
 #include <boost/beast/http/status.hpp>
@@ -50,6 +51,8 @@ startup_exchange::startup_exchange(boost::asio::ip::tcp::socket socket, const li
 void startup_exchange::start() {
   boost::system::error_code ec;
   request_.request_id = "none";
+  request_.admin = where_.admin;
+  request_.sqs = where_.sqs;
   request_.loopback = boost::asio::ip::make_address(where_.address, ec).is_loopback();
   socket_.non_blocking(true, ec);
   if (ec) return;
@@ -138,9 +141,11 @@ http_response startup_exchange::response() const {
   if (reads && request_.path == "/healthz/live")
     return {200, {{"Content-Type", "text/plain; charset=utf-8"}}, "live\n", true};
   if (reads && request_.path == "/metrics") return metrics_response();
-  return problem_response(request_,
-                          {problem_type::unavailable, "This node is starting. Its log says what it is waiting for.",
-                           R"(, "reasons": ["it is starting"])"});
+  const problem starting{problem_type::unavailable, "This node is starting. Its log says what it is waiting for.",
+                         R"(, "reasons": ["it is starting"])"};
+  // An SQS client retries only an error that it can parse. This dialect issues no receipts, so any key will do.
+  const sqs::dialect_sqs sqs_errors(options_.sqs, {seal_key{}}, options_.defaults);
+  return sqs_errors.speaks(request_) ? sqs_errors.refuse(request_, starting) : problem_response(request_, starting);
 }
 
 http_response startup_exchange::metrics_response() const {

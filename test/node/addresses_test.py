@@ -14,6 +14,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
 from burrow_cluster import Cluster  # noqa: E402
 from burrow_node import BINARY, Checks, Client  # noqa: E402
+from ports import free_ports  # noqa: E402
 
 checks = Checks()
 PATIENCE = 90
@@ -230,6 +231,22 @@ def waiting_with_keys():
                     status(m, m.admin, '/metrics', token='unverified', **tls), 401)
 
 
+def sqs_while_waiting():
+    """The AWS SDKs retry a 503 only if they can parse it."""
+    port, = free_ports(1)
+    with Cluster(3, (*SMALL, '--sqs', f'127.0.0.1:{port}')) as c:
+        m = c[0]
+        m.start('--join', ','.join(other.address for other in c.members), '--bootstrap-expect', '3')
+        c.wait(lambda: status(m, port, '/healthz/live') == 200, PATIENCE, 'liveness of n1')
+        for listener, at in (('SQS', port), ('native', m.http)):
+            for protocol, body, headers, expected in (
+                    ('query', 'Action=ListQueues', {'Content-Type': 'application/x-www-form-urlencoded'}, b'<Code>ServiceUnavailable<'),
+                    ('JSON', '{}', {'Content-Type': 'application/x-amz-json-1.0', 'X-Amz-Target': 'AmazonSQS.ListQueues'}, b'"__type"')):
+                response = Client(at).call('POST', '/', body, headers)
+                checks.check(f'a waiting node gives a {protocol} request on the {listener} listener an SQS error',
+                             response.status == 503 and expected in response.body, response.body)
+
+
 def bad_settings():
     with Cluster(1) as c:
         for line, text in (('cluster = two words:7700', 'HOST:PORT'), ('join = n1/x:7700', 'HOST:PORT'),
@@ -251,7 +268,8 @@ def name_that_never_resolves():
 
 
 def main():
-    cases = [(bad_settings,), (new_addresses, False), (host_names, True), (names_in_join_only,), (waiting_with_keys,)]
+    cases = [(bad_settings,), (new_addresses, False), (host_names, True), (names_in_join_only,), (waiting_with_keys,),
+             (sqs_while_waiting,)]
     if '--full' in sys.argv:
         cases += [(new_addresses, True), (host_names, False), (swapped_addresses,), (name_that_never_resolves,)]
     for case, *arguments in cases:
