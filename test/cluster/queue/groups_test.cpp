@@ -277,7 +277,7 @@ TEST_CASE("an id stores one message, as long as it counts") {
     what.items[0].attributes.producer = id;
     what.items[0].once = once;
     what.bounds.window = 300s;
-    const auto made = q.put(what).items[0];
+    auto made = q.put(what).items[0];
     CHECK(q.check() == "");
     return made;
   };

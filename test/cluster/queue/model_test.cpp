@@ -92,7 +92,7 @@ private:
     }
     for (auto n = chance_.between(1, 3); n > 0; --n) entry.commands.push_back(draw_.next());
     for (const auto& c : entry.commands)
-      if (const auto wrong = idle(meta, c); !wrong.empty()) return wrong;
+      if (auto wrong = idle(meta, c); !wrong.empty()) return wrong;
     outcome out;
     before_ = view_.pairs;
     if (const auto wrong = apply_cold(meta, entry, out); !wrong.empty()) return wrong;

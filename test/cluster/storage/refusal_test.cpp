@@ -234,7 +234,7 @@ TEST_CASE("too few file descriptors are no loss") {
   int refused = 0;
   for (int more = 0; more < 12; ++more) {
     rlimit few = before;
-    few.rlim_cur = static_cast<rlim_t>(next + more);
+    few.rlim_cur = static_cast<rlim_t>(next) + static_cast<rlim_t>(more);
     REQUIRE(::setrlimit(RLIMIT_NOFILE, &few) == 0);
     const auto code = healthy.open().code();
     REQUIRE(::setrlimit(RLIMIT_NOFILE, &before) == 0);

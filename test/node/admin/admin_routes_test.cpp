@@ -21,9 +21,9 @@ TEST_CASE("the document of /admin/v1 has every row of its table, and each row is
     CHECK_FALSE(op.answers.empty());
   }
   CHECK_FALSE(admin_api::serves("burn"));
-  for (const auto& [path, item] : document["paths"].items()) {
-    CHECK_MESSAGE(paths.contains(path), path);
-    described += item.size();
+  for (const auto& item : document["paths"].items()) {
+    CHECK_MESSAGE(paths.contains(item.key()), item.key());
+    described += item.value().size();
   }
   CHECK(described == expected);
   CHECK(document["paths"].size() == paths.size());

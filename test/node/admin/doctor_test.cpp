@@ -88,7 +88,8 @@ TEST_CASE("certificates are looked at where there is a cluster") {
   for (const auto& [days, how] : {std::pair{-1, severity::bad}, {1, severity::bad}, {13, severity::warn},
                                   {15, severity::ok}}) {
     f.certificate_until_unix = f.now_unix + days * day;
-    CHECK_MESSAGE(of(f, "certificates") == how, days);
+    const int left = days; // clang 14 cannot capture a structured binding
+    CHECK_MESSAGE(of(f, "certificates") == how, left);
   }
   f.certificate_reloads_failed = true;
   CHECK(of(f, "certificates") == severity::warn);

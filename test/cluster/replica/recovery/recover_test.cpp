@@ -61,7 +61,7 @@ lived live(replica_group& g, std::uint64_t last, burrow::random& chance) {
   lived out;
   std::uint64_t number = 0;
   const auto put = [&] {
-    const auto name = "m" + std::to_string(++number);
+    auto name = "m" + std::to_string(++number);
     const auto* const reply = g.put(name, "body of " + name);
     REQUIRE(reply != nullptr);
     REQUIRE(reply->outcome.ok());
