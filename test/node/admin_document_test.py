@@ -161,6 +161,12 @@ def lone(node):
     t.settle('a lone node')
 
 
+def leaders_are_even(c):
+    leaders = [s['leader'] for s in (c[0].ask('/admin/v1/shards') or {}).get('shards', [{'leader': None}])]
+    counts = [leaders.count(m.name) for m in c.members]
+    return sum(counts) == len(leaders) and max(counts) - min(counts) <= 1
+
+
 def members():
     with Cluster(3) as c:
         c.grow()
@@ -170,6 +176,7 @@ def members():
         t = Caller(c[1])
         t.client.call('PUT', '/v1.0/doc/box/m?ttl=0', b'x')
         readings(t)
+        c.wait(lambda: leaders_are_even(c), 90, 'the leaders to stop moving')
         shard = next(s for s in c[0].ask('/admin/v1/shards')['shards'] if s['shard'] and s['leader'] != 'n2')
         for body, status in (({'action': 'rebalance'}, 200), ({'action': 'drain', 'node': 'n1', 'dry_run': True}, 200),
                              ({'action': 'decommission', 'node': 'n1', 'dry_run': True}, 200),

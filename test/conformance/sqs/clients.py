@@ -136,7 +136,8 @@ def the_command_line_delays_retries_and_dead_letters(sqs):
         return command_line(sqs, *arguments)
     rule = json.dumps({'deadLetterTargetArn': sqs.arn(sqs.name + '-dead'), 'maxReceiveCount': 2})
     dead = aws('create-queue', '--queue-name', sqs.name + '-dead')['QueueUrl']
-    url = aws('create-queue', '--queue-name', sqs.name, '--attributes', json.dumps({'RedrivePolicy': rule}))['QueueUrl']
+    url = aws('create-queue', '--queue-name', sqs.name, '--attributes',
+              json.dumps({'RedrivePolicy': rule, 'VisibilityTimeout': '600'}))['QueueUrl']
     aws('send-message', '--queue-url', url, '--message-body', 'from a shell', '--delay-seconds', '1')
     for count in '1', '2':
         got, = aws('receive-message', '--queue-url', url, '--wait-time-seconds', '20',

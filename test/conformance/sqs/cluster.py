@@ -74,11 +74,17 @@ class Load:
         return step
 
     def receiver(self, client, url):
+        held = []
+
         def step():
-            got = self.note(client.receive_message(QueueUrl=url, MaxNumberOfMessages=10, WaitTimeSeconds=1))
-            for m in got.get('Messages', []):
+            """One call, like a sender's step, so that no backlog grows while the receivers reach their count."""
+            if held:
+                m = held.pop()
                 self.note(client.delete_message(QueueUrl=url, ReceiptHandle=m['ReceiptHandle']))
                 self.received.add(m['Body'])
+            else:
+                got = self.note(client.receive_message(QueueUrl=url, MaxNumberOfMessages=10, WaitTimeSeconds=1))
+                held.extend(got.get('Messages', []))
         return step
 
     def until_each(self, calls):
