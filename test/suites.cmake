@@ -3,9 +3,10 @@
 
 enable_testing()
 
-# burrow_test(name PART label [COST seconds] [TIMEOUT seconds] [ALONE] [ENVIRONMENT name=value...] COMMAND word...)
+# burrow_test(name PART label [COST seconds] [TIMEOUT seconds] [ALONE|HEAVY] [ENVIRONMENT a=b...] COMMAND word...)
+# A HEAVY suite keeps the cores busy by itself, and counts as two.
 function(burrow_test name)
-  cmake_parse_arguments(arg "ALONE" "PART;COST;TIMEOUT" "ENVIRONMENT;COMMAND" ${ARGN})
+  cmake_parse_arguments(arg "ALONE;HEAVY" "PART;COST;TIMEOUT" "ENVIRONMENT;COMMAND" ${ARGN})
   if(NOT arg_COST)
     set(arg_COST 10)
   endif()
@@ -18,6 +19,9 @@ function(burrow_test name)
   set(environment PYTHONDONTWRITEBYTECODE=1 MALLOC_PERTURB_=165 MALLOC_CONF=junk:true ${arg_ENVIRONMENT})
   set_tests_properties(${arg_PART}/${name} PROPERTIES LABELS ${arg_PART} COST ${arg_COST} TIMEOUT ${arg_TIMEOUT}
     RUN_SERIAL ${arg_ALONE} ENVIRONMENT "${environment}")
+  if(arg_HEAVY)
+    set_tests_properties(${arg_PART}/${name} PROPERTIES PROCESSORS 2)
+  endif()
 endfunction()
 
 # The C++ suites of this tree. burrow_unit runs as one test per folder, so that it uses all cores.
@@ -102,10 +106,10 @@ file(GLOB node_suites CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/nod
 list(TRANSFORM node_suites REPLACE "_test\\.py$" "")
 list(REMOVE_ITEM node_suites ${timing_suites} ${other_suites})
 foreach(suite ${node_suites})
-  burrow_test(${suite} PART node COST ${cost_${suite}} COMMAND python3 test/node/${suite}_test.py)
+  burrow_test(${suite} PART node COST 20 COMMAND python3 test/node/${suite}_test.py)
 endforeach()
 burrow_test(crash_loop PART node COST 30 COMMAND python3 test/node/crash_loop.py --rounds 10 --seed 1)
-burrow_test(dashboard PART node COST 90 COMMAND test/dashboard/browser_test.py)
+burrow_test(dashboard PART node COST 90 HEAVY COMMAND test/dashboard/browser_test.py)
 burrow_test(generated_settings PART node COST 1 COMMAND test/lint/fresh_settings.sh)
 
 # The corners of test/support/matrix.py. The quick check runs the conformance suites in two opposite corners, and chaos
@@ -122,7 +126,7 @@ foreach(corner ${corners})
     set(chaos_part chaos)
   endif()
   foreach(dialect native sqs)
-    burrow_test(${dialect}:${corner} PART ${conformance_part} COST 80
+    burrow_test(${dialect}:${corner} PART ${conformance_part} COST 120 HEAVY
       COMMAND test/conformance/${dialect}/run --matrix ${corner})
   endforeach()
   burrow_test(chaos:${corner} PART ${chaos_part} COST 100 ALONE
