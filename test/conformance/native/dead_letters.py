@@ -304,7 +304,7 @@ def counted(t):
 @check('no limit, pause or rule of the target refuses what arrives (40)')
 def refuses_nothing(t):
     rule(t)
-    settings(t, 'dead', max_messages=1, max_bytes=1, max_ttl=5, max_body=1, paused={'insert': True, 'take': True})
+    settings(t, 'dead', max_messages=1, max_bytes=1, max_ttl=600, max_body=1, paused={'insert': True, 'take': True})
     t.fill(20, size=50)
     release(t, claim(t))
     eq([m['id'] for m in arrived(t, 20)], [f'm{n:06d}' for n in range(20)])

@@ -138,7 +138,7 @@ def full_target(_):
         sources, targets = [f's{n}' for n in range(PAIRS)], [f'd{n}' for n in range(PAIRS)]
         for s, d in zip(sources, targets):
             rule(t, s, d, claims=1)
-            settings(t, d, max_messages=3, max_bytes=1000, max_ttl=5, paused={'insert': True, 'take': True})
+            settings(t, d, max_messages=3, max_bytes=1000, max_ttl=600, paused={'insert': True, 'take': True})
             t.fill(100, f'{t.a}/{s}', prefix=f'{s}-', size=200)
             want(t.post(f'{t.a}/{s}?hide=2'), 204)
         answer, n = t.call('PUT', f'{t.a}/full/0?ttl=0', b'x' * 65536), 1

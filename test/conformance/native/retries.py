@@ -277,14 +277,14 @@ def bad_producers(t):
 @check('dedupe_window: how long a key is kept; 0 is not at all')
 def window(t):
     settings, send = t.q + '/~settings', lambda: t.call('PUT', t.q + '/m', b'', keyed('k'))
-    want(t.call('PUT', settings, {'dedupe_window': 1}), 201)
+    want(t.call('PUT', settings, {'dedupe_window': 3}), 201)
+    begin = time.monotonic()
     want(send(), 201)
     that(replayed(send()), 'not replayed within its window')
-    begin = time.monotonic()
     while replayed(send()):
-        that(time.monotonic() - begin < 3, 'kept beyond its window')
+        that(time.monotonic() - begin < 10, 'kept beyond its window')
         time.sleep(0.05)
-    that(time.monotonic() - begin > 0.8, 'forgotten too early')
+    that(time.monotonic() - begin > 2.8, 'forgotten too early')
     want(t.call('PATCH', settings, {'dedupe_window': 0}, {'Content-Type': 'application/json'}), 200)
     zero = lambda: t.call('PUT', t.q + '/m', b'', keyed('zero'))  # noqa: E731
     that(not replayed(want(zero(), 204)) and not replayed(want(zero(), 204)), 'remembered with a window of 0')
