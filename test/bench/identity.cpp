@@ -78,7 +78,7 @@ std::vector<std::string> pages_of(std::uint64_t keys, const secret_keys& seals) 
     pages[identity::page_of(one.name)].tenants.push_back(std::move(one));
   }
   std::vector<std::string> out;
-  for (std::uint16_t i = 0; i < pages.size(); ++i) {
+  for (std::uint16_t i = 0; i < static_cast<std::uint16_t>(pages.size()); ++i) {
     pages[i].version = 1;
     out.push_back(codec::encode_identity_page(i, pages[i]).value());
   }
@@ -97,7 +97,7 @@ bool put_into(const std::string& directory, const std::vector<std::string>& page
   if (!who) return false;
   offline_replica metadata(data, {0}, who->node);
   if (!metadata.start()) return false;
-  for (std::uint16_t i = 0; i < pages.size(); ++i)
+  for (std::uint16_t i = 0; i < static_cast<std::uint16_t>(pages.size()); ++i)
     if (!metadata.run({{}, {}, queue::registry_put{identity::page_key(i), pages[i]}})) return false;
   // What a node does that is idle for a while; else each start would read all of it from the log of writes.
   return metadata.finish().ok() && data.sync().ok() && data.flush_idle().ok() && data.close().ok();
@@ -177,7 +177,7 @@ int main(int argc, char** argv) {
   for (const auto& one : pages) bytes += one.size();
   const auto store = std::make_shared<identity_store>();
   const auto before = resident_mib(), began = cpu_of_process();
-  for (std::uint16_t i = 0; i < pages.size(); ++i)
+  for (std::uint16_t i = 0; i < static_cast<std::uint16_t>(pages.size()); ++i)
     if (!store->take(i, pages[i])) return 1;
   const auto took = cpu_of_process() - began, mib = resident_mib() - before;
   std::printf("%llu keys: %.1f MiB resident, %.1f MiB in shard 0, read in %.3f s\n",
