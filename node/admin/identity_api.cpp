@@ -8,12 +8,25 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <chrono>
+#include <thread>
 
 namespace burrow {
 namespace {
 
 using json = nlohmann::ordered_json;
 constexpr std::size_t keys_page_max = codec::identity_uses_max;
+
+/// Waits out a change of leader, as requests to a queue do. Leaders move whenever a node has just joined.
+usage_page await_usage_of(caf::actor_system& system, const shard_reach& shards, const std::string& account) {
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds{5};
+  auto usage = ask_usage_of(system, shards, account);
+  while (!usage.exact && std::chrono::steady_clock::now() < deadline) {
+    std::this_thread::sleep_for(std::chrono::milliseconds{100});
+    usage = ask_usage_of(system, shards, account);
+  }
+  return usage;
+}
 
 json time_json(instant at) { return at == no_instant ? json() : json(at_text(at)); }
 
@@ -125,7 +138,7 @@ identity_api::answer identity_api::order_tenants(const order& what) const {
   auto wanted = read_tenant_order(reader, *known_);
   if (reader.mistake()) return *reader.mistake();
   if (wanted.action == "create") {
-    const auto held = ask_usage_of(system_, shards_, wanted.tenant);
+    const auto held = await_usage_of(system_, shards_, wanted.tenant);
     if (!held.exact)
       return problem{problem_type::no_leader, "Not every shard can say what it holds of the account.", {}};
     wanted.begins_anew = held.accounts.empty();

@@ -152,8 +152,9 @@ def sign_out_of_an_imported_key(checks, cluster):
     def status(member, method='GET'):
         return Client(member.http).call(method, SESSION, None, {'Cookie': cookie}).status
     key = {'id': 'L' * 64, 'secret': 's' * 40}
-    cluster.keys.order('tenants', action='create', tenant='shop')
-    cluster.keys.order('keys', action='import', tenant='shop', role='owner', **key)
+    for response in (cluster.keys.order('tenants', action='create', tenant='shop'),
+                     cluster.keys.order('keys', action='import', tenant='shop', role='owner', **key)):
+        assert response.status == 200, response.body
     basic = {'Authorization': 'Basic ' + base64.b64encode(':'.join(key.values()).encode()).decode()}
     cookie = Client(cluster[0].http).call('POST', SESSION, {}, basic).headers['set-cookie'].split(';')[0]
     cluster.wait(lambda: all(status(m) == 200 for m in cluster.members), 60, 'the imported key')
