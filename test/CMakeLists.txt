@@ -30,7 +30,7 @@ function(burrow_suite name)
 endfunction()
 
 # Helpers of one suite live in support/ under that suite's prefix, so that the pure suites link neither RocksDB nor CAF.
-set(cores base queue raft sim replica membership placement identity codec)
+set(cores base queue raft replica membership placement identity codec)
 foreach(core ${cores})
   list(APPEND pure cluster/${core}/*.cpp)
 endforeach()
