@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A rolling upgrade: three nodes of an older program under load, each replaced by the new one over its own directory.
+"""A rolling upgrade: three nodes of the last release under load, each replaced by the new one over its own directory.
 
 usage: upgrade_test.py OLD_PROGRAM     the new one is build/release/burrow, or what BURROW_BINARY names
 
@@ -19,6 +19,7 @@ from cluster_load import Writers, names_stored  # noqa: E402
 
 ACCOUNTS, QUEUES = 160, 4  # an account has four shards of 64: enough for each to be written to
 ELECTION_SECONDS = 3       # as cluster_test.py asks of a killed leader
+OLD_VERSION, NEW_VERSION = 4, 5  # of the queue machine, in the last release and now
 checks = Checks()
 
 
@@ -54,7 +55,7 @@ def machines(member):
 
 
 def set_groups(member):
-    """What several shards answer to a setting that an older program does not know."""
+    """What several shards answer to a change of a setting that needs machine version 3."""
     return sorted({member.client().call('PATCH', f'/v1.0/groups{n}/jobs/~settings', {'groups': 'fifo'}).status
                    for n in range(16)})
 
@@ -65,10 +66,10 @@ def upgrade(c, writers):
         c.wait(lambda: whole(others[0]), 60, f'all copies, before {m.name} is stopped')
         if m is c[2]:
             seen = [machines(o) for o in others]
-            checks.check('while an old program is there, no shard goes over', all(list(s) == [1] for s in seen),
+            checks.check('while an old program is there, no shard goes over', all(list(s) == [OLD_VERSION] for s in seen),
                          repr(seen))
             told = set_groups(others[0])
-            checks.check('nor is a setting taken that it does not know', min(told) >= 400, repr(told))
+            checks.check('its settings keep working', told == [200], repr(told))
         seen = writers.count()
         checks.check(f'{m.name} of the old program stops', m.kill(signal.SIGTERM) == 0)
         m.program = BINARY
@@ -83,11 +84,12 @@ def goes_over(c):
     checks.check('a node is drained', drained.returncode == 0, drained.stdout[-500:] + drained.stderr[-500:])
     checks.check('and undone', burrow(c[0], 'node', 'drain', 'n1', '--undo').returncode == 0)
     try:
-        c.wait(lambda: all(machines(m) == {3: 65} for m in c.members), 60, 'version 3 in every shard')
+        c.wait(lambda: all(machines(m) == {NEW_VERSION: 65} for m in c.members), 60, 'the new version in every shard')
     except RuntimeError:
         pass
     seen = [machines(m) for m in c.members]
-    checks.check('all shards run version 3, without another restart', all(s == {3: 65} for s in seen), repr(seen))
+    checks.check('all shards run the new version, without another restart', all(s == {NEW_VERSION: 65} for s in seen),
+                 repr(seen))
     told = set_groups(c[0])
     checks.check('and take that setting', told == [200], repr(told))
 
@@ -100,7 +102,7 @@ def comes_back(c, old_program):
     back.start()
     back.may_end = True
     ended = back.process.wait(60)
-    checks.check('the old program refuses the directory', ended == 2 and 'has format 3' in back.log_tail(600),
+    checks.check('the old program refuses the directory', ended == 2 and f'has format {NEW_VERSION}' in back.log_tail(600),
                  f'exit {ended}: {back.log_tail(600)}')
     checks.check('and sets nothing aside', not os.path.exists(back.data + '/lost'))
     back.program = BINARY
