@@ -66,6 +66,7 @@ def urls(check, browser, token):
     check('Location of a task', got.headers.get('Location', '').startswith(f'/live{queue}/~tasks/'), got.read())
     for name in 'ab':
         ask('PUT', f'/v1.0/shop/list/{name}', b'x')
+    ask('PUT', '/v1.0/shop/second/a', b'x')  # the redriven message may be between its two queues
     for path in ('/v1.0/shop/list', '/v1.0/shop'):
         link = ask('GET', path + '?limit=1').headers.get('Link', '<>')
         target = link[1:link.index('>')]
