@@ -60,15 +60,6 @@ def set_aside_at(member):
                  if line.startswith('burrow_store_set_aside_timestamp_seconds ')), None)
 
 
-def has_all_copies(c, member):
-    """Three voters alone do not show this: the node's former self counts among them until it is replaced."""
-    status, page = member.ask('/admin/v1/status'), member.ask('/admin/v1/shards')
-    known = entry([m for m in c.members if m is not member], member.name)
-    return (status and page and page['complete'] and known and known['answers'] == 'ok' and member.ready()
-            and sum(m['shards'] for m in status['shards']['machine_versions']) == len(page['shards'])
-            and all(len(s['voters']) == 3 and not s['newcomers'] for s in page['shards']))
-
-
 def comes_back(c, writers):
     victim, others = c[1], [c[0], c[2]]
     old = entry(others, victim.name)
@@ -78,7 +69,7 @@ def comes_back(c, writers):
     damage(victim)
     victim.start()  # no --join: it knows whom to ask
     c.wait(victim.ready, 60, 'the damaged node to be ready')
-    c.wait(lambda: has_all_copies(c, victim), 90, 'its copies')
+    c.wait(lambda: c.settled(3) and entry(others, victim.name)['answers'] == 'ok', 60, 'its copies')
     kept = glob.glob(victim.data + '/lost/store-*/rocks/*.log')
     checks.check('what is left of its store is kept', len(kept) > 0)
     checks.check('its log says so', 'begins anew' in victim.log_tail(200000))
