@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Members that come back without what they had synced, or without their directory: they begin anew, in their own
 cluster and in no other. A single voter keeps its store, and gets back what its learners have."""
+import contextlib
 import glob
 import http.client
 import os
@@ -60,6 +61,15 @@ def set_aside_at(member):
                  if line.startswith('burrow_store_set_aside_timestamp_seconds ')), None)
 
 
+def has_all_copies(c, member):
+    """Three voters alone do not show this: the node's former self counts among them until it is replaced."""
+    status, page = member.ask('/admin/v1/status'), member.ask('/admin/v1/shards')
+    known = entry([m for m in c.members if m is not member], member.name)
+    return (status and page and page['complete'] and known and known['answers'] == 'ok'
+            and status['shards']['running'] == len(page['shards'])
+            and all(s['leader'] and len(s['voters']) == 3 and not s['newcomers'] for s in page['shards']))
+
+
 def comes_back(c, writers):
     victim, others = c[1], [c[0], c[2]]
     old = entry(others, victim.name)
@@ -69,7 +79,7 @@ def comes_back(c, writers):
     damage(victim)
     victim.start()  # no --join: it knows whom to ask
     c.wait(victim.ready, 60, 'the damaged node to be ready')
-    c.wait(lambda: c.settled(3) and entry(others, victim.name)['answers'] == 'ok', 60, 'its copies')
+    c.wait(lambda: has_all_copies(c, victim), 60, 'its copies')
     kept = glob.glob(victim.data + '/lost/store-*/rocks/*.log')
     checks.check('what is left of its store is kept', len(kept) > 0)
     checks.check('its log says so', 'begins anew' in victim.log_tail(200000))
@@ -190,13 +200,25 @@ def comes_back_by_itself(c, creator, others, cluster, old):
     checks.check('by itself, as another node', entry(others, creator.name) != old)
 
 
-def damaged():
+@contextlib.contextmanager
+def three_nodes():
     with Cluster(3, ['--store-wal', '8MiB']) as c:
         c.form()
         for m in c.members:
             c.wait(m.ready, 60, f'{m.name} to be ready')
         c.wait(lambda: c.settled(3), 60, 'three voters in every shard')
+        yield c
+
+
+def damaged():
+    with three_nodes() as c:
         heals(c)
+
+
+def lost_writes():
+    """Not on the cluster of damaged(): the unreadable block stays in that store and can damage the new replica too. The
+    loss of a second node then leaves its shard without a majority (deploy/manual/backup.md)."""
+    with three_nodes() as c:
         writers = Writers([c[0].http, c[2].http], account='damage', pause=0.002)
         c.wait(lambda: writers.count() > 500, 20, 'load')
         comes_back(c, writers)
@@ -238,7 +260,7 @@ def single_voter():
         checks.check('the learner lives', learner.alive())
 
 
-for part in (damaged, all_damaged, wiped, single_voter):
+for part in (damaged, lost_writes, all_damaged, wiped, single_voter):
     try:
         part()
     except (RuntimeError, OSError, http.client.HTTPException, KeyError, TypeError, subprocess.TimeoutExpired) as e:
