@@ -103,8 +103,8 @@ def weak(t):
     want(t.get(t.q, {'If-None-Match': first.removeprefix('W/')}), 304)
     want(t.call('HEAD', t.q, None, {'If-None-Match': '*'}), 304)
     begin = time.monotonic()
-    want(t.get(t.q + '?wait=20', {'If-None-Match': first}), 304)
-    that(time.monotonic() - begin < 10, 'it was held')
+    want(t.get(t.q + '?wait=9', {'If-None-Match': first}), 304)
+    that(time.monotonic() - begin < 1, 'it was held')
     seen = [first]
     for change in (lambda: t.put(t.q + '/c?ttl=6'), lambda: t.put(t.q + '/d?hide=6'), lambda: t.post(t.q + '/a?ttl=0'),
                    lambda: t.claim('&limit=1'), lambda: t.delete(t.q + '/a')):

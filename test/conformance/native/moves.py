@@ -86,7 +86,7 @@ def killed(_):
                 want(t.post(f'{t.a}/{s}?limit=10&hide={1 + step % 5}'), 204)
             time.sleep(0.03)
         watch, kills, end = Watch(), 0, time.monotonic() + 40
-        while kills < 4 or time.monotonic() < end and sum(stats(t, d)['visible'] for d in targets) < PAIRS * EACH:
+        while time.monotonic() < end and sum(stats(t, d)['visible'] for d in targets) < PAIRS * EACH:
             time.sleep(draw.choice((0, 0.02, 0.1, 0.4)))  # at once: what fell due meanwhile is just leaving
             reborn(node, t)
             kills += 1

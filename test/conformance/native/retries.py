@@ -282,7 +282,7 @@ def window(t):
     want(send(), 201)
     that(replayed(send()), 'not replayed within its window')
     while replayed(send()):
-        that(time.monotonic() - begin < 10, 'kept beyond its window')
+        that(time.monotonic() - begin < 5, 'kept beyond its window')
         time.sleep(0.05)
     that(time.monotonic() - begin > 2.8, 'forgotten too early')
     want(t.call('PATCH', settings, {'dedupe_window': 0}, {'Content-Type': 'application/json'}), 200)

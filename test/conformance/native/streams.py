@@ -283,7 +283,7 @@ def slow(_):
         begin = time.monotonic()
         while metric(node, 'burrow_http_streams') > 0:
             most = max(most, resident(node) - before)
-            that(time.monotonic() - begin < 90, 'they are not closed')
+            that(time.monotonic() - begin < 30, 'they are not closed')
             want(t.get(t.q + '/m0?detail=id'), 200)
             time.sleep(0.2)
         that(most < 250 * MIB, f'{most / MIB:.0f} MiB more for 40 streams')
