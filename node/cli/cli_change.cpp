@@ -168,6 +168,15 @@ std::optional<cli_json> own_status(cli_client& client) {
   return status;
 }
 
+/// Whether the cluster lists the node and has no request to remove it. Such a node may hold no shard.
+bool needs_decommission(cli_client& client, const std::string& node) {
+  const auto page = ask_list(client, "/admin/v1/members", "members");
+  if (!page) return false;
+  for (const auto& member : page->at("members"))
+    if (text_of(member, "node") == node) return text_of(member, "state") != "leaving";
+  return false;
+}
+
 /// Empties the asked node: what decommission does, watched from the node itself, which holds less and less.
 int empty_for_good(const cli_context& context, cli_client& client, const std::string& node) {
   if (const auto ended = carry_out(context, client, {{"action", "decommission"}, {"node", node}},
@@ -176,9 +185,12 @@ int empty_for_good(const cli_context& context, cli_client& client, const std::st
   on_interrupt(fmt::format("{0} goes on moving its shards; again: burrow node leave; cancel: burrow node drain {0} "
                            "--undo", node));
   std::uint64_t left = 0;
-  const auto held = [&client]() -> std::optional<std::uint64_t> {
+  const auto held = [&client, &node]() -> std::optional<std::uint64_t> {
     const auto now = own_status(client);
-    return now ? std::optional(now->at("shards").value("count", std::uint64_t{0})) : std::nullopt;
+    if (!now) return std::nullopt;
+    const auto count = now->at("shards").value("count", std::uint64_t{0});
+    // Without shards to move, the request may not have taken effect yet.
+    return count == 0 && needs_decommission(client, node) ? std::nullopt : std::optional(count);
   };
   const auto most = static_cast<double>(context.number("wait", 3600, 1, 1'000'000));
   if (watch(context, most, "leaving", held, left)) return exit_done;
@@ -199,7 +211,7 @@ int node_leave(const cli_context& context) {
                                              one_line(context.words[0], 60)));
   if (!status->contains("cluster"))
     return cli_error(exit_refused, fmt::format("{} runs alone: there is nobody to leave. To end it, stop it", node));
-  if (status->at("shards").value("count", 0U) > 0)
+  if (status->at("shards").value("count", 0U) > 0 || needs_decommission(*client, node))
     if (code = empty_for_good(context, *client, node); code != exit_done || context.has("dry-run")) return code;
   if (context.has("dry-run")) {
     fmt::print("{} holds nothing; it would end, and its directory would start no more.\n", node);
@@ -263,7 +275,7 @@ std::vector<cli_command> change_commands() {
        node_drain},
       {"node decommission",
        "burrow node decommission NODE [--dry-run] [--no-wait] [--force REASON]",
-       "Moves everything off a node for good.",
+       "Move all shards off a node and remove it permanently.",
        "  burrow node decommission n2 --dry-run\n  burrow node decommission n2 --yes --timeout 600\n",
        {"dry-run", "no-wait", "force="},
        1,
@@ -271,7 +283,7 @@ std::vector<cli_command> change_commands() {
        node_decommission},
       {"node leave",
        "burrow node leave [NODE] [--dry-run] [--wait SECONDS] [--force REASON]",
-       "Empties the asked node, takes it out of the cluster for good, and ends it; may be repeated.",
+       "Empty this node, remove it from the cluster permanently, and stop it. Safe to repeat.",
        "  burrow node leave --dry-run\n  burrow node leave n2 --endpoint http://127.0.0.1:8181 --yes\n",
        {"dry-run", "wait=", "force="},
        0,

@@ -1,0 +1,44 @@
+#!/usr/bin/env python3
+"""`burrow node leave` on a member that holds no shard. Prints `N passed, N failed`."""
+import os
+import sys
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
+from burrow_cluster import Cluster  # noqa: E402
+from burrow_node import Checks, burrow  # noqa: E402
+
+
+def leave(member, *flags):
+    process = burrow(member, 'node', 'leave', *flags, f'--endpoint=http://127.0.0.1:{member.admin}')
+    errors = process.communicate(timeout=120)[1]
+    return process.returncode, errors
+
+
+def names(member):
+    return [m['node'] for m in (member.ask('/admin/v1/members') or {}).get('members', [])]
+
+
+def main():
+    checks = Checks()
+    # With the metadata shard there are two shards, so one of the three nodes in zone a holds none.
+    with Cluster(5, ['--shards', '1'], zones='abcaa') as c:
+        c.form()
+        c.wait(lambda: all(m.ready() and len(names(m)) == 5 for m in c.members) and c.settled(), 90, 'five members')
+
+        def empty_member():
+            return next((m for m in c.members if (m.ask('/admin/v1/status') or {}).get('shards', {}).get('count') == 0), None)
+        member = c.wait(empty_member, 60, 'a member without shards')
+        code, errors = leave(member, '--dry-run')
+        checks.check('a dry run changes nothing', code == 0 and member.alive() and len(names(c[1])) == 5, errors)
+        member.may_end = True
+        code, errors = leave(member, '--yes')
+        if checks.check('a member without shards leaves', code == 0, errors):
+            checks.check('its process exits with 0', member.process.wait(60) == 0, member.log_tail())
+            c.wait(lambda: len(names(c[1])) == 4, 60, 'the cluster to remove it')
+            checks.check('the other members remain', member.name not in names(c[1]), names(c[1]))
+    return checks.finish()
+
+
+if __name__ == '__main__':
+    sys.exit(main())
