@@ -8,7 +8,7 @@
 namespace burrow {
 namespace {
 
-/// Each such step passes hidden or expired messages for good, up to a thousand of them.
+/// Each such step permanently passes up to 1000 hidden or expired messages.
 constexpr std::uint32_t empty_steps_max = 100'000;
 
 template <class... Ts>

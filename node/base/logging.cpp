@@ -17,7 +17,7 @@ namespace {
 constexpr std::size_t access_lines_max = 8192; ///< that wait
 constexpr std::size_t path_columns = 300;
 
-/// Whoever writes the line, and whatever stands in it: a token in it loses its secret, and control
+/// Applies to every log line: the secret of a token is removed, and control
 /// characters are escaped, so that one message is one line.
 class masking_formatter final : public spdlog::formatter {
  public:

@@ -124,7 +124,7 @@ std::string check_regrouping(const map_view& state) {
   const auto record = shard == state.pairs.end() ? shard_record{} : *decode_shard(shard->second);
   const bool counted = record.version < version_repairs_regroups ? record.regrouping == wanted.size()
                                                                  : record.regrouping == 1 || wanted.empty();
-  return wanted == found && counted ? "" : "queues to be indexed anew\n";
+  return wanted == found && counted ? "" : "queues to be reindexed\n";
 }
 
 std::string check_ids(const map_view& state) {
