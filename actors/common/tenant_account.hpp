@@ -49,7 +49,5 @@ private:
 [[nodiscard]] bool is_hopeless(const queue::insert& what);
 /// The reply to such an insert.
 [[nodiscard]] queue::insert_reply refused_reply(const queue::insert& what);
-/// True if it changed nothing, and would not have been refused had there been more room.
-[[nodiscard]] bool refused_for_room(const queue::insert_reply& reply);
 
 } // namespace burrow

@@ -133,9 +133,8 @@ inline constexpr std::size_t log_kept_bytes_max = 256 * mib; ///< of a shard, fo
 inline constexpr std::size_t install_chunk_bytes = 256 * kib; ///< or one pair
 inline constexpr std::size_t install_bytes_per_s = 64 * mib;  ///< of one install, so that it starves nobody
 inline constexpr std::size_t install_sessions_max = 2;        ///< of a shard at a time
-inline constexpr duration install_time_max = std::chrono::minutes(10), install_silence_max = 10s;
+inline constexpr duration install_silence_max = 10s;
 inline constexpr std::size_t pins_per_reader_max = 1;         ///< so as many of a node as it has readers
-inline constexpr std::uint64_t pin_operations_max = 8 * mib;  ///< written since: 8 GiB of messages of 1 KiB
 inline constexpr std::size_t apply_backlog_bytes_max = 32 * mib; ///< of a follower: committed and not applied
 inline constexpr duration delta_delay_max = 50ms;
 inline constexpr duration tick = 50ms;
