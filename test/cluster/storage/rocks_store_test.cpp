@@ -6,6 +6,7 @@
 #include "test/support/rocks_directory.hpp"
 
 #include <doctest/doctest.h>
+#include <rocksdb/file_system.h>
 #include <rocksdb/table.h>
 
 namespace burrow::test {
