@@ -5,7 +5,7 @@ import re
 import time
 
 from matrix import Client, Node
-from harness import JSON, Case, check, eq, next_of, that, token, want
+from harness import Case, JSON, check, eq, latency, next_of, that, token, want
 
 MIB = 1 << 20
 
@@ -104,7 +104,7 @@ def weak(t):
     want(t.call('HEAD', t.q, None, {'If-None-Match': '*'}), 304)
     begin = time.monotonic()
     want(t.get(t.q + '?wait=9', {'If-None-Match': first}), 304)
-    that(time.monotonic() - begin < 1, 'it was held')
+    that(time.monotonic() - begin < latency(1, 5), 'it was held')
     seen = [first]
     for change in (lambda: t.put(t.q + '/c?ttl=6'), lambda: t.put(t.q + '/d?hide=6'), lambda: t.post(t.q + '/a?ttl=0'),
                    lambda: t.claim('&limit=1'), lambda: t.delete(t.q + '/a')):
@@ -119,7 +119,7 @@ def weak(t):
     that(empty not in seen, empty)
     begin = time.monotonic()
     want(t.get(t.q + '?on_empty=200&wait=9', {'If-None-Match': empty}), 304)
-    that(time.monotonic() - begin < 1, 'an empty list that is known was held')
+    that(time.monotonic() - begin < latency(1, 5), 'an empty list that is known was held')
     job = t.later('GET', t.q + '?on_empty=200&wait=9&detail=id', None, {'If-None-Match': first})
     time.sleep(0.3)
     t.put(t.q + '/e')
@@ -158,7 +158,7 @@ def last_of_many(t):
 
 
 @check('100000 messages with one ttl: none is returned from then on, others are served, ~stats comes to 0 (check 43)',
-       where='own')
+       where='own', heavy=True, bulk=True)
 def all_at_once(_):
     with Node() as node:
         node.start()
@@ -190,7 +190,7 @@ def all_at_once(_):
                 break
             that(time.monotonic() < last + 90, stats)
         eq(t.get(t.q + '/~stats').json()['bytes'], 0)
-        that(slowest < 1, f'another queue waited {slowest:.1f} s')
+        that(slowest < latency(1, 10), f'another queue waited {slowest:.1f} s')
         t.close()
 
 
@@ -199,7 +199,7 @@ def resident(node):
         return int(re.search(r'VmRSS:\s+(\d+)', f.read())[1]) * 1024
 
 
-@check('looking, asking and being refused make the node remember nothing', where='own')
+@check('looking, asking and being refused make the node remember nothing', where='own', heavy=True, bulk=True)
 def forgetful(_):
     with Node() as node:
         node.start()

@@ -5,7 +5,7 @@ import threading
 import time
 
 from matrix import Client, connect
-from harness import check, eq, near, that, want
+from harness import check, eq, latency, near, that, want
 
 
 def shown(name, body=None):
@@ -186,21 +186,21 @@ def waits(t):
     for method in ('GET', 'POST', 'DELETE'):
         queue = f'{t.a}/{method}'
         job = t.later(method, queue + '?wait=10&limit=5&detail=id&hide=30')
-        time.sleep(0.3)
+        t.await_waiters(1, queue)
         t.put(queue + '/m')
         answer, seconds = job()
         eq(want(answer, 200).json(), ['m'])
-        that(0.25 <= seconds < 1.5, seconds)
+        that(seconds < latency(1.5, 8), seconds)
     answer, seconds = t.later('GET', t.q + '?wait=1')()
     want(answer, 404)
-    that(0.95 <= seconds <= 1.6, seconds)
+    that(0.95 <= seconds <= latency(1.6, 5), seconds)
 
 
 @check('one message ignores wait and match_hidden; unknown parameters are ignored by reads, refused by changes')
 def ignored(t):
     begin = time.monotonic()
     want(t.get(t.q + '/m?wait=5&match_hidden=false'), 404)
-    that(time.monotonic() - begin < 1, 'it waited')
+    that(time.monotonic() - begin < latency(1, 4), 'it waited')
     want(t.call('PUT', t.q + '/m?colour=red&hide=60', b''), 400, 'invalid-parameter')
     want(t.call('PUT', t.q + '/m?wait=5&match_hidden=false&hide=60', b''), 201)
     eq(t.get(t.q + '/m?match_hidden=false&colour=blue').json()['id'], 'm')

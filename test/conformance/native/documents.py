@@ -89,7 +89,7 @@ def path_in(t, template):
         .replace('{slug}', 'not-found')
 
 
-@check('what the document has is served, what it has not is 405 or not read: methods and parameters')
+@check('what the document has is served, what it has not is 405 or not read: methods and parameters', heavy=True)
 def both_ways(t):
     doc = want(t.get('/openapi.json'), 200).json()
     read = {}

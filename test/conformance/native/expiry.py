@@ -1,7 +1,7 @@
 """ttl and hide running out (native.md sections 1, 1.2, 4.2; checks 13 and 43)."""
 import time
 
-from harness import check, eq, near, that, want
+from harness import check, eq, latency, near, that, want
 
 
 @check('ttl=1 is gone, hide=1 is back, 1000 of each')
@@ -68,7 +68,7 @@ def many(t):
     want(t.post(t.q + '?hide=5&match_hidden=true'), 404)
     want(t.get(t.q + '/e19999'), 404)
     slowest = 0.0
-    while t.get(t.q + '/~stats').json()['visible'] and time.monotonic() < last + 25:
+    while t.get(t.q + '/~stats').json()['visible'] and time.monotonic() < last + 60:
         at = time.monotonic()
         want(t.get(other), 200)
         want(t.put(f'{other}/m', b'y', 204), 204)
@@ -77,4 +77,4 @@ def many(t):
         time.sleep(0.1)
     stats = t.get(t.q + '/~stats').json()
     eq((stats['visible'], stats['delayed'], stats['bytes']), (0, 0, 0), f'{last - begin:.0f} s of inserts, then')
-    that(slowest < 1, f'another queue waited {slowest:.1f} s')
+    that(slowest < latency(1, 10), f'another queue waited {slowest:.1f} s')

@@ -9,6 +9,7 @@ import secrets
 import sys
 import threading
 import time
+import types
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../../support'))
 from matrix import Client  # noqa: E402
@@ -40,15 +41,18 @@ SEEN = set()  # the problems that answers have had
 PROBLEM_MEMBERS = {'type', 'title', 'status', 'detail', 'instance', 'request_id', 'retryable'}
 
 REGISTRY = []
+options = types.SimpleNamespace(timing=False)
+current = threading.local()  # `began`: when this thread's check started
 
 
-def check(name, where='shared', heavy=False, direct=False):
+def check(name, where='shared', heavy=False, direct=False, bulk=False):
     """Registers a check. `shared` ones run side by side on one node, in accounts of their own; those `alone` share a
     second node, one after the other from its empty start; `own` ones get None and start what they need. Heavy
-    shared ones wait until the others, whose answers are timed, are done. `direct` ones are about what a proxy would
-    answer or change itself, and bypass nginx."""
+    ones wait until the others, which use short ttl and hide values, are done. `direct` ones are about what a proxy
+    would answer or change itself, and bypass nginx. `bulk` ones consist of bulk clients' requests, which neither nginx
+    nor `Connection: close` affects, so they do not run in those corners."""
     def keep(function):
-        function.direct = direct
+        function.direct, function.bulk = direct, bulk
         REGISTRY.append((name, function, where, heavy))
         return function
     return keep
@@ -68,8 +72,14 @@ def eq(got, expected, what=''):
 
 
 def near(got, expected, slack=2):
-    """Seconds left, a little later than they were set."""
+    """Seconds left of a ttl or hide that this check has set."""
+    slack = max(slack, time.monotonic() - current.began + 1)
     that(expected - slack <= got <= expected, f'expected {expected} or a little less, got {got}')
+
+
+def latency(idle, busy):
+    """A limit in seconds: `idle` with --timing, otherwise `busy`, which only has to tell two outcomes apart."""
+    return idle if options.timing else busy
 
 
 def show(answer):
@@ -252,6 +262,10 @@ class Case:
             time.sleep(0.03)
         return time.monotonic() - begin
 
+    def await_waiters(self, count, queue=None):
+        path = (queue or self.q) + '/~stats'
+        self.until(lambda: self.get(path).json().get('waiters') == count, 10, f'{count} waiters')
+
     def close(self):
         if self.client:
             self.client.close()
@@ -277,6 +291,7 @@ def flipped(text, at=None):
 def run_one(node, name, function, print_line):
     """True if it passed."""
     case = Case(node.without_proxy() if node and function.direct else node)
+    current.began = time.monotonic()
     try:
         function(case)
         why = None

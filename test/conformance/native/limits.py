@@ -163,7 +163,7 @@ def queues(t):
 
 
 @check('bounds of an account are exact over all of its shards, also when many come at once, and after kill -9',
-       where='own')
+       where='own', heavy=True)
 def bounds(_):
     with Node(arguments=('--limits-queues', '50', '--limits-stored-bytes', '100000')) as node:
         node.start()

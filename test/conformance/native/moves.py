@@ -81,20 +81,19 @@ def killed(_):
         for n, (s, d) in enumerate(zip(sources, targets)):
             rule(t, s, d, claims=1)
             t.fill(EACH, f'{t.a}/{s}', prefix=f'{s}-')
-        for step in range(EACH // 10):  # they fall due a few at a time, so that some are under way whenever it is killed
-            for s in sources:
-                want(t.post(f'{t.a}/{s}?limit=10&hide={1 + step % 5}'), 204)
-            time.sleep(0.03)
-        watch, kills, end = Watch(), 0, time.monotonic() + 40
-        while time.monotonic() < end and sum(stats(t, d)['visible'] for d in targets) < PAIRS * EACH:
-            time.sleep(draw.choice((0, 0.02, 0.1, 0.4)))  # at once: what fell due meanwhile is just leaving
+        watch, rounds = Watch(), 5
+        for _ in range(rounds):
+            began = time.monotonic()
+            for _ in range(EACH // 10 // rounds):  # they fall due a few at a time, so that the kill finds some under way
+                for s in sources:
+                    want(t.post(f'{t.a}/{s}?limit=10&hide=1'), 204)
+                time.sleep(0.03)
+            time.sleep(max(0, began + draw.uniform(1, 1.2) - time.monotonic()))
             reborn(node, t)
-            kills += 1
-            if kills % 3:
-                continue  # without a look in between
+            time.sleep(draw.choice((0, 0.02, 0.1)))  # what fell due during the restart is just leaving
+            reborn(node, t)
             for s, d in zip(sources, targets):
                 watch.look(t, s, d)
-        that(kills >= 4, f'only {kills} kills')
         at_rest(t, PAIRS * EACH, sources, targets)
 
 
@@ -140,12 +139,13 @@ def full_target(_):
             rule(t, s, d, claims=1)
             settings(t, d, max_messages=3, max_bytes=1000, max_ttl=600, paused={'insert': True, 'take': True})
             t.fill(100, f'{t.a}/{s}', prefix=f'{s}-', size=200)
-            want(t.post(f'{t.a}/{s}?hide=2'), 204)
         answer, n = t.call('PUT', f'{t.a}/full/0?ttl=0', b'x' * 65536), 1
         while answer.status == 201:
             answer = t.call('PUT', f'{t.a}/full/{n}?ttl=0', b'x' * 65536)
             n += 1
         want(answer, 429, 'quota-exceeded')
+        for s in sources:
+            want(t.post(f'{t.a}/{s}?hide=2'), 204)
         time.sleep(1)
         for _ in range(2):
             reborn(node, t)

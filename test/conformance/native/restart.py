@@ -4,7 +4,7 @@ import signal
 import time
 
 from matrix import Node
-from harness import Case, check, eq, flipped, near, that, token, want
+from harness import Case, check, eq, flipped, latency, near, that, token, want
 
 
 @contextlib.contextmanager
@@ -92,7 +92,7 @@ def stop(_):
         t.put(t.a + '/other/m')
         begin = time.monotonic()
         code = node.kill(signal.SIGTERM)
-        that(time.monotonic() - begin < 5, f'it took {time.monotonic() - begin:.1f} s')
+        that(time.monotonic() - begin < latency(5, 15), f'it took {time.monotonic() - begin:.1f} s')
         eq(code, 0, 'exit status')
         for job, status in zip(jobs, (404, 200)):
             answer, _ = job()

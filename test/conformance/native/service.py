@@ -50,7 +50,7 @@ def delete(t):
     want(t.get('/v1.0'), 404, 'account-not-found')
 
 
-@check('1000 queues in 1000 accounts are deleted by one request', where='alone')
+@check('1000 queues in 1000 accounts are deleted by one request', where='alone', heavy=True)
 def thousand(t):
     def put(first):
         client = Client(t.node.http, bulk=True)

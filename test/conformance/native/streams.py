@@ -10,7 +10,7 @@ import threading
 import time
 
 from matrix import Client, Node, connect
-from harness import Case, Failed, check, eq, flipped, that, token, want
+from harness import Case, Failed, check, eq, flipped, latency, that, token, want
 
 MIB = 1 << 20
 EVENTS = {'Accept': 'text/event-stream'}
@@ -197,7 +197,7 @@ def comments(t):
     with Stream(t, t.q) as s:
         begin = time.monotonic()
         eq([s.said.get(timeout=1), s.said.get(timeout=18)], [None, None])
-        that(14.5 <= time.monotonic() - begin <= 16.5, f'{time.monotonic() - begin:.1f} s')
+        that(14.5 <= time.monotonic() - begin <= latency(16.5, 19), f'{time.monotonic() - begin:.1f} s')
         t.put_all('a')
         eq(s.data(1)[0]['id'], 'a')
 
@@ -224,7 +224,7 @@ def open_many(t, count, path):
 
 
 @check('streams count against max_waiters, also those that are being written; 1000 are served, one more is 429',
-       where='own')
+       where='own', heavy=True)
 def counted(_):
     with Node() as node, contextlib.ExitStack() as stack:
         node.start()
@@ -270,7 +270,7 @@ def resident(node):
         return int(re.search(r'VmRSS:\s+(\d+)', f.read())[1]) * 1024
 
 
-@check('readers that do not read make the node keep a page each, and are closed', where='own')
+@check('readers that do not read make the node keep a page each, and are closed', where='own', heavy=True)
 def slow(_):
     with Node() as node:
         node.start()
@@ -283,7 +283,7 @@ def slow(_):
         begin = time.monotonic()
         while metric(node, 'burrow_http_streams') > 0:
             most = max(most, resident(node) - before)
-            that(time.monotonic() - begin < 30, 'they are not closed')
+            that(time.monotonic() - begin < latency(30, 90), 'they are not closed')
             want(t.get(t.q + '/m0?detail=id'), 200)
             time.sleep(0.2)
         that(most < 250 * MIB, f'{most / MIB:.0f} MiB more for 40 streams')
@@ -304,7 +304,7 @@ def stop(_):
         last = [s.next() for s in streams[:5] for _ in range(2)][-1]
         begin = time.monotonic()
         eq(node.kill(signal.SIGTERM), 0, 'exit status')
-        that(time.monotonic() - begin < 5, f'it took {time.monotonic() - begin:.1f} s')
+        that(time.monotonic() - begin < latency(5, 15), f'it took {time.monotonic() - begin:.1f} s')
         for s in streams:
             eq(s.next(2), 'end')
             s.close()

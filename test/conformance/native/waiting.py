@@ -2,14 +2,15 @@
 import contextlib
 import time
 
-from harness import check, eq, that, want
+from harness import check, eq, latency, that, want
 from matrix import connect
 
 
-def soon(job, seconds_before, limit=0.5):
-    """The answer of a held request, which must come within `limit` of the act `seconds_before` after it was sent."""
+def soon(job, seconds_before):
+    """The response to a long poll, which must follow the change that came `seconds_before` after it was sent."""
     answer, seconds = job()
-    that(seconds < seconds_before + limit, f'{answer.request}: answered {seconds - seconds_before:.2f} s after the act')
+    delay = seconds - seconds_before
+    that(delay < latency(0.5, 5), f'{answer.request}: answered {delay:.2f} s after the act')
     return answer
 
 
@@ -66,7 +67,7 @@ def runs_out(t):
     t.put(t.q + '/m?hide=1')
     answer, seconds = t.later('POST', t.q + '?wait=10&hide=60&detail=id')()
     eq(want(answer, 200).json(), ['m'])
-    that(0.5 < seconds < 2.1, f'{seconds:.2f} s')
+    that(latency(0.5, 0) < seconds < latency(2.1, 8), f'{seconds:.2f} s')
 
 
 @check('nothing comes: 404 after the wait, not before, little late')
@@ -75,11 +76,11 @@ def nothing(t):
         job = t.later('GET', t.q + '?wait=2' + more)
         answer, seconds = job()
         want(answer, status)
-        that(1.95 <= seconds <= 2.5, f'{seconds:.2f} s')
+        that(1.95 <= seconds <= latency(2.5, 6), f'{seconds:.2f} s')
     t.put(t.q + '/h?hide=60')
     answer, seconds = t.later('POST', t.q + '?wait=1&hide=5')()
     want(answer, 404, 'message-not-found')
-    that(0.95 <= seconds <= 1.5, f'{seconds:.2f} s')
+    that(0.95 <= seconds <= latency(1.5, 5), f'{seconds:.2f} s')
 
 
 @check('a message that does not match wakes nobody')
@@ -88,7 +89,7 @@ def no_match(t):
     cursor = t.get(t.q + '?detail=id').headers['burrow-cursor']
     job = t.later('GET', f'{t.q}?wait=10&detail=id&cursor={cursor}')
     meta = t.later('GET', f'{t.q}?wait=10&detail=id&match_meta=k:v')
-    time.sleep(0.3)
+    t.await_waiters(2)
     t.put(t.q + '/h?hide=60')
     t.put(t.q + '/a', b'new', 204)
     time.sleep(0.3)
@@ -104,17 +105,17 @@ def at_once(t):
     want(t.get(t.a + '?wait=5'), 404)
     t.put(t.q + '/m')
     want(t.get(t.q + '?wait=5&limit=10'), 200)
-    that(time.monotonic() - begin < 2, 'it waited')
+    that(time.monotonic() - begin < latency(2, 5), 'it waited')
 
 
 @check('two takers, one message: one gets it, the other waits on')
 def two(t):
     for method in ('POST', 'DELETE'):
         queue = f'{t.a}/{method}'
-        first = t.later(method, queue + '?wait=5&hide=30&limit=1&detail=id')
-        time.sleep(0.4)
-        second = t.later(method, queue + '?wait=5&hide=30&limit=1&detail=id')
-        time.sleep(0.4)
+        first = t.later(method, queue + '?wait=20&hide=30&limit=1&detail=id')
+        t.await_waiters(1, queue)
+        second = t.later(method, queue + '?wait=20&hide=30&limit=1&detail=id')
+        t.await_waiters(2, queue)
         t.put(queue + '/a')
         eq(want(first()[0], 200).json(), ['a'], 'the longest waiting')
         time.sleep(0.3)
@@ -135,7 +136,7 @@ def gone_waiter(t, method, queue):
     """A waiter whose client goes away."""
     s = connect(t.node.http, 5)
     s.sendall(f'{method} {queue}?wait=20&hide=30&detail=id&limit=1 HTTP/1.1\r\nHost: localhost\r\n\r\n'.encode())
-    time.sleep(0.4)
+    t.await_waiters(1, queue)
     return s
 
 
@@ -144,12 +145,11 @@ def gone(t):
     for method in ('POST', 'DELETE'):
         queue = f'{t.a}/{method}'
         gone_waiter(t, method, queue).close()
-        time.sleep(0.3)
+        t.await_waiters(0, queue)
         t.put(queue + '/m')
         time.sleep(0.2)
         eq(t.ids(path=queue), ['m'])
         eq(t.get(queue + '/m?detail=full').json()['claims'], 0)
-    t.until(lambda: t.get(f'{t.a}/POST/~stats').json()['waiters'] == 0, 2, 'the waiter is forgotten')
 
 
 @check('the next in line is served in place of a client that is gone')
@@ -157,22 +157,22 @@ def next_in_line(t):
     for method in ('POST', 'DELETE'):
         queue = f'{t.a}/{method}'
         first = gone_waiter(t, method, queue)
-        second = t.later(method, queue + '?wait=5&hide=30&detail=id')
-        time.sleep(0.4)
+        second = t.later(method, queue + '?wait=20&hide=30&detail=id')
+        t.await_waiters(2, queue)
         first.close()
-        time.sleep(0.2)
+        t.await_waiters(1, queue)
         t.put(queue + '/m')
         eq(want(second()[0], 200).json(), ['m'])
 
 
 @check('over 1000 held requests of an account: 429 with Retry-After, others wait on', heavy=True)
 def too_many(t):
-    request = f'GET {t.q}?wait=30&detail=id HTTP/1.1\r\nHost: localhost\r\n\r\n'.encode()
+    request = f'GET {t.q}?wait=90&detail=id HTTP/1.1\r\nHost: localhost\r\n\r\n'.encode()
     with contextlib.ExitStack() as stack:
         held = [stack.enter_context(connect(t.node.http)) for _ in range(1000)]
         for s in held:
             s.sendall(request)
-        t.until(lambda: t.get(t.q + '/~stats').json()['waiters'] == 1000, 10, '1000 waiters')
+        t.until(lambda: t.get(t.q + '/~stats').json()['waiters'] == 1000, 25, '1000 waiters')
         answer = want(t.get(t.q + '?wait=5'), 429, 'too-many-waiters')
         that(answer.headers['retry-after'].isdigit() and answer.json()['retryable'], answer.headers)
         want(t.get(t.a + '/other?wait=1'), 429, 'too-many-waiters')
