@@ -48,8 +48,8 @@ run_part() {
   esac
 }
 
-rm -rf "$logs" && mkdir -p "$logs"
-failures=() times=()
+mkdir -p "$logs"
+failures=() times=() reports=()
 if ! deploy/install ${full:+--full} deploy/packages.txt test/packages.txt; then
   failures+=(--failed packages)
   set --
@@ -57,12 +57,13 @@ fi
 for part; do
   echo "== $part"
   begin=$SECONDS
+  rm -f "$logs/$part".{xml,log}
   run_part || failures+=(--failed "$part")
+  [ ! -f "$logs/$part.xml" ] || reports+=("$logs/$part.xml")
   times+=("$(printf '%7d s  %s' $((SECONDS - begin)) "$part")")
   if [ "$part" = build ] && [[ " ${failures[*]} " = *" build "* ]]; then break; fi
 done
 
 printf '\nparts:\n'
 printf '%s\n' "${times[@]}" "$(printf '%7d s  in total' $SECONDS)"
-shopt -s nullglob
-exec python3 test/support/summary.py "${failures[@]}" "$logs"/*.xml
+exec python3 test/support/summary.py "${failures[@]}" "${reports[@]}"

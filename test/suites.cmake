@@ -152,6 +152,8 @@ foreach(suite floods isolation)
   burrow_test(${suite} PART timing COST 150 ALONE ENVIRONMENT ${environment_${suite}}
     COMMAND python3 test/node/${suite}_test.py --timing)
 endforeach()
+burrow_test(conformance PART timing COST 60 ALONE COMMAND test/conformance/native/run --timing
+  --only waiting: --only classic: --only expiry: --only bounds: --only streams: --only restart:)
 burrow_test(dashboard PART timing COST 20 ALONE
   COMMAND test/dashboard/browser_test.py --timing large first_look many_messages)
 

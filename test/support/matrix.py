@@ -7,7 +7,8 @@
   keys   auth = keys
 
 `--matrix plain` is none of them, and the default; `--matrix tls,close,nginx,keys` is the opposite corner. As a program
-this prints all 16 values. A suite takes Node, Cluster, Client and connect() from here, and need not know the corner.
+this prints the eight corners with an even number of axes, in which any three axes occur in every combination. A suite
+takes Node, Cluster, Client and connect() from here, and need not know the corner.
 """
 import argparse
 import atexit
@@ -295,4 +296,5 @@ class Cluster(burrow_cluster.Cluster):
 
 if __name__ == '__main__':
     for values in itertools.product((False, True), repeat=len(AXES)):
-        print(Corner(*values))
+        if sum(values) % 2 == 0:
+            print(Corner(*values))

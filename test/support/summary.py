@@ -12,6 +12,7 @@ import sys
 import xml.etree.ElementTree as ElementTree
 
 TOTALS = re.compile(r'^(?:\[doctest\] test cases:.*?(\d+) passed \|\s*(\d+) failed|(\d+) passed, (\d+) failed)', re.M)
+FAILURE = re.compile(r'^(?:FAIL |MISSED |TEST CASE: |SUMMARY: |\S+: (?:error|ERROR|FATAL ERROR): ).*', re.M)
 
 
 def count(case):
@@ -22,6 +23,11 @@ def count(case):
     if not succeeded or passed == 0:
         failed = max(failed, 1)
     return passed, failed, re.findall(r'^skipped: .*', output, re.M)
+
+
+def failed_cases(case):
+    """The lines that name a suite's first failures. CI keeps the end of the output, but may cut the middle."""
+    return [line[:300] for line in FAILURE.findall(case.findtext('system-out') or '')[:10]]
 
 
 def main():
@@ -42,7 +48,7 @@ def main():
             bad += len(skipped)
         passed, failed = passed + good, failed + bad
         if bad:
-            failures.append(case.get('name'))
+            failures.append('\n  '.join([case.get('name'), *failed_cases(case)]))
     for name in failures:
         print(f'failed: {name}')
     print(f'{passed} passed, {failed} failed')
