@@ -15,7 +15,8 @@ constexpr std::size_t merged_at_least = 4;
 /// A merge is not to be interrupted, and the end of a node waits for it.
 constexpr std::uint64_t merged_bytes_max = std::uint64_t{512} << 20;
 
-/// The number of the table that an error names: "... in /data/rocks/000012.sst offset 5 size 7".
+} // namespace
+
 std::optional<std::uint64_t> table_named_in(const std::string& text) {
   const auto end = text.find(".sst");
   if (end == std::string::npos) return std::nullopt;
@@ -25,8 +26,6 @@ std::optional<std::uint64_t> table_named_in(const std::string& text) {
   if (read.ec != std::errc{} || read.ptr != text.data() + end) return std::nullopt;
   return number;
 }
-
-} // namespace
 
 std::pair<shard_id, shard_id> unreadable_range::shards() const {
   const auto last = before.empty() ? limits::shards_max : std::min(byte_reader(before).u16(), limits::shards_max);
@@ -82,6 +81,16 @@ result<std::vector<damaged_table>> rocks_store::contain_damage() {
   }
   for (const auto where : self.uncompacted) self.merge_young_tables(where);
   return out;
+}
+
+bool rocks_store::implementation::is_superseded(std::uint64_t table, family f, const scan_request& request,
+                                                const rocksdb::ReadOptions& reader) const {
+  const auto is_covered = [&] { return erased_after_table(*db, handle(f), table).cover(request.from, request.to); };
+  // Only tables list their range deletions, and a recent one is still in the memtable.
+  if (!is_covered() && !(db->Flush(rocksdb::FlushOptions(), handle(f)).ok() && is_covered())) return false;
+  // A snapshot that is older than some erasure may be older than the one that was found.
+  return reader.snapshot == nullptr ||
+         reader.snapshot->GetSequenceNumber() >= last_erasure[static_cast<std::size_t>(f)];
 }
 
 // A table is taken along if it is no larger than all younger ones together: so each byte is written a few times only,

@@ -84,6 +84,11 @@ bool key_ranges::touch(std::string_view from, std::string_view to) const {
   return next != ends_.end() && (to.empty() || next->first < to);
 }
 
+bool key_ranges::cover(std::string_view from, std::string_view to) const {
+  const auto next = ends_.upper_bound(from);
+  return !to.empty() && next != ends_.begin() && std::prev(next)->second >= to;
+}
+
 std::string key_ranges::encode() const {
   std::string bytes;
   byte_writer out(bytes);
@@ -138,6 +143,22 @@ key_ranges erased_by_tables(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* of) {
     const auto found = bounds.find(path);
     if (found == bounds.end()) return everything;
     out.add(found->second.first, found->second.second + '\0');
+  }
+  return out;
+}
+
+key_ranges erased_after_table(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* of, std::uint64_t table) {
+  std::vector<rocksdb::LiveFileMetaData> files;
+  db.GetLiveFilesMetaData(&files);
+  const auto old = std::ranges::find(files, table, &rocksdb::LiveFileMetaData::file_number);
+  rocksdb::TablePropertiesCollection tables;
+  key_ranges out;
+  if (old == files.end() || !db.GetPropertiesOfAllTables(of, &tables).ok()) return out;
+  for (const auto& file : files) {
+    const auto newer = tables.find(file.db_path + file.name);
+    if (newer == tables.end() || file.smallest_seqno <= old->largest_seqno) continue;
+    const auto& properties = newer->second->user_collected_properties;
+    if (const auto ranges = properties.find(property); ranges != properties.end()) out.add_encoded(ranges->second);
   }
   return out;
 }

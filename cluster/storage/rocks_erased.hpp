@@ -24,6 +24,8 @@ class key_ranges {
   void add(const key_ranges& others);
   /// An empty `to` is no bound.
   [[nodiscard]] bool touch(std::string_view from, std::string_view to) const;
+  /// Whether all of [from, to) is included. Never true for an empty `to`.
+  [[nodiscard]] bool cover(std::string_view from, std::string_view to) const;
   [[nodiscard]] bool empty() const { return ends_.empty(); }
 
   [[nodiscard]] std::string encode() const;
@@ -53,6 +55,9 @@ class erased_ranges {
 
 /// What the tables of a family erase.
 [[nodiscard]] key_ranges erased_by_tables(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* of);
+
+/// The ranges that tables written entirely after table number `table` erase. That table has no live key in them.
+[[nodiscard]] key_ranges erased_after_table(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* of, std::uint64_t table);
 
 /// Hears what a start replays, and changes nothing.
 class erased_in_wal final : public rocksdb::WalFilter {

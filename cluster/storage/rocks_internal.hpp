@@ -64,6 +64,8 @@ enum class recovery : std::uint8_t { to_a_point, past_gaps };
 [[nodiscard]] error rocks_error(errc code, const char* what, const rocksdb::Status& status);
 /// The disk gave back something else than it was given, or nothing.
 [[nodiscard]] bool rocks_unreadable(const rocksdb::Status& status);
+/// The number of the table that an error names: "... in /data/rocks/000012.sst offset 5 size 7".
+[[nodiscard]] std::optional<std::uint64_t> table_named_in(const std::string& text);
 
 /// How an iterator has to read that must not miss a block which cannot be read. It shows what range deletions erased.
 [[nodiscard]] rocksdb::ReadOptions rocks_whole_read();
@@ -81,6 +83,8 @@ struct rocks_store::implementation {
   rocksdb::ColumnFamilyHandle* unused_family = nullptr;
   std::optional<synced_marker> marker;
   std::array<erased_ranges, family_count> erased; ///< where an iterator may show pairs that are not there any more
+  /// The sequence number at the end of the last batch of this run that erased a range of the family.
+  std::array<std::atomic<std::uint64_t>, family_count> last_erasure{};
   erased_in_wal replayed;
   std::optional<gapless_replay> gapless;
 
@@ -102,6 +106,10 @@ struct rocks_store::implementation {
   /// Whether a pair that an iterator has met is there, or a range deletion erased it. Errors as store::get. `like`
   /// the iterator's options, with its snapshot.
   [[nodiscard]] result<bool> holds(const rocksdb::ReadOptions& like, family f, const rocksdb::Slice& key) const;
+  /// Whether all that `table` holds of the scanned range was erased later, as a reader with these options sees it.
+  /// Blocks while it flushes the family.
+  [[nodiscard]] bool is_superseded(std::uint64_t table, family f, const scan_request& request,
+                                   const rocksdb::ReadOptions& reader) const;
   /// Opens the database alone. Errors: those of open_refusal(); sync_failed.
   [[nodiscard]] result<void> open_database(recovery mode, bool create);
   void close_database();

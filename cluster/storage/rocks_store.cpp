@@ -69,7 +69,11 @@ result<void> rocks_store::write(const write_batch& batch) {
     if (op.what == write_batch::kind::erase_range) erases[static_cast<std::size_t>(op.where)].add(op.key, op.value);
   }
   // Known before a reader can see what they do.
-  for (std::size_t f = 0; f < family_count; ++f) self.erased[f].add(erases[f]);
+  for (std::size_t f = 0; f < family_count; ++f) {
+    if (erases[f].empty()) continue;
+    self.erased[f].add(erases[f]);
+    self.last_erasure[f] = sequence() + self.batch.Count();
+  }
   rocksdb::WriteOptions options;
   options.sync = false;
   const auto status = self.db->Write(options, &self.batch);
@@ -118,7 +122,7 @@ result<store::lookup> get_with(const rocks_store::implementation& self, const ro
 
 // RocksDB's iterators lose an error at the border of two tables when they apply range deletions: what lies behind it
 // would be passed over in silence. So they do not, and a pair in a range that was erased is looked up as well.
-result<scan_page> scan_with(const rocks_store::implementation& self, rocksdb::ReadOptions options, read_tier tier,
+result<scan_page> scan_once(const rocks_store::implementation& self, rocksdb::ReadOptions options, read_tier tier,
                             family f, const scan_request& request) {
   if (!request.to.empty() && request.from >= request.to) return scan_page{{}, true};
   count_nothing();
@@ -157,8 +161,23 @@ result<scan_page> scan_with(const rocks_store::implementation& self, rocksdb::Re
   return page;
 }
 
+// A scan also reads erased pairs, so an unreadable block would damage each replica that replaces the damaged one. It
+// therefore leaves out a table with such a block if the whole scanned range was erased after that table was written.
+result<scan_page> scan_with(const rocks_store::implementation& self, rocksdb::ReadOptions options, read_tier tier,
+                            family f, const scan_request& request) {
+  std::set<std::uint64_t> skipped;
+  for (;;) { // each turn skips one more table
+    auto page = scan_once(self, options, tier, f, request);
+    if (page || page.code() != errc::corrupt || !self.erased_in(f).touch(request.from, request.to)) return page;
+    if (tier == read_tier::memory) return errc::not_here; // is_superseded() blocks
+    const auto table = table_named_in(page.error().context);
+    if (!table || !skipped.insert(*table).second || !self.is_superseded(*table, f, request, options)) return page;
+    options.table_filter = [&](const rocksdb::TableProperties& of) { return !skipped.contains(of.orig_file_number); };
+  }
+}
+
 /// Steps from one key to the next instead of looking up each. Gives up where they are not neighbours, and where a range
-/// was erased (see scan_with).
+/// was erased (see scan_once).
 class neighbours {
  public:
   neighbours(const rocks_store::implementation& self, family f, std::string_view first, std::string_view last)

@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """Members that come back without what they had synced, or without their directory: they begin anew, in their own
 cluster and in no other. A single voter keeps its store, and gets back what its learners have."""
-import contextlib
 import glob
 import http.client
 import os
@@ -200,25 +199,14 @@ def comes_back_by_itself(c, creator, others, cluster, old):
     checks.check('by itself, as another node', entry(others, creator.name) != old)
 
 
-@contextlib.contextmanager
-def three_nodes():
+def damaged():
+    """Both faults on one cluster: the replica that replaced the damaged one must serve the second node's copy."""
     with Cluster(3, ['--store-wal', '8MiB']) as c:
         c.form()
         for m in c.members:
             c.wait(m.ready, 60, f'{m.name} to be ready')
         c.wait(lambda: c.settled(3), 60, 'three voters in every shard')
-        yield c
-
-
-def damaged():
-    with three_nodes() as c:
         heals(c)
-
-
-def lost_writes():
-    """Not on the cluster of damaged(): the unreadable block stays in that store and can damage the new replica too. The
-    loss of a second node then leaves its shard without a majority (deploy/manual/backup.md)."""
-    with three_nodes() as c:
         writers = Writers([c[0].http, c[2].http], account='damage', pause=0.002)
         c.wait(lambda: writers.count() > 500, 20, 'load')
         comes_back(c, writers)
@@ -260,7 +248,7 @@ def single_voter():
         checks.check('the learner lives', learner.alive())
 
 
-for part in (damaged, lost_writes, all_damaged, wiped, single_voter):
+for part in (damaged, all_damaged, wiped, single_voter):
     try:
         part()
     except (RuntimeError, OSError, http.client.HTTPException, KeyError, TypeError, subprocess.TimeoutExpired) as e:
