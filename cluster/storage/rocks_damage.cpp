@@ -87,10 +87,12 @@ bool rocks_store::implementation::is_superseded(std::uint64_t table, family f, c
                                                 const rocksdb::ReadOptions& reader) const {
   const auto is_covered = [&] { return erased_after_table(*db, handle(f), table).cover(request.from, request.to); };
   // Only tables list their range deletions, and a recent one is still in the memtable.
-  if (!is_covered() && !(db->Flush(rocksdb::FlushOptions(), handle(f)).ok() && is_covered())) return false;
+  rocksdb::FlushOptions now;
+  now.allow_write_stall = true; // or the flush would wait for compactions, which the damage has stopped
+  if (!is_covered() && !(db->Flush(now, handle(f)).ok() && is_covered())) return false;
   // A snapshot that is older than some erasure may be older than the one that was found.
-  return reader.snapshot == nullptr ||
-         reader.snapshot->GetSequenceNumber() >= last_erasure[static_cast<std::size_t>(f)];
+  const auto last_erasure = erased_at[static_cast<std::size_t>(f)].in(request.from, request.to);
+  return reader.snapshot == nullptr || reader.snapshot->GetSequenceNumber() >= last_erasure;
 }
 
 // A table is taken along if it is no larger than all younger ones together: so each byte is written a few times only,

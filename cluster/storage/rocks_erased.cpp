@@ -19,6 +19,14 @@ constexpr std::string_view beyond_all{"\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF", 8};
 
 std::string_view bytes_of(const Slice& bytes) { return {bytes.data(), bytes.size()}; }
 
+/// The first and the last shard that can have a key in [from, to). A key starts with its shard's two bytes.
+std::pair<std::size_t, std::size_t> shards_of(std::string_view from, std::string_view to) {
+  const std::size_t highest = limits::shards_max, first = std::min<std::size_t>(byte_reader(from).u16(), highest);
+  if (to.size() < 2) return {first, highest};
+  const std::size_t end = byte_reader(to).u16() + (to.size() > 2 ? 1U : 0U);
+  return {first, std::min(std::max(end, first + 1) - 1, highest)};
+}
+
 class collector final : public rocksdb::TablePropertiesCollector {
  public:
   Status AddUserKey(const Slice& key, const Slice& value, rocksdb::EntryType type, rocksdb::SequenceNumber,
@@ -117,6 +125,18 @@ void erased_ranges::add(const key_ranges& ranges) {
   now_.store(std::move(next));
 }
 
+void last_erasures::note(std::string_view from, std::string_view to, std::uint64_t sequence) {
+  const auto [first, last] = shards_of(from, to);
+  for (auto shard = first; shard <= last; ++shard) by_shard_.at(shard) = sequence;
+}
+
+std::uint64_t last_erasures::in(std::string_view from, std::string_view to) const {
+  const auto [first, last] = shards_of(from, to);
+  std::uint64_t latest = 0;
+  for (auto shard = first; shard <= last; ++shard) latest = std::max(latest, by_shard_.at(shard).load());
+  return latest;
+}
+
 std::shared_ptr<rocksdb::TablePropertiesCollectorFactory> note_erased_ranges() {
   return std::make_shared<collector_factory>();
 }
@@ -158,7 +178,15 @@ key_ranges erased_after_table(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* of, 
     const auto newer = tables.find(file.db_path + file.name);
     if (newer == tables.end() || file.smallest_seqno <= old->largest_seqno) continue;
     const auto& properties = newer->second->user_collected_properties;
-    if (const auto ranges = properties.find(property); ranges != properties.end()) out.add_encoded(ranges->second);
+    const auto listed = properties.find(property);
+    if (listed == properties.end()) continue;
+    // A compaction copies a range deletion into each table that it overlaps, and only the table's bounds limit it.
+    byte_reader in(listed->second);
+    while (in.left() > 0 && in.ok()) {
+      const auto from = in.sized(), to = in.sized();
+      if (in.ok())
+        out.add(std::max<std::string_view>(from, file.smallestkey), std::min<std::string_view>(to, file.largestkey));
+    }
   }
   return out;
 }

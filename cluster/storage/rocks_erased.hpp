@@ -5,6 +5,9 @@
 // Tables of earlier versions do not; they count from end to end.
 #pragma once
 
+#include "cluster/base/limits.hpp"
+
+#include <array>
 #include <atomic>
 #include <map>
 #include <memory>
@@ -45,9 +48,25 @@ class erased_ranges {
     const auto now = now_.load();
     return now && now->touch(from, to);
   }
+  [[nodiscard]] bool cover(std::string_view from, std::string_view to) const {
+    const auto now = now_.load();
+    return now && now->cover(from, to);
+  }
 
  private:
   std::atomic<std::shared_ptr<const key_ranges>> now_; ///< replaced as a whole, which is seldom; none at first
+};
+
+/// For each shard, the sequence number of the last batch since the start that erased a range of its keys.
+class last_erasures {
+ public:
+  /// Only the writer calls this.
+  void note(std::string_view from, std::string_view to, std::uint64_t sequence);
+  /// The highest number among the shards that have keys in [from, to).
+  [[nodiscard]] std::uint64_t in(std::string_view from, std::string_view to) const;
+
+ private:
+  std::array<std::atomic<std::uint64_t>, limits::shards_max + 1> by_shard_{};
 };
 
 /// Has each new table of a family say which ranges it erases.

@@ -83,8 +83,7 @@ struct rocks_store::implementation {
   rocksdb::ColumnFamilyHandle* unused_family = nullptr;
   std::optional<synced_marker> marker;
   std::array<erased_ranges, family_count> erased; ///< where an iterator may show pairs that are not there any more
-  /// The sequence number at the end of the last batch of this run that erased a range of the family.
-  std::array<std::atomic<std::uint64_t>, family_count> last_erasure{};
+  std::array<last_erasures, family_count> erased_at;
   erased_in_wal replayed;
   std::optional<gapless_replay> gapless;
 

@@ -66,14 +66,13 @@ result<void> rocks_store::write(const write_batch& batch) {
   for (const auto& op : batch.operations) {
     const auto added = add(self.batch, self.handle(op.where), op);
     BURROW_ASSERT(added.ok());
-    if (op.what == write_batch::kind::erase_range) erases[static_cast<std::size_t>(op.where)].add(op.key, op.value);
+    if (op.what != write_batch::kind::erase_range) continue;
+    const auto f = static_cast<std::size_t>(op.where);
+    erases[f].add(op.key, op.value);
+    self.erased_at[f].note(op.key, op.value, sequence() + batch.operations.size());
   }
   // Known before a reader can see what they do.
-  for (std::size_t f = 0; f < family_count; ++f) {
-    if (erases[f].empty()) continue;
-    self.erased[f].add(erases[f]);
-    self.last_erasure[f] = sequence() + self.batch.Count();
-  }
+  for (std::size_t f = 0; f < family_count; ++f) self.erased[f].add(erases[f]);
   rocksdb::WriteOptions options;
   options.sync = false;
   const auto status = self.db->Write(options, &self.batch);
@@ -168,7 +167,7 @@ result<scan_page> scan_with(const rocks_store::implementation& self, rocksdb::Re
   std::set<std::uint64_t> skipped;
   for (;;) { // each turn skips one more table
     auto page = scan_once(self, options, tier, f, request);
-    if (page || page.code() != errc::corrupt || !self.erased_in(f).touch(request.from, request.to)) return page;
+    if (page || page.code() != errc::corrupt || !self.erased_in(f).cover(request.from, request.to)) return page;
     if (tier == read_tier::memory) return errc::not_here; // is_superseded() blocks
     const auto table = table_named_in(page.error().context);
     if (!table || !skipped.insert(*table).second || !self.is_superseded(*table, f, request, options)) return page;

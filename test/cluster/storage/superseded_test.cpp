@@ -1,5 +1,6 @@
 // An unreadable block must not affect a shard whose keys were erased and written again afterwards.
 #include "cluster/storage/keys.hpp"
+#include "cluster/storage/rocks_internal.hpp"
 #include "test/support/rocks_directory.hpp"
 
 #include <doctest/doctest.h>
@@ -83,6 +84,41 @@ TEST_CASE("a shard that replaced a damaged one is readable, also after a restart
     CHECK(s.scan(kept_shard).code() == errc::corrupt);
     s.reopen();
   }
+}
+
+TEST_CASE("a snapshot of the new shard is readable after another shard was erased") {
+  const two_damaged_shards s;
+  s.replace_shard();
+  const auto snapshot = s.opened->pin().value();
+  erase_bodies(*s.opened, whole_shard(9).from, whole_shard(9).to);
+  check_is_new_copy(snapshot->scan(family::body, whole_shard(replaced_shard)));
+}
+
+TEST_CASE("a range deletion that was split between tables counts only within their bounds") {
+  const temp_directory directory;
+  auto s = rocks_store::open(small_store(directory.path())).value();
+  auto& db = *s->internals().db;
+  auto* const bodies = s->internals().handle(family::body);
+  const auto compact_flushed_table = [&](int to_level) {
+    rocksdb::ColumnFamilyMetaData found;
+    db.GetColumnFamilyMetaData(bodies, &found);
+    rocksdb::CompactionOptions small_tables;
+    small_tables.compression = rocksdb::kNoCompression;
+    small_tables.output_file_size_limit = 100'000;
+    REQUIRE(db.CompactFiles(small_tables, bodies, {found.levels.front().files.at(0).name}, to_level).ok());
+  };
+  REQUIRE(db.SetOptions(bodies, {{"disable_auto_compactions", "true"}}).ok());
+  write_bodies(*s, replaced_shard, "old");
+  REQUIRE(s->flush_idle().ok());
+  compact_flushed_table(6);
+  erase_bodies(*s, whole_shard(replaced_shard).from, whole_shard(replaced_shard).to);
+  write_bodies(*s, replaced_shard, "new");
+  REQUIRE(s->flush_idle().ok());
+  compact_flushed_table(5);
+  // In the last level, the live keys of the last table lose their sequence numbers.
+  REQUIRE(s->compact(family::body, body_key(replaced_shard, 19), "").ok());
+  REQUIRE(flip_in_any(directory.database(), ".sst", "new 3/19 "));
+  CHECK(s->scan(family::body, whole_shard(replaced_shard), read_tier::disk).code() == errc::corrupt);
 }
 
 TEST_CASE("an unreadable block is an error while a reader may need its keys") {
