@@ -7,6 +7,7 @@
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit
 export BURROW_QUIET=1 BURROW_NEED_TESTS=1
+unset BURROW_BINARY BURROW_SEED BURROW_SEED_PERCENT BURROW_CHAOS_SEED
 quick=(lint build suites node chaos)
 long=(asan fuzz sim mutations timing scenarios crash matrix bench clients package)
 logs=$PWD/build/check

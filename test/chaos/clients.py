@@ -65,7 +65,7 @@ class Numbered(Writers):
         if self.request(name)[0] != 'PUT':
             return
         # Not for long: while it waits the writer writes nothing, and the gap would be ours.
-        node, begin = AnyNode(self.endpoints, random.randrange(len(self.endpoints)), 1), time.monotonic()
+        node, begin = AnyNode(self.endpoints, random.Random(name).randrange(len(self.endpoints)), 1), time.monotonic()
         try:
             status = node.call('GET', f'{self.path}/{self.body(name)}?detail=body').status
         except (OSError, http.client.HTTPException):

@@ -140,7 +140,7 @@ def main():
         for name, spec, possible in chosen(options, not why):
             if possible:
                 rows.append(play(stage, name, spec, options, checks))
-            elif not options.short:  # the short selection has its scenarios for machines without namespaces
+            else:
                 checks.skip(name, f'no network of its own: {why}')
     finally:
         stage.clear()

@@ -221,12 +221,12 @@ def network():
         got = n.arrive('s1', 's2', 400, 1)[0]
         checks.check('network: half is lost', 120 < got < 280, f'{got} of 400')
         n.heal()
-        n.delay('s1', 60)
-        got, took = n.arrive('s1', 's2', 20, 2)
-        checks.check('network: it takes longer', got == 20 and took >= 0.06, f'{got} of 20, {took:.3f} s')
+        n.delay('s1', 600)
+        got, took = n.arrive('s1', 's2', 20, 5)
+        checks.check('network: it takes longer', got == 20 and took >= 0.6, f'{got} of 20, {took:.3f} s')
         n.heal()
         got, took = n.arrive('s1', 's2', 20)
-        checks.check('network: healed', got == 20 and took < 0.06, f'{got} of 20, {took:.3f} s')
+        checks.check('network: healed', got == 20 and took < 0.6, f'{got} of 20, {took:.3f} s')
     finally:
         n.remove()
 

@@ -38,6 +38,8 @@ def first_commit(since):
     if run('git', 'cat-file', '-e', since + '^{commit}').returncode == 0:
         return since
     oldest = run('git', 'rev-list', '--max-parents=0', 'HEAD').stdout.split()[-1]
+    if oldest == run('git', 'rev-parse', 'HEAD').stdout.strip():
+        sys.exit('changed: this clone has only one commit, so new code cannot be found; run git fetch --unshallow')
     print(f'changed: this clone has no {since}; what changed since {oldest[:7]} is looked at')
     return oldest
 
@@ -88,6 +90,14 @@ def reported(output, changed):
                 yield path + line[len(found[1]):]
 
 
+def findings(*command):
+    """The output of a linter that exits with 1 if it finds something."""
+    done = run(*command)
+    if done.returncode != 0 and (done.returncode != 1 or not done.stdout):
+        sys.exit(f'changed: {command[0]} failed: {done.stderr[-1000:]}')
+    return done.stdout
+
+
 def in_parallel(function, items):
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         return list(pool.map(function, items))
@@ -114,13 +124,13 @@ def format_cpp(changed, options):
 
 def shell(changed, _):
     scripts = [path for path in changed if is_shell(path)]
-    yield from reported(run('shellcheck', '-f', 'gcc', *scripts).stdout if scripts else '', changed)
+    yield from reported(findings('shellcheck', '-f', 'gcc', *scripts) if scripts else '', changed)
 
 
 def python(changed, _):
     scripts = [path for path in changed if is_python(path)]
     # Not the length of lines: the tests have long tables of cases.
-    output = run('flake8', '--extend-ignore=E501', *scripts).stdout if scripts else ''
+    output = findings('flake8', '--extend-ignore=E501', *scripts) if scripts else ''
     yield from reported(output, changed)
 
 

@@ -16,7 +16,7 @@ import time
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import BINARY, Checks, Client, Node  # noqa: E402
+from burrow_node import BINARY, TIMING, Checks, Client, Node, latency  # noqa: E402
 
 SMALL = ['--shards', '8']
 
@@ -109,7 +109,8 @@ def under_load(checks, node, directory):
     print(f'     puts: {len(other)} before, median {statistics.median(other) * 1e3:.1f} ms, longest '
           f'{max(other) * 1e3:.0f} ms; {len(during)} during the {ended - began:.1f} s of the backup, median '
           f'{statistics.median(during or [0]) * 1e3:.1f} ms, longest {max(during or [0]) * 1e3:.0f} ms')
-    checks.check('writes go on meanwhile', len(during) > 20 and max(during) < 2, f'{len(during)} {max(during or [9])}')
+    checks.check('writes go on meanwhile', len(during) > (20 if TIMING else 0) and max(during) < latency(2, 10),
+                 f'{len(during)} {max(during or [9])}')
     return [(p, b) for p, b in before], claimed
 
 

@@ -19,7 +19,7 @@ sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, os.path.join(HERE, '../support')]
 import hostile  # noqa: E402
-from burrow_node import Checks, Node  # noqa: E402
+from burrow_node import Checks, Node, latency  # noqa: E402
 from hostile import A, connect, exchange  # noqa: E402
 
 MIB = 1048576
@@ -303,7 +303,8 @@ def idle(t):
             begin = time.monotonic()
             t.ordinary_message()
             times.append(time.monotonic() - begin)
-        t.checks.check(f'{IDLE} idle connections: others are served', sorted(times)[-2] < 0.5, f'{max(times):.2f} s')
+        t.checks.check(f'{IDLE} idle connections: others are served', sorted(times)[-2] < latency(0.5, 5),
+                       f'{max(times):.2f} s')
         sample = draw.sample(sockets, 200)
         for s in sample:
             s.sendall(b'GET / HTTP/1.1\r\nHost: localhost\r\n\r\n')
@@ -317,6 +318,7 @@ GROUPS = (framing, heads, hostile_json, accepted_json, names, cut_off, slow, buf
 
 def main():
     parser = argparse.ArgumentParser()
+    parser.add_argument('--timing', action='store_true', help='also check response times')
     parser.add_argument('--only', action='append', choices=[g.__name__ for g in GROUPS])
     only = parser.parse_args().only
     hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]

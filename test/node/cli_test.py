@@ -15,7 +15,7 @@ import time
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import BINARY, Checks, Client, Node  # noqa: E402
+from burrow_node import BINARY, Checks, Client, Node, latency  # noqa: E402
 from ports import free_ports  # noqa: E402
 
 
@@ -201,7 +201,8 @@ def queues(checks, call):
     want('take from nothing', 3, '', 'queue', 'take', 'demo/none')
     begin = time.monotonic()
     want('take waits', 3, '', 'queue', 'take', 'demo/none', '--wait', '1')
-    checks.check('as long as asked', 0.9 < time.monotonic() - begin < 3, f'{time.monotonic() - begin:.2f} s')
+    checks.check('as long as asked', 0.9 < time.monotonic() - begin < latency(3, 10),
+                 f'{time.monotonic() - begin:.2f} s')
     done = want('purge asks', 5, '', 'queue', 'purge', 'demo/jobs')
     checks.check('and says how many, and --yes', '3 messages' in done.err and '--yes' in done.err, done.err)
     want('purge --yes', 0, '3 removed', 'queue', 'purge', 'demo/jobs', '--yes')
@@ -347,11 +348,12 @@ def stopping(checks):
         node.environment = {'NOTIFY_SOCKET': path}
         seconds = node.start()
         checks.check('the service manager hears READY', notified.recv(100) == b'READY=1')
-        checks.check('ready within 2 s', seconds < 2, f'{seconds:.2f} s')
+        checks.check('ready within 2 s', seconds < latency(2, 20), f'{seconds:.2f} s')
         node.client().call('PUT', '/v1.0/a/q/m', b'x')
         begin = time.monotonic()
         code = node.kill(signal.SIGTERM)
-        checks.check('SIGTERM drains and exits with 0', code == 0 and time.monotonic() - begin < 5, f'exit {code}')
+        checks.check('SIGTERM drains and exits with 0', code == 0 and time.monotonic() - begin < latency(5, 15),
+                     f'exit {code}')
         checks.check('and STOPPING', notified.recv(100) == b'STOPPING=1')
         node.start()
         checks.check('what was put is there', node.client().call('GET', '/v1.0/a/q/m?detail=body').body == b'x')

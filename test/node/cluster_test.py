@@ -5,6 +5,7 @@ import collections
 import http.client
 import json
 import os
+import random
 import shutil
 import signal
 import socket
@@ -15,7 +16,7 @@ import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
 from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import BINARY, Checks, Client  # noqa: E402
+from burrow_node import BINARY, Checks, Client, latency  # noqa: E402
 from cluster_load import Writers, names_stored  # noqa: E402
 
 class Named(Checks):
@@ -76,12 +77,12 @@ def any_node_answers(c):
     waiter = threading.Thread(target=lambda: got.update(
         answer=Client(c[1].http).call('POST', '/v1.0/any/poll?limit=1&hide=60&wait=10&detail=full')))
     waiter.start()
-    time.sleep(0.3)
+    c.wait(lambda: one.call('GET', '/v1.0/any/poll/~stats').json()['waiters'] == 1, 5, 'the long poll')
     begun = time.monotonic()
     one.call('PUT', '/v1.0/any/poll/late', 'now')
     waiter.join(15)
     checks.equal('a long poll at another node is woken', got['answer'].status, 200)
-    checks.check('at once', time.monotonic() - begun < 1.0)
+    checks.check('at once', time.monotonic() - begun < latency(1, 5))
 
 
 def commands(c):
@@ -137,7 +138,7 @@ def leader_dies(c):
     c.wait(lambda: writers.count() > seen + 100, 20, 'writes after the leader died')
     time.sleep(1)
     gap = writers.largest_gap(at - 0.5)
-    checks.check(f'kill -9 of the leader: largest gap {gap:.2f} s', gap < 3)
+    checks.check(f'kill -9 of the leader: largest gap {gap:.2f} s', gap < latency(3, 10))
     leader.start()
     c.wait(leader.ready, 40, 'the killed node to be ready again')
     writers.stop()
@@ -174,7 +175,7 @@ def rolling_restart(c):
     checks.equal('rolling restart: no request failed', writers.failures[:5], [])
     latencies = sorted(writers.latencies)
     p99 = latencies[len(latencies) * 99 // 100]
-    checks.check(f'p99 {p99 * 1000:.0f} ms', p99 <= 0.25)
+    checks.check(f'p99 {p99 * 1000:.0f} ms', p99 <= latency(0.25, 3))
     missing = lost_of(writers, c[0].http, 'roll')
     checks.equal('rolling restart: nothing is lost', missing, [])
     strangers(c)
@@ -195,7 +196,7 @@ def forgets_nothing(c):
 def strangers(c):
     for port in (c[0].cluster, c[0].cluster + 1):
         with socket.create_connection(('127.0.0.1', port), 5) as s:
-            s.sendall(os.urandom(64) * 100)
+            s.sendall(random.Random(1).randbytes(64) * 100)
             s.settimeout(5)
             try:
                 while s.recv(4096):

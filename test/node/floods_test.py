@@ -16,9 +16,8 @@ import time
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import BINARY, Checks, Node, burrow  # noqa: E402
+from burrow_node import BINARY, TIMING, Checks, Node, burrow  # noqa: E402
 
-TIMING = '--timing' in sys.argv
 SECONDS, ROUNDS = (3, 3) if TIMING else (0, 1)
 CONNECTIONS, MIB = 64, 1 << 20
 # ms. Alone a p99 is 4 to 8 ms on a virtual machine of 2 cores, where only the double counts. On one that is quiet
@@ -163,8 +162,7 @@ def beside(node, token, name, begin, least, rate=0):
                  all(refused > (least if TIMING else 0) and taken <= most for refused, taken, most in floods), floods)
     checks.check(f'{name}: memory stays in bounds', resident(node) - before < 100, resident(node))
     if TIMING:
-        # Other work on the machine only adds latency, so the lowest p99 beside the flood is the best estimate.
-        alone, loaded = statistics.median(p[0] for p in p99s), min(p[1] for p in p99s)
+        alone, loaded = statistics.median(p[0] for p in p99s), statistics.median(p[1] for p in p99s)
         checks.check(f'{name}: a quiet tenant\'s p99 does not double', loaded <= max(2 * alone, alone + NOTICED), p99s)
 
 

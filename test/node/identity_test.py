@@ -16,7 +16,7 @@ import time
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
 from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import BINARY, Checks, Client, Node  # noqa: E402
+from burrow_node import BINARY, TIMING, Checks, Client, Node, latency  # noqa: E402
 
 checks = Checks()
 JSON = {'Content-Type': 'application/json'}
@@ -136,7 +136,8 @@ def look_alike(c, keys):
         bodies.add((answer.status, answer.body.replace(name.encode(), b'')))
     here, nowhere = (sorted(t)[len(t) // 2] for t in times.values())
     checks.check('what exists and what does not are refused alike', len(bodies) == 1, repr(bodies)[:300])
-    checks.check('in like time', abs(here - nowhere) < 0.25 * min(here, nowhere), f'{here:.6f} s, {nowhere:.6f} s')
+    if TIMING:
+        checks.check('in like time', abs(here - nowhere) < 0.25 * min(here, nowhere), f'{here:.6f} s, {nowhere:.6f} s')
 
 
 def revoked(c, keys):
@@ -161,13 +162,13 @@ def revoked(c, keys):
     begin = time.monotonic()
     done = burrow(c[0], 'key', 'disable', key['id'])
     took = time.monotonic() - begin
-    checks.check('disable names nobody, and answers within a second', done.returncode == 0 and took < 1.5,
+    checks.check('disable names nobody, and answers within a second', done.returncode == 0 and took < latency(1.5, 8),
                  f'{took:.2f} s {done.stderr}')
     checks.check('the key is refused on every node then', everywhere(c, 'GET', '/v1.0/shop/orders', key) == [401] * 3)
     for t in waiting:
-        t.join(5)
+        t.join(15)
     late = time.monotonic() - begin
-    checks.check('what it held is closed within a second or two', len(ended) == 2 and late < 3, f'{ended} {late:.2f} s')
+    checks.check('what it held is closed within a second or two', len(ended) == 2 and late < latency(3, 15), f'{ended} {late:.2f} s')
     status(c[1], 'PUT', '/v1.0/shop/empty/1', keys['owner'], b'x')
     seen = Client(c[1].http).call('GET', '/v1.0/shop/empty?detail=full', headers=bearer(keys['owner'])).json()
     checks.check('and has claimed nothing', seen[0]['claims'] == 0 and seen[0]['hide'] == 0, repr(seen))

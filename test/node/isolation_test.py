@@ -12,7 +12,7 @@ import time
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import BINARY, Checks, Client, Node  # noqa: E402
+from burrow_node import BINARY, TIMING, Checks, Client, Node  # noqa: E402
 from waiting import wait  # noqa: E402
 
 checks = Checks()
@@ -293,7 +293,7 @@ def main():
         roles(w)
         receipt, cursor = furnish(w)
         others(w)
-        if '--timing' in sys.argv:
+        if TIMING:
             in_like_time(w)
         fields_give_no_right(w)
         bodies_of_refused(w)

@@ -234,9 +234,9 @@ def figures(client, admin):
 def purge(client, admin):
     put(client, 'shop/old', 1200, 'old')
     client.call('PATCH', '/v1.0/shop/old/~settings', json.dumps({'require_receipt': True}), MERGE)
-    time.sleep(1.2)
+    time.sleep(5.2)
     put(client, 'shop/old', 30, 'new')
-    order = {'account': 'shop', 'queue': 'old', 'older_than_s': 1}
+    order = {'account': 'shop', 'queue': 'old', 'older_than_s': 5}
     told = admin.call('POST', '/admin/v1/purge', {**order, 'dry_run': True}).json()
     check('a dry run counts', told['messages'] == 1200 and not told['begun'], repr(told))
     task = admin.call('POST', '/admin/v1/purge', order).json()['task']['task']

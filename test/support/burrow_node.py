@@ -11,6 +11,7 @@ import signal
 import socket
 import struct
 import subprocess
+import sys
 import tempfile
 import time
 
@@ -18,6 +19,7 @@ from ports import free_ports
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BINARY = os.environ.get('BURROW_BINARY', os.path.join(ROOT, 'build/release/burrow'))
+TIMING = '--timing' in sys.argv
 SHIM = os.environ.get('BURROW_SLOW_SYNC', os.path.join(ROOT, 'build/release/test/slow_sync.so'))
 
 
@@ -148,6 +150,12 @@ class Node:
             shutil.rmtree(self.scratch, ignore_errors=True)
         if why:
             raise RuntimeError(why) from error
+
+
+def latency(idle, busy):
+    """A time limit: `idle` with --timing, which needs an idle machine; otherwise `busy`, which only has to tell two
+    outcomes apart."""
+    return idle if TIMING else busy
 
 
 class Checks:

@@ -1,17 +1,18 @@
 """What the conformance checks stand on: the registry of checks, one case's connection, and the rules that hold for
 every answer (native.md sections 2, 5.3 and 15), by which each call of each check is measured.
 """
+import hashlib
 import http.client
+import itertools
 import json
 import os
 import re
-import secrets
 import sys
 import threading
 import time
-import types
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../../support'))
+from burrow_node import latency  # noqa: E402, F401
 from matrix import Client  # noqa: E402
 from document import document_of  # noqa: E402
 
@@ -41,8 +42,7 @@ SEEN = set()  # the problems that answers have had
 PROBLEM_MEMBERS = {'type', 'title', 'status', 'detail', 'instance', 'request_id', 'retryable'}
 
 REGISTRY = []
-options = types.SimpleNamespace(timing=False)
-current = threading.local()  # `began`: when this thread's check started
+current = threading.local()  # of this thread's check: its `name`, when it `began`, and a counter of its `cases`
 
 
 def check(name, where='shared', heavy=False, direct=False, bulk=False):
@@ -75,11 +75,6 @@ def near(got, expected, slack=2):
     """Seconds left of a ttl or hide that this check has set."""
     slack = max(slack, time.monotonic() - current.began + 1)
     that(expected - slack <= got <= expected, f'expected {expected} or a little less, got {got}')
-
-
-def latency(idle, busy):
-    """A limit in seconds: `idle` with --timing, otherwise `busy`, which only has to tell two outcomes apart."""
-    return idle if options.timing else busy
 
 
 def show(answer):
@@ -156,7 +151,7 @@ class Case:
 
     def __init__(self, node):
         self.node, self.client = node, Client(node.http) if node else None
-        self.a = '/v1.0/c' + secrets.token_hex(6)
+        self.a = '/v1.0/c' + hashlib.sha256(f'{current.name} {next(current.cases)}'.encode()).hexdigest()[:12]
         self.q = self.a + '/q'
         if node and node.keys:
             node.keys.token(self.a)  # now, and not within a request that is timed
@@ -290,8 +285,8 @@ def flipped(text, at=None):
 
 def run_one(node, name, function, print_line):
     """True if it passed."""
+    current.name, current.cases, current.began = name, itertools.count(), time.monotonic()
     case = Case(node.without_proxy() if node and function.direct else node)
-    current.began = time.monotonic()
     try:
         function(case)
         why = None

@@ -97,11 +97,13 @@ def fifo_holds_back_only_what_follows(sqs):
     for n in range(3):
         send(sqs, str(n))
     for held, again in ((2, ['0', '1']), (1, ['0']), (0, [])):
-        got, handles = get(sqs, VisibilityTimeout=1)
+        got, handles = get(sqs, VisibilityTimeout=60)
         eq(got, ['0', '1', '2'])
-        sqs.json('ChangeMessageVisibility', QueueUrl=sqs.url, ReceiptHandle=handles[held], VisibilityTimeout=4)
+        for handle in handles[:held] + handles[held + 1:]:
+            sqs.json('ChangeMessageVisibility', QueueUrl=sqs.url, ReceiptHandle=handle, VisibilityTimeout=1)
         time.sleep(1.2)
         eq(get(sqs, VisibilityTimeout=1)[0], again, f'{held} is held')
+        sqs.json('ChangeMessageVisibility', QueueUrl=sqs.url, ReceiptHandle=handles[held], VisibilityTimeout=1)
         sqs.until(lambda: sqs.counts() == (3, 0, 0), 8, 'all are visible again')
 
 

@@ -111,14 +111,14 @@ def attributes_of_messages(sqs):
 
 @check
 def delays(sqs):
-    sqs.json('SetQueueAttributes', QueueUrl=sqs.queue, Attributes={'DelaySeconds': '1'})
+    sqs.json('SetQueueAttributes', QueueUrl=sqs.queue, Attributes={'DelaySeconds': '4'})
     sqs.send('late')
     sqs.send('now', DelaySeconds=0)
     eq(sqs.counts(), (1, 0, 1))
     eq([m['Body'] for m in sqs.receive(MaxNumberOfMessages=10)], ['now'])
     begin = time.monotonic()
-    eq([m['Body'] for m in sqs.receive(WaitTimeSeconds=5)], ['late'])
-    that(time.monotonic() - begin < 2.5, 'the long poll ends with the delay')
+    eq([m['Body'] for m in sqs.receive(WaitTimeSeconds=20)], ['late'])
+    that(time.monotonic() - begin < 10, 'the long poll ends with the delay')
 
 
 @check
@@ -163,7 +163,7 @@ def visibility(sqs):
     sqs.json('DeleteMessage', QueueUrl=sqs.queue, ReceiptHandle=first['ReceiptHandle'])
     eq(sqs.counts(), (0, 1, 0), 'a stale handle deletes nothing')
     sqs.json('ChangeMessageVisibility', QueueUrl=sqs.queue, ReceiptHandle=again['ReceiptHandle'], VisibilityTimeout=0)
-    that(sqs.until(lambda: sqs.counts() == (1, 0, 0), 2, 'visible') < 1, 'at once')
+    eq(sqs.counts(), (1, 0, 0), 'visible at once')
     sqs.json('DeleteMessage', QueueUrl=sqs.queue, ReceiptHandle=again['ReceiptHandle'])
     eq(sqs.counts(), (0, 0, 0), 'a handle deletes as long as nobody else received the message')
     sqs.refused('ChangeMessageVisibility', 400, 'InvalidParameterValue', ReceiptHandle=again['ReceiptHandle'], **change)

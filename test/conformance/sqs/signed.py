@@ -162,12 +162,13 @@ def roles(checks, w):
 
 
 def presigned_urls(checks, w):
-    url = w.presigned(w.keys['owner'], 2, Action='GetQueueUrl', QueueName='orders')
+    url = w.presigned(w.keys['owner'], 60, Action='GetQueueUrl', QueueName='orders')
     got = w.send({}, None, 'GET', url)
     checks.check('a presigned URL', got[0] == 200 and w.url in got[1].decode(), got)
     other = w.send({}, None, 'GET', url.replace('orders', 'bills'))
     checks.check('with another parameter', other == (403, 'SignatureDoesNotMatch'), other)
-    time.sleep(3.1)
+    url = w.presigned(w.keys['owner'], 1, Action='GetQueueUrl', QueueName='orders')
+    time.sleep(2.1)
     late = w.send({}, None, 'GET', url)
     checks.check('after its time', late == (403, 'RequestExpired'), late)
 
