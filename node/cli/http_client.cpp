@@ -1,315 +1,323 @@
 #include "node/cli/http_client.hpp"
 
 #include "node/base/text.hpp"
+#include "node/cli/http_credentials.hpp"
 
 #include <fmt/format.h>
 
-#include <openssl/err.h>
-#include <openssl/x509v3.h>
-
-#include <arpa/inet.h>
-#include <netdb.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
-#include <sys/socket.h>
-#include <unistd.h>
+#include <curl/curl.h>
+#include <openssl/ssl.h>
 
 #include <algorithm>
-#include <cerrno>
+#include <array>
+#include <chrono>
 #include <cstring>
-#include <memory>
+#include <optional>
 
 namespace burrow {
 namespace {
 
-void set_timeout(int socket, double seconds) {
-  timeval t{};
-  t.tv_sec = static_cast<time_t>(seconds);
-  t.tv_usec = static_cast<suseconds_t>((seconds - static_cast<double>(t.tv_sec)) * 1e6);
-  ::setsockopt(socket, SOL_SOCKET, SO_RCVTIMEO, &t, sizeof t);
-  ::setsockopt(socket, SOL_SOCKET, SO_SNDTIMEO, &t, sizeof t);
-}
-
-/// Takes one line off `in`; false if there is none yet.
-bool take_line(std::string& in, std::string& line) {
-  const auto end = in.find("\r\n");
-  if (end == std::string::npos) return false;
-  line = in.substr(0, end);
-  in.erase(0, end + 2);
-  return true;
-}
-
-/// For connections whose other side has to show a certificate.
-result<std::shared_ptr<SSL_CTX>> trusting(const std::string& ca) {
-  std::shared_ptr<SSL_CTX> out{SSL_CTX_new(TLS_client_method()), ::SSL_CTX_free};
-  if (!out) return error{errc::config_invalid, "no TLS here"};
-  SSL_CTX_set_min_proto_version(out.get(), TLS1_2_VERSION);
-  SSL_CTX_set_verify(out.get(), SSL_VERIFY_PEER, nullptr);
-  X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(out.get()), X509_V_FLAG_PARTIAL_CHAIN); // `ca` may be an intermediate
-  const bool known = ca.empty() ? SSL_CTX_set_default_verify_paths(out.get()) == 1
-                                : SSL_CTX_load_verify_locations(out.get(), ca.c_str(), nullptr) == 1;
-  ERR_clear_error();
-  if (!known)
-    return error{errc::config_invalid, fmt::format("{}: holds no certificate in PEM form", one_line(ca, 200))};
-  return out;
-}
-
 constexpr std::size_t reply_bytes_max = std::size_t{64} << 20;
+
+using curl_header_list = std::unique_ptr<curl_slist, decltype(&::curl_slist_free_all)>;
+
+/// The state of one request, which libcurl's callbacks fill in.
+struct http_transfer {
+  http_reply reply;
+  bool started = false; ///< a connection was ready, so the server may have received the request
+  bool headers_complete = false;
+  std::string alert; ///< the fatal TLS alert that the server sent
+  std::array<char, CURL_ERROR_SIZE> detail{};
+};
+
+/// If a reused connection closes before the first byte of the response, libcurl sends the request again on a new one,
+/// whatever its method (Curl_retry_request), and no option disables that. The server may already have applied the
+/// request, so this callback, which runs before each attempt, aborts the second one. libcurl replaces a connection
+/// that it finds closed before the first attempt.
+int allow_one_attempt(void* data, char* /*remote_ip*/, char* /*local_ip*/, int /*remote_port*/, int /*local_port*/) {
+  return std::exchange(static_cast<http_transfer*>(data)->started, true) ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
+}
+
+std::size_t store_reply_header(char* bytes, std::size_t /*one*/, std::size_t size, void* data) {
+  auto& transfer = *static_cast<http_transfer*>(data);
+  if (transfer.headers_complete) return size; // a trailer
+  std::string_view line(bytes, size);
+  line = line.substr(0, line.find_last_not_of(" \t\r\n") + 1);
+  if (line.empty()) {
+    transfer.headers_complete = transfer.reply.status >= 200;
+  } else if (line.starts_with("HTTP/")) {
+    transfer.reply = {}; // drops an interim response
+    transfer.reply.status = static_cast<int>(parse_number(line.substr(line.find(' ') + 1, 3)).value_or(0));
+  } else if (const auto colon = line.find(':'); colon != std::string_view::npos) {
+    const auto value = std::min(line.find_first_not_of(" \t", colon + 1), line.size());
+    transfer.reply.fields.emplace_back(lower_case(line.substr(0, colon)), line.substr(value));
+  }
+  return size;
+}
+
+std::size_t store_reply_body(char* bytes, std::size_t /*one*/, std::size_t size, void* data) {
+  auto& body = static_cast<http_transfer*>(data)->reply.body;
+  if (body.size() + size > reply_bytes_max) return 0; // fails with CURLE_WRITE_ERROR
+  body.append(bytes, size);
+  return size;
+}
+
+/// libcurl has no error code for an alert, and reports some as a fault of the server's certificate.
+void store_tls_alert(const SSL* connection, int event, int alert) {
+  if (event != SSL_CB_READ_ALERT || alert >> 8 != SSL3_AL_FATAL) return;
+  auto* const transfer = static_cast<http_transfer*>(SSL_CTX_get_app_data(SSL_get_SSL_CTX(connection)));
+  transfer->alert = SSL_alert_desc_string_long(alert);
+  // OpenSSL 3.0 has no text for this alert.
+  if ((alert & 0xff) == SSL_AD_CERTIFICATE_REQUIRED) transfer->alert = "certificate required";
+}
+
+/// Returns null if memory is exhausted.
+curl_header_list request_header_list(const http_client::fields& headers, const std::string& token) {
+  // "Name:" suppresses a header that libcurl would add, and "Name;" sends an empty value.
+  std::vector<std::string> lines{"Accept:", "Content-Type:", "Expect:"};
+  if (!token.empty()) lines.push_back("Authorization: Bearer " + token);
+  for (const auto& [name, value] : headers)
+    lines.push_back(value.empty() ? name + ';' : fmt::format("{}: {}", name, value));
+  curl_header_list list{nullptr, ::curl_slist_free_all};
+  for (const auto& line : lines) {
+    auto* const first = curl_slist_append(list.get(), line.c_str());
+    if (first == nullptr) return {nullptr, ::curl_slist_free_all};
+    if (!list) list.reset(first);
+  }
+  return list;
+}
 
 } // namespace
 
+class http_client::session {
+ public:
+  session(std::string host, std::string port, std::optional<http_credentials> tls)
+      : credentials(std::move(tls))
+      , host_(std::move(host))
+      , port_(std::move(port)) {}
+
+  /// Returns the result of the transfer. After a failure the next request opens a new connection.
+  CURLcode send(std::string_view method, std::string_view target, std::string_view body, curl_slist* headers,
+                std::chrono::milliseconds timeout) {
+    transfer_ = {};
+    system_error_ = 0;
+    if (headers == nullptr) return CURLE_OUT_OF_MEMORY;
+    // libcurl would read these as the end of a user name or the start of a query, and connect to another host.
+    if (host_.find_first_of("@?#") != std::string::npos) return CURLE_URL_MALFORMAT;
+    if (!connections_) connections_.reset(curl_multi_init());
+    request_.reset(curl_easy_init());
+    if (!connections_ || !request_) return CURLE_FAILED_INIT;
+    setup_ = CURLE_OK;
+    set_connection_options(timeout);
+    if (credentials) set_tls_options();
+    set_request_options(method, target, body, headers);
+    auto code = setup_ == CURLE_OK ? run(timeout) : setup_;
+    // libcurl reports success if the connection closes in the middle of the headers.
+    if (code == CURLE_OK && !transfer_.headers_complete) code = CURLE_PARTIAL_FILE;
+    curl_easy_getinfo(request_.get(), CURLINFO_OS_ERRNO, &system_error_);
+    request_.reset();
+    if (code != CURLE_OK) connections_.reset();
+    return code;
+  }
+
+  http_reply take_reply() { return std::move(transfer_.reply); }
+
+  [[nodiscard]] error describe(CURLcode code, const std::string& url) const {
+    const auto detail = one_line(transfer_.detail[0] != 0 ? transfer_.detail.data() : curl_easy_strerror(code), 200);
+    return transfer_.started ? transfer_error(code, url) : connect_error(code, url, detail);
+  }
+
+  std::optional<http_credentials> credentials; ///< empty for http://
+
+ private:
+  template <class Value>
+  void set(CURLoption option, Value value) {
+    if (setup_ == CURLE_OK) setup_ = curl_easy_setopt(request_.get(), option, value);
+  }
+
+  void set_connection_options(std::chrono::milliseconds timeout) {
+    const auto host = host_.find(':') == std::string::npos ? host_ : '[' + host_ + ']';
+    set(CURLOPT_ERRORBUFFER, transfer_.detail.data());
+    set(CURLOPT_URL, fmt::format("{}://{}:{}/", credentials ? "https" : "http", host, port_).c_str());
+    set(CURLOPT_PROTOCOLS_STR, "http,https");
+    set(CURLOPT_PROXY, ""); // overrides the proxy variables
+    set(CURLOPT_FOLLOWLOCATION, 0L);
+    set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
+    set(CURLOPT_NOSIGNAL, 1L);
+    set(CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(timeout.count()));
+    set(CURLOPT_PREREQFUNCTION, allow_one_attempt);
+    set(CURLOPT_PREREQDATA, &transfer_);
+  }
+
+  void set_tls_options() {
+    set(CURLOPT_SSLVERSION, long{CURL_SSLVERSION_TLSv1_2}); // the minimum
+    set(CURLOPT_SSL_SESSIONID_CACHE, 0L);                   // every connection checks both certificates
+    // The CAs come from `credentials`. libcurl would fail if its own bundle is missing, as in the container image.
+    set(CURLOPT_CAINFO, static_cast<const char*>(nullptr));
+    set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
+    set(CURLOPT_SSL_CTX_FUNCTION, prepare_tls);
+    set(CURLOPT_SSL_CTX_DATA, this);
+  }
+
+  static CURLcode prepare_tls(CURL* /*request*/, void* ssl_context, void* data) {
+    auto& self = *static_cast<session*>(data);
+    auto* const context = static_cast<SSL_CTX*>(ssl_context);
+    SSL_CTX_set_app_data(context, &self.transfer_);
+    SSL_CTX_set_info_callback(context, store_tls_alert);
+    return self.credentials && self.credentials->apply(context, self.host_) ? CURLE_OK : CURLE_SSL_CERTPROBLEM;
+  }
+
+  void set_request_options(std::string_view method, std::string_view target, std::string_view body,
+                           curl_slist* headers) {
+    set(CURLOPT_CUSTOMREQUEST, std::string(method).c_str());
+    // Unlike the path of a URL, the target is sent as it is: "." and ".." are not removed.
+    set(CURLOPT_REQUEST_TARGET, std::string(target).c_str());
+    set(CURLOPT_HTTPHEADER, headers);
+    if (method == "HEAD") set(CURLOPT_NOBODY, 1L);
+    if (!body.empty() || method == "PUT" || method == "POST") {
+      set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(body.size()));
+      set(CURLOPT_POSTFIELDS, body.empty() ? "" : body.data()); // with null, libcurl would read stdin
+    }
+    set(CURLOPT_MAXFILESIZE_LARGE, static_cast<curl_off_t>(reply_bytes_max));
+    set(CURLOPT_HEADERFUNCTION, store_reply_header);
+    set(CURLOPT_HEADERDATA, &transfer_);
+    set(CURLOPT_WRITEFUNCTION, store_reply_body);
+    set(CURLOPT_WRITEDATA, &transfer_);
+  }
+
+  /// Runs the transfer until it ends or is idle for `timeout`. curl_easy_perform() has no such limit: CURLOPT_TIMEOUT
+  /// would also end a slow transfer that makes progress, and CURLOPT_LOW_SPEED_TIME averages over several seconds.
+  CURLcode run(std::chrono::milliseconds timeout) {
+    using std::chrono::steady_clock;
+    auto* const multi = connections_.get();
+    if (curl_multi_add_handle(multi, request_.get()) != CURLM_OK) return CURLE_FAILED_INIT;
+    auto code = CURLE_FAILED_INIT;
+    auto deadline = steady_clock::now() + timeout;
+    for (int count = 0; curl_multi_perform(multi, &count) == CURLM_OK;) {
+      if (const auto* const finished = curl_multi_info_read(multi, &count)) {
+        code = finished->data.result;
+        break;
+      }
+      const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - steady_clock::now()).count();
+      int ready = 0;
+      if (curl_multi_poll(multi, nullptr, 0, static_cast<int>(std::clamp<long>(left, 0, 60'000)), &ready) != CURLM_OK)
+        break;
+      if (ready > 0) {
+        deadline = steady_clock::now() + timeout;
+      } else if (left <= 0) {
+        code = CURLE_OPERATION_TIMEDOUT;
+        break;
+      }
+    }
+    curl_multi_remove_handle(multi, request_.get());
+    return code;
+  }
+
+  /// The request was not sent. cli_client adds a hint to messages that start with "cannot reach".
+  [[nodiscard]] error connect_error(CURLcode code, const std::string& url, const std::string& detail) const {
+    if (!transfer_.alert.empty())
+      return {errc::unavailable, fmt::format("{} rejected the TLS handshake: {}", url, transfer_.alert)};
+    switch (code) {
+    case CURLE_URL_MALFORMAT:
+    case CURLE_COULDNT_RESOLVE_HOST:
+      return {errc::unavailable, fmt::format("cannot resolve the host name {}", one_line(host_, 200))};
+    case CURLE_PEER_FAILED_VERIFICATION:
+      return {errc::config_invalid, fmt::format("the certificate of {} is not trusted ({}). To trust a private CA, "
+                                                "pass --tls-ca FILE or set BURROW_TLS_CA",
+                                                url, detail)};
+    case CURLE_SSL_CONNECT_ERROR:
+      return {errc::unavailable,
+              fmt::format("the TLS handshake with {} failed ({}). If the port serves plain HTTP, use http://", url,
+                          detail)};
+    case CURLE_OPERATION_TIMEDOUT:
+      return {errc::unavailable, fmt::format("cannot reach {}: Connection timed out", url)};
+    default:
+      return {errc::unavailable,
+              fmt::format("cannot reach {}: {}", url,
+                          system_error_ != 0 ? std::strerror(static_cast<int>(system_error_)) : detail.c_str())};
+    }
+  }
+
+  /// The server may have received the request.
+  [[nodiscard]] error transfer_error(CURLcode code, const std::string& url) const {
+    // In TLS 1.3 the server checks the client's certificate after the client has finished its handshake.
+    if (!transfer_.alert.empty())
+      return {errc::config_invalid, fmt::format("{} rejected the client certificate: {}", url, transfer_.alert)};
+    switch (code) {
+    case CURLE_OPERATION_TIMEDOUT:
+      return {errc::timed_out, fmt::format("timed out waiting for a response from {}", url)};
+    case CURLE_FILESIZE_EXCEEDED:
+    case CURLE_WRITE_ERROR:
+      return {errc::too_large, fmt::format("the response from {} exceeds {} MiB", url, reply_bytes_max >> 20)};
+    case CURLE_UNSUPPORTED_PROTOCOL:
+    case CURLE_WEIRD_SERVER_REPLY: return {errc::malformed, fmt::format("the response from {} is not valid HTTP", url)};
+    default:
+      return {errc::unavailable, fmt::format("the connection to {} was lost before the response was complete", url)};
+    }
+  }
+
+  std::string host_, port_;
+  http_transfer transfer_;    ///< declared before the handles, whose callbacks use it until they are destroyed
+  CURLcode setup_ = CURLE_OK; ///< the first failure of set()
+  long system_error_ = 0;
+  /// Keeps the connection open between requests.
+  std::unique_ptr<CURLM, decltype(&::curl_multi_cleanup)> connections_{nullptr, ::curl_multi_cleanup};
+  std::unique_ptr<CURL, decltype(&::curl_easy_cleanup)> request_{nullptr, ::curl_easy_cleanup};
+};
+
 std::string_view http_reply::field(std::string_view name) const {
-  for (const auto& [key, value] : fields) if (key == name) return value;
+  for (const auto& [key, value] : fields)
+    if (key == name) return value;
   return {};
 }
+
+http_client::http_client() = default;
+http_client::http_client(http_client&& other) noexcept = default;
+http_client::~http_client() = default;
 
 result<http_client> http_client::make(const std::string& url, double timeout_s, const std::string& ca) {
   std::string_view rest = url;
-  http_client made;
-  const bool safe = rest.starts_with("https://");
-  if (safe) {
-    auto context = trusting(ca);
-    if (!context) return context.error();
-    made.tls_ = std::move(*context);
+  const bool https = rest.starts_with("https://");
+  std::optional<http_credentials> credentials;
+  if (https) {
+    auto loaded = http_credentials::load(ca);
+    if (!loaded) return loaded.error();
+    credentials = std::move(*loaded);
   }
-  if (safe || rest.starts_with("http://")) rest.remove_prefix(safe ? 8 : 7);
+  if (https || rest.starts_with("http://")) rest.remove_prefix(https ? 8 : 7);
   while (rest.ends_with('/')) rest.remove_suffix(1);
   const auto colon = rest.rfind(':');
   const bool with_port = colon != std::string_view::npos && rest.find(']', colon) == std::string_view::npos;
-  made.host_ = rest.substr(0, with_port ? colon : rest.size());
-  made.port_ = with_port ? rest.substr(colon + 1) : "8081";
-  if (made.host_.size() > 2 && made.host_.front() == '[') made.host_ = made.host_.substr(1, made.host_.size() - 2);
-  const auto port = parse_number(made.port_);
-  if (made.host_.empty() || made.host_.find('/') != std::string::npos || !port || *port == 0 || *port > 65'535)
+  auto host = rest.substr(0, with_port ? colon : rest.size());
+  if (host.size() > 2 && host.front() == '[') host = host.substr(1, host.size() - 2);
+  const auto port = parse_number(with_port ? rest.substr(colon + 1) : "8081");
+  if (host.empty() || host.find('/') != std::string_view::npos || !port || *port == 0 || *port > 65'535)
     return error{errc::config_invalid,
-                 fmt::format("an endpoint is http://HOST:PORT or https://HOST:PORT, not \"{}\"", one_line(url, 80))};
-  made.url_ = fmt::format("{}://{}", safe ? "https" : "http", rest);
-  made.timeout_s_ = timeout_s;
-  return made;
-}
-
-http_client::http_client(http_client&& other) noexcept
-    : url_(std::move(other.url_))
-    , host_(std::move(other.host_))
-    , port_(std::move(other.port_))
-    , in_(std::move(other.in_))
-    , token_(std::move(other.token_))
-    , alert_(std::move(other.alert_))
-    , tls_(std::move(other.tls_))
-    , session_(std::move(other.session_))
-    , timeout_s_(other.timeout_s_)
-    , socket_(std::exchange(other.socket_, -1)) {}
-
-http_client::~http_client() { close(); }
-
-void http_client::close() {
-  session_.reset();
-  if (socket_ >= 0) ::close(socket_);
-  socket_ = -1;
-  in_.clear();
-}
-
-result<void> http_client::connect(double timeout_s) {
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  if (const int code = ::getaddrinfo(host_.c_str(), port_.c_str(), &hints, &found); code != 0)
-    return error{errc::unavailable, fmt::format("cannot find {}: {}", host_, ::gai_strerror(code))};
-  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> list(found, ::freeaddrinfo);
-  int why = ECONNREFUSED;
-  for (const addrinfo* a = found; a; a = a->ai_next) {
-    socket_ = ::socket(a->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (socket_ < 0) continue;
-    set_timeout(socket_, timeout_s);
-    if (::connect(socket_, a->ai_addr, a->ai_addrlen) == 0) {
-      const int on = 1;
-      ::setsockopt(socket_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-      return tls_ ? begin_tls() : result<void>{};
-    }
-    why = errno;
-    close();
-  }
-  return error{errc::unavailable, fmt::format("cannot reach {}: {}", url_, std::strerror(why))};
-}
-
-/// What is wrong with a certificate is said in the words of OpenSSL, and what to do about it in ours.
-result<void> http_client::begin_tls() {
-  session_.reset(SSL_new(tls_.get()));
-  auto* const s = session_.get();
-  in_addr v4{};
-  in6_addr v6{};
-  const bool address = ::inet_pton(AF_INET, host_.c_str(), &v4) == 1 || ::inet_pton(AF_INET6, host_.c_str(), &v6) == 1;
-  if (address)
-    X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(s), host_.c_str());
-  else
-    SSL_set1_host(s, host_.c_str());
-  if (!address) SSL_set_tlsext_host_name(s, host_.c_str());
-  SSL_set_fd(s, socket_);
-  ERR_clear_error();
-  if (SSL_connect(s) == 1) return {};
-  const auto verified = SSL_get_verify_result(s);
-  ERR_clear_error();
-  close();
-  if (verified != X509_V_OK)
-    return error{
-        errc::config_invalid,
-        fmt::format("the certificate of {} is not trusted: {}. A private CA is named by --tls-ca FILE or BURROW_TLS_CA",
-                    url_, X509_verify_cert_error_string(verified))};
-  return error{errc::unavailable, fmt::format("no TLS with {}; is it an http:// address?", url_)};
-}
-
-ssize_t http_client::get(char* into, std::size_t size) {
-  if (!session_) return ::recv(socket_, into, size, 0);
-  errno = 0;
-  const int got = SSL_read(session_.get(), into, static_cast<int>(size));
-  const int why = got > 0 ? SSL_ERROR_NONE : SSL_get_error(session_.get(), got);
-  const char* const reason = why == SSL_ERROR_SSL ? ERR_reason_error_string(ERR_peek_error()) : nullptr;
-  if (reason != nullptr && std::strstr(reason, "alert") != nullptr) alert_ = reason, errno = EPROTO;
-  ERR_clear_error();
-  if (why == SSL_ERROR_WANT_READ) errno = EAGAIN; // the time limit of the socket
-  return got > 0 ? got : why == SSL_ERROR_ZERO_RETURN || errno == 0 ? 0 : -1;
-}
-
-ssize_t http_client::put(std::string_view bytes) {
-  if (!session_) return ::send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
-  const int sent =
-      SSL_write(session_.get(), bytes.data(), static_cast<int>(std::min(bytes.size(), std::size_t{1} << 20)));
-  ERR_clear_error();
-  return sent;
-}
-
-error http_client::broken() const {
-  if (alert_.empty()) return {errc::unavailable, fmt::format("the connection to {} broke", url_)};
-  return {errc::config_invalid, fmt::format("{} refuses the client certificate: {}", url_, alert_)};
+                 fmt::format("invalid endpoint \"{}\"; use http://HOST:PORT or https://HOST:PORT", one_line(url, 80))};
+  static const CURLcode initialized = curl_global_init(CURL_GLOBAL_DEFAULT);
+  if (initialized != CURLE_OK)
+    return error{errc::config_invalid, fmt::format("cannot initialize libcurl: {}", curl_easy_strerror(initialized))};
+  http_client client;
+  client.url_ = fmt::format("{}://{}", https ? "https" : "http", rest);
+  client.timeout_s_ = timeout_s;
+  client.session_ = std::make_unique<session>(std::string(host), std::to_string(*port), std::move(credentials));
+  return client;
 }
 
 result<void> http_client::show_certificate(const std::string& file) {
-  if (!tls_) return error{errc::config_invalid, "only an https:// endpoint is shown a certificate"};
-  auto* const c = tls_.get();
-  const bool known = SSL_CTX_use_certificate_chain_file(c, file.c_str()) == 1;
-  const auto beside = file.substr(0, file.ends_with(".pem") ? file.size() - 4 : file.size()) + ".key";
-  // OpenSSL accepts a key of another type than the certificate's, and then presents no certificate.
-  const auto use_key = [&](const std::string& path) {
-    return SSL_CTX_use_PrivateKey_file(c, path.c_str(), SSL_FILETYPE_PEM) == 1 && SSL_CTX_check_private_key(c) == 1;
-  };
-  const bool good = known && (use_key(file) || use_key(beside));
-  ERR_clear_error();
-  if (good) return {};
-  return error{errc::config_invalid, known ? fmt::format("its key is neither in {} nor in {}", file, beside)
-                                           : fmt::format("{} holds no certificate in PEM form", one_line(file, 200))};
-}
-
-result<void> http_client::send_all(std::string_view bytes) {
-  while (!bytes.empty()) {
-    const auto sent = put(bytes);
-    if (sent < 0 && errno == EINTR) continue;
-    if (sent <= 0) return broken();
-    bytes.remove_prefix(static_cast<std::size_t>(sent));
-  }
-  return {};
-}
-
-result<bool> http_client::receive() {
-  char buffer[65'536];
-  while (true) {
-    const auto got = get(buffer, sizeof buffer);
-    if (got < 0 && errno == EINTR) continue;
-    if (got < 0 && errno == EAGAIN)
-      return error{errc::timed_out, fmt::format("no answer from {} in time", url_)};
-    if (got < 0) return broken();
-    if (in_.size() + static_cast<std::size_t>(got) > reply_bytes_max)
-      return error{errc::too_large, "the answer is too large"};
-    in_.append(buffer, static_cast<std::size_t>(got));
-    return got > 0;
-  }
-}
-
-result<void> http_client::read_body(http_reply& reply) {
-  const auto need = [&](std::size_t size) -> result<void> {
-    while (in_.size() < size) {
-      const auto more = receive();
-      if (!more) return more.error();
-      if (!*more) return error{errc::unavailable, "the answer was cut off"};
-    }
-    return {};
-  };
-  if (lower_case(reply.field("transfer-encoding")) == "chunked") {
-    while (true) {
-      std::string line;
-      while (!take_line(in_, line)) if (auto r = need(in_.size() + 1); !r) return r.error();
-      const std::size_t size = std::strtoull(line.c_str(), nullptr, 16);
-      if (size > reply_bytes_max) return error{errc::too_large, "the answer is too large"};
-      if (auto r = need(size + 2); !r) return r.error();
-      reply.body.append(in_, 0, size);
-      in_.erase(0, size + 2);
-      if (size == 0) return {};
-    }
-  }
-  const auto length = parse_number(reply.field("content-length"));
-  if (!length) {
-    while (true) {
-      const auto more = receive();
-      if (!more) return more.error();
-      if (!*more) break;
-    }
-    reply.body = std::move(in_);
-    close();
-    return {};
-  }
-  if (*length > reply_bytes_max) return error{errc::too_large, "the answer is too large"};
-  if (auto r = need(*length); !r) return r.error();
-  reply.body = in_.substr(0, *length);
-  in_.erase(0, *length);
-  return {};
-}
-
-result<http_reply> http_client::read_reply(bool head_only) {
-  while (true) {
-    http_reply reply;
-    std::string line;
-    while (true) {
-      if (!take_line(in_, line)) {
-        const auto more = receive();
-        if (!more) return more.error();
-        if (!*more) return error{errc::unavailable, fmt::format("{} closed the connection", url_)};
-        continue;
-      }
-      if (reply.status == 0) {
-        if (!line.starts_with("HTTP/1.") || line.size() < 12)
-          return error{errc::malformed, fmt::format("{} does not speak HTTP", url_)};
-        reply.status = static_cast<int>(parse_number(line.substr(9, 3)).value_or(0));
-        if (reply.status < 100) return error{errc::malformed, fmt::format("{} does not speak HTTP", url_)};
-        continue;
-      }
-      if (line.empty()) break;
-      const auto colon = line.find(':');
-      if (colon == std::string::npos) continue;
-      const auto value = line.find_first_not_of(" \t", colon + 1);
-      reply.fields.emplace_back(lower_case(line.substr(0, colon)),
-                                value == std::string::npos ? "" : line.substr(value));
-    }
-    if (reply.status < 200) continue;
-    if (!head_only && reply.status != 204 && reply.status != 304)
-      if (auto read = read_body(reply); !read) return read.error();
-    return reply;
-  }
+  auto& credentials = session_->credentials;
+  if (!credentials) return error{errc::config_invalid, "a client certificate requires an https:// endpoint"};
+  return credentials->load_certificate(file);
 }
 
 result<http_reply> http_client::call(std::string_view method, std::string_view target, std::string_view body,
                                      const fields& more, double timeout_s) {
-  const double limit = timeout_s > 0 ? timeout_s : timeout_s_;
-  if (socket_ < 0) if (auto connected = connect(limit); !connected) return connected.error();
-  set_timeout(socket_, limit);
-  std::string head = fmt::format("{} {} HTTP/1.1\r\nHost: {}:{}\r\n", method, target, host_, port_);
-  if (!body.empty() || method == "PUT" || method == "POST") head += fmt::format("Content-Length: {}\r\n", body.size());
-  if (!token_.empty()) head += fmt::format("Authorization: Bearer {}\r\n", token_);
-  for (const auto& [name, value] : more) head += fmt::format("{}: {}\r\n", name, value);
-  head += "\r\n";
-  head.append(body);
-  auto sent = send_all(head);
-  auto reply = sent ? read_reply(method == "HEAD") : result<http_reply>(sent.error());
-  if (!reply || lower_case(reply->field("connection")) == "close") close();
-  return reply;
+  const std::chrono::duration<double> timeout(timeout_s > 0 ? timeout_s : timeout_s_);
+  const auto headers = request_header_list(more, token_);
+  const auto code =
+      session_->send(method, target, body, headers.get(), std::chrono::ceil<std::chrono::milliseconds>(timeout));
+  if (code != CURLE_OK) return session_->describe(code, url_);
+  return session_->take_reply();
 }
 
 } // namespace burrow

@@ -1,10 +1,8 @@
-// A small blocking HTTP/1.1 client for the command: one connection, one request at a time, a time limit. Knows no
-// redirects; the service has none. Not for the node itself.
+// The CLI's blocking HTTP/1.1 client, built on libcurl: one connection, one request at a time. It ignores proxy
+// variables, follows no redirects and never sends a request twice. The node itself does not use it.
 #pragma once
 
 #include "cluster/base/result.hpp"
-
-#include <openssl/ssl.h>
 
 #include <memory>
 #include <string>
@@ -33,8 +31,9 @@ class http_client {
   ~http_client();
 
   using fields = std::vector<std::pair<std::string, std::string>>;
-  /// Errors: unavailable when the node cannot be reached or the connection broke, timed_out. What was asked for may
-  /// have been done then. `timeout_s` is for this call; 0 = as made.
+  /// Errors: unavailable if the node cannot be reached or the connection is lost, and timed_out; the request may have
+  /// taken effect in both cases. Also config_invalid (a certificate was rejected), malformed and too_large.
+  /// `timeout_s` limits the time to connect and each pause in the transfer, not its total time; 0 uses that of make().
   [[nodiscard]] result<http_reply> call(std::string_view method, std::string_view target, std::string_view body = {},
                                         const fields& more = {}, double timeout_s = 0);
   /// Sent with each request from now on; empty: none is.
@@ -45,28 +44,12 @@ class http_client {
   [[nodiscard]] const std::string& url() const { return url_; }
 
  private:
-  http_client() = default;
-  result<void> connect(double timeout_s);
-  result<void> begin_tls();
-  /// As recv() and send() have it.
-  [[nodiscard]] ssize_t get(char* into, std::size_t size);
-  [[nodiscard]] ssize_t put(std::string_view bytes);
-  result<void> send_all(std::string_view bytes);
-  /// Appends what comes to `in_`; false at the end of the stream.
-  result<bool> receive();
-  result<http_reply> read_reply(bool head_only);
-  result<void> read_body(http_reply& reply);
-  void close();
+  class session;
+  http_client();
 
-  /// A connection that ended; with the reason, if the node has refused our certificate.
-  [[nodiscard]] error broken() const;
-
-  std::string url_, host_, port_, in_, token_;
-  std::string alert_;            ///< why the node ended the TLS session
-  std::shared_ptr<SSL_CTX> tls_; ///< null: http
-  std::unique_ptr<SSL, decltype(&::SSL_free)> session_{nullptr, ::SSL_free};
+  std::string url_, token_;
   double timeout_s_ = 30;
-  int socket_ = -1;
+  std::unique_ptr<session> session_; ///< on the heap, because libcurl's callbacks keep its address
 };
 
 } // namespace burrow

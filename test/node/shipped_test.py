@@ -176,7 +176,7 @@ def image(checks, scratch):
     done = run(CONTAINER + 'image', BINARY, scratch)
     checks.check('the image is laid out', done.returncode == 0, done.stderr)
     size = sum(os.path.getsize(os.path.join(d, f)) for d, _, names in os.walk(scratch) for f in names) / 1048576
-    checks.check('in at most 60 MiB', size <= 60, f'{size:.1f} MiB')
+    checks.check('in at most 70 MiB', size <= 70, f'{size:.1f} MiB')
     if os.geteuid() != 0:
         checks.skip('the image runs', 'needs root')
         return

@@ -1,0 +1,215 @@
+#!/usr/bin/env python3
+"""The CLI's HTTP client: what it sends, proxies, redirects, reuse, timeouts, TLS, and the exit status of each failure.
+
+usage: cli_http_test.py
+"""
+import contextlib
+import json
+import os
+import signal
+import socket
+import ssl
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+
+sys.dont_write_bytecode = True
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
+from burrow_node import BINARY, Checks, Node  # noqa: E402
+from nginx import Nginx  # noqa: E402
+from ports import free_ports  # noqa: E402
+
+FAILED, USAGE, LIMITED, UNREACHABLE, INTERRUPTED = 1, 2, 6, 7, 130
+TAKE = ('queue', 'take', 'demo/jobs', '--body')
+MESSAGES = json.dumps([{'id': 'a', 'receipt': 'r', 'body': 'hello'}]).encode()
+CLOSE, SILENCE = 'close', 'silence'
+
+
+def response(body=MESSAGES, status='200 OK', headers=''):
+    return f'HTTP/1.1 {status}\r\n{headers}Content-Length: {len(body)}\r\n\r\n'.encode() + body
+
+
+class Server:
+    """Runs one script per request. A step is bytes to send, seconds to sleep, CLOSE or SILENCE. The last script
+    repeats. `requests` lists (connection number, header lines, body)."""
+
+    def __init__(self, *scripts, tls=None):
+        self.scripts, self.tls, self.requests, self.connections = scripts, tls, [], 0
+        (port,) = free_ports(1)
+        self.url = f'{"https" if tls else "http"}://127.0.0.1:{port}'
+        self.listener = socket.create_server(('127.0.0.1', port))
+        threading.Thread(target=self.accept, daemon=True).start()
+
+    def accept(self):
+        while True:
+            connection, _ = self.listener.accept()
+            self.connections += 1
+            threading.Thread(target=self.serve, args=(connection, self.connections), daemon=True).start()
+
+    def serve(self, plain, number):
+        with contextlib.suppress(OSError), self.tls.wrap_socket(plain, server_side=True) if self.tls else plain as peer:
+            with peer.makefile('rb') as reader:
+                while lines := list(iter(lambda: reader.readline().decode().strip(), '')):
+                    size = sum(int(line.split()[1]) for line in lines if line.startswith('Content-Length:'))
+                    self.requests.append((number, lines, reader.read(size)))
+                    for step in self.scripts[min(len(self.requests), len(self.scripts)) - 1]:
+                        if step is CLOSE:
+                            return
+                        if isinstance(step, bytes):
+                            peer.sendall(step)
+                        elif step is not SILENCE:
+                            time.sleep(step)
+
+
+class Cli(Checks):
+    def __init__(self, home):
+        super().__init__()
+        self.environment = {'HOME': home, 'BURROW_DATA': home}
+        self.environment.update({k: v for k, v in os.environ.items() if k.endswith(('SAN_OPTIONS', 'MALLOC_CONF'))})
+
+    def start(self, *words, **environment):
+        return subprocess.Popen([BINARY, *words], env={**self.environment, **environment}, stdin=subprocess.DEVNULL,
+                                stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+
+    def expect(self, name, status, text, url, *words, **environment):
+        process = self.start(*(words or TAKE), '--endpoint', url, **environment)
+        output = process.communicate(timeout=60)[0]
+        self.check(name, process.returncode == status and text in output, f'exit {process.returncode}: {output}')
+
+
+def requests(cli, home):
+    server, other = Server([response()]), Server([response()])
+    proxies = dict.fromkeys(('http_proxy', 'HTTP_PROXY', 'all_proxy', 'ALL_PROXY'), other.url)
+    cli.expect('proxy variables are ignored', 0, 'hello', server.url, **proxies)
+    names = sorted(line.split(':')[0] for line in server.requests[0][1][1:])
+    cli.check('libcurl adds no headers', names == ['Content-Length', 'Host'], names)
+
+    moved = Server([response(b'moved', '307 Temporary Redirect', f'Location: {other.url}/\r\n')])
+    cli.expect('a redirect is not followed', FAILED, '', moved.url)
+    with_user = other.url.replace('://', '://user:password@')
+    cli.expect('a user name is not split off the host', UNREACHABLE, 'cannot resolve', with_user)
+    cli.check('the proxy and the redirect target are not contacted', other.connections == 0)
+
+    body = bytes(range(256)) * 8192
+    with open(home + '/body', 'wb') as file:
+        file.write(body)
+    server = Server([response(b'{"id":".."}', '201 Created')])
+    cli.expect('a large body is sent', 0, '', server.url, 'queue', 'put', 'demo/.', '--id', '..', '--file', file.name,
+               '--type', 'image/png')
+    _, lines, received = server.requests[0]
+    cli.check('dot segments are kept', lines[0] == 'PUT /v1.0/demo/./.. HTTP/1.1', lines)
+    cli.check('the body arrives unchanged, with its type and without Expect', received == body and
+              [line for line in lines if line.startswith(('Content-Type', 'Expect'))] == ['Content-Type: image/png'], lines)
+
+
+def reuse(cli):
+    acknowledged = [response(b'{"failed":0}')]
+    server = Server([response()], acknowledged)
+    cli.expect('a command sends two requests', 0, 'hello', server.url, *TAKE, '--ack')
+    cli.check('both use one connection', [number for number, _, _ in server.requests] == [1, 1], server.requests)
+    server = Server([response(headers='Connection: close\r\n'), CLOSE], acknowledged)
+    cli.expect('Connection: close leads to a new connection', 0, 'hello', server.url, *TAKE, '--ack')
+    server = Server([response()], [CLOSE], acknowledged)
+    cli.expect('a reused connection that closes is an error', UNREACHABLE, 'was lost', server.url, *TAKE, '--ack')
+    cli.check('the request is not sent again', len(server.requests) == 2, server.requests)
+
+
+def responses(cli):
+    start = b'HTTP/1.1 200 OK\r\n'
+    chunked = start + b'Transfer-Encoding: chunked\r\n\r\n'
+    for name, status, text, script in (
+        ('chunks with a trailer', 0, 'hello', [chunked + b'%x\r\n%s\r\n0\r\nA: b\r\n\r\n' % (len(MESSAGES), MESSAGES)]),
+        ('a body that ends with the connection', 0, 'hello', [start + b'\r\n' + MESSAGES, CLOSE]),
+        ('an interim response', 0, 'hello', [b'HTTP/1.1 103 Early Hints\r\n\r\n' + response()]),
+        ('a response header', LIMITED, ' 17 s', [response(b'{}', '429 Too Many Requests', 'RETRY-AFTER:  17\r\n')]),
+        ('no response', UNREACHABLE, 'was lost', [CLOSE]),
+        ('truncated headers', UNREACHABLE, 'was lost', [start + b'Server: x\r\n', CLOSE]),
+        ('a truncated body', UNREACHABLE, 'was lost', [response()[:-1], CLOSE]),
+        ('another protocol', FAILED, 'not valid HTTP', [b'SSH-2.0-test\r\n']),
+        ('a large announced body', FAILED, '64 MiB', [start + b'Content-Length: 67108865\r\n\r\n']),
+        ('a large unannounced body', FAILED, '64 MiB', [start + b'\r\n', *[bytes(1 << 20)] * 65]),
+    ):
+        cli.expect(f'{name}: exit {status}', status, text, Server(script).url)
+    cli.expect('a closed port', UNREACHABLE, 'Connection refused', f'http://127.0.0.1:{free_ports(1)[0]}')
+    cli.expect('another scheme', USAGE, 'invalid endpoint', f'ftp://127.0.0.1:{free_ports(1)[0]}')
+
+
+def waiting(cli):
+    signal.signal(signal.SIGINT, signal.default_int_handler)  # the CLI would inherit an ignored SIGINT
+    cli.expect('a silent server times out', UNREACHABLE, 'timed out', Server([SILENCE]).url, *TAKE, '--timeout', '1')
+    slow = Server([step for byte in response() for step in (bytes([byte]), 2.5 / len(response()))])
+    cli.expect('a response that makes progress does not', 0, 'hello', slow.url, *TAKE, '--timeout', '2')
+    for words, status in ((TAKE, -signal.SIGINT), (('queue', 'tail', 'demo/jobs'), INTERRUPTED)):
+        server = Server([SILENCE])
+        process = cli.start(*words, '--endpoint', server.url)
+        while not server.requests and process.poll() is None:
+            time.sleep(0.01)
+        process.send_signal(signal.SIGINT)
+        output = process.communicate(timeout=20)[0]
+        cli.check(f'Ctrl-C stops a waiting {words[1]}', process.returncode == status, f'{process.returncode}: {output}')
+
+
+def server_context(directory, version, client_ca=None):
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(directory + '/http.pem', directory + '/http.key')
+    context.maximum_version = version
+    if client_ca:
+        context.verify_mode = ssl.CERT_REQUIRED
+        context.load_verify_locations(client_ca)
+    return context
+
+
+def through_nginx(cli, ours, foreign):
+    ca, proxy = ours + '/http-ca.pem', Server([CLOSE])
+    with Node() as node:
+        node.start()
+        with Nginx({'': f'http://127.0.0.1:{node.http}'}, certificates=ours) as nginx:
+            with ssl.create_default_context(cafile=ca).wrap_socket(socket.create_connection(('127.0.0.1', nginx.port)),
+                                                                   server_hostname='127.0.0.1') as probe:
+                cli.check('nginx offers at most TLS 1.2', probe.version() == 'TLSv1.2', probe.version())
+            url = f'https://127.0.0.1:{nginx.port}'
+            cli.expect('put through nginx', 0, '', url, 'queue', 'put', 'demo/jobs', 'hello', '--tls-ca', ca,
+                       https_proxy=proxy.url, HTTPS_PROXY=proxy.url)
+            cli.expect('take and acknowledge, with the CA in SSL_CERT_FILE', 0, 'hello', url, *TAKE, '--ack',
+                       SSL_CERT_FILE=ca)
+            cli.expect('an unknown CA', FAILED, '--tls-ca', url)
+            cli.expect('--tls-ca replaces the default CAs', FAILED, 'not trusted', url, SSL_CERT_FILE=ca,
+                       BURROW_TLS_CA=foreign + '/http-ca.pem')
+            cli.expect('a CA file without a certificate', USAGE, 'PEM', url, BURROW_TLS_CA=ours + '/http.key')
+        cli.expect('https:// to a plain port', UNREACHABLE, 'use http://', f'https://127.0.0.1:{node.http}',
+                   BURROW_TLS_CA=ca)
+
+
+def certificates(cli, ours, foreign):
+    ca, old = ours + '/http-ca.pem', ssl.TLSVersion.TLSv1_2
+    server = Server([response()], tls=server_context(foreign, old))
+    for host in ('127.0.0.1', 'localhost'):
+        cli.expect(f'a certificate that is not for {host}', FAILED, 'not trusted', server.url.replace('127.0.0.1', host),
+                   BURROW_TLS_CA=foreign + '/http-ca.pem')
+    cli.check('no request is sent to an untrusted server', not server.requests, server.requests)
+    server = Server([response()], tls=server_context(ours, old, client_ca=ca))
+    cli.expect('a client certificate in TLS 1.2', 0, 'hello', server.url, *TAKE, '--client-certificate',
+               ours + '/worker.pem', BURROW_TLS_CA=ca)
+    cli.expect('a missing one', UNREACHABLE, 'rejected the TLS handshake', server.url, BURROW_TLS_CA=ca)
+    cli.expect('http:// to a TLS port', UNREACHABLE, 'was lost', server.url.replace('https', 'http'))
+
+
+def main():
+    with tempfile.TemporaryDirectory(prefix='burrow-test-') as home:
+        cli, ours, foreign = Cli(home), home + '/ours', home + '/foreign'
+        for words in (('server', '127.0.0.1', '--out', ours), ('client', 'worker', '--out', ours),
+                      ('server', 'other.example', '--out', foreign)):
+            subprocess.run([BINARY, 'cert', *words], check=True, capture_output=True)
+        requests(cli, home)
+        reuse(cli)
+        responses(cli)
+        waiting(cli)
+        through_nginx(cli, ours, foreign)
+        certificates(cli, ours, foreign)
+    return cli.finish()
+
+
+if __name__ == '__main__':
+    sys.exit(main())
