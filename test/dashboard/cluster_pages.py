@@ -26,7 +26,7 @@ def change_leader(b, c, check):
     b.js('document.querySelectorAll("tbody button.link")[3].click()')
     chosen = b.until(lambda: b.js('return document.querySelector("dialog select").selectedOptions[0].text'), 'a way')
     to = chosen.split()[1]
-    b.click('Show the plan', 'dialog')
+    b.click('Show plan', 'dialog')
     check('a change comes with its command', b.shows(f'burrow shard transfer-leader 3 --to {to}', 'dialog'))
     b.picture('cluster-transfer')
     b.click(f'Make {to} the leader', 'dialog')
@@ -47,7 +47,7 @@ def cluster(b, check, c):
         .querySelector("button").click()''')
     b.click('Drain n2', 'dialog')
     b.until(lambda: card(b, 'n2', '.state') == 'drained', 'n2 to be drained', 30)
-    check('a drained node says so, and can be taken back', 'Take back' in card(b, 'n2'), card(b, 'n2'))
+    check('a drained node says so, and can be taken back', 'Undo drain' in card(b, 'n2'), card(b, 'n2'))
     link = b.js('return [...document.querySelectorAll(".node a")].map(a => a.href)')
     check('others are a click away', f'http://127.0.0.1:{c[0].admin}/ui/#cluster' in link, repr(link))
     c[2].kill()
@@ -55,7 +55,7 @@ def cluster(b, check, c):
     check('who looks at a node that is gone is led to another', True)
     b.complaints()  # of the requests that nobody answered
     b.js('document.querySelector(".others a").click()')
-    b.until(lambda: card(b, 'n3', '.state') in ('does not answer', 'down'), 'n3 to be missed', 30)
+    b.until(lambda: card(b, 'n3', '.state') in ('not responding', 'down'), 'n3 to be missed', 30)
     said = card(b, 'n3')
     check('which says what is down', 'Decommission' in said and 'Drain' not in said, said)
     b.picture('cluster-down')

@@ -74,7 +74,7 @@ def many_messages(b, check, client, batch):
         took = median(lambda n: b.driver.execute_async_script(ANSWERED, f'n0{n}'))
         check('ten thousand messages: a key is answered within 100 ms', took < 100, took)
     b.type('main input[type=search]', 'n09999')
-    check('and the last one is found', b.shows('looked at 10,000') and b.shows('body 9999', 'table'))
+    check('and the last one is found', b.shows('10,000 scanned') and b.shows('body 9999', 'table'))
 
 
 def keyboard(b, check, client):
@@ -110,13 +110,13 @@ def keyboard(b, check, client):
     b.until(lambda: b.again() or 'shop/about-to-go' not in b.text('table'), 'the queue to disappear', 60)
     check('the queue keeps the focus when a row above it disappears', focus() == 'shop/orders', focus()[:80])
     press('\ue007')  # Enter
-    b.shows('Takers waiting')
+    b.shows('Waiting workers')
     check('and its messages', walk_to('Messages'))
     press('\ue007')
     b.shows('inv-3', 'table')
     check('and one of them', walk_to('inv-3'))
     press('\ue007')
-    b.shows('Why is it not delivered?', '.detail')
+    b.shows('Delivery status', '.detail')
     press('\ue00c')  # Escape
     check('Escape closes it', b.until(lambda: b.js('return document.querySelector(".detail").hidden'), 'it to be closed'))
 

@@ -78,7 +78,7 @@ def readme(b):
             b.picture('overview')
             b.open('#queue/shop/orders/messages')
             b.js('document.querySelectorAll("tbody button.link")[8].click()')
-            b.shows('Why is it not delivered?', '.detail')
+            b.shows('Delivery status', '.detail')
             b.picture('messages')
     for name in ('overview', 'messages') if b.pictures else ():
         shrink(os.path.join(b.pictures, name + '.png'))

@@ -27,7 +27,7 @@ async function send(path: string, { method = "GET", body, raw, match, fields }: 
   try {
     return await fetch(`../${path}`, { method, headers, body: raw ?? (body === undefined ? undefined : JSON.stringify(body)), signal: over.signal, cache: "no-store" });
   } catch {
-    throw new Refusal(0, "No answer", "The node does not answer.");
+    throw new Refusal(0, "No response", "The node is not responding.");
   } finally {
     clearTimeout(timer);
   }
@@ -93,7 +93,7 @@ export async function every(seconds: number, end: AbortSignal, what: () => Promi
         if (end.aborted) return;
         if (!(e instanceof Refusal)) throw e;
         failures++;
-        pulse.trouble = e.status ? e.title : `${me.node || "the node"} does not answer`;
+        pulse.trouble = e.status ? e.title : `${me.node || "the node"} is not responding`;
         failed(e);
       }
     }

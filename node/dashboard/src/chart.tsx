@@ -25,12 +25,12 @@ export class Chart {
   private time = <span class="soft" />;
   private values = this.series.map(() => <b />);
   private keys = this.series.map(s => <i class={s.colour} />);
-  private canvas = <canvas role="img" tabIndex={0} aria-label={`${this.label}. Arrow keys read values${this.mark ? "; with Shift they mark a part, and Enter shows it" : ""}.`} onPointermove={e => this.read(this.nearest(e.offsetX))}
+  private canvas = <canvas role="img" tabIndex={0} aria-label={`${this.label}. Use the arrow keys to read values.` + (this.mark ? " Hold Shift to select a time range, then press Enter to zoom in." : "")} onPointermove={e => this.read(this.nearest(e.offsetX))}
     onPointerdown={e => { this.begun = this.nearest(e.offsetX); }} onPointerup={() => this.marked()} onPointerleave={() => { this.begun = null; this.read(null); }} onBlur={() => this.read(null)} onKeydown={e => this.key(e)} /> as HTMLCanvasElement;
   private rows = <tbody />;
   private details = (
     <details class="data" onToggle={() => this.tell()}>
-      <summary>As table</summary>
+      <summary>Show as table</summary>
       <table aria-label={this.label}><thead><tr><th class="text" scope="col">Time</th>{this.series.map(s => <th scope="col">{s.name}</th>)}</tr></thead>{this.rows}</table>
     </details>) as HTMLDetailsElement;
   root = (
@@ -184,9 +184,9 @@ const spans: [string, number][] = [["5 m", 300], ["15 m", 900], ["1 h", 3600], [
 /** What part of the past charts show. Ranges are relative, so that a link made today shows the last hour tomorrow, too; but
  *  for a part that somebody marked in a chart, which stays. */
 export class Range {
-  private part = <button type="button" class="chip" title="Show the newest again" onClick={() => this.set({ from: "", to: "" })} />;
+  private part = <button type="button" class="chip" title="Return to the latest data" onClick={() => this.set({ from: "", to: "" })} />;
   private buttons = spans.map(([name, span]) => <button type="button" onClick={() => this.set({ span: span === 900 ? "" : String(span), from: "", to: "" })}>{name}</button>);
-  root = <div class="range">{this.part}<div class="choice" role="group" aria-label="Time">{this.buttons}</div></div>;
+  root = <div class="range">{this.part}<div class="choice" role="group" aria-label="Time range">{this.buttons}</div></div>;
   constructor(private at: Place, private changed: () => void) {
     this.show();
   }

@@ -54,8 +54,8 @@ export function confirm(q: Question): Promise<boolean> {
       <h2>{q.title}</h2>
       {typeof q.text === "string" ? <p>{q.text}</p> : q.text}
       {q.form}
-      {q.name && <label>Type <b class="mono">{q.name}</b> to go on{typed}</label>}
-      {q.line && <p class="as soft">As a command: {line}</p>}
+      {q.name && <label>Type <b class="mono">{q.name}</b> to confirm{typed}</label>}
+      {q.line && <p class="as soft">CLI equivalent: {line}</p>}
       {wrong}
       <footer>{!stays && cancel}{q.button && go}</footer>
     </form></dialog> as HTMLDialogElement;
@@ -94,19 +94,19 @@ export function signIn(enter: (id: string, secret: string) => Promise<void>): Pr
         done();
       } catch (why) {
         if (!(why instanceof Refusal)) throw why;
-        say(wrong, why.status === 401 ? "No key has this id and secret, or it has ended." : why.status === 403 && brand.accounts ? "This is no key of an account: operators have an address of their own." : `${why.title}. ${why.detail}`);
+        say(wrong, why.status === 401 ? "The key id or secret is incorrect, or the key is no longer valid." : why.status === 403 && brand.accounts ? "This key does not belong to an account. Operators sign in at the admin address." : `${why.title}. ${why.detail}`);
         wrong.hidden = false;
         secret.select();
       }
     }}>
       <img src="icon.svg" alt="" width={40} height={40} />
       <h2>Sign in</h2>
-      <label>Key{id}</label>
+      <label>Key id{id}</label>
       <label>Secret{secret}</label>
       {wrong}
       <footer><button type="submit" class="main">Sign in</button></footer>
-      <p class="soft">{brand.accounts ? "Whoever runs this service makes keys: one of your account shows what that account has."
-        : "burrow key create makes one. On the node's own machine, operator.key in its data directory holds one: brw_KEY_SECRET."}</p>
+      <p class="soft">{brand.accounts ? "Sign in with a key for your account to see its data. The operator of this service issues keys."
+        : "Create a key with burrow key create. On the node's host, you can also use the key in operator.key " + "in the data directory. Its format is brw_ID_SECRET."}</p>
     </form></dialog> as HTMLDialogElement;
     dialog.addEventListener("cancel", e => e.preventDefault());
     document.body.append(dialog);

@@ -33,14 +33,14 @@ const unfold = (open: boolean) => {
 };
 const who = <span class="who" />, live = <button type="button" class="live quiet" title="Pause updates (p)" onClick={() => pause()}>loading</button>;
 const others = <span class="others" />;
-const clock = <button type="button" class="quiet" title="UTC or local time" onClick={() => {
+const clock = <button type="button" class="quiet" title="Switch between UTC and local time" onClick={() => {
   zone.local = !zone.local;
   localStorage.setItem("zone", zone.local ? "local" : "UTC");
   say(clock, zone.local ? "Local" : "UTC");
   go();
 }}>{zone.local ? "Local" : "UTC"}</button>;
 const schemes = ["auto", "light", "dark"];
-const scheme = <button type="button" class="quiet" title="Light or dark" onClick={() => paint(schemes[(schemes.indexOf(localStorage.getItem("scheme") ?? "auto") + 1) % 3])} />;
+const scheme = <button type="button" class="quiet" title="Switch the colour scheme" onClick={() => paint(schemes[(schemes.indexOf(localStorage.getItem("scheme") ?? "auto") + 1) % 3])} />;
 const paint = (how: string) => {
   localStorage.setItem("scheme", how);
   document.documentElement.dataset.scheme = how;
@@ -73,7 +73,7 @@ const pause = () => {
 let members: api.Members["members"] = [];
 const watch = () => {
   const old = (Date.now() - pulse.at) / 1000, late = !!pulse.trouble || old > 30;
-  const text = pulse.paused ? "paused" : late && old > 6 ? `${age(old)} old: ${pulse.trouble || "no answer"}` : "live";
+  const text = pulse.paused ? "paused" : late && old > 6 ? `${age(old)} old: ${pulse.trouble || "no response"}` : "live";
   say(live, text);
   tone(live, pulse.paused ? "warn" : text === "live" ? "ok" : "bad");
   document.body.classList.toggle("old", text !== "live" && !pulse.paused);
@@ -92,8 +92,8 @@ async function meet() {
   Object.assign(me, { auth: s.auth, name: s.name ?? "", role: s.role, node: s.node, account: s.account ?? "", bodies: s.bodies });
   const near = /^(localhost|127\..*|\[::1\])$/.test(location.hostname);
   if (s.auth === "none") {
-    who.replaceChildren("No identity");
-    who.title = "Nobody is asked who they are: whoever reaches this port is operator";
+    who.replaceChildren("Auth: none");
+    who.title = "Authentication is disabled: any client that can reach this port has operator access";
     tone(who, near ? "soft" : "bad");
   } else {
     who.title = me.name;
@@ -122,7 +122,7 @@ function go() {
   const first = !place, [of, make] = parts[words[0]] && words[1] ? parts[words[0]] : [words[0], pages[words[0]]?.make];
   place?.leave();
   place = new Place(words, new URLSearchParams(query));
-  main.replaceChildren(!may("read") && me.role ? <div class="empty"><h1>Nothing to see</h1><p>{`The key of a ${me.role} puts messages and reads none.`}</p></div> : make ? make(place) : <div class="empty"><h1>No such page</h1><p><a href="#">Overview</a></p></div>);
+  main.replaceChildren(!may("read") && me.role ? <div class="empty"><h1>No read access</h1><p>{`A ${me.role} key can send messages but cannot read them.`}</p></div> : make ? make(place) : <div class="empty"><h1>Page not found</h1><p><a href="#">Overview</a></p></div>);
   for (const a of links) a.hidden = !!me.role && !may("read");
   links.forEach((a, i) => Object.keys(pages)[i] === of ? a.setAttribute("aria-current", "page") : a.removeAttribute("aria-current"));
   document.title = `${words[0] === "" ? me.node || "Overview" : words.length > 1 ? words.slice(1, 3).join("/") : pages[of]?.name ?? "?"} · ${brand.name ?? "Burrow"}`;
@@ -137,7 +137,7 @@ addEventListener("hashchange", go);
 
 // ---- search, and keys
 function search() {
-  const list = <ul role="listbox" id="hits" aria-label="Found" />, field = <input type="search" role="combobox" aria-expanded="true" aria-controls="hits" aria-label="Search" placeholder={brand.accounts ? "Queue or page" : "Queue, account, node or page"} autocomplete="off" spellcheck={false} /> as HTMLInputElement;
+  const list = <ul role="listbox" id="hits" aria-label="Search results" />, field = <input type="search" role="combobox" aria-expanded="true" aria-controls="hits" aria-label="Search" placeholder={brand.accounts ? "Queue or page" : "Queue, account, node or page"} autocomplete="off" spellcheck={false} /> as HTMLInputElement;
   let hits: { text: string; kind: string; href: string }[] = [], at = 0, round = 0;
   const dialog = <dialog class="palette" aria-label="Search" onClose={() => dialog.remove()} onClick={e => { if (e.target === dialog) dialog.close(); }}>{field}{list}</dialog> as HTMLDialogElement;
   const open = (href: string) => {
@@ -179,8 +179,8 @@ function search() {
 }
 
 function help() {
-  const keys: [string, string][] = [["/ or Ctrl K", "search"], ...Object.values(pages).map((p): [string, string] => [`g ${p.key}`, p.name]), ["p", "pause updates"], ["?", "this list"]];
-  const dialog = <dialog aria-label="Keys" onClose={() => dialog.remove()}><h2>Keys</h2><dl class="keys">{keys.map(([key, what]) => [<dt><kbd>{key}</kbd></dt>, <dd>{what}</dd>])}</dl><footer><button type="button" onClick={() => dialog.close()}>Close</button></footer></dialog> as HTMLDialogElement;
+  const keys: [string, string][] = [["/ or Ctrl+K", "Search"], ...Object.values(pages).map((p): [string, string] => [`g ${p.key}`, p.name]), ["p", "Pause updates"], ["?", "Show this list"]];
+  const dialog = <dialog aria-label="Keyboard shortcuts" onClose={() => dialog.remove()}><h2>Keyboard shortcuts</h2><dl class="keys">{keys.map(([key, what]) => [<dt><kbd>{key}</kbd></dt>, <dd>{what}</dd>])}</dl><footer><button type="button" onClick={() => dialog.close()}>Close</button></footer></dialog> as HTMLDialogElement;
   document.body.append(dialog);
   dialog.showModal();
 }

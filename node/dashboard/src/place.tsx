@@ -79,10 +79,10 @@ export class Part {
     if (this.shown) return;
     this.root.removeAttribute("aria-busy");
     this.tell(
-      <h2>{why.status === 403 ? "Not allowed" : why.title}</h2>,
-      <p>{why.status === 403 ? `${why.detail} ${brand.accounts ? "Whoever runs this service" : "An operator"} can give you one that may.` : why.detail}</p>,
-      <p class="soft">{why.id && `Request ${why.id}. `}{why.type && <a href={`..${why.type}`}>What this means</a>}</p>,
-      <button type="button" onClick={again}>Again</button>);
+      <h2>{why.status === 403 ? "Access denied" : why.title}</h2>,
+      <p>{why.status === 403 ? `${why.detail} Ask ${brand.accounts ? "the service operator" : "an operator"} for a key that has access.` : why.detail}</p>,
+      <p class="soft">{why.id && `Request id: ${why.id}. `}{why.type && <a href={`..${why.type}`}>About this error</a>}</p>,
+      <button type="button" onClick={again}>Retry</button>);
   }
 }
 

@@ -33,7 +33,7 @@ export class Table<T> {
     <th scope="col" class={(c.text ? "text" : "") + (c.wide ? " wide" : "")} style={`width: ${(c.part ?? 1) * 10}%`}>
       {c.sort ? <button type="button" onClick={() => this.order(c.sort!)}>{c.name}</button> : c.name}
     </th>);
-  private all = <input type="checkbox" aria-label="Choose all that are loaded"
+  private all = <input type="checkbox" aria-label="Select all loaded rows"
     onChange={e => this.choose(this.rows, e.currentTarget.checked)} />;
   private end = <tr class="gap" aria-hidden="true">{this.below}</tr>;
   private body = <tbody><tr class="gap" aria-hidden="true">{this.above}</tr>{this.end}</tbody>;
@@ -127,7 +127,7 @@ export class Table<T> {
     if (row) {
       const key = this.o.key(row);
       box.checked = this.chosen.has(key);
-      if (this.o.pick) box.setAttribute("aria-label", `Choose ${key}`);
+      if (this.o.pick) box.setAttribute("aria-label", `Select ${key}`);
     }
     this.columns.forEach((c, i) => {
       const text = row ? c.show(row) : "…";

@@ -12,7 +12,7 @@ import { shards } from "./shards";
 
 type Member = api.Members["members"][0];
 export const words: Record<api.NodeState, [string, string]> = {
-  ok: ["up", "ok"], suspect: ["does not answer", "warn"], dead: ["down", "bad"], left: ["stopped", "bad"], unknown: ["not heard of yet", "warn"], draining: ["draining", "warn"], leaving: ["being emptied", "warn"] };
+  ok: ["up", "ok"], suspect: ["not responding", "warn"], dead: ["down", "bad"], left: ["stopped", "bad"], unknown: ["not seen yet", "warn"], draining: ["draining", "warn"], leaving: ["decommissioning", "warn"] };
 
 export function cluster(at: Place) {
   let loads = new Map<string, api.NodeLoad | null>(), before = new Map<string, api.NodeLoad>(), members: Member[] = [];
@@ -22,10 +22,10 @@ export function cluster(at: Place) {
   });
 
   function node({ node: name }: Member) {
-    const cells = Object.fromEntries(["Shards led", "Shards held", "Up for", "CPU", "Memory", "Disk used", "In", "Taken", "Across zones"].map(title => [title, <dd>–</dd>])), state = <span class="state" />;
+    const cells = Object.fromEntries(["Shards led", "Replicas", "Uptime", "CPU", "Memory", "Disk used", "Inserted", "Taken", "Cross-zone"].map(title => [title, <dd>–</dd>])), state = <span class="state" />;
     let resting = false;
     const drain = <button type="button" onClick={() => change(resting
-      ? { title: `Take ${name} back`, what: { action: "undo", node: name }, words: ["node", "drain", name, "--undo"] }
+      ? { title: `Undo drain of ${name}`, what: { action: "undo", node: name }, words: ["node", "drain", name, "--undo"] }
       : { title: `Drain ${name}`, what: { action: "drain", node: name }, words: ["node", "drain", name] })} />;
     const leave = <button type="button" class="danger" onClick={() => change({ title: `Decommission ${name}`, what: { action: "decommission", node: name }, words: ["node", "decommission", name], name })}>Decommission…</button>;
     const apart = <i class="apart" />, actions = <div class="actions">{drain}{apart}{leave}</div>, about = <span />, there = <a /> as HTMLAnchorElement;
@@ -41,11 +41,11 @@ export function cluster(at: Place) {
       const shown = [count(m.leads), count(load?.replicas ?? m.voters), age(load?.uptime_s), cpu === null ? "–" : `${Math.round(100 * cpu)} %`, size(load?.resident), load ? share(load.disk_total - load.disk_free, load.disk_total) : "–", rate(did("inserted")), rate(did("taken")), rate(did("crossed_zones"))];
       Object.values(cells).forEach((dd, i) => say(dd, shown[i]));
       const to = m.node === me.node ? null : dashboardOf(m);
-      say(about, `Version ${m.version || "–"}${m.node === me.node ? ", the one that you look at" : ""}`);
-      say(there, to ? "Its dashboard" : "");
+      say(about, `Version ${m.version || "–"}${m.node === me.node ? " (this node)" : ""}`);
+      say(there, to ? "Open dashboard" : "");
       if (to) there.href = `${to}#cluster`;
       there.hidden = !to || !up;
-      say(drain, resting ? "Take back…" : "Drain…");
+      say(drain, resting ? "Undo drain…" : "Drain…");
       drain.hidden = apart.hidden = !up && !resting; // there is nothing to hand over
       actions.hidden = members.length < 2;
     } };
@@ -55,11 +55,11 @@ export function cluster(at: Place) {
   const rebalance = <button type="button" hidden={true} onClick={() => change({ title: "Rebalance", what: { action: "rebalance" }, words: ["rebalance"] })}>Rebalance…</button>;
   const begin = () => {
     const where = <input type="text" placeholder="/var/backups/burrow/monday" aria-label="New directory" /> as HTMLInputElement;
-    return confirm({ title: "Back up this node", button: "Begin the backup", text: "The copy is of this moment, and the node serves on. The directory is on the node's machine, and must be new.", form: <label>Directory{where}</label>, line: () => burrow("backup", "create", where.value || "/var/backups/burrow/monday"),
+    return confirm({ title: "Back up this node", button: "Start backup", text: "The backup is a point-in-time copy, and the node keeps serving requests. " + "The directory is on the node's host and must not exist yet.", form: <label>Directory{where}</label>, line: () => burrow("backup", "create", where.value || "/var/backups/burrow/monday"),
       order: async () => {
         await ask(admin("backup"), { method: "POST", body: { directory: where.value } });
         again();
-        return "The backup has begun";
+        return "Backup started";
       } });
   };
 
@@ -74,15 +74,15 @@ export function cluster(at: Place) {
     rebalance.hidden = members.length < 2;
     backups.hidden = members.length !== 1; // a cluster relies on its copies
     const [lose, kind] = safety(load);
-    say(safe, `${lose}${seen.complete ? "" : " Nobody leads the cluster's metadata just now: this may be old."}`);
+    say(safe, `${lose}${seen.complete ? "" : " The metadata shard has no leader, so this page may be out of date."}`);
     tone(safe, kind);
   });
   const below = new Part(<div>{backups}</div>);
   at.keep(5, below, async () => {
     const b = await ask<api.Backup>(admin("backup"));
-    say(backup, b.state === "running" ? `Under way: ${size(b.bytes_done)} of ${size(b.bytes)}` : b.last ? `The last one was made ${when(b.last.created)}: ${size(b.last.bytes)} in ${b.last.directory}` : "There is none yet.");
+    say(backup, b.state === "running" ? `In progress: ${size(b.bytes_done)} of ${size(b.bytes)}` : b.last ? `Last backup: ${when(b.last.created)}, ${size(b.last.bytes)} in ${b.last.directory}` : "No backups yet.");
     start.hidden = b.state === "running";
   });
   return <div><div class="title"><h1>Cluster</h1><span class="soft" /><div class="actions">{rebalance}</div></div>{safe}{part.root}
-    {shards(at, () => members.filter(m => m.answers === "ok" && m.role === "storage").map(m => m.node))}{below.root}<p class="as soft">As a command: {command(burrow("members"))}</p></div>;
+    {shards(at, () => members.filter(m => m.answers === "ok" && m.role === "storage").map(m => m.node))}{below.root}<p class="as soft">CLI equivalent: {command(burrow("members"))}</p></div>;
 }

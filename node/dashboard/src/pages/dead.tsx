@@ -10,14 +10,14 @@ import { preview } from "./messages";
 import { redriveTask, type Task } from "./queue";
 
 type Group = api.DeadLetters["groups"][0];
-const key = (g: Group) => `${g.account}/${g.queue} from ${g.from ?? "nowhere"}, ${g.reason ?? "put there"}`;
+const key = (g: Group) => `${g.account}/${g.queue} from ${g.from ?? "no queue"}, ${g.reason ?? "sent directly"}`;
 
 export function dead(at: Place) {
   const seen = <span class="soft" />, line = command(burrow("queue", "dead"));
   let groups: Group[] = [];
   const table = new Table<Group>("Dead letters", [
-    { name: "In", text: true, part: 2, show: g => `${g.account}/${g.queue}`, link: g => link(["queue", g.account, g.queue, "messages"]) },
-    { name: "From", text: true, part: 1.5, show: g => g.from ?? "put there" },
+    { name: "Queue", text: true, part: 2, show: g => `${g.account}/${g.queue}`, link: g => link(["queue", g.account, g.queue, "messages"]) },
+    { name: "Source", text: true, part: 1.5, show: g => g.from ?? "sent directly" },
     { name: "Reason", text: true, part: 1.5, show: g => g.reason === "max_claims" ? "too many claims" : g.reason ?? "–", wide: true },
     { name: "Count", show: g => count(g.count), tone: () => "bad" },
     { name: "First", part: 1.4, show: g => when(g.first), wide: true },
@@ -26,18 +26,18 @@ export function dead(at: Place) {
   const chosen = () => groups.filter(g => table.chosen.has(key(g)));
 
   // ---- where they go, and how fast
-  const elsewhere = <input type="text" placeholder="another queue" aria-label="Another queue of the account" onInput={() => { there.checked = true; choose(); }} /> as HTMLInputElement;
+  const elsewhere = <input type="text" placeholder="another queue" aria-label="Another queue in this account" onInput={() => { there.checked = true; choose(); }} /> as HTMLInputElement;
   const back = <input type="radio" name="to" checked={true} onChange={() => choose()} /> as HTMLInputElement, there = <input type="radio" name="to" onChange={() => choose()} /> as HTMLInputElement;
-  const speed = <input type="number" min="1" max="1000000" value="50" aria-label="Messages a second" onInput={() => choose()} /> as HTMLInputElement;
+  const speed = <input type="number" min="1" max="1000000" value="50" aria-label="Messages per second" onInput={() => choose()} /> as HTMLInputElement;
   const go = <button type="button" class="main" onClick={() => move().catch((e: Error) => tell(e.message))} /> as HTMLButtonElement;
   const source = <span />;
-  const bar = <div class="bar" hidden={true}><label>{back} back to {source}</label><label>{there} {elsewhere}</label><label>at most {speed} a second</label>{go}</div>;
-  const hint = <p class="soft" hidden={true}>Choose some to move them back, or to another queue.</p>;
+  const bar = <div class="bar" hidden={true}><label>{back} back to {source}</label><label>{there} {elsewhere}</label><label>at most {speed} per second</label>{go}</div>;
+  const hint = <p class="soft" hidden={true}>Select rows to move their messages back to the source queue or to another queue.</p>;
   const choose = () => {
     const all = chosen(), n = all.reduce((sum, g) => sum + g.count, 0), from = new Set(all.map(g => g.from));
     bar.hidden = !all.length;
     hint.hidden = !bar.hidden || !groups.length || !may("manage");
-    say(source, from.size === 1 && all[0]?.from ? `${all[0].account}/${all[0].from}` : "where each came from");
+    say(source, from.size === 1 && all[0]?.from ? `${all[0].account}/${all[0].from}` : "their source queues");
     say(go, `Move ${many(n, "message")}`);
     go.disabled = there.checked ? !elsewhere.value : all.every(g => !g.from); // what was put there came from nowhere
     line.to(all.length === 1 ? burrow("queue", "redrive", `${all[0].account}/${all[0].queue}`, ...(all[0].from ? ["--from", all[0].from] : []), ...(all[0].reason ? ["--reason", all[0].reason] : []), ...(there.checked ? ["--to", elsewhere.value || "QUEUE"] : []), "--rate", speed.value) : burrow("queue", "dead"));
@@ -52,7 +52,7 @@ export function dead(at: Place) {
     }
     table.clear();
     again();
-    tell(`${many(all.reduce((n, g) => n + g.count, 0), "message")} on the way`);
+    tell(`Moving ${many(all.reduce((n, g) => n + g.count, 0), "message")}`);
   };
 
   // ---- what is moving
@@ -66,7 +66,7 @@ export function dead(at: Place) {
     } };
   });
 
-  const nothing = empty("No dead letters. A queue has some once it has a rule for them:", "burrow queue settings demo/jobs dead_letter.queue=jobs-dead dead_letter.max_claims=5");
+  const nothing = empty("No dead letters. To collect failed messages, give a queue a dead-letter rule:", "burrow queue settings demo/jobs dead_letter.queue=jobs-dead dead_letter.max_claims=5");
   const part = new Part(<div>{nothing}{table.root}</div>);
   const known = new Set<string>(); // queues that may have tasks
   at.keep(5, part, async () => {
@@ -87,5 +87,5 @@ export function dead(at: Place) {
     }));
     tasks.set(all.flat());
   });
-  return <div><div class="title"><h1>Dead letters</h1>{seen}</div>{hint}{bar}{part.root}{tasks.root}<p class="as soft">As a command: {line}</p></div>;
+  return <div><div class="title"><h1>Dead letters</h1>{seen}</div>{hint}{bar}{part.root}{tasks.root}<p class="as soft">CLI equivalent: {line}</p></div>;
 }

@@ -13,8 +13,8 @@ const order = (e: api.Audit["entries"][0]): Entry => ({
 export function events(at: Place) {
   const seen = <span class="soft" />, did = command(burrow("events")), line = command(burrow("audit"));
   const table = new Table<Entry>("Events", [
-    { name: "Time", text: true, part: 1.2, show: e => when(e.at) }, { name: "By", text: true, part: 1.8, show: e => e.who || "the cluster", tone: e => e.who ? "" : "soft", wide: true }, { name: "What", text: true, part: 6, show: e => e.text, tone: e => e.bad ? "warn" : "" }], { key: e => e.at + e.text, whole: true }, at.end);
-  const field = <input type="search" placeholder="n2, shop/orders, purge" aria-label="About" value={at.get("about")} onInput={() => { at.set("about", field.value); again(); }} /> as HTMLInputElement;
+    { name: "Time", text: true, part: 1.2, show: e => when(e.at) }, { name: "Initiator", text: true, part: 1.8, show: e => e.who || "cluster", tone: e => e.who ? "" : "soft", wide: true }, { name: "Event", text: true, part: 6, show: e => e.text, tone: e => e.bad ? "warn" : "" }], { key: e => e.at + e.text, whole: true }, at.end);
+  const field = <input type="search" placeholder="n2, shop/orders, purge" aria-label="Filter events" value={at.get("about")} onInput={() => { at.set("about", field.value); again(); }} /> as HTMLInputElement;
   const why = <p />, nothing = <div class="empty">{why}</div>;
   const part = new Part(<div class="log">{table.root}{nothing}</div>);
   at.keep(5, part, async () => {
@@ -23,10 +23,10 @@ export function events(at: Place) {
     table.set(all);
     table.root.hidden = !all.length;
     nothing.hidden = all.length > 0;
-    say(why, about ? "Nothing that happened names this." : "Nothing has happened yet. What the cluster does, and who orders what, will stand here.");
+    say(why, about ? "No events match this filter." : "No events yet. Cluster events and audit log entries appear here.");
     say(seen, many(all.length, "entry"));
     did.to(burrow("events", ...(about ? ["--about", about] : [])));
     line.to(burrow("audit", ...(about ? ["--about", about] : [])));
   });
-  return <div><div class="title"><h1>Events</h1>{seen}</div><div class="filters">{field}<a class="button" download="burrow-audit.json" href={`../${admin("audit", { limit: 1000 })}`}>Export orders</a></div>{part.root}<p class="as soft">As a command: {did} {line}</p></div>;
+  return <div><div class="title"><h1>Events</h1>{seen}</div><div class="filters">{field}<a class="button" download="burrow-audit.json" href={`../${admin("audit", { limit: 1000 })}`}>Export audit log</a></div>{part.root}<p class="as soft">CLI equivalent: {did} {line}</p></div>;
 }

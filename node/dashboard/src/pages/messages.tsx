@@ -9,10 +9,10 @@ import { age, count, full, many, size, when, word } from "../text";
 
 type Seen = api.MessageSeen;
 const kind = (type: string) => type.includes("json") ? "json" : type.startsWith("text/") ? type.slice(5).split(";")[0].replace("plain", "text") : type.split(";")[0] || "bytes";
-export const preview = (m: Seen) => m.preview === null ? me.bodies ? "(open it to see)" : "(not shown)" : m.preview_encoding ? `(bytes) ${m.preview}` : m.preview.replace(/\s+/g, " ");
+export const preview = (m: Seen) => m.preview === null ? me.bodies ? "(open to view)" : "(not shown)" : m.preview_encoding ? `(binary) ${m.preview}` : m.preview.replace(/\s+/g, " ");
 const page = 100, treeMax = 256 * 1024, textMax = 1024 * 1024;
 
-const hiddenWhy = (account: string) => `What messages say is kept from operators here (dashboard.bodies). Whoever has a key of ${account} can read them.`;
+const hiddenWhy = (account: string) => `Message bodies are hidden from operators (dashboard.bodies). Use a key for ${account} to read them.`;
 
 export function messages(at: Place, account: string, queue: string) {
   const path = queuePath(account, queue), side = <aside class="detail" hidden={true} aria-label="Message" />;
@@ -27,7 +27,7 @@ export function messages(at: Place, account: string, queue: string) {
     { name: "Size", show: m => size(m.size), wide: true },
     { name: "Body", text: true, part: 3.5, show: preview, wide: true }], { key: m => m.id, open: m => open(m.id) }, at.end);
 
-  const id = <input type="search" placeholder="Begin of an id" aria-label="Begin of an id" value={at.get("id")} onInput={() => { at.set("id", id.value); fresh(); }} /> as HTMLInputElement;
+  const id = <input type="search" placeholder="Id prefix" aria-label="Id prefix" value={at.get("id")} onInput={() => { at.set("id", id.value); fresh(); }} /> as HTMLInputElement;
   const chips = ["", "visible", "claimed", "delayed"].map(state => <button type="button" aria-pressed={String(at.get("state") === state)} onClick={() => {
     at.set("state", state);
     chips.forEach(c => c.setAttribute("aria-pressed", String(c.textContent === (state || "all"))));
@@ -39,7 +39,7 @@ export function messages(at: Place, account: string, queue: string) {
     fresh();
   }}>{text}</button>) as HTMLElement[];
   const line = command(burrow("queue", "messages", `${account}/${queue}`));
-  const seen = <span class="soft" />, nothing = empty("Nothing in here is like this.", burrow("queue", "put", `${account}/${queue}`, "a message"));
+  const seen = <span class="soft" />, nothing = empty("No matching messages.", burrow("queue", "put", `${account}/${queue}`, "a message"));
   const go = (after: string) => {
     at.set("after", after);
     again();
@@ -61,7 +61,7 @@ export function messages(at: Place, account: string, queue: string) {
     nothing.hidden = list.length > 0;
     further.hidden = !next;
     back.hidden = !at.get("after");
-    say(seen, `${at.get("after") ? `Page ${before.length ? count(before.length + 1) : "further on"}, ` : ""}${many(list.length, "message")}${next ? "; more follow" : ""}${got.looked_at > list.length ? `; looked at ${count(got.looked_at)}` : ""}`);
+    say(seen, (!at.get("after") ? "" : before.length ? `Page ${count(before.length + 1)}, ` : "Later page, ") + many(list.length, "message") + (next ? "; more available" : "") + (got.looked_at > list.length ? `; ${count(got.looked_at)} scanned` : ""));
   });
 
   // ---- one of them, opened: it is only read, so nothing is claimed by looking
@@ -84,23 +84,23 @@ export function messages(at: Place, account: string, queue: string) {
   side.addEventListener("keydown", e => e.key === "Escape" && close());
   if (at.get("open")) open(at.get("open"));
   return <div><div class="filters"><div class="choice" role="group" aria-label="State">{chips}</div><div class="choice" role="group" aria-label="Order">{ways}</div>{id}{seen}</div><div class="beside">{part.root}{side}</div>
-    {!me.bodies && <p class="soft">{hiddenWhy(account)}</p>}<p class="as soft">As a command: {line}</p></div>;
+    {!me.bodies && <p class="soft">{hiddenWhy(account)}</p>}<p class="as soft">CLI equivalent: {line}</p></div>;
 }
 
 /** In words, what keeps a message back; the first is what hides it. */
 function reasons({ reasons: all, exact, taken_per_second: pace }: api.Why): string[] {
   const until = (at: string | null) => at ? `${when(at)}, in ${age((Date.parse(at) - Date.now()) / 1000, true)}` : "–";
   const words: Record<api.Why["reasons"][0]["reason"], (r: api.Why["reasons"][0]) => string> = {
-    claimed: r => `A worker holds it until ${until(r.until)}. It was taken ${r.count === 1 ? "once" : `${count(r.count)} times`}.`,
-    delayed: r => `Its time comes at ${until(r.until)}.`,
-    taking_paused: () => "Taking from this queue is paused.",
-    claimed_max: r => `Workers hold ${count(r.count)} messages, as many as they may.`,
-    nobody_takes: () => "Nobody took anything from this queue for a minute.",
-    group_claimed: r => `It waits for ${r.message} of its group, which is claimed until ${until(r.until)}.`,
-    group_delayed: r => `It waits for ${r.message} of its group, whose time comes at ${until(r.until)}.`,
-    group_turns: r => `Its group takes turns with ${many(r.count!, "other")}.`,
-    others_first: r => `${exact ? "" : "At least "}${r.count === 1 ? "1 message comes" : `${count(r.count)} messages come`} first${pace ? `: ${r.count! < pace ? "less than a second" : `about ${age(r.count! / pace, true)}`} at this pace` : ""}.` };
-  return all.length ? all.map(r => words[r.reason](r)) : ["Nothing keeps it back: the next worker gets it."];
+    claimed: r => `A worker has claimed this message until ${until(r.until)}. ` + `It has been claimed ${r.count === 1 ? "once" : `${count(r.count)} times`}.`,
+    delayed: r => `This message is delayed until ${until(r.until)}.`,
+    taking_paused: () => "Takes from this queue are paused.",
+    claimed_max: r => `Workers have reached the limit of ${many(r.count!, "claimed message")}.`,
+    nobody_takes: () => "No worker has taken a message from this queue in the last minute.",
+    group_claimed: r => `This message is behind ${r.message} in its group, which is claimed until ${until(r.until)}.`,
+    group_delayed: r => `This message is behind ${r.message} in its group, which is delayed until ${until(r.until)}.`,
+    group_turns: r => `This message's group is served in turn with ${many(r.count!, "other group")}.`,
+    others_first: r => `${exact ? "" : "At least "}${many(r.count!, "message")} ${r.count === 1 ? "is" : "are"} ahead of this one` + (pace ? `: ${r.count! < pace ? "less than a second" : `about ${age(r.count! / pace, true)}`} at the current rate.` : ".") };
+  return all.length ? all.map(r => words[r.reason](r)) : ["Nothing is blocking this message. The next worker will receive it."];
 }
 
 async function detail(path: string, account: string, queue: string, id: string, row: Seen | undefined, close: () => void) {
@@ -108,24 +108,24 @@ async function detail(path: string, account: string, queue: string, id: string, 
   const seen = row ?? (await ask<api.Messages>(admin("messages", { account, queue, id, limit: 200 }))).messages.find(m => m.id === id), whole = me.bodies && (seen?.size ?? 0) <= textMax;
   const got = await answer(`${one}?detail=${whole ? "full" : "attributes"}`), m = await got.json() as native.MessageFull, etag = got.headers.get("etag") ?? "";
   const from = seen?.dead_letter ?? m.dead_letter, claims = seen ?? m;
-  const facts: [string, string | false | null | undefined][] = [["Type", seen?.type ?? m.content_type], ["Put", full(claims.created)], ["Expires", claims.expires ? full(claims.expires) : "never"], ["Claims", `${claims.claims}${claims.claims_total > claims.claims ? `, ${claims.claims_total} in all` : ""}`],
-    ["Hidden for", !!m.hide && age(m.hide, true)], ["Group", m.group], ...Object.entries(m.meta ?? {}), ["Trace", m.trace?.traceparent], ["Dead letter", from && `of ${from.queue}, ${from.reason}, ${when(from.at)}`]];
-  const curl = (of: string, how = "") => `curl ${how}${me.auth === "keys" ? '-H "Authorization: Bearer $KEY" ' : ""}${word(new URL(`../${of}`, location.href).href)}`;
-  const remove = () => confirm({ title: `Remove ${id}`, button: "Remove 1 message", danger: true, text: `${name} cannot be brought back.${m.hide ? " A worker may hold it." : ""}`,
+  const facts: [string, string | false | null | undefined][] = [["Type", seen?.type ?? m.content_type], ["Created", full(claims.created)], ["Expires", claims.expires ? full(claims.expires) : "never"], ["Claims", `${claims.claims}${claims.claims_total > claims.claims ? `, ${claims.claims_total} in total` : ""}`],
+    ["Hidden for", !!m.hide && age(m.hide, true)], ["Group", m.group], ...Object.entries(m.meta ?? {}), ["Trace", m.trace?.traceparent], ["Dead letter", from && `from ${from.queue}, ${from.reason}, ${when(from.at)}`]];
+  const curl = (of: string, how = "") => `curl ${how}${me.auth === "keys" ? '-H "Authorization: Bearer $KEY" ' : ""}` + word(new URL(`../${of}`, location.href).href);
+  const remove = () => confirm({ title: `Delete ${id}`, button: "Delete message", danger: true, text: `${name} will be deleted permanently.${m.hide ? " A worker may have claimed it." : ""}`,
     line: () => curl(one, "-X DELETE "),
     order: async () => {
       await ask(one, { method: "DELETE", match: etag });
       again();
       close();
-      return `Removed ${name}`;
+      return `Deleted ${name}`;
     } });
-  const release = () => order(`${one}?hide=0`, { method: "POST", match: etag }, `${name} is visible`).then(again);
+  const release = () => order(`${one}?hide=0`, { method: "POST", match: etag }, `${name} is now visible`).then(again);
   const why = await ask<api.Why>(admin("why", { account, queue, id }));
   return <div>
     <div class="title"><h2 class="mono">{id}</h2><button type="button" class="quiet" aria-label="Close" onClick={close}>×</button></div>
-    <div class="why"><b>Why is it not delivered?</b>{reasons(why).map(text => <p>{text}</p>)}</div>
-    {whole ? body(m) : <p>{me.bodies ? `${size(seen!.size)} are too many to show here.` : hiddenWhy(account)}</p>}
-    <div class="actions">{me.bodies && <a class="button" download={id} href={`../${one}?detail=body`}>Download</a>}{may("take") && m.hide > 0 && <button type="button" onClick={release}>Make visible</button>}{may("take") && [(me.bodies || m.hide > 0) && <i class="apart" />, <button type="button" class="danger" onClick={remove}>Remove…</button>]}</div>
+    <div class="why"><b>Delivery status</b>{reasons(why).map(text => <p>{text}</p>)}</div>
+    {whole ? body(m) : <p>{me.bodies ? `The body is too large to display (${size(seen!.size)}).` : hiddenWhy(account)}</p>}
+    <div class="actions">{me.bodies && <a class="button" download={id} href={`../${one}?detail=body`}>Download</a>}{may("take") && m.hide > 0 && <button type="button" onClick={release}>Make visible</button>}{may("take") && [(me.bodies || m.hide > 0) && <i class="apart" />, <button type="button" class="danger" onClick={remove}>Delete…</button>]}</div>
     <dl>{facts.map(([term, text]) => text && [<dt>{term}</dt>, <dd>{text}</dd>])}</dl>
     {me.bodies && command(curl(`${one}?detail=body`))}
   </div>;
@@ -146,7 +146,7 @@ function body(m: native.MessageFull) {
     shown.replaceChildren(make());
   }}>{name}</button>);
   shown.append(ways[0][1]());
-  return <div><div class="choice" role="group" aria-label="Body as">{buttons}</div><span class="soft"> {size(bytes.length)}</span>{shown}</div>;
+  return <div><div class="choice" role="group" aria-label="Body format">{buttons}</div><span class="soft"> {size(bytes.length)}</span>{shown}</div>;
 }
 
 /** Deep parts are made when they are opened. */
@@ -156,7 +156,7 @@ function tree(value: unknown, name: string): Node {
   const inside = Object.entries(value), parts = <div />;
   const details = <details open={!name || inside.length < 8} onToggle={() => {
     if (details.open && !parts.firstChild) parts.append(...inside.slice(0, 1000).map(([key, one]) => tree(one, key)));
-  }}><summary>{label}<span class="soft">{Array.isArray(value) ? many(inside.length, "item") : many(inside.length, "member")}</span></summary>{parts}</details> as HTMLDetailsElement;
+  }}><summary>{label}<span class="soft">{Array.isArray(value) ? many(inside.length, "item") : many(inside.length, "field")}</span></summary>{parts}</details> as HTMLDetailsElement;
   return details;
 }
 

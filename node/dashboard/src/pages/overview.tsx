@@ -60,7 +60,7 @@ function troubles({ findings }: api.Findings): Trouble[] {
 
 /** What may be lost, in a sentence, and whether that is too little. */
 export function safety({ can_lose, nodes, hint }: api.Load): [string, string] {
-  const few = can_lose === "nothing", said = !few ? `Survives the loss of ${can_lose}` : nodes.length > 1 ? "No further node may be lost" : "Nothing survives the loss of this one node";
+  const few = can_lose === "nothing", said = can_lose === "unknown" ? "Fault tolerance is unknown" : !few ? `The cluster tolerates the loss of ${can_lose}` : nodes.length > 1 ? "The cluster cannot tolerate another node failure" : "Data is not replicated: losing this node loses all data";
   return [`${said}${hint ? `; ${hint}` : ""}.`, few && nodes.length > 1 ? "warn" : "soft"];
 }
 
@@ -71,7 +71,7 @@ export function shortList() {
     return { element: <tr><td class="text"><a href={link(["queue", q.account, q.queue])}>{q.account}/{q.queue}</a></td>{cells}</tr>,
       fill: now => [count(now.visible), growth(now.growth), age(now.oldest_visible_age)].forEach((text, i) => say(cells[i], text)) };
   });
-  const title = <h2 />, none = <p class="soft">None just now.</p>, table = <table aria-label="Queues"><thead><tr><th class="text" scope="col">Queue</th><th scope="col">Visible</th><th scope="col">Growth</th><th scope="col">Oldest</th></tr></thead>{rows.root}</table>;
+  const title = <h2 />, none = <p class="soft">No queues.</p>, table = <table aria-label="Queues"><thead><tr><th class="text" scope="col">Queue</th><th scope="col">Visible</th><th scope="col">Growth</th><th scope="col">Oldest</th></tr></thead>{rows.root}</table>;
   return { root: <section>{title}{table}{none}</section>, set(name: string, queues: api.Queue[]) {
     say(title, name);
     rows.set(queues);
@@ -82,26 +82,26 @@ export function shortList() {
 
 export function overview(at: Place) {
   const sentence = <h1>…</h1>, safe = <p />, root = <div class="overview" />;
-  const tiles = Object.fromEntries(["In now", "Taken now", "99 % answered in", "Failed", "Messages", "Longest wait", "Disk used"].map(name => [name, <b>–</b>]));
+  const tiles = Object.fromEntries(["Insert rate", "Take rate", "p99 latency", "Failed requests", "Messages", "Longest wait", "Disk used"].map(name => [name, <b>–</b>]));
   const found = new Rows<Trouble>(<ul class="found" />, t => t.text + t.advice, t => ({
-    element: <li><span class="state" data-tone={t.tone}>{t.tone === "bad" ? "Problem" : "Notice"}</span><span>{t.text}</span>{t.open ? <a class="button" href={t.open}>Open</a> : <span />}{advice(t.advice)}</li>,
+    element: <li><span class="state" data-tone={t.tone}>{t.tone === "bad" ? "Problem" : "Warning"}</span><span>{t.text}</span>{t.open ? <a class="button" href={t.open}>Open</a> : <span />}{advice(t.advice)}</li>,
     fill: () => {}}));
   const rest = <p class="soft" hidden={true}><span />{command("burrow doctor")}</p>;
   const range: Range = new Range(at, () => history().catch(() => {}));
   const depth = new Chart("Messages", [{ name: "Visible", key: "visible", colour: "s1", show: count, whole: true }, { name: "Claimed", key: "claimed", colour: "s2", show: count }], at.end, range.mark);
-  const flow = new Chart("Messages a second", [
-    { name: "In", key: "insert", colour: "s1", show: rate }, { name: "Taken", key: "claim", colour: "s2", show: rate }, { name: "Dead", key: "dead", colour: "s3", show: rate }], at.end, range.mark);
+  const flow = new Chart("Message rate", [
+    { name: "Inserted", key: "insert", colour: "s1", show: rate }, { name: "Taken", key: "claim", colour: "s2", show: rate }, { name: "Dead", key: "dead", colour: "s3", show: rate }], at.end, range.mark);
   const busy = shortList();
-  const quiet = <p class="soft">Nothing has happened yet.</p>;
+  const quiet = <p class="soft">No events yet.</p>;
   const events = new Rows<api.Events["events"][0]>(<ul class="events" />, e => e.at + e.text, e => ({ element: <li><time class="soft">{when(e.at)}</time><span>{e.text}</span></li>, fill: () => {} }));
-  const first = empty("Nothing is stored here yet. Put a first message, and take it:", "burrow queue put demo/jobs 'first message'");
+  const first = empty("There are no messages yet. Send one, then take it:", "burrow queue put demo/jobs 'first message'");
   first.append(command("burrow queue take demo/jobs --ack --body"));
 
   const now = new Part(<div class="tiles">{Object.entries(tiles).map(([name, value]) => <div class="tile"><span>{name}</span>{value}</div>)}</div>);
   const lines = new Part(<div>{range.root}<div class="charts">{depth.root}{flow.root}</div></div>);
   const lists = new Part(<div class="two">{busy.root}
-    <section><h2>Last events</h2>{events.root}{quiet}<p><a href="#events">All events</a></p></section></div>);
-  root.append(<div class="title">{sentence}{safe}</div>, found.root, rest, first, now.root, lines.root, lists.root, <p class="as soft">As a command: {command("burrow status")}</p>);
+    <section><h2>Recent events</h2>{events.root}{quiet}<p><a href="#events">All events</a></p></section></div>);
+  root.append(<div class="title">{sentence}{safe}</div>, found.root, rest, first, now.root, lines.root, lists.root, <p class="as soft">CLI equivalent: {command("burrow status")}</p>);
   first.hidden = found.root.hidden = true;
 
   const traffic = new Traffic();
@@ -110,13 +110,13 @@ export function overview(at: Place) {
     if (!findings || !idle) return;
     const all = [...idle, ...findings].sort(severe); // messages first
     const [worst] = all;
-    const more = all.length > 1 ? `, and ${many(all.length - 1, "more thing")} to look at` : "";
-    say(sentence, !worst ? "All is well" : worst.tone === "bad" ? (worst.short ?? worst.text) + more : `Serving, with ${many(all.length, "thing")} to look at`);
+    const more = all.length > 1 ? ` (and ${many(all.length - 1, "other issue")})` : "";
+    say(sentence, !worst ? "No problems found" : worst.tone === "bad" ? (worst.short ?? worst.text) + more : `Running with ${many(all.length, "warning")}`);
     tone(sentence, worst?.tone ?? "ok");
     found.root.hidden = !all.length;
     found.set(all.slice(0, shownMax));
     rest.hidden = all.length <= shownMax;
-    say(rest.firstChild!, `${many(all.length - shownMax, "more thing")}: `);
+    say(rest.firstChild!, `${many(all.length - shownMax, "more issue")}: `);
   };
   const history = async () => {
     const data = range.cut(await ask<api.History>(admin("history", { span: range.seconds })));
@@ -129,27 +129,27 @@ export function overview(at: Place) {
     const there = load.nodes.flatMap(n => n.load ?? []), zones = new Set(load.nodes.map(n => n.zone)).size;
     const fullest = there.reduce((a, b) => a.disk_free / a.disk_total < b.disk_free / b.disk_total ? a : b, there[0]);
     const [lose, kind] = safety(load);
-    say(safe, `${lose}${load.nodes.length > 1 ? ` ${there.length} of ${many(load.nodes.length, "node")} answer, in ${many(zones, "zone")}.` : ""}`);
+    say(safe, lose + (load.nodes.length > 1 ? ` ${there.length} of ${many(load.nodes.length, "node")} responding, ${many(zones, "zone")}.` : ""));
     tone(safe, kind);
-    say(tiles["99 % answered in"], traffic.late === null ? "–" : traffic.late < 1 ? `${+(traffic.late * 1000).toPrecision(2)} ms` : `${traffic.late} s`);
-    say(tiles["In now"], rate(traffic.inserted));
-    say(tiles["Taken now"], rate(traffic.taken));
-    say(tiles.Failed, rate(traffic.failed));
-    tone(tiles.Failed, traffic.failed ? "bad" : "");
+    say(tiles["p99 latency"], traffic.late === null ? "–" : traffic.late < 1 ? `${+(traffic.late * 1000).toPrecision(2)} ms` : `${traffic.late} s`);
+    say(tiles["Insert rate"], rate(traffic.inserted));
+    say(tiles["Take rate"], rate(traffic.taken));
+    say(tiles["Failed requests"], rate(traffic.failed));
+    tone(tiles["Failed requests"], traffic.failed ? "bad" : "");
     say(tiles["Disk used"], fullest ? share(fullest.disk_total - fullest.disk_free, fullest.disk_total) : "–");
   });
   at.keep(2, lists, async () => {
     const grown = await ask<api.Queues>(admin("queues", { where: "growing", sort: "growth", limit: 8 })), { sum, counts } = grown;
     const shown = grown.queues.length ? grown : await ask<api.Queues>(admin("queues", { sort: "visible", limit: 8 }));
-    busy.set(grown.queues.length ? "Queues that grow" : "Largest queues", shown.queues);
+    busy.set(grown.queues.length ? "Growing queues" : "Largest queues", shown.queues);
     const about = grown.complete ? "" : "at least ";
     say(tiles.Messages, about + short(sum.visible + sum.delayed + sum.claimed));
     say(tiles["Longest wait"], sum.visible ? age(sum.oldest_visible_age) : "–");
     first.hidden = counts.all > 0;
     const some = async (where: "idle" | "dead", sort: string) => counts[where] ? (await ask<api.Queues>(admin("queues", { where, sort, limit: 3 }))).queues : [];
     const alone = await some("idle", "visible"), failed = await some("dead", "dead");
-    idle = [...alone.map((q): Trouble => ({ tone: "bad", text: `Nobody takes from ${q.account}/${q.queue}`, open: link(["queue", q.account, q.queue]), advice: burrow("queue", "show", `${q.account}/${q.queue}`) })),
-      ...failed.map((q): Trouble => ({ tone: "warn", text: `Dead letters of ${q.account}/${q.queue}`, open: link(["dead"], { account: q.account }), advice: burrow("queue", "dead", `${q.account}/${q.dead_letter_queue}`) }))];
+    idle = [...alone.map((q): Trouble => ({ tone: "bad", text: `${q.account}/${q.queue} has no active workers`, open: link(["queue", q.account, q.queue]), advice: burrow("queue", "show", `${q.account}/${q.queue}`) })),
+      ...failed.map((q): Trouble => ({ tone: "warn", text: `${q.account}/${q.queue} has dead letters`, open: link(["dead"], { account: q.account }), advice: burrow("queue", "dead", `${q.account}/${q.dead_letter_queue}`) }))];
     judge();
   });
   at.keep(5, lines, history);

@@ -9,13 +9,13 @@ type Row = { name: string; value: unknown; from: string };
 const shown = (value: unknown) => typeof value === "string" ? value : JSON.stringify(value);
 /** What a setting is for, and what its figure means: nobody counts 345600 seconds. */
 const about: Record<string, [string, ((n: number) => string)?]> = {
-  default_ttl: ["How long a message is kept", n => n ? age(n, true) : "for ever"], default_hide: ["How long a new one is hidden", n => n ? age(n, true) : "not at all"],
-  max_ttl: ["How long it may be kept at most", n => n ? age(n, true) : "no limit"], max_body: ["Size of a body at most", size],
-  max_messages: ["Messages at most", n => n ? count(n) : "no limit"], max_bytes: ["Size of all at most", n => n ? size(n) : "no limit"], max_claimed: ["Held by workers at most", n => n ? count(n) : "no limit"],
-  overflow: ["When it is full: reject or drop_oldest"], durability: ["When an insert is acknowledged"], order: ["fifo: oldest first; lifo: newest first"], priorities: ["How many; the higher is taken first"],
-  partitions: ["Parts that it is spread over"], require_receipt: ["Only who claimed a message may remove it"], dead_letter: ["Where messages go that nobody finishes"],
-  groups: ["Messages of a group: none: mixed; fair: in turns; fifo: in order"], max_group_claimed: ["Held by workers of one group at most", n => n ? count(n) : "no limit"],
-  dedupe_window: ["How long retries are recognised", n => age(n, true)], zone: ["Where it is served"], paused: ["What is refused for now"], labels: ["For people"] };
+  default_ttl: ["Default time until a message expires", n => n ? age(n, true) : "never expires"], default_hide: ["Default delay of a new message", n => n ? age(n, true) : "no delay"],
+  max_ttl: ["Maximum time until a message expires", n => n ? age(n, true) : "no limit"], max_body: ["Maximum size of a message body", size],
+  max_messages: ["Maximum number of messages", n => n ? count(n) : "no limit"], max_bytes: ["Maximum total size of all messages", n => n ? size(n) : "no limit"], max_claimed: ["Maximum number of claimed messages", n => n ? count(n) : "no limit"],
+  overflow: ["Action when the queue is full: reject or drop_oldest"], durability: ["When an insert is acknowledged"], order: ["fifo: oldest first; lifo: newest first"], priorities: ["Number of priority levels; the highest is taken first"],
+  partitions: ["Number of partitions (reserved; must be 1)"], require_receipt: ["Only the worker that claimed a message can delete it"], dead_letter: ["Where to move messages that workers fail to process"],
+  groups: ["none: ignore groups; fair: serve groups in turn; fifo: keep each group in order"], max_group_claimed: ["Maximum number of claimed messages per group", n => n ? count(n) : "no limit"],
+  dedupe_window: ["How long retries are detected as duplicates", n => age(n, true)], zone: ["Preferred zone (stored, but has no effect)"], paused: ["Whether inserts and takes are paused"], labels: ["Free-form labels for your own use"] };
 
 /** As somebody types it: `5`, `true`, `fifo`, `{"queue": "dead", "max_claims": 5}`. */
 function typed(text: string): unknown {
@@ -52,10 +52,10 @@ export function settings(at: Place, account: string, queue: string) {
       if (input.value === (known.get(r.name) ?? "")) input.value = text;
       known.set(r.name, text);
       say(means, read && typeof now.value === "number" ? read(now.value) : "");
-      say(from, now.from === "queue" ? "this queue" : now.from === "server" ? "the node's settings" : "as shipped");
+      say(from, now.from === "queue" ? "this queue" : now.from === "server" ? "node settings" : "default");
     } };
   });
-  const root = <div><table class="form" aria-label="Settings"><thead><tr><th class="text" scope="col">Setting</th><th class="text" scope="col">Value</th><th class="text wide" scope="col">Means</th><th class="text wide" scope="col">Set by</th></tr></thead>{rows.root}</table><div class="actions">{save}{undo}</div></div>;
+  const root = <div><table class="form" aria-label="Settings"><thead><tr><th class="text" scope="col">Setting</th><th class="text" scope="col">Value</th><th class="text wide" scope="col">Meaning</th><th class="text wide" scope="col">Source</th></tr></thead>{rows.root}</table><div class="actions">{save}{undo}</div></div>;
   const part = new Part(root);
   at.keep(5, part, async () => {
     if (changes().length) return; // the ETag is that of what they were changed from
@@ -66,19 +66,19 @@ export function settings(at: Place, account: string, queue: string) {
   const ask_save = () => {
     const all = changes(), patch = Object.fromEntries(all.map(i => [i.name, typed(i.value)]));
     return confirm({ title: `Change settings of ${full}`, button: `Save ${all.length} change${all.length === 1 ? "" : "s"}`,
-      text: <table aria-label="Difference"><tbody>{all.map(i => <tr><td class="text mono">{i.name}</td><td class="text"><del>{known.get(i.name)}</del></td><td class="text"><ins>{i.value || "the default"}</ins></td></tr>)}</tbody></table>,
+      text: <table aria-label="Changes"><tbody>{all.map(i => <tr><td class="text mono">{i.name}</td><td class="text"><del>{known.get(i.name)}</del></td><td class="text"><ins>{i.value || "default"}</ins></td></tr>)}</tbody></table>,
       line: () => burrow("queue", "settings", full, ...all.flatMap(i => asWords(i.name, typed(i.value)))),
       order: async () => {
         try {
           await ask(path, { method: "PATCH", body: patch, match: etag });
         } catch (e) {
           if (!(e instanceof Refusal) || e.status !== 412) throw e;
-          throw new Refusal(412, "Somebody else was faster", "The settings have changed since you began. Cancel, undo, and look at them again.");
+          throw new Refusal(412, "Conflicting change", "The settings changed while you were editing. Click Cancel, then Undo, to load the current values.");
         }
         for (const i of all) known.set(i.name, i.value);
         again();
         return `Saved settings of ${full}`;
       } }).then(look);
   };
-  return <div>{part.root}<p class="as soft">As a command: {command(burrow("queue", "settings", full))}</p></div>;
+  return <div>{part.root}<p class="as soft">CLI equivalent: {command(burrow("queue", "settings", full))}</p></div>;
 }

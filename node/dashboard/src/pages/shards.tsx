@@ -18,9 +18,9 @@ function ways(s: Shard, nodes: string[]): Change[] {
 
 function choose(s: Shard, nodes: string[]) {
   const all = ways(s, nodes), what = <select aria-label="Change">{all.map((w, i) => <option value={String(i)}>{w.title}</option>)}</select> as HTMLSelectElement;
-  const copies = <dl>{[...s.members].sort((a, b) => a.node < b.node ? -1 : 1).map(m => [<dt>{m.node}</dt>, <dd>{[m.node === s.leader ? "leads" : "follows", !m.answers && "does not answer", m.damaged && "damaged", m.installing && "is being copied", m.lag > 0 && `${count(m.lag)} entries behind`].filter(Boolean).join(", ")}</dd>])}</dl>;
-  if (!all.length) return void confirm({ title: `Shard ${s.shard}`, text: <div>{copies}<p>No other node could lead or hold it.</p></div> });
-  confirm({ title: `Shard ${s.shard}`, button: "Show the plan", text: copies, form: <label>Change{what}</label>, order: async () => {} }).then(done => done && change(all[+what.value]));
+  const copies = <dl>{[...s.members].sort((a, b) => a.node < b.node ? -1 : 1).map(m => [<dt>{m.node}</dt>, <dd>{[m.node === s.leader ? "leader" : "follower", !m.answers && "not responding", m.damaged && "damaged", m.installing && "being copied", m.lag > 0 && `${count(m.lag)} entries behind`].filter(Boolean).join(", ")}</dd>])}</dl>;
+  if (!all.length) return void confirm({ title: `Shard ${s.shard}`, text: <div>{copies}<p>No other node can lead this shard or store a replica of it.</p></div> });
+  confirm({ title: `Shard ${s.shard}`, button: "Show plan", text: copies, form: <label>Change{what}</label>, order: async () => {} }).then(done => done && change(all[+what.value]));
 }
 
 /** Those with problems, or all of them; one that is opened can be moved. */
@@ -31,17 +31,17 @@ export function shards(at: Place, nodes: () => string[]) {
   }} />;
   const table = new Table<Shard>("Shards", [
     { name: "Shard", text: true, show: s => String(s.shard) },
-    { name: "State", text: true, show: s => s.state === "warn" ? "copy missing" : s.state, tone: s => s.state === "ok" ? "ok" : s.state === "warn" ? "warn" : "bad" },
+    { name: "State", text: true, show: s => s.state === "warn" ? "replica missing" : s.state, tone: s => s.state === "ok" ? "ok" : s.state === "warn" ? "warn" : "bad" },
     { name: "Leader", text: true, show: s => s.leader ?? "none" },
-    { name: "Copies on", text: true, part: 2, show: s => [...s.voters].sort().join(", "), wide: true },
+    { name: "Replicas", text: true, part: 2, show: s => [...s.voters].sort().join(", "), wide: true },
     { name: "Entries behind", show: s => count(Math.max(0, ...s.members.map(m => m.lag))), wide: true },
     { name: "Size", show: s => size(s.bytes || null), wide: true }], { key: s => String(s.shard), open: s => choose(s, nodes()) }, at.end);
   let known: Shard[] = [];
   const show = () => {
     const wrong = known.filter(s => s.state !== "ok"), shown = at.get("shards") ? known : wrong;
-    say(title, wrong.length ? `${count(wrong.length)} of ${many(known.length, "shard")} with problems` : `All ${many(known.length, "shard")} are well`);
-    say(all, !at.get("shards") ? "Show all" : wrong.length ? "Only those with problems" : "Hide");
-    say(nothing, wrong.length || at.get("shards") ? "" : `Each has all of its copies.${nodes().length > 1 ? " Open one to change its leader or to move a copy." : ""}`);
+    say(title, wrong.length ? `${count(wrong.length)} of ${many(known.length, "shard")} with problems` : `All ${many(known.length, "shard")} are healthy`);
+    say(all, !at.get("shards") ? "Show all" : wrong.length ? "Show problems only" : "Hide");
+    say(nothing, wrong.length || at.get("shards") ? "" : "Every shard has all of its replicas." + (nodes().length > 1 ? " Open a shard to change its leader or move a replica." : ""));
     all.hidden = wrong.length === known.length;
     table.root.hidden = !shown.length;
     table.set(shown);
