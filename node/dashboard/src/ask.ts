@@ -3,17 +3,30 @@
 import { me } from "./me";
 
 export class Refusal extends Error {
-  constructor(readonly status: number, readonly title: string, readonly detail: string, readonly id = "", readonly type = "") {
+  constructor(
+    readonly status: number,
+    readonly title: string,
+    readonly detail: string,
+    readonly id = "",
+    readonly type = "",
+  ) {
     super(detail || title);
   }
 }
 
-export interface Order { method?: "GET" | "POST" | "PUT" | "PATCH" | "DELETE"; body?: unknown; raw?: string; match?: string; fields?: Record<string, string> }
+export interface Order {
+  method?: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
+  body?: unknown;
+  raw?: string;
+  match?: string;
+  fields?: Record<string, string>;
+}
 const esc = encodeURIComponent;
 export const queuePath = (account: string, queue: string) => `v1.0/${esc(account)}/${esc(queue)}`;
 export const admin = (what: string, query: Record<string, string | number | undefined> = {}) => {
   const given = Object.entries(query).filter(([, value]) => value !== undefined && value !== "");
-  return `admin/v1/${what}${given.length ? "?" : ""}${given.map(([name, value]) => `${name}=${esc(value!)}`).join("&")}`;
+  const search = given.map(([name, value]) => `${name}=${esc(value!)}`).join("&");
+  return `admin/v1/${what}${given.length ? "?" : ""}${search}`;
 };
 
 /** Opens the sign-in over the page; done when somebody is signed in. main.tsx sets it. */
@@ -21,11 +34,19 @@ export const identity = { signIn: (): Promise<void> => Promise.reject(new Refusa
 
 async function send(path: string, { method = "GET", body, raw, match, fields }: Order): Promise<Response> {
   const headers: Record<string, string> = { Accept: "application/json", ...fields };
-  if (body !== undefined) headers["Content-Type"] = method === "PATCH" ? "application/merge-patch+json" : "application/json";
+  if (body !== undefined)
+    headers["Content-Type"] = method === "PATCH" ? "application/merge-patch+json" : "application/json";
   if (match) headers["If-Match"] = match;
-  const over = new AbortController(), timer = setTimeout(() => over.abort(), 15000);
+  const over = new AbortController(),
+    timer = setTimeout(() => over.abort(), 15000);
   try {
-    return await fetch(`../${path}`, { method, headers, body: raw ?? (body === undefined ? undefined : JSON.stringify(body)), signal: over.signal, cache: "no-store" });
+    return await fetch(`../${path}`, {
+      method,
+      headers,
+      body: raw ?? (body === undefined ? undefined : JSON.stringify(body)),
+      signal: over.signal,
+      cache: "no-store",
+    });
   } catch {
     throw new Refusal(0, "No response", "The node is not responding.");
   } finally {
@@ -34,7 +55,8 @@ async function send(path: string, { method = "GET", body, raw, match, fields }: 
 }
 
 let turn: Promise<unknown> = Promise.resolve();
-/** One request at a time goes to /admin/v1: one thread of the node answers them all, and a browser has few connections. */
+/** One request at a time goes to /admin/v1: one thread of the node answers them all, and a browser has few
+ *  connections. */
 function inTurn<T>(what: () => Promise<T>): Promise<T> {
   const mine = turn.then(what, what);
   turn = mine.catch(() => {});
@@ -50,11 +72,18 @@ export async function answer(path: string, order: Order = {}): Promise<Response>
       continue; // what was asked or ordered is sent again
     }
     const said = await got.json().catch(() => ({}));
-    throw new Refusal(got.status, said.title ?? got.statusText, said.detail ?? "", said.request_id ?? "", said.type ?? "");
+    throw new Refusal(
+      got.status,
+      said.title ?? got.statusText,
+      said.detail ?? "",
+      said.request_id ?? "",
+      said.type ?? "",
+    );
   }
 }
 export async function ask<T>(path: string, order?: Order): Promise<T> {
-  const got = await answer(path, order), text = await got.text();
+  const got = await answer(path, order),
+    text = await got.text();
   return (text ? JSON.parse(text) : undefined) as T;
 }
 
@@ -66,20 +95,26 @@ const bell = new EventTarget();
 export const again = () => bell.dispatchEvent(new Event("now"));
 document.addEventListener("visibilitychange", () => document.hidden || again());
 
-const rest = (seconds: number, end: AbortSignal) => new Promise<void>(done => {
-  const stop = () => {
-    clearTimeout(timer);
-    bell.removeEventListener("now", stop);
-    end.removeEventListener("abort", stop);
-    done();
-  };
-  const timer = setTimeout(stop, seconds * 1000);
-  bell.addEventListener("now", stop);
-  end.addEventListener("abort", stop);
-});
+const rest = (seconds: number, end: AbortSignal) =>
+  new Promise<void>(done => {
+    const stop = () => {
+      clearTimeout(timer);
+      bell.removeEventListener("now", stop);
+      end.removeEventListener("abort", stop);
+      done();
+    };
+    const timer = setTimeout(stop, seconds * 1000);
+    bell.addEventListener("now", stop);
+    end.addEventListener("abort", stop);
+  });
 
 /** Does it now and every so many seconds until `end`; seldom after failures, and not while nobody sees the page. */
-export async function every(seconds: number, end: AbortSignal, what: () => Promise<void>, failed: (why: Refusal) => void) {
+export async function every(
+  seconds: number,
+  end: AbortSignal,
+  what: () => Promise<void>,
+  failed: (why: Refusal) => void,
+) {
   for (let failures = 0, fresh = true; !end.aborted;) {
     if (!document.hidden && (!pulse.paused || fresh)) {
       fresh = false;
@@ -97,6 +132,6 @@ export async function every(seconds: number, end: AbortSignal, what: () => Promi
         failed(e);
       }
     }
-    await rest(failures ? Math.min(30, 2 ** failures) * (.75 + Math.random() / 2) : seconds, end);
+    await rest(failures ? Math.min(30, 2 ** failures) * (0.75 + Math.random() / 2) : seconds, end);
   }
 }

@@ -13,57 +13,98 @@ export function tell(text: string) {
 
 interface Question {
   title: string;
-  button?: string;     // verb, number and object: never "OK"; without one it only tells
+  button?: string; // verb, number and object: never "OK"; without one it only tells
   text?: Child;
-  name?: string;       // has to be typed, where nothing comes back
+  name?: string; // has to be typed, where nothing comes back
   danger?: boolean;
   form?: Child;
   line?: () => string; // of the shell that does the same, as far as the form is filled in
-  order?: () => Promise<string | void>; // what to say afterwards; with a button and no order it stays until that is pressed
+  // what to say afterwards; with a button and no order it stays until that is pressed
+  order?: () => Promise<string | void>;
 }
 
 /** Asks before something is ordered, and stays open with the reason if it is refused. True: it was done. */
 export function confirm(q: Question): Promise<boolean> {
   return new Promise(done => {
-    const typed = <input type="text" autocomplete="off" spellcheck={false} aria-label={`Type ${q.name ?? ""}`} onInput={() => allow()} /> as HTMLInputElement;
-    const go = <button type="submit" class={q.danger ? "danger" : "main"}>{q.button}</button> as HTMLButtonElement;
-    const cancel = <button type="button" onClick={() => dialog.close()}>{q.button ? "Cancel" : "Close"}</button>;
+    const typed = (
+      <input
+        type="text"
+        autocomplete="off"
+        spellcheck={false}
+        aria-label={`Type ${q.name ?? ""}`}
+        onInput={() => allow()}
+      />
+    ) as HTMLInputElement;
+    const go = (
+      <button type="submit" class={q.danger ? "danger" : "main"}>
+        {q.button}
+      </button>
+    ) as HTMLButtonElement;
+    const cancel = (
+      <button type="button" onClick={() => dialog.close()}>
+        {q.button ? "Cancel" : "Close"}
+      </button>
+    );
     const wrong = <p class="wrong" role="alert" hidden={true} />;
-    const allow = () => { go.disabled = !!q.name && typed.value !== q.name; };
-    const stays = q.button && !q.order, line = command(q.line?.() ?? "");
+    const allow = () => {
+      go.disabled = !!q.name && typed.value !== q.name;
+    };
+    const stays = q.button && !q.order,
+      line = command(q.line?.() ?? "");
     let carried = false;
-    const dialog = <dialog aria-label={q.title} onClose={() => {
-      dialog.remove();
-      done(carried);
-    }}><form method="dialog" onInput={() => q.line && line.to(q.line())} onSubmit={async e => {
-      e.preventDefault();
-      go.disabled = true;
-      wrong.hidden = true;
-      try {
-        const said = await q.order?.();
-        carried = true;
-        if (said) tell(said);
-        dialog.close();
-      } catch (why) {
-        if (!(why instanceof Refusal)) throw why;
-        say(wrong, `${why.title}. ${why.detail}`);
-        wrong.hidden = false;
-        allow();
-      }
-    }}>
-      <h2>{q.title}</h2>
-      {typeof q.text === "string" ? <p>{q.text}</p> : q.text}
-      {q.form}
-      {q.name && <label>Type <b class="mono">{q.name}</b> to confirm{typed}</label>}
-      {q.line && <p class="as soft">CLI equivalent: {line}</p>}
-      {wrong}
-      <footer>{!stays && cancel}{q.button && go}</footer>
-    </form></dialog> as HTMLDialogElement;
+    const dialog = (
+      <dialog
+        aria-label={q.title}
+        onClose={() => {
+          dialog.remove();
+          done(carried);
+        }}
+      >
+        <form
+          method="dialog"
+          onInput={() => q.line && line.to(q.line())}
+          onSubmit={async e => {
+            e.preventDefault();
+            go.disabled = true;
+            wrong.hidden = true;
+            try {
+              const said = await q.order?.();
+              carried = true;
+              if (said) tell(said);
+              dialog.close();
+            } catch (why) {
+              if (!(why instanceof Refusal)) throw why;
+              say(wrong, `${why.title}. ${why.detail}`);
+              wrong.hidden = false;
+              allow();
+            }
+          }}
+        >
+          <h2>{q.title}</h2>
+          {typeof q.text === "string" ? <p>{q.text}</p> : q.text}
+          {q.form}
+          {q.name && (
+            <label>
+              Type <b class="mono">{q.name}</b> to confirm{typed}
+            </label>
+          )}
+          {q.line && <p class="as soft">CLI equivalent: {line}</p>}
+          {wrong}
+          <footer>
+            {!stays && cancel}
+            {q.button && go}
+          </footer>
+        </form>
+      </dialog>
+    ) as HTMLDialogElement;
     if (stays) dialog.addEventListener("cancel", e => e.preventDefault());
     document.body.append(dialog);
     allow();
     dialog.showModal();
-    (!q.danger && dialog.querySelector<HTMLElement>("input, select, textarea") || (stays ? dialog.querySelector("button")! : cancel)).focus();
+    (
+      (!q.danger && dialog.querySelector<HTMLElement>("input, select, textarea")) ||
+      (stays ? dialog.querySelector("button")! : cancel)
+    ).focus();
   });
 }
 
@@ -83,31 +124,57 @@ export async function order(path: string, what: Order, done: string) {
 /** Id and secret of a key, which browsers keep like name and password. Over the page, which keeps what is typed. */
 export function signIn(enter: (id: string, secret: string) => Promise<void>): Promise<void> {
   return new Promise(done => {
-    const id = <input name="username" autocomplete="username" required={true} spellcheck={false} /> as HTMLInputElement, secret = <input name="password" type="password" autocomplete="current-password" required={true} /> as HTMLInputElement;
+    const id = (
+        <input name="username" autocomplete="username" required={true} spellcheck={false} />
+      ) as HTMLInputElement,
+      secret = (
+        <input name="password" type="password" autocomplete="current-password" required={true} />
+      ) as HTMLInputElement;
     const wrong = <p class="wrong" role="alert" hidden={true} />;
-    const dialog = <dialog class="sign" aria-label="Sign in"><form onSubmit={async e => {
-      e.preventDefault();
-      try {
-        await enter(id.value.trim(), secret.value);
-        dialog.close();
-        dialog.remove();
-        done();
-      } catch (why) {
-        if (!(why instanceof Refusal)) throw why;
-        say(wrong, why.status === 401 ? "The key id or secret is incorrect, or the key is no longer valid." : why.status === 403 && brand.accounts ? "This key does not belong to an account. Operators sign in at the admin address." : `${why.title}. ${why.detail}`);
-        wrong.hidden = false;
-        secret.select();
-      }
-    }}>
-      <img src="icon.svg" alt="" width={40} height={40} />
-      <h2>Sign in</h2>
-      <label>Key id{id}</label>
-      <label>Secret{secret}</label>
-      {wrong}
-      <footer><button type="submit" class="main">Sign in</button></footer>
-      <p class="soft">{brand.accounts ? "Sign in with a key for your account to see its data. The operator of this service issues keys."
-        : "Create a key with burrow key create. On the node's host, you can also use the key in operator.key " + "in the data directory. Its format is brw_ID_SECRET."}</p>
-    </form></dialog> as HTMLDialogElement;
+    const dialog = (
+      <dialog class="sign" aria-label="Sign in">
+        <form
+          onSubmit={async e => {
+            e.preventDefault();
+            try {
+              await enter(id.value.trim(), secret.value);
+              dialog.close();
+              dialog.remove();
+              done();
+            } catch (why) {
+              if (!(why instanceof Refusal)) throw why;
+              say(
+                wrong,
+                why.status === 401
+                  ? "The key id or secret is incorrect, or the key is no longer valid."
+                  : why.status === 403 && brand.accounts
+                    ? "This key does not belong to an account. Operators sign in at the admin address."
+                    : `${why.title}. ${why.detail}`,
+              );
+              wrong.hidden = false;
+              secret.select();
+            }
+          }}
+        >
+          <img src="icon.svg" alt="" width={40} height={40} />
+          <h2>Sign in</h2>
+          <label>Key id{id}</label>
+          <label>Secret{secret}</label>
+          {wrong}
+          <footer>
+            <button type="submit" class="main">
+              Sign in
+            </button>
+          </footer>
+          <p class="soft">
+            {brand.accounts
+              ? "Sign in with a key for your account to see its data. The operator of this service issues keys."
+              : "Create a key with burrow key create. On the node's host, you can also use the key in operator.key " +
+                "in the data directory. Its format is brw_ID_SECRET."}
+          </p>
+        </form>
+      </dialog>
+    ) as HTMLDialogElement;
     dialog.addEventListener("cancel", e => e.preventDefault());
     document.body.append(dialog);
     dialog.showModal();

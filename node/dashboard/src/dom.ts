@@ -1,9 +1,13 @@
-// JSX that makes real elements, once. Who wants to change one later keeps it: nothing is drawn anew behind a user's back,
-// so a selection, a half-written form and the scroll position survive every update.
+// JSX that makes real elements, once. Who wants to change one later keeps it: nothing is drawn anew behind a user's
+// back, so a selection, a half-written form and the scroll position survive every update.
 export type Child = Node | string | number | false | null | undefined | Child[];
 
 /** `on…` are listeners, names that the element has are properties, all else attributes. Text is never markup. */
-export function h<K extends keyof HTMLElementTagNameMap>(tag: K, props?: object | null, ...children: Child[]): HTMLElementTagNameMap[K] {
+export function h<K extends keyof HTMLElementTagNameMap>(
+  tag: K,
+  props?: object | null,
+  ...children: Child[]
+): HTMLElementTagNameMap[K] {
   const made = document.createElement(tag);
   for (const [name, value] of Object.entries(props ?? {})) {
     if (name.startsWith("on")) made.addEventListener(name.slice(2).toLowerCase(), value as EventListener);
@@ -29,14 +33,18 @@ export function tone(element: HTMLElement, name: string) {
 /** Keeps the elements of a list by key: those that stay are only filled anew. */
 export class Rows<T> {
   private known = new Map<string, { element: HTMLElement; fill: (row: T) => void }>();
-  constructor(readonly root: HTMLElement, private key: (row: T) => string, private make: (row: T) => { element: HTMLElement; fill: (row: T) => void }) {}
+  constructor(
+    readonly root: HTMLElement,
+    private key: (row: T) => string,
+    private make: (row: T) => { element: HTMLElement; fill: (row: T) => void },
+  ) {}
 
   set(rows: T[]) {
     const left = new Map(this.known);
     rows.forEach((row, i) => {
       const key = this.key(row);
       let one = this.known.get(key);
-      if (!one) this.known.set(key, one = this.make(row));
+      if (!one) this.known.set(key, (one = this.make(row)));
       left.delete(key);
       one.fill(row);
       if (this.root.children[i] !== one.element) this.root.insertBefore(one.element, this.root.children[i] ?? null);
@@ -48,12 +56,26 @@ export class Rows<T> {
   }
 }
 
-type On<E> = { [K in keyof GlobalEventHandlersEventMap as `on${Capitalize<K>}`]?: (event: GlobalEventHandlersEventMap[K] & { currentTarget: E }) => void };
-type Props<E> = { [K in keyof E as E[K] extends string | number | boolean ? K : never]?: E[K] } & On<E> & { children?: Child; class?: string; role?: string; style?: string; scope?: string; list?: string; [data: `${"aria" | "data"}-${string}`]: string | number | boolean };
+type On<E> = {
+  [K in keyof GlobalEventHandlersEventMap as `on${Capitalize<K>}`]?: (
+    event: GlobalEventHandlersEventMap[K] & { currentTarget: E },
+  ) => void;
+};
+type Props<E> = { [K in keyof E as E[K] extends string | number | boolean ? K : never]?: E[K] } & On<E> & {
+    children?: Child;
+    class?: string;
+    role?: string;
+    style?: string;
+    scope?: string;
+    list?: string;
+    [data: `${"aria" | "data"}-${string}`]: string | number | boolean;
+  };
 declare global {
   namespace JSX {
     type Element = HTMLElement;
     type IntrinsicElements = { [K in keyof HTMLElementTagNameMap]: Props<HTMLElementTagNameMap[K]> };
-    interface ElementChildrenAttribute { children: {} }
+    interface ElementChildrenAttribute {
+      children: {};
+    }
   }
 }

@@ -16,31 +16,89 @@ import { queues } from "./pages/queues";
 import { dashboardOf } from "./reach";
 import { age, zone } from "./text";
 
-interface Page { name: string; key: string; make: (at: Place) => HTMLElement }
-const ours: Record<string, Page> = { queues: { name: "Queues", key: "q", make: queues }, dead: { name: "Dead letters", key: "d", make: dead } };
-const pages: Record<string, Page> = brand.accounts ? { ...ours, account: { name: "Account", key: "a", make: account } } : {
-  "": { name: "Overview", key: "o", make: overview }, ...ours,
-  accounts: { name: "Accounts", key: "a", make: accounts }, cluster: { name: "Cluster", key: "c", make: cluster }, events: { name: "Events", key: "e", make: events }, settings: { name: "Settings", key: "s", make: nodeSettings } };
-const parts: Record<string, [string, (at: Place) => HTMLElement]> = { queue: ["queues", queue], account: [brand.accounts ? "account" : "accounts", account], ...brand.accounts ? {} : { node: ["cluster", node] } };
+interface Page {
+  name: string;
+  key: string;
+  make: (at: Place) => HTMLElement;
+}
+const ours: Record<string, Page> = {
+  queues: { name: "Queues", key: "q", make: queues },
+  dead: { name: "Dead letters", key: "d", make: dead },
+};
+const pages: Record<string, Page> = brand.accounts
+  ? { ...ours, account: { name: "Account", key: "a", make: account } }
+  : {
+      "": { name: "Overview", key: "o", make: overview },
+      ...ours,
+      accounts: { name: "Accounts", key: "a", make: accounts },
+      cluster: { name: "Cluster", key: "c", make: cluster },
+      events: { name: "Events", key: "e", make: events },
+      settings: { name: "Settings", key: "s", make: nodeSettings },
+    };
+const parts: Record<string, [string, (at: Place) => HTMLElement]> = {
+  queue: ["queues", queue],
+  account: [brand.accounts ? "account" : "accounts", account],
+  ...(brand.accounts ? {} : { node: ["cluster", node] }),
+};
 
 // ---- the frame
 const links = Object.entries(pages).map(([path, { name }]) => <a href={link([path])}>{name}</a>);
-const nav = <nav id="pages" aria-label="Pages">{links}{brand.links?.map(([name, to]) => <a href={to} rel="noreferrer">{name}</a>)}</nav>;
-const menu = <button type="button" class="menu quiet" aria-expanded="false" aria-controls="pages" onClick={() => unfold(!nav.classList.contains("open"))}>Pages</button>;
+const nav = (
+  <nav id="pages" aria-label="Pages">
+    {links}
+    {brand.links?.map(([name, to]) => (
+      <a href={to} rel="noreferrer">
+        {name}
+      </a>
+    ))}
+  </nav>
+);
+const menu = (
+  <button
+    type="button"
+    class="menu quiet"
+    aria-expanded="false"
+    aria-controls="pages"
+    onClick={() => unfold(!nav.classList.contains("open"))}
+  >
+    Pages
+  </button>
+);
 const unfold = (open: boolean) => {
   nav.classList.toggle("open", open);
   menu.setAttribute("aria-expanded", String(open));
 };
-const who = <span class="who" />, live = <button type="button" class="live quiet" title="Pause updates (p)" onClick={() => pause()}>loading</button>;
+const who = <span class="who" />,
+  live = (
+    <button type="button" class="live quiet" title="Pause updates (p)" onClick={() => pause()}>
+      loading
+    </button>
+  );
 const others = <span class="others" />;
-const clock = <button type="button" class="quiet" title="Switch between UTC and local time" onClick={() => {
-  zone.local = !zone.local;
-  localStorage.setItem("zone", zone.local ? "local" : "UTC");
-  say(clock, zone.local ? "Local" : "UTC");
-  go();
-}}>{zone.local ? "Local" : "UTC"}</button>;
+const clock = (
+  <button
+    type="button"
+    class="quiet"
+    title="Switch between UTC and local time"
+    onClick={() => {
+      zone.local = !zone.local;
+      localStorage.setItem("zone", zone.local ? "local" : "UTC");
+      say(clock, zone.local ? "Local" : "UTC");
+      go();
+    }}
+  >
+    {zone.local ? "Local" : "UTC"}
+  </button>
+);
 const schemes = ["auto", "light", "dark"];
-const scheme = <button type="button" class="quiet" title="Switch the colour scheme" onClick={() => paint(schemes[(schemes.indexOf(localStorage.getItem("scheme") ?? "auto") + 1) % 3])} />;
+const scheme = (
+  <button
+    type="button"
+    class="quiet"
+    title="Switch the colour scheme"
+    onClick={() => paint(schemes[(schemes.indexOf(localStorage.getItem("scheme") ?? "auto") + 1) % 3])}
+  />
+);
 const paint = (how: string) => {
   localStorage.setItem("scheme", how);
   document.documentElement.dataset.scheme = how;
@@ -48,7 +106,21 @@ const paint = (how: string) => {
   dispatchEvent(new Event("resize")); // charts have the colours in their pixels
 };
 const head = document.getElementById("head")!;
-head.append(menu, nav, <span class="prefs">{clock}{scheme}</span>, <button type="button" class="search" title="Search (/)" onClick={() => search()}><span>Search</span><kbd>/</kbd></button>, who, live, others);
+head.append(
+  menu,
+  nav,
+  <span class="prefs">
+    {clock}
+    {scheme}
+  </span>,
+  <button type="button" class="search" title="Search (/)" onClick={() => search()}>
+    <span>Search</span>
+    <kbd>/</kbd>
+  </button>,
+  who,
+  live,
+  others,
+);
 paint(localStorage.getItem("scheme") ?? "auto");
 if (brand.name) document.querySelector(".brand")!.lastChild!.textContent = brand.name;
 if (brand.accent) document.documentElement.style.setProperty("--accent", `light-dark(${brand.accent})`);
@@ -68,28 +140,54 @@ const pause = () => {
   if (!pulse.paused) again();
   watch();
 };
-/** Old values never look alive: from 6 s on their age stands there, and the way to other nodes: to all of them, since one
- *  that is cut off takes the others for dead. */
+/** Old values never look alive: from 6 s on their age stands there, and the way to other nodes: to all of them, since
+ *  one that is cut off takes the others for dead. */
 let members: api.Members["members"] = [];
 const watch = () => {
-  const old = (Date.now() - pulse.at) / 1000, late = !!pulse.trouble || old > 30;
-  const text = pulse.paused ? "paused" : late && old > 6 ? `${age(old)} old: ${pulse.trouble || "no response"}` : "live";
+  const old = (Date.now() - pulse.at) / 1000,
+    late = !!pulse.trouble || old > 30;
+  const text = pulse.paused
+    ? "paused"
+    : late && old > 6
+      ? `${age(old)} old: ${pulse.trouble || "no response"}`
+      : "live";
   say(live, text);
   tone(live, pulse.paused ? "warn" : text === "live" ? "ok" : "bad");
   document.body.classList.toggle("old", text !== "live" && !pulse.paused);
-  const wanted = late && old > 6 ? members.filter(m => m.node !== me.node && m.answers !== "left").map(m => [m.node, dashboardOf(m)] as const).filter(([, to]) => to) : [];
+  const wanted =
+    late && old > 6
+      ? members
+          .filter(m => m.node !== me.node && m.answers !== "left")
+          .map(m => [m.node, dashboardOf(m)] as const)
+          .filter(([, to]) => to)
+      : [];
   const there = wanted.map(([, to]) => to + location.hash).join(" ");
-  if (others.dataset.to !== there) // they lead to the same page
-    others.dataset.to = there, others.replaceChildren(...wanted.map(([node, to]) => <a href={to + location.hash}>{node}</a>));
+  if (others.dataset.to !== there)
+    // they lead to the same page
+    ((others.dataset.to = there),
+      others.replaceChildren(...wanted.map(([node, to]) => <a href={to + location.hash}>{node}</a>)));
 };
 setInterval(() => document.hidden || watch(), 1000);
-const meetOthers = () => ask<api.Members>(admin("members")).then(m => { members = m.members; }, () => {});
+const meetOthers = () =>
+  ask<api.Members>(admin("members")).then(
+    m => {
+      members = m.members;
+    },
+    () => {},
+  );
 if (!brand.accounts) setInterval(() => document.hidden || pulse.paused || pulse.trouble || meetOthers(), 30000);
 
 // ---- who looks
 async function meet() {
   const s = await ask<api.Session>(admin("session"));
-  Object.assign(me, { auth: s.auth, name: s.name ?? "", role: s.role, node: s.node, account: s.account ?? "", bodies: s.bodies });
+  Object.assign(me, {
+    auth: s.auth,
+    name: s.name ?? "",
+    role: s.role,
+    node: s.node,
+    account: s.account ?? "",
+    bodies: s.bodies,
+  });
   const near = /^(localhost|127\..*|\[::1\])$/.test(location.hostname);
   if (s.auth === "none") {
     who.replaceChildren("Auth: none");
@@ -97,35 +195,84 @@ async function meet() {
     tone(who, near ? "soft" : "bad");
   } else {
     who.title = me.name;
-    who.replaceChildren(<span>{me.name.replace(/ \(.*/, "")}</span>, <button type="button" class="quiet" onClick={() => answer(admin("session"), { method: "DELETE" }).then(() => location.reload())}>Sign out</button>);
+    who.replaceChildren(
+      <span>{me.name.replace(/ \(.*/, "")}</span>,
+      <button
+        type="button"
+        class="quiet"
+        onClick={() => answer(admin("session"), { method: "DELETE" }).then(() => location.reload())}
+      >
+        Sign out
+      </button>,
+    );
     tone(who, "soft");
   }
 }
 let entering: Promise<void> | undefined;
-identity.signIn = () => entering ??= signIn(async (id, secret) => {
-  // A whole token may be pasted as it was shown.
-  const whole = /^brw_([^_]+)_(.+)$/.exec(secret) ?? /^brw_([^_]+)_(.+)$/.exec(id), pair = whole ? `${whole[1]}:${whole[2]}` : `${id}:${secret}`;
-  await ask(admin("session"), { method: "POST", body: {}, fields: { Authorization: `Basic ${btoa(unescape(encodeURIComponent(pair)))}` } });
-}).then(() => {
-  entering = undefined;
-  setTimeout(() => {
-    const was = place && me.account + me.role; // what is offered depends on who it is
-    meet().then(() => { if (was !== undefined && was !== me.account + me.role) go(); }, () => {});
-  });
-});
+identity.signIn = () =>
+  (entering ??= signIn(async (id, secret) => {
+    // A whole token may be pasted as it was shown.
+    const whole = /^brw_([^_]+)_(.+)$/.exec(secret) ?? /^brw_([^_]+)_(.+)$/.exec(id),
+      pair = whole ? `${whole[1]}:${whole[2]}` : `${id}:${secret}`;
+    await ask(admin("session"), {
+      method: "POST",
+      body: {},
+      fields: { Authorization: `Basic ${btoa(unescape(encodeURIComponent(pair)))}` },
+    });
+  }).then(() => {
+    entering = undefined;
+    setTimeout(() => {
+      const was = place && me.account + me.role; // what is offered depends on who it is
+      meet().then(
+        () => {
+          if (was !== undefined && was !== me.account + me.role) go();
+        },
+        () => {},
+      );
+    });
+  }));
 
 // ---- where one is
 let place: Place | undefined;
-const main = document.getElementById("page")!, heading = () => main.querySelector<HTMLElement>("h1");
+const main = document.getElementById("page")!,
+  heading = () => main.querySelector<HTMLElement>("h1");
 function go() {
-  const [path, query = ""] = (location.hash.slice(1) || (brand.accounts ? "queues" : "")).split("?"), words = path.split("/").map(w => { try { return decodeURIComponent(w); } catch { return w; } });
-  const first = !place, [of, make] = parts[words[0]] && words[1] ? parts[words[0]] : [words[0], pages[words[0]]?.make];
+  const [path, query = ""] = (location.hash.slice(1) || (brand.accounts ? "queues" : "")).split("?"),
+    words = path.split("/").map(w => {
+      try {
+        return decodeURIComponent(w);
+      } catch {
+        return w;
+      }
+    });
+  const first = !place,
+    [of, make] = parts[words[0]] && words[1] ? parts[words[0]] : [words[0], pages[words[0]]?.make];
   place?.leave();
   place = new Place(words, new URLSearchParams(query));
-  main.replaceChildren(!may("read") && me.role ? <div class="empty"><h1>No read access</h1><p>{`A ${me.role} key can send messages but cannot read them.`}</p></div> : make ? make(place) : <div class="empty"><h1>Page not found</h1><p><a href="#">Overview</a></p></div>);
+  main.replaceChildren(
+    !may("read") && me.role ? (
+      <div class="empty">
+        <h1>No read access</h1>
+        <p>{`A ${me.role} key can send messages but cannot read them.`}</p>
+      </div>
+    ) : make ? (
+      make(place)
+    ) : (
+      <div class="empty">
+        <h1>Page not found</h1>
+        <p>
+          <a href="#">Overview</a>
+        </p>
+      </div>
+    ),
+  );
   for (const a of links) a.hidden = !!me.role && !may("read");
-  links.forEach((a, i) => Object.keys(pages)[i] === of ? a.setAttribute("aria-current", "page") : a.removeAttribute("aria-current"));
-  document.title = `${words[0] === "" ? me.node || "Overview" : words.length > 1 ? words.slice(1, 3).join("/") : pages[of]?.name ?? "?"} · ${brand.name ?? "Burrow"}`;
+  links.forEach((a, i) =>
+    Object.keys(pages)[i] === of ? a.setAttribute("aria-current", "page") : a.removeAttribute("aria-current"),
+  );
+  const subject =
+    words[0] === "" ? me.node || "Overview" : words.length > 1 ? words.slice(1, 3).join("/") : (pages[of]?.name ?? "?");
+  document.title = `${subject} · ${brand.name ?? "Burrow"}`;
   unfold(false);
   const title = heading();
   if (title) title.tabIndex = -1;
@@ -137,41 +284,94 @@ addEventListener("hashchange", go);
 
 // ---- search, and keys
 function search() {
-  const list = <ul role="listbox" id="hits" aria-label="Search results" />, field = <input type="search" role="combobox" aria-expanded="true" aria-controls="hits" aria-label="Search" placeholder={brand.accounts ? "Queue or page" : "Queue, account, node or page"} autocomplete="off" spellcheck={false} /> as HTMLInputElement;
-  let hits: { text: string; kind: string; href: string }[] = [], at = 0, round = 0;
-  const dialog = <dialog class="palette" aria-label="Search" onClose={() => dialog.remove()} onClick={e => { if (e.target === dialog) dialog.close(); }}>{field}{list}</dialog> as HTMLDialogElement;
+  const list = <ul role="listbox" id="hits" aria-label="Search results" />,
+    field = (
+      <input
+        type="search"
+        role="combobox"
+        aria-expanded="true"
+        aria-controls="hits"
+        aria-label="Search"
+        placeholder={brand.accounts ? "Queue or page" : "Queue, account, node or page"}
+        autocomplete="off"
+        spellcheck={false}
+      />
+    ) as HTMLInputElement;
+  let hits: { text: string; kind: string; href: string }[] = [],
+    at = 0,
+    round = 0;
+  const dialog = (
+    <dialog
+      class="palette"
+      aria-label="Search"
+      onClose={() => dialog.remove()}
+      onClick={e => {
+        if (e.target === dialog) dialog.close();
+      }}
+    >
+      {field}
+      {list}
+    </dialog>
+  ) as HTMLDialogElement;
   const open = (href: string) => {
     dialog.close();
     location.hash = href;
   };
-  const mark = () => [...list.children].forEach((li, i) => {
-    li.setAttribute("aria-selected", String(i === at));
-    if (i === at) field.setAttribute("aria-activedescendant", li.id), li.scrollIntoView({ block: "nearest" });
-  });
+  const mark = () =>
+    [...list.children].forEach((li, i) => {
+      li.setAttribute("aria-selected", String(i === at));
+      if (i === at) (field.setAttribute("aria-activedescendant", li.id), li.scrollIntoView({ block: "nearest" }));
+    });
   const show = () => {
     at = Math.min(at, Math.max(0, hits.length - 1));
-    list.replaceChildren(...hits.map((hit, i) => <li role="option" id={`hit${i}`} onClick={() => open(hit.href)}>{hit.text}<span class="soft">{hit.kind}</span></li>));
+    list.replaceChildren(
+      ...hits.map((hit, i) => (
+        <li role="option" id={`hit${i}`} onClick={() => open(hit.href)}>
+          {hit.text}
+          <span class="soft">{hit.kind}</span>
+        </li>
+      )),
+    );
     mark();
   };
   const look = async () => {
-    const text = field.value.trim(), mine = ++round, low = text.toLowerCase();
-    const fixed = [...Object.entries(pages).filter(([, p]) => p.name.toLowerCase().includes(low)).map(([path, p]) => ({ text: p.name, kind: "page", href: link([path]) })),
-      ...members.filter(m => text && m.node.includes(text)).map(m => ({ text: m.node, kind: "node", href: link(["node", m.node]) }))];
+    const text = field.value.trim(),
+      mine = ++round,
+      low = text.toLowerCase();
+    const fixed = [
+      ...Object.entries(pages)
+        .filter(([, p]) => p.name.toLowerCase().includes(low))
+        .map(([path, p]) => ({ text: p.name, kind: "page", href: link([path]) })),
+      ...members
+        .filter(m => text && m.node.includes(text))
+        .map(m => ({ text: m.node, kind: "node", href: link(["node", m.node]) })),
+    ];
     hits = fixed;
     show();
     if (!text) return;
     const found = await ask<api.Queues>(admin("queues", { text, limit: 12, sort: "visible" })).catch(() => undefined);
     if (mine !== round || !found) return;
     const owners = [...new Set(found.queues.map(q => q.account))].filter(a => a.includes(text));
-    hits = [...found.queues.map(q => ({ text: `${q.account}/${q.queue}`, kind: "queue", href: link(["queue", q.account, q.queue]) })), ...owners.map(a => ({ text: a, kind: "account", href: link(["account", a]) })), ...fixed];
+    hits = [
+      ...found.queues.map(q => ({
+        text: `${q.account}/${q.queue}`,
+        kind: "queue",
+        href: link(["queue", q.account, q.queue]),
+      })),
+      ...owners.map(a => ({ text: a, kind: "account", href: link(["account", a]) })),
+      ...fixed,
+    ];
     show();
   };
-  field.addEventListener("input", () => { at = 0; look(); });
+  field.addEventListener("input", () => {
+    at = 0;
+    look();
+  });
   field.addEventListener("keydown", e => {
     const by = { ArrowDown: 1, ArrowUp: -1 }[e.key];
-    if (by && hits.length) e.preventDefault(), at = (at + by + hits.length) % hits.length, mark();
-    if (e.key === "Enter" && hits[at]) e.preventDefault(), open(hits[at].href);
-    if (e.key === "Escape") e.preventDefault(), dialog.close(); // a search field would only be emptied
+    if (by && hits.length) (e.preventDefault(), (at = (at + by + hits.length) % hits.length), mark());
+    if (e.key === "Enter" && hits[at]) (e.preventDefault(), open(hits[at].href));
+    if (e.key === "Escape") (e.preventDefault(), dialog.close()); // a search field would only be emptied
   });
   document.body.append(dialog);
   dialog.showModal();
@@ -179,8 +379,30 @@ function search() {
 }
 
 function help() {
-  const keys: [string, string][] = [["/ or Ctrl+K", "Search"], ...Object.values(pages).map((p): [string, string] => [`g ${p.key}`, p.name]), ["p", "Pause updates"], ["?", "Show this list"]];
-  const dialog = <dialog aria-label="Keyboard shortcuts" onClose={() => dialog.remove()}><h2>Keyboard shortcuts</h2><dl class="keys">{keys.map(([key, what]) => [<dt><kbd>{key}</kbd></dt>, <dd>{what}</dd>])}</dl><footer><button type="button" onClick={() => dialog.close()}>Close</button></footer></dialog> as HTMLDialogElement;
+  const keys: [string, string][] = [
+    ["/ or Ctrl+K", "Search"],
+    ...Object.values(pages).map((p): [string, string] => [`g ${p.key}`, p.name]),
+    ["p", "Pause updates"],
+    ["?", "Show this list"],
+  ];
+  const dialog = (
+    <dialog aria-label="Keyboard shortcuts" onClose={() => dialog.remove()}>
+      <h2>Keyboard shortcuts</h2>
+      <dl class="keys">
+        {keys.map(([key, what]) => [
+          <dt>
+            <kbd>{key}</kbd>
+          </dt>,
+          <dd>{what}</dd>,
+        ])}
+      </dl>
+      <footer>
+        <button type="button" onClick={() => dialog.close()}>
+          Close
+        </button>
+      </footer>
+    </dialog>
+  ) as HTMLDialogElement;
   document.body.append(dialog);
   dialog.showModal();
 }
@@ -189,19 +411,23 @@ let going = 0;
 addEventListener("keydown", e => {
   const typing = (e.target as HTMLElement).closest?.("input:not([type=checkbox]):not([type=radio]), textarea, select");
   if (document.querySelector("dialog[open]")) return;
-  if (e.key === "k" && (e.ctrlKey || e.metaKey)) return e.preventDefault(), search();
+  if (e.key === "k" && (e.ctrlKey || e.metaKey)) return (e.preventDefault(), search());
   if (typing || e.ctrlKey || e.metaKey || e.altKey) return;
   const page = Date.now() - going < 1500 && Object.entries(pages).find(([, p]) => p.key === e.key);
   going = e.key === "g" ? Date.now() : 0;
   if (page) location.hash = link([page[0]]);
-  else if (e.key === "/") e.preventDefault(), search();
+  else if (e.key === "/") (e.preventDefault(), search());
   else if (e.key === "p") pause();
   else if (e.key === "?") help();
 });
 
-addEventListener("unhandledrejection", e => { if (e.reason instanceof Refusal) e.preventDefault(), tell(e.reason.message); });
-meet().catch(() => {}).finally(() => {
-  go();
-  watch();
-  if (!brand.accounts) meetOthers(); // while this node can still name them
+addEventListener("unhandledrejection", e => {
+  if (e.reason instanceof Refusal) (e.preventDefault(), tell(e.reason.message));
 });
+meet()
+  .catch(() => {})
+  .finally(() => {
+    go();
+    watch();
+    if (!brand.accounts) meetOthers(); // while this node can still name them
+  });

@@ -3,9 +3,18 @@ import type { admin as api } from "./api";
 
 export const me = { auth: "none" as "none" | "keys", name: "", role: "", node: "", account: "", bodies: true };
 
-/** What the node's settings say. `accounts`: this is the dashboard of an account's own people, who see that account alone. */
-export const brand: Partial<api.Brand> = JSON.parse(document.querySelector<HTMLMetaElement>("meta[name=burrow]")?.content ?? "{}");
+/** What the node's settings say. `accounts`: this is the dashboard of an account's own people, who see that account
+ *  alone. */
+export const brand: Partial<api.Brand> = JSON.parse(
+  document.querySelector<HTMLMetaElement>("meta[name=burrow]")?.content ?? "{}",
+);
 
-const rights: Record<string, string> = { reader: "read", producer: "insert", consumer: "read take", owner: "read insert take manage" };
+const rights: Record<string, string> = {
+  reader: "read",
+  producer: "insert",
+  consumer: "read take",
+  owner: "read insert take manage",
+};
 /** The server decides; what is refused anyway is not offered. */
-export const may = (what: "read" | "insert" | "take" | "manage") => !brand.accounts || (rights[me.role] ?? "").includes(what);
+export const may = (what: "read" | "insert" | "take" | "manage") =>
+  !brand.accounts || (rights[me.role] ?? "").includes(what);

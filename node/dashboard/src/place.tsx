@@ -13,7 +13,10 @@ export const link = (path: string[], query: Record<string, string | undefined> =
 export class Place {
   private leaving = new AbortController();
   readonly end = this.leaving.signal;
-  constructor(readonly path: string[], readonly query: URLSearchParams) {}
+  constructor(
+    readonly path: string[],
+    readonly query: URLSearchParams,
+  ) {}
 
   leave() {
     this.leaving.abort();
@@ -28,23 +31,45 @@ export class Place {
   }
   /** Fills a part of the page now and again. */
   keep(seconds: number, part: Part, what: () => Promise<void>) {
-    every(seconds, this.end, async () => {
-      await what();
-      part.ready();
-    }, why => part.failed(why));
+    every(
+      seconds,
+      this.end,
+      async () => {
+        await what();
+        part.ready();
+      },
+      why => part.failed(why),
+    );
   }
 }
 
 /** A line of the shell that shows or does the same, and a button that copies it. */
 export function command(line: string) {
   const text = <code>{line}</code>;
-  const button = <button type="button" class="quiet" aria-label={`Copy: ${line}`} onClick={async () => {
-    const copied = await navigator.clipboard?.writeText(text.textContent!).then(() => true, () => false);
-    if (!copied) getSelection()!.selectAllChildren(text); // the clipboard is for safe origins alone
-    say(button, copied ? "Copied" : "Selected");
-    setTimeout(() => say(button, "Copy"), 1500);
-  }}>Copy</button>;
-  const root = <span class="command">{text}{button}</span>;
+  const button = (
+    <button
+      type="button"
+      class="quiet"
+      aria-label={`Copy: ${line}`}
+      onClick={async () => {
+        const copied = await navigator.clipboard?.writeText(text.textContent!).then(
+          () => true,
+          () => false,
+        );
+        if (!copied) getSelection()!.selectAllChildren(text); // the clipboard is for safe origins alone
+        say(button, copied ? "Copied" : "Selected");
+        setTimeout(() => say(button, "Copy"), 1500);
+      }}
+    >
+      Copy
+    </button>
+  );
+  const root = (
+    <span class="command">
+      {text}
+      {button}
+    </span>
+  );
   return Object.assign(root, {
     to(next: string) {
       say(text, next);
@@ -52,21 +77,27 @@ export function command(line: string) {
     },
   });
 }
-export const burrow = (...words: (string | false)[]) => ["burrow", ...words.filter((w): w is string => !!w).map(word)].join(" ");
+export const burrow = (...words: (string | false)[]) =>
+  ["burrow", ...words.filter((w): w is string => !!w).map(word)].join(" ");
 
 /** Content that is shown once it is there. An error takes its place only if nothing was shown yet: else values stay. */
 export class Part {
-  private note = <div class="note" hidden={true} />;
+  private note = (<div class="note" hidden={true} />);
   root: HTMLElement;
   private shown = false;
 
   constructor(private content: HTMLElement) {
     content.hidden = true;
-    this.root = <div class="part" aria-busy="true">{this.note}{content}</div>;
+    this.root = (
+      <div class="part" aria-busy="true">
+        {this.note}
+        {content}
+      </div>
+    );
     setTimeout(() => this.shown || this.note.textContent || this.tell(<p class="soft">Loading…</p>), 500);
   }
   private tell(...what: Child[]) {
-    this.note.replaceChildren(...what as Node[]);
+    this.note.replaceChildren(...(what as Node[]));
     this.note.hidden = false;
   }
   ready() {
@@ -80,11 +111,26 @@ export class Part {
     this.root.removeAttribute("aria-busy");
     this.tell(
       <h2>{why.status === 403 ? "Access denied" : why.title}</h2>,
-      <p>{why.status === 403 ? `${why.detail} Ask ${brand.accounts ? "the service operator" : "an operator"} for a key that has access.` : why.detail}</p>,
-      <p class="soft">{why.id && `Request id: ${why.id}. `}{why.type && <a href={`..${why.type}`}>About this error</a>}</p>,
-      <button type="button" onClick={again}>Retry</button>);
+      <p>
+        {why.status === 403
+          ? `${why.detail} Ask ${brand.accounts ? "the service operator" : "an operator"} for a key that has access.`
+          : why.detail}
+      </p>,
+      <p class="soft">
+        {why.id && `Request id: ${why.id}. `}
+        {why.type && <a href={`..${why.type}`}>About this error</a>}
+      </p>,
+      <button type="button" onClick={again}>
+        Retry
+      </button>,
+    );
   }
 }
 
 /** Says that nothing is there, and the line that would change it. */
-export const empty = (text: string, line?: string) => <div class="empty"><p>{text}</p>{line && command(line)}</div>;
+export const empty = (text: string, line?: string) => (
+  <div class="empty">
+    <p>{text}</p>
+    {line && command(line)}
+  </div>
+);

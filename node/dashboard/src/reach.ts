@@ -1,5 +1,5 @@
-// Where the dashboard of another node is, for this browser. Admin listeners are on loopback as shipped, and a link there
-// would lead to the reader's own machine: then there is none.
+// Where the dashboard of another node is, for this browser. Admin listeners are on loopback as shipped, and a link
+// there would lead to the reader's own machine: then there is none.
 import type { admin as api } from "./api";
 
 const isNear = (host: string) => /^(localhost|127\.[\d.]+|\[::1\])$/.test(host);
@@ -12,7 +12,7 @@ export function dashboardOf(m: api.Members["members"][0]): string | null {
     if (!port) continue;
     const host = /^(0\.0\.0\.0|\[::\])?$/.test(given) ? node : given; // it listens on all of its addresses
     // Nodes that reach each other by loopback are on one machine, and this browser is there, too.
-    if (!isNear(host) || isNear(node) && isNear(location.hostname)) return `${scheme}${host}:${port}/ui/`;
+    if (!isNear(host) || (isNear(node) && isNear(location.hostname))) return `${scheme}${host}:${port}/ui/`;
   }
   return null;
 }

@@ -6,43 +6,85 @@ export interface Column<T> {
   show: (row: T) => string;
   link?: (row: T) => string;
   tone?: (row: T) => string; // bad, warn, soft
-  text?: boolean;            // left; figures stand right, one digit below the other
-  wide?: boolean;            // left out on narrow screens
-  part?: number;             // of the width, beside others: 1 if not given
+  text?: boolean; // left; figures stand right, one digit below the other
+  wide?: boolean; // left out on narrow screens
+  part?: number; // of the width, beside others: 1 if not given
 }
 interface Options<T> {
   key: (row: T) => string;
-  pick?: (keys: Set<string>) => void;  // rows can be chosen
+  pick?: (keys: Set<string>) => void; // rows can be chosen
   sort?: { by: string; down: boolean };
   sorted?: (by: string, down: boolean) => void;
-  need?: (from: number) => void;       // rows from there on are in sight and not there yet
+  need?: (from: number) => void; // rows from there on are in sight and not there yet
   open?: (row: T) => void;
-  whole?: boolean;                     // a few hundred at most, all of them elements: then a row may have several lines
+  whole?: boolean; // a few hundred at most, all of them elements: then a row may have several lines
 }
-interface Line { tr: HTMLTableRowElement; cells: HTMLElement[]; box: HTMLInputElement; at: number; key?: string }
-const height = 36, spare = 6;
+interface Line {
+  tr: HTMLTableRowElement;
+  cells: HTMLElement[];
+  box: HTMLInputElement;
+  at: number;
+  key?: string;
+}
+const height = 36,
+  spare = 6;
 
 /** A table of any length that scrolls with the page. Only the rows in sight are elements, and these are used again. */
 export class Table<T> {
   rows: (T | undefined)[] = [];
   readonly chosen = new Set<string>();
   private lines: Line[] = [];
-  private above = <td />;
-  private below = <td />;
-  private heads = this.columns.map(c =>
+  private above = (<td />);
+  private below = (<td />);
+  private heads = this.columns.map(c => (
     <th scope="col" class={(c.text ? "text" : "") + (c.wide ? " wide" : "")} style={`width: ${(c.part ?? 1) * 10}%`}>
-      {c.sort ? <button type="button" onClick={() => this.order(c.sort!)}>{c.name}</button> : c.name}
-    </th>);
-  private all = <input type="checkbox" aria-label="Select all loaded rows"
-    onChange={e => this.choose(this.rows, e.currentTarget.checked)} />;
-  private end = <tr class="gap" aria-hidden="true">{this.below}</tr>;
-  private body = <tbody><tr class="gap" aria-hidden="true">{this.above}</tr>{this.end}</tbody>;
-  root = <table aria-label={this.label}>
-    <thead><tr>{this.o.pick && <th class="box">{this.all}</th>}{this.heads}</tr></thead>
-    {this.body}
-  </table>;
+      {c.sort ? (
+        <button type="button" onClick={() => this.order(c.sort!)}>
+          {c.name}
+        </button>
+      ) : (
+        c.name
+      )}
+    </th>
+  ));
+  private all = (
+    <input
+      type="checkbox"
+      aria-label="Select all loaded rows"
+      onChange={e => this.choose(this.rows, e.currentTarget.checked)}
+    />
+  );
+  private end = (
+    <tr class="gap" aria-hidden="true">
+      {this.below}
+    </tr>
+  );
+  private body = (
+    <tbody>
+      <tr class="gap" aria-hidden="true">
+        {this.above}
+      </tr>
+      {this.end}
+    </tbody>
+  );
+  root = (
+    <table aria-label={this.label}>
+      <thead>
+        <tr>
+          {this.o.pick && <th class="box">{this.all}</th>}
+          {this.heads}
+        </tr>
+      </thead>
+      {this.body}
+    </table>
+  );
 
-  constructor(private label: string, private columns: Column<T>[], private o: Options<T>, end: AbortSignal) {
+  constructor(
+    private label: string,
+    private columns: Column<T>[],
+    private o: Options<T>,
+    end: AbortSignal,
+  ) {
     const draw = () => this.draw();
     addEventListener("scroll", draw, { passive: true, signal: end });
     addEventListener("resize", draw, { signal: end });
@@ -67,7 +109,8 @@ export class Table<T> {
     return this.columns[i].sort !== by ? "none" : down ? "descending" : "ascending";
   }
   private order(by: string) {
-    const now = this.o.sort, first = this.columns.find(c => c.sort === by)!;
+    const now = this.o.sort,
+      first = this.columns.find(c => c.sort === by)!;
     this.o.sort = { by, down: now?.by === by ? !now.down : !first.text };
     this.heads.forEach((th, i) => this.columns[i].sort && th.setAttribute("aria-sort", this.sorting(i)));
     this.o.sorted?.(by, this.o.sort.down);
@@ -79,10 +122,12 @@ export class Table<T> {
   }
 
   draw() {
-    const top = this.body.getBoundingClientRect().top, count = Math.ceil(innerHeight / height) + 2 * spare;
+    const top = this.body.getBoundingClientRect().top,
+      count = Math.ceil(innerHeight / height) + 2 * spare;
     const first = this.o.whole ? 0 : Math.max(0, Math.min(this.rows.length - count, Math.floor(-top / height) - spare));
     const last = this.o.whole ? this.rows.length : Math.min(this.rows.length, first + count);
-    const shown = this.rows.slice(first, last), lines = this.linesFor(shown, first);
+    const shown = this.rows.slice(first, last),
+      lines = this.linesFor(shown, first);
     lines.forEach((line, i) => this.fill(line, shown[i]));
     this.arrange(lines);
     this.above.style.height = `${first * height}px`;
@@ -93,10 +138,11 @@ export class Table<T> {
 
   /** A row keeps its element while it is in sight, so the focus stays on it when the list scrolls or changes. */
   private linesFor(rows: (T | undefined)[], first: number) {
-    const free = new Set(this.lines), byKey = new Map(this.lines.map(line => [line.key, line]));
-    const keys = Array.from(rows, row => row === undefined ? undefined : this.o.key(row));
-    const take = (line?: Line) => line && free.delete(line) ? line : undefined;
-    const kept = keys.map(key => key === undefined ? undefined : take(byKey.get(key)));
+    const free = new Set(this.lines),
+      byKey = new Map(this.lines.map(line => [line.key, line]));
+    const keys = Array.from(rows, row => (row === undefined ? undefined : this.o.key(row)));
+    const take = (line?: Line) => (line && free.delete(line) ? line : undefined);
+    const kept = keys.map(key => (key === undefined ? undefined : take(byKey.get(key))));
     // A placeholder keeps its element when its row arrives.
     const placed = kept.map((line, i) => line ?? take([...free].find(other => other.at === first + i)));
     const lines = placed.map(line => line ?? take([...free][0]) ?? this.line());
@@ -139,13 +185,26 @@ export class Table<T> {
   }
 
   private line(): Line {
-    const cells = this.columns.map((c, i) => c.link ? <a />
-      : this.o.open && !i ? <button type="button" class="link" onClick={() => this.open(line)} /> : <span />);
-    const box = <input type="checkbox"
-      onChange={() => this.rows[line.at] && this.choose([this.rows[line.at]], box.checked)} /> as HTMLInputElement;
-    const tr = <tr>{this.o.pick && <td class="box">{box}</td>}{cells.map((cell, i) =>
-      <td class={(this.columns[i].text ? "text" : "") + (this.columns[i].wide ? " wide" : "")}>{cell}</td>)}
-    </tr> as HTMLTableRowElement;
+    const cells = this.columns.map((c, i) =>
+      c.link ? (
+        <a />
+      ) : this.o.open && !i ? (
+        <button type="button" class="link" onClick={() => this.open(line)} />
+      ) : (
+        <span />
+      ),
+    );
+    const box = (
+      <input type="checkbox" onChange={() => this.rows[line.at] && this.choose([this.rows[line.at]], box.checked)} />
+    ) as HTMLInputElement;
+    const tr = (
+      <tr>
+        {this.o.pick && <td class="box">{box}</td>}
+        {cells.map((cell, i) => (
+          <td class={(this.columns[i].text ? "text" : "") + (this.columns[i].wide ? " wide" : "")}>{cell}</td>
+        ))}
+      </tr>
+    ) as HTMLTableRowElement;
     const line: Line = { tr, cells, box, at: -1 };
     return line;
   }

@@ -3,17 +3,28 @@ const whole = new Intl.NumberFormat("en");
 const none = "–";
 type Maybe = number | null | undefined;
 
-export const count = (n: Maybe) => n == null ? none : whole.format(n);
+export const count = (n: Maybe) => (n == null ? none : whole.format(n));
 /** 1.24 M, where the last digits would only flicker. */
-export const short = (n: Maybe) => n == null ? none : n < 1e6 ? whole.format(n) : n < 1e9 ? `${(n / 1e6).toPrecision(3)} M` : `${(n / 1e9).toPrecision(3)} G`;
-export const rate = (n: Maybe) => n == null ? none : `${Math.abs(n) >= 100 ? whole.format(Math.round(n)) : n === 0 ? "0" : n.toFixed(1)}/s`;
-export const growth = (n: Maybe) => n != null && n > 0 ? `+${rate(n)}` : rate(n).replace("-", "−");
+export const short = (n: Maybe) =>
+  n == null
+    ? none
+    : n < 1e6
+      ? whole.format(n)
+      : n < 1e9
+        ? `${(n / 1e6).toPrecision(3)} M`
+        : `${(n / 1e9).toPrecision(3)} G`;
+export const rate = (n: Maybe) =>
+  n == null ? none : `${Math.abs(n) >= 100 ? whole.format(Math.round(n)) : n === 0 ? "0" : n.toFixed(1)}/s`;
+export const growth = (n: Maybe) => (n != null && n > 0 ? `+${rate(n)}` : rate(n).replace("-", "−"));
 export const many = (n: number, what: string) => `${count(n)} ${n === 1 ? what : `${what.replace(/y$/, "ie")}s`}`;
-export const share = (part: number, all: number) => !all ? none : part && part < all / 100 ? "< 1 %" : `${Math.round(100 * part / all)} %`;
+export const share = (part: number, all: number) =>
+  !all ? none : part && part < all / 100 ? "< 1 %" : `${Math.round((100 * part) / all)} %`;
 
 export function size(bytes: Maybe): string {
   if (bytes == null) return none;
-  const units = ["B", "KiB", "MiB", "GiB", "TiB"], at = bytes < 1024 ? 0 : Math.min(4, Math.floor(Math.log2(bytes) / 10)), n = bytes / 1024 ** at;
+  const units = ["B", "KiB", "MiB", "GiB", "TiB"],
+    at = bytes < 1024 ? 0 : Math.min(4, Math.floor(Math.log2(bytes) / 10)),
+    n = bytes / 1024 ** at;
   return `${at && n < 100 ? n.toFixed(1) : Math.round(n)} ${units[at]}`;
 }
 
@@ -23,12 +34,22 @@ export function bytes(text: string): number | null {
   return m && Math.round(+m[1] * (m[2] ? (m[3] ? 1024 : 1000) ** (1 + "KMGT".indexOf(m[2].toUpperCase())) : 1));
 }
 
-const units: [number, string][] = [[86400, "d"], [3600, "h"], [60, "m"], [1, "s"]];
+const units: [number, string][] = [
+  [86400, "d"],
+  [3600, "h"],
+  [60, "m"],
+  [1, "s"],
+];
 /** In one unit, or with `fine` in the two largest: 12 m, 4 m 12 s. */
 export function age(seconds: Maybe, fine = false): string {
   if (seconds == null) return none;
-  const left = Math.max(0, Math.round(seconds)), at = Math.max(0, units.findIndex(([n]) => left >= n)), [n, unit] = left ? units[at] : units[3];
-  const rest = Math.floor(left % n / (units[at + 1]?.[0] ?? 1));
+  const left = Math.max(0, Math.round(seconds)),
+    at = Math.max(
+      0,
+      units.findIndex(([n]) => left >= n),
+    ),
+    [n, unit] = left ? units[at] : units[3];
+  const rest = Math.floor((left % n) / (units[at + 1]?.[0] ?? 1));
   return `${Math.floor(left / n)} ${unit}${fine && left >= 60 && rest ? ` ${rest} ${units[at + 1][1]}` : ""}`;
 }
 
@@ -47,8 +68,10 @@ const second = format({ hour: "2-digit", minute: "2-digit", second: "2-digit" })
 const day = format({ day: "numeric", month: "short" });
 export const clock = (at: number) => hour(at);
 /** Of today the time alone. */
-export const when = (at: string | number | null) => at == null ? none : day(at) === day(Date.now()) ? second(at) : `${day(at)}, ${hour(at)}`;
-export const full = (at: string | null) => at == null ? none : `${day(at)}, ${second(at)} ${zone.local ? "local time" : "UTC"}`;
+export const when = (at: string | number | null) =>
+  at == null ? none : day(at) === day(Date.now()) ? second(at) : `${day(at)}, ${hour(at)}`;
+export const full = (at: string | null) =>
+  at == null ? none : `${day(at)}, ${second(at)} ${zone.local ? "local time" : "UTC"}`;
 
 /** A word of a shell's line. */
-export const word = (text: string) => /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replace(/'/g, "'\\''")}'`;
+export const word = (text: string) => (/^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replace(/'/g, "'\\''")}'`);

@@ -12,60 +12,192 @@ import { shards } from "./shards";
 
 type Member = api.Members["members"][0];
 export const words: Record<api.NodeState, [string, string]> = {
-  ok: ["up", "ok"], suspect: ["not responding", "warn"], dead: ["down", "bad"], left: ["stopped", "bad"], unknown: ["not seen yet", "warn"], draining: ["draining", "warn"], leaving: ["decommissioning", "warn"] };
+  ok: ["up", "ok"],
+  suspect: ["not responding", "warn"],
+  dead: ["down", "bad"],
+  left: ["stopped", "bad"],
+  unknown: ["not seen yet", "warn"],
+  draining: ["draining", "warn"],
+  leaving: ["decommissioning", "warn"],
+};
 
 export function cluster(at: Place) {
-  let loads = new Map<string, api.NodeLoad | null>(), before = new Map<string, api.NodeLoad>(), members: Member[] = [];
-  const safe = <p />, zones = new Rows<[string, Member[]]>(<div class="zones" />, ([zone]) => zone, ([zone]) => {
-    const nodes = new Rows<Member>(<div />, m => m.id, node);
-    return { element: <section><h2>Zone {zone || "–"}</h2>{nodes.root}</section>, fill: ([, mine]) => nodes.set(mine) };
-  });
+  let loads = new Map<string, api.NodeLoad | null>(),
+    before = new Map<string, api.NodeLoad>(),
+    members: Member[] = [];
+  const safe = <p />,
+    zones = new Rows<[string, Member[]]>(
+      <div class="zones" />,
+      ([zone]) => zone,
+      ([zone]) => {
+        const nodes = new Rows<Member>(<div />, m => m.id, node);
+        return {
+          element: (
+            <section>
+              <h2>Zone {zone || "–"}</h2>
+              {nodes.root}
+            </section>
+          ),
+          fill: ([, mine]) => nodes.set(mine),
+        };
+      },
+    );
 
   function node({ node: name }: Member) {
-    const cells = Object.fromEntries(["Shards led", "Replicas", "Uptime", "CPU", "Memory", "Disk used", "Inserted", "Taken", "Cross-zone"].map(title => [title, <dd>–</dd>])), state = <span class="state" />;
+    const cells = Object.fromEntries(
+        ["Shards led", "Replicas", "Uptime", "CPU", "Memory", "Disk used", "Inserted", "Taken", "Cross-zone"].map(
+          title => [title, <dd>–</dd>],
+        ),
+      ),
+      state = <span class="state" />;
     let resting = false;
-    const drain = <button type="button" onClick={() => change(resting
-      ? { title: `Undo drain of ${name}`, what: { action: "undo", node: name }, words: ["node", "drain", name, "--undo"] }
-      : { title: `Drain ${name}`, what: { action: "drain", node: name }, words: ["node", "drain", name] })} />;
-    const leave = <button type="button" class="danger" onClick={() => change({ title: `Decommission ${name}`, what: { action: "decommission", node: name }, words: ["node", "decommission", name], name })}>Decommission…</button>;
-    const apart = <i class="apart" />, actions = <div class="actions">{drain}{apart}{leave}</div>, about = <span />, there = <a /> as HTMLAnchorElement;
-    return { element: <article class="node"><div class="title"><h3><a href={link(["node", name])}>{name}</a></h3>{state}</div><dl class="pairs">{Object.entries(cells).map(([title, dd]) => <div><dt>{title}</dt>{dd}</div>)}</dl><p class="soft">{about} {there}</p>{actions}</article>, fill: (m: Member) => {
-      const load = loads.get(m.node), then = before.get(m.node), up = m.answers === "ok" || m.answers === "suspect";
-      resting = m.role !== "storage";
-      const [word, kind] = m.state === "draining" && !m.leads ? ["drained", "warn"] : words[m.state];
-      say(state, word);
-      tone(state, kind);
-      const over = load && then ? load.uptime_s - then.uptime_s : 0;
-      const did = (what: "cpu_s" | "inserted" | "taken" | "crossed_zones") => over > 0 ? Math.max(0, (load![what] ?? 0) - (then![what] ?? 0)) / over : null;
-      const cpu = did("cpu_s");
-      const shown = [count(m.leads), count(load?.replicas ?? m.voters), age(load?.uptime_s), cpu === null ? "–" : `${Math.round(100 * cpu)} %`, size(load?.resident), load ? share(load.disk_total - load.disk_free, load.disk_total) : "–", rate(did("inserted")), rate(did("taken")), rate(did("crossed_zones"))];
-      Object.values(cells).forEach((dd, i) => say(dd, shown[i]));
-      const to = m.node === me.node ? null : dashboardOf(m);
-      say(about, `Version ${m.version || "–"}${m.node === me.node ? " (this node)" : ""}`);
-      say(there, to ? "Open dashboard" : "");
-      if (to) there.href = `${to}#cluster`;
-      there.hidden = !to || !up;
-      say(drain, resting ? "Undo drain…" : "Drain…");
-      drain.hidden = apart.hidden = !up && !resting; // there is nothing to hand over
-      actions.hidden = members.length < 2;
-    } };
+    const drain = (
+      <button
+        type="button"
+        onClick={() =>
+          change(
+            resting
+              ? {
+                  title: `Undo drain of ${name}`,
+                  what: { action: "undo", node: name },
+                  words: ["node", "drain", name, "--undo"],
+                }
+              : { title: `Drain ${name}`, what: { action: "drain", node: name }, words: ["node", "drain", name] },
+          )
+        }
+      />
+    );
+    const leave = (
+      <button
+        type="button"
+        class="danger"
+        onClick={() =>
+          change({
+            title: `Decommission ${name}`,
+            what: { action: "decommission", node: name },
+            words: ["node", "decommission", name],
+            name,
+          })
+        }
+      >
+        Decommission…
+      </button>
+    );
+    const apart = <i class="apart" />,
+      actions = (
+        <div class="actions">
+          {drain}
+          {apart}
+          {leave}
+        </div>
+      ),
+      about = <span />,
+      there = (<a />) as HTMLAnchorElement;
+    return {
+      element: (
+        <article class="node">
+          <div class="title">
+            <h3>
+              <a href={link(["node", name])}>{name}</a>
+            </h3>
+            {state}
+          </div>
+          <dl class="pairs">
+            {Object.entries(cells).map(([title, dd]) => (
+              <div>
+                <dt>{title}</dt>
+                {dd}
+              </div>
+            ))}
+          </dl>
+          <p class="soft">
+            {about} {there}
+          </p>
+          {actions}
+        </article>
+      ),
+      fill: (m: Member) => {
+        const load = loads.get(m.node),
+          then = before.get(m.node),
+          up = m.answers === "ok" || m.answers === "suspect";
+        resting = m.role !== "storage";
+        const [word, kind] = m.state === "draining" && !m.leads ? ["drained", "warn"] : words[m.state];
+        say(state, word);
+        tone(state, kind);
+        const over = load && then ? load.uptime_s - then.uptime_s : 0;
+        const did = (what: "cpu_s" | "inserted" | "taken" | "crossed_zones") =>
+          over > 0 ? Math.max(0, (load![what] ?? 0) - (then![what] ?? 0)) / over : null;
+        const cpu = did("cpu_s");
+        const shown = [
+          count(m.leads),
+          count(load?.replicas ?? m.voters),
+          age(load?.uptime_s),
+          cpu === null ? "–" : `${Math.round(100 * cpu)} %`,
+          size(load?.resident),
+          load ? share(load.disk_total - load.disk_free, load.disk_total) : "–",
+          rate(did("inserted")),
+          rate(did("taken")),
+          rate(did("crossed_zones")),
+        ];
+        Object.values(cells).forEach((dd, i) => say(dd, shown[i]));
+        const to = m.node === me.node ? null : dashboardOf(m);
+        say(about, `Version ${m.version || "–"}${m.node === me.node ? " (this node)" : ""}`);
+        say(there, to ? "Open dashboard" : "");
+        if (to) there.href = `${to}#cluster`;
+        there.hidden = !to || !up;
+        say(drain, resting ? "Undo drain…" : "Drain…");
+        drain.hidden = apart.hidden = !up && !resting; // there is nothing to hand over
+        actions.hidden = members.length < 2;
+      },
+    };
   }
 
-  const backup = <p />, start = <button type="button" onClick={() => begin()}>Back up…</button>, backups = <section hidden={true}><h2>Backup</h2>{backup}{start}</section>;
-  const rebalance = <button type="button" hidden={true} onClick={() => change({ title: "Rebalance", what: { action: "rebalance" }, words: ["rebalance"] })}>Rebalance…</button>;
+  const backup = <p />,
+    start = (
+      <button type="button" onClick={() => begin()}>
+        Back up…
+      </button>
+    ),
+    backups = (
+      <section hidden={true}>
+        <h2>Backup</h2>
+        {backup}
+        {start}
+      </section>
+    );
+  const rebalance = (
+    <button
+      type="button"
+      hidden={true}
+      onClick={() => change({ title: "Rebalance", what: { action: "rebalance" }, words: ["rebalance"] })}
+    >
+      Rebalance…
+    </button>
+  );
   const begin = () => {
-    const where = <input type="text" placeholder="/var/backups/burrow/monday" aria-label="New directory" /> as HTMLInputElement;
-    return confirm({ title: "Back up this node", button: "Start backup", text: "The backup is a point-in-time copy, and the node keeps serving requests. " + "The directory is on the node's host and must not exist yet.", form: <label>Directory{where}</label>, line: () => burrow("backup", "create", where.value || "/var/backups/burrow/monday"),
+    const where = (
+      <input type="text" placeholder="/var/backups/burrow/monday" aria-label="New directory" />
+    ) as HTMLInputElement;
+    return confirm({
+      title: "Back up this node",
+      button: "Start backup",
+      text:
+        "The backup is a point-in-time copy, and the node keeps serving requests. " +
+        "The directory is on the node's host and must not exist yet.",
+      form: <label>Directory{where}</label>,
+      line: () => burrow("backup", "create", where.value || "/var/backups/burrow/monday"),
       order: async () => {
         await ask(admin("backup"), { method: "POST", body: { directory: where.value } });
         again();
         return "Backup started";
-      } });
+      },
+    });
   };
 
   const part = new Part(<div>{zones.root}</div>);
   at.keep(2, part, async () => {
-    const load = await ask<api.Load>(admin("load")), seen = await ask<api.Members>(admin("members"));
+    const load = await ask<api.Load>(admin("load")),
+      seen = await ask<api.Members>(admin("members"));
     before = new Map([...loads].filter((one): one is [string, api.NodeLoad] => !!one[1]));
     loads = new Map(load.nodes.map(n => [n.node, n.load]));
     members = seen.members;
@@ -80,9 +212,28 @@ export function cluster(at: Place) {
   const below = new Part(<div>{backups}</div>);
   at.keep(5, below, async () => {
     const b = await ask<api.Backup>(admin("backup"));
-    say(backup, b.state === "running" ? `In progress: ${size(b.bytes_done)} of ${size(b.bytes)}` : b.last ? `Last backup: ${when(b.last.created)}, ${size(b.last.bytes)} in ${b.last.directory}` : "No backups yet.");
+    say(
+      backup,
+      b.state === "running"
+        ? `In progress: ${size(b.bytes_done)} of ${size(b.bytes)}`
+        : b.last
+          ? `Last backup: ${when(b.last.created)}, ${size(b.last.bytes)} in ${b.last.directory}`
+          : "No backups yet.",
+    );
     start.hidden = b.state === "running";
   });
-  return <div><div class="title"><h1>Cluster</h1><span class="soft" /><div class="actions">{rebalance}</div></div>{safe}{part.root}
-    {shards(at, () => members.filter(m => m.answers === "ok" && m.role === "storage").map(m => m.node))}{below.root}<p class="as soft">CLI equivalent: {command(burrow("members"))}</p></div>;
+  return (
+    <div>
+      <div class="title">
+        <h1>Cluster</h1>
+        <span class="soft" />
+        <div class="actions">{rebalance}</div>
+      </div>
+      {safe}
+      {part.root}
+      {shards(at, () => members.filter(m => m.answers === "ok" && m.role === "storage").map(m => m.node))}
+      {below.root}
+      <p class="as soft">CLI equivalent: {command(burrow("members"))}</p>
+    </div>
+  );
 }

@@ -13,61 +13,168 @@ type Group = api.DeadLetters["groups"][0];
 const key = (g: Group) => `${g.account}/${g.queue} from ${g.from ?? "no queue"}, ${g.reason ?? "sent directly"}`;
 
 export function dead(at: Place) {
-  const seen = <span class="soft" />, line = command(burrow("queue", "dead"));
+  const seen = <span class="soft" />,
+    line = command(burrow("queue", "dead"));
   let groups: Group[] = [];
-  const table = new Table<Group>("Dead letters", [
-    { name: "Queue", text: true, part: 2, show: g => `${g.account}/${g.queue}`, link: g => link(["queue", g.account, g.queue, "messages"]) },
-    { name: "Source", text: true, part: 1.5, show: g => g.from ?? "sent directly" },
-    { name: "Reason", text: true, part: 1.5, show: g => g.reason === "max_claims" ? "too many claims" : g.reason ?? "–", wide: true },
-    { name: "Count", show: g => count(g.count), tone: () => "bad" },
-    { name: "First", part: 1.4, show: g => when(g.first), wide: true },
-    { name: "Last", part: 1.4, show: g => when(g.last), wide: true },
-    { name: "Sample", text: true, part: 3, show: g => preview(g.sample), wide: true }], { key, pick: may("manage") ? () => choose() : undefined }, at.end);
+  const table = new Table<Group>(
+    "Dead letters",
+    [
+      {
+        name: "Queue",
+        text: true,
+        part: 2,
+        show: g => `${g.account}/${g.queue}`,
+        link: g => link(["queue", g.account, g.queue, "messages"]),
+      },
+      { name: "Source", text: true, part: 1.5, show: g => g.from ?? "sent directly" },
+      {
+        name: "Reason",
+        text: true,
+        part: 1.5,
+        show: g => (g.reason === "max_claims" ? "too many claims" : (g.reason ?? "–")),
+        wide: true,
+      },
+      { name: "Count", show: g => count(g.count), tone: () => "bad" },
+      { name: "First", part: 1.4, show: g => when(g.first), wide: true },
+      { name: "Last", part: 1.4, show: g => when(g.last), wide: true },
+      { name: "Sample", text: true, part: 3, show: g => preview(g.sample), wide: true },
+    ],
+    { key, pick: may("manage") ? () => choose() : undefined },
+    at.end,
+  );
   const chosen = () => groups.filter(g => table.chosen.has(key(g)));
 
   // ---- where they go, and how fast
-  const elsewhere = <input type="text" placeholder="another queue" aria-label="Another queue in this account" onInput={() => { there.checked = true; choose(); }} /> as HTMLInputElement;
-  const back = <input type="radio" name="to" checked={true} onChange={() => choose()} /> as HTMLInputElement, there = <input type="radio" name="to" onChange={() => choose()} /> as HTMLInputElement;
-  const speed = <input type="number" min="1" max="1000000" value="50" aria-label="Messages per second" onInput={() => choose()} /> as HTMLInputElement;
-  const go = <button type="button" class="main" onClick={() => move().catch((e: Error) => tell(e.message))} /> as HTMLButtonElement;
+  const elsewhere = (
+    <input
+      type="text"
+      placeholder="another queue"
+      aria-label="Another queue in this account"
+      onInput={() => {
+        there.checked = true;
+        choose();
+      }}
+    />
+  ) as HTMLInputElement;
+  const back = (<input type="radio" name="to" checked={true} onChange={() => choose()} />) as HTMLInputElement,
+    there = (<input type="radio" name="to" onChange={() => choose()} />) as HTMLInputElement;
+  const speed = (
+    <input type="number" min="1" max="1000000" value="50" aria-label="Messages per second" onInput={() => choose()} />
+  ) as HTMLInputElement;
+  const go = (
+    <button type="button" class="main" onClick={() => move().catch((e: Error) => tell(e.message))} />
+  ) as HTMLButtonElement;
   const source = <span />;
-  const bar = <div class="bar" hidden={true}><label>{back} back to {source}</label><label>{there} {elsewhere}</label><label>at most {speed} per second</label>{go}</div>;
-  const hint = <p class="soft" hidden={true}>Select rows to move their messages back to the source queue or to another queue.</p>;
+  const bar = (
+    <div class="bar" hidden={true}>
+      <label>
+        {back} back to {source}
+      </label>
+      <label>
+        {there} {elsewhere}
+      </label>
+      <label>at most {speed} per second</label>
+      {go}
+    </div>
+  );
+  const hint = (
+    <p class="soft" hidden={true}>
+      Select rows to move their messages back to the source queue or to another queue.
+    </p>
+  );
   const choose = () => {
-    const all = chosen(), n = all.reduce((sum, g) => sum + g.count, 0), from = new Set(all.map(g => g.from));
+    const all = chosen(),
+      n = all.reduce((sum, g) => sum + g.count, 0),
+      from = new Set(all.map(g => g.from));
     bar.hidden = !all.length;
     hint.hidden = !bar.hidden || !groups.length || !may("manage");
     say(source, from.size === 1 && all[0]?.from ? `${all[0].account}/${all[0].from}` : "their source queues");
     say(go, `Move ${many(n, "message")}`);
     go.disabled = there.checked ? !elsewhere.value : all.every(g => !g.from); // what was put there came from nowhere
-    line.to(all.length === 1 ? burrow("queue", "redrive", `${all[0].account}/${all[0].queue}`, ...(all[0].from ? ["--from", all[0].from] : []), ...(all[0].reason ? ["--reason", all[0].reason] : []), ...(there.checked ? ["--to", elsewhere.value || "QUEUE"] : []), "--rate", speed.value) : burrow("queue", "dead"));
+    line.to(
+      all.length === 1
+        ? burrow(
+            "queue",
+            "redrive",
+            `${all[0].account}/${all[0].queue}`,
+            ...(all[0].from ? ["--from", all[0].from] : []),
+            ...(all[0].reason ? ["--reason", all[0].reason] : []),
+            ...(there.checked ? ["--to", elsewhere.value || "QUEUE"] : []),
+            "--rate",
+            speed.value,
+          )
+        : burrow("queue", "dead"),
+    );
   };
   /** A queue moves as a whole in one task, a group in one of its own: groups of one queue take turns. */
   const move = async () => {
     const all = chosen();
     for (const full of new Set(all.map(g => `${g.account}/${g.queue}`))) {
-      const mine = all.filter(g => `${g.account}/${g.queue}` === full), whole = groups.filter(g => `${g.account}/${g.queue}` === full).length === mine.length;
-      const parts: native.Redrive[] = whole ? [{}] : mine.map(g => ({ from: g.from, reason: (g.reason ?? "none") as "none" }));
-      for (const part of parts) await ask(`${queuePath(mine[0].account, mine[0].queue)}/~redrive`, { method: "POST", body: { ...part, to: there.checked ? elsewhere.value : null, max_per_second: Math.max(1, speed.valueAsNumber || 50) } });
+      const mine = all.filter(g => `${g.account}/${g.queue}` === full),
+        whole = groups.filter(g => `${g.account}/${g.queue}` === full).length === mine.length;
+      const parts: native.Redrive[] = whole
+        ? [{}]
+        : mine.map(g => ({ from: g.from, reason: (g.reason ?? "none") as "none" }));
+      for (const part of parts)
+        await ask(`${queuePath(mine[0].account, mine[0].queue)}/~redrive`, {
+          method: "POST",
+          body: {
+            ...part,
+            to: there.checked ? elsewhere.value : null,
+            max_per_second: Math.max(1, speed.valueAsNumber || 50),
+          },
+        });
     }
     table.clear();
     again();
-    tell(`Moving ${many(all.reduce((n, g) => n + g.count, 0), "message")}`);
+    tell(
+      `Moving ${many(
+        all.reduce((n, g) => n + g.count, 0),
+        "message",
+      )}`,
+    );
   };
 
   // ---- what is moving
-  const tasks = new Rows<Task & { full: string }>(<ul class="tasks" />, t => t.full + t.task, t => {
-    const progress = <progress aria-label={`Move from ${t.full}`} /> as HTMLProgressElement, text = <span />, stop = <button type="button" onClick={() => ask(...t.stop).then(again, (e: Error) => tell(e.message))}>Stop</button>;
-    return { element: <li>{progress}{text}{stop}</li>, fill: now => {
-      progress.max = Math.max(1, now.all);
-      progress.value = now.done;
-      say(text, `${now.full}: ${now.text}`);
-      progress.hidden = stop.hidden = now.state !== "running";
-    } };
-  });
+  const tasks = new Rows<Task & { full: string }>(
+    <ul class="tasks" />,
+    t => t.full + t.task,
+    t => {
+      const progress = (<progress aria-label={`Move from ${t.full}`} />) as HTMLProgressElement,
+        text = <span />,
+        stop = (
+          <button type="button" onClick={() => ask(...t.stop).then(again, (e: Error) => tell(e.message))}>
+            Stop
+          </button>
+        );
+      return {
+        element: (
+          <li>
+            {progress}
+            {text}
+            {stop}
+          </li>
+        ),
+        fill: now => {
+          progress.max = Math.max(1, now.all);
+          progress.value = now.done;
+          say(text, `${now.full}: ${now.text}`);
+          progress.hidden = stop.hidden = now.state !== "running";
+        },
+      };
+    },
+  );
 
-  const nothing = empty("No dead letters. To collect failed messages, give a queue a dead-letter rule:", "burrow queue settings demo/jobs dead_letter.queue=jobs-dead dead_letter.max_claims=5");
-  const part = new Part(<div>{nothing}{table.root}</div>);
+  const nothing = empty(
+    "No dead letters. To collect failed messages, give a queue a dead-letter rule:",
+    "burrow queue settings demo/jobs dead_letter.queue=jobs-dead dead_letter.max_claims=5",
+  );
+  const part = new Part(
+    <div>
+      {nothing}
+      {table.root}
+    </div>,
+  );
   const known = new Set<string>(); // queues that may have tasks
   at.keep(5, part, async () => {
     const got = await ask<api.DeadLetters>(admin("dead", { account: at.get("account") }));
@@ -76,16 +183,43 @@ export function dead(at: Place) {
     choose();
     nothing.hidden = groups.length > 0;
     table.root.hidden = !groups.length;
-    say(seen, `${got.complete ? "" : "At least "}${many(groups.reduce((n, g) => n + g.count, 0), "message")}`);
+    say(
+      seen,
+      `${got.complete ? "" : "At least "}${many(
+        groups.reduce((n, g) => n + g.count, 0),
+        "message",
+      )}`,
+    );
     for (const g of groups) known.add(JSON.stringify([g.account, g.queue]));
   });
-  if (may("manage")) at.keep(2, new Part(<i />), async () => {
-    const all = await Promise.all([...known].slice(0, 20).map(async one => {
-      const [account, queue] = JSON.parse(one) as [string, string];
-      const list = await ask<native.Tasks>(`${queuePath(account, queue)}/~tasks`).catch(e => { if (e instanceof Refusal && e.status === 404) return []; throw e; });
-      return list.filter(t => t.state === "running" || Date.now() - Date.parse(t.started) < 600000).slice(0, 3).map(t => ({ ...redriveTask(account, queue, t), full: `${account}/${queue}` }));
-    }));
-    tasks.set(all.flat());
-  });
-  return <div><div class="title"><h1>Dead letters</h1>{seen}</div>{hint}{bar}{part.root}{tasks.root}<p class="as soft">CLI equivalent: {line}</p></div>;
+  if (may("manage"))
+    at.keep(2, new Part(<i />), async () => {
+      const all = await Promise.all(
+        [...known].slice(0, 20).map(async one => {
+          const [account, queue] = JSON.parse(one) as [string, string];
+          const list = await ask<native.Tasks>(`${queuePath(account, queue)}/~tasks`).catch(e => {
+            if (e instanceof Refusal && e.status === 404) return [];
+            throw e;
+          });
+          return list
+            .filter(t => t.state === "running" || Date.now() - Date.parse(t.started) < 600000)
+            .slice(0, 3)
+            .map(t => ({ ...redriveTask(account, queue, t), full: `${account}/${queue}` }));
+        }),
+      );
+      tasks.set(all.flat());
+    });
+  return (
+    <div>
+      <div class="title">
+        <h1>Dead letters</h1>
+        {seen}
+      </div>
+      {hint}
+      {bar}
+      {part.root}
+      {tasks.root}
+      <p class="as soft">CLI equivalent: {line}</p>
+    </div>
+  );
 }

@@ -5,28 +5,100 @@ import { burrow, command, Part, type Place } from "../place";
 import { Table } from "../table";
 import { many, when } from "../text";
 
-interface Entry { at: string; who: string; text: string; bad: boolean }
+interface Entry {
+  at: string;
+  who: string;
+  text: string;
+  bad: boolean;
+}
 const order = (e: api.Audit["entries"][0]): Entry => ({
-  at: e.at, who: e.who, bad: /^(refused|failed|[45]\d\d)$/.test(e.outcome), text: `${e.event}${Object.entries(e.facts).map(([name, value]) => ` ${name === "method" || name === "path" ? value : `${name}=${value}`}`).join("")}: ${e.outcome}` });
+  at: e.at,
+  who: e.who,
+  bad: /^(refused|failed|[45]\d\d)$/.test(e.outcome),
+  text: `${e.event}${Object.entries(e.facts)
+    .map(([name, value]) => ` ${name === "method" || name === "path" ? value : `${name}=${value}`}`)
+    .join("")}: ${e.outcome}`,
+});
 
 /** What the cluster did and who ordered what, in one list: the cause often stands right below its consequence. */
 export function events(at: Place) {
-  const seen = <span class="soft" />, did = command(burrow("events")), line = command(burrow("audit"));
-  const table = new Table<Entry>("Events", [
-    { name: "Time", text: true, part: 1.2, show: e => when(e.at) }, { name: "Initiator", text: true, part: 1.8, show: e => e.who || "cluster", tone: e => e.who ? "" : "soft", wide: true }, { name: "Event", text: true, part: 6, show: e => e.text, tone: e => e.bad ? "warn" : "" }], { key: e => e.at + e.text, whole: true }, at.end);
-  const field = <input type="search" placeholder="n2, shop/orders, purge" aria-label="Filter events" value={at.get("about")} onInput={() => { at.set("about", field.value); again(); }} /> as HTMLInputElement;
-  const why = <p />, nothing = <div class="empty">{why}</div>;
-  const part = new Part(<div class="log">{table.root}{nothing}</div>);
+  const seen = <span class="soft" />,
+    did = command(burrow("events")),
+    line = command(burrow("audit"));
+  const table = new Table<Entry>(
+    "Events",
+    [
+      { name: "Time", text: true, part: 1.2, show: e => when(e.at) },
+      {
+        name: "Initiator",
+        text: true,
+        part: 1.8,
+        show: e => e.who || "cluster",
+        tone: e => (e.who ? "" : "soft"),
+        wide: true,
+      },
+      { name: "Event", text: true, part: 6, show: e => e.text, tone: e => (e.bad ? "warn" : "") },
+    ],
+    { key: e => e.at + e.text, whole: true },
+    at.end,
+  );
+  const field = (
+    <input
+      type="search"
+      placeholder="n2, shop/orders, purge"
+      aria-label="Filter events"
+      value={at.get("about")}
+      onInput={() => {
+        at.set("about", field.value);
+        again();
+      }}
+    />
+  ) as HTMLInputElement;
+  const why = <p />,
+    nothing = <div class="empty">{why}</div>;
+  const part = new Part(
+    <div class="log">
+      {table.root}
+      {nothing}
+    </div>,
+  );
   at.keep(5, part, async () => {
-    const about = at.get("about"), happened = await ask<api.Events>(admin("events", { limit: 200, about })), ordered = await ask<api.Audit>(admin("audit", { limit: 200, about }));
-    const all = [...happened.events.map(e => ({ at: e.at, who: "", text: e.text, bad: false })), ...ordered.entries.map(order)].sort((a, b) => b.at < a.at ? -1 : 1).slice(0, 200);
+    const about = at.get("about"),
+      happened = await ask<api.Events>(admin("events", { limit: 200, about })),
+      ordered = await ask<api.Audit>(admin("audit", { limit: 200, about }));
+    const all = [
+      ...happened.events.map(e => ({ at: e.at, who: "", text: e.text, bad: false })),
+      ...ordered.entries.map(order),
+    ]
+      .sort((a, b) => (b.at < a.at ? -1 : 1))
+      .slice(0, 200);
     table.set(all);
     table.root.hidden = !all.length;
     nothing.hidden = all.length > 0;
-    say(why, about ? "No events match this filter." : "No events yet. Cluster events and audit log entries appear here.");
+    say(
+      why,
+      about ? "No events match this filter." : "No events yet. Cluster events and audit log entries appear here.",
+    );
     say(seen, many(all.length, "entry"));
     did.to(burrow("events", ...(about ? ["--about", about] : [])));
     line.to(burrow("audit", ...(about ? ["--about", about] : [])));
   });
-  return <div><div class="title"><h1>Events</h1>{seen}</div><div class="filters">{field}<a class="button" download="burrow-audit.json" href={`../${admin("audit", { limit: 1000 })}`}>Export audit log</a></div>{part.root}<p class="as soft">CLI equivalent: {did} {line}</p></div>;
+  return (
+    <div>
+      <div class="title">
+        <h1>Events</h1>
+        {seen}
+      </div>
+      <div class="filters">
+        {field}
+        <a class="button" download="burrow-audit.json" href={`../${admin("audit", { limit: 1000 })}`}>
+          Export audit log
+        </a>
+      </div>
+      {part.root}
+      <p class="as soft">
+        CLI equivalent: {did} {line}
+      </p>
+    </div>
+  );
 }

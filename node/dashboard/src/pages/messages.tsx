@@ -8,60 +8,171 @@ import { Table } from "../table";
 import { age, count, full, many, size, when, word } from "../text";
 
 type Seen = api.MessageSeen;
-const kind = (type: string) => type.includes("json") ? "json" : type.startsWith("text/") ? type.slice(5).split(";")[0].replace("plain", "text") : type.split(";")[0] || "bytes";
-export const preview = (m: Seen) => m.preview === null ? me.bodies ? "(open to view)" : "(not shown)" : m.preview_encoding ? `(binary) ${m.preview}` : m.preview.replace(/\s+/g, " ");
-const page = 100, treeMax = 256 * 1024, textMax = 1024 * 1024;
+const kind = (type: string) =>
+  type.includes("json")
+    ? "json"
+    : type.startsWith("text/")
+      ? type.slice(5).split(";")[0].replace("plain", "text")
+      : type.split(";")[0] || "bytes";
+export const preview = (m: Seen) =>
+  m.preview === null
+    ? me.bodies
+      ? "(open to view)"
+      : "(not shown)"
+    : m.preview_encoding
+      ? `(binary) ${m.preview}`
+      : m.preview.replace(/\s+/g, " ");
+const page = 100,
+  treeMax = 256 * 1024,
+  textMax = 1024 * 1024;
 
-const hiddenWhy = (account: string) => `Message bodies are hidden from operators (dashboard.bodies). Use a key for ${account} to read them.`;
+const hiddenWhy = (account: string) =>
+  `Message bodies are hidden from operators (dashboard.bodies). Use a key for ${account} to read them.`;
 
 export function messages(at: Place, account: string, queue: string) {
-  const path = queuePath(account, queue), side = <aside class="detail" hidden={true} aria-label="Message" />;
+  const path = queuePath(account, queue),
+    side = <aside class="detail" hidden={true} aria-label="Message" />;
   const before: string[] = []; // where the pages before this one began, as far as they were seen
-  let list: Seen[] = [], next: string | null = null;
-  const table = new Table<Seen>("Messages", [
-    { name: "Id", text: true, part: 2, show: m => m.id },
-    { name: "State", text: true, part: 1.5, show: m => m.state, tone: m => m.state === "visible" ? "ok" : m.state === "claimed" ? "warn" : "soft" },
-    { name: "Age", part: 1.2, show: m => age((Date.now() - Date.parse(m.created)) / 1000) },
-    { name: "Claims", show: m => count(m.claims), tone: m => m.claims > 2 ? "warn" : "", wide: true },
-    { name: "Type", text: true, show: m => kind(m.type), wide: true },
-    { name: "Size", show: m => size(m.size), wide: true },
-    { name: "Body", text: true, part: 3.5, show: preview, wide: true }], { key: m => m.id, open: m => open(m.id) }, at.end);
+  let list: Seen[] = [],
+    next: string | null = null;
+  const table = new Table<Seen>(
+    "Messages",
+    [
+      { name: "Id", text: true, part: 2, show: m => m.id },
+      {
+        name: "State",
+        text: true,
+        part: 1.5,
+        show: m => m.state,
+        tone: m => (m.state === "visible" ? "ok" : m.state === "claimed" ? "warn" : "soft"),
+      },
+      { name: "Age", part: 1.2, show: m => age((Date.now() - Date.parse(m.created)) / 1000) },
+      { name: "Claims", show: m => count(m.claims), tone: m => (m.claims > 2 ? "warn" : ""), wide: true },
+      { name: "Type", text: true, show: m => kind(m.type), wide: true },
+      { name: "Size", show: m => size(m.size), wide: true },
+      { name: "Body", text: true, part: 3.5, show: preview, wide: true },
+    ],
+    { key: m => m.id, open: m => open(m.id) },
+    at.end,
+  );
 
-  const id = <input type="search" placeholder="Id prefix" aria-label="Id prefix" value={at.get("id")} onInput={() => { at.set("id", id.value); fresh(); }} /> as HTMLInputElement;
-  const chips = ["", "visible", "claimed", "delayed"].map(state => <button type="button" aria-pressed={String(at.get("state") === state)} onClick={() => {
-    at.set("state", state);
-    chips.forEach(c => c.setAttribute("aria-pressed", String(c.textContent === (state || "all"))));
-    fresh();
-  }}>{state || "all"}</button>);
-  const ways = [["", "Oldest first"], ["newest", "Newest first"]].map(([order, text]) => <button type="button" aria-pressed={String(at.get("order") === order)} onClick={e => {
-    at.set("order", order);
-    ways.forEach(w => w.setAttribute("aria-pressed", String(w === e.currentTarget)));
-    fresh();
-  }}>{text}</button>) as HTMLElement[];
+  const id = (
+    <input
+      type="search"
+      placeholder="Id prefix"
+      aria-label="Id prefix"
+      value={at.get("id")}
+      onInput={() => {
+        at.set("id", id.value);
+        fresh();
+      }}
+    />
+  ) as HTMLInputElement;
+  const chips = ["", "visible", "claimed", "delayed"].map(state => (
+    <button
+      type="button"
+      aria-pressed={String(at.get("state") === state)}
+      onClick={() => {
+        at.set("state", state);
+        chips.forEach(c => c.setAttribute("aria-pressed", String(c.textContent === (state || "all"))));
+        fresh();
+      }}
+    >
+      {state || "all"}
+    </button>
+  ));
+  const ways = [
+    ["", "Oldest first"],
+    ["newest", "Newest first"],
+  ].map(([order, text]) => (
+    <button
+      type="button"
+      aria-pressed={String(at.get("order") === order)}
+      onClick={e => {
+        at.set("order", order);
+        ways.forEach(w => w.setAttribute("aria-pressed", String(w === e.currentTarget)));
+        fresh();
+      }}
+    >
+      {text}
+    </button>
+  )) as HTMLElement[];
   const line = command(burrow("queue", "messages", `${account}/${queue}`));
-  const seen = <span class="soft" />, nothing = empty("No matching messages.", burrow("queue", "put", `${account}/${queue}`, "a message"));
+  const seen = <span class="soft" />,
+    nothing = empty("No matching messages.", burrow("queue", "put", `${account}/${queue}`, "a message"));
   const go = (after: string) => {
     at.set("after", after);
     again();
     scrollTo(0, 0);
   };
-  const back = <button type="button" onClick={() => go(before.pop() ?? "")}>Previous</button>, further = <button type="button" onClick={() => { before.push(at.get("after")); go(next!); }}>Next</button>;
-  const fresh = () => { before.length = 0; go(""); };
+  const back = (
+      <button type="button" onClick={() => go(before.pop() ?? "")}>
+        Previous
+      </button>
+    ),
+    further = (
+      <button
+        type="button"
+        onClick={() => {
+          before.push(at.get("after"));
+          go(next!);
+        }}
+      >
+        Next
+      </button>
+    );
+  const fresh = () => {
+    before.length = 0;
+    go("");
+  };
 
-  const part = new Part(<div>{table.root}{nothing}<div class="pages">{back}{further}</div></div>);
+  const part = new Part(
+    <div>
+      {table.root}
+      {nothing}
+      <div class="pages">
+        {back}
+        {further}
+      </div>
+    </div>,
+  );
   at.keep(3, part, async () => {
-    const got = await ask<api.Messages>(admin("messages", { account, queue, state: at.get("state"), id: at.get("id"), order: at.get("order"), limit: page, after: at.get("after") })).catch(e => {
+    const got = await ask<api.Messages>(
+      admin("messages", {
+        account,
+        queue,
+        state: at.get("state"),
+        id: at.get("id"),
+        order: at.get("order"),
+        limit: page,
+        after: at.get("after"),
+      }),
+    ).catch(e => {
       if (e.status === 404) return { messages: [], looked_at: 0, next: null } as api.Messages;
       throw e;
     });
     ({ messages: list, next } = got);
     table.set(list);
-    line.to(burrow("queue", "messages", `${account}/${queue}`, ...["state", "id"].flatMap(n => at.get(n) && [`--${n}`, at.get(n)]), !!at.get("order") && "--newest"));
+    line.to(
+      burrow(
+        "queue",
+        "messages",
+        `${account}/${queue}`,
+        ...["state", "id"].flatMap(n => at.get(n) && [`--${n}`, at.get(n)]),
+        !!at.get("order") && "--newest",
+      ),
+    );
     table.root.hidden = !list.length;
     nothing.hidden = list.length > 0;
     further.hidden = !next;
     back.hidden = !at.get("after");
-    say(seen, (!at.get("after") ? "" : before.length ? `Page ${count(before.length + 1)}, ` : "Later page, ") + many(list.length, "message") + (next ? "; more available" : "") + (got.looked_at > list.length ? `; ${count(got.looked_at)} scanned` : ""));
+    say(
+      seen,
+      (!at.get("after") ? "" : before.length ? `Page ${count(before.length + 1)}, ` : "Later page, ") +
+        many(list.length, "message") +
+        (next ? "; more available" : "") +
+        (got.looked_at > list.length ? `; ${count(got.looked_at)} scanned` : ""),
+    );
   });
 
   // ---- one of them, opened: it is only read, so nothing is claimed by looking
@@ -70,9 +181,24 @@ export function messages(at: Place, account: string, queue: string) {
     side.hidden = false;
     side.replaceChildren(<p class="soft">Loading…</p>);
     try {
-      side.replaceChildren(await detail(path, account, queue, which, list.find(m => m.id === which), close));
+      side.replaceChildren(
+        await detail(
+          path,
+          account,
+          queue,
+          which,
+          list.find(m => m.id === which),
+          close,
+        ),
+      );
     } catch (e) {
-      side.replaceChildren(<h2>{which}</h2>, <p>{(e as Error).message}</p>, <button type="button" onClick={close}>Close</button>);
+      side.replaceChildren(
+        <h2>{which}</h2>,
+        <p>{(e as Error).message}</p>,
+        <button type="button" onClick={close}>
+          Close
+        </button>,
+      );
     }
     side.querySelector("button")?.focus({ preventScroll: true });
     side.scrollIntoView({ block: "nearest" }); // on narrow screens it stands above the list
@@ -83,15 +209,36 @@ export function messages(at: Place, account: string, queue: string) {
   };
   side.addEventListener("keydown", e => e.key === "Escape" && close());
   if (at.get("open")) open(at.get("open"));
-  return <div><div class="filters"><div class="choice" role="group" aria-label="State">{chips}</div><div class="choice" role="group" aria-label="Order">{ways}</div>{id}{seen}</div><div class="beside">{part.root}{side}</div>
-    {!me.bodies && <p class="soft">{hiddenWhy(account)}</p>}<p class="as soft">CLI equivalent: {line}</p></div>;
+  return (
+    <div>
+      <div class="filters">
+        <div class="choice" role="group" aria-label="State">
+          {chips}
+        </div>
+        <div class="choice" role="group" aria-label="Order">
+          {ways}
+        </div>
+        {id}
+        {seen}
+      </div>
+      <div class="beside">
+        {part.root}
+        {side}
+      </div>
+      {!me.bodies && <p class="soft">{hiddenWhy(account)}</p>}
+      <p class="as soft">CLI equivalent: {line}</p>
+    </div>
+  );
 }
 
 /** In words, what keeps a message back; the first is what hides it. */
 function reasons({ reasons: all, exact, taken_per_second: pace }: api.Why): string[] {
-  const until = (at: string | null) => at ? `${when(at)}, in ${age((Date.parse(at) - Date.now()) / 1000, true)}` : "–";
+  const until = (at: string | null) =>
+    at ? `${when(at)}, in ${age((Date.parse(at) - Date.now()) / 1000, true)}` : "–";
   const words: Record<api.Why["reasons"][0]["reason"], (r: api.Why["reasons"][0]) => string> = {
-    claimed: r => `A worker has claimed this message until ${until(r.until)}. ` + `It has been claimed ${r.count === 1 ? "once" : `${count(r.count)} times`}.`,
+    claimed: r =>
+      `A worker has claimed this message until ${until(r.until)}. ` +
+      `It has been claimed ${r.count === 1 ? "once" : `${count(r.count)} times`}.`,
     delayed: r => `This message is delayed until ${until(r.until)}.`,
     taking_paused: () => "Takes from this queue are paused.",
     claimed_max: r => `Workers have reached the limit of ${many(r.count!, "claimed message")}.`,
@@ -99,64 +246,175 @@ function reasons({ reasons: all, exact, taken_per_second: pace }: api.Why): stri
     group_claimed: r => `This message is behind ${r.message} in its group, which is claimed until ${until(r.until)}.`,
     group_delayed: r => `This message is behind ${r.message} in its group, which is delayed until ${until(r.until)}.`,
     group_turns: r => `This message's group is served in turn with ${many(r.count!, "other group")}.`,
-    others_first: r => `${exact ? "" : "At least "}${many(r.count!, "message")} ${r.count === 1 ? "is" : "are"} ahead of this one` + (pace ? `: ${r.count! < pace ? "less than a second" : `about ${age(r.count! / pace, true)}`} at the current rate.` : ".") };
-  return all.length ? all.map(r => words[r.reason](r)) : ["Nothing is blocking this message. The next worker will receive it."];
+    others_first: r =>
+      `${exact ? "" : "At least "}${many(r.count!, "message")} ${r.count === 1 ? "is" : "are"} ahead of this one` +
+      (pace
+        ? `: ${r.count! < pace ? "less than a second" : `about ${age(r.count! / pace, true)}`} at the current rate.`
+        : "."),
+  };
+  return all.length
+    ? all.map(r => words[r.reason](r))
+    : ["Nothing is blocking this message. The next worker will receive it."];
 }
 
-async function detail(path: string, account: string, queue: string, id: string, row: Seen | undefined, close: () => void) {
-  const one = `${path}/${encodeURIComponent(id)}`, name = `${account}/${queue}/${id}`;
-  const seen = row ?? (await ask<api.Messages>(admin("messages", { account, queue, id, limit: 200 }))).messages.find(m => m.id === id), whole = me.bodies && (seen?.size ?? 0) <= textMax;
-  const got = await answer(`${one}?detail=${whole ? "full" : "attributes"}`), m = await got.json() as native.MessageFull, etag = got.headers.get("etag") ?? "";
-  const from = seen?.dead_letter ?? m.dead_letter, claims = seen ?? m;
-  const facts: [string, string | false | null | undefined][] = [["Type", seen?.type ?? m.content_type], ["Created", full(claims.created)], ["Expires", claims.expires ? full(claims.expires) : "never"], ["Claims", `${claims.claims}${claims.claims_total > claims.claims ? `, ${claims.claims_total} in total` : ""}`],
-    ["Hidden for", !!m.hide && age(m.hide, true)], ["Group", m.group], ...Object.entries(m.meta ?? {}), ["Trace", m.trace?.traceparent], ["Dead letter", from && `from ${from.queue}, ${from.reason}, ${when(from.at)}`]];
-  const curl = (of: string, how = "") => `curl ${how}${me.auth === "keys" ? '-H "Authorization: Bearer $KEY" ' : ""}` + word(new URL(`../${of}`, location.href).href);
-  const remove = () => confirm({ title: `Delete ${id}`, button: "Delete message", danger: true, text: `${name} will be deleted permanently.${m.hide ? " A worker may have claimed it." : ""}`,
-    line: () => curl(one, "-X DELETE "),
-    order: async () => {
-      await ask(one, { method: "DELETE", match: etag });
-      again();
-      close();
-      return `Deleted ${name}`;
-    } });
+async function detail(
+  path: string,
+  account: string,
+  queue: string,
+  id: string,
+  row: Seen | undefined,
+  close: () => void,
+) {
+  const one = `${path}/${encodeURIComponent(id)}`,
+    name = `${account}/${queue}/${id}`;
+  const seen =
+      row ??
+      (await ask<api.Messages>(admin("messages", { account, queue, id, limit: 200 }))).messages.find(m => m.id === id),
+    whole = me.bodies && (seen?.size ?? 0) <= textMax;
+  const got = await answer(`${one}?detail=${whole ? "full" : "attributes"}`),
+    m = (await got.json()) as native.MessageFull,
+    etag = got.headers.get("etag") ?? "";
+  const from = seen?.dead_letter ?? m.dead_letter,
+    claims = seen ?? m;
+  const facts: [string, string | false | null | undefined][] = [
+    ["Type", seen?.type ?? m.content_type],
+    ["Created", full(claims.created)],
+    ["Expires", claims.expires ? full(claims.expires) : "never"],
+    ["Claims", `${claims.claims}${claims.claims_total > claims.claims ? `, ${claims.claims_total} in total` : ""}`],
+    ["Hidden for", !!m.hide && age(m.hide, true)],
+    ["Group", m.group],
+    ...Object.entries(m.meta ?? {}),
+    ["Trace", m.trace?.traceparent],
+    ["Dead letter", from && `from ${from.queue}, ${from.reason}, ${when(from.at)}`],
+  ];
+  const curl = (of: string, how = "") =>
+    `curl ${how}${me.auth === "keys" ? '-H "Authorization: Bearer $KEY" ' : ""}` +
+    word(new URL(`../${of}`, location.href).href);
+  const remove = () =>
+    confirm({
+      title: `Delete ${id}`,
+      button: "Delete message",
+      danger: true,
+      text: `${name} will be deleted permanently.${m.hide ? " A worker may have claimed it." : ""}`,
+      line: () => curl(one, "-X DELETE "),
+      order: async () => {
+        await ask(one, { method: "DELETE", match: etag });
+        again();
+        close();
+        return `Deleted ${name}`;
+      },
+    });
   const release = () => order(`${one}?hide=0`, { method: "POST", match: etag }, `${name} is now visible`).then(again);
   const why = await ask<api.Why>(admin("why", { account, queue, id }));
-  return <div>
-    <div class="title"><h2 class="mono">{id}</h2><button type="button" class="quiet" aria-label="Close" onClick={close}>×</button></div>
-    <div class="why"><b>Delivery status</b>{reasons(why).map(text => <p>{text}</p>)}</div>
-    {whole ? body(m) : <p>{me.bodies ? `The body is too large to display (${size(seen!.size)}).` : hiddenWhy(account)}</p>}
-    <div class="actions">{me.bodies && <a class="button" download={id} href={`../${one}?detail=body`}>Download</a>}{may("take") && m.hide > 0 && <button type="button" onClick={release}>Make visible</button>}{may("take") && [(me.bodies || m.hide > 0) && <i class="apart" />, <button type="button" class="danger" onClick={remove}>Delete…</button>]}</div>
-    <dl>{facts.map(([term, text]) => text && [<dt>{term}</dt>, <dd>{text}</dd>])}</dl>
-    {me.bodies && command(curl(`${one}?detail=body`))}
-  </div>;
+  return (
+    <div>
+      <div class="title">
+        <h2 class="mono">{id}</h2>
+        <button type="button" class="quiet" aria-label="Close" onClick={close}>
+          ×
+        </button>
+      </div>
+      <div class="why">
+        <b>Delivery status</b>
+        {reasons(why).map(text => (
+          <p>{text}</p>
+        ))}
+      </div>
+      {whole ? (
+        body(m)
+      ) : (
+        <p>{me.bodies ? `The body is too large to display (${size(seen!.size)}).` : hiddenWhy(account)}</p>
+      )}
+      <div class="actions">
+        {me.bodies && (
+          <a class="button" download={id} href={`../${one}?detail=body`}>
+            Download
+          </a>
+        )}
+        {may("take") && m.hide > 0 && (
+          <button type="button" onClick={release}>
+            Make visible
+          </button>
+        )}
+        {may("take") && [
+          (me.bodies || m.hide > 0) && <i class="apart" />,
+          <button type="button" class="danger" onClick={remove}>
+            Delete…
+          </button>,
+        ]}
+      </div>
+      <dl>{facts.map(([term, text]) => text && [<dt>{term}</dt>, <dd>{text}</dd>])}</dl>
+      {me.bodies && command(curl(`${one}?detail=body`))}
+    </div>
+  );
 }
 
 function body(m: native.MessageFull) {
-  const bytes = m.body_encoding ? Uint8Array.from(atob(m.body), c => c.charCodeAt(0)) : new TextEncoder().encode(m.body), shown = <div class="body" tabIndex={0} />;
+  const bytes = m.body_encoding
+      ? Uint8Array.from(atob(m.body), c => c.charCodeAt(0))
+      : new TextEncoder().encode(m.body),
+    shown = <div class="body" tabIndex={0} />;
   let parsed: unknown;
   try {
     if (!m.body_encoding && bytes.length <= treeMax) parsed = JSON.parse(m.body);
-  } catch { /* it is no JSON, then */ }
+  } catch {
+    /* it is no JSON, then */
+  }
   const ways: [string, () => Node][] = [];
   if (parsed !== null && typeof parsed === "object") ways.push(["Tree", () => tree(parsed, "")]);
   if (!m.body_encoding) ways.push(["Text", () => <pre>{m.body}</pre>]);
   ways.push(["Hex", () => <pre>{hex(bytes)}</pre>]);
-  const buttons = ways.map(([name, make], i) => <button type="button" aria-pressed={String(!i)} onClick={() => {
-    buttons.forEach((b, n) => b.setAttribute("aria-pressed", String(n === i)));
-    shown.replaceChildren(make());
-  }}>{name}</button>);
+  const buttons = ways.map(([name, make], i) => (
+    <button
+      type="button"
+      aria-pressed={String(!i)}
+      onClick={() => {
+        buttons.forEach((b, n) => b.setAttribute("aria-pressed", String(n === i)));
+        shown.replaceChildren(make());
+      }}
+    >
+      {name}
+    </button>
+  ));
   shown.append(ways[0][1]());
-  return <div><div class="choice" role="group" aria-label="Body format">{buttons}</div><span class="soft"> {size(bytes.length)}</span>{shown}</div>;
+  return (
+    <div>
+      <div class="choice" role="group" aria-label="Body format">
+        {buttons}
+      </div>
+      <span class="soft"> {size(bytes.length)}</span>
+      {shown}
+    </div>
+  );
 }
 
 /** Deep parts are made when they are opened. */
 function tree(value: unknown, name: string): Node {
   const label = name && <b>{name}: </b>;
-  if (value === null || typeof value !== "object") return <div>{label}<span class={typeof value}>{JSON.stringify(value)}</span></div>;
-  const inside = Object.entries(value), parts = <div />;
-  const details = <details open={!name || inside.length < 8} onToggle={() => {
-    if (details.open && !parts.firstChild) parts.append(...inside.slice(0, 1000).map(([key, one]) => tree(one, key)));
-  }}><summary>{label}<span class="soft">{Array.isArray(value) ? many(inside.length, "item") : many(inside.length, "field")}</span></summary>{parts}</details> as HTMLDetailsElement;
+  if (value === null || typeof value !== "object")
+    return (
+      <div>
+        {label}
+        <span class={typeof value}>{JSON.stringify(value)}</span>
+      </div>
+    );
+  const inside = Object.entries(value),
+    parts = <div />;
+  const details = (
+    <details
+      open={!name || inside.length < 8}
+      onToggle={() => {
+        if (details.open && !parts.firstChild)
+          parts.append(...inside.slice(0, 1000).map(([key, one]) => tree(one, key)));
+      }}
+    >
+      <summary>
+        {label}
+        <span class="soft">{Array.isArray(value) ? many(inside.length, "item") : many(inside.length, "field")}</span>
+      </summary>
+      {parts}
+    </details>
+  ) as HTMLDetailsElement;
   return details;
 }
 
@@ -164,7 +422,12 @@ function hex(bytes: Uint8Array) {
   const lines = [];
   for (let i = 0; i < Math.min(bytes.length, 16384); i += 16) {
     const part = [...bytes.subarray(i, i + 16)];
-    lines.push(`${i.toString(16).padStart(6, "0")}  ${part.map(b => b.toString(16).padStart(2, "0")).join(" ").padEnd(47)}  ${part.map(b => b > 31 && b < 127 ? String.fromCharCode(b) : ".").join("")}`);
+    lines.push(
+      `${i.toString(16).padStart(6, "0")}  ${part
+        .map(b => b.toString(16).padStart(2, "0"))
+        .join(" ")
+        .padEnd(47)}  ${part.map(b => (b > 31 && b < 127 ? String.fromCharCode(b) : ".")).join("")}`,
+    );
   }
   return lines.join("\n") + (bytes.length > 16384 ? "\n…" : "");
 }

@@ -8,45 +8,127 @@ import { words } from "./cluster";
 
 /** One node: how it is, what it did and used, and what happened to it. */
 export function node(at: Place) {
-  const [, name] = at.path, state = <span class="state" />, about = <p class="soft" />;
-  const tiles = Object.fromEntries(["Shards led", "Replicas", "Connections", "Waiting workers", "Memory", "Disk used", "Uptime"].map(title => [title, <b>–</b>]));
-  const now = new Part(<div>{about}<div class="tiles small">{Object.entries(tiles).map(([title, b]) => <div class="tile"><span>{title}</span>{b}</div>)}</div></div>);
+  const [, name] = at.path,
+    state = <span class="state" />,
+    about = <p class="soft" />;
+  const tiles = Object.fromEntries(
+    ["Shards led", "Replicas", "Connections", "Waiting workers", "Memory", "Disk used", "Uptime"].map(title => [
+      title,
+      <b>–</b>,
+    ]),
+  );
+  const now = new Part(
+    <div>
+      {about}
+      <div class="tiles small">
+        {Object.entries(tiles).map(([title, b]) => (
+          <div class="tile">
+            <span>{title}</span>
+            {b}
+          </div>
+        ))}
+      </div>
+    </div>,
+  );
   at.keep(3, now, async () => {
-    const { nodes } = await ask<api.Load>(admin("load")), { members } = await ask<api.Members>(admin("members"));
-    const load = nodes.find(n => n.node === name)?.load, mine = members.find(m => m.node === name);
+    const { nodes } = await ask<api.Load>(admin("load")),
+      { members } = await ask<api.Members>(admin("members"));
+    const load = nodes.find(n => n.node === name)?.load,
+      mine = members.find(m => m.node === name);
     const [word, kind] = mine ? words[mine.state] : ["not in this cluster", "bad"];
     say(state, word);
     tone(state, kind);
-    say(about, mine ? `Zone ${mine.zone}, version ${mine.version || "–"}. Client address: ${mine.http || "–"}.` + (members.length > 1 ? ` Cluster address: ${mine.cluster}.` : "") : "");
-    const shown = [count(mine?.leads), count(load?.replicas), count(load?.connections), count(load?.waiters), size(load?.resident), load ? share(load.disk_total - load.disk_free, load.disk_total) : "–", age(load?.uptime_s, true)];
+    say(
+      about,
+      mine
+        ? `Zone ${mine.zone}, version ${mine.version || "–"}. Client address: ${mine.http || "–"}.` +
+            (members.length > 1 ? ` Cluster address: ${mine.cluster}.` : "")
+        : "",
+    );
+    const shown = [
+      count(mine?.leads),
+      count(load?.replicas),
+      count(load?.connections),
+      count(load?.waiters),
+      size(load?.resident),
+      load ? share(load.disk_total - load.disk_free, load.disk_total) : "–",
+      age(load?.uptime_s, true),
+    ];
     Object.values(tiles).forEach((b, i) => say(b, shown[i]));
   });
 
-  const range: Range = new Range(at, () => read().catch(() => {})), chart = (label: string, series: ConstructorParameters<typeof Chart>[1]) => new Chart(label, series, at.end, range.mark);
-  const cores = (n: number | null) => n === null ? "–" : `${Math.round(100 * n)} %`;
+  const range: Range = new Range(at, () => read().catch(() => {})),
+    chart = (label: string, series: ConstructorParameters<typeof Chart>[1]) =>
+      new Chart(label, series, at.end, range.mark);
+  const cores = (n: number | null) => (n === null ? "–" : `${Math.round(100 * n)} %`);
   const all = [
-    chart("Message rate", [{ name: "Inserted", key: "insert", colour: "s1", show: rate }, { name: "Taken", key: "claim", colour: "s2", show: rate }]),
-    chart("Request rate", [{ name: "All", key: "requests", colour: "s1", show: rate }, { name: "Failed", key: "failed", colour: "s3", show: rate }]),
+    chart("Message rate", [
+      { name: "Inserted", key: "insert", colour: "s1", show: rate },
+      { name: "Taken", key: "claim", colour: "s2", show: rate },
+    ]),
+    chart("Request rate", [
+      { name: "All", key: "requests", colour: "s1", show: rate },
+      { name: "Failed", key: "failed", colour: "s3", show: rate },
+    ]),
     chart("CPU (% of one core)", [{ name: "Used", key: "cpu", colour: "s1", show: cores }]),
     chart("Memory", [{ name: "Used", key: "memory", colour: "s1", show: size, bytes: true }]),
-    chart("Disk", [{ name: "Used", key: "disk", colour: "s1", show: size, bytes: true }])];
+    chart("Disk", [{ name: "Used", key: "disk", colour: "s1", show: size, bytes: true }]),
+  ];
   let marks: Mark[] = [];
   const read = async () => {
     const data = range.cut(await ask<api.History>(admin("history", { of: `node:${name}`, span: range.seconds })));
     for (const one of all) one.set(data, marks);
   };
-  const charts = new Part(<div>{range.root}<div class="charts">{all.map(one => one.root)}</div></div>);
+  const charts = new Part(
+    <div>
+      {range.root}
+      <div class="charts">{all.map(one => one.root)}</div>
+    </div>,
+  );
   at.keep(5, charts, read);
 
   const quiet = <p class="soft">No recent events mention this node.</p>;
-  const events = new Rows<api.Events["events"][0]>(<ul class="events" />, e => e.at + e.text, e => ({ element: <li><time class="soft">{when(e.at)}</time><span>{e.text}</span></li>, fill: () => {} }));
-  const happened = new Part(<section><h2>Recent events</h2>{events.root}{quiet}</section>);
+  const events = new Rows<api.Events["events"][0]>(
+    <ul class="events" />,
+    e => e.at + e.text,
+    e => ({
+      element: (
+        <li>
+          <time class="soft">{when(e.at)}</time>
+          <span>{e.text}</span>
+        </li>
+      ),
+      fill: () => {},
+    }),
+  );
+  const happened = new Part(
+    <section>
+      <h2>Recent events</h2>
+      {events.root}
+      {quiet}
+    </section>,
+  );
   at.keep(10, happened, async () => {
     const told = await ask<api.Events>(admin("events", { about: name, limit: 50 }));
     marks = marksOf(told);
     events.set(told.events.slice(-8).reverse());
     quiet.hidden = told.events.length > 0;
   });
-  return <div><div class="title"><h1>{name}</h1>{state}<div class="actions"><a class="button" href={link(["cluster"])}>All nodes</a></div></div>
-    {now.root}{charts.root}{happened.root}<p class="as soft">CLI equivalent: {command(burrow("doctor", "--node", name))}</p></div>;
+  return (
+    <div>
+      <div class="title">
+        <h1>{name}</h1>
+        {state}
+        <div class="actions">
+          <a class="button" href={link(["cluster"])}>
+            All nodes
+          </a>
+        </div>
+      </div>
+      {now.root}
+      {charts.root}
+      {happened.root}
+      <p class="as soft">CLI equivalent: {command(burrow("doctor", "--node", name))}</p>
+    </div>
+  );
 }

@@ -5,7 +5,13 @@ import { h, Rows, say, tone } from "../dom";
 import { burrow, command, empty, link, Part, type Place } from "../place";
 import { age, count, growth, many, rate, share, short, when } from "../text";
 
-interface Trouble { tone: "bad" | "warn"; text: string; short?: string; open?: string; advice: string }
+interface Trouble {
+  tone: "bad" | "warn";
+  text: string;
+  short?: string;
+  open?: string;
+  advice: string;
+}
 const severe = (a: Trouble, b: Trouble) => Number(a.tone === "warn") - Number(b.tone === "warn");
 
 /** What all nodes did in the last ten seconds: their counters lose their meaning when one starts anew. */
@@ -17,13 +23,18 @@ class Traffic {
   taken: number | null = null;
 
   add({ nodes }: api.Load) {
-    let all = 0, seen = false, failed = 0, inserted = 0, taken = 0;
+    let all = 0,
+      seen = false,
+      failed = 0,
+      inserted = 0,
+      taken = 0;
     const buckets = new Map<number | null, number>();
     for (const { node, load } of nodes) {
       let looks = this.past.get(node) ?? [];
       if (!load) continue;
       if (looks.length && load.uptime_s <= looks.at(-1)!.uptime_s) looks = [];
-      const then = looks[0], over = then && load.uptime_s - then.uptime_s;
+      const then = looks[0],
+        over = then && load.uptime_s - then.uptime_s;
       this.past.set(node, [...looks, load].slice(-5));
       if (!then) continue;
       seen = true;
@@ -35,12 +46,13 @@ class Traffic {
     }
     if (!seen) return;
     Object.assign(this, { failed, inserted, taken });
-    this.late = all ? [...buckets].find(([, n]) => n >= all * .99)?.[0] ?? null : null;
+    this.late = all ? ([...buckets].find(([, n]) => n >= all * 0.99)?.[0] ?? null) : null;
   }
 }
 
 /** A line that can be typed; advice may also be a sentence that begins with one. */
-const advice = (text: string) => /^burrow( [\w./:=-]+| '.*'){1,6}$/.test(text) ? command(text) : <span class="soft">{text}</span>;
+const advice = (text: string) =>
+  /^burrow( [\w./:=-]+| '.*'){1,6}$/.test(text) ? command(text) : <span class="soft">{text}</span>;
 const shownMax = 8;
 
 /** What several nodes say in the same words is one thing to look at. */
@@ -48,70 +60,240 @@ function troubles({ findings }: api.Findings): Trouble[] {
   const same = new Map<string, { nodes: string[]; first: api.Findings["findings"][0] }>();
   for (const f of findings) {
     if (f.severity === "ok") continue;
-    const key = [f.severity, f.check, f.evidence, f.advice, f.node ? "" : f.object].join("\n"), known = same.get(key);
+    const key = [f.severity, f.check, f.evidence, f.advice, f.node ? "" : f.object].join("\n"),
+      known = same.get(key);
     known ? known.nodes.push(f.node ?? "") : same.set(key, { nodes: [f.node ?? ""], first: f });
   }
   return [...same.values()].map(({ nodes, first: f }) => {
-    const about = f.node ? `${nodes.sort().join(", ")}, ${f.check === "config" || f.check === "refusals" ? f.object : f.check}` : f.object;
+    const about = f.node
+      ? `${nodes.sort().join(", ")}, ${f.check === "config" || f.check === "refusals" ? f.object : f.check}`
+      : f.object;
     const parts = f.evidence.startsWith("it ") ? [about, f.evidence.slice(2)] : [about, `: ${f.evidence}`];
-    return { tone: f.severity as "bad" | "warn", advice: f.advice, text: parts.join(""), short: parts[0] + parts[1].replace(/(.)[:;,].*/, "$1") };
+    return {
+      tone: f.severity as "bad" | "warn",
+      advice: f.advice,
+      text: parts.join(""),
+      short: parts[0] + parts[1].replace(/(.)[:;,].*/, "$1"),
+    };
   });
 }
 
 /** What may be lost, in a sentence, and whether that is too little. */
 export function safety({ can_lose, nodes, hint }: api.Load): [string, string] {
-  const few = can_lose === "nothing", said = can_lose === "unknown" ? "Fault tolerance is unknown" : !few ? `The cluster tolerates the loss of ${can_lose}` : nodes.length > 1 ? "The cluster cannot tolerate another node failure" : "Data is not replicated: losing this node loses all data";
+  const few = can_lose === "nothing",
+    said =
+      can_lose === "unknown"
+        ? "Fault tolerance is unknown"
+        : !few
+          ? `The cluster tolerates the loss of ${can_lose}`
+          : nodes.length > 1
+            ? "The cluster cannot tolerate another node failure"
+            : "Data is not replicated: losing this node loses all data";
   return [`${said}${hint ? `; ${hint}` : ""}.`, few && nodes.length > 1 ? "warn" : "soft"];
 }
 
 /** A few queues, with what matters most of each. */
 export function shortList() {
-  const rows = new Rows<api.Queue>(<tbody />, q => `${q.account}/${q.queue}`, q => {
-    const cells = [<td />, <td />, <td />];
-    return { element: <tr><td class="text"><a href={link(["queue", q.account, q.queue])}>{q.account}/{q.queue}</a></td>{cells}</tr>,
-      fill: now => [count(now.visible), growth(now.growth), age(now.oldest_visible_age)].forEach((text, i) => say(cells[i], text)) };
-  });
-  const title = <h2 />, none = <p class="soft">No queues.</p>, table = <table aria-label="Queues"><thead><tr><th class="text" scope="col">Queue</th><th scope="col">Visible</th><th scope="col">Growth</th><th scope="col">Oldest</th></tr></thead>{rows.root}</table>;
-  return { root: <section>{title}{table}{none}</section>, set(name: string, queues: api.Queue[]) {
-    say(title, name);
-    rows.set(queues);
-    none.hidden = queues.length > 0;
-    table.hidden = !queues.length;
-  } };
+  const rows = new Rows<api.Queue>(
+    <tbody />,
+    q => `${q.account}/${q.queue}`,
+    q => {
+      const cells = [<td />, <td />, <td />];
+      return {
+        element: (
+          <tr>
+            <td class="text">
+              <a href={link(["queue", q.account, q.queue])}>
+                {q.account}/{q.queue}
+              </a>
+            </td>
+            {cells}
+          </tr>
+        ),
+        fill: now =>
+          [count(now.visible), growth(now.growth), age(now.oldest_visible_age)].forEach((text, i) =>
+            say(cells[i], text),
+          ),
+      };
+    },
+  );
+  const title = <h2 />,
+    none = <p class="soft">No queues.</p>,
+    table = (
+      <table aria-label="Queues">
+        <thead>
+          <tr>
+            <th class="text" scope="col">
+              Queue
+            </th>
+            <th scope="col">Visible</th>
+            <th scope="col">Growth</th>
+            <th scope="col">Oldest</th>
+          </tr>
+        </thead>
+        {rows.root}
+      </table>
+    );
+  return {
+    root: (
+      <section>
+        {title}
+        {table}
+        {none}
+      </section>
+    ),
+    set(name: string, queues: api.Queue[]) {
+      say(title, name);
+      rows.set(queues);
+      none.hidden = queues.length > 0;
+      table.hidden = !queues.length;
+    },
+  };
 }
 
 export function overview(at: Place) {
-  const sentence = <h1>…</h1>, safe = <p />, root = <div class="overview" />;
-  const tiles = Object.fromEntries(["Insert rate", "Take rate", "p99 latency", "Failed requests", "Messages", "Longest wait", "Disk used"].map(name => [name, <b>–</b>]));
-  const found = new Rows<Trouble>(<ul class="found" />, t => t.text + t.advice, t => ({
-    element: <li><span class="state" data-tone={t.tone}>{t.tone === "bad" ? "Problem" : "Warning"}</span><span>{t.text}</span>{t.open ? <a class="button" href={t.open}>Open</a> : <span />}{advice(t.advice)}</li>,
-    fill: () => {}}));
-  const rest = <p class="soft" hidden={true}><span />{command("burrow doctor")}</p>;
+  const sentence = <h1>…</h1>,
+    safe = <p />,
+    root = <div class="overview" />;
+  const tiles = Object.fromEntries(
+    ["Insert rate", "Take rate", "p99 latency", "Failed requests", "Messages", "Longest wait", "Disk used"].map(
+      name => [name, <b>–</b>],
+    ),
+  );
+  const found = new Rows<Trouble>(
+    <ul class="found" />,
+    t => t.text + t.advice,
+    t => ({
+      element: (
+        <li>
+          <span class="state" data-tone={t.tone}>
+            {t.tone === "bad" ? "Problem" : "Warning"}
+          </span>
+          <span>{t.text}</span>
+          {t.open ? (
+            <a class="button" href={t.open}>
+              Open
+            </a>
+          ) : (
+            <span />
+          )}
+          {advice(t.advice)}
+        </li>
+      ),
+      fill: () => {},
+    }),
+  );
+  const rest = (
+    <p class="soft" hidden={true}>
+      <span />
+      {command("burrow doctor")}
+    </p>
+  );
   const range: Range = new Range(at, () => history().catch(() => {}));
-  const depth = new Chart("Messages", [{ name: "Visible", key: "visible", colour: "s1", show: count, whole: true }, { name: "Claimed", key: "claimed", colour: "s2", show: count }], at.end, range.mark);
-  const flow = new Chart("Message rate", [
-    { name: "Inserted", key: "insert", colour: "s1", show: rate }, { name: "Taken", key: "claim", colour: "s2", show: rate }, { name: "Dead", key: "dead", colour: "s3", show: rate }], at.end, range.mark);
+  const depth = new Chart(
+    "Messages",
+    [
+      { name: "Visible", key: "visible", colour: "s1", show: count, whole: true },
+      { name: "Claimed", key: "claimed", colour: "s2", show: count },
+    ],
+    at.end,
+    range.mark,
+  );
+  const flow = new Chart(
+    "Message rate",
+    [
+      { name: "Inserted", key: "insert", colour: "s1", show: rate },
+      { name: "Taken", key: "claim", colour: "s2", show: rate },
+      { name: "Dead", key: "dead", colour: "s3", show: rate },
+    ],
+    at.end,
+    range.mark,
+  );
   const busy = shortList();
   const quiet = <p class="soft">No events yet.</p>;
-  const events = new Rows<api.Events["events"][0]>(<ul class="events" />, e => e.at + e.text, e => ({ element: <li><time class="soft">{when(e.at)}</time><span>{e.text}</span></li>, fill: () => {} }));
-  const first = empty("There are no messages yet. Send one, then take it:", "burrow queue put demo/jobs 'first message'");
+  const events = new Rows<api.Events["events"][0]>(
+    <ul class="events" />,
+    e => e.at + e.text,
+    e => ({
+      element: (
+        <li>
+          <time class="soft">{when(e.at)}</time>
+          <span>{e.text}</span>
+        </li>
+      ),
+      fill: () => {},
+    }),
+  );
+  const first = empty(
+    "There are no messages yet. Send one, then take it:",
+    "burrow queue put demo/jobs 'first message'",
+  );
   first.append(command("burrow queue take demo/jobs --ack --body"));
 
-  const now = new Part(<div class="tiles">{Object.entries(tiles).map(([name, value]) => <div class="tile"><span>{name}</span>{value}</div>)}</div>);
-  const lines = new Part(<div>{range.root}<div class="charts">{depth.root}{flow.root}</div></div>);
-  const lists = new Part(<div class="two">{busy.root}
-    <section><h2>Recent events</h2>{events.root}{quiet}<p><a href="#events">All events</a></p></section></div>);
-  root.append(<div class="title">{sentence}{safe}</div>, found.root, rest, first, now.root, lines.root, lists.root, <p class="as soft">CLI equivalent: {command("burrow status")}</p>);
+  const now = new Part(
+    <div class="tiles">
+      {Object.entries(tiles).map(([name, value]) => (
+        <div class="tile">
+          <span>{name}</span>
+          {value}
+        </div>
+      ))}
+    </div>,
+  );
+  const lines = new Part(
+    <div>
+      {range.root}
+      <div class="charts">
+        {depth.root}
+        {flow.root}
+      </div>
+    </div>,
+  );
+  const lists = new Part(
+    <div class="two">
+      {busy.root}
+      <section>
+        <h2>Recent events</h2>
+        {events.root}
+        {quiet}
+        <p>
+          <a href="#events">All events</a>
+        </p>
+      </section>
+    </div>,
+  );
+  root.append(
+    <div class="title">
+      {sentence}
+      {safe}
+    </div>,
+    found.root,
+    rest,
+    first,
+    now.root,
+    lines.root,
+    lists.root,
+    <p class="as soft">CLI equivalent: {command("burrow status")}</p>,
+  );
   first.hidden = found.root.hidden = true;
 
   const traffic = new Traffic();
-  let findings: Trouble[] | undefined, idle: Trouble[] | undefined, marks: Mark[] = [];
+  let findings: Trouble[] | undefined,
+    idle: Trouble[] | undefined,
+    marks: Mark[] = [];
   const judge = () => {
     if (!findings || !idle) return;
     const all = [...idle, ...findings].sort(severe); // messages first
     const [worst] = all;
     const more = all.length > 1 ? ` (and ${many(all.length - 1, "other issue")})` : "";
-    say(sentence, !worst ? "No problems found" : worst.tone === "bad" ? (worst.short ?? worst.text) + more : `Running with ${many(all.length, "warning")}`);
+    say(
+      sentence,
+      !worst
+        ? "No problems found"
+        : worst.tone === "bad"
+          ? (worst.short ?? worst.text) + more
+          : `Running with ${many(all.length, "warning")}`,
+    );
     tone(sentence, worst?.tone ?? "ok");
     found.root.hidden = !all.length;
     found.set(all.slice(0, shownMax));
@@ -126,12 +308,26 @@ export function overview(at: Place) {
   at.keep(2, now, async () => {
     const load = await ask<api.Load>(admin("load"));
     traffic.add(load);
-    const there = load.nodes.flatMap(n => n.load ?? []), zones = new Set(load.nodes.map(n => n.zone)).size;
-    const fullest = there.reduce((a, b) => a.disk_free / a.disk_total < b.disk_free / b.disk_total ? a : b, there[0]);
+    const there = load.nodes.flatMap(n => n.load ?? []),
+      zones = new Set(load.nodes.map(n => n.zone)).size;
+    const fullest = there.reduce((a, b) => (a.disk_free / a.disk_total < b.disk_free / b.disk_total ? a : b), there[0]);
     const [lose, kind] = safety(load);
-    say(safe, lose + (load.nodes.length > 1 ? ` ${there.length} of ${many(load.nodes.length, "node")} responding, ${many(zones, "zone")}.` : ""));
+    say(
+      safe,
+      lose +
+        (load.nodes.length > 1
+          ? ` ${there.length} of ${many(load.nodes.length, "node")} responding, ${many(zones, "zone")}.`
+          : ""),
+    );
     tone(safe, kind);
-    say(tiles["p99 latency"], traffic.late === null ? "–" : traffic.late < 1 ? `${+(traffic.late * 1000).toPrecision(2)} ms` : `${traffic.late} s`);
+    say(
+      tiles["p99 latency"],
+      traffic.late === null
+        ? "–"
+        : traffic.late < 1
+          ? `${+(traffic.late * 1000).toPrecision(2)} ms`
+          : `${traffic.late} s`,
+    );
     say(tiles["Insert rate"], rate(traffic.inserted));
     say(tiles["Take rate"], rate(traffic.taken));
     say(tiles["Failed requests"], rate(traffic.failed));
@@ -139,17 +335,32 @@ export function overview(at: Place) {
     say(tiles["Disk used"], fullest ? share(fullest.disk_total - fullest.disk_free, fullest.disk_total) : "–");
   });
   at.keep(2, lists, async () => {
-    const grown = await ask<api.Queues>(admin("queues", { where: "growing", sort: "growth", limit: 8 })), { sum, counts } = grown;
+    const grown = await ask<api.Queues>(admin("queues", { where: "growing", sort: "growth", limit: 8 })),
+      { sum, counts } = grown;
     const shown = grown.queues.length ? grown : await ask<api.Queues>(admin("queues", { sort: "visible", limit: 8 }));
     busy.set(grown.queues.length ? "Growing queues" : "Largest queues", shown.queues);
     const about = grown.complete ? "" : "at least ";
     say(tiles.Messages, about + short(sum.visible + sum.delayed + sum.claimed));
     say(tiles["Longest wait"], sum.visible ? age(sum.oldest_visible_age) : "–");
     first.hidden = counts.all > 0;
-    const some = async (where: "idle" | "dead", sort: string) => counts[where] ? (await ask<api.Queues>(admin("queues", { where, sort, limit: 3 }))).queues : [];
-    const alone = await some("idle", "visible"), failed = await some("dead", "dead");
-    idle = [...alone.map((q): Trouble => ({ tone: "bad", text: `${q.account}/${q.queue} has no active workers`, open: link(["queue", q.account, q.queue]), advice: burrow("queue", "show", `${q.account}/${q.queue}`) })),
-      ...failed.map((q): Trouble => ({ tone: "warn", text: `${q.account}/${q.queue} has dead letters`, open: link(["dead"], { account: q.account }), advice: burrow("queue", "dead", `${q.account}/${q.dead_letter_queue}`) }))];
+    const some = async (where: "idle" | "dead", sort: string) =>
+      counts[where] ? (await ask<api.Queues>(admin("queues", { where, sort, limit: 3 }))).queues : [];
+    const alone = await some("idle", "visible"),
+      failed = await some("dead", "dead");
+    idle = [
+      ...alone.map((q): Trouble => ({
+        tone: "bad",
+        text: `${q.account}/${q.queue} has no active workers`,
+        open: link(["queue", q.account, q.queue]),
+        advice: burrow("queue", "show", `${q.account}/${q.queue}`),
+      })),
+      ...failed.map((q): Trouble => ({
+        tone: "warn",
+        text: `${q.account}/${q.queue} has dead letters`,
+        open: link(["dead"], { account: q.account }),
+        advice: burrow("queue", "dead", `${q.account}/${q.dead_letter_queue}`),
+      })),
+    ];
     judge();
   });
   at.keep(5, lines, history);

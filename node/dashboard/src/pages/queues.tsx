@@ -8,11 +8,20 @@ import { Table } from "../table";
 import { age, count, growth, many, rate } from "../text";
 
 const page = 100;
-const faint = (n: number | null) => n ? "" : "soft"; // so that the eye finds the others
+const faint = (n: number | null) => (n ? "" : "soft"); // so that the eye finds the others
 const conditions: [string, keyof api.Queues["counts"], string][] = [
-  ["", "all", "All"], ["growing", "growing", "Growing"], ["old", "old", "Old"], ["idle", "idle", "No workers"], ["dead", "dead", "Dead letters"], ["paused", "paused", "Paused"]];
+  ["", "all", "All"],
+  ["growing", "growing", "Growing"],
+  ["old", "old", "Old"],
+  ["idle", "idle", "No workers"],
+  ["dead", "dead", "Dead letters"],
+  ["paused", "paused", "Paused"],
+];
 export const name = (q: { account: string; queue: string }) => `${q.account}/${q.queue}`;
-export const split = (text: string) => ({ account: text.slice(0, text.indexOf("/")), queue: text.slice(text.indexOf("/") + 1) });
+export const split = (text: string) => ({
+  account: text.slice(0, text.indexOf("/")),
+  queue: text.slice(text.indexOf("/") + 1),
+});
 
 export function state(q: api.Queue): [string, string] {
   if (q.paused.take) return [q.paused.insert ? "paused" : "takes paused", "warn"];
@@ -21,97 +30,241 @@ export function state(q: api.Queue): [string, string] {
 }
 
 export async function pause(queues: { account: string; queue: string }[], take: boolean) {
-  for (const q of queues) await ask(`${queuePath(q.account, q.queue)}/~settings`, { method: "PATCH", body: { paused: { take } } });
+  for (const q of queues)
+    await ask(`${queuePath(q.account, q.queue)}/~settings`, { method: "PATCH", body: { paused: { take } } });
   again();
-  return `${take ? "Paused" : "Resumed"} takes from ` + (queues.length === 1 ? name(queues[0]) : many(queues.length, "queue"));
+  return (
+    `${take ? "Paused" : "Resumed"} takes from ` +
+    (queues.length === 1 ? name(queues[0]) : many(queues.length, "queue"))
+  );
 }
 
 export function queues(at: Place) {
-  const title = <h1>Queues</h1>, line = command(burrow("queue", "list", "--all")), seen = <span class="soft" />;
-  const table = new Table<api.Queue>("Queues", [
-    { name: "Queue", sort: "name", text: true, part: 3, show: name, link: q => link(["queue", q.account, q.queue]) },
-    { name: "Visible", sort: "visible", show: q => count(q.visible), tone: q => faint(q.visible) },
-    { name: "Oldest", sort: "oldest", show: q => age(q.oldest_visible_age), tone: q => (q.oldest_visible_age ?? 0) >= 300 ? "warn" : faint(q.oldest_visible_age) },
-    { name: "Claimed", sort: "claimed", show: q => count(q.claimed), tone: q => faint(q.claimed), wide: true },
-    { name: "Inserted", sort: "in", show: q => rate(q.per_second.insert), tone: q => faint(q.per_second.insert), wide: true },
-    { name: "Taken", sort: "taken", show: q => rate(q.per_second.claim), tone: q => faint(q.per_second.claim), wide: true },
-    { name: "Growth", sort: "growth", show: q => growth(q.growth), tone: q => faint(q.growth), wide: true },
-    { name: "Dead", sort: "dead", show: q => count(q.dead), tone: q => q.dead ? "bad" : "soft", wide: true },
-    { name: "State", text: true, part: 1.4, show: q => state(q)[0], tone: q => state(q)[1], wide: true }], {
-    key: name, pick: may("take") ? () => chosen() : undefined, sort: { by: at.get("sort") || "name", down: at.get("order") !== "up" && !!at.get("sort") && at.get("sort") !== "name" || at.get("order") === "down" },
-    sorted: (by, down) => {
-      at.set("sort", by);
-      at.set("order", down ? "down" : "up");
-      anew();
+  const title = <h1>Queues</h1>,
+    line = command(burrow("queue", "list", "--all")),
+    seen = <span class="soft" />;
+  const table = new Table<api.Queue>(
+    "Queues",
+    [
+      { name: "Queue", sort: "name", text: true, part: 3, show: name, link: q => link(["queue", q.account, q.queue]) },
+      { name: "Visible", sort: "visible", show: q => count(q.visible), tone: q => faint(q.visible) },
+      {
+        name: "Oldest",
+        sort: "oldest",
+        show: q => age(q.oldest_visible_age),
+        tone: q => ((q.oldest_visible_age ?? 0) >= 300 ? "warn" : faint(q.oldest_visible_age)),
+      },
+      { name: "Claimed", sort: "claimed", show: q => count(q.claimed), tone: q => faint(q.claimed), wide: true },
+      {
+        name: "Inserted",
+        sort: "in",
+        show: q => rate(q.per_second.insert),
+        tone: q => faint(q.per_second.insert),
+        wide: true,
+      },
+      {
+        name: "Taken",
+        sort: "taken",
+        show: q => rate(q.per_second.claim),
+        tone: q => faint(q.per_second.claim),
+        wide: true,
+      },
+      { name: "Growth", sort: "growth", show: q => growth(q.growth), tone: q => faint(q.growth), wide: true },
+      { name: "Dead", sort: "dead", show: q => count(q.dead), tone: q => (q.dead ? "bad" : "soft"), wide: true },
+      { name: "State", text: true, part: 1.4, show: q => state(q)[0], tone: q => state(q)[1], wide: true },
+    ],
+    {
+      key: name,
+      pick: may("take") ? () => chosen() : undefined,
+      sort: {
+        by: at.get("sort") || "name",
+        down: (at.get("order") !== "up" && !!at.get("sort") && at.get("sort") !== "name") || at.get("order") === "down",
+      },
+      sorted: (by, down) => {
+        at.set("sort", by);
+        at.set("order", down ? "down" : "up");
+        anew();
+      },
+      need: from => fetchMore(from),
     },
-    need: from => fetchMore(from) }, at.end);
+    at.end,
+  );
 
-  const chips = conditions.map(([where, , text]) => <button type="button" aria-pressed={String(at.get("where") === where)} onClick={() => {
-    at.set("where", where);
-    chips.forEach((c, i) => c.setAttribute("aria-pressed", String(conditions[i][0] === where)));
-    anew();
-  }}>{text}</button>);
+  const chips = conditions.map(([where, , text]) => (
+    <button
+      type="button"
+      aria-pressed={String(at.get("where") === where)}
+      onClick={() => {
+        at.set("where", where);
+        chips.forEach((c, i) => c.setAttribute("aria-pressed", String(conditions[i][0] === where)));
+        anew();
+      }}
+    >
+      {text}
+    </button>
+  ));
   const counts = chips.map(chip => chip.appendChild(<b class="count" />));
-  const field = <input type="search" placeholder="account/queue" aria-label="Filter by account/queue" value={at.get("text")} onInput={() => {
-    at.set("text", field.value);
-    anew();
-  }} /> as HTMLInputElement;
+  const field = (
+    <input
+      type="search"
+      placeholder="account/queue"
+      aria-label="Filter by account/queue"
+      value={at.get("text")}
+      onInput={() => {
+        at.set("text", field.value);
+        anew();
+      }}
+    />
+  ) as HTMLInputElement;
   const account = at.get("account");
-  const only = account && !brand.accounts && <a class="chip" href={link(["queues"])} title="Show all accounts">Account {account} ×</a>;
+  const only = account && !brand.accounts && (
+    <a class="chip" href={link(["queues"])} title="Show all accounts">
+      Account {account} ×
+    </a>
+  );
 
   // ---- what is chosen
   const picks = <span />;
   const picked = () => [...table.chosen].map(split);
   const purge = async () => {
-    const all = picked(), held = await Promise.all(all.map(q => ask<native.Stats>(`${queuePath(q.account, q.queue)}/~stats`)));
-    const n = held.reduce((sum, s) => sum + s.visible + s.delayed + s.claimed, 0), claimed = held.reduce((sum, s) => sum + s.claimed, 0);
+    const all = picked(),
+      held = await Promise.all(all.map(q => ask<native.Stats>(`${queuePath(q.account, q.queue)}/~stats`)));
+    const n = held.reduce((sum, s) => sum + s.visible + s.delayed + s.claimed, 0),
+      claimed = held.reduce((sum, s) => sum + s.claimed, 0);
     const what = all.length === 1 ? name(all[0]) : many(all.length, "queue");
-    const done = await confirm({ title: `Delete all messages in ${what}`, danger: true, button: `Delete ${many(n, "message")}`, name: all.length === 1 ? name(all[0]) : String(n),
-      text: `Delete ${many(n, "message")} from ${all.slice(0, 5).map(name).join(", ")}` + (all.length > 5 ? " and other queues." : ".") + (claimed ? ` Workers have claimed ${count(claimed)} of them.` : "") + " This cannot be undone.",
-      line: () => all.slice(0, 5).map(q => burrow("queue", "purge", name(q))).join("\n"),
+    const done = await confirm({
+      title: `Delete all messages in ${what}`,
+      danger: true,
+      button: `Delete ${many(n, "message")}`,
+      name: all.length === 1 ? name(all[0]) : String(n),
+      text:
+        `Delete ${many(n, "message")} from ${all.slice(0, 5).map(name).join(", ")}` +
+        (all.length > 5 ? " and other queues." : ".") +
+        (claimed ? ` Workers have claimed ${count(claimed)} of them.` : "") +
+        " This cannot be undone.",
+      line: () =>
+        all
+          .slice(0, 5)
+          .map(q => burrow("queue", "purge", name(q)))
+          .join("\n"),
       order: async () => {
-        for (const q of all) await ask(`${queuePath(q.account, q.queue)}?match_hidden=true&on_empty=200`, { method: "DELETE" });
+        for (const q of all)
+          await ask(`${queuePath(q.account, q.queue)}?match_hidden=true&on_empty=200`, { method: "DELETE" });
         return `Deleted ${many(n, "message")} from ${what}`;
-      } });
-    if (done) table.clear(), again();
+      },
+    });
+    if (done) (table.clear(), again());
   };
-  const set = (take: boolean) => () => pause(picked(), take).then(said => (table.clear(), tell(said)), (e: Error) => tell(e.message));
-  const bar = <div class="bar" hidden={true}>{picks}{may("manage") && [<button type="button" onClick={set(true)}>Pause takes</button>, <button type="button" onClick={set(false)}>Resume</button>, <i class="apart" />]}<button type="button" class="danger" onClick={() => purge().catch((e: Error) => tell(e.message))}>Purge…</button><button type="button" class="quiet" onClick={() => table.clear()}>Clear selection</button></div>;
+  const set = (take: boolean) => () =>
+    pause(picked(), take).then(
+      said => (table.clear(), tell(said)),
+      (e: Error) => tell(e.message),
+    );
+  const bar = (
+    <div class="bar" hidden={true}>
+      {picks}
+      {may("manage") && [
+        <button type="button" onClick={set(true)}>
+          Pause takes
+        </button>,
+        <button type="button" onClick={set(false)}>
+          Resume
+        </button>,
+        <i class="apart" />,
+      ]}
+      <button type="button" class="danger" onClick={() => purge().catch((e: Error) => tell(e.message))}>
+        Purge…
+      </button>
+      <button type="button" class="quiet" onClick={() => table.clear()}>
+        Clear selection
+      </button>
+    </div>
+  );
   const chosen = () => {
     bar.hidden = !table.chosen.size;
     say(picks, `${many(table.chosen.size, "queue")} selected`);
   };
 
   // ---- rows, a hundred at a time, as they come into sight
-  let round = 0, rows: (api.Queue | undefined)[] = [], waiting = false;
-  const nothing = empty("No queues match this filter."), first = empty("There are no queues yet. A queue exists while it holds a message. To send one:", "burrow queue put demo/jobs 'first message'");
+  let round = 0,
+    rows: (api.Queue | undefined)[] = [],
+    waiting = false;
+  const nothing = empty("No queues match this filter."),
+    first = empty(
+      "There are no queues yet. A queue exists while it holds a message. To send one:",
+      "burrow queue put demo/jobs 'first message'",
+    );
   const read = async (from: number) => {
-    const mine = round, how = { account, text: at.get("text"), where: at.get("where"), sort: at.get("sort"), order: at.get("order") };
+    const mine = round,
+      how = { account, text: at.get("text"), where: at.get("where"), sort: at.get("sort"), order: at.get("order") };
     const got = await ask<api.Queues>(admin("queues", { ...how, limit: page, after: from }));
     if (mine !== round) return;
     if (rows.length !== got.total) rows = Array.from({ length: got.total }, (_, i) => rows[i]);
-    got.queues.forEach((q, i) => { rows[from + i] = q; });
+    got.queues.forEach((q, i) => {
+      rows[from + i] = q;
+    });
     table.set(rows);
     counts.forEach((b, i) => say(b, count(got.counts[conditions[i][1]])));
-    say(seen, `${got.complete ? "" : "At least "}${many(got.total, "queue")}, ` + `updated ${age((Date.now() - Date.parse(got.as_of)) / 1000)} ago`);
-    nothing.hidden = got.total > 0 || !got.counts.all && !at.get("text") && !account;
+    say(
+      seen,
+      `${got.complete ? "" : "At least "}${many(got.total, "queue")}, ` +
+        `updated ${age((Date.now() - Date.parse(got.as_of)) / 1000)} ago`,
+    );
+    nothing.hidden = got.total > 0 || (!got.counts.all && !at.get("text") && !account);
     first.hidden = got.total > 0 || !nothing.hidden;
     table.root.hidden = !got.total;
-    line.to(burrow("queue", "list", "--all", ...(account ? [account] : []), ...["text", "where", "sort"].flatMap(n => at.get(n) && !(n === "sort" && at.get(n) === "name") ? [`--${n}`, at.get(n)] : [])));
+    line.to(
+      burrow(
+        "queue",
+        "list",
+        "--all",
+        ...(account ? [account] : []),
+        ...["text", "where", "sort"].flatMap(n =>
+          at.get(n) && !(n === "sort" && at.get(n) === "name") ? [`--${n}`, at.get(n)] : [],
+        ),
+      ),
+    );
   };
   const fetchMore = (from: number) => {
     if (waiting) return;
     waiting = true;
-    read(Math.floor(from / page) * page).catch(() => {}).finally(() => { waiting = false; });
+    read(Math.floor(from / page) * page)
+      .catch(() => {})
+      .finally(() => {
+        waiting = false;
+      });
   };
   const anew = () => {
     round++;
     read(0).catch(() => {});
   };
-  const part = new Part(<div>{nothing}{first}{table.root}</div>);
+  const part = new Part(
+    <div>
+      {nothing}
+      {first}
+      {table.root}
+    </div>,
+  );
   at.keep(3, part, () => {
     const top = -table.root.getBoundingClientRect().top / 36;
     return read(Math.max(0, Math.min(Math.floor(top / page) * page, Math.max(0, rows.length - 1))));
   });
-  return <div><div class="title">{title}{seen}</div><div class="filters">{field}{only}<div class="choice" role="group" aria-label="Filter by state">{chips}</div></div>{bar}{part.root}<p class="as soft">CLI equivalent: {line}</p></div>;
+  return (
+    <div>
+      <div class="title">
+        {title}
+        {seen}
+      </div>
+      <div class="filters">
+        {field}
+        {only}
+        <div class="choice" role="group" aria-label="Filter by state">
+          {chips}
+        </div>
+      </div>
+      {bar}
+      {part.root}
+      <p class="as soft">CLI equivalent: {line}</p>
+    </div>
+  );
 }
