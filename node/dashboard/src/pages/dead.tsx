@@ -7,7 +7,7 @@ import { burrow, command, empty, link, Part, type Place } from "../place";
 import { Table } from "../table";
 import { count, many, when } from "../text";
 import { preview } from "./messages";
-import { redriveTask, type Task } from "./queue";
+import { redriveTask, type Task } from "./tasks";
 
 type Group = api.DeadLetters["groups"][0];
 const key = (g: Group) => `${g.account}/${g.queue} from ${g.from ?? "no queue"}, ${g.reason ?? "sent directly"}`;

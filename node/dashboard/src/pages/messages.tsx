@@ -6,6 +6,7 @@ import { may, me } from "../me";
 import { burrow, command, empty, Part, type Place } from "../place";
 import { Table } from "../table";
 import { age, count, full, many, size, when, word } from "../text";
+import { body } from "./message_body";
 
 type Seen = api.MessageSeen;
 const kind = (type: string) =>
@@ -23,7 +24,6 @@ export const preview = (m: Seen) =>
       ? `(binary) ${m.preview}`
       : m.preview.replace(/\s+/g, " ");
 const page = 100,
-  treeMax = 256 * 1024,
   textMax = 1024 * 1024;
 
 const hiddenWhy = (account: string) =>
@@ -347,87 +347,4 @@ async function detail(
       {me.bodies && command(curl(`${one}?detail=body`))}
     </div>
   );
-}
-
-function body(m: native.MessageFull) {
-  const bytes = m.body_encoding
-      ? Uint8Array.from(atob(m.body), c => c.charCodeAt(0))
-      : new TextEncoder().encode(m.body),
-    shown = <div class="body" tabIndex={0} />;
-  let parsed: unknown;
-  try {
-    if (!m.body_encoding && bytes.length <= treeMax) parsed = JSON.parse(m.body);
-  } catch {
-    /* it is no JSON, then */
-  }
-  const ways: [string, () => Node][] = [];
-  if (parsed !== null && typeof parsed === "object") ways.push(["Tree", () => tree(parsed, "")]);
-  if (!m.body_encoding) ways.push(["Text", () => <pre>{m.body}</pre>]);
-  ways.push(["Hex", () => <pre>{hex(bytes)}</pre>]);
-  const buttons = ways.map(([name, make], i) => (
-    <button
-      type="button"
-      aria-pressed={String(!i)}
-      onClick={() => {
-        buttons.forEach((b, n) => b.setAttribute("aria-pressed", String(n === i)));
-        shown.replaceChildren(make());
-      }}
-    >
-      {name}
-    </button>
-  ));
-  shown.append(ways[0][1]());
-  return (
-    <div>
-      <div class="choice" role="group" aria-label="Body format">
-        {buttons}
-      </div>
-      <span class="soft"> {size(bytes.length)}</span>
-      {shown}
-    </div>
-  );
-}
-
-/** Deep parts are made when they are opened. */
-function tree(value: unknown, name: string): Node {
-  const label = name && <b>{name}: </b>;
-  if (value === null || typeof value !== "object")
-    return (
-      <div>
-        {label}
-        <span class={typeof value}>{JSON.stringify(value)}</span>
-      </div>
-    );
-  const inside = Object.entries(value),
-    parts = <div />;
-  const details = (
-    <details
-      open={!name || inside.length < 8}
-      onToggle={() => {
-        if (details.open && !parts.firstChild)
-          parts.append(...inside.slice(0, 1000).map(([key, one]) => tree(one, key)));
-      }}
-    >
-      <summary>
-        {label}
-        <span class="soft">{Array.isArray(value) ? many(inside.length, "item") : many(inside.length, "field")}</span>
-      </summary>
-      {parts}
-    </details>
-  ) as HTMLDetailsElement;
-  return details;
-}
-
-function hex(bytes: Uint8Array) {
-  const lines = [];
-  for (let i = 0; i < Math.min(bytes.length, 16384); i += 16) {
-    const part = [...bytes.subarray(i, i + 16)];
-    lines.push(
-      `${i.toString(16).padStart(6, "0")}  ${part
-        .map(b => b.toString(16).padStart(2, "0"))
-        .join(" ")
-        .padEnd(47)}  ${part.map(b => (b > 31 && b < 127 ? String.fromCharCode(b) : ".")).join("")}`,
-    );
-  }
-  return lines.join("\n") + (bytes.length > 16384 ? "\n…" : "");
 }

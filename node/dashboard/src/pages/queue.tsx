@@ -1,93 +1,17 @@
 import { admin, again, ask, queuePath } from "../ask";
 import type { admin as api, native } from "../api";
 import { Chart, marksOf, Range, type Mark } from "../chart";
-import { confirm, order, tell } from "../dialog";
+import { order, tell } from "../dialog";
 import { h, Rows, say, tone } from "../dom";
 import { brand, may } from "../me";
 import { burrow, command, link, Part, type Place } from "../place";
-import { age, count, many, rate, seconds, size, when } from "../text";
+import { age, count, many, rate, size, when } from "../text";
 import { pause } from "./queues";
 import { messages } from "./messages";
 import { settings } from "./queue_settings";
-
-type Rules = Pick<native.SettingsValues, "paused" | "max_claimed">;
-/** Why a queue stands as it does; the first that fits. Only from what was read, so nothing flashes while it loads. */
-export function why(s: native.Stats, set: Rules, sources: string[]): [string, string, string] {
-  const { insert, claim, delete: done, expire, dead } = s.per_second,
-    taken = Math.max(claim, done),
-    net = insert - done - expire - dead;
-  if (set.paused.take)
-    return [
-      "warn",
-      "Takes are paused.",
-      set.paused.insert
-        ? "Inserts are also paused."
-        : "Workers receive no messages until takes are resumed. Inserts are still accepted.",
-    ];
-  if (s.visible > 0 && !taken && sources.length)
-    return [
-      "warn",
-      `This queue holds dead letters from ${sources.join(", ")}.`,
-      "They remain here until they are moved back, taken or deleted.",
-    ];
-  if (s.visible > 0 && s.blocked === s.visible)
-    return [
-      "",
-      "All visible messages are blocked by earlier messages in their groups.",
-      `${many(s.claimed + s.delayed, "message")} must first be acknowledged or become visible.`,
-    ];
-  if (s.visible > 0 && !s.waiters && !taken)
-    return [
-      (s.oldest_visible_age ?? 0) < 60 ? "warn" : "bad",
-      "This queue has no active workers.",
-      "No worker is waiting, and no message was taken in the last minute." +
-        (net >= 0.1 ? ` The queue is growing by ${rate(net)}.` : ""),
-    ];
-  if (set.max_claimed && s.claimed >= set.max_claimed)
-    return [
-      "bad",
-      "Workers have reached the limit on claimed messages.",
-      `max_claimed is ${count(set.max_claimed)}. Delivery continues when some claims end.`,
-    ];
-  if (set.paused.insert) return ["warn", "Inserts are paused.", "Workers can still take existing messages."];
-  if (!s.visible && s.delayed)
-    return ["", "All waiting messages are delayed.", `${many(s.delayed, "message")} will become visible later.`];
-  if (s.moving)
-    return [
-      "warn",
-      `Moving ${many(s.moving, "message")} to another queue.`,
-      "If this persists, the destination queue's shard has no leader.",
-    ];
-  if (net >= 0.1 && claim >= 0.1 && done + dead < claim / 2)
-    return [
-      "warn",
-      "Workers are claiming messages without acknowledging them.",
-      `Claimed: ${rate(claim)}, deleted: ${rate(done)}. The rest become visible again when their claims expire.`,
-    ];
-  if (net >= 0.1)
-    return ["warn", `The queue is growing by ${rate(net)}.`, `Inserted: ${rate(insert)}, taken: ${rate(taken)}.`];
-  if (s.visible && net <= -0.1)
-    return [
-      "ok",
-      `The queue will be empty in about ${age(s.visible / -net)}.`,
-      `Inserted: ${rate(insert)}, taken: ${rate(taken)}.`,
-    ];
-  if (s.visible > taken * 600)
-    return [
-      "warn",
-      "The backlog is not shrinking.",
-      `At the current rate, a new message will wait ${age(s.visible / taken, true)}.`,
-    ];
-  return s.visible + s.claimed
-    ? ["ok", "Workers are keeping up.", `Messages are taken as fast as they arrive: ${rate(insert)}.`]
-    : [
-        "ok",
-        "The queue is empty.",
-        s.waiters
-          ? `${many(s.waiters, "worker")} ${s.waiters === 1 ? "is" : "are"} waiting for messages.`
-          : "No workers are waiting for messages.",
-      ];
-}
+import { purgeDialog, put } from "./queue_dialogs";
+import { why, type Rules } from "./queue_state";
+import { purgeTask, redriveTask, type Task } from "./tasks";
 
 const tabs: [string, string][] = [
   ["", "Queue"],
@@ -428,126 +352,4 @@ function overview(at: Place, account: string, queue: string, figures: HTMLElemen
       <p class="as soft">CLI equivalent: {command(burrow("queue", "show", `${account}/${queue}`))}</p>
     </div>
   );
-}
-
-export interface Task {
-  task: string;
-  state: string;
-  done: number;
-  all: number;
-  text: string;
-  stop: [string, { method: "POST" | "DELETE"; body?: unknown }];
-}
-const left = (t: native.Task) =>
-  t.state === "running" && t.moved && t.remaining
-    ? `; about ${age((t.remaining * (Date.now() - Date.parse(t.started))) / 1000 / t.moved)} left`
-    : "";
-export const redriveTask = (account: string, queue: string, t: native.Task): Task => ({
-  task: t.task,
-  state: t.state,
-  done: t.moved + t.skipped,
-  all: t.moved + t.skipped + t.remaining,
-  text:
-    (t.state === "running"
-      ? `Moving: ${count(t.moved)} of ${many(t.moved + t.skipped + t.remaining, "message")}`
-      : `${t.state === "done" ? "Moved" : `Move ${t.state} after`} ${many(t.moved, "message")}`) +
-    (t.skipped ? `; ${count(t.skipped)} skipped (hidden, id in use at the destination, or no source queue)` : "") +
-    left(t),
-  stop: [`${queuePath(account, queue)}/~tasks/${t.task}`, { method: "DELETE" }],
-});
-const purgeTask = (t: api.PurgeTask): Task => ({
-  task: t.task,
-  state: t.state,
-  done: 0,
-  all: 0,
-  text:
-    `${t.state === "running" ? "Deleting" : "Deleted"} messages older than ${age(t.older_than_s)}: ` +
-    `${count(t.removed)}${t.state === "running" ? " so far" : ""}` +
-    (t.state === "failed" ? "; stopped because the shard did not respond" : ""),
-  stop: [admin("purge"), { method: "POST", body: { cancel: t.task } }],
-});
-
-function put(path: string, full: string) {
-  const body = (<textarea rows={5} aria-label="Body" value={'{"hello": "world"}'} />) as HTMLTextAreaElement,
-    type = (
-      <select aria-label="Type">
-        {["application/json", "text/plain; charset=utf-8"].map(t => (
-          <option>{t}</option>
-        ))}
-      </select>
-    ) as HTMLSelectElement;
-  const delay = (<input type="text" value="0" aria-label="Delay" />) as HTMLInputElement;
-  return confirm({
-    title: `Send a message to ${full}`,
-    button: "Send message",
-    text: "Workers receive this message like any other.",
-    form: (
-      <div class="form">
-        <label>Body{body}</label>
-        <label>Type{type}</label>
-        <label>Delay (such as 30, 5m or 2h){delay}</label>
-      </div>
-    ),
-    line: () =>
-      burrow(
-        "queue",
-        "put",
-        full,
-        body.value,
-        "--type",
-        type.value,
-        ...(seconds(delay.value) ? ["--hide", String(seconds(delay.value))] : []),
-      ),
-    order: async () => {
-      // Sent as a batch of one: ~messages would read a JSON body as a batch itself.
-      await ask(`${path}/~messages`, {
-        method: "POST",
-        body: {
-          atomic: true,
-          messages: [{ body: body.value, content_type: type.value, hide: seconds(delay.value) ?? 0 }],
-        },
-      });
-      again();
-      return `Sent 1 message to ${full}`;
-    },
-  });
-}
-
-/** All, or what is older than a while: that goes in steps on the server, which first says how many. */
-async function purgeDialog(account: string, queue: string) {
-  const full = `${account}/${queue}`,
-    older = (<input type="text" placeholder="2d" aria-label="Older than" onInput={() => look()} />) as HTMLInputElement;
-  const said = <p>…</p>;
-  const what = () => ({ account, queue, older_than_s: seconds(older.value) ?? 0 });
-  const look = async () => {
-    const wanted = older.value,
-      found = await ask<api.PurgeBegun>(admin("purge"), { method: "POST", body: { ...what(), dry_run: true } });
-    if (wanted !== older.value) return;
-    const n = `${found.exact ? "" : "at least "}${many(found.messages!, "message")}`;
-    say(
-      said,
-      (what().older_than_s
-        ? `Delete ${n} older than ${age(what().older_than_s, true)} from ${full}.`
-        : `Delete all messages from ${full} (${n}).`) +
-        (found.claimed ? ` Workers have claimed ${count(found.claimed)} of them.` : "") +
-        " This cannot be undone.",
-    );
-    const button = said.closest("form")?.querySelector(".danger");
-    if (button) say(button, `Delete ${n}`);
-  };
-  setTimeout(() => look().catch((e: Error) => say(said, e.message)));
-  await confirm({
-    title: `Purge ${full}`,
-    button: "Delete messages",
-    danger: true,
-    name: full,
-    text: said,
-    form: <label>Only messages older than (such as 1h or 2d; leave empty for all){older}</label>,
-    line: () => burrow("queue", "purge", full, ...(older.value ? ["--older-than", older.value] : [])),
-    order: async () => {
-      const begun = await ask<api.PurgeBegun>(admin("purge"), { method: "POST", body: what() });
-      again();
-      return `Task ${begun.task!.task} is deleting ${many(begun.messages!, "message")} from ${full}`;
-    },
-  });
 }

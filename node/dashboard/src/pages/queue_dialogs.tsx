@@ -1,0 +1,91 @@
+import { admin, again, ask } from "../ask";
+import type { admin as api } from "../api";
+import { confirm } from "../dialog";
+import { h, say } from "../dom";
+import { burrow } from "../place";
+import { age, count, many, seconds } from "../text";
+
+export function put(path: string, full: string) {
+  const body = (<textarea rows={5} aria-label="Body" value={'{"hello": "world"}'} />) as HTMLTextAreaElement,
+    type = (
+      <select aria-label="Type">
+        {["application/json", "text/plain; charset=utf-8"].map(t => (
+          <option>{t}</option>
+        ))}
+      </select>
+    ) as HTMLSelectElement;
+  const delay = (<input type="text" value="0" aria-label="Delay" />) as HTMLInputElement;
+  return confirm({
+    title: `Send a message to ${full}`,
+    button: "Send message",
+    text: "Workers receive this message like any other.",
+    form: (
+      <div class="form">
+        <label>Body{body}</label>
+        <label>Type{type}</label>
+        <label>Delay (such as 30, 5m or 2h){delay}</label>
+      </div>
+    ),
+    line: () =>
+      burrow(
+        "queue",
+        "put",
+        full,
+        body.value,
+        "--type",
+        type.value,
+        ...(seconds(delay.value) ? ["--hide", String(seconds(delay.value))] : []),
+      ),
+    order: async () => {
+      // Sent as a batch of one: ~messages would read a JSON body as a batch itself.
+      await ask(`${path}/~messages`, {
+        method: "POST",
+        body: {
+          atomic: true,
+          messages: [{ body: body.value, content_type: type.value, hide: seconds(delay.value) ?? 0 }],
+        },
+      });
+      again();
+      return `Sent 1 message to ${full}`;
+    },
+  });
+}
+
+/** All, or what is older than a while: that goes in steps on the server, which first says how many. */
+export async function purgeDialog(account: string, queue: string) {
+  const full = `${account}/${queue}`,
+    older = (<input type="text" placeholder="2d" aria-label="Older than" onInput={() => look()} />) as HTMLInputElement;
+  const said = <p>…</p>;
+  const what = () => ({ account, queue, older_than_s: seconds(older.value) ?? 0 });
+  const look = async () => {
+    const wanted = older.value,
+      found = await ask<api.PurgeBegun>(admin("purge"), { method: "POST", body: { ...what(), dry_run: true } });
+    if (wanted !== older.value) return;
+    const n = `${found.exact ? "" : "at least "}${many(found.messages!, "message")}`;
+    say(
+      said,
+      (what().older_than_s
+        ? `Delete ${n} older than ${age(what().older_than_s, true)} from ${full}.`
+        : `Delete all messages from ${full} (${n}).`) +
+        (found.claimed ? ` Workers have claimed ${count(found.claimed)} of them.` : "") +
+        " This cannot be undone.",
+    );
+    const button = said.closest("form")?.querySelector(".danger");
+    if (button) say(button, `Delete ${n}`);
+  };
+  setTimeout(() => look().catch((e: Error) => say(said, e.message)));
+  await confirm({
+    title: `Purge ${full}`,
+    button: "Delete messages",
+    danger: true,
+    name: full,
+    text: said,
+    form: <label>Only messages older than (such as 1h or 2d; leave empty for all){older}</label>,
+    line: () => burrow("queue", "purge", full, ...(older.value ? ["--older-than", older.value] : [])),
+    order: async () => {
+      const begun = await ask<api.PurgeBegun>(admin("purge"), { method: "POST", body: what() });
+      again();
+      return `Task ${begun.task!.task} is deleting ${many(begun.messages!, "message")} from ${full}`;
+    },
+  });
+}
