@@ -213,7 +213,7 @@ result<void> run_load(const std::string& host, const std::string& port, std::siz
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
   if (const int code = ::getaddrinfo(host.c_str(), port.c_str(), &hints, &found); code != 0)
-    return error{errc::unavailable, fmt::format("cannot find {}: {}", host, ::gai_strerror(code))};
+    return error{errc::unavailable, fmt::format("cannot resolve {}: {}", host, ::gai_strerror(code))};
   const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> list(found, ::freeaddrinfo);
   return loop(found, connections, from).run(until);
 }

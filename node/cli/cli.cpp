@@ -3,6 +3,7 @@
 #include "node/base/output.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_offline.hpp"
+#include "node/cli/help.hpp"
 #include "node/version.hpp"
 
 #include <fmt/format.h>
@@ -24,57 +25,6 @@ int version_command(const cli_context&) {
   return exit_done;
 }
 
-constexpr std::string_view shared_flags_text =
-    "  --endpoint URL       the node to ask [http://127.0.0.1:8081], also BURROW_ENDPOINT\n"
-    "  --context NAME       the same by name (burrow context), also BURROW_CONTEXT\n"
-    "  --tls-ca FILE        the CA of an https:// endpoint that is no public one, also BURROW_TLS_CA\n"
-    "  --client-certificate FILE\n"
-    "                       stands for a key, also BURROW_CLIENT_CERTIFICATE; NAME.key is beside it\n"
-    "  --output FORMAT      table, json or jsonl\n"
-    "  --no-headers         a table without its first line\n"
-    "  --timeout SECONDS    for one answer [30]\n"
-    "  --yes                answers questions with yes\n"
-    "  --quiet              no progress and no hints\n"
-    "  --no-color           never colours; so does NO_COLOR\n";
-
-/// A line for each command with the first sentence of what it does, broken where a terminal ends.
-std::string described(const std::vector<const cli_command*>& all) {
-  constexpr std::size_t line_max = 100;
-  std::size_t names = 0;
-  for (const auto* one : all) names = std::max(names, one->name.size());
-  std::string out;
-  for (const auto* one : all) {
-    const std::string_view summary = one->summary;
-    const auto sentence = std::min(summary.find(". "), summary.find(".\n"));
-    std::string line = fmt::format("  {:{}} ", one->name, names);
-    for (auto text = summary.substr(0, sentence == summary.npos ? sentence : sentence + 1); !text.empty();) {
-      const auto word = text.substr(0, text.find(' '));
-      text.remove_prefix(std::min(text.size(), word.size() + 1));
-      if (line.size() + 1 + word.size() > line_max) {
-        out += line + "\n";
-        line = std::string(names + 3, ' ');
-      }
-      line += ' ';
-      line += word;
-    }
-    out += line + "\n";
-  }
-  return out;
-}
-
-void print_overview(const std::vector<cli_command>& all) {
-  std::vector<const cli_command*> shown;
-  for (const auto& command : all) shown.push_back(&command);
-  fmt::print("  burrow serve\n  burrow queue put demo/jobs 'first message'\n\nusage: burrow COMMAND [flag...]\n\n{}\n"
-             "Flags of every command but serve:\n{}\nburrow COMMAND --help says more.\n",
-             described(shown), shared_flags_text);
-}
-
-void print_help(const cli_command& command) {
-  fmt::print("{}\n{}\nusage: {}\n\nFlags of every command:\n{}", command.examples, command.summary, command.usage,
-             shared_flags_text);
-}
-
 std::string suggest(std::string_view word, const std::vector<std::string>& names) {
   const auto near = nearest(word, names);
   return near ? fmt::format("; did you mean {}?", *near) : std::string{};
@@ -92,20 +42,6 @@ std::string_view our_word(std::string_view verb) {
 }
 
 bool asks_for_help(std::string_view word) { return word == "--help" || word == "-h"; }
-
-/// The commands of a noun, an example of each first. False if there is no such noun.
-bool print_group(const std::vector<cli_command>& all, const std::string& noun) {
-  std::vector<const cli_command*> shown;
-  std::string examples;
-  for (const auto& command : all) {
-    if (!command.name.starts_with(noun + " ")) continue;
-    shown.push_back(&command);
-    examples += command.examples.substr(0, command.examples.find('\n') + 1);
-  }
-  if (shown.empty()) return false;
-  fmt::print("{}\n{}\nburrow {} COMMAND --help says more.\n", examples, described(shown), noun);
-  return true;
-}
 
 /// The command that `words` begin with, longest first; takes its name off `words`.
 const cli_command* find_command(const std::vector<cli_command>& all, std::vector<std::string>& words) {
@@ -133,25 +69,27 @@ std::string meant(const std::vector<cli_command>& all, const std::vector<std::st
     const std::string ours(our_word(words[1]));
     const auto near = std::ranges::count(verbs, ours) > 0 ? std::optional(ours) : nearest(words[1], verbs);
     if (near) return fmt::format("; did you mean {} {}?", words[0], *near);
-    return fmt::format("; there are {}", fmt::join(verbs, ", "));
+    return fmt::format("; expected one of {}", fmt::join(verbs, ", "));
   }
   const auto near = nearest(words[0], firsts);
-  if (!near) return "; burrow --help lists them all";
+  if (!near) return "; see burrow --help";
   const auto whole = words.size() > 1 ? *near + " " + words[1] : *near;
   const bool there = std::ranges::find(all, whole, &cli_command::name) != all.end();
   return fmt::format("; did you mean {}?", there ? whole : *near);
 }
 
 int unknown_command(const std::vector<cli_command>& all, const std::vector<std::string>& words) {
-  const bool noun_known = std::any_of(all.begin(), all.end(),
-                                      [&](const auto& c) { return c.name.starts_with(words[0] + " "); });
+  const bool noun_known =
+      std::any_of(all.begin(), all.end(), [&](const auto& c) { return c.name.starts_with(words[0] + " "); });
   if (noun_known && (words.size() == 1 || words[1].starts_with('-'))) {
     std::string verbs;
-    for (const auto& c : all) if (c.name.starts_with(words[0] + " ")) verbs += "\n  " + c.usage;
-    return cli_error(exit_usage, fmt::format("{} what?{}", words[0], verbs));
+    for (const auto& c : all)
+      if (c.name.starts_with(words[0] + " ")) verbs += "\n  " + c.usage;
+    return cli_error(exit_usage, fmt::format("{} requires a subcommand:{}", words[0], verbs));
   }
   const std::string said = noun_known ? words[0] + " " + words[1] : words[0];
-  return cli_error(exit_usage, fmt::format("no command \"{}\"{}", one_line(said, 60), meant(all, words, noun_known)));
+  return cli_error(exit_usage,
+                   fmt::format("unknown command \"{}\"{}", one_line(said, 60), meant(all, words, noun_known)));
 }
 
 /// The argument that a command lacks which was given so many, as its usage names it.
@@ -160,16 +98,27 @@ std::string missing_word(const cli_command& command, std::size_t given) {
   rest.remove_prefix(std::min(rest.size(), std::string_view{"burrow "}.size() + command.name.size() + 1));
   for (;; --given) {
     const auto word = rest.substr(0, rest.find_first_of(" \n"));
-    if (word.empty() || word.front() == '[' || word.front() == '-') return "something";
+    if (word.empty() || word.front() == '[' || word.front() == '-') return "an argument";
     if (given == 0) return std::string(word);
     rest.remove_prefix(std::min(rest.size(), word.size() + 1));
   }
 }
 
-constexpr shared_flag shared[] = {{"endpoint", true},           {"context", true}, {"tls-ca", true},
-                                  {"client-certificate", true}, {"output", true},  {"timeout", true},
-                                  {"no-headers", false},        {"yes", false},    {"quiet", false},
-                                  {"no-color", false}};
+constexpr cli_flag shared[] = {
+    {"endpoint", "URL",
+     "Node to connect to. Default: BURROW_ENDPOINT, else the context's endpoint, else http://127.0.0.1:8081."},
+    {"context", "NAME",
+     "Saved endpoint to use. Default: BURROW_CONTEXT, else the one selected with burrow context use."},
+    {"tls-ca", "FILE", "CA of an https:// endpoint. Default: BURROW_TLS_CA, else the system's CAs."},
+    {"client-certificate", "FILE",
+     "Authenticate with NAME.pem, and NAME.key beside it, instead of a key. Default: BURROW_CLIENT_CERTIFICATE."},
+    {"output", "FORMAT", "table, json or jsonl. Default: table."},
+    {"no-headers", "", "Omit the header line of tables."},
+    {"timeout", "SECONDS", "Time to wait for each response. Default: 30."},
+    {"yes", "", "Do not ask for confirmation."},
+    {"quiet", "", "Omit progress and hints."},
+    {"no-color", "", "Disable colours, as NO_COLOR does."},
+};
 
 /// What one flag means; empty = it is known and taken.
 std::string apply_shared(cli_context& context, std::string_view name, const std::string& value) {
@@ -182,15 +131,19 @@ std::string apply_shared(cli_context& context, std::string_view name, const std:
   if (name == "quiet") context.quiet = true;
   if (name == "no-color") context.color = false;
   if (name == "output") {
-    if (value == "table") context.output = output_format::table;
-    else if (value == "json") context.output = output_format::json;
-    else if (value == "jsonl") context.output = output_format::jsonl;
-    else return fmt::format("--output is table, json or jsonl, not \"{}\"", value);
+    if (value == "table")
+      context.output = output_format::table;
+    else if (value == "json")
+      context.output = output_format::json;
+    else if (value == "jsonl")
+      context.output = output_format::jsonl;
+    else
+      return fmt::format("--output must be table, json or jsonl, not \"{}\"", value);
   }
   if (name == "timeout") {
     const auto seconds = parse_seconds(value);
     if (!seconds || *seconds == 0 || *seconds > 86'400)
-      return fmt::format("--timeout is 1 to 86400 seconds, not \"{}\"", value);
+      return fmt::format("--timeout must be 1 to 86400 seconds, not \"{}\"", value);
     context.timeout_s = static_cast<double>(*seconds);
   }
   return {};
@@ -201,29 +154,26 @@ std::string parse_flag(const cli_command& command, cli_context& context, const s
   const std::string word = words[at].substr(2);
   const auto equals = word.find('=');
   const std::string name = word.substr(0, equals);
-  std::vector<std::string> names{"--help"};
-  std::optional<bool> takes_value;
-  bool is_shared = false;
-  for (const auto& flag : shared) {
-    names.push_back(fmt::format("--{}", flag.name));
-    if (flag.name == name) takes_value = flag.takes_value, is_shared = true;
+  const cli_flag* const own = find_flag(command.flags, name);
+  const cli_flag* const flag = own != nullptr ? own : find_flag(shared, name);
+  if (flag == nullptr) {
+    std::vector<std::string> names{"--help"};
+    for (const auto flags : {shared_flags(), command.flags})
+      for (const auto& known : flags) names.push_back(fmt::format("--{}", known.name));
+    return fmt::format("unknown flag --{}{}", name, suggest("--" + name, names));
   }
-  for (const auto& flag : command.flags) {
-    const bool with_value = flag.ends_with('=');
-    const auto bare = flag.substr(0, flag.size() - (with_value ? 1 : 0));
-    names.push_back("--" + bare);
-    if (bare == name) takes_value = with_value;
-  }
-  if (!takes_value) return fmt::format("no flag --{}{}", name, suggest("--" + name, names));
   std::string value;
-  if (*takes_value) {
-    if (equals != std::string::npos) value = word.substr(equals + 1);
-    else if (at + 1 < words.size()) value = words[++at];
-    else return fmt::format("--{} needs a value", name);
+  if (!flag->value.empty()) {
+    if (equals != std::string::npos)
+      value = word.substr(equals + 1);
+    else if (at + 1 < words.size())
+      value = words[++at];
+    else
+      return fmt::format("--{} needs a value", name);
   } else if (equals != std::string::npos) {
     return fmt::format("--{} takes no value", name);
   }
-  if (is_shared) return apply_shared(context, name, value);
+  if (own == nullptr) return apply_shared(context, name, value);
   context.options.emplace_back(name, value);
   return {};
 }
@@ -236,16 +186,16 @@ int run_command(const cli_command& command, const std::vector<std::string>& word
   bool flags = true;
   for (std::size_t at = 0; at < words.size(); ++at) {
     const auto& word = words[at];
-    if (flags && asks_for_help(word)) return print_help(command), exit_done;
+    if (flags && asks_for_help(word)) return print_command_help(command), exit_done;
     if (flags && word == "--") {
       flags = false;
     } else if (flags && word.size() > 2 && word.starts_with("--")) {
       if (const auto wrong = parse_flag(command, context, words, at); !wrong.empty())
         return cli_error(exit_usage, wrong + "\nusage: " + command.usage);
-    } else if (flags && word == "-f" && std::ranges::count(command.flags, "follow") > 0) {
+    } else if (flags && word == "-f" && find_flag(command.flags, "follow") != nullptr) {
       context.options.emplace_back("follow", "");
     } else if (flags && word.size() > 1 && word.front() == '-') {
-      return cli_error(exit_usage, fmt::format("no flag {}\nusage: {}", word, command.usage));
+      return cli_error(exit_usage, fmt::format("unknown flag {}\nusage: {}", word, command.usage));
     } else {
       context.words.push_back(word);
     }
@@ -254,32 +204,45 @@ int run_command(const cli_command& command, const std::vector<std::string>& word
     return cli_error(exit_usage, fmt::format("{} is missing\nusage: {}", missing_word(command, context.words.size()),
                                              command.usage));
   if (context.words.size() > command.words_max)
-    return cli_error(exit_usage, fmt::format("\"{}\" is too much; what has spaces in it needs quotes\nusage: {}",
-                                             one_line(context.words[command.words_max], 60), command.usage));
+    return cli_error(exit_usage,
+                     fmt::format("unexpected argument \"{}\"; quote an argument that contains spaces\nusage: {}",
+                                 one_line(context.words[command.words_max], 60), command.usage));
   if (context.output != output_format::table || context.has("body")) keep_piped_output_exact();
   return command.run(context);
 }
 
 } // namespace
 
-std::span<const shared_flag> shared_flags() { return shared; }
+std::span<const cli_flag> shared_flags() { return shared; }
+
+const cli_flag* find_flag(std::span<const cli_flag> flags, std::string_view name) {
+  const auto found = std::ranges::find(flags, name, &cli_flag::name);
+  return found == flags.end() ? nullptr : &*found;
+}
 
 std::vector<cli_command> all_commands() {
   std::vector<cli_command> all;
-  all.push_back({"serve", "burrow serve [flag...]", "Starts a node.", "", {}, 0, 0, {}});
+  all.push_back({"serve", "burrow serve [flag...]", "Start a node.", "", {}, 0, 0, {}});
   for (auto* part : {queue_commands,  queue_settings_commands, redrive_commands, survey_commands,  inspect_commands,
                      tail_commands,   tenant_commands,         key_commands,     status_commands,  top_commands,
                      doctor_commands, config_commands,         context_commands, bench_commands,   simulate_commands,
                      backup_commands, shard_commands,          recover_commands, cluster_commands, change_commands,
                      cert_commands,   completion_commands})
     for (auto& command : part()) all.push_back(std::move(command));
-  all.push_back({"version", "burrow version", "Prints the version and the commit it was built from.",
-                 "  burrow version\n  burrow --version\n", {}, 0, 0, version_command});
+  all.push_back({"version",
+                 "burrow version",
+                 "Print the version and the commit that it was built from.",
+                 "  burrow version\n  burrow --version\n",
+                 {},
+                 0,
+                 0,
+                 version_command});
   return all;
 }
 
 std::string cli_context::option(std::string_view name, std::string_view otherwise) const {
-  for (auto it = options.rbegin(); it != options.rend(); ++it) if (it->first == name) return it->second;
+  for (auto it = options.rbegin(); it != options.rend(); ++it)
+    if (it->first == name) return it->second;
   return std::string(otherwise);
 }
 
@@ -293,7 +256,8 @@ std::uint64_t cli_context::number(std::string_view name, std::uint64_t otherwise
   const auto text = option(name);
   const auto value = parse_number(text);
   if (value && *value >= low && *value <= high) return *value;
-  std::exit(cli_error(exit_usage, fmt::format("--{} is {} to {}, not \"{}\"", name, low, high, one_line(text, 40))));
+  std::exit(
+      cli_error(exit_usage, fmt::format("--{} must be {} to {}, not \"{}\"", name, low, high, one_line(text, 40))));
 }
 
 std::uint64_t cli_context::seconds(std::string_view name, std::uint64_t otherwise, std::uint64_t low,
@@ -323,10 +287,10 @@ bool cli_confirm(const cli_context& context, std::string_view question) {
 bool cli_confirm_name(const cli_context& context, std::string_view question, std::string_view name) {
   if (context.yes) return true;
   if (::isatty(STDIN_FILENO) == 0) {
-    cli_error(exit_refused, "this asks first, and nobody is at the terminal: add --yes to mean it");
+    cli_error(exit_refused, "confirmation required, but stdin is not a terminal; pass --yes to proceed");
     return false;
   }
-  fmt::print(stderr, "{} Type {} to go on: ", question, name);
+  fmt::print(stderr, "{} Type {} to continue: ", question, name);
   std::string line;
   std::getline(std::cin, line);
   return line == name;
@@ -343,23 +307,23 @@ int run_words(std::vector<std::string> words, int (*simulator)(const cli_context
     words.emplace_back("--help");
   }
   if (words.empty() || asks_for_help(words[0]) || words[0] == "help") {
-    print_overview(all);
+    print_overview();
     return words.empty() ? exit_usage : exit_done;
   }
   if (words[0] == "--version") words[0] = "version";
   // Shared flags may stand before the command; the command's own parser reads them.
   std::vector<std::string> before;
   while (!words.empty() && words[0].starts_with("--")) {
-    const bool valued = std::any_of(std::begin(shared), std::end(shared),
-                                    [&](const auto& f) { return f.takes_value && words[0].substr(2) == f.name; });
+    const cli_flag* const flag = find_flag(shared, words[0].substr(2));
+    const bool valued = flag != nullptr && !flag->value.empty();
     for (int take = valued ? 2 : 1; take > 0 && !words.empty(); --take) {
       before.push_back(words[0]);
       words.erase(words.begin());
     }
   }
-  if (words.empty()) return cli_error(exit_usage, "no command; burrow --help lists them");
+  if (words.empty()) return cli_error(exit_usage, "no command given; see burrow --help");
   const auto named = words;
-  if (words.size() == 2 && asks_for_help(words[1]) && print_group(all, words[0])) return exit_done;
+  if (words.size() == 2 && asks_for_help(words[1]) && print_noun_help(all, words[0])) return exit_done;
   const cli_command* command = find_command(all, words);
   if (!command) return unknown_command(all, named);
   words.insert(words.begin(), before.begin(), before.end());

@@ -38,11 +38,21 @@ struct cli_context {
                                       std::uint64_t high) const;
 };
 
-/// One verb. `flags` lists its own: `name=` takes a value, `name` does not. `words_min`/`max` count its words.
+/// A flag and its help. The help of a flag with a value ends with its default, or says that it is required.
+struct cli_flag {
+  std::string_view name;  ///< without the dashes
+  std::string_view value; ///< placeholder such as `FILE`; empty if the flag takes no value
+  std::string_view help;
+};
+
+/// Returns nullptr if `flags` has no flag of that name.
+[[nodiscard]] const cli_flag* find_flag(std::span<const cli_flag> flags, std::string_view name);
+
+/// One verb. `words_min`/`max` count its words. The help of its noun shows the first sentence of `summary`.
 struct cli_command {
   std::string name; ///< `queue put`
   std::string usage, summary, examples;
-  std::vector<std::string> flags;
+  std::span<const cli_flag> flags;
   std::size_t words_min = 0, words_max = 0;
   std::function<int(const cli_context&)> run;
 };
@@ -77,12 +87,8 @@ std::vector<cli_command> cert_commands();
 std::vector<cli_command> completion_commands();
 /// Every command there is, `serve` too.
 [[nodiscard]] std::vector<cli_command> all_commands();
-/// One flag that every command has.
-struct shared_flag {
-  std::string_view name;
-  bool takes_value;
-};
-[[nodiscard]] std::span<const shared_flag> shared_flags();
+/// The flags that every command except `serve` accepts.
+[[nodiscard]] std::span<const cli_flag> shared_flags();
 
 /// Which node is meant: --endpoint, --context, BURROW_ENDPOINT, BURROW_CONTEXT, the context in use, this machine's.
 /// Nothing, after an error on stderr and with `code` set, if a context is named that is not there.

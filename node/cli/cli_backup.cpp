@@ -39,10 +39,12 @@ int print_state(const cli_context& context, const cli_json& s) {
     fmt::print("done      {} in {} into {}, as of {}\n", human_size(s.value("bytes", std::uint64_t{0})),
                human_time(s.value("seconds", 0.0)), s.value("directory", "?"), s.value("created", "?"));
   if (partly)
-    fmt::print(stderr, "warning: out of service, and in the backup as they are: shards {}\n",
+    fmt::print(stderr, "warning: these shards are out of service and were copied as they are: {}\n",
                shards_text(s.at("not_whole")));
   if (const auto readable = s.value("readable_secrets", std::uint64_t{0}); state == "done" && readable > 0)
-    fmt::print(stderr, "note: whoever has it can read the secrets of {} keys: burrow cert secrets --help\n", readable);
+    fmt::print(stderr,
+               "note: the secrets of {} keys are not encrypted in this backup; see burrow cert secrets --help\n",
+               readable);
   if (const auto last = s.find("last"); state == "none" && last != s.end() && last->is_object())
     fmt::print("last      {} into {}, as of {}\n", human_size(last->value("bytes", std::uint64_t{0})),
                last->value("directory", "?"), last->value("created", "?"));
@@ -74,7 +76,9 @@ int create(const cli_context& context) {
     return state ? print_state(context, *state) : exit_failed;
   }
   if (!context.quiet)
-    fmt::print(stderr, "the node goes on with it whatever becomes of this command: burrow backup status, cancel\n");
+    fmt::print(
+        stderr,
+        "the backup continues if you interrupt this command; see burrow backup status and burrow backup cancel\n");
   std::optional<cli_json> state;
   {
     progress_bar bar("backup", !context.quiet);
@@ -102,7 +106,7 @@ int cancel(const cli_context& context) {
   auto client = cli_client::make(context, code);
   if (!client) return code;
   if (!client->call("DELETE", "/admin/v1/backup")) return client->code();
-  if (!context.quiet) fmt::print(stderr, "told to end; burrow backup status says what became of it\n");
+  if (!context.quiet) fmt::print(stderr, "cancellation requested; check the result with burrow backup status\n");
   return exit_done;
 }
 
@@ -137,33 +141,36 @@ int verify(const cli_context& context) {
   if (print_json_list(context, out)) return code;
   fmt::print("backup    {} of node {} ({}), as of {}\n", human_size(v.manifest.bytes()), v.manifest.node,
              out.value("node_id", ""), v.manifest.created);
-  fmt::print("files     {} of {} as they were written\n", v.manifest.files.size() -
-             std::min(v.manifest.files.size(), v.files.size()), v.manifest.files.size());
+  fmt::print("files     {} of {} intact\n", v.manifest.files.size() - std::min(v.manifest.files.size(), v.files.size()),
+             v.manifest.files.size());
   for (const auto& wrong : v.files) fmt::print("wrong     {}\n", wrong);
   if (v.files.empty())
-    fmt::print("shards    {} of {} whole, state and bodies\n", v.manifest.identity.shards + 1U - v.shards.size(),
+    fmt::print("shards    {} of {} intact (state and bodies)\n", v.manifest.identity.shards + 1U - v.shards.size(),
                v.manifest.identity.shards + 1U);
   for (const auto& wrong : v.shards) fmt::print("damaged   {}\n", wrong);
-  fmt::print("verdict   {}\n", !v.good() ? "NOT to be relied on" : v.shards.empty()
-             ? "good" : "good, but for shards that were out of service when it was made");
+  fmt::print("verdict   {}\n", !v.good() ? "NOT reliable"
+                               : v.shards.empty()
+                                   ? "good"
+                                   : "good, except for shards that were out of service during the backup");
   return code;
 }
 
 int restore(const cli_context& context) {
   const auto from = context.option("from"), data = context.option("data");
   if (from.empty() || data.empty())
-    return cli_error(exit_usage, "--from DIRECTORY and --data DIRECTORY are needed\nusage: burrow restore --from DIR "
-                                 "--data DIR");
+    return cli_error(exit_usage,
+                     "--from DIRECTORY and --data DIRECTORY are required\nusage: burrow restore --from DIR --data DIR");
   const auto keys = context.option("keys", "off");
   if (keys != "off" && keys != "keep")
-    return cli_error(exit_usage, fmt::format("--keys is off or keep, not \"{}\"", one_line(keys, 40)));
+    return cli_error(exit_usage, fmt::format("--keys must be off or keep, not \"{}\"", one_line(keys, 40)));
   std::error_code wrong;
   if (std::filesystem::exists(data, wrong) && !(std::filesystem::is_directory(data, wrong) &&
                                                 std::filesystem::is_empty(data, wrong)))
-    return cli_error(exit_refused, fmt::format("{} is there and not an empty directory; a restore goes into an empty "
-                                               "one only", data));
+    return cli_error(
+        exit_refused,
+        fmt::format("{} exists and is not an empty directory; restore into a new or empty directory", data));
   if (lies_in(data, from)) // one that holds more than it lists is not relied on any more
-    return cli_error(exit_refused, fmt::format("{} lies in the backup itself", data));
+    return cli_error(exit_refused, fmt::format("{} is inside the backup; choose another directory", data));
   std::optional<result<restored_backup>> done;
   {
     progress_bar bar("restore", !context.quiet);
@@ -187,26 +194,32 @@ int restore(const cli_context& context) {
   fmt::print("restored  {} as of {} into {}, as node {} of a new cluster\n", human_size(r.manifest.bytes()),
              r.manifest.created, data, out.value("restored_node_id", ""));
   for (const auto& one : r.damaged) fmt::print("damaged   {}\n", one);
-  if (r.keys_off > 0) fmt::print("keys      {} are off until: burrow key enable --restored\n", r.keys_off);
-  if (!context.quiet) fmt::print(stderr, "start it: burrow serve --data {}\n", data);
+  if (r.keys_off > 0) fmt::print("keys      {} disabled; enable them with: burrow key enable --restored\n", r.keys_off);
+  if (!context.quiet) fmt::print(stderr, "start the node with: burrow serve --data {}\n", data);
   return code;
 }
+
+constexpr cli_flag backup_create_flags[] = {{"no-wait", "", "Return as soon as the backup has started."}};
+constexpr cli_flag restore_flags[] = {
+    {"from", "DIRECTORY", "Backup to restore. Required."},
+    {"data", "DIRECTORY", "Data directory to fill. It must be new or empty. Required."},
+    {"keys", "MODE",
+     "off disables all keys until burrow key enable --restored, because some may have been revoked after the backup. "
+     "keep leaves them enabled. Default: off."},
+};
 
 } // namespace
 
 std::vector<cli_command> backup_commands() {
   return {
-      {"backup create",
-       "burrow backup create DIRECTORY [--no-wait]",
-       "Has the node copy all it holds, as of one moment, into a new directory of its machine; writes go on.",
+      {"backup create", "burrow backup create DIRECTORY [--no-wait]",
+       "Back up a running node. The node writes a point-in-time copy of all its data to a new directory on its own "
+       "machine. It keeps accepting writes.",
        "  burrow backup create /var/backups/burrow/monday\n  burrow backup create /mnt/b --no-wait --output json\n",
-       {"no-wait"},
-       1,
-       1,
-       create},
+       backup_create_flags, 1, 1, create},
       {"backup status",
        "burrow backup status",
-       "Says how the backup is doing, and when the last good one was.",
+       "Show the progress of the current backup and the time of the last successful one.",
        "  burrow backup status\n  burrow backup status --output json | jq .last\n",
        {},
        0,
@@ -214,7 +227,7 @@ std::vector<cli_command> backup_commands() {
        backup_status},
       {"backup cancel",
        "burrow backup cancel",
-       "Ends the backup that is under way and removes what there is of it.",
+       "Cancel the running backup and delete its partial files.",
        "  burrow backup cancel\n  burrow backup status\n",
        {},
        0,
@@ -222,22 +235,17 @@ std::vector<cli_command> backup_commands() {
        cancel},
       {"backup verify",
        "burrow backup verify DIRECTORY",
-       "Proves a backup readable: files by hash, then state and bodies of every shard. Asks no node.",
+       "Check that a backup is readable. This checks the hash of each file, then the state and message bodies of every "
+       "shard. It needs no running node.",
        "  burrow backup verify /var/backups/burrow/monday\n  burrow backup verify /mnt/b --output json\n",
        {},
        1,
        1,
        verify},
-      {"restore",
-       "burrow restore --from DIRECTORY --data DIRECTORY [--keys keep]",
-       "Makes an empty directory a node's, with what a backup holds, under new ids. Asks no node. Its keys are off "
-       "until "
-       "burrow key enable --restored, since some may have been revoked after the backup; --keys keep leaves them on.",
+      {"restore", "burrow restore --from DIRECTORY --data DIRECTORY [--keys keep]",
+       "Restore a backup into an empty data directory, with new node and cluster ids. This needs no running node.",
        "  burrow restore --from /var/backups/burrow/monday --data ./burrow-data\n  burrow serve --data ./burrow-data\n",
-       {"from=", "data=", "keys="},
-       0,
-       0,
-       restore},
+       restore_flags, 0, 0, restore},
   };
 }
 

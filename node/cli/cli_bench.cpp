@@ -10,6 +10,7 @@
 #include "node/version.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
 #include <unistd.h>
@@ -159,7 +160,7 @@ void remove_account(const cli_context& context, const std::string& account) {
   if (!client) return;
   for (const auto* more : {"", "-flood"}) {
     const auto gone = client->call("DELETE", "/v1.0/" + url_segment(account + more));
-    if (!gone) fmt::print(stderr, "could not remove the account {}{}: {}\n", account, more, gone.error().context);
+    if (!gone) fmt::print(stderr, "cannot delete the account {}{}: {}\n", account, more, gone.error().context);
   }
 }
 
@@ -176,7 +177,7 @@ int finish(run_state& state) {
     if (!out) return cli_error(exit_failed, fmt::format("cannot write {}", file));
   }
   if (figure("lost") != 0 || figure("duplicates") != 0)
-    return cli_error(exit_failed, "messages were lost or came twice");
+    return cli_error(exit_failed, "messages were lost or duplicated");
   return bench::interrupted() ? exit_interrupted : exit_done;
 }
 
@@ -199,7 +200,7 @@ result<void> read_workload(const cli_context& context, workload& what) {
   if (url.starts_with("http://")) url.remove_prefix(7);
   while (url.ends_with('/')) url.remove_suffix(1);
   const auto colon = url.rfind(':');
-  if (colon == std::string_view::npos) return error{errc::config_invalid, "--endpoint: http://HOST:PORT"};
+  if (colon == std::string_view::npos) return error{errc::config_invalid, "--endpoint must be http://HOST:PORT"};
   what.host = url.substr(0, colon);
   what.port = url.substr(colon + 1);
   what.account = context.option("account", scratch_account());
@@ -217,14 +218,15 @@ result<void> read_workload(const cli_context& context, workload& what) {
     char* end = nullptr;
     what.seconds = std::strtod(text.c_str(), &end);
     if (*end != '\0' || !(what.seconds > 0 && what.seconds <= 86'400))
-      return error{errc::config_invalid, fmt::format("--seconds is a number up to 86400, not \"{}\"", text)};
+      return error{errc::config_invalid,
+                   fmt::format("--seconds must be a positive number up to 86400, not \"{}\"", text)};
   }
   auto key = key_of(context, context.endpoint);
   if (!key) return key.error();
   if (!key->empty()) what.fields = "Authorization: Bearer " + *key + "\r\n";
   what.nameless = context.has("nameless");
   if (what.batch * what.size > limits::http_json_bytes_max / 2 && what.batch > 1)
-    return error{errc::config_invalid, "--batch times --size is more than a request may hold"};
+    return error{errc::config_invalid, "--batch times --size exceeds the request size limit; lower one of them"};
   return {};
 }
 
@@ -256,9 +258,8 @@ int bench_command(const cli_context& given) {
   if (!chosen) {
     const auto near = nearest(wanted, names);
     const auto hint = near ? "; did you mean " + *near + "?" : std::string{};
-    return cli_error(exit_usage, fmt::format("no mode \"{}\"{}; there are insert, batch, take, longpoll, latency, "
-                                             "queues, tenants and deliver",
-                                             wanted, hint));
+    return cli_error(exit_usage,
+                     fmt::format("unknown mode \"{}\"{}; the modes are {}", wanted, hint, fmt::join(names, ", ")));
   }
   run_state state{context, {}, wanted};
   state.what.batch = chosen->batch;
@@ -269,8 +270,9 @@ int bench_command(const cli_context& given) {
   state.prefill = context.number("prefill", chosen->prefill, 0, 1'000'000'000);
   const auto& account = state.what.account;
   if (context.has("account") && !account.starts_with("bench-") && !context.yes && holds_messages(context, account))
-    return cli_error(exit_refused, fmt::format("the account {} holds messages, and the bench takes what it finds; to "
-                                               "mean it, add --yes", account));
+    return cli_error(
+        exit_refused,
+        fmt::format("the account {} holds messages, which the benchmark would delete; pass --yes to proceed", account));
   state.keep = context.has("keep");
   state.verify = !context.has("no-verify");
   state.what.show = bar(context, state.what);
@@ -287,6 +289,29 @@ int bench_command(const cli_context& given) {
   return finish(state);
 }
 
+constexpr cli_flag bench_flags[] = {
+    {"mode", "MODE",
+     "insert: single inserts. batch: batched inserts. take: claim and acknowledge. longpoll: delay from an insert to a "
+     "waiting consumer. latency: inserts on one connection. queues: inserts into many queues. tenants: one tenant "
+     "beside another's flood. deliver: send and receive concurrently. Default: insert."},
+    {"size", "B", "Body size in bytes, at least 16. Default: 1024."},
+    {"batch", "N", "Messages per request. Default: 10 in modes batch and take, else 1."},
+    {"connections", "N", "Concurrent connections. Default: 1 in mode latency, 2 in longpoll, else 64."},
+    {"queues", "N", "Number of queues. Default: 1000 in mode queues, else 1."},
+    {"groups", "N", "Spread inserted messages over N message groups. Default: no groups."},
+    {"rate", "N", "Messages to send per second in mode deliver. Default: as fast as they are delivered."},
+    {"undelivered", "N", "Maximum messages sent but not yet delivered in mode deliver. Default: 256."},
+    {"seconds", "S", "Time limit. Default: 10, or 3600 if the number of messages is limited."},
+    {"messages", "N", "Stop after N messages. Default: 200 in mode longpoll, else no limit."},
+    {"prefill", "N", "Messages to insert before measuring. Default: 200000 in mode take, else 0."},
+    {"nameless", "", "Let the node generate ids: send single inserts with POST instead of PUT."},
+    {"no-verify", "", "Skip the check for lost and duplicated messages."},
+    {"keep", "", "Keep the account and its messages afterwards."},
+    {"account", "A",
+     "Account to use. It is deleted afterwards unless you pass --keep. Default: a new account named bench-RANDOM."},
+    {"json", "FILE", "Also write the results to FILE as JSON. Default: no file."},
+};
+
 } // namespace
 
 std::vector<cli_command> bench_commands() {
@@ -295,14 +320,11 @@ std::vector<cli_command> bench_commands() {
            "[--connections N] [--queues N] [--groups N] [--rate N] [--undelivered N] [--seconds S] [--messages N] "
            "[--prefill N] [--nameless] "
            "[--no-verify] [--keep] [--account A] [--json FILE]",
-           "Measures a node, and counts messages lost or doubled.",
-           "  burrow bench --seconds 5\n  burrow bench --mode take --prefill 200000 --output json\n"
-           "  burrow bench --mode deliver --rate 1000     senders and workers at once, 1000 messages a second\n",
-           {"mode=", "size=", "batch=", "connections=", "queues=", "groups=", "rate=", "undelivered=", "seconds=",
-            "messages=", "prefill=", "nameless", "no-verify", "keep", "account=", "json="},
-           0,
-           0,
-           bench_command}};
+           "Measure a node's throughput and latency, and count lost and duplicated messages.",
+           "  burrow bench --seconds 5\n"
+           "  burrow bench --mode take --prefill 200000 --output json\n"
+           "  burrow bench --mode deliver --rate 1000     # send and receive 1000 messages per second\n",
+           bench_flags, 0, 0, bench_command}};
 }
 
 } // namespace burrow

@@ -52,15 +52,14 @@ int put_files(const cli_context& context, const std::string& directory, const st
   const auto is_there = [&](const wanted_file& f) { return std::filesystem::exists(f.path, ec); };
   if (context.has("keep") && std::ranges::all_of(files, is_there)) {
     if (!print_json_list(context, cli_json{{"files", cli_json::array()}}) && !context.quiet)
-      fmt::print("all are there in {}\n", directory);
+      fmt::print("all files already exist in {}\n", directory);
     return exit_done;
   }
   for (const auto& f : files)
     if (std::filesystem::exists(std::filesystem::symlink_status(f.path, ec)) && !context.has("force"))
-      return cli_error(exit_refused,
-                       fmt::format("{} is there already; --force writes over it, and what it was is gone", f.path));
+      return cli_error(exit_refused, fmt::format("{} already exists; pass --force to overwrite it", f.path));
   std::filesystem::create_directories(directory, ec);
-  if (ec) return cli_error(exit_failed, fmt::format("cannot make {}: {}", directory, ec.message()));
+  if (ec) return cli_error(exit_failed, fmt::format("cannot create {}: {}", directory, ec.message()));
   for (const auto& f : files)
     if (const auto put = write_private_file(f.path, f.bytes, f.mode); !put)
       return cli_error(exit_failed, put.error().context);
@@ -73,11 +72,11 @@ int put_files(const cli_context& context, const std::string& directory, const st
 
 /// Names of files of the authorities and of servers.
 bool is_taken_name(std::string_view name) { return name == "ca" || name == "http" || name == "http-ca"; }
-constexpr const char* taken_name = "a {} named {} would have the files of others: choose another name";
+constexpr const char* taken_name = "a {} named {} would overwrite reserved files; choose another name";
 
 int authority(const cli_context& context) {
   const auto out = context.option("out");
-  if (out.empty()) return cli_error(exit_usage, "--out DIRECTORY is needed\nusage: burrow cert ca --out DIRECTORY");
+  if (out.empty()) return cli_error(exit_usage, "--out DIRECTORY is required\nusage: burrow cert ca --out DIRECTORY");
   const auto days = context.number("days", authority_days, 1, 36'500);
   // A name of its own for each: two authorities of the same name are taken for one another.
   const auto made =
@@ -91,7 +90,7 @@ int authority(const cli_context& context) {
   const int code = put_files(context, out, files);
   if (code == exit_done && !context.quiet)
     fmt::print(stderr,
-               "keep ca.key off the nodes: who has it is any node of this cluster\n"
+               "keep ca.key off the nodes: anyone who has it can impersonate any node of this cluster\n"
                "next: burrow cert node NAME --ca {0} --out {0}\n",
                out);
   return code;
@@ -104,8 +103,8 @@ std::optional<certificate_pair> node_authority(const std::string& directory, int
        {std::pair{directory + "/ca.pem", &out.certificate}, {directory + "/ca.key", &out.key}}) {
     auto text = text_in(file);
     if (!text) {
-      code =
-          cli_error(exit_not_found, fmt::format("cannot read {}; burrow cert ca --out {} makes it", file, directory));
+      code = cli_error(exit_not_found,
+                       fmt::format("cannot read {}; create it with burrow cert ca --out {}", file, directory));
       return std::nullopt;
     }
     *into = std::move(*text);
@@ -116,13 +115,14 @@ std::optional<certificate_pair> node_authority(const std::string& directory, int
 int node(const cli_context& context) {
   const auto ca = context.option("ca"), out = context.option("out");
   if (ca.empty() || out.empty())
-    return cli_error(exit_usage, "--ca DIRECTORY and --out DIRECTORY are needed\nusage: burrow cert node NAME... --ca "
-                                 "DIRECTORY --out DIRECTORY");
+    return cli_error(exit_usage, "--ca DIRECTORY and --out DIRECTORY are required\n"
+                                 "usage: burrow cert node NAME... --ca DIRECTORY --out DIRECTORY");
   for (const auto& name : context.words) {
     if (!transport::is_node_name(name))
-      return cli_error(exit_usage, fmt::format("a node's name is 1 to 64 of a-z, 0-9, dots, dashes and underscores, "
-                                               "not \"{}\"",
-                                               one_line(name, 80)));
+      return cli_error(
+          exit_usage,
+          fmt::format("a node name must be 1 to 64 characters of a-z, 0-9, dots, dashes and underscores, not \"{}\"",
+                      one_line(name, 80)));
     if (is_taken_name(name)) return cli_error(exit_usage, fmt::format(taken_name, "node", name));
   }
   const auto days = context.number("days", node_days, 1, 3650);
@@ -147,7 +147,7 @@ int node(const cli_context& context) {
 int secrets(const cli_context& context) {
   const auto out = context.option("out");
   if (out.empty())
-    return cli_error(exit_usage, "--out DIRECTORY is needed\nusage: burrow cert secrets --out DIRECTORY");
+    return cli_error(exit_usage, "--out DIRECTORY is required\nusage: burrow cert secrets --out DIRECTORY");
   const auto path = out + '/' + secret_key_name;
   std::vector<secret_key> keys;
   if (text_in(path)) {
@@ -157,7 +157,7 @@ int secrets(const cli_context& context) {
   }
   std::error_code ec;
   std::filesystem::create_directories(out, ec);
-  if (ec) return cli_error(exit_failed, fmt::format("cannot make {}: {}", out, ec.message()));
+  if (ec) return cli_error(exit_failed, fmt::format("cannot create {}: {}", out, ec.message()));
   keys = with_new_key(std::move(keys), random_bytes(secret_key_bytes));
   if (const auto put = write_private_file(path, text_of_secret_keys(keys), 0600); !put)
     return cli_error(exit_failed, put.error().context);
@@ -165,8 +165,9 @@ int secrets(const cli_context& context) {
     return exit_done;
   fmt::print("{}  (a secret)\n", path);
   if (!context.quiet)
-    fmt::print(stderr,
-               "next: the same file to each node as secret_key_file, a restart of each, then burrow key reseal\n");
+    fmt::print(
+        stderr,
+        "next: install this file on each node as secret_key_file, restart each node, then run burrow key reseal\n");
   return exit_done;
 }
 
@@ -212,11 +213,11 @@ std::optional<certificate_pair> http_authority(const cli_context& context, std::
 int server(const cli_context& context) {
   const auto out = context.option("out");
   if (out.empty())
-    return cli_error(exit_usage, "--out DIRECTORY is needed\nusage: burrow cert server NAME... --out DIRECTORY");
+    return cli_error(exit_usage, "--out DIRECTORY is required\nusage: burrow cert server NAME... --out DIRECTORY");
   for (const auto& name : context.words)
     if (!is_server_name(name))
       return cli_error(exit_usage,
-                       fmt::format("a name is that of a host or an address, not \"{}\"", one_line(name, 80)));
+                       fmt::format("NAME must be a host name or an IP address, not \"{}\"", one_line(name, 80)));
   const auto days = context.number("days", node_days, 1, 3650);
   int code = exit_done;
   std::vector<wanted_file> files;
@@ -248,12 +249,13 @@ bool is_client_name(const std::string& name) {
 int client(const cli_context& context) {
   const auto out = context.option("out");
   if (out.empty())
-    return cli_error(exit_usage, "--out DIRECTORY is needed\nusage: burrow cert client NAME... --out DIRECTORY");
+    return cli_error(exit_usage, "--out DIRECTORY is required\nusage: burrow cert client NAME... --out DIRECTORY");
   for (const auto& name : context.words) {
     if (!is_client_name(name))
-      return cli_error(exit_usage, fmt::format("a client's name is 1 to 64 letters, digits, dots, dashes, underscores "
-                                               "and @, not \"{}\"",
-                                               one_line(name, 80)));
+      return cli_error(
+          exit_usage,
+          fmt::format("a client name must be 1 to 64 letters, digits, dots, dashes, underscores and @, not \"{}\"",
+                      one_line(name, 80)));
     if (is_taken_name(name)) return cli_error(exit_usage, fmt::format(taken_name, "client", name));
   }
   const auto days = context.number("days", node_days, 1, 3650);
@@ -270,7 +272,7 @@ int client(const cli_context& context) {
   code = put_files(context, out, files);
   if (code == exit_done && !context.quiet)
     fmt::print(stderr,
-               "nodes need tls.client_ca = http-ca.pem, and the certificate a key:\n"
+               "set tls.client_ca = http-ca.pem on the nodes, and create a key for each certificate\n"
                "next: burrow key create ACCOUNT --role ROLE --certificate CN={}\n",
                context.words.front());
   return code;
@@ -311,63 +313,56 @@ int show_certificate(const cli_context& context) {
     say("kind", c.value("kind", ""));
     if (!c.value("ca", false)) say("for", names);
     say("valid", fmt::format("{} to {}{}", c.value("from", ""), c.value("until", ""),
-                             c.value("within_dates", true) ? "" : "  NOT NOW"));
+                             c.value("within_dates", true) ? "" : "  NOT VALID NOW"));
     say("sha256", c.value("sha256", ""));
   }
   return code;
 }
 
+constexpr cli_flag cert_out{"out", "DIRECTORY", "Directory to write to. Required."};
+constexpr cli_flag cert_days{"days", "N", "Validity in days, up to 3650. Default: 365."};
+constexpr cli_flag cert_force{"force", "", "Overwrite existing files."};
+constexpr cli_flag cert_keep{"keep", "", "Succeed without changes if all files already exist."};
+constexpr cli_flag cert_ca_flags[] = {
+    cert_out, {"days", "N", "Validity in days, up to 36500. Default: 3650."}, cert_force, cert_keep};
+constexpr cli_flag cert_secrets_flags[] = {cert_out};
+constexpr cli_flag cert_node_flags[] = {
+    {"ca", "DIRECTORY", "Directory with ca.pem and ca.key. Required."}, cert_out, cert_days, cert_force, cert_keep};
+constexpr cli_flag cert_http_flags[] = {
+    cert_out,
+    {"ca", "DIRECTORY", "Directory of http-ca.pem and http-ca.key. Default: that of --out."},
+    cert_days,
+    cert_force,
+    cert_keep};
+
 } // namespace
 
 std::vector<cli_command> cert_commands() {
   return {
-      {"cert ca",
-       "burrow cert ca --out DIRECTORY [--days N] [--force | --keep]",
-       "Makes a private CA for the nodes of one cluster: ca.pem, and ca.key, which is to be kept off them; and "
-       "secret-keys, for secret_key_file.",
-       "  burrow cert ca --out ./certs\n  burrow cert ca --out ./certs --days 3650\n",
-       {"out=", "days=", "force", "keep"},
-       0,
-       0,
-       authority},
-      {"cert secrets",
-       "burrow cert secrets --out DIRECTORY",
-       "Adds a key to secret-keys, the file of secret_key_file, or makes it: it seals the secrets of tenants' keys.",
-       "  burrow cert secrets --out ./certs\n",
-       {"out="},
-       0,
-       0,
-       secrets},
-      {"cert node",
-       "burrow cert node NAME... --ca DIRECTORY --out DIRECTORY [--days N] [--force | --keep]",
-       "Makes keys and certificates of nodes (NAME.key, NAME.pem), signed by the CA; NAME is that of burrow serve "
-       "--node.",
+      {"cert ca", "burrow cert ca --out DIRECTORY [--days N] [--force | --keep]",
+       "Create a private CA for the nodes of one cluster. This writes ca.pem, ca.key and secret-keys (for "
+       "secret_key_file). Keep ca.key off the nodes.",
+       "  burrow cert ca --out ./certs\n  burrow cert ca --out ./certs --days 3650\n", cert_ca_flags, 0, 0, authority},
+      {"cert secrets", "burrow cert secrets --out DIRECTORY",
+       "Add an encryption key to the file secret-keys, or create the file. Nodes read it as secret_key_file and "
+       "encrypt the secrets of tenants' keys with it.",
+       "  burrow cert secrets --out ./certs\n", cert_secrets_flags, 0, 0, secrets},
+      {"cert node", "burrow cert node NAME... --ca DIRECTORY --out DIRECTORY [--days N] [--force | --keep]",
+       "Create node certificates (NAME.key, NAME.pem) signed by the cluster's CA. NAME must match burrow serve --node.",
        "  burrow cert node n1 n2 n3 --ca ./certs --out ./certs\n  burrow cert node b --ca ./certs --out ./b --days "
        "90\n",
-       {"ca=", "out=", "days=", "force", "keep"},
-       1,
-       100,
-       node},
-      {"cert server",
-       "burrow cert server NAME... --out DIRECTORY [--ca DIRECTORY] [--days N] [--force | --keep]",
-       "Makes the certificate that https clients see (http.key, http.pem), and its CA (http-ca.pem) if there is none.",
-       "  burrow cert server queue.example.net 10.0.0.5 --out ./certs\n",
-       {"out=", "ca=", "days=", "force", "keep"},
-       1,
-       20,
-       server},
-      {"cert client",
-       "burrow cert client NAME... --out DIRECTORY [--ca DIRECTORY] [--days N] [--force | --keep]",
-       "Makes certificates that clients show in the place of a key (NAME.key, NAME.pem), signed by the CA of burrow "
-       "cert server.",
-       "  burrow cert client till-7 till-8 --out ./certs\n",
-       {"out=", "ca=", "days=", "force", "keep"},
-       1,
-       100,
-       client},
+       cert_node_flags, 1, 100, node},
+      {"cert server", "burrow cert server NAME... --out DIRECTORY [--ca DIRECTORY] [--days N] [--force | --keep]",
+       "Create the HTTPS server certificate (http.key, http.pem). This also creates its CA (http-ca.pem) if there is "
+       "none.",
+       "  burrow cert server queue.example.net 10.0.0.5 --out ./certs\n", cert_http_flags, 1, 20, server},
+      {"cert client", "burrow cert client NAME... --out DIRECTORY [--ca DIRECTORY] [--days N] [--force | --keep]",
+       "Create client certificates (NAME.key, NAME.pem) to use instead of keys. The CA of burrow cert server signs "
+       "them.",
+       "  burrow cert client till-7 till-8 --out ./certs\n", cert_http_flags, 1, 100, client},
       {"cert show",
        "burrow cert show FILE",
-       "Says what the certificates of a file are for, and until when.",
+       "Show the purpose and validity period of each certificate in a file.",
        "  burrow cert show ./certs/a.pem\n  burrow cert show ./certs/ca.pem --output json\n",
        {},
        1,

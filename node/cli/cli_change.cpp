@@ -49,7 +49,7 @@ int show_plan(const cli_context& context, const cli_json& plan, bool force) {
   if (plan.value("allowed", false) || (force && plan.value("forceable", false))) return exit_done;
   const bool forceable = plan.value("forceable", false);
   return cli_error(exit_refused, fmt::format("{}{}", text_of(plan, "refusal"),
-                                             forceable ? "; if that is meant: --force \"reason\"" : ""));
+                                             forceable ? "; to proceed anyway, pass --force \"reason\"" : ""));
 }
 
 /// Shows the plan of `what`, asks `question` if there is one, and has it carried out. A value: the command ends with
@@ -122,19 +122,20 @@ int node_drain(const cli_context& context) {
   const char* const action = context.has("undo") ? "undo" : "drain";
   if (const auto ended = carry_out(context, *client, {{"action", action}, {"node", node}})) return *ended;
   if (context.has("undo")) {
-    if (!context.quiet) fmt::print(stderr, "{} takes leaders and replicas again\n", node);
+    if (!context.quiet) fmt::print(stderr, "{} accepts leaders and replicas again\n", node);
     return exit_done;
   }
   std::uint64_t left = 0;
-  on_interrupt(fmt::format("the leaders go on moving; watch: burrow members; take it back: burrow node drain {} --undo",
-                           node));
+  on_interrupt(fmt::format(
+      "the drain continues; watch it with burrow members, or undo it with burrow node drain {} --undo", node));
   if (watch(context, context.timeout_s, "draining", counted(*client, node, "leads", false), left)) {
-    if (!context.quiet) fmt::print(stderr, "{} leads nothing; it may be restarted. Undo: burrow node drain {} --undo\n",
-                                   node, node);
+    if (!context.quiet)
+      fmt::print(stderr, "{} leads no shards and can be restarted. To undo: burrow node drain {} --undo\n", node, node);
     return exit_done;
   }
-  return cli_error(exit_warnings, fmt::format("{} still leads {} shards; the cluster goes on moving them, watch with: "
-                                              "burrow members", node, left));
+  return cli_error(
+      exit_warnings,
+      fmt::format("{} still leads {} shards; the drain continues, watch it with burrow members", node, left));
 }
 
 int node_decommission(const cli_context& context) {
@@ -143,21 +144,21 @@ int node_decommission(const cli_context& context) {
   if (!client) return code;
   const auto& node = context.words[0];
   if (const auto ended = carry_out(context, *client, {{"action", "decommission"}, {"node", node}},
-                                   fmt::format("empty {} for good", node)))
+                                   fmt::format("This moves all shards off {} and removes it permanently.", node)))
     return *ended;
   if (context.has("no-wait")) return exit_done;
   std::uint64_t left = 0;
-  on_interrupt(fmt::format("the shards go on moving; watch: burrow members; cancel: burrow node drain {} --undo",
-                           node));
+  on_interrupt(fmt::format(
+      "the shards keep moving; watch with burrow members, or cancel with burrow node drain {} --undo", node));
   if (watch(context, context.timeout_s, "moving", counted(*client, node, "voters", true), left)) {
     if (!context.quiet)
-      fmt::print(stderr, "{} holds nothing; it may be stopped. It cannot come back with this data: wipe it and join "
-                         "anew.\n", node);
+      fmt::print(stderr, "{} holds no shards and can be stopped. To add it again, delete its data directory first.\n",
+                 node);
     return exit_done;
   }
-  return cli_error(exit_warnings, fmt::format("{} still holds {} shards; the cluster goes on moving them, watch with: "
-                                              "burrow members; cancel with: burrow node drain {} --undo", node, left,
-                                              node));
+  return cli_error(exit_warnings, fmt::format("{} still holds {} shards, which keep moving; watch with burrow members, "
+                                              "or cancel with burrow node drain {} --undo",
+                                              node, left, node));
 }
 
 /// Of the asked node: its own answer to how it is.
@@ -180,10 +181,11 @@ bool needs_decommission(cli_client& client, const std::string& node) {
 /// Empties the asked node: what decommission does, watched from the node itself, which holds less and less.
 int empty_for_good(const cli_context& context, cli_client& client, const std::string& node) {
   if (const auto ended = carry_out(context, client, {{"action", "decommission"}, {"node", node}},
-                                   fmt::format("{} leaves the cluster for good.", node)))
+                                   fmt::format("{} will leave the cluster permanently.", node)))
     return *ended;
-  on_interrupt(fmt::format("{0} goes on moving its shards; again: burrow node leave; cancel: burrow node drain {0} "
-                           "--undo", node));
+  on_interrupt(fmt::format(
+      "{0} keeps moving its shards; run burrow node leave again to finish, or cancel with burrow node drain {0} --undo",
+      node));
   std::uint64_t left = 0;
   const auto held = [&client, &node]() -> std::optional<std::uint64_t> {
     const auto now = own_status(client);
@@ -194,8 +196,9 @@ int empty_for_good(const cli_context& context, cli_client& client, const std::st
   };
   const auto most = static_cast<double>(context.number("wait", 3600, 1, 1'000'000));
   if (watch(context, most, "leaving", held, left)) return exit_done;
-  return cli_error(exit_warnings, fmt::format("{0} still holds {1} shards; the cluster goes on moving them. Go on: "
-                                              "burrow node leave; cancel: burrow node drain {0} --undo", node, left));
+  return cli_error(exit_warnings, fmt::format("{0} still holds {1} shards, which keep moving; run burrow node leave "
+                                              "again to finish, or cancel with burrow node drain {0} --undo",
+                                              node, left));
 }
 
 int node_leave(const cli_context& context) {
@@ -206,23 +209,27 @@ int node_leave(const cli_context& context) {
   if (!status) return client->code() != exit_done ? client->code() : exit_failed;
   const auto node = text_of(*status, "node");
   if (!context.words.empty() && context.words[0] != node)
-    return cli_error(exit_usage, fmt::format("the asked node is {0}, and a node leaves by itself: name the endpoint of "
-                                             "{1}, or: burrow node decommission {1}", node,
-                                             one_line(context.words[0], 60)));
+    return cli_error(
+        exit_usage,
+        fmt::format(
+            "the endpoint belongs to {0}, not {1}; use the endpoint of {1}, or run burrow node decommission {1}", node,
+            one_line(context.words[0], 60)));
   if (!status->contains("cluster"))
-    return cli_error(exit_refused, fmt::format("{} runs alone: there is nobody to leave. To end it, stop it", node));
+    return cli_error(exit_refused, fmt::format("{} is not part of a cluster; stop the process instead", node));
   if (status->at("shards").value("count", 0U) > 0 || needs_decommission(*client, node))
     if (code = empty_for_good(context, *client, node); code != exit_done || context.has("dry-run")) return code;
   if (context.has("dry-run")) {
-    fmt::print("{} holds nothing; it would end, and its directory would start no more.\n", node);
+    fmt::print("{} holds no shards; it would stop, and its data directory could not be used again.\n", node);
     return exit_done;
   }
   const auto left = client->call("POST", "/admin/v1/leave", "{}", {{"Content-Type", "application/json"}});
   if (!left) return client->code();
   if (context.output != output_format::table) fmt::print("{}\n", left->body);
   if (!context.quiet)
-    fmt::print(stderr, "{} has left for good and ends. Its directory starts no more: wipe it, and let it join anew.\n",
-               node);
+    fmt::print(
+        stderr,
+        "{} has left the cluster permanently and is stopping. To add it again, delete its data directory first.\n",
+        node);
   return exit_done;
 }
 
@@ -232,14 +239,15 @@ int shard_order(const cli_context& context, cli_json what) {
   if (!client) return code;
   const auto shard = parse_number(context.words[0]);
   if (!shard || *shard > 1024)
-    return cli_error(exit_usage, fmt::format("a shard is a number, not \"{}\"", one_line(context.words[0], 40)));
+    return cli_error(exit_usage,
+                     fmt::format("SHARD must be a number from 0 to 1024, not \"{}\"", one_line(context.words[0], 40)));
   what["shard"] = *shard;
   if (what["action"] != "unpin") {
     if (context.option("to").empty()) return cli_error(exit_usage, "--to NODE is missing");
     what["to"] = context.option("to");
   }
   if (const auto ended = carry_out(context, *client, std::move(what))) return *ended;
-  if (!context.quiet) fmt::print(stderr, "begun; watch with: burrow shards {}\n", *shard);
+  if (!context.quiet) fmt::print(stderr, "started; watch with: burrow shards {}\n", *shard);
   return exit_done;
 }
 
@@ -261,66 +269,56 @@ int rebalance(const cli_context& context) {
   return show_plan(context, *plan, false);
 }
 
+constexpr cli_flag plan_only{"dry-run", "", "Show the plan without changing anything."};
+constexpr cli_flag force_plan{"force", "REASON",
+                              "Proceed even if shards would stop or lose their only copy, or another zone is being "
+                              "drained. REASON is written to the audit log. Default: refuse."};
+constexpr cli_flag drain_flags[] = {
+    {"undo", "", "Cancel a drain or decommission, so that the node accepts leaders and replicas again."},
+    {"check", "", "Same as --dry-run."},
+    plan_only,
+    force_plan};
+constexpr cli_flag decommission_flags[] = {
+    plan_only, {"no-wait", "", "Return without waiting for the shards to move."}, force_plan};
+constexpr cli_flag leave_flags[] = {
+    plan_only, {"wait", "SECONDS", "Time to wait for the shards to move. Default: 3600."}, force_plan};
+constexpr cli_flag transfer_flags[] = {{"to", "NODE", "Voter that becomes the leader. Required."}, plan_only};
+constexpr cli_flag unpin_flags[] = {plan_only};
+constexpr cli_flag shard_move_flags[] = {{"from", "NODE", "Node that holds the replica. Required."},
+                                         {"to", "NODE", "Node that receives the replica. Required."},
+                                         plan_only};
+constexpr cli_flag rebalance_flags[] = {{"dry-run", "", "Has no effect: this command never changes anything."}};
+
 } // namespace
 
 std::vector<cli_command> change_commands() {
   return {
-      {"node drain",
-       "burrow node drain NODE [--undo] [--check] [--dry-run] [--force REASON]",
-       "Moves all leaders off a node, as before a restart; can be undone.",
-       "  burrow node drain n2\n  burrow node drain n2 --undo\n",
-       {"undo", "check", "dry-run", "force="},
-       1,
-       1,
-       node_drain},
-      {"node decommission",
-       "burrow node decommission NODE [--dry-run] [--no-wait] [--force REASON]",
-       "Move all shards off a node and remove it permanently.",
+      {"node drain", "burrow node drain NODE [--undo] [--check] [--dry-run] [--force REASON]",
+       "Move all leaders off a node, for example before a restart. The command waits for up to --timeout seconds; the "
+       "drain continues after that.",
+       "  burrow node drain n2\n  burrow node drain n2 --undo\n", drain_flags, 1, 1, node_drain},
+      {"node decommission", "burrow node decommission NODE [--dry-run] [--no-wait] [--force REASON]",
+       "Move all shards off a node and remove it permanently. The command waits for up to --timeout seconds; the "
+       "shards keep moving after that.",
        "  burrow node decommission n2 --dry-run\n  burrow node decommission n2 --yes --timeout 600\n",
-       {"dry-run", "no-wait", "force="},
-       1,
-       1,
-       node_decommission},
-      {"node leave",
-       "burrow node leave [NODE] [--dry-run] [--wait SECONDS] [--force REASON]",
+       decommission_flags, 1, 1, node_decommission},
+      {"node leave", "burrow node leave [NODE] [--dry-run] [--wait SECONDS] [--force REASON]",
        "Empty this node, remove it from the cluster permanently, and stop it. Safe to repeat.",
-       "  burrow node leave --dry-run\n  burrow node leave n2 --endpoint http://127.0.0.1:8181 --yes\n",
-       {"dry-run", "wait=", "force="},
-       0,
-       1,
-       node_leave},
-      {"shard transfer-leader",
-       "burrow shard transfer-leader SHARD --to NODE [--dry-run]",
+       "  burrow node leave --dry-run\n  burrow node leave n2 --endpoint http://127.0.0.1:8181 --yes\n", leave_flags, 0,
+       1, node_leave},
+      {"shard transfer-leader", "burrow shard transfer-leader SHARD --to NODE [--dry-run]",
        "Move a shard's leader to another of its voters and pin it there.",
-       "  burrow shard transfer-leader 7 --to n2\n  burrow shard transfer-leader 7 --to n2 --dry-run\n",
-       {"to=", "dry-run"},
-       1,
-       1,
-       transfer_leader},
-      {"shard unpin",
-       "burrow shard unpin SHARD [--dry-run]",
-       "Let the cluster choose a shard's leader again.",
-       "  burrow shard unpin 7\n  burrow shard unpin 7 --dry-run\n",
-       {"dry-run"},
-       1,
-       1,
-       unpin_leader},
-      {"shard move",
-       "burrow shard move SHARD --from NODE --to NODE [--dry-run]",
-       "Moves a replica from one node to another of the same zone.",
-       "  burrow shard move 7 --from n2 --to n5\n  burrow shard move 7 --from n2 --to n5 --dry-run\n",
-       {"from=", "to=", "dry-run"},
-       1,
-       1,
-       shard_move},
-      {"rebalance",
-       "burrow rebalance [--dry-run]",
-       "Shows what the planner would move; it does so by itself.",
-       "  burrow rebalance --dry-run\n  burrow rebalance --dry-run --output json\n",
-       {"dry-run"},
-       0,
-       0,
-       rebalance},
+       "  burrow shard transfer-leader 7 --to n2\n  burrow shard transfer-leader 7 --to n2 --dry-run\n", transfer_flags,
+       1, 1, transfer_leader},
+      {"shard unpin", "burrow shard unpin SHARD [--dry-run]", "Let the cluster choose a shard's leader again.",
+       "  burrow shard unpin 7\n  burrow shard unpin 7 --dry-run\n", unpin_flags, 1, 1, unpin_leader},
+      {"shard move", "burrow shard move SHARD --from NODE --to NODE [--dry-run]",
+       "Move a replica to another node in the same zone.",
+       "  burrow shard move 7 --from n2 --to n5\n  burrow shard move 7 --from n2 --to n5 --dry-run\n", shard_move_flags,
+       1, 1, shard_move},
+      {"rebalance", "burrow rebalance [--dry-run]",
+       "Show the moves that would balance the cluster. The cluster performs them automatically.",
+       "  burrow rebalance --dry-run\n  burrow rebalance --dry-run --output json\n", rebalance_flags, 0, 0, rebalance},
   };
 }
 

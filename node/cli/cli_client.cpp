@@ -26,8 +26,8 @@ int exit_of(int status) {
 
 std::string explain(const http_reply& reply) {
   const auto problem = parse_json(reply.body);
-  if (!problem.is_object()) return fmt::format("the node answered {}", reply.status);
-  std::string text = problem.value("title", fmt::format("the node answered {}", reply.status));
+  if (!problem.is_object()) return fmt::format("the node responded with status {}", reply.status);
+  std::string text = problem.value("title", fmt::format("the node responded with status {}", reply.status));
   if (const auto detail = problem.value("detail", ""); !detail.empty() && detail != text) text += ": " + detail;
   if (problem.contains("errors") && problem.at("errors").is_array())
     for (const auto& one : problem.at("errors"))
@@ -36,10 +36,10 @@ std::string explain(const http_reply& reply) {
             fmt::format("{} {}: {}", text.back() == '.' ? "" : ":", one.value("pointer", ""), one.value("detail", ""));
   text = one_line(text, 400);
   // We ask only for what there is: this is a listener for clients, or no Burrow.
-  if (problem.value("type", "") == "/problems/not-found") text += " Ask the admin port: --endpoint http://HOST:PORT";
+  if (problem.value("type", "") == "/problems/not-found") text += " Use the admin port: --endpoint http://HOST:PORT";
   if (const auto after = reply.field("retry-after"); !after.empty()) text += fmt::format(" Try again in {} s.", after);
   if (reply.status == 401) text += key_hint();
-  if (reply.status == 504) text += " It may have been done; look before repeating it.";
+  if (reply.status == 504) text += " The request may have taken effect; check before you retry.";
   return text;
 }
 
@@ -59,7 +59,8 @@ std::optional<http_reply> cli_client::call(std::string_view method, const std::s
   if (!reply) {
     const bool gone = reply.error().code == errc::unavailable || reply.error().code == errc::timed_out;
     const std::string hint = reply.error().context.starts_with("cannot reach")
-                               ? ". Is it running? Start one: burrow serve; or name another: --endpoint URL" : "";
+                                 ? ". Start a node with burrow serve, or select another with --endpoint URL"
+                                 : "";
     code_ = cli_error(gone ? exit_unreachable : exit_failed, reply.error().context + hint);
     return std::nullopt;
   }
@@ -72,7 +73,7 @@ std::optional<std::string> queue_path(const std::string& name) {
   const auto slash = name.find('/');
   if (slash == std::string::npos || slash == 0 || slash + 1 == name.size() ||
       name.find('/', slash + 1) != std::string::npos) {
-    cli_error(exit_usage, fmt::format("a queue is ACCOUNT/QUEUE, not \"{}\"", one_line(name, 60)));
+    cli_error(exit_usage, fmt::format("a queue name must be ACCOUNT/QUEUE, not \"{}\"", one_line(name, 60)));
     return std::nullopt;
   }
   return fmt::format("/v1.0/{}/{}", url_segment(name.substr(0, slash)), url_segment(name.substr(slash + 1)));
@@ -81,7 +82,7 @@ std::optional<std::string> queue_path(const std::string& name) {
 std::optional<cli_json> parse_answer(const http_reply& reply) {
   auto parsed = parse_json(reply.body);
   if (!parsed.is_discarded()) return parsed;
-  cli_error(exit_failed, "the node's answer is no JSON; is the endpoint a Burrow?");
+  cli_error(exit_failed, "the response is not JSON; check that the endpoint is a Burrow node");
   return std::nullopt;
 }
 
@@ -118,7 +119,7 @@ std::optional<cli_json> ask_list(cli_client& client, const std::string& path, co
   auto page = parse_answer(*reply);
   if (!page || !page->is_object() || !page->contains(key)) return std::nullopt;
   if (!page->value("complete", true))
-    fmt::print(stderr, "warning: nobody leads the cluster's metadata just now; this is what the asked node knows\n");
+    fmt::print(stderr, "warning: the cluster's metadata has no leader; showing this node's view\n");
   return page;
 }
 

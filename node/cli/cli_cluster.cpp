@@ -98,7 +98,7 @@ int shards(const cli_context& context) {
 constexpr auto follow_every = std::chrono::seconds(1);
 
 extern "C" void stop_following(int) {
-  constexpr std::string_view text = "\nstopped watching; the cluster goes on\n";
+  constexpr std::string_view text = "\nstopped watching; the cluster is not affected\n";
   static_cast<void>(!::write(STDERR_FILENO, text.data(), text.size()));
   ::_exit(exit_interrupted);
 }
@@ -122,8 +122,10 @@ public:
     if (const auto text = context_.option("since"); !text.empty()) {
       const auto since = since_of(text);
       if (!since)
-        return cli_error(exit_usage, fmt::format("--since is a time like 2026-01-31T12:00:00Z, or 10m, not \"{}\"",
-                                                 one_line(text, 40)));
+        return cli_error(
+            exit_usage,
+            fmt::format("--since must be a time like 2026-01-31T12:00:00Z or a duration like 10m, not \"{}\"",
+                        one_line(text, 40)));
       since_ = *since;
     }
     const auto limit = context_.number("limit", 1000, 1, 1000);
@@ -134,8 +136,8 @@ public:
     for (bool told = false;;) {
       std::this_thread::sleep_for(follow_every);
       const int code = read(1000);
-      if (code != exit_done && !std::exchange(told, true) && !context_.quiet) fmt::print(stderr, "asking again\n");
-      if (code == exit_done && std::exchange(told, false) && !context_.quiet) fmt::print(stderr, "goes on\n");
+      if (code != exit_done && !std::exchange(told, true) && !context_.quiet) fmt::print(stderr, "retrying\n");
+      if (code == exit_done && std::exchange(told, false) && !context_.quiet) fmt::print(stderr, "reconnected\n");
     }
   }
 
@@ -195,18 +197,31 @@ int events(const cli_context& context) {
   return event_reader(context, std::move(*client)).run();
 }
 
+constexpr cli_flag shards_flags[] = {{"problems", "", "List only shards whose state is not ok."}};
+constexpr cli_flag events_flags[] = {
+    {"follow", "", "Keep printing new events. The short form is -f."},
+    {"since", "TIME", "Start at a time (2026-01-31T12:00:00Z) or a duration ago (10m). Default: no time limit."},
+    {"about", "WORDS", "Show only events that mention WORDS, such as n2 or 'shard 7'. Default: all."},
+    {"limit", "N", "Maximum number of past events, 1 to 1000. Default: 1000."},
+};
+
 } // namespace
 
 std::vector<cli_command> cluster_commands() {
   return {
-    {"members", "burrow members", "Lists the nodes of the cluster.",
-     "  burrow members\n  burrow members --output json\n", {}, 0, 0, members},
-    {"shards", "burrow shards [SHARD] [--problems]", "Lists shards: who leads, who holds them, who is behind.",
-     "  burrow shards --problems\n  burrow shards 7\n", {"problems"}, 0, 1, shards},
-    {"events", "burrow events [-f|--follow] [--since TIME|10m] [--about WORDS] [--limit N]",
-     "What the cluster did of late, as the asked node saw it.",
-     "  burrow events -f\n  burrow events --since 10m --about n2 --output jsonl\n",
-     {"follow", "since=", "about=", "limit="}, 0, 0, events},
+      {"members",
+       "burrow members",
+       "List the nodes of the cluster.",
+       "  burrow members\n  burrow members --output json\n",
+       {},
+       0,
+       0,
+       members},
+      {"shards", "burrow shards [SHARD] [--problems]", "List shards with their leaders, replicas and replication lag.",
+       "  burrow shards --problems\n  burrow shards 7\n", shards_flags, 0, 1, shards},
+      {"events", "burrow events [-f|--follow] [--since TIME|10m] [--about WORDS] [--limit N]",
+       "Show recent cluster events as seen by this node.",
+       "  burrow events -f\n  burrow events --since 10m --about n2 --output jsonl\n", events_flags, 0, 0, events},
   };
 }
 

@@ -163,17 +163,17 @@ candidates flags_of(const cli_command& command) {
     for (const auto& row : settings_table()) out.push_back(flag_of(row));
     return out;
   }
-  for (const auto& flag : command.flags) out.push_back("--" + flag.substr(0, flag.find('=')));
+  for (const auto& flag : command.flags) out.push_back(fmt::format("--{}", flag.name));
   for (const auto& flag : shared_flags()) out.push_back(fmt::format("--{}", flag.name));
   return out;
 }
 
 bool takes_value(const cli_command* command, const std::string& flag) {
-  for (const auto& one : shared_flags())
-    if (one.name == flag) return one.takes_value;
+  if (const auto* common = find_flag(shared_flags(), flag)) return !common->value.empty();
   if (!command) return false;
   if (command->name == "serve") return true;
-  return std::find(command->flags.begin(), command->flags.end(), flag + "=") != command->flags.end();
+  const auto* own = find_flag(command->flags, flag);
+  return own != nullptr && !own->value.empty();
 }
 
 /// All that may be the last of these words, which is only begun.
@@ -237,8 +237,7 @@ int completion(const cli_context& context) {
     {"bash", bash_script}, {"zsh", zsh_script}, {"fish", fish_script}};
   const auto found = scripts.find(shell);
   if (found == scripts.end() || context.words.size() > 1)
-    return cli_error(exit_usage, fmt::format("there are scripts for bash, zsh and fish, not for \"{}\"",
-                                             one_line(shell, 40)));
+    return cli_error(exit_usage, fmt::format("the shell must be bash, zsh or fish, not \"{}\"", one_line(shell, 40)));
   fmt::print("{}", found->second);
   return exit_done;
 }
@@ -246,10 +245,14 @@ int completion(const cli_context& context) {
 } // namespace
 
 std::vector<cli_command> completion_commands() {
-  return {{"completion", "burrow completion bash|zsh|fish",
-           "Prints a script that has the shell complete commands, flags, and names of queues, nodes and shards.",
+  return {{"completion",
+           "burrow completion bash|zsh|fish",
+           "Print a shell completion script. It completes commands, flags, and the names of queues, nodes and shards.",
            "  source <(burrow completion bash)\n  burrow completion fish > ~/.config/fish/completions/burrow.fish\n",
-           {}, 1, 200, completion}};
+           {},
+           1,
+           200,
+           completion}};
 }
 
 } // namespace burrow

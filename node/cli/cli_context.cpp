@@ -20,7 +20,7 @@ std::vector<std::string> names_of(const contexts& all) {
 
 int unknown(const contexts& all, const std::string& name, int code) {
   const auto near = nearest(name, names_of(all));
-  return cli_error(code, fmt::format("no context \"{}\"{}; burrow context list shows them", one_line(name, 63),
+  return cli_error(code, fmt::format("unknown context \"{}\"{}; see burrow context list", one_line(name, 63),
                                      near ? fmt::format("; did you mean {}?", *near) : ""));
 }
 
@@ -37,16 +37,16 @@ int change(Change with) {
 int add(const cli_context& context) {
   const auto &name = context.words[0], &url = context.words[1];
   if (!is_context_name(name))
-    return cli_error(exit_usage, "a name is 1 to 63 letters, digits, dots, dashes and underscores");
+    return cli_error(exit_usage, "a context name must be 1 to 63 letters, digits, dots, dashes and underscores");
   if (url.find('@') != std::string::npos)
-    return cli_error(exit_usage, "an endpoint has no user and no password: secrets do not belong into it");
+    return cli_error(exit_usage, "the URL must not contain a user name or password; use --key-file");
   if (const auto client = http_client::make(url, 1); !client) return cli_error(exit_usage, client.error().context);
   std::string key;
   if (const auto file = context.option("key-file"); !file.empty()) {
     const auto text = read_text_file(file);
     if (!text) return cli_error(exit_usage, text.error().context);
     const auto found = read_key(*text);
-    if (!found) return cli_error(exit_usage, file + " holds no key, or more than one: brw_ID_SECRET");
+    if (!found) return cli_error(exit_usage, file + " must contain exactly one key of the form brw_ID_SECRET");
     key = found->token;
   }
   return change([&](contexts& all) {
@@ -54,7 +54,7 @@ int add(const cli_context& context) {
     all.keys.erase(name);
     if (!key.empty()) all.keys[name] = key;
     if (context.has("use") || all.endpoints.size() == 1) all.current = name;
-    if (!context.quiet) fmt::print("{} is {}{}\n", name, url, all.current == name ? ", and in use" : "");
+    if (!context.quiet) fmt::print("{} is {}{}\n", name, url, all.current == name ? " (in use)" : "");
     return int{exit_done};
   });
 }
@@ -87,7 +87,7 @@ int list_contexts(const cli_context& context) {
     rows.push_back({name, endpoint, name == all->current ? "in use" : ""});
   }
   if (print_json_list(context, out)) return exit_done;
-  if (rows.empty() && !context.quiet) fmt::print(stderr, "none; burrow context add NAME URL makes one\n");
+  if (rows.empty() && !context.quiet) fmt::print(stderr, "no contexts; create one with burrow context add NAME URL\n");
   if (!rows.empty()) fmt::print("{}", table_text({"NAME", "ENDPOINT", ""}, rows, context.heads));
   return exit_done;
 }
@@ -103,6 +103,11 @@ int show_context(const cli_context& context) {
   if (!print_json_list(context, out)) fmt::print("{}  from {}\n", *endpoint, from);
   return exit_done;
 }
+
+constexpr cli_flag context_add_flags[] = {
+    {"key-file", "FILE", "Save the key in FILE with the context. Default: no key."},
+    {"use", "", "Make this the default context."},
+};
 
 } // namespace
 
@@ -130,18 +135,14 @@ std::optional<std::string> endpoint_of(const cli_context& context, int& code, st
 
 std::vector<cli_command> context_commands() {
   return {
-      {"context add",
-       "burrow context add NAME URL [--key-file FILE] [--use]",
-       "Names an endpoint; the first one is in use at once.",
+      {"context add", "burrow context add NAME URL [--key-file FILE] [--use]",
+       "Save an endpoint under a name. The first context becomes the default.",
        "  burrow context add blue http://127.0.0.1:8081\n  burrow context add green http://10.0.0.7:8081 --key-file "
        "anna.key\n",
-       {"key-file=", "use"},
-       2,
-       2,
-       add},
+       context_add_flags, 2, 2, add},
       {"context use",
        "burrow context use NAME",
-       "Asks this one whenever no other is named.",
+       "Select the default context.",
        "  burrow context use blue\n  burrow status --context green\n",
        {},
        1,
@@ -149,7 +150,7 @@ std::vector<cli_command> context_commands() {
        use},
       {"context list",
        "burrow context list",
-       "Lists the named endpoints.",
+       "List the saved contexts.",
        "  burrow context list\n  burrow context list --output json\n",
        {},
        0,
@@ -157,7 +158,7 @@ std::vector<cli_command> context_commands() {
        list_contexts},
       {"context show",
        "burrow context show [NAME]",
-       "Says which endpoint would be asked, and why.",
+       "Show which endpoint the CLI would use, and why.",
        "  burrow context show\n  burrow context show green --output json\n",
        {},
        0,
@@ -165,7 +166,7 @@ std::vector<cli_command> context_commands() {
        show_context},
       {"context remove",
        "burrow context remove NAME",
-       "Forgets a named endpoint.",
+       "Delete a saved context.",
        "  burrow context remove green\n  burrow context list\n",
        {},
        1,

@@ -53,7 +53,7 @@ void print_findings(const cli_context& context, const cli_json& all) {
     else if (!fine || !context.quiet) print_finding(context, one, of_cluster);
   }
   for (const auto& [node, count] : in_order)
-    if (!context.quiet) fmt::print("{:<5} {:<12} {}: {} checks of its own are in order\n", "ok", "node", node, count);
+    if (!context.quiet) fmt::print("{:<5} {:<12} {}: {} node checks passed\n", "ok", "node", node, count);
 }
 
 int report(const cli_context& context, const cli_json& found) {
@@ -164,9 +164,11 @@ int stopped(const cli_context& context) {
   const auto& s = with->values;
   std::error_code unseen;
   if (!fs::is_directory(s.data, unseen))
-    return cli_error(exit_not_found, fmt::format("there is no directory {}", s.data));
+    return cli_error(exit_not_found, fmt::format("directory {} does not exist", s.data));
   const auto lock = lock_directory(s.data);
-  if (!lock) return cli_error(exit_refused, lock.error().context + "; ask the node: burrow doctor");
+  if (!lock)
+    return cli_error(exit_refused,
+                     lock.error().context + "; to check a running node, run burrow doctor without --data and --config");
   auto facts = machine_facts(s);
   facts.restore_unfinished = fs::exists(s.data + '/' + restoring_file, unseen);
   facts.ports_known = known;
@@ -184,7 +186,8 @@ int stopped(const cli_context& context) {
 
 int doctor(const cli_context& context) {
   if (context.has("data") || context.has("config")) return stopped(context);
-  if (context.has("shards")) return cli_error(exit_usage, "--shards reads a stopped node's directory: add --data DIR");
+  if (context.has("shards"))
+    return cli_error(exit_usage, "--shards requires the data directory of a stopped node; add --data DIR");
   int code = exit_done;
   auto client = cli_client::make(context, code);
   if (!client) return code;
@@ -195,13 +198,24 @@ int doctor(const cli_context& context) {
   return found && found->is_object() && found->contains("findings") ? report(context, *found) : int{exit_failed};
 }
 
+constexpr cli_flag doctor_flags[] = {
+    {"node", "NODE", "Check only this node. Default: the whole cluster."},
+    {"all", "", "List each node's passed checks instead of counting them."},
+    {"data", "DIR", "Check the stopped node with this data directory. Default: check a running node."},
+    {"config", "FILE",
+     "Check the stopped node with this configuration file. Default with --data: BURROW_CONFIG, else the settings of "
+     "the node's last start."},
+    {"shards", "", "Also check every shard of a stopped node for damage."},
+};
+
 } // namespace
 
 std::vector<cli_command> doctor_commands() {
   return {{"doctor", "burrow doctor [--node NODE] [--all] [--data DIR] [--config FILE] [--shards]",
-           "Says what may be wrong with a cluster and its nodes, and what to do; with --data of a stopped node.",
-           "  burrow doctor\n  burrow doctor --data /var/lib/burrow --shards --output json\n",
-           {"node=", "all", "data=", "config=", "shards"}, 0, 0, doctor}};
+           "Check a cluster and its nodes for problems, and suggest fixes. With --data or --config, check a stopped "
+           "node instead.",
+           "  burrow doctor\n  burrow doctor --data /var/lib/burrow --shards --output json\n", doctor_flags, 0, 0,
+           doctor}};
 }
 
 } // namespace burrow

@@ -73,24 +73,25 @@ int messages(const cli_context& context) {
   if (context.quiet) return exit_done;
   if (rows.empty()) fmt::print(stderr, "none\n");
   if (page->at("next").is_string())
-    fmt::print(stderr, "there are more, behind the {} that were looked at\n",
-               human_count(count_in(*page, "looked_at")));
+    fmt::print(stderr, "more messages follow the {} that were examined\n", human_count(count_in(*page, "looked_at")));
   return exit_done;
 }
 
 std::string reason_text(const cli_json& r, const cli_json& page) {
   const auto reason = text_of(r, "reason"), until = text_of(r, "until").substr(0, 19),
              count = human_count(count_in(r, "count"));
-  if (reason == "claimed") return fmt::format("a worker holds it until {}; it was taken {} times", until, count);
-  if (reason == "delayed") return fmt::format("its time comes at {}", until);
-  if (reason == "taking_paused") return "taking is paused: burrow queue settings QUEUE paused.take=false";
-  if (reason == "claimed_max") return fmt::format("workers hold {} messages, as many as they may (max_claimed)", count);
-  if (reason == "nobody_takes") return "nobody took anything from this queue for a minute";
+  if (reason == "claimed") return fmt::format("a worker has claimed it until {}; it was taken {} times", until, count);
+  if (reason == "delayed") return fmt::format("it is delayed until {}", until);
+  if (reason == "taking_paused")
+    return "taking is paused; resume it with: burrow queue settings QUEUE paused.take=false";
+  if (reason == "claimed_max")
+    return fmt::format("workers hold {} messages, which is the queue's limit (max_claimed)", count);
+  if (reason == "nobody_takes") return "no worker has taken from this queue in the last minute";
   if (reason == "group_claimed" || reason == "group_delayed")
     return fmt::format("it waits for {} of its group, which is {} until {}", text_of(r, "message"),
                        reason.substr(reason.find('_') + 1), until);
   if (reason == "group_turns") return fmt::format("its group takes turns with {} others", count);
-  return fmt::format("{}{} messages come first; {:.1f} a second are taken",
+  return fmt::format("{}{} messages are ahead of it; workers take {:.1f} per second",
                      page.value("exact", true) ? "" : "at least ", count, page.value("taken_per_second", 0.0));
 }
 
@@ -100,7 +101,7 @@ int why(const cli_context& context) {
   if (!page) return code;
   if (print_json_list(context, *page)) return exit_done;
   for (const auto& r : page->at("reasons")) fmt::print("{}\n", reason_text(r, *page));
-  if (page->at("reasons").empty()) fmt::print("nothing keeps it back: the next worker gets it\n");
+  if (page->at("reasons").empty()) fmt::print("nothing blocks it: the next worker will receive it\n");
   return exit_done;
 }
 
@@ -121,9 +122,9 @@ int takers(const cli_context& context) {
                     name_text(c, "who"), name_text(c, "client")});
   if (!rows.empty()) fmt::print("{}", table_text({"CLAIMED", "ENDS", "LAST ENDS", "BY", "FROM"}, rows, context.heads));
   const auto total = count_in(*page, "total");
-  if (!context.quiet && total == 0) fmt::print(stderr, "workers hold nothing\n");
+  if (!context.quiet && total == 0) fmt::print(stderr, "no messages are claimed\n");
   if (!context.quiet && total > rows.size())
-    fmt::print(stderr, "{} of {} claims, those that end first\n", rows.size(), human_count(total));
+    fmt::print(stderr, "showing the {} of {} claims that expire first\n", rows.size(), human_count(total));
   return exit_done;
 }
 
@@ -158,21 +159,26 @@ int history(const cli_context& context) {
   return exit_done;
 }
 
+constexpr cli_flag messages_flags[] = {
+    {"state", "STATE", "List only visible, claimed or delayed messages. Default: all."},
+    {"id", "PREFIX", "List only messages whose id starts with PREFIX. Default: all."},
+    {"newest", "", "List the newest messages first."},
+    {"limit", "N", "Maximum number of messages, 1 to 200. Default: 50."},
+};
+constexpr cli_flag history_flags[] = {{"span", "DURATION", "Period to show, 1m to 24h. Default: 15m."}};
+
 } // namespace
 
 std::vector<cli_command> inspect_commands() {
   return {
       {"queue messages",
-       "burrow queue messages ACCOUNT/QUEUE [--state visible|claimed|delayed] [--id BEGIN] [--newest] [--limit N]",
-       "Shows messages with state, age, size and the begin of their bodies; claims nothing.",
+       "burrow queue messages ACCOUNT/QUEUE [--state visible|claimed|delayed] [--id PREFIX] [--newest] [--limit N]",
+       "List messages with their state, age, size and the start of the body. This claims nothing.",
        "  burrow queue messages demo/jobs --state claimed\n  burrow queue messages demo/jobs --newest --limit 5\n",
-       {"state=", "id=", "newest", "limit="},
-       1,
-       1,
-       messages},
+       messages_flags, 1, 1, messages},
       {"queue why",
        "burrow queue why ACCOUNT/QUEUE ID",
-       "Says why no worker gets a message now.",
+       "Explain why a message is not being delivered.",
        "  burrow queue why demo/jobs first\n",
        {},
        2,
@@ -180,20 +186,16 @@ std::vector<cli_command> inspect_commands() {
        why},
       {"queue takers",
        "burrow queue takers ACCOUNT/QUEUE",
-       "Shows who takes from a queue, from which address, and who holds messages until when.",
+       "Show a queue's consumers, their addresses, and their claims with expiry times.",
        "  burrow queue takers demo/jobs\n  burrow queue takers demo/jobs --output json\n",
        {},
        1,
        1,
        takers},
-      {"queue history",
-       "burrow queue history [ACCOUNT/QUEUE] [--span 15m]",
-       "Shows how a queue was of late, or without a name all of them together, as far as the asked node knows.",
-       "  burrow queue history demo/jobs --span 6h\n  burrow queue history\n",
-       {"span="},
-       0,
-       1,
-       history},
+      {"queue history", "burrow queue history [ACCOUNT/QUEUE] [--span 15m]",
+       "Show a queue's recent depth and rates, as recorded by this node. Without a queue name, show the totals of all "
+       "queues.",
+       "  burrow queue history demo/jobs --span 6h\n  burrow queue history\n", history_flags, 0, 1, history},
   };
 }
 

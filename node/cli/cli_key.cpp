@@ -27,8 +27,8 @@ bool add_seconds(const cli_context& context, const char* flag, cli_json& order, 
   if (seconds && *seconds >= least && *seconds <= life_s_max)
     order[member] = *seconds;
   else
-    cli_error(exit_usage,
-              fmt::format("--{} is a time like 90d or 24h, not \"{}\"", flag, one_line(context.option(flag), 40)));
+    cli_error(exit_usage, fmt::format("--{} must be a duration like 90d or 24h, not \"{}\"", flag,
+                                      one_line(context.option(flag), 40)));
   return order.contains(member);
 }
 
@@ -56,13 +56,13 @@ int show_new(const cli_context& context, const cli_json& made, int code) {
   const auto token = text_of(made, "token");
   if (const auto file = context.option("out"); !file.empty()) {
     if (const auto wrote = write_private_file(file, text_of_key({"", token})); !wrote)
-      return cli_error(exit_failed, fmt::format("{}; the key {} is made, and its secret is lost: delete it",
+      return cli_error(exit_failed, fmt::format("{}; the key {} was created, but its secret is lost: delete the key",
                                                 wrote.error().context, text_of(made, "id")));
     if (!context.quiet) fmt::print("id       {}\nsecret   in {}\n", text_of(made, "id"), file);
     return code;
   }
   if (print_json_list(context, made)) return code;
-  fmt::print("id       {}\nsecret   {}   (shown this once)\n", text_of(made, "id"), text_of(made, "secret"));
+  fmt::print("id       {}\nsecret   {}   (shown only once)\n", text_of(made, "id"), text_of(made, "secret"));
   fmt::print("TOKEN={}\n", token);
   if (!context.quiet) fmt::print("curl -H \"Authorization: Bearer $TOKEN\" http://HOST:PORT/v1.0/ACCOUNT/QUEUE\n");
   return code;
@@ -85,7 +85,7 @@ int create_key(const cli_context& context) {
   if (!describe(context, what)) return code;
   if (context.has("certificate")) what["certificate"] = context.option("certificate");
   if (context.has("certificate") && context.has("out"))
-    return cli_error(exit_usage, "a key with a certificate has no secret that --out could write");
+    return cli_error(exit_usage, "--out cannot be used with --certificate: such a key has no secret");
   const auto made = send_order(context, "/admin/v1/keys", what, code);
   return made ? show_new(context, *made, code) : code;
 }
@@ -94,13 +94,13 @@ int import_key(const cli_context& context) {
   cli_json what{{"action", "import"}, {"id", context.option("id")}};
   int code = exit_usage;
   if (!describe(context, what)) return code;
-  if (::isatty(STDIN_FILENO) != 0) fmt::print(stderr, "the secret, and Enter: ");
+  if (::isatty(STDIN_FILENO) != 0) fmt::print(stderr, "Enter the secret: ");
   std::string secret, more;
   std::getline(std::cin, secret);
   while (::isatty(STDIN_FILENO) == 0 && more.find_first_not_of(" \r") == more.npos && std::getline(std::cin, more)) {
   }
   if (more.find_first_not_of(" \r") != more.npos)
-    return cli_error(exit_usage, "standard input has more than one line, and a secret is one");
+    return cli_error(exit_usage, "standard input has more than one line; the secret must be a single line");
   while (secret.ends_with('\r') || secret.ends_with(' ')) secret.pop_back();
   what["secret"] = secret;
   const auto made = send_order(context, "/admin/v1/keys", what, code);
@@ -145,12 +145,12 @@ std::optional<cli_json> order_in_parts(const cli_context& context, cli_json what
 
 int enable_keys(const cli_context& context) {
   if (context.has("restored") == !context.words.empty())
-    return cli_error(exit_usage, "either an ID or --restored\nusage: burrow key enable ID | --restored");
+    return cli_error(exit_usage, "specify either an ID or --restored\nusage: burrow key enable ID | --restored");
   if (!context.has("restored")) return change_key(context, "enable");
   int code = exit_done;
   const auto done = order_in_parts(context, {{"action", "enable"}, {"restored", true}}, code);
   if (done && !print_json_list(context, *done) && !context.quiet)
-    fmt::print("{} keys were off since the restore\n", number_of(*done, "changed"));
+    fmt::print("enabled {} keys that the restore had disabled\n", number_of(*done, "changed"));
   return code;
 }
 
@@ -159,10 +159,10 @@ int reseal_keys(const cli_context& context) {
   const auto done = order_in_parts(context, {{"action", "reseal"}}, code);
   if (!done) return code;
   if (!print_json_list(context, *done) && !context.quiet)
-    fmt::print("{} secrets were sealed anew\n", number_of(*done, "changed"));
+    fmt::print("{} secrets were re-encrypted\n", number_of(*done, "changed"));
   const auto locked = done->value("locked", std::uint64_t{0});
   if (locked == 0) return code;
-  fmt::print(stderr, "warning: {} stay as they are, since the node has not got the key that sealed them\n", locked);
+  fmt::print(stderr, "warning: {} secrets are unchanged because the node lacks the key that encrypted them\n", locked);
   return exit_warnings;
 }
 
@@ -208,13 +208,13 @@ int list_keys(const cli_context& context) {
 
 int auth_off(const cli_context& context) {
   if (!context.has("force") || context.option("force").empty())
-    return cli_error(exit_refused, "afterwards whoever reaches a port owns all accounts, once nodes start with auth = "
-                                   "none. To mean it: burrow auth off --force REASON");
+    return cli_error(exit_refused, "once nodes start with auth = none, any client that reaches a port has full access "
+                                   "to all accounts; to proceed, run burrow auth off --force REASON");
   int code = exit_done;
   const cli_json what{{"action", "off"}, {"reason", context.option("force")}};
   const auto done = send_order(context, "/admin/v1/auth", what, code);
   if (done && !print_json_list(context, *done) && !context.quiet)
-    fmt::print("nodes may start with auth = none again; those that run go on as they are\n");
+    fmt::print("nodes may start with auth = none again; running nodes are not affected\n");
   return code;
 }
 
@@ -226,8 +226,8 @@ int warn_of_missing(const cli_json& done) {
     names += (names.empty() ? "" : ", ") + (one.is_string() ? one.get<std::string>() : "-");
   if (names.empty()) return exit_done;
   fmt::print(stderr,
-             "warning: done, but {} does not know of it yet. A node that is cut off refuses all keys after "
-             "auth.stale (30 s)\n",
+             "warning: the change is saved, but has not reached {} yet. A disconnected node refuses all keys after "
+             "auth.stale (30 s by default)\n",
              names);
   return exit_warnings;
 }
@@ -235,6 +235,35 @@ int warn_of_missing(const cli_json& done) {
 namespace {
 
 constexpr const char* an_id = "BK3QWX7R2MZD5TNA6JVE";
+
+constexpr cli_flag key_role{
+    "role", "ROLE",
+    "reader, producer, consumer or owner for a tenant; operator or monitor for the cluster. Default: owner."};
+constexpr cli_flag key_queue{
+    "queue", "PATTERN",
+    "Restrict the key to a queue (orders) or a prefix (orders*). Repeat for up to 16 patterns. Default: all queues."};
+constexpr cli_flag key_label{"label", "TEXT", "Description shown by burrow key list. Default: none."};
+constexpr cli_flag key_expires{"expires", "DURATION", "Lifetime, such as 90d or 24h. Default: the key never expires."};
+constexpr cli_flag key_out{"out", "FILE", "Write the new key to a private file. Default: print it."};
+constexpr cli_flag key_create_flags[] = {key_role,
+                                         key_queue,
+                                         key_expires,
+                                         key_label,
+                                         key_out,
+                                         {"certificate", "SUBJECT",
+                                          "Authenticate by a client certificate with this subject, such as CN=till-7. "
+                                          "The key then has no secret. Default: generate a secret."}};
+constexpr cli_flag key_enable_flags[] = {
+    {"restored", "",
+     "Enable all keys that a restore disabled. Keys that were disabled before the backup stay disabled."}};
+constexpr cli_flag key_rotate_flags[] = {
+    {"overlap", "DURATION", "Time that the old key stays valid. Default: 0."},
+    {"expires", "DURATION", "Lifetime of the new key. Default: that of the old key, counted from now."},
+    key_out};
+constexpr cli_flag key_import_flags[] = {
+    {"id", "ID", "Id of the key, 16 to 64 letters and digits. Required."}, key_role, key_queue, key_label, key_expires};
+constexpr cli_flag auth_off_flags[] = {
+    {"force", "REASON", "Confirm the change. REASON is written to the audit log. Required."}};
 
 /// A verb that takes the id of a key and nothing else.
 cli_command of_id(const char* verb, const char* summary) {
@@ -253,21 +282,16 @@ std::vector<cli_command> commands_of_all() {
   return {
       {"key reseal",
        "burrow key reseal",
-       "Seals the secrets of all keys with the last key of secret_key_file.",
-       "  burrow cert secrets --out /etc/burrow     # the same file to each node, restart them one by one, then\n"
+       "Re-encrypt the secrets of all keys with the last key in secret_key_file.",
+       "  burrow cert secrets --out /etc/burrow     # copy the file to each node; restart them in turn\n"
        "  burrow key reseal\n",
        {},
        0,
        0,
        reseal_keys},
-      {"auth off",
-       "burrow auth off --force REASON",
-       "Lets nodes start with auth = none where identity was on.",
-       "  burrow auth off --force 'moving to a closed network'\n",
-       {"force="},
-       0,
-       0,
-       auth_off},
+      {"auth off", "burrow auth off --force REASON",
+       "Allow nodes to start with auth = none after authentication was enabled.",
+       "  burrow auth off --force 'moving to a closed network'\n", auth_off_flags, 0, 0, auth_off},
   };
 }
 
@@ -278,47 +302,32 @@ std::vector<cli_command> key_commands() {
       {"key create",
        "burrow key create [TENANT] [--role reader|producer|consumer|owner|operator|monitor] [--queue NAME|NAME*]... "
        "[--expires 90d] [--label TEXT] [--out FILE | --certificate SUBJECT]",
-       "Makes a key, an owner's if no role is named, and shows its secret this once. With a certificate it has none.",
+       "Create a key and show its secret once.",
        "  burrow key create shop --role producer --queue 'orders*' --label till-7\n"
        "  burrow key create shop --role consumer --certificate CN=till-7\n"
        "  burrow key create --role operator --label anna --out anna.key\n",
-       {"role=", "queue=", "label=", "expires=", "out=", "certificate="},
-       0,
-       1,
-       create_key},
+       key_create_flags, 0, 1, create_key},
       {"key list",
        "burrow key list [TENANT]",
-       "Lists keys, without their secrets, and when each was last used, as far as the nodes that run have seen.",
+       "List keys, without their secrets. The time of last use covers only what the running nodes have seen.",
        "  burrow key list shop\n  burrow key list --output json\n",
        {},
        0,
        1,
        list_keys},
-      of_id("disable", "Refuses a key until it is enabled; held requests of it end."),
-      {"key enable",
-       "burrow key enable ID | --restored",
-       "Lets a disabled key in again; or all that are off since a backup was restored, but for those disabled before.",
-       fmt::format("  burrow key enable {}\n  burrow key enable --restored\n", an_id),
-       {"restored"},
-       0,
-       1,
+      of_id("disable", "Disable a key until it is enabled again. Its long polls are cancelled."),
+      {"key enable", "burrow key enable ID | --restored", "Enable a disabled key.",
+       fmt::format("  burrow key enable {}\n  burrow key enable --restored\n", an_id), key_enable_flags, 0, 1,
        enable_keys},
-      of_id("delete", "Ends a key for good."),
-      {"key rotate",
-       "burrow key rotate ID [--overlap 24h] [--expires 90d] [--out FILE]",
-       "Creates a key with the same rights and, by default, lifetime. The old key expires after the overlap.",
-       fmt::format("  burrow key rotate {} --overlap 24h\n", an_id),
-       {"overlap=", "expires=", "out="},
-       1,
-       1,
-       rotate_key},
+      of_id("delete", "Delete a key permanently."),
+      {"key rotate", "burrow key rotate ID [--overlap 24h] [--expires 90d] [--out FILE]",
+       "Replace a key with a new one that has the same permissions.",
+       fmt::format("  burrow key rotate {} --overlap 24h\n", an_id), key_rotate_flags, 1, 1, rotate_key},
       {"key import",
        "burrow key import TENANT --id ID [--role ROLE] [--queue NAME|NAME*]... [--label TEXT] [--expires 90d] < SECRET",
-       "Makes a key with a secret of your own, of 32 letters, digits and -._~+/= or more, for tests and deployments.",
-       "  burrow key import shop --id deployment0000000001 --role producer < secret.txt\n",
-       {"id=", "role=", "queue=", "label=", "expires="},
-       1,
-       1,
+       "Create a key with your own secret, for tests and deployments. The secret is read from standard input and must "
+       "have at least 32 characters: letters, digits and -._~+/=",
+       "  burrow key import shop --id deployment0000000001 --role producer < secret.txt\n", key_import_flags, 1, 1,
        import_key},
   };
   std::ranges::move(commands_of_all(), std::back_inserter(out));

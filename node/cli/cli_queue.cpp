@@ -1,4 +1,4 @@
-// `burrow queue put, take, peek, list, show, purge`: the native API by hand. Bodies go to standard output as they are
+// `burrow queue put, take, peek, show, purge`: the native API by hand. Bodies go to standard output as they are
 // only when they are asked for alone; in tables they are cut and made harmless.
 #include "actors/common/whole_file.hpp"
 #include "node/base/text.hpp"
@@ -20,7 +20,7 @@ std::optional<std::string> read_body(const cli_context& context) {
   const bool given = file.empty() || file == "-";
   auto body = given ? read_to_end(STDIN_FILENO) : read_whole_file(file);
   if (body) return std::move(*body);
-  cli_error(exit_usage, given ? fmt::format("the body: {}", body.error().context)
+  cli_error(exit_usage, given ? fmt::format("cannot read the body: {}", body.error().context)
                               : fmt::format("--file: cannot read {}: {}", file, body.error().context));
   return std::nullopt;
 }
@@ -46,7 +46,7 @@ bool retry_fields(const cli_context& context, http_client::fields& out) {
   const auto key = context.option("idempotency-key"), producer = context.option("producer");
   const auto sequence = context.option("sequence");
   if (producer.empty() != sequence.empty()) {
-    cli_error(exit_usage, "--producer and --sequence go together");
+    cli_error(exit_usage, "--producer and --sequence must be used together");
     return false;
   }
   if (!sequence.empty() && !parse_number(sequence)) {
@@ -105,7 +105,7 @@ int put(const cli_context& context) {
   if (!reply->field("idempotency-replayed").empty()) result["replayed"] = true;
   if (print_json_list(context, result)) return exit_done;
   if (!shown.empty()) fmt::print("{}\n", shown);
-  if (duplicate && !context.quiet) fmt::print(stderr, "stored before: nothing was added\n");
+  if (duplicate && !context.quiet) fmt::print(stderr, "duplicate: the message was already stored\n");
   return exit_done;
 }
 
@@ -131,7 +131,7 @@ void print_messages(const cli_context& context, const cli_json& list) {
 int print_taken(const cli_context& context, const http_reply& reply, std::optional<cli_json>& list) {
   if (reply.status == 404) {
     if (context.output == output_format::json) fmt::print("[]\n");
-    if (!context.quiet) fmt::print(stderr, "nothing there\n");
+    if (!context.quiet) fmt::print(stderr, "no messages\n");
     return exit_not_found;
   }
   list = parse_answer(reply);
@@ -161,7 +161,7 @@ int take(const cli_context& context) {
   if (code = print_taken(context, *reply, list); code != exit_done) return code;
   if (!context.has("ack")) {
     if (!context.quiet && context.output == output_format::table)
-      fmt::print(stderr, "claimed for {}; --ack would remove them, --output json shows the receipts\n",
+      fmt::print(stderr, "claimed for {}; use --ack to delete them, or --output json to see the receipts\n",
                  human_time(static_cast<double>(hide)));
     return exit_done;
   }
@@ -175,7 +175,8 @@ int take(const cli_context& context) {
   if (!parsed) return exit_failed;
   const auto failed = parsed->value("failed", 0);
   if (failed == 0) return exit_done;
-  return cli_error(exit_refused, fmt::format("{} were not acknowledged: taken by another", failed));
+  return cli_error(exit_refused,
+                   fmt::format("{} messages were not acknowledged: another consumer has claimed them", failed));
 }
 
 int peek(const cli_context& context) {
@@ -191,45 +192,6 @@ int peek(const cli_context& context) {
   if (!reply) return client->code();
   std::optional<cli_json> list;
   return print_taken(context, *reply, list);
-}
-
-int list(const cli_context& context) {
-  if (context.has("all")) return list_all_queues(context);
-  for (const char* flag : {"text", "where", "sort", "limit"})
-    if (context.has(flag)) return cli_error(exit_usage, fmt::format("--{} goes with --all", flag));
-  int code = exit_done;
-  const bool accounts = context.words.empty();
-  const std::string path = accounts ? "/v1.0" : "/v1.0/" + url_segment(context.words[0]);
-  auto client = cli_client::make(context, code);
-  if (!client) return code;
-  client->allow_404();
-  cli_json all = cli_json::array();
-  std::string cursor;
-  while (true) {
-    const auto reply = client->call("GET", path + parameters({{"detail", "full"}, {"prefix", context.option("prefix")},
-                                                              {"cursor", cursor}}));
-    if (!reply) return client->code();
-    if (reply->status == 404) break;
-    const auto page = parse_answer(*reply);
-    if (!page || !page->is_array()) return exit_failed;
-    for (const auto& one : *page) all.push_back(one);
-    cursor = reply->field("burrow-cursor");
-    if (reply->field("link").empty() || cursor.empty()) break;
-  }
-  if (print_json_list(context, all)) return exit_done;
-  std::vector<std::vector<std::string>> rows;
-  for (const auto& one : all) {
-    const auto count = [&](const char* key) { return human_count(one.value(key, std::uint64_t{0})); };
-    const auto size = human_size(one.value("bytes", std::uint64_t{0}));
-    const auto name = one_line(one.value("id", ""), 48);
-    if (accounts) rows.push_back({name, count("queues"), count("messages"), size});
-    else rows.push_back({name, count("visible"), count("hidden"), size});
-  }
-  if (rows.empty() && !context.quiet) fmt::print(stderr, "none\n");
-  const std::vector<std::string> heads = accounts ? std::vector<std::string>{"ACCOUNT", "QUEUES", "MESSAGES", "SIZE"}
-                                                  : std::vector<std::string>{"QUEUE", "VISIBLE", "HIDDEN", "SIZE"};
-  if (!rows.empty()) fmt::print("{}", table_text(heads, rows, context.heads));
-  return exit_done;
 }
 
 /// A queue whose statistics were read, and what is needed to go on with it.
@@ -284,14 +246,15 @@ int show(const cli_context& context) {
 
 int purge(const cli_context& context) {
   if (context.has("older-than")) return purge_older(context);
-  if (context.has("dry-run")) return cli_error(exit_usage, "--dry-run goes with --older-than");
+  if (context.has("dry-run")) return cli_error(exit_usage, "--dry-run requires --older-than");
   int code = exit_done;
   auto queue = open_queue(context, code);
   if (!queue) return code;
   std::uint64_t count = 0;
   for (const auto* key : {"visible", "delayed", "claimed"}) count += queue->stats.value(key, std::uint64_t{0});
-  const auto what = fmt::format("{} holds {} messages, {}; all of them go for good.", one_line(context.words[0], 60),
-                                human_count(count), human_size(queue->stats.value("bytes", std::uint64_t{0})));
+  const auto what =
+      fmt::format("{} holds {} messages, {}; all of them will be deleted permanently.", one_line(context.words[0], 60),
+                  human_count(count), human_size(queue->stats.value("bytes", std::uint64_t{0})));
   if (!context.quiet) fmt::print(stderr, "{}\n", what);
   if (!cli_confirm(context, "")) return exit_refused;
   queue->client.allow_404();
@@ -303,6 +266,30 @@ int purge(const cli_context& context) {
   return exit_done;
 }
 
+constexpr cli_flag body_only{"body", "", "Print only the bodies, each followed by a newline."};
+constexpr cli_flag put_flags[] = {
+    {"file", "F", "Read the body from a file; - is standard input. Default: BODY."},
+    {"id", "ID", "Message id. Default: generated by the node."},
+    {"ttl", "S", "Time to live, such as 90, 15m or 2h; 0 never expires. Default: the queue's setting."},
+    {"hide", "S", "Delay before the message becomes visible. Default: the queue's setting."},
+    {"type", "T", "Content type. Default: text/plain; charset=utf-8."},
+    {"idempotency-key", "K", "Deduplicate retries that use the same key. Default: none."},
+    {"producer", "P", "Producer name for deduplication; requires --sequence. Default: none."},
+    {"sequence", "N", "The producer's sequence number for this message. Required with --producer."},
+};
+constexpr cli_flag take_flags[] = {{"limit", "N", "Maximum number of messages, 1 to 100. Default: 1."},
+                                   {"hide", "S", "Duration of the claim, such as 90, 15m or 2h. Default: 60."},
+                                   {"wait", "S", "Seconds to wait for a message, 0 to 120. Default: 0."},
+                                   {"ack", "", "Delete the messages after printing them."},
+                                   body_only};
+constexpr cli_flag peek_flags[] = {{"limit", "N", "Maximum number of messages, 1 to 1000. Default: 10."},
+                                   {"hidden", "", "Include claimed and delayed messages."},
+                                   body_only};
+constexpr cli_flag purge_flags[] = {
+    {"older-than", "DURATION", "Delete only messages older than this, such as 2d. Default: all messages."},
+    {"dry-run", "", "With --older-than, count the messages without deleting them."},
+};
+
 } // namespace
 
 std::vector<cli_command> queue_commands() {
@@ -310,56 +297,32 @@ std::vector<cli_command> queue_commands() {
       {"queue put",
        "burrow queue put ACCOUNT/QUEUE [BODY | -] [--file F] [--id ID] [--ttl S] [--hide S] [--type T]\n"
        "       [--idempotency-key K] [--producer P --sequence N]",
-       "Puts one message; without BODY and --file it is read from standard input. Prints its id.\n"
-       "With a key, or a producer and a sequence, it can be repeated after a failure: it is stored once.",
-       "  burrow queue put demo/jobs 'first message'\n  burrow queue put demo/jobs --id inv-1 --type application/json "
-       "--file inv.json\n  burrow queue put demo/jobs 'once' --idempotency-key 5f1c\n",
-       {"file=", "id=", "ttl=", "hide=", "type=", "idempotency-key=", "producer=", "sequence="},
-       1,
-       2,
-       put},
-      {"queue take",
-       "burrow queue take ACCOUNT/QUEUE [--limit N] [--hide S] [--wait S] [--ack] [--body]",
-       "Claims messages for --hide seconds [60]; --ack removes them once they are printed.",
+       "Send one message and print its id. Without BODY or --file, the body is read from standard input. With "
+       "--idempotency-key, or --producer and --sequence, a retry stores the message only once.",
+       "  burrow queue put demo/jobs 'first message'\n"
+       "  burrow queue put demo/jobs --id inv-1 --type application/json --file inv.json\n"
+       "  burrow queue put demo/jobs 'once' --idempotency-key 5f1c\n",
+       put_flags, 1, 2, put},
+      {"queue take", "burrow queue take ACCOUNT/QUEUE [--limit N] [--hide S] [--wait S] [--ack] [--body]",
+       "Claim messages and print them.",
        "  burrow queue take demo/jobs --ack\n  burrow queue take demo/jobs --limit 10 --wait 30 --output jsonl\n",
-       {"limit=", "hide=", "wait=", "ack", "body"},
-       1,
-       1,
-       take},
-      {"queue peek",
-       "burrow queue peek ACCOUNT/QUEUE [--limit N] [--hidden] [--body]",
-       "Shows messages without claiming them.",
-       "  burrow queue peek demo/jobs\n  burrow queue peek demo/jobs --hidden --limit 100 --output json\n",
-       {"limit=", "hidden", "body"},
-       1,
-       1,
-       peek},
-      {"queue list",
-       "burrow queue list [ACCOUNT] [--prefix P]\n"
-       "       burrow queue list --all [ACCOUNT] [--text T] [--where growing|old|idle|dead|paused]\n"
-       "       [--sort visible|oldest|claimed|in|taken|growth|dead|bytes] [--limit N]",
-       "Lists the queues of an account, or the accounts; with --all queues of all accounts, with rates and what is "
-       "wrong.",
-       "  burrow queue list demo\n  burrow queue list --all --sort growth\n  burrow queue list --all --where idle\n",
-       {"prefix=", "all", "text=", "where=", "sort=", "limit="},
-       0,
-       1,
-       list},
+       take_flags, 1, 1, take},
+      {"queue peek", "burrow queue peek ACCOUNT/QUEUE [--limit N] [--hidden] [--body]",
+       "Show messages without claiming them.",
+       "  burrow queue peek demo/jobs\n  burrow queue peek demo/jobs --hidden --limit 100 --output json\n", peek_flags,
+       1, 1, peek},
       {"queue show",
        "burrow queue show ACCOUNT/QUEUE",
-       "Shows depth, ages, size and rates of one queue.",
+       "Show a queue's depth, message ages, size and rates.",
        "  burrow queue show demo/jobs\n  burrow queue show demo/jobs --output json\n",
        {},
        1,
        1,
        show},
-      {"queue purge",
-       "burrow queue purge ACCOUNT/QUEUE [--older-than 2d [--dry-run]] [--yes]",
-       "Removes every message of a queue, hidden ones too, or those that were put longer ago. Says how many, and asks.",
-       "  burrow queue purge demo/jobs\n  burrow queue purge demo/jobs --older-than 2d --dry-run\n",
-       {"older-than=", "dry-run"},
-       1,
-       1,
+      {"queue purge", "burrow queue purge ACCOUNT/QUEUE [--older-than 2d [--dry-run]] [--yes]",
+       "Delete all messages of a queue, including hidden ones. The command shows their number and asks for "
+       "confirmation.",
+       "  burrow queue purge demo/jobs\n  burrow queue purge demo/jobs --older-than 2d --dry-run\n", purge_flags, 1, 1,
        purge},
   };
 }

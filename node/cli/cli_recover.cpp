@@ -64,17 +64,16 @@ void print_plan(const cli_context& context, const recover_job& job) {
     else
       rows.push_back({number, name_of(job, one.voter.node), fmt::format("{}", one.kept->last.value),
                       fmt::format("{}", one.kept->term.value), time_of(*one.kept),
-                      one.kept->damaged ? "damaged: goes on with what can be read" : ""});
+                      one.kept->damaged ? "damaged: the readable data is kept" : ""});
   }
   fmt::print("{}", table_text({"SHARD", "FROM", "LAST INDEX", "TERM", "LAST ENTRY", ""}, rows, context.heads));
   for (const auto& s : job.sources())
     fmt::print("survivor  {}, zone {}: copies of {} of {} shards, {}\n", s.what.self.name, s.what.self.zone,
                s.what.copies.size(), plan.by_shard.size(), s.here ? s.path : "recovered on its own machine");
   for (const auto& n : job.given_up())
-    fmt::print("given up  {}, zone {}: what only nodes given up have is lost\n", n.name, n.zone);
+    fmt::print("given up  {}, zone {}: data stored only on such nodes is lost\n", n.name, n.zone);
   if (const auto lost = numbers(plan.lost()); !lost.empty())
-    fmt::print("lost      all that is in {} of {} shards: {}\n", lost.size(), plan.by_shard.size(),
-               fmt::join(lost, ", "));
+    fmt::print("lost      all data in {} of {} shards: {}\n", lost.size(), plan.by_shard.size(), fmt::join(lost, ", "));
   fmt::print("cluster   {} becomes {}\n", hex_id(job.sources().front().what.cluster), hex_id(plan.cluster));
 }
 
@@ -96,7 +95,7 @@ int print_done(const std::vector<recovered_store>& done, cli_json& out) {
 
 int recover(const cli_context& context) {
   const auto reason = context.option("reason");
-  if (context.has("reason") && reason.empty()) return cli_error(exit_usage, "--reason says nothing");
+  if (context.has("reason") && reason.empty()) return cli_error(exit_usage, "--reason must not be empty");
   auto opened = recover_job::open(context.words);
   if (!opened) return cli_offline_error(opened.error());
   auto& job = **opened;
@@ -106,11 +105,10 @@ int recover(const cli_context& context) {
   std::fflush(stdout);
   if (reason.empty()) {
     if (!print_json_list(context, out) && !context.quiet)
-      fmt::print(stderr, "nothing is changed yet; to go on with this: --reason \"why the others are given up\"\n");
+      fmt::print(stderr, "nothing was changed; to proceed, pass --reason \"why the other nodes are given up\"\n");
     return exit_done;
   }
-  if (!cli_confirm(context, "The nodes given up can never come back into this cluster; a copy of the directories here "
-                            "would be worth having.")) {
+  if (!cli_confirm(context, "The nodes given up can never rejoin this cluster. Copy the data directories first.")) {
     print_json_list(context, out);
     return exit_refused;
   }
@@ -119,31 +117,30 @@ int recover(const cli_context& context) {
   const auto code = print_done(*done, out);
   if (print_json_list(context, out)) return code;
   if (!out["repaired"].empty())
-    fmt::print("repaired  shards {}: {} messages without a body are left out\n", fmt::join(out["repaired"], ", "),
+    fmt::print("repaired  shards {}: dropped {} messages without a body\n", fmt::join(out["repaired"], ", "),
                out["messages_without_body"].get<std::uint64_t>());
   for (const auto& one : out["damaged"])
-    fmt::print("damaged   shard {}: {}; burrow shard repair\n", one["shard"].get<int>(), one["why"].get<std::string>());
-  fmt::print("recovered {} of {} survivors; start them as before, and new nodes with --join\n", done->size(),
+    fmt::print("damaged   shard {}: {}; run burrow shard repair\n", one["shard"].get<int>(),
+               one["why"].get<std::string>());
+  fmt::print("recovered {} of {} survivors; start them as before, and add new nodes with --join\n", done->size(),
              job.sources().size());
   return code;
 }
 
+constexpr cli_flag recover_flags[] = {
+    {"reason", "TEXT",
+     "Perform the recovery, and record why the other nodes are given up. Default: only show the plan."}};
+
 } // namespace
 
 std::vector<cli_command> recover_commands() {
-  return {
-      {"recover",
-       "burrow recover DIRECTORY... [SURVIVOR.json...] [--reason TEXT] [--yes]",
-       "Makes a new cluster of the only nodes left, all stopped, with what they hold. Without --reason it only says "
-       "what that is.",
-       "  burrow recover /var/lib/burrow\n"
-       "  burrow recover /var/lib/burrow --reason 'zones a and b burnt down'\n"
-       "  burrow recover /var/lib/burrow --output json > n6.json      # on n6, for the other survivors\n"
-       "  burrow recover /var/lib/burrow n6.json --reason 'zones a and b burnt down'\n",
-       {"reason="},
-       1,
-       survivors_max,
-       recover}};
+  return {{"recover", "burrow recover DIRECTORY... [SURVIVOR.json...] [--reason TEXT] [--yes]",
+           "Form a new cluster from the data of the surviving nodes. Stop all of them first.",
+           "  burrow recover /var/lib/burrow\n"
+           "  burrow recover /var/lib/burrow --reason 'zones a and b burnt down'\n"
+           "  burrow recover /var/lib/burrow --output json > n6.json      # on n6, for the other survivors\n"
+           "  burrow recover /var/lib/burrow n6.json --reason 'zones a and b burnt down'\n",
+           recover_flags, 1, survivors_max, recover}};
 }
 
 } // namespace burrow

@@ -104,8 +104,8 @@ int redrive(const cli_context& context) {
     else fmt::print("{}\n", id);
   }
   if (!context.has("wait") && !context.quiet && context.output == output_format::table)
-    fmt::print(stderr, "{} left to do; burrow queue tasks {} shows how it goes on\n",
-               human_count(count_of(*task, "remaining")), one_line(context.words[0], 60));
+    fmt::print(stderr, "{} remaining; watch with: burrow queue tasks {}\n", human_count(count_of(*task, "remaining")),
+               one_line(context.words[0], 60));
   return state == "cancelled" || state == "failed" ? exit_failed : exit_done;
 }
 
@@ -151,6 +151,18 @@ int cancel_task(const cli_context& context) {
   return exit_done;
 }
 
+constexpr cli_flag redrive_flags[] = {
+    {"to", "QUEUE", "Destination queue. Default: the queue that each message was dead-lettered from."},
+    {"from", "QUEUE", "Move only dead letters from this queue. Default: any source."},
+    {"reason", "REASON", "Move only dead letters with this reason: max_claims or expired. Default: any reason."},
+    {"limit", "N", "Maximum number of messages to move. Default: 0, which means no limit."},
+    {"rate", "N", "Maximum messages per second. Default: 100."},
+    {"id", "ID", "Move only this message. Repeat for several. Default: all messages."},
+    {"dry-run", "", "Count the messages without moving them."},
+    {"wait", "", "Show progress until the task ends."},
+    {"idempotency-key", "K", "A retry with the same key does not start a second task. Default: none."},
+};
+
 } // namespace
 
 std::vector<cli_command> redrive_commands() {
@@ -158,19 +170,14 @@ std::vector<cli_command> redrive_commands() {
       {"queue redrive",
        "burrow queue redrive ACCOUNT/QUEUE [--to QUEUE] [--from QUEUE] [--reason max_claims|expired] [--limit N]\n"
        "       [--rate N] [--id ID ...] [--dry-run] [--wait] [--idempotency-key K]",
-       "Moves the messages of a queue on: to --to, or each back to the queue that it was dead-lettered from. --from "
-       "and --reason choose by where they came from and why; --dry-run only counts. At most --rate a second [100]; "
-       "--wait shows how it goes on until it has ended. Prints the task's id. Repeated with the same "
-       "--idempotency-key it begins no second task.",
+       "Move messages to another queue, or return dead letters to their source. The command starts a task and prints "
+       "its id.",
        "  burrow queue redrive demo/jobs-dead --wait\n  burrow queue redrive demo/jobs-dead --to jobs-2 --limit 1000 "
        "--rate 50\n  burrow queue redrive demo/jobs-dead --from jobs --reason max_claims --dry-run\n",
-       {"to=", "from=", "reason=", "limit=", "rate=", "id=", "idempotency-key=", "dry-run", "wait"},
-       1,
-       1,
-       redrive},
+       redrive_flags, 1, 1, redrive},
       {"queue tasks",
        "burrow queue tasks ACCOUNT/QUEUE",
-       "Lists the last 50 redrives of a queue, newest first.",
+       "List the last 50 redrives of a queue, newest first.",
        "  burrow queue tasks demo/jobs-dead\n  burrow queue tasks demo/jobs-dead --output json\n",
        {},
        1,
@@ -178,7 +185,7 @@ std::vector<cli_command> redrive_commands() {
        tasks},
       {"queue cancel",
        "burrow queue cancel ACCOUNT/QUEUE TASK",
-       "Ends a redrive. What it has moved stays moved; what it has not stays where it is.",
+       "Cancel a redrive. Messages that it has already moved are not moved back.",
        "  burrow queue cancel demo/jobs-dead t-7f3\n",
        {},
        2,

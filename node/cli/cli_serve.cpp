@@ -21,17 +21,19 @@ namespace burrow {
 namespace {
 
 std::string serve_help() {
-  std::string out =
-      "Starts a node and serves until it is stopped (Ctrl-C or SIGTERM drains, a second one stops at once).\n"
-      "SIGHUP reloads certificates and reopens log files.\n\n"
-      "  burrow serve\n"
-      "  burrow serve --data /var/lib/burrow --http 127.0.0.1:9080 --config burrow.conf\n\n"
-      "Settings come from --config FILE, then BURROW_* variables, then flags; the later wins.\n\n";
+  std::string out = "Start a node and serve until it is stopped. Ctrl-C or SIGTERM drains the node; a second signal\n"
+                    "stops it immediately. SIGHUP reloads certificates and reopens log files.\n"
+                    "\n"
+                    "  burrow serve\n"
+                    "  burrow serve --data /var/lib/burrow --http 127.0.0.1:9080 --config burrow.conf\n"
+                    "\n"
+                    "Flags override BURROW_* variables, which override the file given with --config FILE.\n"
+                    "\n";
   std::vector<std::vector<std::string>> rows;
   const settings shipped;
   for (const auto& row : settings_table())
     rows.push_back({"  " + flag_of(row), value_of(row, shipped), std::string(row.why)});
-  out += table_text({"  FLAG", "SHIPPED", "MEANING"}, rows, true);
+  out += table_text({"  FLAG", "DEFAULT", "MEANING"}, rows, true);
   return out;
 }
 
@@ -48,12 +50,14 @@ void print_banner(const loaded_settings& with, const node::facts& about) {
     fmt::print("sqs          {}     account {}, region {}\n", fmt::join(about.sqs, " "),
                s.auth == "keys" ? "of the key" : s.sqs_account, s.sqs_region);
   if (s.auth != "none")
-    fmt::print("on this machine burrow is operator, by {}/{}; for others: burrow tenant create, burrow key create\n",
+    fmt::print("the CLI on this machine uses the operator key in {}/{}; for other clients run burrow tenant create and "
+               "burrow key create\n",
                s.data, operator_key_file);
   if (s.insecure_http)
-    fmt::print("INSECURE: {}\n", s.auth == "none"
-                                     ? "nobody is asked who they are; whoever reaches these addresses owns all accounts"
-                                     : "a listener without TLS; whoever listens on the way has keys and messages");
+    fmt::print("INSECURE: {}\n",
+               s.auth == "none"
+                   ? "authentication is off; any client that reaches these addresses has full access to all accounts"
+                   : "a listener has no TLS; keys and messages can be read in transit");
   if (!about.http.empty() && s.auth == "none")
     fmt::print("try:  curl -X PUT --data hi {}/v1.0/me/inbox/1\n", about.http.front());
   fmt::print("ready in {:.2f} s\n", about.seconds);
@@ -84,12 +88,12 @@ int serve_command(const std::vector<std::string>& arguments) {
   }
   const auto& s = with->values;
   if (const auto kept = replace_file(s.data, last_settings_file, settings_text(s)); !kept)
-    spdlog::info("burrow doctor --data will not know these settings: {}", kept.error().context);
+    spdlog::info("cannot save the settings for burrow doctor --data: {}", kept.error().context);
   print_banner(*with, (*opened)->about());
   notify_service_manager("READY=1");
   wait_for_stop_signal();
   notify_service_manager("STOPPING=1");
-  fmt::print(stderr, "stopping; once more to stop at once\n");
+  fmt::print(stderr, "stopping; send the signal again to stop immediately\n");
   exit_on_next_stop_signal();
   (*opened)->stop();
   fmt::print(stderr, "stopped\n");

@@ -23,7 +23,7 @@ cli_json value_of(const std::string& text) {
 bool add_change(cli_json& patch, const std::string& word) {
   const auto equals = word.find('=');
   if (equals == 0 || equals == std::string::npos) {
-    cli_error(exit_usage, fmt::format("a change is NAME=VALUE, not \"{}\"", one_line(word, 60)));
+    cli_error(exit_usage, fmt::format("a change must be NAME=VALUE, not \"{}\"", one_line(word, 60)));
     return false;
   }
   const auto name = word.substr(0, equals);
@@ -82,7 +82,7 @@ int settings_of(const cli_context& context) {
   for (std::size_t n = 1; n < context.words.size(); ++n)
     if (!add_change(patch, context.words[n])) return exit_usage;
   if (context.has("defaults") && !patch.empty())
-    return cli_error(exit_usage, "--defaults takes back all settings; leave out the changes");
+    return cli_error(exit_usage, "--defaults resets all settings and cannot be combined with NAME=VALUE");
   auto client = cli_client::make(context, code);
   if (!client) return code;
   if (context.has("defaults")) {
@@ -118,20 +118,27 @@ int set_pause(const cli_context& context, const cli_json& to) {
 int pause(const cli_context& context) { return set_pause(context, true); }
 int resume(const cli_context& context) { return set_pause(context, nullptr); }
 
+constexpr cli_flag queue_settings_flags[] = {{"defaults", "", "Reset all settings of the queue to their defaults."}};
+constexpr cli_flag pause_flags[] = {
+    {"insert", "", "Apply to inserts. Without --insert or --take, the command applies to both."},
+    {"take", "", "Apply to takes."},
+};
+
 } // namespace
 
 std::vector<cli_command> queue_settings_commands() {
   return {
-    {"queue settings", "burrow queue settings ACCOUNT/QUEUE [NAME=VALUE ...] [--defaults]",
-     "Shows what is set for a queue and where it comes from; changes what is named. NAME= takes a value back.",
-     "  burrow queue settings demo/jobs\n  burrow queue settings demo/jobs max_messages=1000 overflow=drop_oldest "
-     "labels.team=blue\n  burrow queue settings demo/jobs dead_letter.queue=jobs-dead dead_letter.max_claims=5\n",
-     {"defaults"}, 1, 64, settings_of},
-    {"queue pause", "burrow queue pause ACCOUNT/QUEUE [--insert] [--take]",
-     "Refuses inserts and takes, or one of the two, until resumed. Reading and acknowledging go on.",
-     "  burrow queue pause demo/jobs\n  burrow queue pause demo/jobs --take\n", {"insert", "take"}, 1, 1, pause},
-    {"queue resume", "burrow queue resume ACCOUNT/QUEUE [--insert] [--take]", "Ends a pause, or one half of it.",
-     "  burrow queue resume demo/jobs\n  burrow queue resume demo/jobs --insert\n", {"insert", "take"}, 1, 1, resume},
+      {"queue settings", "burrow queue settings ACCOUNT/QUEUE [NAME=VALUE ...] [--defaults]",
+       "Show or change a queue's settings. The output includes the source of each value. NAME= without a value resets "
+       "that setting.",
+       "  burrow queue settings demo/jobs\n  burrow queue settings demo/jobs max_messages=1000 overflow=drop_oldest "
+       "labels.team=blue\n  burrow queue settings demo/jobs dead_letter.queue=jobs-dead dead_letter.max_claims=5\n",
+       queue_settings_flags, 1, 64, settings_of},
+      {"queue pause", "burrow queue pause ACCOUNT/QUEUE [--insert] [--take]",
+       "Pause inserts, takes or both. Reads and acknowledgements still work.",
+       "  burrow queue pause demo/jobs\n  burrow queue pause demo/jobs --take\n", pause_flags, 1, 1, pause},
+      {"queue resume", "burrow queue resume ACCOUNT/QUEUE [--insert] [--take]", "Resume inserts, takes or both.",
+       "  burrow queue resume demo/jobs\n  burrow queue resume demo/jobs --insert\n", pause_flags, 1, 1, resume},
   };
 }
 

@@ -28,27 +28,26 @@ cli_json survey_json(const shard_survey& s) {
 }
 
 void print_survey(const shard_survey& s) {
-  if (s.damage.empty()) return fmt::print("shard {}   whole: nothing to repair\n", s.shard.value);
+  if (s.damage.empty()) return fmt::print("shard {}   intact: nothing to repair\n", s.shard.value);
   const auto& w = s.would;
   fmt::print("shard {}   damaged: {}\n", s.shard.value, s.damage);
-  fmt::print("  keeps   {} messages, {} in {} queues; {} entries of the log not applied yet\n",
-             human_count(w.state.messages), human_size(w.state.bytes), human_count(w.state.queues),
-             human_count(w.entries_kept));
-  fmt::print("  loses   {} messages, {} records of queues, {} entries of the log\n", human_count(w.state.lost_messages),
+  fmt::print("  keeps   {} messages, {} in {} queues; {} log entries not yet applied\n", human_count(w.state.messages),
+             human_size(w.state.bytes), human_count(w.state.queues), human_count(w.entries_kept));
+  fmt::print("  loses   {} messages, {} queue records, {} log entries\n", human_count(w.state.lost_messages),
              human_count(w.state.lost_records), human_count(w.entries_lost));
   if (w.bodies_missing > 0)
-    fmt::print("  loses   up to {} messages that entries of the log bring and whose bodies are gone\n",
-               human_count(w.bodies_missing));
-  fmt::print("  what stood in a hole of the state cannot be named\n");
-  if (w.record_lost) fmt::print("  loses   its own record: term and life are set anew\n");
-  if (w.applied_lost) fmt::print("  loses   how far its state had got: what was written last may be missing\n");
+    fmt::print("  loses   up to {} messages in log entries whose bodies are missing\n", human_count(w.bodies_missing));
+  fmt::print("  data in unreadable parts of the state cannot be listed\n");
+  if (w.record_lost) fmt::print("  loses   its replica record: the term and incarnation are reset\n");
+  if (w.applied_lost) fmt::print("  loses   its applied position: the latest writes may be missing\n");
   for (std::size_t i = 0; i < std::min(lost_named_max, w.state.lost.size()); ++i) {
     const auto& m = w.state.lost[i];
     const auto shown = [](const std::string& text) { return text.empty() ? std::string("?") : one_line(text, 40); };
     fmt::print("  lost    {}/{}/{}  {}\n", shown(m.queue.tenant), shown(m.queue.queue), shown(m.id), m.why);
   }
   if (w.state.lost.size() > lost_named_max)
-    fmt::print("  lost    and {} more: --output json\n", human_count(w.state.lost_messages - lost_named_max));
+    fmt::print("  lost    and {} more; use --output json to list them\n",
+               human_count(w.state.lost_messages - lost_named_max));
 }
 
 std::optional<std::vector<shard_id>> shards_of(const cli_context& context) {
@@ -56,8 +55,8 @@ std::optional<std::vector<shard_id>> shards_of(const cli_context& context) {
   for (const auto& word : context.words) {
     const auto n = parse_number(word);
     if (!n || *n > shard_number_max) {
-      cli_error(exit_usage, fmt::format("a shard is a number, 0 to {}, not \"{}\"", shard_number_max,
-                                        one_line(word, 40)));
+      cli_error(exit_usage,
+                fmt::format("SHARD must be a number from 0 to {}, not \"{}\"", shard_number_max, one_line(word, 40)));
       return std::nullopt;
     }
     const shard_id shard{static_cast<std::uint16_t>(*n)};
@@ -71,8 +70,8 @@ int repair(const cli_context& context) {
   if (!shards) return exit_usage;
   const auto reason = context.option("accept-loss"), data = context.option("data");
   if (reason.empty())
-    return cli_error(exit_usage, "--accept-loss \"reason\" is needed: what cannot be read is given up for good, and "
-                                 "the reason goes to the audit log");
+    return cli_error(exit_usage, "--accept-loss \"reason\" is required: unreadable data is discarded permanently, and "
+                                 "the reason is written to the audit log");
   std::vector<std::string> arguments;
   if (context.has("config")) arguments = {"--config", context.option("config")};
   if (!data.empty()) arguments.insert(arguments.end(), {"--data", data});
@@ -82,7 +81,7 @@ int repair(const cli_context& context) {
   auto opened = shard_repair::open(with->values, *shards);
   if (!opened && opened.code() == errc::lost_writes) {
     fmt::print(stderr, "{}\n", opened.error().context);
-    if (!cli_confirm(context, "To go on, what can be read of the store is written down anew.")) return exit_refused;
+    if (!cli_confirm(context, "The repair must first rewrite the readable part of the store.")) return exit_refused;
     with->values.accept_loss = reason;
     opened = shard_repair::open(with->values, *shards);
   }
@@ -101,8 +100,8 @@ int repair(const cli_context& context) {
     return print_json_list(context, {{"repaired", repaired}, {"shards", list}, {"unreadable", job.unreadable()}});
   };
   if (!job.is_due()) return answer(false), exit_done;
-  if (damaged == 0) fmt::print(stderr, "no shard needs what cannot be read; the store is written anew without it\n");
-  if (!cli_confirm(context, "What is lost is lost for good; a copy of the directory would be worth having.")) {
+  if (damaged == 0) fmt::print(stderr, "no shard needs the unreadable data; the store will be rewritten without it\n");
+  if (!cli_confirm(context, "The loss is permanent. Copy the data directory first.")) {
     answer(false);
     return exit_refused;
   }
@@ -111,14 +110,21 @@ int repair(const cli_context& context) {
   return exit_done;
 }
 
+constexpr cli_flag repair_flags[] = {
+    {"accept-loss", "REASON", "Accept that unreadable data is lost. REASON is written to the audit log. Required."},
+    {"data", "DIR", "Data directory of the stopped node. Default: the setting data."},
+    {"config", "FILE", "Configuration file of the node. Default: BURROW_CONFIG."},
+};
+
 } // namespace
 
 std::vector<cli_command> shard_commands() {
   return {{"shard repair", "burrow shard repair SHARD... --accept-loss REASON [--data DIR] [--config FILE] [--yes]",
-           "Brings damaged shards of a stopped node back with what can be read of them. Says what is lost, and asks.",
+           "Repair damaged shards of a stopped node, keeping the readable data. The command shows what would be lost "
+           "and asks for confirmation.",
            "  burrow shard repair 7 --accept-loss 'disk sda failed, no backup' --data /var/lib/burrow\n"
            "  burrow shard repair 0 7 --accept-loss 'disk sda failed' --yes --output json\n",
-           {"accept-loss=", "data=", "config="}, 1, 1025, repair}};
+           repair_flags, 1, 1025, repair}};
 }
 
 } // namespace burrow

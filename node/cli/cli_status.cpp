@@ -34,19 +34,19 @@ void print_status(const cli_json& s) {
     const auto known = [&](const char* key) {
       return c->contains(key) && c->at(key).is_number() ? human_count(c->at(key).get<std::uint64_t>()) : "?";
     };
-    fmt::print("cluster   {} of {} nodes answer, {} zones   {} shards, {} without leader, {} short of replicas\n",
+    fmt::print("cluster   {} of {} nodes respond, {} zones   {} shards, {} without leader, {} short of replicas\n",
                known("up"), known("nodes"), known("zones"), known("shards"), known("without_leader"),
                known("short_of_replicas"));
   }
   const auto& traffic = s.at("traffic");
-  fmt::print("traffic   {:.1f} changes/s over the last {}   {} in all\n", traffic.value("commands_per_s", 0.0),
+  fmt::print("traffic   {:.1f} changes/s over the last {}   {} in total\n", traffic.value("commands_per_s", 0.0),
              human_time(traffic.value("over_s", 0.0)), human_count(number(s, "traffic", "commands")));
   fmt::print("backlog   {}{} in {}, {}\n", s.at("backlog").value("exact", false) ? "" : "at least ",
              human_count(number(s, "backlog", "messages"), "message"),
              human_count(number(s, "backlog", "queues"), "queue"), human_size(number(s, "backlog", "bytes")));
   fmt::print("disk      {} free of {} ({:.0f} %){}\n", human_size(free), human_size(total),
              total ? 100.0 * static_cast<double>(free) / static_cast<double>(total) : 0.0,
-             s.at("disk").value("stop", false)  ? "   STOPPED: nothing is written"
+             s.at("disk").value("stop", false)  ? "   STOPPED: all writes are refused"
              : s.at("disk").value("low", false) ? "   LOW: inserts are refused"
                                                 : "");
   if (const auto last = s.find("last_backup"); last != s.end() && last->is_object())
@@ -57,10 +57,11 @@ void print_status(const cli_json& s) {
   const auto loss = s.value("can_lose_text", s.value("can_lose", "?")), hint = s.value("hint", "");
   fmt::print("can lose  {}{}\n", loss, hint.empty() || loss.starts_with("no node") ? "" : "   (" + hint + ")");
   if (s.value("insecure_cluster", false))
-    fmt::print("INSECURE  the cluster's ports are off loopback without certificates: a stranger can speak as a peer\n");
+    fmt::print(
+        "INSECURE  the cluster ports use a non-loopback address without certificates: anyone can impersonate a node\n");
   if (s.value("insecure_http", false))
-    fmt::print("INSECURE  HTTP off loopback, and {}\n",
-               s.value("auth", "none") == "none" ? "nobody is asked who they are" : "there is no TLS");
+    fmt::print("INSECURE  HTTP uses a non-loopback address, and {}\n",
+               s.value("auth", "none") == "none" ? "authentication is off" : "there is no TLS");
 }
 
 int status(const cli_context& context) {
@@ -78,8 +79,14 @@ int status(const cli_context& context) {
 } // namespace
 
 std::vector<cli_command> status_commands() {
-  return {{"status", "burrow status", "Says how the node is.",
-           "  burrow status\n  burrow status --output json | jq .backlog\n", {}, 0, 0, status}};
+  return {{"status",
+           "burrow status",
+           "Show the health, traffic, backlog and disk space of a node.",
+           "  burrow status\n  burrow status --output json | jq .backlog\n",
+           {},
+           0,
+           0,
+           status}};
 }
 
 } // namespace burrow

@@ -1,4 +1,4 @@
-// What an operator asks about queues: `burrow queue list --all`, `queue dead`, `queue purge --older-than`, `audit`.
+// What an operator asks about queues: `burrow queue list`, `queue dead`, `queue purge --older-than`, `audit`.
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
 #include "node/cli/cli_survey.hpp"
@@ -61,7 +61,8 @@ int dead(const cli_context& context) {
   const auto page = parse_answer(*reply);
   if (!page || !page->contains("groups")) return exit_failed;
   const bool whole = page->value("complete", false);
-  if (!whole) fmt::print(stderr, "warning: looked at {} messages; there may be more\n", count_in(*page, "looked_at"));
+  if (!whole)
+    fmt::print(stderr, "warning: examined only {} messages; there may be more\n", count_in(*page, "looked_at"));
   const int done = whole ? exit_done : exit_warnings;
   if (print_json_list(context, page->at("groups"))) return done;
   std::vector<std::vector<std::string>> rows;
@@ -117,8 +118,6 @@ std::optional<cli_json> await_purge(cli_client& client, cli_json task) {
   return task;
 }
 
-} // namespace
-
 int list_all_queues(const cli_context& context) {
   const auto most = context.number("limit", 100, 1, 1'000'000);
   std::string query = add_query({}, "text", context.option("text"));
@@ -142,7 +141,8 @@ int list_all_queues(const cli_context& context) {
     if (!page->at("next").is_string()) break;
     after = text_of(*page, "next");
   }
-  if (!whole) fmt::print(stderr, "warning: not every shard answered; some queues are shown as they were\n");
+  if (!whole)
+    fmt::print(stderr, "warning: some shards did not respond; the figures of some queues may be out of date\n");
   const int done = whole ? exit_done : exit_warnings;
   if (print_json_list(context, all)) return done;
   std::vector<std::vector<std::string>> rows;
@@ -152,9 +152,68 @@ int list_all_queues(const cli_context& context) {
     fmt::print("{}", table_text({"QUEUE", "VISIBLE", "OLDEST", "CLAIMED", "IN", "TAKEN", "GROWTH", "DEAD", "STATE"},
                                 rows, context.heads));
   if (total > all.size() && !context.quiet)
-    fmt::print(stderr, "{} of {}; --limit shows more\n", human_count(all.size()), human_count(total));
+    fmt::print(stderr, "showing {} of {}; raise --limit to see more\n", human_count(all.size()), human_count(total));
   return done;
 }
+
+int list(const cli_context& context) {
+  if (context.has("all")) return list_all_queues(context);
+  for (const char* flag : {"text", "where", "sort", "limit"})
+    if (context.has(flag)) return cli_error(exit_usage, fmt::format("--{} requires --all", flag));
+  int code = exit_done;
+  const bool accounts = context.words.empty();
+  const std::string path = accounts ? "/v1.0" : "/v1.0/" + url_segment(context.words[0]);
+  auto client = cli_client::make(context, code);
+  if (!client) return code;
+  client->allow_404();
+  cli_json all = cli_json::array();
+  const auto first_page = add_query(path + "?detail=full", "prefix", context.option("prefix"));
+  std::string cursor;
+  while (true) {
+    const auto reply = client->call("GET", add_query(first_page, "cursor", cursor));
+    if (!reply) return client->code();
+    if (reply->status == 404) break;
+    const auto page = parse_answer(*reply);
+    if (!page || !page->is_array()) return exit_failed;
+    for (const auto& one : *page) all.push_back(one);
+    cursor = reply->field("burrow-cursor");
+    if (reply->field("link").empty() || cursor.empty()) break;
+  }
+  if (print_json_list(context, all)) return exit_done;
+  std::vector<std::vector<std::string>> rows;
+  for (const auto& one : all) {
+    const auto count = [&](const char* key) { return human_count(one.value(key, std::uint64_t{0})); };
+    const auto size = human_size(one.value("bytes", std::uint64_t{0}));
+    const auto name = one_line(one.value("id", ""), 48);
+    if (accounts)
+      rows.push_back({name, count("queues"), count("messages"), size});
+    else
+      rows.push_back({name, count("visible"), count("hidden"), size});
+  }
+  if (rows.empty() && !context.quiet) fmt::print(stderr, "none\n");
+  const std::vector<std::string> heads = accounts ? std::vector<std::string>{"ACCOUNT", "QUEUES", "MESSAGES", "SIZE"}
+                                                  : std::vector<std::string>{"QUEUE", "VISIBLE", "HIDDEN", "SIZE"};
+  if (!rows.empty()) fmt::print("{}", table_text(heads, rows, context.heads));
+  return exit_done;
+}
+
+constexpr cli_flag queue_list_flags[] = {
+    {"prefix", "P", "Without --all, list only names that start with P. Default: all names."},
+    {"all", "", "List the queues of all accounts, or of ACCOUNT, with their rates and problems."},
+    {"text", "T", "With --all, list only queues whose ACCOUNT/QUEUE contains T. Default: all queues."},
+    {"where", "CONDITION",
+     "With --all, list only queues that are growing, old (a message has waited 5 minutes), idle (no worker takes), "
+     "dead (have dead letters) or paused. Default: all queues."},
+    {"sort", "COLUMN", "With --all, sort by this column. Default: name."},
+    {"limit", "N", "With --all, the maximum number of queues. Default: 100."},
+};
+constexpr cli_flag audit_flags[] = {
+    {"about", "WORDS", "Show only entries that contain WORDS, ignoring case. Default: all."},
+    {"since", "TIME", "Start at a time such as 2026-01-31T12:00:00Z. Default: no time limit."},
+    {"limit", "N", "Maximum number of entries, 1 to 1000. Default: 100."},
+};
+
+} // namespace
 
 int purge_older(const cli_context& context) {
   if (!queue_path(context.words[0])) return exit_usage;
@@ -171,7 +230,8 @@ int purge_older(const cli_context& context) {
   if (!plan) return client->code() != exit_done ? client->code() : exit_failed;
   const auto shown = one_line(context.words[0], 60);
   if (!context.quiet)
-    fmt::print(stderr, "{}{} messages of {} are older than {}; workers hold {} of them. They go for good.\n",
+    fmt::print(stderr,
+               "{}{} messages of {} are older than {}; workers hold {} of them. A purge deletes them permanently.\n",
                plan->value("exact", true) ? "" : "at least ", human_count(count_in(*plan, "messages")), shown,
                human_time(static_cast<double>(age)), human_count(count_in(*plan, "claimed")));
   if (context.has("dry-run")) return print_json_list(context, *plan), exit_done;
@@ -188,22 +248,25 @@ int purge_older(const cli_context& context) {
 
 std::vector<cli_command> survey_commands() {
   return {
+      {"queue list",
+       "burrow queue list [ACCOUNT] [--prefix P]\n"
+       "       burrow queue list --all [ACCOUNT] [--text T] [--where growing|old|idle|dead|paused]\n"
+       "       [--sort visible|oldest|claimed|in|taken|growth|dead|bytes] [--limit N]",
+       "List the queues of an account, or the accounts if none is given.",
+       "  burrow queue list demo\n  burrow queue list --all --sort growth\n  burrow queue list --all --where idle\n",
+       queue_list_flags, 0, 1, list},
       {"queue dead",
        "burrow queue dead [ACCOUNT[/QUEUE]]",
-       "Shows dead letters by queue, source and reason: how many, since when, and one of them.",
+       "Summarize dead letters by queue, source and reason. Each row has a count, the first and last time, and a "
+       "sample.",
        "  burrow queue dead\n  burrow queue dead demo/jobs-dead --output json\n",
        {},
        0,
        1,
        dead},
-      {"audit",
-       "burrow audit [--about WORDS] [--since TIME] [--limit N]",
-       "Shows who ordered what at the asked node, newest first.",
-       "  burrow audit\n  burrow audit --about demo/jobs --limit 20\n",
-       {"about=", "since=", "limit="},
-       0,
-       0,
-       audit_lines},
+      {"audit", "burrow audit [--about WORDS] [--since TIME] [--limit N]",
+       "Show this node's audit log, newest entry first.",
+       "  burrow audit\n  burrow audit --about demo/jobs --limit 20\n", audit_flags, 0, 0, audit_lines},
   };
 }
 

@@ -21,7 +21,7 @@ constexpr int placing_tries = 5;
 
 extern "C" void stop_watching(int) {
   // Nothing is buffered while we wait, so nothing that was seen is lost by leaving at once.
-  constexpr std::string_view text = "\nstopped watching; the queue is as it was\n";
+  constexpr std::string_view text = "\nstopped watching; the queue is unchanged\n";
   static_cast<void>(!::write(STDERR_FILENO, text.data(), text.size()));
   ::_exit(exit_interrupted);
 }
@@ -60,7 +60,7 @@ private:
       auto reply = client_.call("GET", target, {}, {}, context_.timeout_s + wait_s);
       const bool later = !reply || reply->status == 429 || reply->status >= 500;
       if (!later && (reply->status < 400 || reply->status == 404)) {
-        if (told && !context_.quiet) fmt::print(stderr, "goes on\n");
+        if (told && !context_.quiet) fmt::print(stderr, "reconnected\n");
         return std::move(*reply);
       }
       if (!later) {
@@ -68,8 +68,8 @@ private:
         return std::nullopt;
       }
       if (!std::exchange(told, true) && !context_.quiet)
-        fmt::print(stderr, "{}; asking again\n",
-                   reply ? fmt::format("the node answered {}", reply->status) : reply.error().context);
+        fmt::print(stderr, "{}; retrying\n",
+                   reply ? fmt::format("the node responded with status {}", reply->status) : reply.error().context);
       std::this_thread::sleep_for(std::chrono::duration<double>(pause));
     }
   }
@@ -92,7 +92,7 @@ private:
       cursor_ = placed->field("burrow-cursor");
       return exit_done;
     }
-    return cli_error(exit_failed, "the queue changes faster than its end can be found; try --from start");
+    return cli_error(exit_failed, "cannot find the end of the queue because it changes too fast; try --from start");
   }
 
   void show(const cli_json& m) const {
@@ -115,7 +115,7 @@ int tail(const cli_context& context) {
   if (!path) return exit_usage;
   const auto from = context.option("from", "start");
   if (from != "start" && from != "now")
-    return cli_error(exit_usage, fmt::format("--from is start or now, not \"{}\"", one_line(from, 40)));
+    return cli_error(exit_usage, fmt::format("--from must be start or now, not \"{}\"", one_line(from, 40)));
   int code = exit_done;
   const auto endpoint = endpoint_of(context, code);
   if (!endpoint) return code;
@@ -127,13 +127,20 @@ int tail(const cli_context& context) {
   return follower(context, *path, std::move(*client)).run();
 }
 
+constexpr cli_flag tail_flags[] = {
+    {"from", "POSITION", "start begins with the oldest message; now shows only new ones. Default: start."},
+    {"limit", "N", "Exit after N messages. Default: no limit."},
+    {"body", "", "Print only the bodies, each followed by a newline."},
+};
+
 } // namespace
 
 std::vector<cli_command> tail_commands() {
-  return {{"queue tail", "burrow queue tail ACCOUNT/QUEUE [--from start|now] [--limit N] [--body]",
-           "Shows messages as they come, claimed ones too, and changes nothing. Ctrl-C ends it.",
-           "  burrow queue tail demo/jobs --from now\n  burrow queue tail demo/jobs --output jsonl | jq .body\n",
-           {"from=", "limit=", "body"}, 1, 1, tail}};
+  return {
+      {"queue tail", "burrow queue tail ACCOUNT/QUEUE [--from start|now] [--limit N] [--body]",
+       "Print messages as they arrive, including claimed ones. This does not change the queue. Press Ctrl-C to stop.",
+       "  burrow queue tail demo/jobs --from now\n  burrow queue tail demo/jobs --output jsonl | jq .body\n",
+       tail_flags, 1, 1, tail}};
 }
 
 } // namespace burrow

@@ -46,7 +46,7 @@ int usage(const cli_context& context) {
     if (next == page->end() || !next->is_string()) break;
     query = "?after=" + url_segment(next->get<std::string>());
   }
-  if (!exact) fmt::print(stderr, "warning: not every shard answered; these are lower bounds\n");
+  if (!exact) fmt::print(stderr, "warning: some shards did not respond; these figures are lower bounds\n");
   const int done = exact ? exit_done : exit_warnings;
   if (print_json_list(context, all)) return done;
   std::vector<std::vector<std::string>> rows;
@@ -71,7 +71,8 @@ int order_tenant(const cli_context& context, const char* action) {
     if (text.empty()) continue;
     const auto size = parse_size(text);
     if (!size)
-      return cli_error(exit_usage, fmt::format("--{} is a size like 50GiB, not \"{}\"", option, one_line(text, 40)));
+      return cli_error(exit_usage,
+                       fmt::format("--{} must be a size like 50GiB, not \"{}\"", option, one_line(text, 40)));
     what[member] = *size;
   }
   if (context.has("weight")) what["weight"] = context.number("weight", 1, 1, 100);
@@ -125,7 +126,7 @@ int remove_tenant(const cli_context& context) {
   const auto number = [&](const char* key) { return held->value(key, std::uint64_t{0}); };
   const auto count = keys->at("keys").size();
   const bool more = keys->contains("next") && !keys->at("next").is_null();
-  const auto question = fmt::format("This removes {} for good: {} messages in {} queues ({}), and {}{} keys.", shown,
+  const auto question = fmt::format("This permanently deletes {}: {} messages in {} queues ({}), and {}{} keys.", shown,
                                     human_count(number("messages")), human_count(number("queues")),
                                     human_size(number("bytes")), more ? "over " : "", count);
   if (!cli_confirm_name(context, question, tenant)) return exit_refused;
@@ -142,11 +143,10 @@ int remove_tenant(const cli_context& context) {
   }
   const bool free = !context.has("no-wait") && is_free(*client, tenant);
   if (!print_json_list(context, *done) && !context.quiet)
-    fmt::print("{}: {}\n", shown, context.has("no-wait") ? "being removed" : "all that it held is gone");
+    fmt::print("{}: {}\n", shown, context.has("no-wait") ? "being removed" : "all its data is deleted");
   if (!context.quiet && !free)
-    fmt::print(stderr,
-               "its name is free when burrow tenant list does not show it any more: queues remember idempotency keys "
-               "for their dedupe_window (10 minutes as shipped), and tasks for a week\n");
+    fmt::print(stderr, "the name can be reused once burrow tenant list no longer shows it: queues keep idempotency "
+                       "keys for their dedupe_window (10 minutes by default), and tasks for a week\n");
   return warn_of_missing(*done);
 }
 
@@ -182,10 +182,20 @@ int list_tenants(const cli_context& context) {
   return exit_done;
 }
 
+constexpr cli_flag tenant_limit_flags[] = {
+    {"stored-bytes", "SIZE",
+     "Maximum stored bytes, such as 50GiB. Default: 0, which uses the node setting limits.stored_bytes."},
+    {"queues", "N", "Maximum number of queues. Default: 0, which uses limits.queues."},
+    {"requests", "N", "Maximum requests per second, across all nodes. Default: 0, which uses limits.requests."},
+    {"bytes", "SIZE", "Maximum bytes per second, across all nodes. Default: 0, which uses limits.bytes."},
+    {"weight", "N", "Share of a busy node relative to other tenants, 1 to 100. Default: 1."},
+    {"label", "TEXT", "Description shown by burrow tenant list. Default: none."},
+};
+constexpr cli_flag tenant_delete_flags[] = {{"no-wait", "", "Return without waiting for the data to be deleted."}};
+
 } // namespace
 
 std::vector<cli_command> tenant_commands() {
-  const std::vector<std::string> bounds{"stored-bytes=", "queues=", "requests=", "bytes=", "weight=", "label="};
   constexpr const char* options = "[--stored-bytes 50GiB] [--queues N] [--requests N] [--bytes 64MiB] [--weight N] "
                                   "[--label TEXT]";
   const auto orders = [](const char* action) {
@@ -194,22 +204,24 @@ std::vector<cli_command> tenant_commands() {
   return {
       {"tenant usage",
        "burrow tenant usage [TENANT]",
-       "Shows what each tenant holds: queues, messages, bytes; and how many requests of the last hour were refused.",
+       "Show each tenant's queues, messages, bytes, and requests refused in the last hour.",
        "  burrow tenant usage\n  burrow tenant usage demo --output json\n",
        {},
        0,
        1,
        usage},
       {"tenant create", fmt::format("burrow tenant create TENANT {}", options),
-       "Makes an account a tenant's, with what it holds; keys are made for tenants.",
-       "  burrow tenant create shop --stored-bytes 50GiB --requests 2000\n", bounds, 1, 1, orders("create")},
+       "Register an account as a tenant, so that it can have keys. The account keeps its existing data.",
+       "  burrow tenant create shop --stored-bytes 50GiB --requests 2000\n", tenant_limit_flags, 1, 1,
+       orders("create")},
       {"tenant set", fmt::format("burrow tenant set TENANT {}", options),
-       "Changes the bounds of a tenant: --requests and --bytes are a second, over all nodes; 0 is as the settings say.",
-       "  burrow tenant set shop --stored-bytes 100GiB\n  burrow tenant set shop --requests 5000 --weight 3\n", bounds,
-       1, 1, orders("set")},
+       "Change a tenant's limits, weight or label. Values that you omit stay unchanged; the defaults below are those "
+       "of a new tenant.",
+       "  burrow tenant set shop --stored-bytes 100GiB\n  burrow tenant set shop --requests 5000 --weight 3\n",
+       tenant_limit_flags, 1, 1, orders("set")},
       {"tenant list",
        "burrow tenant list [TENANT]",
-       "Lists tenants and their bounds.",
+       "List tenants and their limits.",
        "  burrow tenant list\n  burrow tenant list shop --output json\n",
        {},
        0,
@@ -217,7 +229,7 @@ std::vector<cli_command> tenant_commands() {
        list_tenants},
       {"tenant suspend",
        "burrow tenant suspend TENANT",
-       "Refuses all of its keys; its messages stay.",
+       "Refuse all keys of a tenant. Its messages are kept.",
        "  burrow tenant suspend shop\n",
        {},
        1,
@@ -225,21 +237,17 @@ std::vector<cli_command> tenant_commands() {
        orders("suspend")},
       {"tenant resume",
        "burrow tenant resume TENANT",
-       "Lets its keys in again.",
+       "Accept the keys of a suspended tenant again.",
        "  burrow tenant resume shop\n",
        {},
        1,
        1,
        orders("resume")},
-      {"tenant delete",
-       "burrow tenant delete TENANT [--no-wait]",
-       "Shows what a tenant holds, asks for its name, and removes it: first its keys, then its messages and queues. "
-       "Its name stays taken while its queues remember idempotency keys: 10 minutes as shipped (dedupe_window).",
-       "  burrow tenant delete shop\n",
-       {"no-wait"},
-       1,
-       1,
-       remove_tenant},
+      {"tenant delete", "burrow tenant delete TENANT [--no-wait]",
+       "Delete a tenant: first its keys, then its messages and queues. The command shows what the tenant holds and "
+       "asks you to type its name. The name stays reserved while its queues keep idempotency keys (dedupe_window, 10 "
+       "minutes by default).",
+       "  burrow tenant delete shop\n", tenant_delete_flags, 1, 1, remove_tenant},
   };
 }
 

@@ -109,14 +109,16 @@ public:
 
   int run() {
     const bool known = std::find(std::begin(top_sorts), std::end(top_sorts), look_.sort) != std::end(top_sorts);
-    if (!known) return cli_error(exit_usage, fmt::format("--sort is rate, name or size, not \"{}\"",
-                                                         one_line(look_.sort, 40)));
+    if (!known)
+      return cli_error(exit_usage,
+                       fmt::format("--sort must be rate, name or size, not \"{}\"", one_line(look_.sort, 40)));
     const bool once = context_.has("once"), table = context_.output == output_format::table;
     // The first rates need two looks; the first of them also finds out whether anybody is there.
     auto before = look();
     if (!before) return code_;
     const screen terminal(!once && table && ::isatty(STDIN_FILENO) == 1 && ::isatty(STDOUT_FILENO) == 1);
-    if (terminal.on()) terminal.draw("looking ...\n");
+    if (terminal.on())
+      terminal.draw("loading ...\n");
     else end_with_reader();
     while (true) {
       if (!wait(terminal)) return exit_done;
@@ -161,7 +163,7 @@ private:
       look_.lines = screen::lines() - 2;
       terminal.draw(top_text(chosen, look_) + (problem_.empty() ? "" : "\n" + problem_) +
                     fmt::format("\n{}q quits   p {}   s sorts, now by {}", paused_ ? "PAUSED   " : "",
-                                paused_ ? "goes on" : "pauses", look_.sort));
+                                paused_ ? "resumes" : "pauses", look_.sort));
     } else {
       fmt::print("{}{}", shown_ ? "\n" : "", top_text(chosen, look_));
     }
@@ -183,7 +185,8 @@ private:
   std::optional<cli_json> look() {
     auto out = ask("/admin/v1/load");
     if (out && !out->is_object()) out.reset();
-    if (!out && problem_.empty()) problem_ = "the answer is no load; is the endpoint an admin listener?";
+    if (!out && problem_.empty())
+      problem_ = "the response has no load figures; check that the endpoint is an admin listener";
     if (!out && !shown_) cli_error(code_, problem_);
     return out;
   }
@@ -271,15 +274,25 @@ int top(const cli_context& context) {
   return viewer(context, std::move(*client)).run();
 }
 
+constexpr cli_flag top_flags[] = {
+    {"once", "", "Print one report and exit."},
+    {"interval", "N", "Seconds between updates. Default: 2."},
+    {"frames", "N", "Exit after N updates. Default: no limit."},
+    {"rows", "N", "Maximum number of queues and of shards to show. Default: 8."},
+    {"sort", "ORDER", "Sort by rate, name or size. Default: rate."},
+    {"filter", "TEXT", "Show only nodes, queues and shard leaders whose name contains TEXT. Default: all."},
+    {"account", "A", "Show only the queues of this account. Default: the ten accounts with the most messages."},
+};
+
 } // namespace
 
 std::vector<cli_command> top_commands() {
-  return {{"top",
-           "burrow top [--once] [--interval N] [--frames N] [--rows N] [--sort rate|name|size] [--filter TEXT] "
-           "[--account A]",
-           "Shows what nodes, shards and queues (of the ten accounts that hold most) are doing, live; q quits.",
-           "  burrow top\n  burrow top --once --output json | jq .rows\n",
-           {"once", "interval=", "frames=", "rows=", "sort=", "filter=", "account="}, 0, 0, top}};
+  return {
+      {"top",
+       "burrow top [--once] [--interval N] [--frames N] [--rows N] [--sort rate|name|size] [--filter TEXT] "
+       "[--account A]",
+       "Show the live activity of nodes, shards and queues. Press q to quit, p to pause, s to change the sort order.",
+       "  burrow top\n  burrow top --once --output json | jq .rows\n", top_flags, 0, 0, top}};
 }
 
 } // namespace burrow

@@ -44,8 +44,7 @@ result<contexts> contexts::load() {
   const auto text = read_text_file(path());
   if (!text) return error{errc::config_invalid, text.error().context};
   const auto read = parse_json(*text);
-  const error wrong{errc::config_invalid, fmt::format("{} cannot be understood; remove it, and add the contexts anew",
-                                                      path())};
+  const error wrong{errc::config_invalid, fmt::format("cannot parse {}; delete it and add the contexts again", path())};
   if (!read.is_object() || !read.contains("contexts") || !read["contexts"].is_object()) return wrong;
   for (const auto& [name, one] : read["contexts"].items()) {
     if (!is_context_name(name) || !one.is_object() || !one.contains("endpoint") || !one["endpoint"].is_string())
@@ -60,7 +59,8 @@ result<contexts> contexts::load() {
 
 result<void> contexts::save() const {
   const auto where = directory();
-  if (where.empty()) return error{errc::config_invalid, "neither XDG_CONFIG_HOME nor HOME says where to keep contexts"};
+  if (where.empty())
+    return error{errc::config_invalid, "cannot save contexts: set XDG_CONFIG_HOME or HOME to an absolute path"};
   json all{{"current", current}, {"contexts", json::object()}};
   for (const auto& [name, endpoint] : endpoints) {
     all["contexts"][name] = {{"endpoint", endpoint}};

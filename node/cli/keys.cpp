@@ -38,7 +38,8 @@ result<std::string> token_in(const std::string& path, const std::string& endpoin
   const auto text = read_text_file(path);
   if (!text) return error{errc::config_invalid, text.error().context};
   const auto key = read_key(*text);
-  if (!key) return error{errc::config_invalid, fmt::format("{} holds no key, or more than one: brw_ID_SECRET", path)};
+  if (!key)
+    return error{errc::config_invalid, fmt::format("{} must contain exactly one key of the form brw_ID_SECRET", path)};
   const bool here = key->endpoint.empty() || plain_endpoint(key->endpoint) == plain_endpoint(endpoint);
   return here ? key->token : std::string{};
 }
@@ -87,10 +88,10 @@ std::string key_hint() {
   for (const auto& directory : data_directories()) {
     const auto path = directory + '/' + operator_key_file;
     if (::access(path.c_str(), R_OK) != 0 && errno == EACCES)
-      return fmt::format(" {} is for the node's own user: sudo -u burrow burrow ...", path);
+      return fmt::format(" Only the node's user can read {}. Run: sudo -u burrow burrow ...", path);
   }
-  return " On the node's own machine BURROW_DATA names its directory; elsewhere a context has a key: burrow context "
-         "add NAME URL --key-file FILE";
+  return " On the node's machine, set BURROW_DATA to its data directory. Elsewhere, save a key in a context: burrow "
+         "context add NAME URL --key-file FILE";
 }
 
 } // namespace burrow

@@ -66,7 +66,7 @@ void show(const cli_context& context, const totals& sum, std::uint64_t first, do
     return;
   }
   std::vector<std::vector<std::string>> rows{
-      {"worlds", human_count(sum.seeds)}, {"steps", human_count(sum.steps)}, {"steps a second", human_count(rate)}};
+      {"worlds", human_count(sum.seeds)}, {"steps", human_count(sum.steps)}, {"steps per second", human_count(rate)}};
   sum.met.each([&](std::string name, std::uint64_t n) {
     std::replace(name.begin(), name.end(), '_', ' ');
     rows.push_back({std::move(name), human_count(n)});
@@ -80,7 +80,7 @@ int run_simulator(const cli_context& context) {
   const auto seconds = context.number("seconds", 10, 1, 86'400);
   const bool one = context.has("seed");
   const auto world = context.option("world", "raft");
-  if (world != "raft" && world != "replicas") return cli_error(exit_usage, "--world is raft or replicas");
+  if (world != "raft" && world != "replicas") return cli_error(exit_usage, "--world must be raft or replicas");
   running_replicas = world == "replicas";
   const auto now = static_cast<std::uint64_t>(std::chrono::system_clock::now().time_since_epoch().count() / 1000);
   const auto first = context.number("seed", now, 0, ~0ULL);

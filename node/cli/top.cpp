@@ -243,8 +243,8 @@ std::string top_text(const json& chosen, const top_look& look) {
   const auto hint = text(chosen, "hint"), said = text(chosen, "can_lose_text");
   const auto loss = said.starts_with("no node") ? said : "can lose " + text(chosen, "can_lose");
   const auto& total = chosen.at("total");
-  std::string out = fmt::format("{}   {} of {} nodes answer   {}{}\n", text(chosen, "at"),
-                                count_text(chosen, "up"), count_text(chosen, "nodes"), loss,
+  std::string out = fmt::format("{}   {} of {} nodes respond   {}{}\n", text(chosen, "at"), count_text(chosen, "up"),
+                                count_text(chosen, "nodes"), loss,
                                 hint.empty() || loss.starts_with("no node") ? "" : "   (" + hint + ")");
   out += fmt::format("in {}/s   taken {}/s   requests {}/s   failed {}/s   changes {}/s   over {}\n\n",
                      rate_text(total, "inserted_per_s"), rate_text(total, "taken_per_s"),

@@ -112,8 +112,8 @@ def refusing(checks):
     for name, code, text, *arguments in [
             ('no place to put it', 2, '--out', 'ca'),
             ('no CA named', 2, '--ca', 'node', 'c', '--out', AT),
-            ('a name that is none', 2, 'a node\'s name', 'node', 'Big Name', '--ca', AT, '--out', AT),
-            ('a path for a name', 2, 'a node\'s name', 'node', '../x', '--ca', AT, '--out', AT),
+            ('a name that is none', 2, 'a node name must be', 'node', 'Big Name', '--ca', AT, '--out', AT),
+            ('a path for a name', 2, 'a node name must be', 'node', '../x', '--ca', AT, '--out', AT),
             ('the name of the CA\'s files', 2, 'another name', 'node', 'ca', '--ca', AT, '--out', AT),
             ('days that are none', 2, '--days', 'node', 'c', '--ca', AT, '--out', AT, '--days', '0'),
             ('longer than the CA', 5, 'expires before', 'node', 'c', '--ca', os.path.join(PLACE, 'short'), '--out', AT),

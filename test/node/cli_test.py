@@ -59,7 +59,7 @@ def settings(checks):
             done = burrow('config', 'check', path)
             checks.check(name, done.code == code and all(e in done.out + done.err for e in expected), repr(done))
 
-        file_is('a good file', 'node = n7\n[limits]\nmax_body = 2 MiB\n', 0, 'in order')
+        file_is('a good file', 'node = n7\n[limits]\nmax_body = 2 MiB\n', 0, ': valid')
         file_is('an unknown key: file, line, key, nearest', 'node = n1\n\n[limits]\nmax_bodi = 5\n', 2, f'{path}:4',
                 'limits.max_bodi', 'did you mean limits.max_body?')
         file_is('a value out of range', '[limits]\nmax_body = 17 MiB\n', 2, f'{path}:2', 'limits.max_body', '16 MiB')
@@ -159,8 +159,8 @@ def retries(checks, call):
     for queue, more in (('a', []), ('b', ['--id', 'm']), ('c', ['--type', 'application/json'])):
         producer = ['queue', 'put', f'by/{queue}', '1', '--producer', 'p', '--sequence', '7', *more]
         want('put with a sequence', 0, '', *producer)
-        says('put with it again', 0, 'stored before', *producer)
-    says('a producer without a sequence', 2, 'go together', 'queue', 'put', 'demo/once', 'x', '--producer', 'p')
+        says('put with it again', 0, 'already stored', *producer)
+    says('a producer without a sequence', 2, 'used together', 'queue', 'put', 'demo/once', 'x', '--producer', 'p')
     says('a sequence that is none', 2, '--sequence:', 'queue', 'put', 'demo/once', 'x', '--producer', 'p', '--sequence',
          'a')
 
@@ -295,7 +295,7 @@ def redrives(checks, node, call):
     checks.check('what was put in directly is skipped', result.get('state') == 'done' and result.get('skipped') == 1,
                  repr(result))
     want('nothing there came from another queue', 2, 'name one in', 'queue', 'redrive', 'dl/41')
-    want('a rate out of range', 2, '--rate is 1', 'queue', 'redrive', 'dl/41', '--rate', '0')
+    want('a rate out of range', 2, '--rate must be 1', 'queue', 'redrive', 'dl/41', '--rate', '0')
     want('to the queue itself', 2, 'itself', 'queue', 'redrive', 'dl/41', '--to', '41')
 
 

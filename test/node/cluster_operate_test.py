@@ -63,7 +63,7 @@ def runs_alone():
                 ('top', 0, ('n1', 'solo/box', 'no node may fail'), ('top', '--once', '--interval', '1')),
                 ('drain', 5, ('runs alone',), ('node', 'drain', 'n1')),
                 ('decommission', 5, ('runs alone',), ('node', 'decommission', 'n1', '--yes')),
-                ('leave', 5, ('runs alone', 'stop it'), ('node', 'leave', '--yes')),
+                ('leave', 5, ('not part of a cluster', 'stop the process'), ('node', 'leave', '--yes')),
                 ('move', 5, ('runs alone',), ('shard', 'move', '7', '--from', 'n1', '--to', 'n2')),
                 ('transfer', 5, ('runs alone',), ('shard', 'transfer-leader', '7', '--to', 'n1')),
                 ('rebalance', 5, ('runs alone',), ('rebalance', '--dry-run'))):
@@ -211,7 +211,7 @@ def events(c):
                                       f'http://127.0.0.1:{c[0].admin}'], stdout=out, stderr=subprocess.PIPE, text=True)
         seen = lambda: open(out.name, encoding='utf-8').read()  # noqa: E731
         c.wait(seen, 10, 'what there was to be shown')
-        want('drain', burrow(c[1], 'node', 'drain', 'n3'), 0, 'leads nothing')
+        want('drain', burrow(c[1], 'node', 'drain', 'n3'), 0, 'leads no shards')
         done = burrow(c[1], 'doctor', '--output', 'json')
         checks.check('doctor says that a node is drained', ('members', None, 'n3', 'warn') in worse(done), worse(done))
         want('drain in a second zone at a time', burrow(c[0], 'node', 'drain', 'n1'), 5, 'one zone at a time', '--force')
@@ -258,7 +258,7 @@ def leaves(c):
     want('leave --dry-run shows the plan', burrow(c[3], 'node', 'leave', '--dry-run'), 0, 'n4 holds', 'keeps n1')
     c[3].may_end = True
     done = burrow(c[3], 'node', 'leave', 'n4', '--yes')
-    want('leave', done, 0, 'has left for good')
+    want('leave', done, 0, 'has left the cluster permanently')
     checks.check('the node ends with 0', ends(c[3].process, 30) and c[3].process.returncode == 0, c[3].log_tail(500))
     writers.stop()
     checks.check('no request failed meanwhile', not writers.failures, repr(writers.failures[:3]))

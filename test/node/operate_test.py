@@ -159,7 +159,7 @@ def context(checks, node):
         done = burrow(*arguments, **environment)
         return checks.check(name, done.returncode == code and text in done.stdout + done.stderr, shown(done))
 
-    want('no context yet', 0, 'none', 'context', 'list')
+    want('no context yet', 0, 'no contexts', 'context', 'list')
     want('add: the first is in use', 0, 'in use', 'context', 'add', 'blue', url)
     want('add another', 0, 'dead', 'context', 'add', 'dead', dead)
     path = os.path.join(HOME, 'burrow', 'contexts.json')
@@ -178,15 +178,15 @@ def context(checks, node):
     rows = json.loads(burrow('context', 'list', '--output', 'json').stdout)
     checks.check('list as JSON', [(r['name'], r['current']) for r in rows] == [('blue', False), ('dead', True)], rows)
     want('a typo', 2, 'did you mean blue?', 'status', '--context', 'bleu')
-    want('use of none', 3, 'no context', 'context', 'use', 'none')
-    want('no secrets', 2, 'no password', 'context', 'add', 'x', 'http://me:secret@127.0.0.1:1')
+    want('use of none', 3, 'unknown context', 'context', 'use', 'none')
+    want('no secrets', 2, 'user name or password', 'context', 'add', 'x', 'http://me:secret@127.0.0.1:1')
     want('no such name', 2, 'letters', 'context', 'add', '../x', url)
     want('no such address', 2, 'HOST:PORT', 'context', 'add', 'x', 'http://')
     want('remove', 0, '', 'context', 'remove', 'dead')
-    want('remove again', 3, 'no context', 'context', 'remove', 'dead')
+    want('remove again', 3, 'unknown context', 'context', 'remove', 'dead')
     with open(path, 'w') as f:
         f.write('{"contexts": []}')
-    want('a file that is none', 2, 'cannot be understood', 'status')
+    want('a file that is none', 2, 'cannot parse', 'status')
     want('which a flag needs not', 0, 'can lose', 'status', '--endpoint', url)
     os.remove(path)
 
@@ -224,7 +224,7 @@ def tail(checks):
         following.send_signal(signal.SIGINT)
         err = following.communicate(timeout=10)[1]
         checks.check('Ctrl-C ends it with 130', following.returncode == 130 and 'stopped watching' in err
-                     and 'asking again' in err and 'goes on' in err, f'{following.returncode} {err}')
+                     and 'retrying' in err and 'reconnected' in err, f'{following.returncode} {err}')
         done = burrow('queue', 'tail', 't/q', '--from', 'then', *call)
         checks.check('--from is start or now', done.returncode == 2 and 'start or now' in done.stderr, shown(done))
         # The end of a queue of one, and of none.
@@ -286,7 +286,7 @@ def completion(checks, node):
         got = zsh(line, env)
         checks.check(f'zsh completes {line!r}', want == got, repr(got))
     got = subprocess.run([BINARY, 'completion', 'tcsh'], capture_output=True, text=True, env=CLEAN)
-    checks.check('another shell is exit 2', got.returncode == 2 and 'bash, zsh and fish' in got.stderr)
+    checks.check('another shell is exit 2', got.returncode == 2 and 'bash, zsh or fish' in got.stderr)
 
 
 def zsh(line, env):
@@ -307,27 +307,6 @@ zpty -d z
     return {x.strip()[:-4] for x in done.stdout.replace('\r', '\n').split('\n') if x.strip().endswith(':END')}
 
 
-def helps(checks):
-    """Every command of the overview has help that begins with examples of itself."""
-    names = [line[2:].split('  ')[0].strip() for line in burrow('--help').stdout.splitlines()[3:] if line.startswith('  ')
-             and not line.startswith('  --')]
-    checks.check('the overview lists them', len(names) > 25 and 'backup create' in names, repr(names))
-    for name in names:
-        done = burrow(*name.split(), '--help')
-        first = [x for x in done.stdout.splitlines() if x.strip()][:6]
-        examples = [x for x in first if x.startswith('  ') and 'burrow' in x]
-        checks.check(f'{name} --help has examples', done.returncode == 0 and len(examples) >= (1 if name == 'version' else 2),
-                     repr(first))
-    for noun in sorted({name.split()[0] for name in names if ' ' in name}):
-        own = [name for name in names if name.startswith(noun + ' ')]
-        for words in ((noun, '--help'), (noun, '-h'), ('help', noun)):
-            done = burrow(*words)
-            lines = done.stdout.splitlines()
-            checks.check(f'{" ".join(words)} lists its commands, examples first', done.returncode == 0
-                         and lines[0].startswith(f'  burrow {noun} ') and all(any(x.startswith(f'  {name}  ') for x in lines)
-                                                                              for name in own), shown(done))
-
-
 def main():
     checks = Checks()
     with Node() as node:
@@ -335,7 +314,7 @@ def main():
 
         def call(*arguments):
             return burrow(*arguments, '--endpoint', f'http://127.0.0.1:{node.admin}')
-        for part in (helps, logs, lambda c: doctor(c, node, call), doctor_of_stopped, lambda c: astray(c, node),
+        for part in (logs, lambda c: doctor(c, node, call), doctor_of_stopped, lambda c: astray(c, node),
                      lambda c: context(c, node), tail,
                      lambda c: usage(c, node, call), lambda c: completion(c, node)):
             try:

@@ -268,7 +268,7 @@ def commands(node):
     done = burrow('tenant', 'usage', 'tight')
     check('tenant usage shows refusals', '3 limit' in done.stdout, done.stdout + done.stderr)
     done = burrow('queue', 'why', 'shop/why', 'm3')
-    check('queue why', done.returncode == 0 and 'a worker holds it until' in done.stdout, done.stdout + done.stderr)
+    check('queue why', done.returncode == 0 and 'a worker has claimed it until' in done.stdout, done.stdout + done.stderr)
     done = burrow('queue', 'why', 'shop/steps-fifo', 'a1')
     check('queue why names the one before', 'it waits for a0 of its group, which is claimed until' in done.stdout, done.stdout)
     done = burrow('queue', 'takers', 'shop/steps-fifo')

@@ -76,7 +76,7 @@ def sealed(node, place):
     found = findings(node, 'secrets')
     checks.check('doctor says who can read secrets', len(found) == 1 and '1 keys' in found[0]['object'], found)
     done = burrow(node, 'backup', 'create', place + '/first')
-    checks.check('and so does a backup', done.returncode == 0 and 'can read the secrets of 1 keys' in done.stderr,
+    checks.check('and so does a backup', done.returncode == 0 and '1 keys are not encrypted' in done.stderr,
                  done.stderr)
     copy = bytes_below(place + '/first')
     checks.check('which holds none as text', not any(k['secret'].encode() in copy for k in (key, boss)))
@@ -149,7 +149,7 @@ def restored(node, place, key, boss):
     cookie = cookie_of(node, boss)
     checks.check('a session is good in its cluster', signed_in(node, cookie) == 200)
     burrow(node, 'key', 'delete', key['id'])
-    for name, flags, says in (('other', (), '2 are off until: burrow key enable --restored'),
+    for name, flags, says in (('other', (), '2 disabled; enable them with: burrow key enable --restored'),
                               ('kept', ('--keys', 'keep'), None)):
         data = f'{place}/{name}/data'
         os.makedirs(data)
@@ -174,7 +174,7 @@ def restored(node, place, key, boss):
             done = burrow(copy, 'key', 'enable', '--restored')
             got = [ask(copy, one).status for one in (key, boss, shut, fresh)]
             checks.check('enable --restored lets them in, but for those disabled before',
-                         done.stdout.startswith('3 keys') and got == [200, 200, 401, 200], (done.stdout, got))
+                         done.stdout.startswith('enabled 3 keys') and got == [200, 200, 401, 200], (done.stdout, got))
     done = offline('restore', '--from', place + '/second', '--data', place + '/x', '--keys', 'all')
     checks.check('--keys all is refused', done.returncode == 2 and 'off or keep' in done.stderr, done.stderr)
     done = burrow(node, 'key', 'enable')

@@ -3,12 +3,14 @@
 """
 import json
 import os
+import re
 import subprocess
 import sys
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
 from burrow_node import BINARY, Checks, Node  # noqa: E402
+from cli_help import commands, help_of, nouns  # noqa: E402
 from ports import free_ports  # noqa: E402
 from stand_in import StandIn  # noqa: E402
 
@@ -36,25 +38,23 @@ def usage(checks):
 
     want('no command prints the overview', 2, 'queue put')
     want('serve takes no words', 2, 'did you mean --data?', 'serve', 'data=x')
-    want('--help begins with two examples', 0, 'burrow serve', '--help')
+    want('--help says how to start', 0, 'burrow serve', '--help')
     want('a command has help', 0, 'usage: burrow queue put', 'queue', 'put', '--help')
     want('serve has help', 0, '--insecure-http', 'serve', '--help')
     want('a typo gets the nearest command', 2, 'did you mean status?', 'statsu')
     want('a typo gets the nearest verb', 2, 'did you mean queue peek?', 'queue', 'pek', 'a/b')
     want('a typo gets the nearest flag', 2, 'did you mean --limit?', 'queue', 'take', 'a/b', '--limt', '3')
     want('a noun alone lists its verbs', 2, 'burrow queue purge', 'queue')
-    want('a verb that there is not lists those there are', 2, 'there are put, take, ', 'queue', 'frobnicate', 'a/b')
+    want('a verb that there is not lists those there are', 2, 'expected one of put, take, ', 'queue', 'frobnicate', 'a/b')
     want('a verb without its noun', 2, 'did you mean queue put?', 'put', 'a/b', 'x')
     want('a noun in need of help with its verb', 2, 'did you mean queue put?', 'qeue', 'put', 'a/b', 'x')
     want('a verb of other queues', 2, 'did you mean queue purge?', 'queue', 'delete', 'a/b')
     want('a missing word is named', 2, 'ACCOUNT/QUEUE is missing\nusage: burrow queue show', 'queue', 'show')
     want('the second one too', 2, 'URL is missing', 'context', 'add', 'blue')
-    want('a word too many', 2, '"world" is too much; what has spaces', 'queue', 'put', 'a/b', 'hello', 'world')
-    overview = burrow('--help').out
-    checks.check('the overview fits a terminal', max(map(len, overview.splitlines())) <= 100, overview)
+    want('a word too many', 2, 'unexpected argument "world"; quote', 'queue', 'put', 'a/b', 'hello', 'world')
     want('a queue without an account', 2, 'ACCOUNT/QUEUE', 'queue', 'peek', 'jobs')
-    want('a number out of range', 2, '--limit is 1 to 100', 'queue', 'take', 'a/b', '--limit', '0')
-    want('an unknown format', 2, '--output is', 'status', '--output', 'xml')
+    want('a number out of range', 2, '--limit must be 1 to 100', 'queue', 'take', 'a/b', '--limit', '0')
+    want('an unknown format', 2, '--output must be', 'status', '--output', 'xml')
     want('a bad endpoint', 2, '--endpoint', 'status', '--endpoint', 'ftp:/x')
     want('an unknown bench mode', 2, 'did you mean insert?', 'bench', '--mode', 'insrt')
     want('nobody listens', 7, 'burrow serve', 'status', '--endpoint', f'http://127.0.0.1:{free_ports(1)[0]}')
@@ -66,6 +66,48 @@ def usage(checks):
                  twice[0]['steps'] == twice[1]['steps'] and twice[0]['messages'] == twice[1]['messages'], repr(twice))
     want('version', 0, 'burrow 0.', 'version')
     want('--version', 0, 'burrow 0.', '--version')
+
+
+def completions(*words):
+    """What the command table accepts after these words, independently of the help."""
+    return set(burrow('completion', 'candidates', '--', *words).out.split())
+
+
+def width(text):
+    return max(map(len, text.splitlines()))
+
+
+def help_levels(checks):
+    overview = help_of()
+    checks.check('the overview fits one screen', len(overview.splitlines()) <= 40 and width(overview) <= 100, overview)
+    checks.check('it lists each noun once', sorted(nouns()) == sorted(completions('')), nouns())
+    checks.check('the help leads to all commands', len(commands()) > 60 and 'backup create' in commands(), commands())
+    for noun in sorted({name.split()[0] for name in commands() if ' ' in name}):
+        verbs = {name.split()[1] for name in commands() if name.startswith(noun + ' ')}
+        text = help_of(noun)
+        checks.check(f'{noun} --help lists its verbs', verbs == completions(noun, '') and width(text) <= 100, text)
+        checks.check(f'{noun} -h and help {noun} print the same', burrow(noun, '-h').out == burrow('help', noun).out == text)
+
+
+def described_flags(text):
+    """Maps each flag in a command's help to the placeholder of its value and its description."""
+    rows = re.findall(r'^  (--[\w-]+)(?: (\S+))?  +(\S.*(?:\n {6,}\S.*)*)', text, re.M)
+    return {flag: (value, ' '.join(description.split())) for flag, value, description in rows}
+
+
+def command_helps(checks):
+    for name in commands():
+        if name == 'serve':  # its flags are the node settings
+            missing = completions('serve', '--') - {'--help'} - set(re.findall(r'--[\w-]+', help_of(name)))
+            checks.check('serve --help lists every setting', not missing, missing)
+            continue
+        text = help_of(name)
+        flags = described_flags(text)
+        checks.check(f'{name} --help has an example and fits 100 columns', width(text) <= 100
+                     and re.search(rf'\bburrow {name}\b', text.partition('\n\n')[0]) is not None, text)
+        checks.check(f'{name} --help describes every flag', set(flags) == completions(*name.split(), '--') - {'--help'}, text)
+        vague = [flag for flag, (value, about) in flags.items() if value and not re.search('Default|Required', about)]
+        checks.check(f'{name} --help gives the default of each flag with a value', not vague, vague)
 
 
 def messages(checks, node):
@@ -107,6 +149,8 @@ def older_node(checks, node):
 def main():
     checks = Checks()
     usage(checks)
+    help_levels(checks)
+    command_helps(checks)
     with Node() as node:
         node.start()
         messages(checks, node)

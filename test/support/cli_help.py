@@ -12,6 +12,12 @@ def help_of(command=''):
                           check=True, timeout=60).stdout
 
 
+def nouns():
+    """The first words that `burrow --help` lists, such as `status` and `queue`."""
+    return re.findall(r'^  (\w[\w-]*)  +[A-Z]', help_of(), re.M)
+
+
 def commands():
-    """Every command that `burrow --help` lists, such as `status` and `queue put`."""
-    return re.findall(r'^  (\w[\w-]*(?: \w[\w-]*)?)  +[A-Z]', help_of(), re.M)
+    """Every command that the help leads to, such as `status` and `queue put`."""
+    return [command for noun in nouns()
+            for command in re.findall(rf'^  ({noun} \w[\w-]*)  +[A-Z]', help_of(noun), re.M) or [noun]]
