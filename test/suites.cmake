@@ -141,8 +141,8 @@ foreach(world raft replicas)
 endforeach()
 burrow_test(last_long_run PART sim COST 30 COMMAND burrow_sim --sampled test/sim/last_run.json)
 
-burrow_test(planted PART mutations COST 900 ALONE COMMAND python3 test/mutations/run.py)
-burrow_test(simulation PART mutations COST 400 ALONE COMMAND python3 test/sim/mutations/run.py)
+burrow_test(planted PART mutations COST 1200 ALONE COMMAND python3 test/mutations/run.py)
+burrow_test(simulation PART mutations COST 600 ALONE COMMAND python3 test/sim/mutations/run.py)
 
 foreach(suite ${timing_suites})
   burrow_test(${suite} PART timing COST 40 ALONE COMMAND python3 test/node/${suite}_test.py)

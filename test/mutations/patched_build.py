@@ -5,13 +5,18 @@ A build tree compiles several sources together (BURROW_BATCH). Two ways lead pas
 - `alone`: only the patched copy is compiled, and the linker takes the first of two definitions. That is quick, but what
   the neighbours of the source had inlined of it stays as it was. A test that fails proves that the mistake is caught.
 - `whole`: the batch is compiled anew with the copy in the place of the original. Slower by some times, and exact.
+
+Most of a compilation is spent in headers, so `alone` precompiles those of each source folder once.
 """
+import collections
+import glob
 import json
 import os
 import re
 import shlex
 import shutil
 import subprocess
+import threading
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 WORK = os.path.join(ROOT, 'build', 'mutations')
@@ -40,6 +45,7 @@ class PatchedBuild:
         except OSError:
             raise SystemExit(f'{self.dir} is not built: deploy/build {tree}') from None
         self.units, self.links = {}, {}
+        self.headers, self.locks = set(), collections.defaultdict(threading.Lock)
         for entry in entries:
             for source in self._sources(entry['file']):
                 self.units.setdefault(source, entry)
@@ -84,7 +90,7 @@ class PatchedBuild:
         objects = []
         for entry, paths in units.values():
             if way == ALONE:
-                objects += [self._compiled(entry, copies[path]) for path in paths]
+                objects += [self._compiled(entry, copies[path], self._header(entry, path)) for path in paths]
             else:
                 objects.append(self._compiled(entry, self._batch(entry['file'], {p: copies[p] for p in paths}, folder)))
         return self._linked(target, objects, os.path.join(folder, target), way)
@@ -102,19 +108,41 @@ class PatchedBuild:
             f.write(text)
         return os.path.join(folder, name)
 
+    def _header(self, entry, path):
+        """A precompiled header with all that the sources of this path's folder and target include."""
+        folder, target = os.path.dirname(path), re.search(r'CMakeFiles/(\w+)\.dir', entry['command'])[1]
+        header = os.path.join(WORK, 'headers', f'{target}.{folder.replace("/", ".")}.hpp')
+        with self.locks[header]:
+            if header not in self.headers:
+                lines = {}
+                for source in sorted(glob.glob(os.path.join(ROOT, folder, '*.cpp'))):
+                    if f'/{target}.dir/' in self.units.get(source, {}).get('command', ''):
+                        with open(source, encoding='utf-8') as f:
+                            lines.update(dict.fromkeys(re.findall(r'^#include .*\n', f.read(), re.M)))
+                os.makedirs(os.path.dirname(header), exist_ok=True)
+                with open(header, 'w', encoding='utf-8') as f:
+                    f.writelines(lines)
+                self._compiled(entry, header, header)
+                self.headers.add(header)
+        return header
+
     @staticmethod
-    def _compiled(entry, source):
-        """Compiles the file as the build tree compiles that entry."""
-        words = shlex.split(entry['command'])
-        words[words.index('-o') + 1] = source + '.o'
+    def _compiled(entry, source, header=None):
+        """Compiles the file as the build tree compiles that entry; `header` replaces the tree's precompiled one."""
+        words, output = shlex.split(entry['command']), source + ('.gch' if source == header else '.o')
+        words[words.index('-o') + 1] = output
         words[words.index('-c') + 1] = source
-        words.append('-Wno-error')  # of what the mistake leaves unused
+        if header and '-include' in words:
+            del words[words.index('-include'):words.index('-include') + 2]
+        if header:
+            words[1:1] = ['-x', 'c++-header'] if source == header else ['-include', header]
+        words += ['-g0', '-Wno-error']  # a mutation can leave variables unused
         if shutil.which('ccache'):
             words.insert(0, 'ccache')  # the copy is the same every time
         done = run(words, SECONDS, cwd=entry['directory'], env={**os.environ, **CACHE})
         if done.returncode != 0:
             raise Failed(f'does not compile:\n{done.stdout[-3000:]}')
-        return source + '.o'
+        return output
 
     def _linked(self, target, objects, out, way):
         if target not in self.links:
@@ -124,7 +152,7 @@ class PatchedBuild:
                 raise Failed(f'{target} is not in this tree')
             self.links[target] = found[-1]
         # In front of the libraries, so that the linker takes these definitions.
-        words = [out, *objects, *(['-Wl,--allow-multiple-definition'] if way == ALONE else [])]
+        words = [out, '-Wl,--strip-debug', *objects, *(['-Wl,--allow-multiple-definition'] if way == ALONE else [])]
         command = self.links[target].replace(f' -o test/{target} ', f' -o {shlex.join(words)} ')
         done = run(command, SECONDS, cwd=self.dir, shell=True)
         if done.returncode != 0:
