@@ -3,7 +3,7 @@
 #include "actors/gateway/listener.hpp"
 
 #include <algorithm>
-
+#include <future>
 #include <thread>
 
 namespace burrow {
@@ -52,9 +52,7 @@ public:
     if (std::exchange(drained_, true)) return;
     const auto until = std::chrono::steady_clock::now() + time;
     shared_.draining = true;
-    net::post(threads_[0]->io(), [this] {
-      for (auto& l : listeners_) l->close();
-    });
+    close_listeners();
     for (auto& t : threads_) t->drain_dispatcher();
     // A client that keeps its connection busy is told with its next answer; closed between two of its requests it might
     // just have sent one.
@@ -74,6 +72,17 @@ public:
   }
 
 private:
+ /// Returns when the last connection that the listeners accepted has been counted.
+ void close_listeners() {
+   auto closed = std::make_shared<std::promise<void>>();
+   const auto done = closed->get_future();
+   net::post(threads_[0]->io(), [this, closed] {
+     for (auto& l : listeners_) l->close();
+     net::post(threads_[0]->io(), [closed] { closed->set_value(); }); // after an accept that has already completed
+   });
+   if (!runners_.empty()) done.wait();
+ }
+
   void wait_for_connections(steady_time until) const {
     while (!runners_.empty() && shared_.connections.load() > 0 && std::chrono::steady_clock::now() < until) {
       std::this_thread::sleep_for(std::chrono::milliseconds{5});

@@ -20,11 +20,14 @@ class listener {
   /// `v6_only`: an IPv6 address leaves its port of IPv4 to another listener.
   result<void> open(bool v6_only);
   void accept();
+  /// Accepts the connections that are already established, and then stops listening.
   void close();
   [[nodiscard]] std::uint16_t port() const { return port_; }
 
  private:
   void place(std::size_t tried);
+  [[nodiscard]] bool adopt_if_room(tcp_socket& socket, std::size_t home);
+  void accept_backlog();
   void refuse();
   void forget_refused_later();
   void accept_later();
