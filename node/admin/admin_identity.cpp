@@ -7,7 +7,6 @@
 namespace burrow {
 
 http_response admin_api::identities(const job& what) {
-  using json = nlohmann::ordered_json;
   static const std::vector<std::string> of_auth{"action", "reason"};
   const identity_api api(system_, reach(), facts_.identities, facts_.identity_spreader, facts_.audit);
   const bool of_keys = what.path.ends_with("/keys"), of_tenants = what.path.ends_with("/tenants");
@@ -25,7 +24,7 @@ http_response admin_api::identities(const job& what) {
     out = of_keys ? api.order_keys(order) : of_tenants ? api.order_tenants(order) : api.order_auth(order);
   }
   if (const auto* const wrong = std::get_if<problem>(&out)) return trouble(what, wrong->type, wrong->detail);
-  auto answer = json_response(200, std::get<json>(out));
+  auto answer = json_response(200, std::get<nlohmann::ordered_json>(out));
   answer.fields.emplace_back("Cache-Control", "no-store"); // it may hold a secret
   return answer;
 }

@@ -298,7 +298,7 @@ void cluster_services::watch(caf::actor_system& system) {
   if (rates_) all.push_back(rates_);
   watcher_ = system.spawn([all](caf::event_based_actor* self) -> caf::behavior {
     for (const auto& one : all) self->monitor(one);
-    self->set_down_handler([self](const caf::down_msg& m) {
+    self->set_down_handler([](const caf::down_msg& m) {
       if (m.reason == caf::exit_reason::user_shutdown) return;
       end_process({errc::unavailable, "an actor of the cluster's side ended: " + caf::to_string(m.reason)});
     });
