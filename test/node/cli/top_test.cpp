@@ -91,7 +91,7 @@ TEST_CASE("lines fit 100 columns, and no more of them come than there is room fo
   const auto text = top_text(top_chosen(figures, whole), whole);
   CHECK(text.find("NODE") != std::string::npos);
   CHECK(text.find("SHARD") != std::string::npos);
-  CHECK(text.find("answer   no node may fail: add a third node\n") != std::string::npos);
+  CHECK(text.find("respond   no node may fail: add a third node\n") != std::string::npos);
   for (std::size_t at = 0; at < text.size(); at = text.find('\n', at) + 1) CHECK(text.find('\n', at) - at <= 100);
   top_look few;
   few.lines = 3;
