@@ -1,11 +1,10 @@
 """What a refusal leaves behind, and what a client can make the node do or remember (native.md sections 3, 12, 14; checks
 43 and 44)."""
 import concurrent.futures
-import re
 import time
 
 from matrix import Client, Node
-from harness import Case, JSON, check, eq, latency, next_of, that, token, want
+from harness import Case, JSON, check, eq, latency, next_of, resident, that, token, want
 
 MIB = 1 << 20
 
@@ -192,11 +191,6 @@ def all_at_once(_):
         eq(t.get(t.q + '/~stats').json()['bytes'], 0)
         that(slowest < latency(1, 10), f'another queue waited {slowest:.1f} s')
         t.close()
-
-
-def resident(node):
-    with open(f'/proc/{node.process.pid}/status') as f:
-        return int(re.search(r'VmRSS:\s+(\d+)', f.read())[1]) * 1024
 
 
 @check('looking, asking and being refused make the node remember nothing', where='own', heavy=True, bulk=True)

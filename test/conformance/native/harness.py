@@ -77,6 +77,14 @@ def near(got, expected, slack=2):
     that(expected - slack <= got <= expected, f'expected {expected} or a little less, got {got}')
 
 
+def resident(node):
+    """Bytes of resident memory. Always 0 under ASan, which keeps freed memory in quarantine."""
+    if 'ASAN_OPTIONS' in os.environ:
+        return 0
+    with open(f'/proc/{node.process.pid}/status') as f:
+        return int(re.search(r'VmRSS:\s+(\d+)', f.read())[1]) * 1024
+
+
 def show(answer):
     return f'{answer.status} {answer.body[:200]!r}'
 

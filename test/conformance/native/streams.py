@@ -10,7 +10,7 @@ import threading
 import time
 
 from matrix import Client, Node, connect
-from harness import Case, Failed, check, eq, flipped, latency, that, token, want
+from harness import Case, Failed, check, eq, flipped, latency, resident, that, token, want
 
 MIB = 1 << 20
 EVENTS = {'Accept': 'text/event-stream'}
@@ -263,11 +263,6 @@ def metric(node, name):
     page = client.call('GET', '/metrics').body.decode()
     client.close()
     return sum(float(line.rsplit(' ', 1)[1]) for line in page.splitlines() if re.match(name + r'[ {]', line))
-
-
-def resident(node):
-    with open(f'/proc/{node.process.pid}/status') as f:
-        return int(re.search(r'VmRSS:\s+(\d+)', f.read())[1]) * 1024
 
 
 @check('readers that do not read make the node keep a page each, and are closed', where='own', heavy=True)
