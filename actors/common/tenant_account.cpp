@@ -1,3 +1,5 @@
+// An account spans four shards that apply independently. The full limit on each would allow four times too much, and a
+// quarter on each would reject an account with one large queue.
 #include "actors/common/tenant_account.hpp"
 
 #include "cluster/base/assert.hpp"

@@ -235,6 +235,7 @@ bool connection::bound_by_credential() {
     if (admitted_.why != identity::refusal::none) return false;
   }
   const auto& who = *admitted_.who;
+  // The operation decides, not the method, so that nothing is claimed or deleted unseen.
   if (what.want_bodies && !home_.gate().shows_bodies_to(who)) {
     admitted_.why = identity::refusal::bodies;
     return false;

@@ -35,6 +35,8 @@ void connection::watch_client() {
 }
 
 /// If the input is the next request, the end of the connection may hide behind it: the sweep then looks for that.
+/// A client that half-closes during a long poll counts as gone: its FIN looks like a disconnect, and an orphaned claim
+/// is worse than a missing response.
 void connection::inspect_input() {
   if (tls_) { // a client's close_notify looks like a request until it is decrypted
     make_room();

@@ -163,6 +163,8 @@ identity::verdict gate::identify_by_certificate(const http_request& head, const 
 }
 
 identity::verdict gate::admit(const http_request& head, const identity::demand& what) const {
+  // Managing tenants and keys needs an operator even with auth = none. Otherwise anyone could create a key for the day
+  // that authentication is turned on.
   const bool asked = o_.keys ? what.need != identity::right::open : what.need == identity::right::entrust;
   return asked ? judge(head, what) : identity::verdict{};
 }

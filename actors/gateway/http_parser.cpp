@@ -1,3 +1,5 @@
+// A subclass of Beast's basic_parser has its strict grammar without its header container and its two timers per
+// request, at half the CPU. http_parser and its derivatives, h2o 2.2 and libmicrohttpd accept ambiguous framing.
 #include "actors/gateway/http_parser.hpp"
 
 #include "cluster/base/limits.hpp"

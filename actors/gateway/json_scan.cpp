@@ -1,3 +1,5 @@
+// simdjson only checks UTF-8 here. Its On-Demand parser does not validate what it skips, and DOM parsers lose a body's
+// bytes or reject valid numbers.
 #include "actors/gateway/json_scan.hpp"
 
 #include "actors/gateway/json_plain.hpp"

@@ -1,3 +1,5 @@
+// Leaders are balanced over nodes, not zones; otherwise the only node of a small zone would lead a third of all shards.
+// For the method, see Harvey, Ladner, Lovász, Tamir: Semi-matchings for bipartite graphs and load balancing.
 #include "cluster/placement/leaders.hpp"
 
 #include <algorithm>

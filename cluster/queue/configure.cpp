@@ -62,6 +62,7 @@ settings_reply run(work& w, queue_state& q, const configure& what) {
   const settings before = settings_of(w, q);
   if (!w.ok()) return out;
   settings next;
+  // The change is merged here and not by the gateway, so concurrent merges lose no update.
   if (what.action != configure_action::forget)
     next = after_change(what.action == configure_action::merge ? before : settings{}, what.to);
   out.problem = guarded(what.guard, r);

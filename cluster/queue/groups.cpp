@@ -77,6 +77,7 @@ void show_in_turn(queue_state& q, opened_group& g, place at) {
   }
 }
 
+// A group that leaves the line does not keep its turn, because that number could fall into a later fresh part.
 void hide_in_turn(queue_state& q, opened_group& g, place at) {
   if (at != g.now.next)
     g.remove_follower(at);

@@ -66,6 +66,7 @@ errc replace_at_end(work& w, queue_state& q, held& h, const insert_item& item, c
 // Drops the oldest messages until one more of `size` bytes fits, as far as the work bound goes: a bound that was
 // lowered is reached in steps. One that is about to be replaced stays, and keeps its place. Errors: busy, when the work
 // bound does not even let go as much as comes in.
+// Hidden and claimed messages are dropped too; otherwise claims could fill the queue.
 errc drop_oldest(work& w, queue_state& q, std::uint64_t size, const held* replaced, std::uint64_t& dropped) {
   const queue_record& r = q.record;
   const std::uint64_t messages_max = r.rules.max_messages.value_or(0), bytes_max = r.rules.max_bytes.value_or(0);

@@ -186,6 +186,8 @@ take_reply take_now(work& w, queue_state& q, const take& what) {
     out.problem = errc::invalid_parameter;
   if (out.problem != errc::ok) return out;
   // Half of the bound at most, so that a take gets on however much is due.
+  // If more is due, the take returns what it knows to be visible. No message is delivered wrongly or twice, but older
+  // ones that are just becoming visible may be skipped until the next entry.
   if (q.exists()) work_off(w, q, w.budget() / 2);
   if (!w.ok()) return out;
 

@@ -32,6 +32,7 @@ void replica::impl::put_deltas() {
   delta_since = unflushed.has_unsent() ? std::optional{now.steady} : std::nullopt;
 }
 
+// It does not wait for a running sync: the log writer already batches, and a timer would only add latency.
 void replica::impl::emit_persist() {
   if (damaged || !writes.has_batch()) return;
   writes.next().of_snapshot = receiver.end_batch();

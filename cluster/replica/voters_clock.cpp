@@ -31,7 +31,10 @@ std::optional<instant> voters_clock::median(const raft::configuration& config, r
       if (t.who == v.replica && at.steady - t.at <= fresh) walls.push_back(t.wall + (at.steady - t.at));
     }
   }
+  // Without a majority there is no median: a sleeping or isolated leader must not fall back on its own clock.
   if (walls.empty() || walls.size() * 2 <= config.voters.size()) return std::nullopt;
+  // Of two clocks the lower one counts. If that one is wrong, a new shard starts behind and jumps ahead under its next
+  // leader, and claims and ttls end early by that much.
   const auto middle = walls.begin() + static_cast<std::ptrdiff_t>((walls.size() - 1) / 2);
   std::nth_element(walls.begin(), middle, walls.end());
   return *middle;

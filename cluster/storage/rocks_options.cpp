@@ -23,6 +23,7 @@ rocksdb::BlockBasedTableOptions table_options(const std::shared_ptr<rocksdb::Cac
   table.format_version = 5;
   // Filters and indexes are held by the table readers, not by the cache: a look-up in the memory tier must be able to
   // say "absent", and must not depend on what else was read.
+  // About 1 % of the look-ups of an absent key pass the filter, and may still return not_here.
   table.cache_index_and_filter_blocks = false;
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(filter_bits_per_key));
   table.whole_key_filtering = true;
@@ -36,6 +37,7 @@ rocksdb::ColumnFamilyOptions family_options(const rocks_options& options,
   family.memtable_factory = bytewise_skip_list();
   // A memtable is never full by itself: the bound of the WAL, and that of all memtables, have it flushed. One that
   // filled up in a replay would be flushed there and then, and the start would wait for it and for all the others.
+  // RocksDB starts no second flush for the WAL while one is running, so a replay can cover twice the WAL's limit.
   family.write_buffer_size = 4 * options.wal_bytes_max;
   family.max_write_buffer_number = 4;
   // Memtables are allotted in blocks, the first on the first write: small ones, so that an idle node stays small.
@@ -66,6 +68,7 @@ rocksdb::DBOptions rocks_db_options(const rocks_options& options, recovery mode)
                                 : rocksdb::WALRecoveryMode::kSkipAnyCorruptedRecords;
   db.track_and_verify_wals_in_manifest = strict;
   db.paranoid_checks = strict;
+  // Recycled WALs would make the zeros of rocks_prepared_wal.hpp unnecessary, but they have a different format.
   db.recycle_log_file_num = 0;
   db.avoid_flush_during_recovery = true; // a start writes nothing
   db.max_total_wal_size = options.wal_bytes_max;

@@ -86,6 +86,7 @@ result<void> rocks_store::sync() {
   auto& self = *self_;
   if (self.failed) return error{errc::io_failed, "an earlier write failed"};
   const auto written = self.db->GetLatestSequenceNumber();
+  // This is enough because manual_wal_flush is off: each write has already reached the page cache.
   const auto status = self.db->SyncWAL();
   if (!status.ok()) {
     self.failed = true;
@@ -131,8 +132,10 @@ result<scan_page> scan_once(const rocks_store::implementation& self, rocksdb::Re
   options.iterate_lower_bound = &from;
   if (!request.to.empty()) options.iterate_upper_bound = &to;
   // Only whether there is anything: RocksDB's own way, since it leaps over what was erased.
+  // It can miss keys behind a damaged block, so it is only for callers that want to erase the range.
   const bool rough = request.items_max == 0;
   options.ignore_range_deletions = !rough;
+  // An iterator per scan costs about 3 µs. One that stayed open would pin memtables and tables.
   std::unique_ptr<rocksdb::Iterator> at(self.db->NewIterator(options, self.handle(f)));
   // Asked once the iterator is there: it does not see what is erased from now on.
   const bool in_doubt = !rough && self.erased_in(f).touch(request.from, request.to);

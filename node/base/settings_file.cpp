@@ -1,3 +1,4 @@
+// Boost.Program_options is not used here: it would cut a value at any `#`, and not report all errors with their lines.
 #include "node/base/settings_file.hpp"
 
 #include "node/base/plain_text.hpp"
