@@ -2,6 +2,7 @@
 """What /admin/v1 says of queues and messages, and the commands that show it. Prints `N passed, N failed`."""
 import json
 import os
+import random
 import subprocess
 import sys
 import time
@@ -68,8 +69,6 @@ def messages(client, admin):
     check('and a preview that is whole text, coded bytes, or none',
           (by_id['plain']['preview'], by_id['bytes']['preview'], by_id['large']['preview'], by_id['large']['size'])
           == ('ä' * 128, '/wA=', None, 500_000), repr(by_id)[:600])
-    sizes = [s['bytes'] for s in admin.call('GET', '/admin/v1/shards').json()['shards']]
-    check('shards say how large they are, about', 500_000 < sum(sizes) < 2_000_000, repr(sizes))
     put(client, 'shop/long', 450)
     ids, after = [], 0
     while after is not None:
@@ -303,6 +302,21 @@ def many(node):
     check('of many queues those with settings are looked into first', True)
 
 
+def shard_sizes():
+    """RocksDB's estimate for a memtable is random, so this writes enough to flush at least one WAL's worth to tables."""
+    with Node(arguments=['--store-wal', '8MiB']) as node:
+        node.start()
+        client, admin, draw = node.client(), Client(node.admin), random.Random(1)
+        for n in range(40):
+            client.call('PUT', f'/v1.0/shop/large/{n}?ttl=0', draw.randbytes(500_000))
+
+        def total():
+            return sum(s['bytes'] for s in admin.call('GET', '/admin/v1/shards').json()['shards'])
+        until(lambda: total() > 7_000_000, 'the shards to report their size')
+        check('shards report their approximate size', total() < 40_000_000, total())
+
+
+shard_sizes()
 with Node() as one:
     one.start()
     public, operator = one.client(), Client(one.admin)
