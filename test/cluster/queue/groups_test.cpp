@@ -11,8 +11,8 @@ using namespace std::chrono_literals;
 namespace {
 
 struct grouped_queue : test::machine_fixture {
-  explicit grouped_queue(group_mode mode, std::uint32_t bound = 0) {
-    run({{{}, {}, set_version{version_supported}}});
+  explicit grouped_queue(group_mode mode, std::uint32_t bound = 0, std::uint16_t version = version_supported) {
+    run({{{}, {}, set_version{version}}});
     REQUIRE(set(mode, bound) == errc::ok);
   }
 
@@ -213,7 +213,10 @@ TEST_CASE("a group that holds nearly all that is in flight lets others pass") {
 }
 
 TEST_CASE("a hidden message of a group ends the fresh part, too") {
-  grouped_queue q(group_mode::fifo);
+  std::uint16_t version = version_supported;
+  SUBCASE("in the latest version, where any delayed message does") {}
+  SUBCASE("in version 4") { version = 4; }
+  grouped_queue q(group_mode::fifo, 0, version);
   q.send("-1");
   q.send("a1", 5s);
   q.send("-2 a2");
