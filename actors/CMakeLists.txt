@@ -1,6 +1,6 @@
 file(GLOB actor_sources CONFIGURE_DEPENDS common/*.cpp forwarding/*.cpp identity/*.cpp membership/*.cpp queue/*.cpp
   replica/*.cpp supervision/*.cpp)
-file(GLOB transport_sources CONFIGURE_DEPENDS transport/*.cpp)
+file(GLOB_RECURSE transport_sources CONFIGURE_DEPENDS transport/*.cpp)
 file(GLOB_RECURSE gateway_sources CONFIGURE_DEPENDS gateway/*.cpp)
 
 burrow_library(burrow_actors SOURCES ${actor_sources} LINK burrow_cluster burrow_codec CAF::core burrow_asio

@@ -19,7 +19,7 @@ add_custom_target(burrow_dashboard DEPENDS ${bundled})
 set_source_files_properties(dashboard/dashboard_files.cpp PROPERTIES OBJECT_DEPENDS "${bundled}"
   COMPILE_DEFINITIONS "BURROW_DASHBOARD=\"${dashboard}\"" SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
 
-file(GLOB sources CONFIGURE_DEPENDS */*.cpp)
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cpp)
 list(FILTER sources EXCLUDE REGEX "/(main|simulator)\\.cpp$")
 burrow_library(burrow_node SOURCES ${sources} LINK burrow_gateway burrow_transport burrow_actors burrow_rocks
   Boost::program_options nlohmann_json::nlohmann_json prometheus-cpp::core spdlog::spdlog fmt::fmt)

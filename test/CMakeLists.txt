@@ -3,8 +3,7 @@
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test)
 set(CMAKE_LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test)
 
-file(GLOB support_sources CONFIGURE_DEPENDS support/*.cpp)
-list(FILTER support_sources EXCLUDE REGEX "/(doctest_main|lossy_[^/]*|rocks_[^/]*|actor_[^/]*|gateway_[^/]*|transport_[^/]*)\\.cpp$")
+file(GLOB support_sources CONFIGURE_DEPENDS support/source_directory.cpp support/cluster/*.cpp support/queue/*.cpp)
 burrow_library(burrow_test_support SOURCES ${support_sources} LINK burrow_checkers burrow_cluster)
 set_source_files_properties(support/source_directory.cpp
   PROPERTIES COMPILE_DEFINITIONS BURROW_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
@@ -29,19 +28,18 @@ function(burrow_suite name)
   target_link_libraries(${name} PRIVATE burrow_options burrow_test_options burrow_test_support doctest::doctest ${arg_LINK})
 endfunction()
 
-# Helpers of one suite live in support/ under that suite's prefix, so that the pure suites link neither RocksDB nor CAF.
+# Helpers of one suite live in support/ in that suite's folder, so that the pure suites link neither RocksDB nor CAF.
 set(cores base queue raft replica membership placement identity codec)
 foreach(core ${cores})
   list(APPEND pure cluster/${core}/*.cpp)
 endforeach()
 burrow_suite(burrow_unit GLOB ${pure} script/*.cpp LINK burrow_cluster)
-burrow_suite(burrow_storage_test GLOB cluster/storage/*.cpp support/lossy_*.cpp support/rocks_*.cpp
-  LINK burrow_cluster burrow_rocks)
+burrow_suite(burrow_storage_test GLOB cluster/storage/*.cpp support/storage/*.cpp LINK burrow_cluster burrow_rocks)
 burrow_suite(burrow_actor_test GLOB actors/common/*.cpp actors/forwarding/*.cpp actors/identity/*.cpp actors/membership/*.cpp actors/queue/*.cpp
-  actors/replica/*.cpp actors/supervision/*.cpp support/actor_*.cpp LINK burrow_gateway burrow_actors)
-burrow_suite(burrow_gateway_test GLOB actors/gateway/*.cpp support/gateway_*.cpp LINK burrow_gateway)
+  actors/replica/*.cpp actors/supervision/*.cpp support/actor/*.cpp LINK burrow_gateway burrow_actors)
+burrow_suite(burrow_gateway_test GLOB actors/gateway/*.cpp support/gateway/*.cpp LINK burrow_gateway)
 # With the node's own maker of certificates, and nothing else of node/: that would link the store.
-burrow_suite(burrow_transport_test GLOB actors/transport/*.cpp support/transport_*.cpp ${PROJECT_SOURCE_DIR}/node/base/authority.cpp
+burrow_suite(burrow_transport_test GLOB actors/transport/*.cpp support/transport/*.cpp ${PROJECT_SOURCE_DIR}/node/base/authority.cpp
   LINK burrow_transport fmt::fmt)
 # Real threads, for TSan: the other suites of actors run in one.
 burrow_suite(burrow_threads_test GLOB actors/threads/*.cpp LINK burrow_transport)

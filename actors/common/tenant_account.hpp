@@ -3,12 +3,12 @@
 // calls take a few comparisons under a lock that is never held for longer.
 //
 // A replica actor asks before it proposes an insert and settles when it is applied, together with what the shard then
-// holds. How shares are dealt is in cluster/replica/quota_pool.hpp.
+// holds. How shares are dealt is in cluster/replica/admission/quota_pool.hpp.
 #pragma once
 
 #include "cluster/queue/command.hpp"
 #include "cluster/queue/effect.hpp"
-#include "cluster/replica/quota_pool.hpp"
+#include "cluster/replica/admission/quota_pool.hpp"
 
 #include <mutex>
 #include <optional>

@@ -1,7 +1,7 @@
 #include "actors/forwarding/forward_codec.hpp"
 
 #include "cluster/base/limits.hpp"
-#include "cluster/codec/forward_parts.hpp"
+#include "cluster/codec/forward/forward_parts.hpp"
 #include "cluster/codec/log_codec.hpp"
 
 #include <google/protobuf/arena.h>

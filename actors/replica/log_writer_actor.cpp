@@ -1,6 +1,6 @@
 #include "actors/replica/log_writer_actor.hpp"
 
-#include "cluster/replica/writer_queue.hpp"
+#include "cluster/replica/log/writer_queue.hpp"
 
 #include <caf/all.hpp>
 

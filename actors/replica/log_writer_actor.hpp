@@ -1,13 +1,13 @@
 // The only writer of the store: entries and deltas of all shards, one write and at most one sync for all that waited
 // (cluster/README.md rule 8). While it syncs, the next batch gathers in its mailbox; there is no timer in that.
-// Decides nothing about order and fences: cluster/replica/writer_queue does. Never restarted.
+// Decides nothing about order and fences: cluster/replica/log/writer_queue does. Never restarted.
 #pragma once
 
 #include "actors/common/actor_metrics.hpp"
 #include "actors/common/messages.hpp"
 #include "actors/common/shell.hpp"
 #include "cluster/base/limits.hpp"
-#include "cluster/replica/flight_limit.hpp"
+#include "cluster/replica/admission/flight_limit.hpp"
 
 #include <caf/fwd.hpp>
 

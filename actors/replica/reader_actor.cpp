@@ -1,7 +1,7 @@
 #include "actors/replica/reader_actor.hpp"
 
 #include "cluster/base/limits.hpp"
-#include "cluster/replica/reading.hpp"
+#include "cluster/replica/state/reading.hpp"
 
 #include <caf/all.hpp>
 

@@ -1,6 +1,6 @@
 // Runs one shard of this node: feeds cluster/replica what its mailbox holds, then carries out the effects, once for a
 // whole drain. Starts by a fence at the log writer, then has a reader recover what is stored. Decides nothing about the
-// shard, nor whose turn it is between tenants (cluster/replica/admission); owns who asked what.
+// shard, nor whose turn it is between tenants (cluster/replica/admission/admission); owns who asked what.
 #pragma once
 
 #include "actors/common/actor_metrics.hpp"

@@ -2,7 +2,7 @@
 // a lock.
 #pragma once
 
-#include "cluster/replica/flight_limit.hpp"
+#include "cluster/replica/admission/flight_limit.hpp"
 
 #include <mutex>
 

@@ -3,7 +3,7 @@
 
 #include "actors/transport/core.hpp"
 #include "actors/transport/tcp.hpp"
-#include "actors/transport/tls.hpp"
+#include "actors/transport/tls/tls.hpp"
 
 #include <boost/asio/connect.hpp>
 #include <boost/asio/redirect_error.hpp>

@@ -2,7 +2,7 @@
 // here but what says otherwise is touched by that thread alone.
 #pragma once
 
-#include "actors/transport/certificate_watch.hpp"
+#include "actors/transport/tls/certificate_watch.hpp"
 #include "actors/transport/connection.hpp"
 #include "actors/transport/discovery.hpp"
 #include "actors/transport/listener.hpp"

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/common/peer_transport.hpp"
-#include "actors/transport/certificates.hpp"
+#include "actors/transport/tls/certificates.hpp"
 #include "cluster/base/time.hpp"
 
 #include <optional>

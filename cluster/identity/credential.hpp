@@ -65,7 +65,8 @@ struct tenant {
   /// Its account held nothing when it was made: what an earlier one of this name was given is not good here.
   bool begins_anew = false;
   std::uint64_t requests = 0, bytes = 0; ///< a second, over all nodes; 0 likewise
-  std::uint32_t weight = 1; ///< how many turns it has where a shard has more to do than it can (replica/admission.hpp)
+  std::uint32_t weight =
+      1; ///< how many turns it has where a shard has more to do than it can (replica/admission/admission.hpp)
   bool operator==(const tenant&) const = default;
 };
 

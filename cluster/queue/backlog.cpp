@@ -1,7 +1,7 @@
 #include "cluster/queue/backlog.hpp"
 
 #include "cluster/base/assert.hpp"
-#include "cluster/queue/groups.hpp"
+#include "cluster/queue/takes/groups.hpp"
 #include "cluster/queue/moves/moving.hpp"
 #include "cluster/queue/state/move_records.hpp"
 

@@ -1,8 +1,8 @@
 // ~settings: what is set, and how a change of it takes effect. What the values mean to a message is in insert.cpp,
 // take.cpp and targets.cpp.
-#include "cluster/queue/claims.hpp"
+#include "cluster/queue/takes/claims.hpp"
 #include "cluster/queue/commands.hpp"
-#include "cluster/queue/groups.hpp"
+#include "cluster/queue/takes/groups.hpp"
 #include "cluster/queue/quota.hpp"
 
 #include <algorithm>

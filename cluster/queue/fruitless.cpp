@@ -1,6 +1,6 @@
 // What a command would be answered that would do nothing: tried on a draft that is thrown away, by the code that
 // applies it. Whoever proposes asks first, so that a poll which finds nothing costs a read and no entry.
-#include "cluster/queue/claims.hpp"
+#include "cluster/queue/takes/claims.hpp"
 #include "cluster/queue/commands.hpp"
 #include "cluster/queue/machine.hpp"
 #include "cluster/queue/quota.hpp"

@@ -1,10 +1,10 @@
-#include "cluster/queue/claims.hpp"
+#include "cluster/queue/takes/claims.hpp"
 #include "cluster/queue/commands.hpp"
 #include "cluster/queue/quota.hpp"
 #include "cluster/queue/retries/deduplication.hpp"
 #include "cluster/queue/retries/idempotency.hpp"
 #include "cluster/queue/shares.hpp"
-#include "cluster/queue/walk.hpp"
+#include "cluster/queue/takes/walk.hpp"
 
 #include <algorithm>
 

@@ -1,9 +1,9 @@
 // Dispatch only: what a command does is in commands.hpp, what a query answers in reads.cpp.
 #include "cluster/queue/machine.hpp"
 
-#include "cluster/queue/claims.hpp"
+#include "cluster/queue/takes/claims.hpp"
 #include "cluster/queue/commands.hpp"
-#include "cluster/queue/groups.hpp"
+#include "cluster/queue/takes/groups.hpp"
 #include "cluster/queue/moves/moving.hpp"
 #include "cluster/queue/read_ahead.hpp"
 #include "cluster/queue/retries/idempotency.hpp"

@@ -1,7 +1,7 @@
 #include "cluster/queue/read_ahead.hpp"
 
 #include "cluster/queue/backlog.hpp"
-#include "cluster/queue/groups.hpp"
+#include "cluster/queue/takes/groups.hpp"
 
 #include <algorithm>
 #include <map>

@@ -1,12 +1,12 @@
 // Queries. What is due is worked off first, on a draft that is thrown away: so a read sees exactly what the next entry
 // would, by the same code, and changes nothing.
 #include "cluster/base/assert.hpp"
-#include "cluster/queue/claims.hpp"
+#include "cluster/queue/takes/claims.hpp"
 #include "cluster/queue/commands.hpp"
 #include "cluster/queue/moves/tasks.hpp"
 #include "cluster/queue/retries/idempotency.hpp"
 #include "cluster/queue/sweep.hpp"
-#include "cluster/queue/walk.hpp"
+#include "cluster/queue/takes/walk.hpp"
 
 #include <algorithm>
 

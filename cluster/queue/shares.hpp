@@ -1,5 +1,5 @@
 // How the commands of one entry divide its work bound. The leader joins commands only while their shares fit into an
-// entry (replica/admission.hpp), and apply keeps each share for its command.
+// entry (replica/admission/admission.hpp), and apply keeps each share for its command.
 #pragma once
 
 #include "cluster/queue/command.hpp"

@@ -1,4 +1,4 @@
-#include "cluster/queue/claims.hpp"
+#include "cluster/queue/takes/claims.hpp"
 #include "cluster/queue/commands.hpp"
 #include "cluster/queue/retries/deduplication.hpp"
 #include "cluster/queue/retries/idempotency.hpp"

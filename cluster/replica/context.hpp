@@ -4,13 +4,13 @@
 
 #include "cluster/base/limits.hpp"
 #include "cluster/raft/raft.hpp"
-#include "cluster/replica/body_cache.hpp"
-#include "cluster/replica/loads.hpp"
-#include "cluster/replica/overlay.hpp"
-#include "cluster/replica/shard_clock.hpp"
-#include "cluster/replica/state_view.hpp"
-#include "cluster/replica/stored.hpp"
-#include "cluster/replica/voters_clock.hpp"
+#include "cluster/replica/state/body_cache.hpp"
+#include "cluster/replica/state/loads.hpp"
+#include "cluster/replica/state/overlay.hpp"
+#include "cluster/replica/time/shard_clock.hpp"
+#include "cluster/replica/state/state_view.hpp"
+#include "cluster/replica/log/stored.hpp"
+#include "cluster/replica/time/voters_clock.hpp"
 
 #include <string>
 #include <vector>

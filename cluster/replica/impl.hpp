@@ -3,21 +3,21 @@
 // persist.cpp, due.cpp (what it does by itself, and the timer), peers.cpp and snapshot_transfer/switch.cpp.
 #pragma once
 
-#include "cluster/replica/bodies.hpp"
+#include "cluster/replica/state/bodies.hpp"
 #include "cluster/replica/context.hpp"
-#include "cluster/replica/due.hpp"
-#include "cluster/replica/moves.hpp"
-#include "cluster/replica/outbox.hpp"
-#include "cluster/replica/proposals.hpp"
-#include "cluster/replica/rates.hpp"
+#include "cluster/replica/time/due.hpp"
+#include "cluster/replica/moves/moves.hpp"
+#include "cluster/replica/peers/outbox.hpp"
+#include "cluster/replica/admission/proposals.hpp"
+#include "cluster/replica/admission/rates.hpp"
 #include "cluster/replica/reads.hpp"
-#include "cluster/replica/reports.hpp"
+#include "cluster/replica/peers/reports.hpp"
 #include "cluster/replica/snapshot_transfer/catch_up.hpp"
 #include "cluster/replica/snapshot_transfer/receiver.hpp"
 #include "cluster/replica/snapshot_transfer/sender.hpp"
-#include "cluster/replica/stored_log.hpp"
-#include "cluster/replica/ticks.hpp"
-#include "cluster/replica/writes.hpp"
+#include "cluster/replica/log/stored_log.hpp"
+#include "cluster/replica/time/ticks.hpp"
+#include "cluster/replica/log/writes.hpp"
 
 #include <deque>
 #include <memory>

@@ -3,7 +3,7 @@
 
 #include "cluster/base/random.hpp"
 #include "cluster/sim/history.hpp"
-#include "cluster/sim/replica_plan.hpp"
+#include "cluster/sim/replicas/replica_plan.hpp"
 
 #include <deque>
 #include <set>

@@ -1,7 +1,7 @@
 #include "node/base/authority.hpp"
 
-#include "actors/transport/certificates.hpp"
-#include "actors/transport/openssl_ptr.hpp"
+#include "actors/transport/tls/certificates.hpp"
+#include "actors/transport/tls/openssl_ptr.hpp"
 
 #include <fmt/format.h>
 

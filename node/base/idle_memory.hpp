@@ -2,7 +2,7 @@
 // take a while and nobody may wait for it.
 #pragma once
 
-#include "cluster/storage/rocks_store.hpp"
+#include "cluster/storage/rocks/rocks_store.hpp"
 
 #include <condition_variable>
 #include <memory>

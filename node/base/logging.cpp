@@ -1,6 +1,6 @@
 #include "node/base/logging.hpp"
 
-#include "actors/gateway/native/names.hpp"
+#include "actors/gateway/api/names.hpp"
 #include "cluster/identity/token.hpp"
 #include "node/base/control_characters.hpp"
 #include "node/base/text.hpp"

@@ -2,7 +2,7 @@
 // occur. The access log is another matter: off as shipped, a line a request, written by a thread of its own.
 #pragma once
 
-#include "actors/gateway/gateway_actor.hpp"
+#include "actors/gateway/server/gateway_actor.hpp"
 
 #include <string>
 

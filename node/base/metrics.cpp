@@ -2,7 +2,7 @@
 
 #include "actors/common/actor_metrics.hpp"
 #include "actors/common/cluster_metrics.hpp"
-#include "actors/gateway/gateway_metrics.hpp"
+#include "actors/gateway/server/gateway_metrics.hpp"
 #include "actors/transport/metrics.hpp"
 #include "node/base/node_metrics.hpp"
 

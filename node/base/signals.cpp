@@ -1,6 +1,6 @@
 #include "node/base/signals.hpp"
 
-#include "actors/transport/certificate_reload.hpp"
+#include "actors/transport/tls/certificate_reload.hpp"
 #include "node/base/exit_code.hpp"
 #include "node/base/log_files.hpp"
 

@@ -1,7 +1,7 @@
 #include "node/cli/cli_client.hpp"
 
-#include "actors/gateway/base64.hpp"
-#include "actors/gateway/json_document.hpp"
+#include "actors/gateway/text/base64.hpp"
+#include "actors/gateway/text/json_document.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/keys.hpp"
 

@@ -1,8 +1,8 @@
 #include "node/cli/contexts.hpp"
 
-#include "actors/gateway/json_document.hpp"
-#include "node/base/plain_text.hpp"
-#include "node/base/private_file.hpp"
+#include "actors/gateway/text/json_document.hpp"
+#include "node/base/settings/plain_text.hpp"
+#include "node/base/files/private_file.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>

@@ -1,6 +1,6 @@
 // `burrow simulate`: runs the replication core that this program ships under faults, as the tests do, and prints what
 // it met: a sceptical user can watch it work. It touches no node and no file.
-#include "cluster/sim/replica_world.hpp"
+#include "cluster/sim/replicas/replica_world.hpp"
 #include "node/base/output.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli.hpp"

@@ -1,7 +1,7 @@
 #include "node/dashboard/dashboard_files.hpp"
 
 #include "cluster/base/ids.hpp"
-#include "node/base/brand.hpp"
+#include "node/base/settings/brand.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>

@@ -1,8 +1,8 @@
 // The dashboard inside the program: what build.sh makes of this folder, taken in by the assembler.
 #pragma once
 
-#include "actors/gateway/pages.hpp"
-#include "node/base/settings.hpp"
+#include "actors/gateway/server/pages.hpp"
+#include "node/base/settings/settings.hpp"
 
 #include <vector>
 

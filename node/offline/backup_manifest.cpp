@@ -1,7 +1,7 @@
 #include "node/offline/backup_manifest.hpp"
 
 #include "actors/common/whole_file.hpp"
-#include "actors/gateway/json_document.hpp"
+#include "actors/gateway/text/json_document.hpp"
 #include "node/base/text.hpp"
 
 #include <fmt/chrono.h>

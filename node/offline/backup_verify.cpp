@@ -2,7 +2,7 @@
 
 #include "cluster/replica/replica.hpp"
 #include "cluster/storage/keys.hpp"
-#include "cluster/storage/rocks_store.hpp"
+#include "cluster/storage/rocks/rocks_store.hpp"
 
 #include <fmt/format.h>
 

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "cluster/replica/recovery/recover.hpp"
-#include "node/base/cluster_files.hpp"
+#include "node/base/files/cluster_files.hpp"
 
 #include <memory>
 #include <string>

@@ -1,12 +1,12 @@
 #include "node/offline/shard_repair.hpp"
 
 #include "cluster/queue/state/records.hpp"
-#include "cluster/storage/apply_marker.hpp"
+#include "cluster/storage/rocks/apply_marker.hpp"
 #include "cluster/storage/keys.hpp"
-#include "cluster/storage/rocks_rescue.hpp"
-#include "node/base/audit.hpp"
-#include "node/base/cluster_files.hpp"
-#include "node/base/data_directory.hpp"
+#include "cluster/storage/rocks/recovery/rocks_rescue.hpp"
+#include "node/base/files/audit.hpp"
+#include "node/base/files/cluster_files.hpp"
+#include "node/base/files/data_directory.hpp"
 #include "node/base/text.hpp"
 
 #include <fmt/format.h>

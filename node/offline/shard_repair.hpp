@@ -3,7 +3,7 @@
 #pragma once
 
 #include "cluster/replica/recovery/repair.hpp"
-#include "node/base/settings.hpp"
+#include "node/base/settings/settings.hpp"
 
 #include <memory>
 

@@ -2,7 +2,7 @@
 // system, supervision tree, seal keys, gateway. Decides nothing about messages.
 #pragma once
 
-#include "node/base/settings.hpp"
+#include "node/base/settings/settings.hpp"
 
 #include <memory>
 

@@ -1,8 +1,8 @@
 // What of the requests that the gateway answers stands in the audit log.
 #pragma once
 
-#include "actors/gateway/gateway_actor.hpp"
-#include "node/base/audit.hpp"
+#include "actors/gateway/server/gateway_actor.hpp"
+#include "node/base/files/audit.hpp"
 
 #include <memory>
 

@@ -1,7 +1,7 @@
 #include "node/server/check_member.hpp"
 
 #include "cluster/placement/safety.hpp"
-#include "node/base/cluster_files.hpp"
+#include "node/base/files/cluster_files.hpp"
 
 #include <fmt/format.h>
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "cluster/base/result.hpp"
-#include "node/base/settings.hpp"
+#include "node/base/settings/settings.hpp"
 
 namespace burrow {
 

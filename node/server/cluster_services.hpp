@@ -10,8 +10,8 @@
 #include "actors/membership/placement_actor.hpp"
 #include "actors/membership/status_server.hpp"
 #include "actors/supervision/node_supervisor.hpp"
-#include "actors/transport/caf_config.hpp"
-#include "node/base/data_directory.hpp"
+#include "actors/transport/control/caf_config.hpp"
+#include "node/base/files/data_directory.hpp"
 #include "node/server/join_or_bootstrap.hpp"
 
 #include <memory>

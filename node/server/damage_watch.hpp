@@ -3,7 +3,7 @@
 // until there is such a block: no shard waits for it.
 #pragma once
 
-#include "cluster/storage/rocks_store.hpp"
+#include "cluster/storage/rocks/rocks_store.hpp"
 
 #include <atomic>
 #include <condition_variable>

@@ -2,12 +2,12 @@
 
 #include "cluster/base/assert.hpp"
 #include "cluster/identity/token.hpp"
-#include "node/admin/admin_routes.hpp"
-#include "node/base/data_directory.hpp"
+#include "node/admin/api/admin_routes.hpp"
+#include "node/base/files/data_directory.hpp"
 #include "node/base/node_process.hpp"
-#include "node/base/operator_key.hpp"
-#include "node/base/private_file.hpp"
-#include "node/base/secret_key_file.hpp"
+#include "node/base/files/operator_key.hpp"
+#include "node/base/files/private_file.hpp"
+#include "node/base/files/secret_key_file.hpp"
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>

@@ -3,9 +3,9 @@
 #pragma once
 
 #include "actors/common/tenant_budget.hpp"
-#include "actors/gateway/gate.hpp"
+#include "actors/gateway/access/gate.hpp"
 #include "actors/identity/identity_changes.hpp"
-#include "node/base/settings.hpp"
+#include "node/base/settings/settings.hpp"
 
 namespace burrow {
 

@@ -1,8 +1,8 @@
 #include "node/server/join_list.hpp"
 
-#include "node/base/listen_address.hpp"
+#include "node/base/settings/listen_address.hpp"
 #include "node/base/node_process.hpp"
-#include "node/base/settings.hpp"
+#include "node/base/settings/settings.hpp"
 
 #include <algorithm>
 #include <thread>

@@ -4,7 +4,7 @@
 
 #include "actors/common/peer_transport.hpp"
 #include "cluster/codec/log_codec.hpp"
-#include "node/base/cluster_files.hpp"
+#include "node/base/files/cluster_files.hpp"
 
 #include <functional>
 #include <memory>

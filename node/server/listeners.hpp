@@ -1,8 +1,8 @@
 // The listeners of a node, as its settings name them, and the certificate that https clients see.
 #pragma once
 
-#include "actors/gateway/gateway_actor.hpp"
-#include "node/base/settings.hpp"
+#include "actors/gateway/server/gateway_actor.hpp"
+#include "node/base/settings/settings.hpp"
 
 #include <string>
 #include <vector>

@@ -3,7 +3,7 @@
 
 #include "actors/common/messages.hpp"
 #include "actors/common/shard_notice.hpp"
-#include "node/base/settings.hpp"
+#include "node/base/settings/settings.hpp"
 
 namespace burrow {
 

@@ -1,7 +1,7 @@
 #include "node/server/seal_keys.hpp"
 
 #include "actors/identity/identity_changes.hpp"
-#include "node/base/data_directory.hpp"
+#include "node/base/files/data_directory.hpp"
 
 #include <fmt/format.h>
 

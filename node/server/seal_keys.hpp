@@ -2,8 +2,8 @@
 // finds none there. Blocks its caller.
 #pragma once
 
-#include "actors/gateway/gateway_actor.hpp"
-#include "node/admin/shard_questions.hpp"
+#include "actors/gateway/server/gateway_actor.hpp"
+#include "node/admin/common/shard_questions.hpp"
 
 namespace burrow {
 

@@ -1,6 +1,6 @@
 #include "node/server/startup.hpp"
 
-#include "node/base/listen_address.hpp"
+#include "node/base/settings/listen_address.hpp"
 #include "node/base/node_metrics.hpp"
 #include "node/server/listeners.hpp"
 

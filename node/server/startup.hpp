@@ -1,8 +1,8 @@
 // The HTTP listeners of a node before its gateway runs.
 #pragma once
 
-#include "actors/gateway/startup_server.hpp"
-#include "node/base/settings.hpp"
+#include "actors/gateway/server/startup_server.hpp"
+#include "node/base/settings/settings.hpp"
 
 #include <memory>
 

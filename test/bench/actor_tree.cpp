@@ -4,8 +4,8 @@
 #include "actors/replica/log_writer_actor.hpp"
 #include "actors/replica/reader_actor.hpp"
 #include "actors/supervision/node_supervisor.hpp"
-#include "actors/transport/caf_config.hpp"
-#include "cluster/storage/rocks_store.hpp"
+#include "actors/transport/control/caf_config.hpp"
+#include "cluster/storage/rocks/rocks_store.hpp"
 
 #include <caf/all.hpp>
 

@@ -3,7 +3,7 @@
 // usage: bench_body_format [--messages N a run] [--body BYTES] [--rounds N] [--directory DIR]    prints text, JSON
 #include "cluster/base/random.hpp"
 #include "cluster/storage/keys.hpp"
-#include "cluster/storage/rocks_store.hpp"
+#include "cluster/storage/rocks/rocks_store.hpp"
 
 #include <algorithm>
 #include <atomic>

@@ -3,7 +3,7 @@
 // usage: bench_deep_store [--messages N] [--body BYTES] [--directory DIR]     prints JSON
 #include "cluster/base/random.hpp"
 #include "cluster/storage/keys.hpp"
-#include "cluster/storage/rocks_store.hpp"
+#include "cluster/storage/rocks/rocks_store.hpp"
 
 #include <algorithm>
 #include <chrono>

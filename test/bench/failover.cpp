@@ -1,7 +1,7 @@
 // How long shards take no writes after one of three nodes has ended, in virtual time: whole replicas with the guide's
 // settings, awake, without help by membership, behind one disk a node whose syncs take 2 to 18 ms.
 // usage: bench_failover [rounds]
-#include "cluster/sim/replica_world.hpp"
+#include "cluster/sim/replicas/replica_world.hpp"
 
 #include <algorithm>
 #include <cstdio>

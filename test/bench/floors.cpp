@@ -3,7 +3,7 @@
 // Three interleaved rounds; each figure is the median of them with its range.
 // usage: bench_floors [--directory DIR] [--seconds S a part and round]      prints JSON
 #include "cluster/storage/keys.hpp"
-#include "cluster/storage/rocks_store.hpp"
+#include "cluster/storage/rocks/rocks_store.hpp"
 
 #include <algorithm>
 #include <arpa/inet.h>

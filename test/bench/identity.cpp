@@ -1,14 +1,14 @@
 // What identity costs a node: the checks of a bearer token and of rates, and 100 000 keys in memory and at the start.
 // With a directory it puts the keys into shard 0 of the stopped node there instead, for identity.py.
 // usage: bench_identity [KEYS [DIRECTORY]]
-#include "actors/gateway/gate.hpp"
-#include "actors/gateway/rated_request.hpp"
+#include "actors/gateway/access/gate.hpp"
+#include "actors/gateway/access/rated_request.hpp"
 #include "cluster/base/random.hpp"
 #include "cluster/codec/log_codec.hpp"
 #include "cluster/identity/token.hpp"
 #include "cluster/replica/recovery/offline.hpp"
 #include "cluster/storage/keys.hpp"
-#include "cluster/storage/rocks_store.hpp"
+#include "cluster/storage/rocks/rocks_store.hpp"
 
 #include <malloc.h>
 #include <unistd.h>

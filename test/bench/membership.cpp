@@ -1,6 +1,6 @@
 // How soon a node that stops or dies is noticed, and how often one that lives is accused, over many seeds of the
 // simulated network. Virtual time: the figures do not depend on the machine.
-#include "test/support/members_world.hpp"
+#include "test/support/cluster/members_world.hpp"
 
 #include <algorithm>
 #include <cstdio>

@@ -3,9 +3,9 @@
 #include "actors/replica/log_writer_actor.hpp"
 #include "actors/replica/reader_actor.hpp"
 #include "actors/supervision/node_supervisor.hpp"
-#include "actors/transport/caf_config.hpp"
+#include "actors/transport/control/caf_config.hpp"
 #include "cluster/placement/route.hpp"
-#include "cluster/storage/rocks_store.hpp"
+#include "cluster/storage/rocks/rocks_store.hpp"
 
 #include <caf/all.hpp>
 #include <caf/scoped_actor.hpp>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "cluster/queue/machine.hpp"
-#include "test/support/map_view.hpp"
+#include "test/support/cluster/map_view.hpp"
 
 #include <chrono>
 #include <cstdio>

@@ -1,6 +1,6 @@
 // What an idle replica of a group of three holds on the heap, and what its group sends: some messages are put, a minute
 // passes. usage: bench_replica_idle [groups]
-#include "test/support/replica_group.hpp"
+#include "test/support/cluster/replica_group.hpp"
 
 #include <malloc.h>
 

@@ -1,7 +1,7 @@
 // The envelopes of ~messages and ~ack: whatever is taken was JSON, keeps its bounds, and can be written down.
-#include "actors/gateway/json_scan.hpp"
+#include "actors/gateway/text/json_scan.hpp"
 #include "actors/gateway/native/batch_json.hpp"
-#include "actors/gateway/native/names.hpp"
+#include "actors/gateway/api/names.hpp"
 #include "cluster/base/assert.hpp"
 #include "cluster/base/limits.hpp"
 

@@ -1,5 +1,5 @@
 // The HTTP parser, fed in two pieces cut where the first byte says: whatever comes, both ways end the same.
-#include "actors/gateway/http_parser.hpp"
+#include "actors/gateway/server/http_parser.hpp"
 #include "cluster/base/assert.hpp"
 #include "cluster/base/limits.hpp"
 

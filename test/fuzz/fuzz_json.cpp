@@ -1,7 +1,7 @@
 // The recogniser of JSON against nlohmann's. Both must agree on everything but what is known: nlohmann skips a BOM,
 // stops at NUL, has no bound on depth, and takes numbers that are too large for it as errors.
-#include "actors/gateway/json_scan.hpp"
-#include "actors/gateway/json_write.hpp"
+#include "actors/gateway/text/json_scan.hpp"
+#include "actors/gateway/text/json_write.hpp"
 #include "cluster/base/assert.hpp"
 
 #include <nlohmann/json.hpp>

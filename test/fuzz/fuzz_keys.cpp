@@ -2,8 +2,8 @@
 // back equal.
 #include "cluster/base/assert.hpp"
 #include "cluster/storage/keys.hpp"
-#include "cluster/storage/rocks_marker.hpp"
-#include "cluster/storage/rocks_salvage.hpp"
+#include "cluster/storage/rocks/rocks_marker.hpp"
+#include "cluster/storage/rocks/recovery/rocks_salvage.hpp"
 
 #include <cstddef>
 #include <cstdint>

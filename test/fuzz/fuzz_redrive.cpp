@@ -1,6 +1,6 @@
 // ~redrive: whatever is taken was JSON, keeps its bounds, and names only what can be named.
-#include "actors/gateway/json_scan.hpp"
-#include "actors/gateway/native/names.hpp"
+#include "actors/gateway/text/json_scan.hpp"
+#include "actors/gateway/api/names.hpp"
 #include "actors/gateway/native/redrive_json.hpp"
 #include "cluster/base/assert.hpp"
 

@@ -1,7 +1,7 @@
 // Receipts and cursors from clients: none opens that was not sealed here, and paths and queries are decoded safely.
-#include "actors/gateway/native/names.hpp"
+#include "actors/gateway/api/names.hpp"
 #include "actors/gateway/native/parameters.hpp"
-#include "actors/gateway/seal.hpp"
+#include "actors/gateway/api/seal.hpp"
 #include "cluster/base/assert.hpp"
 #include "cluster/base/limits.hpp"
 

@@ -1,5 +1,5 @@
 // Requests to the SQS dialect: whatever is taken keeps its form, and both readers stay within what they were given.
-#include "actors/gateway/json_scan.hpp"
+#include "actors/gateway/text/json_scan.hpp"
 #include "actors/gateway/sqs/message_attributes.hpp"
 #include "cluster/base/assert.hpp"
 

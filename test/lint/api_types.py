@@ -10,8 +10,8 @@ import re
 import sys
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-SOURCES = {'admin': ('node/admin/admin_schemas.cpp', 'node/admin/queue_schemas.cpp'),
-           'native': ('actors/gateway/native/openapi_schemas.cpp',)}
+SOURCES = {'admin': ('node/admin/api/admin_schemas.cpp', 'node/admin/api/queue_schemas.cpp'),
+           'native': ('actors/gateway/native/openapi/openapi_schemas.cpp',)}
 TARGET = 'node/dashboard/src/api.ts'
 SCHEMA = re.compile(r'\{"(\w+)",\s*R"\((.*?)\)"\}', re.S)
 HEAD = '// Types of the answers of /admin/v1 and of the native API. Generated: test/lint/fresh_types.sh --write.\n'

@@ -145,7 +145,14 @@ def types(changed, options):
                 yield from (done.stdout + done.stderr).splitlines()
 
 
+def has_code(path, ranges):
+    """Whether these lines hold more than #include lines, which change when another file moves."""
+    with open(os.path.join(ROOT, path), errors='replace') as file:
+        return any(within(ranges, number) and not line.startswith('#include') for number, line in enumerate(file, 1))
+
+
 def tidy(changed, _):
+    changed = {path: ranges for path, ranges in changed.items() if has_code(path, ranges)}
     linter = ClangTidy(ROOT)
     work = sorted(linter.plan(changed).items(), key=lambda item: -len(item[1]))
     print(f'clang-tidy: {sum(len(files) for _, files in work)} files are not in the cache', flush=True)

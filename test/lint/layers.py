@@ -3,6 +3,7 @@
 
 usage: layers.py [--root DIR]     prints `file:line: what is wrong`; exit 1 if anything is
 """
+import collections
 import os
 import re
 import sys
@@ -31,16 +32,16 @@ FOLDERS = {
                'gateway'],
     'node': ['base', 'offline', 'admin', 'dashboard', 'server', 'cli'],
 }
-ROCKS = re.compile(r'(cluster/storage/rocks_\w+\.[ch]pp|test/(cluster/storage|bench)/.*'
-                   r'|test/support/(lossy|rocks)_\w+\.[ch]pp)$')
+ROCKS = re.compile(r'(cluster/storage/rocks|test/(cluster/storage|support/storage|bench))/')
 PROTO = re.compile(r'(cluster/codec|actors|test)/')
 CAF = re.compile(r'(actors|node|test)/')
 # The dialect contract is pure: text to operation, result to text.
-DIALECT = re.compile(r'actors/gateway/(dialect|http|(native|sqs)/\w+)\.[ch]pp$')
+DIALECT = re.compile(r'actors/gateway/(api/(dialect|http)|(native|sqs)/[\w/]+)\.[ch]pp$')
 THREADS = re.compile(r'<(thread|mutex|shared_mutex|condition_variable|future|stop_token|semaphore|barrier|latch)>')
 # <chrono> is for durations; a clock in cluster/ is tidy.py's finding.
 SYSTEM = re.compile(r'<(sys/\w+|netinet/.*|arpa/.*|fcntl|unistd|fstream|filesystem|iostream|random|ctime)(\.h)?>')
-FILES = re.compile(r'cluster/storage/(rocks_\w+|apply_marker)\.[ch]pp$')
+FILES = re.compile(r'cluster/storage/rocks/')
+SOURCES_MAX = 30
 TOP = {'CMakeLists.txt', 'README.md', 'LICENSE', 'actors', 'proto', 'node', 'cluster', 'deploy', 'test'}
 GENERATED = re.compile(r'(proto/\w+\.pb\.h|node/version\.hpp)$')
 INCLUDE = re.compile(r'\s*#\s*include\s*([<"])([^">]+)[">]')
@@ -78,7 +79,7 @@ def library_include(path, target):
     """Findings for an include of a library or of the system."""
     text = f'<{target}>'
     if target.startswith('rocksdb/') and not ROCKS.match(path):
-        yield f'{text}: RocksDB is known to cluster/storage/rocks_* and the tests of it only'
+        yield f'{text}: RocksDB is known to cluster/storage/rocks/ and the tests of it only'
     if target.startswith('google/protobuf') and not PROTO.match(path):
         yield f'{text}: protobuf is for cluster/codec and actors/ only'
     if target.startswith('caf/') and (not CAF.match(path) or path.startswith('test/cluster/')):
@@ -102,6 +103,9 @@ def main():
             found.append(f'{name}:1: not one of the agreed entries of the root')
     for room in sorted({room_of(p) for p in paths} - {None} - set(ROOMS)):
         found.append(f'cluster/{room}:1: unknown room; say in test/lint/layers.py what it may include')
+    sources = collections.Counter(os.path.dirname(p) for p in paths if p.endswith(('.cpp', '.hpp')))
+    found += [f'{folder}:1: {count} C++ files, at most {SOURCES_MAX}; create subfolders'
+              for folder, count in sorted(sources.items()) if count > SOURCES_MAX]
     for path in paths:
         layer, folder = (path.split('/') + [''])[:2]
         if path.endswith(('.cpp', '.hpp')) and layer in FOLDERS and folder not in FOLDERS[layer]:

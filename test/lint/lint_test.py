@@ -16,7 +16,7 @@ CASES = [  # lint, file, content, what must be printed (None: nothing may be)
     ('layers', 'cluster/base/a.cpp', '#include "cluster/queue/x.hpp"\n', 'cluster/base may not include cluster/queue'),
     ('layers', 'cluster/raft/a.cpp', '#include <caf/all.hpp>\n', 'CAF is for actors/ and node/ only'),
     ('layers', 'cluster/storage/a.cpp', '#include <rocksdb/db.h>\n', 'RocksDB is known to'),
-    ('layers', 'cluster/storage/rocks_store.cpp', '#include <rocksdb/db.h>\n', None),
+    ('layers', 'cluster/storage/rocks/rocks_store.cpp', '#include <rocksdb/db.h>\n', None),
     ('layers', 'node/a.cpp', '#include "proto/log.pb.h"\n', 'generated protobuf'),
     ('layers', 'actors/gateway/native/dialect_native.cpp', '#include <caf/all.hpp>\n', 'a dialect knows neither'),
     ('layers', 'cluster/queue/a.cpp', '#include <thread>\n', 'no threads in cluster/'),

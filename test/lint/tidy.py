@@ -21,8 +21,8 @@ CODE = ('.cpp', '.hpp', '.c', '.py', '.proto', '.cmake')
 # (where, where not, what, why)
 BANNED = [(re.compile(a), re.compile(b), re.compile(c), d) for a, b, c, d in [
     (r'cluster/', r'$^', r'\bcaf::', 'CAF is for actors/ and node/'),
-    (r'cluster/', r'cluster/storage/rocks_', r'\brocksdb::', 'RocksDB is for cluster/storage/rocks_*'),
-    (r'cluster/', r'cluster/storage/(rocks_|apply_marker)',
+    (r'cluster/', r'cluster/storage/rocks/', r'\brocksdb::', 'RocksDB is for cluster/storage/rocks/'),
+    (r'cluster/', r'cluster/storage/rocks/',
      r'\bstd::(jthread|thread|mutex|shared_mutex|condition_variable|async|future|promise)\b', 'no threads in cluster/'),
     (r'cluster/', r'$^',
      r'\b(system_clock|steady_clock|high_resolution_clock|clock_gettime|gettimeofday|std::time\s*\(|localtime|gmtime)',
@@ -31,7 +31,7 @@ BANNED = [(re.compile(a), re.compile(b), re.compile(c), d) for a, b, c, d in [
      'chance comes from cluster/base/random'),
     (r'cluster/', r'$^', r'((?<!\w)::(socket|connect|accept|listen|send|recv)\s*\(|\bgetaddrinfo\b|\bboost::asio|\bepoll_)',
      'no sockets in cluster/'),
-    (r'cluster/', r'cluster/storage/(rocks_|apply_marker)|cluster/base/assert\.cpp',
+    (r'cluster/', r'cluster/storage/rocks/|cluster/base/assert\.cpp',
      r'\b(fopen|fprintf|printf|std::ofstream|std::ifstream|std::fstream|std::filesystem|std::cout|std::cerr|getenv)\b',
      'no files, output or environment in cluster/'),
     (r'cluster/', r'$^', r'\b(sleep_for|sleep_until|usleep|nanosleep)\b', 'cluster/ waits for nothing'),

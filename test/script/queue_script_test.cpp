@@ -18,9 +18,9 @@
 //   redrive Q to=Q2 shard=9 limit=2 rate=9 [ID ...], step Q [upto=ID], cancel Q, tasks Q   its last task
 //   purge Q, clock, list Q, get Q ID, stats Q, look Q, settings Q, queues [include_empty], tenants, pending
 #include "cluster/queue/machine.hpp"
-#include "test/support/map_view.hpp"
-#include "test/support/queue_check.hpp"
-#include "test/support/queue_text.hpp"
+#include "test/support/cluster/map_view.hpp"
+#include "test/support/queue/queue_check.hpp"
+#include "test/support/queue/queue_text.hpp"
 #include "test/support/source_directory.hpp"
 
 #include <doctest/doctest.h>

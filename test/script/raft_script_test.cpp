@@ -13,7 +13,7 @@
 //   compact N                               cuts its log below what it applied
 //   install N TO, switch N                  the owners' part of an install
 //   show [N...]                             where everybody stands
-#include "test/support/raft_group.hpp"
+#include "test/support/cluster/raft_group.hpp"
 #include "test/support/source_directory.hpp"
 
 #include <doctest/doctest.h>

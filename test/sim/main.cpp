@@ -7,7 +7,7 @@
 //   --world raft|replicas               the cores alone (as if not given), or whole replicas with their clients
 //   burrow_sim --sampled FILE             1 % of the ranges that FILE (last_run.json) names, drawn anew each time
 //   --json FILE                         writes what --steps met, a world a time
-#include "cluster/sim/replica_world.hpp"
+#include "cluster/sim/replicas/replica_world.hpp"
 
 #include <chrono>
 #include <csignal>

@@ -1,10 +1,10 @@
 #include "actors/gateway/native/batch_json.hpp"
 
-#include "actors/gateway/base64.hpp"
-#include "actors/gateway/json_scan.hpp"
+#include "actors/gateway/text/base64.hpp"
+#include "actors/gateway/text/json_scan.hpp"
 #include "actors/gateway/native/idempotency.hpp"
-#include "actors/gateway/native/names.hpp"
-#include "actors/gateway/trace_context.hpp"
+#include "actors/gateway/api/names.hpp"
+#include "actors/gateway/api/trace_context.hpp"
 #include "cluster/base/nearest.hpp"
 
 #include <algorithm>

@@ -3,7 +3,7 @@
 // whose `receipt` is misspelt would finish somebody else's message.
 #pragma once
 
-#include "actors/gateway/native/problem.hpp"
+#include "actors/gateway/api/problem.hpp"
 #include "cluster/base/bytes.hpp"
 #include "cluster/queue/message.hpp"
 

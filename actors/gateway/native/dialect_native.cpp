@@ -1,7 +1,7 @@
-#include "actors/gateway/forwarded.hpp"
+#include "actors/gateway/access/forwarded.hpp"
 #include "actors/gateway/native/dialect_native_path.hpp"
 #include "actors/gateway/native/etags.hpp"
-#include "actors/gateway/native/openapi.hpp"
+#include "actors/gateway/native/openapi/openapi.hpp"
 #include "actors/gateway/native/problem_pages.hpp"
 #include "actors/gateway/native/settings_json.hpp"
 

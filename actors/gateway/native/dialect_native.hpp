@@ -1,11 +1,11 @@
 // The native API (native.md sections 2 to 12 and 14 to 17): routes, parameters and status codes.
 #pragma once
 
-#include "actors/gateway/dialect.hpp"
-#include "actors/gateway/gateway_actor.hpp"
+#include "actors/gateway/api/dialect.hpp"
+#include "actors/gateway/server/gateway_actor.hpp"
 #include "actors/gateway/native/native_routes.hpp"
 #include "actors/gateway/native/parameters.hpp"
-#include "actors/gateway/seal.hpp"
+#include "actors/gateway/api/seal.hpp"
 
 #include <array>
 

@@ -1,8 +1,8 @@
 #include "actors/gateway/native/dialect_native_json.hpp"
 
-#include "actors/gateway/base64.hpp"
-#include "actors/gateway/json_scan.hpp"
-#include "actors/gateway/json_write.hpp"
+#include "actors/gateway/text/base64.hpp"
+#include "actors/gateway/text/json_scan.hpp"
+#include "actors/gateway/text/json_write.hpp"
 
 namespace burrow {
 namespace {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/gateway/native/parameters.hpp"
-#include "actors/gateway/seal.hpp"
+#include "actors/gateway/api/seal.hpp"
 #include "cluster/queue/message.hpp"
 
 namespace burrow {

@@ -1,5 +1,5 @@
 // ~limits: every limit of an account, and what all nodes together use of it.
-#include "actors/gateway/json_write.hpp"
+#include "actors/gateway/text/json_write.hpp"
 #include "actors/gateway/native/dialect_native_path.hpp"
 
 namespace burrow {

@@ -3,7 +3,7 @@
 #include "actors/gateway/native/dialect_native_path.hpp"
 #include "actors/gateway/native/etags.hpp"
 #include "actors/gateway/native/idempotency.hpp"
-#include "actors/gateway/trace_context.hpp"
+#include "actors/gateway/api/trace_context.hpp"
 
 #include <charconv>
 

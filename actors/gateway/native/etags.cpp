@@ -1,6 +1,6 @@
 #include "actors/gateway/native/etags.hpp"
 
-#include "actors/gateway/native/problem.hpp"
+#include "actors/gateway/api/problem.hpp"
 
 #include <algorithm>
 

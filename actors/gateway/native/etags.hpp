@@ -1,7 +1,7 @@
 // Preconditions of requests (RFC 9110 section 13): what If-Match and If-None-Match name, and what they make of a read.
 #pragma once
 
-#include "actors/gateway/http.hpp"
+#include "actors/gateway/api/http.hpp"
 
 #include <charconv>
 #include <cstdint>

@@ -2,8 +2,8 @@
 // Burrow-Sequence, and what two requests must have in common to be the same. Pure.
 #pragma once
 
-#include "actors/gateway/http.hpp"
-#include "actors/gateway/native/problem.hpp"
+#include "actors/gateway/api/http.hpp"
+#include "actors/gateway/api/problem.hpp"
 #include "cluster/queue/command.hpp"
 
 #include <optional>

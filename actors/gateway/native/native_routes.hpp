@@ -3,9 +3,9 @@
 // field or answer: add it here (a schema: openapi_schemas.cpp) and serve it; test/conformance/native checks both ways.
 #pragma once
 
-#include "actors/gateway/http.hpp"
+#include "actors/gateway/api/http.hpp"
 #include "actors/gateway/native/parameters.hpp"
-#include "actors/gateway/native/problem.hpp"
+#include "actors/gateway/api/problem.hpp"
 #include "cluster/identity/credential.hpp"
 
 #include <span>

@@ -1,8 +1,8 @@
 #include "actors/gateway/native/parameters.hpp"
 
-#include "actors/gateway/json_scan.hpp"
-#include "actors/gateway/json_write.hpp"
-#include "actors/gateway/native/names.hpp"
+#include "actors/gateway/text/json_scan.hpp"
+#include "actors/gateway/text/json_write.hpp"
+#include "actors/gateway/api/names.hpp"
 #include "cluster/base/nearest.hpp"
 
 #include <array>

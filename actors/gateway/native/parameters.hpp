@@ -1,7 +1,7 @@
 // Query parameters (native.md section 3): values checked, ranges enforced, defaults left to the operation.
 #pragma once
 
-#include "actors/gateway/native/problem.hpp"
+#include "actors/gateway/api/problem.hpp"
 #include "cluster/base/time.hpp"
 
 #include <cstdint>

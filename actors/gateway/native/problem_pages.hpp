@@ -1,7 +1,7 @@
 // What each problem means and what to do about it: the page that the `type` of a problem leads to.
 #pragma once
 
-#include "actors/gateway/native/problem.hpp"
+#include "actors/gateway/api/problem.hpp"
 
 #include <string_view>
 

@@ -1,8 +1,8 @@
 #include "actors/gateway/native/redrive_json.hpp"
 
-#include "actors/gateway/json_members.hpp"
-#include "actors/gateway/json_write.hpp"
-#include "actors/gateway/native/names.hpp"
+#include "actors/gateway/text/json_members.hpp"
+#include "actors/gateway/text/json_write.hpp"
+#include "actors/gateway/api/names.hpp"
 
 #include <unordered_set>
 

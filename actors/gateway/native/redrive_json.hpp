@@ -1,8 +1,8 @@
 // ~redrive and ~tasks as JSON (native.md section 12): what is asked for, and how a task is shown.
 #pragma once
 
-#include "actors/gateway/native/problem.hpp"
-#include "actors/gateway/partial_redrive.hpp"
+#include "actors/gateway/api/problem.hpp"
+#include "actors/gateway/api/partial_redrive.hpp"
 #include "cluster/queue/command.hpp"
 
 #include <string>

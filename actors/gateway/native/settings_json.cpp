@@ -1,9 +1,9 @@
 #include "actors/gateway/native/settings_json.hpp"
 
-#include "actors/gateway/hex.hpp"
-#include "actors/gateway/json_members.hpp"
-#include "actors/gateway/json_write.hpp"
-#include "actors/gateway/native/names.hpp"
+#include "actors/gateway/text/hex.hpp"
+#include "actors/gateway/text/json_members.hpp"
+#include "actors/gateway/text/json_write.hpp"
+#include "actors/gateway/api/names.hpp"
 #include "cluster/base/bytes.hpp"
 #include "cluster/base/nearest.hpp"
 

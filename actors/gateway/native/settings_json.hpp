@@ -2,7 +2,7 @@
 // with where each comes from. One table in settings_json.cpp has a row for each member.
 #pragma once
 
-#include "actors/gateway/dialect.hpp"
+#include "actors/gateway/api/dialect.hpp"
 #include "cluster/queue/command.hpp"
 
 #include <string>

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "actors/common/messages.hpp"
-#include "actors/gateway/call.hpp"
+#include "actors/gateway/api/call.hpp"
 #include "actors/gateway/router/forwarding.hpp"
 #include "cluster/placement/route.hpp"
 

@@ -1,7 +1,7 @@
 // SHA-256 of a large body in slices. Without the SHA extensions 1 MiB takes 3 ms, which other connections would wait.
 #pragma once
 
-#include "actors/gateway/hex.hpp"
+#include "actors/gateway/text/hex.hpp"
 #include "cluster/base/assert.hpp"
 
 #include <openssl/evp.h>

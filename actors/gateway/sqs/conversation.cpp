@@ -1,6 +1,6 @@
 #include "actors/gateway/sqs/conversation.hpp"
 
-#include "actors/gateway/native/names.hpp"
+#include "actors/gateway/api/names.hpp"
 
 #include <algorithm>
 #include <set>

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "actors/common/operation.hpp"
-#include "actors/gateway/dialect.hpp"
-#include "actors/gateway/seal.hpp"
+#include "actors/gateway/api/dialect.hpp"
+#include "actors/gateway/api/seal.hpp"
 #include "actors/gateway/sqs/message_attributes.hpp"
 #include "actors/gateway/sqs/queue_attributes.hpp"
 #include "actors/gateway/sqs/reply.hpp"

@@ -2,7 +2,7 @@
 // its first operation to its answer is a conversation (conversation.hpp).
 #pragma once
 
-#include "actors/gateway/dialect.hpp"
+#include "actors/gateway/api/dialect.hpp"
 #include "actors/gateway/sqs/conversation.hpp"
 #include "actors/gateway/sqs/options.hpp"
 #include "actors/gateway/sqs/sigv4.hpp"

@@ -2,7 +2,7 @@
 // ones by the JSON type, so both must be right whichever protocol asked.
 #pragma once
 
-#include "actors/gateway/native/problem.hpp"
+#include "actors/gateway/api/problem.hpp"
 #include "cluster/base/error.hpp"
 
 #include <cstdint>

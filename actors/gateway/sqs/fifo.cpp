@@ -1,7 +1,7 @@
 #include "actors/gateway/sqs/fifo.hpp"
 
-#include "actors/gateway/hex.hpp"
-#include "actors/gateway/http.hpp"
+#include "actors/gateway/text/hex.hpp"
+#include "actors/gateway/api/http.hpp"
 #include "cluster/base/assert.hpp"
 #include "cluster/base/limits.hpp"
 

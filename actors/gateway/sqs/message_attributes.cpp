@@ -1,9 +1,9 @@
 #include "actors/gateway/sqs/message_attributes.hpp"
 
-#include "actors/gateway/base64.hpp"
-#include "actors/gateway/hex.hpp"
-#include "actors/gateway/json_members.hpp"
-#include "actors/gateway/json_write.hpp"
+#include "actors/gateway/text/base64.hpp"
+#include "actors/gateway/text/hex.hpp"
+#include "actors/gateway/text/json_members.hpp"
+#include "actors/gateway/text/json_write.hpp"
 #include "cluster/base/assert.hpp"
 
 #include <openssl/evp.h>

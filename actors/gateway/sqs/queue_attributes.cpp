@@ -1,7 +1,7 @@
 #include "actors/gateway/sqs/queue_attributes.hpp"
 
-#include "actors/gateway/json_members.hpp"
-#include "actors/gateway/json_write.hpp"
+#include "actors/gateway/text/json_members.hpp"
+#include "actors/gateway/text/json_write.hpp"
 #include "actors/gateway/sqs/fifo.hpp"
 
 #include <algorithm>

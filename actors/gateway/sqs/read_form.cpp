@@ -1,7 +1,7 @@
 // The Query protocol: names with numbers in them, flat, in the query string, a form body or both.
-#include "actors/gateway/base64.hpp"
-#include "actors/gateway/json_scan.hpp"
-#include "actors/gateway/native/names.hpp"
+#include "actors/gateway/text/base64.hpp"
+#include "actors/gateway/text/json_scan.hpp"
+#include "actors/gateway/api/names.hpp"
 #include "actors/gateway/sqs/input.hpp"
 
 #include <algorithm>

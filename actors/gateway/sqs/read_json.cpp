@@ -1,7 +1,7 @@
 // AwsJson1.0: the action in a header field, its members in one JSON object.
-#include "actors/gateway/base64.hpp"
-#include "actors/gateway/json_limits.hpp"
-#include "actors/gateway/json_members.hpp"
+#include "actors/gateway/text/base64.hpp"
+#include "actors/gateway/text/json_limits.hpp"
+#include "actors/gateway/text/json_members.hpp"
 #include "actors/gateway/sqs/input.hpp"
 
 #include <charconv>

@@ -1,7 +1,7 @@
 #include "actors/gateway/sqs/reply.hpp"
 
-#include "actors/gateway/hex.hpp"
-#include "actors/gateway/json_write.hpp"
+#include "actors/gateway/text/hex.hpp"
+#include "actors/gateway/text/json_write.hpp"
 
 namespace burrow::sqs {
 namespace {

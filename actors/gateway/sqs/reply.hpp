@@ -1,7 +1,7 @@
 // Writes an answer in the protocol of its request: JSON, or XML whose lists have no element of their own.
 #pragma once
 
-#include "actors/gateway/http.hpp"
+#include "actors/gateway/api/http.hpp"
 #include "actors/gateway/sqs/input.hpp"
 
 #include <string>

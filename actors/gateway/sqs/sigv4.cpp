@@ -1,8 +1,8 @@
 #include "actors/gateway/sqs/sigv4.hpp"
 
-#include "actors/gateway/hex.hpp"
-#include "actors/gateway/hmac.hpp"
-#include "actors/gateway/native/names.hpp"
+#include "actors/gateway/text/hex.hpp"
+#include "actors/gateway/text/hmac.hpp"
+#include "actors/gateway/api/names.hpp"
 #include "cluster/base/assert.hpp"
 #include "cluster/base/limits.hpp"
 

@@ -2,7 +2,7 @@
 // signed with a secret, and knows nothing of whose that is.
 #pragma once
 
-#include "actors/gateway/http.hpp"
+#include "actors/gateway/api/http.hpp"
 #include "actors/gateway/sqs/fault.hpp"
 
 #include <memory>

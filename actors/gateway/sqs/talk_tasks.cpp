@@ -1,5 +1,5 @@
 // Move tasks: redrives of the native API under other names (proto/api/sqs.md section 6.2).
-#include "actors/gateway/base64.hpp"
+#include "actors/gateway/text/base64.hpp"
 #include "actors/gateway/sqs/conversation.hpp"
 #include "actors/gateway/sqs/fifo.hpp"
 #include "actors/gateway/sqs/queue_walk.hpp"

@@ -1,7 +1,7 @@
 #include "cluster/queue/moves/moving.hpp"
 
 #include "cluster/base/assert.hpp"
-#include "cluster/queue/claims.hpp"
+#include "cluster/queue/takes/claims.hpp"
 #include "cluster/queue/commands.hpp"
 
 #include <algorithm>

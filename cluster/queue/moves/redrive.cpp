@@ -1,16 +1,16 @@
 // Tasks that move messages on (native.md section 12): made by a client, driven step by step by whoever leads, at the
 // task's rate. All that counts is in the state, so a step is done once whatever becomes of leaders.
 #include "cluster/base/assert.hpp"
-#include "cluster/queue/claims.hpp"
+#include "cluster/queue/takes/claims.hpp"
 #include "cluster/queue/commands.hpp"
-#include "cluster/queue/groups.hpp"
+#include "cluster/queue/takes/groups.hpp"
 #include "cluster/queue/moves/moving.hpp"
 #include "cluster/queue/moves/tasks.hpp"
 #include "cluster/queue/quota.hpp"
 #include "cluster/queue/retries/idempotency.hpp"
 #include "cluster/queue/shares.hpp"
 #include "cluster/queue/sweep.hpp"
-#include "cluster/queue/walk.hpp"
+#include "cluster/queue/takes/walk.hpp"
 
 #include <algorithm>
 

@@ -3,7 +3,7 @@
 #include "cluster/base/assert.hpp"
 #include "cluster/queue/backlog.hpp"
 #include "cluster/queue/commands.hpp"
-#include "cluster/queue/claims.hpp"
+#include "cluster/queue/takes/claims.hpp"
 #include "cluster/queue/quota.hpp"
 #include "cluster/queue/retries/deduplication.hpp"
 #include "cluster/queue/state/times.hpp"

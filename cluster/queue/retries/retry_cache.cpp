@@ -2,7 +2,7 @@
 
 #include "cluster/base/assert.hpp"
 #include "cluster/queue/backlog.hpp"
-#include "cluster/queue/claims.hpp"
+#include "cluster/queue/takes/claims.hpp"
 #include "cluster/queue/commands.hpp"
 #include "cluster/queue/quota_refusal.hpp"
 #include "cluster/queue/retries/retry_gateways.hpp"

@@ -2,7 +2,7 @@
 // The state hash finds a key that is missing or old, the references of messages and entries find a missing body.
 #include "cluster/base/limits.hpp"
 #include "cluster/queue/state/move_records.hpp"
-#include "cluster/replica/stored.hpp"
+#include "cluster/replica/log/stored.hpp"
 #include "cluster/storage/keys.hpp"
 
 namespace burrow {

@@ -2,7 +2,7 @@
 // makes the shard damaged; it is never taken for an empty log.
 #include "cluster/base/limits.hpp"
 #include "cluster/queue/version.hpp"
-#include "cluster/replica/stored.hpp"
+#include "cluster/replica/log/stored.hpp"
 #include "cluster/storage/format.hpp"
 #include "cluster/storage/keys.hpp"
 

@@ -1,7 +1,7 @@
 #include "cluster/replica/recovery/offline.hpp"
 
-#include "cluster/replica/reading.hpp"
-#include "cluster/replica/stored.hpp"
+#include "cluster/replica/state/reading.hpp"
+#include "cluster/replica/log/stored.hpp"
 
 namespace burrow {
 

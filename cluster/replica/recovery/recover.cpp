@@ -3,7 +3,7 @@
 #include "cluster/codec/admin_codec.hpp"
 #include "cluster/replica/recovery/offline.hpp"
 #include "cluster/replica/recovery/repair.hpp"
-#include "cluster/replica/stored.hpp"
+#include "cluster/replica/log/stored.hpp"
 #include "cluster/storage/format.hpp"
 #include "cluster/storage/keys.hpp"
 

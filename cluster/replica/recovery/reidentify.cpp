@@ -1,7 +1,7 @@
 #include "cluster/replica/recovery/reidentify.hpp"
 
 #include "cluster/replica/recovery/offline.hpp"
-#include "cluster/replica/stored.hpp"
+#include "cluster/replica/log/stored.hpp"
 #include "cluster/storage/keys.hpp"
 
 #include <algorithm>

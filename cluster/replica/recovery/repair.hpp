@@ -23,9 +23,9 @@ struct repair_report {
 /// What repair_shard would keep and lose; changes nothing. Errors: as there.
 [[nodiscard]] result<repair_report> survey_shard(const store& data, shard_id shard);
 
-/// The store has to be readable all over: one with broken blocks is put together anew before (storage/rocks_rescue).
-/// Synced when it returns; begun and not finished, it can be begun again. Errors: invalid_parameter (the group has
-/// other voters), corrupt, io_failed.
+/// The store has to be readable all over: one with broken blocks is put together anew before
+/// (storage/rocks/recovery/rocks_rescue). Synced when it returns; begun and not finished, it can be begun again.
+/// Errors: invalid_parameter (the group has other voters), corrupt, io_failed.
 [[nodiscard]] result<repair_report> repair_shard(store& data, const new_identity& as);
 
 } // namespace burrow

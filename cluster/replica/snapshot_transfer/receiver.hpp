@@ -4,8 +4,8 @@
 #pragma once
 
 #include "cluster/replica/context.hpp"
-#include "cluster/replica/state_sums.hpp"
-#include "cluster/replica/writes.hpp"
+#include "cluster/replica/state/state_sums.hpp"
+#include "cluster/replica/log/writes.hpp"
 
 #include <memory>
 #include <optional>

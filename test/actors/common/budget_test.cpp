@@ -1,7 +1,7 @@
 // A tenant's places: who holds one, for how long, and that none is lost; and when a queue actor may end for want of
 // work.
-#include "test/support/actor_world.hpp"
-#include "test/support/queue_names.hpp"
+#include "test/support/actor/actor_world.hpp"
+#include "test/support/queue/queue_names.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,7 +1,7 @@
 // What a shard tells the people who look after the node: once when it happens, in the metrics as long as it lasts.
 #include "cluster/storage/keys.hpp"
-#include "test/support/actor_world.hpp"
-#include "test/support/queue_names.hpp"
+#include "test/support/actor/actor_world.hpp"
+#include "test/support/queue/queue_names.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,8 +1,8 @@
 // What nodes that forward do not let pass: too much at a time, and what is none of theirs. And calls between shards.
 #include "actors/forwarding/forward_codec.hpp"
 #include "actors/queue/queue_actor.hpp"
-#include "test/support/actor_nodes.hpp"
-#include "test/support/queue_names.hpp"
+#include "test/support/actor/actor_nodes.hpp"
+#include "test/support/queue/queue_names.hpp"
 
 #include <doctest/doctest.h>
 

@@ -2,8 +2,8 @@
 #include "actors/forwarding/forward_codec.hpp"
 
 #include "cluster/base/limits.hpp"
-#include "test/support/forward_values.hpp"
-#include "test/support/queue_generator.hpp"
+#include "test/support/cluster/forward_values.hpp"
+#include "test/support/queue/queue_generator.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,7 +1,7 @@
 // Any node serves any request: operations whose shard leads elsewhere, and what becomes of
 // them when leadership moves, a link is cut, or nobody leads.
-#include "test/support/actor_nodes.hpp"
-#include "test/support/queue_names.hpp"
+#include "test/support/actor/actor_nodes.hpp"
+#include "test/support/queue/queue_names.hpp"
 
 #include <doctest/doctest.h>
 

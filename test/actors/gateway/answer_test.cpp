@@ -1,5 +1,5 @@
 // The native dialect as a pure pair of functions: result of an operation → answer.
-#include "test/support/gateway_dialect.hpp"
+#include "test/support/gateway/gateway_dialect.hpp"
 
 #include <nlohmann/json.hpp>
 

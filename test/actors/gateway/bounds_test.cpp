@@ -1,6 +1,6 @@
 // How many connections there may be, how long they live, and what clients that read slowly or not at all cost others.
-#include "actors/gateway/buffer_budget.hpp"
-#include "test/support/gateway_client.hpp"
+#include "actors/gateway/server/buffer_budget.hpp"
+#include "test/support/gateway/gateway_client.hpp"
 
 #include <doctest/doctest.h>
 

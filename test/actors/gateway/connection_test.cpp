@@ -1,5 +1,5 @@
 // The gateway's connections, seen from a raw socket.
-#include "test/support/gateway_client.hpp"
+#include "test/support/gateway/gateway_client.hpp"
 
 #include <doctest/doctest.h>
 

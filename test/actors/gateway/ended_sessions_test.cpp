@@ -1,5 +1,5 @@
 // The list of sessions that were signed out.
-#include "actors/gateway/ended_sessions.hpp"
+#include "actors/gateway/access/ended_sessions.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,7 +1,7 @@
 // What a trusted proxy says about the URL of a request.
-#include "actors/gateway/forwarded.hpp"
+#include "actors/gateway/access/forwarded.hpp"
 
-#include "actors/gateway/session.hpp"
+#include "actors/gateway/access/session.hpp"
 
 #include <doctest/doctest.h>
 

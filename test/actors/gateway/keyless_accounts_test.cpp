@@ -1,5 +1,5 @@
 // Who sends no key yet, while identity is being prepared.
-#include "actors/gateway/keyless_accounts.hpp"
+#include "actors/gateway/access/keyless_accounts.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,7 +1,7 @@
 // What a web page can make a browser send: as functions of a request, and what a listener makes of it.
-#include "actors/gateway/origin.hpp"
-#include "actors/gateway/proxies.hpp"
-#include "test/support/gateway_client.hpp"
+#include "actors/gateway/access/origin.hpp"
+#include "actors/gateway/access/proxies.hpp"
+#include "test/support/gateway/gateway_client.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,5 +1,5 @@
 // The files of the dashboard, as answers to requests.
-#include "actors/gateway/pages.hpp"
+#include "actors/gateway/server/pages.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "actors/gateway/recent_refusals.hpp"
+#include "actors/gateway/access/recent_refusals.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "actors/gateway/recent_settings.hpp"
+#include "actors/gateway/server/recent_settings.hpp"
 
 #include <doctest/doctest.h>
 

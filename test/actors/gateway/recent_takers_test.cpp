@@ -1,4 +1,4 @@
-#include "actors/gateway/recent_takers.hpp"
+#include "actors/gateway/server/recent_takers.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "actors/gateway/refusal_pace.hpp"
+#include "actors/gateway/access/refusal_pace.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,8 +1,8 @@
 // Receipts, cursors and names: what clients must not be able to make.
-#include "actors/gateway/hex.hpp"
-#include "actors/gateway/hmac.hpp"
-#include "actors/gateway/native/names.hpp"
-#include "actors/gateway/seal.hpp"
+#include "actors/gateway/text/hex.hpp"
+#include "actors/gateway/text/hmac.hpp"
+#include "actors/gateway/api/names.hpp"
+#include "actors/gateway/api/seal.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,5 +1,5 @@
 // A gateway over the fake actors: what needs more than a function of text, and less than a node.
-#include "test/support/gateway_client.hpp"
+#include "test/support/gateway/gateway_client.hpp"
 
 #include <doctest/doctest.h>
 

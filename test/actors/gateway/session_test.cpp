@@ -1,5 +1,5 @@
 // The cookie that keeps a browser signed in: sealed, opened and found in a request.
-#include "actors/gateway/session.hpp"
+#include "actors/gateway/access/session.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,7 +1,7 @@
 // Three nodes that tell each other of tenants and keys: what is changed at one is known at all, however messages get
 // lost, and a change says which nodes lack it.
 #include "actors/identity/identity_actor.hpp"
-#include "test/support/actor_world.hpp"
+#include "test/support/actor/actor_world.hpp"
 
 #include <doctest/doctest.h>
 

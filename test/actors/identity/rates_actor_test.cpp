@@ -1,6 +1,6 @@
 // Three nodes that share the rates of accounts: what one uses the others lack, and nobody speaks without need.
 #include "actors/identity/rates_actor.hpp"
-#include "test/support/actor_world.hpp"
+#include "test/support/actor/actor_world.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 // The secrets of keys, sealed and opened again: for their own id and tenant, and with the key that sealed them.
 #include "actors/identity/identity_store.hpp"
-#include "test/support/identity_golden.hpp"
+#include "test/support/cluster/identity_golden.hpp"
 
 #include <doctest/doctest.h>
 

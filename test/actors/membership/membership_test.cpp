@@ -1,8 +1,8 @@
 // The membership actor: probes over a peer transport, members for whoever asks, and replicas told when a node may be
 // gone.
 #include "actors/membership/membership_actor.hpp"
-#include "test/support/actor_peer_transport.hpp"
-#include "test/support/actor_world.hpp"
+#include "test/support/actor/actor_peer_transport.hpp"
+#include "test/support/actor/actor_world.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 // Hosting: replicas that come to a node and leave it while it runs, and who is told.
 #include "cluster/storage/keys.hpp"
-#include "test/support/actor_world.hpp"
+#include "test/support/actor/actor_world.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,9 +1,9 @@
 // Whom a node tells what it leads: where shard 0 leads, or may lead.
 #include "actors/membership/placement_actor.hpp"
 #include "cluster/codec/admin_codec.hpp"
-#include "test/support/actor_world.hpp"
-#include "test/support/first_map.hpp"
-#include "test/support/loop_transport.hpp"
+#include "test/support/actor/actor_world.hpp"
+#include "test/support/cluster/first_map.hpp"
+#include "test/support/cluster/loop_transport.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 // One node asks others how they are, and learns by the way how far their clocks are from its own.
 #include "actors/membership/status_server.hpp"
-#include "test/support/actor_world.hpp"
+#include "test/support/actor/actor_world.hpp"
 
 #include <doctest/doctest.h>
 

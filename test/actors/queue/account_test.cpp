@@ -1,6 +1,6 @@
 // The bounds of an account over all of its shards: never passed, and never felt before they are reached.
 #include "actors/queue/queue_request.hpp"
-#include "test/support/actor_world.hpp"
+#include "test/support/actor/actor_world.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 // What finds nothing and changes nothing writes nothing, and is answered as if it had been logged.
-#include "test/support/actor_world.hpp"
-#include "test/support/queue_names.hpp"
+#include "test/support/actor/actor_world.hpp"
+#include "test/support/queue/queue_names.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 // Requests that are held: who is served, when, and who is not (native.md section 6).
-#include "test/support/actor_world.hpp"
-#include "test/support/queue_names.hpp"
+#include "test/support/actor/actor_world.hpp"
+#include "test/support/queue/queue_names.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,5 +1,5 @@
 // The log writer alone: what it writes, when it syncs, whom it tells.
-#include "test/support/actor_world.hpp"
+#include "test/support/actor/actor_world.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 // Messages that move between the replica actors of two shards, also while these are killed.
 #include "cluster/placement/route.hpp"
-#include "test/support/actor_world.hpp"
+#include "test/support/actor/actor_world.hpp"
 
 #include <doctest/doctest.h>
 

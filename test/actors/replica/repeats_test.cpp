@@ -1,6 +1,6 @@
 // Operations that a gateway sends once more, through queue actors: what is told again, and what cannot be.
-#include "test/support/actor_world.hpp"
-#include "test/support/queue_names.hpp"
+#include "test/support/actor/actor_world.hpp"
+#include "test/support/queue/queue_names.hpp"
 
 #include <doctest/doctest.h>
 

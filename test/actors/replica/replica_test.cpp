@@ -2,7 +2,7 @@
 // that a run of the whole tree rarely meets.
 #include "actors/replica/reader_actor.hpp"
 #include "actors/replica/replica_actor.hpp"
-#include "test/support/actor_world.hpp"
+#include "test/support/actor/actor_world.hpp"
 
 #include <doctest/doctest.h>
 

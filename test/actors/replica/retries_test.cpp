@@ -1,7 +1,7 @@
 // Requests with an idempotency key in a queue actor: who is told to come again, who waits, and what is undone.
 #include "actors/queue/queue_request.hpp"
-#include "test/support/actor_world.hpp"
-#include "test/support/queue_names.hpp"
+#include "test/support/actor/actor_world.hpp"
+#include "test/support/queue/queue_names.hpp"
 
 #include <doctest/doctest.h>
 

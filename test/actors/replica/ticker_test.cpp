@@ -1,6 +1,6 @@
 // Who is woken, when, and that nothing happens when nobody waits.
 #include "actors/replica/ticker_actor.hpp"
-#include "test/support/actor_world.hpp"
+#include "test/support/actor/actor_world.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 // Leaders that their clients' node cannot reach, or does not know: they are asked through another node.
-#include "test/support/actor_nodes.hpp"
-#include "test/support/queue_names.hpp"
+#include "test/support/actor/actor_nodes.hpp"
+#include "test/support/queue/queue_names.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 // Each kind of actor that may restart is killed under load: only its own requests notice, and what was acknowledged is
 // there afterwards.
-#include "test/support/actor_world.hpp"
+#include "test/support/actor/actor_world.hpp"
 
 #include <doctest/doctest.h>
 

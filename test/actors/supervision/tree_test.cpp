@@ -1,6 +1,6 @@
 // The whole way of a message through the tree, without faults.
-#include "test/support/actor_world.hpp"
-#include "test/support/queue_names.hpp"
+#include "test/support/actor/actor_world.hpp"
+#include "test/support/queue/queue_names.hpp"
 
 #include <doctest/doctest.h>
 

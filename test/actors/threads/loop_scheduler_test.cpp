@@ -1,7 +1,7 @@
 // Actors on the thread of an event loop: who runs where, and that nothing is lost when the loop ends.
 #include "actors/common/loop_scheduler.hpp"
 
-#include "actors/transport/caf_config.hpp"
+#include "actors/transport/control/caf_config.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/post.hpp>

@@ -3,7 +3,7 @@
 #include "actors/replica/log_writer_actor.hpp"
 #include "actors/replica/reader_actor.hpp"
 #include "actors/supervision/node_supervisor.hpp"
-#include "actors/transport/caf_config.hpp"
+#include "actors/transport/control/caf_config.hpp"
 #include "cluster/base/random.hpp"
 #include "cluster/storage/memory_store.hpp"
 

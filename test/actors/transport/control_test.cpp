@@ -1,8 +1,8 @@
 // Control transports of two processes' worth of actor systems, over real sockets on loopback: how they link, what
 // survives a kill and a replacement, and who is turned away.
 #include "actors/common/cluster_metrics.hpp"
-#include "actors/transport/caf_config.hpp"
-#include "actors/transport/control_transport.hpp"
+#include "actors/transport/control/caf_config.hpp"
+#include "actors/transport/control/control_transport.hpp"
 #include "cluster/base/limits.hpp"
 #include "cluster/codec/control_codec.hpp"
 

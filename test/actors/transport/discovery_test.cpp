@@ -1,6 +1,6 @@
 // Peers that are not at their known addresses are found through seeds, and names are resolved in the background.
 #include "actors/transport/host_cache.hpp"
-#include "test/support/transport_node.hpp"
+#include "test/support/transport/transport_node.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 // A node of no cluster asks one it was pointed to; that is all it may do.
 #include "actors/transport/bounds.hpp"
-#include "test/support/transport_node.hpp"
+#include "test/support/transport/transport_node.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 // Who connects and is no peer: refused, counted, told in one line, and nobody else notices.
 #include "actors/transport/bounds.hpp"
-#include "test/support/transport_node.hpp"
+#include "test/support/transport/transport_node.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 // Two and three transports over loopback: what arrives, in what order, and what is told when a stream ends.
 #include "actors/transport/bounds.hpp"
-#include "test/support/transport_node.hpp"
+#include "test/support/transport/transport_node.hpp"
 
 #include <doctest/doctest.h>
 

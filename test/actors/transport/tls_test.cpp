@@ -1,6 +1,6 @@
 // Mutual TLS of the peer transport, and the checks of the files that it is made from.
-#include "test/support/transport_certificates.hpp"
-#include "test/support/transport_node.hpp"
+#include "test/support/transport/transport_certificates.hpp"
+#include "test/support/transport/transport_node.hpp"
 
 #include <doctest/doctest.h>
 

@@ -3,7 +3,7 @@
 #include "cluster/base/limits.hpp"
 #include "cluster/base/random.hpp"
 
-#include "test/support/first_map.hpp"
+#include "test/support/cluster/first_map.hpp"
 
 #include <doctest/doctest.h>
 

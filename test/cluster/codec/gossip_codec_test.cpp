@@ -2,7 +2,7 @@
 #include "cluster/codec/gossip_codec.hpp"
 
 #include "cluster/base/limits.hpp"
-#include "test/support/gossip_messages.hpp"
+#include "test/support/cluster/gossip_messages.hpp"
 
 #include <doctest/doctest.h>
 

@@ -2,7 +2,7 @@
 #include "cluster/codec/peer_codec.hpp"
 
 #include "cluster/base/limits.hpp"
-#include "test/support/peer_messages.hpp"
+#include "test/support/cluster/peer_messages.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,5 +1,5 @@
 // Whole clusters of memberships under loss, delay, cuts, stops and restarts: what must hold whatever the seed.
-#include "test/support/members_world.hpp"
+#include "test/support/cluster/members_world.hpp"
 
 #include <doctest/doctest.h>
 

@@ -2,7 +2,7 @@
 #include "cluster/base/limits.hpp"
 #include "cluster/placement/join.hpp"
 
-#include "test/support/first_map.hpp"
+#include "test/support/cluster/first_map.hpp"
 
 #include <doctest/doctest.h>
 

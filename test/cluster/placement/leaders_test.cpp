@@ -1,7 +1,7 @@
 // Who leads, and when leadership is handed over: one rule a case (cluster/placement/README.md).
 #include "cluster/placement/planner.hpp"
 #include "cluster/placement/requests.hpp"
-#include "test/support/quiet_placement.hpp"
+#include "test/support/cluster/quiet_placement.hpp"
 
 #include <doctest/doctest.h>
 

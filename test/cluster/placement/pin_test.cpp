@@ -1,7 +1,7 @@
 // Leaders that an operator has pinned, and node entries that follow what nodes announce.
 #include "cluster/placement/announced.hpp"
 #include "cluster/placement/requests.hpp"
-#include "test/support/quiet_placement.hpp"
+#include "test/support/cluster/quiet_placement.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,7 +1,7 @@
 // Random clusters under the planner. A failure names its seed: BURROW_SEED=N runs that one alone,
 // BURROW_SEEDS=N as many from there on.
 #include "cluster/placement/requests.hpp"
-#include "test/support/placement_world.hpp"
+#include "test/support/cluster/placement_world.hpp"
 #include "test/support/seeds.hpp"
 
 #include <doctest/doctest.h>

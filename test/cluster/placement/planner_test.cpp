@@ -2,7 +2,7 @@
 #include "cluster/placement/planner.hpp"
 #include "cluster/placement/requests.hpp"
 #include "cluster/placement/safety.hpp"
-#include "test/support/quiet_placement.hpp"
+#include "test/support/cluster/quiet_placement.hpp"
 
 #include <doctest/doctest.h>
 

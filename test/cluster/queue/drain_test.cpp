@@ -6,9 +6,9 @@
 #include "cluster/queue/state/move_records.hpp"
 #include "cluster/queue/version.hpp"
 #include "cluster/queue/work_bound.hpp"
-#include "test/support/map_view.hpp"
-#include "test/support/queue_check.hpp"
-#include "test/support/queue_generator.hpp"
+#include "test/support/cluster/map_view.hpp"
+#include "test/support/queue/queue_check.hpp"
+#include "test/support/queue/queue_generator.hpp"
 #include "test/support/seeds.hpp"
 
 #include <doctest/doctest.h>

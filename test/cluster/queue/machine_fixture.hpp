@@ -1,8 +1,8 @@
 // A queue machine over a map, with short ways to say commands. Each run is one entry; its delta is checked and kept.
 #pragma once
 
-#include "test/support/map_view.hpp"
-#include "test/support/queue_check.hpp"
+#include "test/support/cluster/map_view.hpp"
+#include "test/support/queue/queue_check.hpp"
 
 #include <doctest/doctest.h>
 

@@ -5,11 +5,11 @@
 #include "cluster/base/random.hpp"
 #include "cluster/queue/rebuild.hpp"
 #include "cluster/queue/state/move_records.hpp"
-#include "test/support/map_view.hpp"
-#include "test/support/queue_check.hpp"
-#include "test/support/queue_generator.hpp"
-#include "test/support/queue_model.hpp"
-#include "test/support/queue_text.hpp"
+#include "test/support/cluster/map_view.hpp"
+#include "test/support/queue/queue_check.hpp"
+#include "test/support/queue/queue_generator.hpp"
+#include "test/support/queue/queue_model.hpp"
+#include "test/support/queue/queue_text.hpp"
 #include "test/support/seeds.hpp"
 
 #include <doctest/doctest.h>

@@ -3,7 +3,7 @@
 #include "cluster/base/limits.hpp"
 #include "cluster/queue/version.hpp"
 #include "test/cluster/queue/machine_fixture.hpp"
-#include "test/support/queue_text.hpp"
+#include "test/support/queue/queue_text.hpp"
 
 using namespace burrow;
 using namespace burrow::queue;

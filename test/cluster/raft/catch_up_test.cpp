@@ -1,6 +1,6 @@
 // Followers that are behind what the leader has in memory: what is read back for them is bounded, and who still needs
 // it does not vote yet.
-#include "test/support/raft_group.hpp"
+#include "test/support/cluster/raft_group.hpp"
 
 #include <doctest/doctest.h>
 

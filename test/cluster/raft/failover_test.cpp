@@ -1,6 +1,6 @@
 // What a failing node costs a cluster of many groups, in virtual time with the settings as shipped:
 // ticks of 50 ms, elections after 10 to 20 of them. Messages and disks take no time here; they add some milliseconds.
-#include "test/support/raft_group.hpp"
+#include "test/support/cluster/raft_group.hpp"
 
 #include <doctest/doctest.h>
 

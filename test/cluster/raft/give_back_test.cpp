@@ -1,6 +1,6 @@
 // A single voter has lost what it had synced. Its learners may have it still, and give it back.
 #include "cluster/raft/give_back.hpp"
-#include "test/support/raft_group.hpp"
+#include "test/support/cluster/raft_group.hpp"
 
 #include <doctest/doctest.h>
 

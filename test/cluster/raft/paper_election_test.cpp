@@ -1,5 +1,5 @@
 // The Raft paper's and thesis' claims about elections, one test each; the section is in the name.
-#include "test/support/raft_group.hpp"
+#include "test/support/cluster/raft_group.hpp"
 
 #include <doctest/doctest.h>
 

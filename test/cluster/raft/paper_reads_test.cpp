@@ -1,5 +1,5 @@
 // The Raft thesis' claims about reads, one test each; the section is in the name.
-#include "test/support/raft_group.hpp"
+#include "test/support/cluster/raft_group.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,5 +1,5 @@
 // Quiescence (cluster/README.md rule 14): when groups sleep, what wakes them, and that nothing is decided asleep.
-#include "test/support/raft_group.hpp"
+#include "test/support/cluster/raft_group.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "cluster/replica/admission.hpp"
+#include "cluster/replica/admission/admission.hpp"
 
 #include <doctest/doctest.h>
 

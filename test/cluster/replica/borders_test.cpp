@@ -1,8 +1,8 @@
 // Wherever a read has to go on in another block of the store, that may not be in memory, or not be readable. Each such
 // border is tried, one after the other, for everything that walks over a backlog.
 #include "cluster/storage/keys.hpp"
-#include "test/support/queue_names.hpp"
-#include "test/support/replica_world.hpp"
+#include "test/support/queue/queue_names.hpp"
+#include "test/support/cluster/replica_world.hpp"
 
 #include <doctest/doctest.h>
 #include <functional>

@@ -1,10 +1,10 @@
 // The work of scans grows linearly with the keys that the machine deletes. The store counts the tombstones that RocksDB
 // would step over if it never compacted.
-#include "cluster/replica/empty_ranges.hpp"
+#include "cluster/replica/state/empty_ranges.hpp"
 
 #include "cluster/queue/machine.hpp"
 #include "cluster/queue/state/records.hpp"
-#include "cluster/replica/state_view.hpp"
+#include "cluster/replica/state/state_view.hpp"
 #include "cluster/storage/keys.hpp"
 #include "cluster/storage/memory_store.hpp"
 

@@ -1,4 +1,4 @@
-#include "cluster/replica/flight_limit.hpp"
+#include "cluster/replica/admission/flight_limit.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 // What is due on a shard happens on time although no request comes, and then the replica sleeps.
 #include "cluster/queue/version.hpp"
-#include "test/support/replica_world.hpp"
+#include "test/support/cluster/replica_world.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "cluster/replica/log_sizes.hpp"
+#include "cluster/replica/log/log_sizes.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,7 +1,7 @@
-#include "cluster/replica/outbox.hpp"
+#include "cluster/replica/peers/outbox.hpp"
 
 #include "cluster/storage/keys.hpp"
-#include "test/support/replica_part.hpp"
+#include "test/support/cluster/replica_part.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,5 +1,5 @@
 // The map that the machine reads, against a plain map that is changed at once.
-#include "cluster/replica/state_view.hpp"
+#include "cluster/replica/state/state_view.hpp"
 
 #include "cluster/base/random.hpp"
 #include "cluster/queue/state/records.hpp"

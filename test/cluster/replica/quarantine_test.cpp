@@ -1,7 +1,7 @@
 // An entry that ended the process while it was applied: tried once more alone, then no more.
 #include "cluster/replica/quarantine.hpp"
 
-#include "test/support/replica_world.hpp"
+#include "test/support/cluster/replica_world.hpp"
 
 #include <doctest/doctest.h>
 

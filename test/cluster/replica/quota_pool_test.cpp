@@ -1,4 +1,4 @@
-#include "cluster/replica/quota_pool.hpp"
+#include "cluster/replica/admission/quota_pool.hpp"
 
 #include "cluster/base/random.hpp"
 

@@ -1,5 +1,5 @@
-#include "cluster/replica/rates.hpp"
-#include "test/support/queue_names.hpp"
+#include "cluster/replica/admission/rates.hpp"
+#include "test/support/queue/queue_names.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "cluster/replica/reading.hpp"
+#include "cluster/replica/state/reading.hpp"
 
 #include "cluster/storage/memory_store.hpp"
 

@@ -1,6 +1,6 @@
 #include "cluster/replica/reads.hpp"
 
-#include "test/support/replica_part.hpp"
+#include "test/support/cluster/replica_part.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,5 +1,5 @@
 // What is remembered of the state, against a plain map: never an old value, and never more than the bound.
-#include "cluster/replica/recent_values.hpp"
+#include "cluster/replica/state/recent_values.hpp"
 
 #include "cluster/base/random.hpp"
 

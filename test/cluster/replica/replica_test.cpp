@@ -1,4 +1,4 @@
-#include "test/support/replica_world.hpp"
+#include "test/support/cluster/replica_world.hpp"
 
 #include "cluster/storage/keys.hpp"
 

@@ -1,9 +1,9 @@
-#include "cluster/replica/scan_cache.hpp"
+#include "cluster/replica/state/scan_cache.hpp"
 
 #include "cluster/base/limits.hpp"
 #include "cluster/base/random.hpp"
 #include "cluster/queue/state/records.hpp"
-#include "test/support/map_view.hpp"
+#include "test/support/cluster/map_view.hpp"
 
 #include <doctest/doctest.h>
 

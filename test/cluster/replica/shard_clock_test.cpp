@@ -1,7 +1,7 @@
 // The shard's time: begins at the wall clock or at what was applied, is pulled and never jumps, never goes back.
-#include "cluster/replica/shard_clock.hpp"
+#include "cluster/replica/time/shard_clock.hpp"
 
-#include "test/support/replica_world.hpp"
+#include "test/support/cluster/replica_world.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
-#include "cluster/replica/moves.hpp"
+#include "cluster/replica/moves/moves.hpp"
 
-#include "test/support/replica_part.hpp"
+#include "test/support/cluster/replica_part.hpp"
 
 #include <doctest/doctest.h>
 

@@ -2,7 +2,7 @@
 #include "cluster/codec/log_codec.hpp"
 #include "cluster/queue/version.hpp"
 #include "cluster/storage/keys.hpp"
-#include "test/support/replica_group.hpp"
+#include "test/support/cluster/replica_group.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,7 +1,7 @@
 // The median of the voters' clocks, and a shard's time that goes by it.
-#include "cluster/replica/voters_clock.hpp"
+#include "cluster/replica/time/voters_clock.hpp"
 
-#include "cluster/replica/shard_clock.hpp"
+#include "cluster/replica/time/shard_clock.hpp"
 
 #include <doctest/doctest.h>
 

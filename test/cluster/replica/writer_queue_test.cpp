@@ -1,4 +1,4 @@
-#include "cluster/replica/writer_queue.hpp"
+#include "cluster/replica/log/writer_queue.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 // The mark of the entry being applied, across lives of a process (the map is dropped without end()).
-#include "cluster/storage/apply_marker.hpp"
-#include "test/support/rocks_directory.hpp"
+#include "cluster/storage/rocks/apply_marker.hpp"
+#include "test/support/storage/rocks_directory.hpp"
 
 #include <csignal>
 #include <doctest/doctest.h>

@@ -1,7 +1,7 @@
 // The storage contract (cluster/storage/store.hpp), one suite for both stores.
 #include "cluster/base/random.hpp"
 #include "cluster/storage/memory_store.hpp"
-#include "test/support/rocks_directory.hpp"
+#include "test/support/storage/rocks_directory.hpp"
 
 #include <algorithm>
 #include <doctest/doctest.h>

@@ -1,9 +1,9 @@
 // Crashes that lose what was not synced. Whatever is left must be a prefix of the batches written, and reach at least
 // to the last sync. Both stores; and a store that does not sync must be caught, or this file proves nothing.
 #include "cluster/storage/memory_store.hpp"
-#include "cluster/storage/rocks_internal.hpp"
-#include "test/support/lossy_file_system.hpp"
-#include "test/support/rocks_directory.hpp"
+#include "cluster/storage/rocks/rocks_internal.hpp"
+#include "test/support/storage/lossy_file_system.hpp"
+#include "test/support/storage/rocks_directory.hpp"
 #include "test/support/seeds.hpp"
 
 #include <algorithm>

@@ -1,9 +1,9 @@
 // Damage: flipped bytes, lost files, torn marks. A store that lost synced data must say so, and never serve less in
 // silence (cluster/README.md rule 6).
 #include "cluster/storage/memory_store.hpp"
-#include "cluster/storage/rocks_internal.hpp"
-#include "cluster/storage/rocks_salvage.hpp"
-#include "test/support/rocks_directory.hpp"
+#include "cluster/storage/rocks/rocks_internal.hpp"
+#include "cluster/storage/rocks/recovery/rocks_salvage.hpp"
+#include "test/support/storage/rocks_directory.hpp"
 
 #include <doctest/doctest.h>
 #include <fstream>

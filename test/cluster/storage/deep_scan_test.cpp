@@ -1,8 +1,8 @@
 // A deep backlog: more tables in each family than the cache holds blocks of. Whatever a scan asks for, it gets all of
 // it, or hears that it is not in memory; compared with a plain map.
 #include "cluster/base/random.hpp"
-#include "cluster/storage/rocks_internal.hpp"
-#include "test/support/rocks_directory.hpp"
+#include "cluster/storage/rocks/rocks_internal.hpp"
+#include "test/support/storage/rocks_directory.hpp"
 
 #include <doctest/doctest.h>
 #include <fcntl.h>

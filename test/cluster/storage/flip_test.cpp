@@ -1,9 +1,9 @@
 // One flipped bit anywhere in any table. Whatever the store is asked to do then, what comes out is right, and what does
 // not come out is reported: by the start, by the read, by the compaction, by the repair.
 #include "cluster/base/random.hpp"
-#include "cluster/storage/rocks_internal.hpp"
-#include "cluster/storage/rocks_rescue.hpp"
-#include "test/support/rocks_directory.hpp"
+#include "cluster/storage/rocks/rocks_internal.hpp"
+#include "cluster/storage/rocks/recovery/rocks_rescue.hpp"
+#include "test/support/storage/rocks_directory.hpp"
 
 #include <algorithm>
 #include <doctest/doctest.h>

@@ -1,5 +1,5 @@
 // What is found of a WAL is read from the disk. Needs a real one: in memory there is nothing to compare.
-#include "cluster/storage/rocks_found_wals.hpp"
+#include "cluster/storage/rocks/recovery/rocks_found_wals.hpp"
 
 #include <cstdlib>
 #include <doctest/doctest.h>

@@ -1,7 +1,7 @@
 // A disk that fills up, at any write of the store: its owner hears of it first, and ends the process before RocksDB's
 // assertions do. Each try is a process of its own, this program with BURROW_DISK_BYTES set.
-#include "cluster/storage/rocks_store.hpp"
-#include "test/support/rocks_directory.hpp"
+#include "cluster/storage/rocks/rocks_store.hpp"
+#include "test/support/storage/rocks_directory.hpp"
 
 #include <atomic>
 #include <cstdio>

@@ -3,9 +3,9 @@
 #include "cluster/codec/identity_codec.hpp"
 #include "cluster/codec/log_codec.hpp"
 #include "cluster/storage/keys.hpp"
-#include "test/support/direct_shard.hpp"
-#include "test/support/identity_golden.hpp"
-#include "test/support/rocks_golden.hpp"
+#include "test/support/cluster/direct_shard.hpp"
+#include "test/support/cluster/identity_golden.hpp"
+#include "test/support/storage/rocks_golden.hpp"
 #include "test/support/source_directory.hpp"
 
 #include <doctest/doctest.h>

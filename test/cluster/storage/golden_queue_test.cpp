@@ -7,9 +7,9 @@
 #include "cluster/queue/state/records.hpp"
 #include "cluster/storage/keys.hpp"
 #include "cluster/storage/memory_store.hpp"
-#include "test/support/direct_shard.hpp"
-#include "test/support/queue_names.hpp"
-#include "test/support/rocks_golden.hpp"
+#include "test/support/cluster/direct_shard.hpp"
+#include "test/support/queue/queue_names.hpp"
+#include "test/support/storage/rocks_golden.hpp"
 #include "test/support/source_directory.hpp"
 
 #include <cstdlib>

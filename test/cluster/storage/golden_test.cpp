@@ -1,8 +1,8 @@
 // The data directories in test/golden, one for each disk format there ever was: each opens, holds what its list says,
 // and is written on. With BURROW_GOLDEN_WRITE=DIR the present format is written there instead, list included.
 #include "cluster/storage/keys.hpp"
-#include "cluster/storage/rocks_store.hpp"
-#include "test/support/rocks_golden.hpp"
+#include "cluster/storage/rocks/rocks_store.hpp"
+#include "test/support/storage/rocks_golden.hpp"
 #include "test/support/source_directory.hpp"
 
 #include <cstdlib>

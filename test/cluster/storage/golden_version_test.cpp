@@ -5,8 +5,8 @@
 #include "cluster/queue/version.hpp"
 #include "cluster/storage/keys.hpp"
 #include "cluster/storage/memory_store.hpp"
-#include "test/support/direct_shard.hpp"
-#include "test/support/rocks_golden.hpp"
+#include "test/support/cluster/direct_shard.hpp"
+#include "test/support/storage/rocks_golden.hpp"
 #include "test/support/source_directory.hpp"
 
 #include <doctest/doctest.h>

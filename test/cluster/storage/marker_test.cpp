@@ -1,7 +1,7 @@
 // The SYNCED mark by itself: its slots, their checksums, and writing in turn.
 #include "cluster/base/bytes.hpp"
-#include "cluster/storage/rocks_marker.hpp"
-#include "test/support/rocks_directory.hpp"
+#include "cluster/storage/rocks/rocks_marker.hpp"
+#include "test/support/storage/rocks_directory.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,7 +1,7 @@
 // Our comparison and hints in RocksDB's memtables, against a plain map.
 #include "cluster/base/random.hpp"
-#include "cluster/storage/rocks_internal.hpp"
-#include "test/support/rocks_directory.hpp"
+#include "cluster/storage/rocks/rocks_internal.hpp"
+#include "test/support/storage/rocks_directory.hpp"
 
 #include <doctest/doctest.h>
 

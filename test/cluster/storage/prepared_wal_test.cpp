@@ -1,6 +1,6 @@
 // Zeros ahead of the WAL, and what a power cut can leave between them.
-#include "cluster/storage/rocks_internal.hpp"
-#include "test/support/rocks_directory.hpp"
+#include "cluster/storage/rocks/rocks_internal.hpp"
+#include "test/support/storage/rocks_directory.hpp"
 
 #include <doctest/doctest.h>
 #include <fstream>

@@ -1,7 +1,7 @@
 // What is no loss must not pass for one: a node would throw a healthy copy away. A later version's files, and reads
 // that fail, one after the other, wherever an opening does any.
-#include "cluster/storage/rocks_internal.hpp"
-#include "test/support/rocks_directory.hpp"
+#include "cluster/storage/rocks/rocks_internal.hpp"
+#include "test/support/storage/rocks_directory.hpp"
 
 #include <doctest/doctest.h>
 #include <fcntl.h>

@@ -1,8 +1,8 @@
 // A store with broken blocks put together anew: everything but the blocks is there, and older values only where they
 // may be.
 #include "cluster/storage/keys.hpp"
-#include "cluster/storage/rocks_rescue.hpp"
-#include "test/support/rocks_directory.hpp"
+#include "cluster/storage/rocks/recovery/rocks_rescue.hpp"
+#include "test/support/storage/rocks_directory.hpp"
 
 #include <doctest/doctest.h>
 

@@ -2,8 +2,8 @@
 #include "cluster/base/limits.hpp"
 #include "cluster/base/random.hpp"
 #include "cluster/storage/keys.hpp"
-#include "cluster/storage/rocks_internal.hpp"
-#include "test/support/rocks_directory.hpp"
+#include "cluster/storage/rocks/rocks_internal.hpp"
+#include "test/support/storage/rocks_directory.hpp"
 
 #include <doctest/doctest.h>
 #include <rocksdb/file_system.h>

@@ -1,7 +1,7 @@
 // An unreadable block must not affect a shard whose keys were erased and written again afterwards.
 #include "cluster/storage/keys.hpp"
-#include "cluster/storage/rocks_internal.hpp"
-#include "test/support/rocks_directory.hpp"
+#include "cluster/storage/rocks/rocks_internal.hpp"
+#include "test/support/storage/rocks_directory.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 // Zeros in a WAL. RocksDB takes them for unwritten space; where synced records were, they are damage like any other.
-#include "cluster/storage/rocks_internal.hpp"
-#include "test/support/rocks_directory.hpp"
+#include "cluster/storage/rocks/rocks_internal.hpp"
+#include "test/support/storage/rocks_directory.hpp"
 
 #include <doctest/doctest.h>
 #include <fstream>

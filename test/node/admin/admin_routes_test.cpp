@@ -1,6 +1,6 @@
 // /admin/v1's own description has what is served and nothing else.
-#include "node/admin/admin_api.hpp"
-#include "node/admin/admin_routes.hpp"
+#include "node/admin/api/admin_api.hpp"
+#include "node/admin/api/admin_routes.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 // What the doctor says of clusters that are hard to bring about: facts in, findings out.
-#include "node/admin/cluster_doctor.hpp"
-#include "node/admin/identity_doctor.hpp"
+#include "node/admin/doctor/cluster_doctor.hpp"
+#include "node/admin/doctor/identity_doctor.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,5 +1,5 @@
 // What the doctor says of facts that a test node cannot be brought to.
-#include "node/admin/doctor.hpp"
+#include "node/admin/doctor/doctor.hpp"
 
 #include "cluster/storage/format.hpp"
 #include "cluster/storage/keys.hpp"

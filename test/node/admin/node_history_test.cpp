@@ -1,5 +1,5 @@
-#include "node/admin/account_views.hpp"
-#include "node/admin/node_history.hpp"
+#include "node/admin/queues/account_views.hpp"
+#include "node/admin/common/node_history.hpp"
 
 #include <doctest/doctest.h>
 

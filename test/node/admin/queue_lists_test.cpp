@@ -1,7 +1,7 @@
 // Lists, history and audit lines as an operator sees them: functions of what was surveyed.
-#include "node/admin/audit_lines.hpp"
-#include "node/admin/message_views.hpp"
-#include "node/admin/queue_lists.hpp"
+#include "node/admin/common/audit_lines.hpp"
+#include "node/admin/queues/message_views.hpp"
+#include "node/admin/queues/queue_lists.hpp"
 
 #include <doctest/doctest.h>
 #include <fmt/format.h>

@@ -1,11 +1,11 @@
 // When a member gives up its store and begins anew: on proven loss, where others vote on all that it holds. Never else.
-#include "node/base/data_directory.hpp"
+#include "node/base/files/data_directory.hpp"
 
 #include "cluster/placement/join.hpp"
 #include "cluster/storage/format.hpp"
 #include "cluster/storage/keys.hpp"
-#include "cluster/storage/rocks_marker.hpp"
-#include "node/base/cluster_files.hpp"
+#include "cluster/storage/rocks/rocks_marker.hpp"
+#include "node/base/files/cluster_files.hpp"
 
 #include <doctest/doctest.h>
 #include <unistd.h>

@@ -1,4 +1,4 @@
-#include "node/base/secret_key_file.hpp"
+#include "node/base/files/secret_key_file.hpp"
 
 #include <doctest/doctest.h>
 

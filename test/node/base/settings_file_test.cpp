@@ -1,6 +1,6 @@
 // Settings files as people write and save them.
-#include "node/base/plain_text.hpp"
-#include "node/base/settings.hpp"
+#include "node/base/settings/plain_text.hpp"
+#include "node/base/settings/settings.hpp"
 
 #include <doctest/doctest.h>
 #include <fmt/format.h>

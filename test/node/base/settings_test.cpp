@@ -1,5 +1,5 @@
-#include "node/base/brand.hpp"
-#include "node/base/settings.hpp"
+#include "node/base/settings/brand.hpp"
+#include "node/base/settings/settings.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 // operator.key names the address that the command asks: another one gets no key.
-#include "node/base/operator_key.hpp"
-#include "node/base/plain_text.hpp"
+#include "node/base/files/operator_key.hpp"
+#include "node/base/settings/plain_text.hpp"
 #include "node/server/identities.hpp"
 
 #include <doctest/doctest.h>

@@ -1,6 +1,6 @@
 // A node's transport is up before its actors are: a peer may be linked by then, and nobody says so twice.
 #include "actors/common/cluster_messages.hpp"
-#include "actors/transport/caf_config.hpp"
+#include "actors/transport/control/caf_config.hpp"
 #include "node/server/transport_targets.hpp"
 
 #include <caf/all.hpp>

@@ -1,5 +1,5 @@
 // The native dialect as a pure pair of functions: text of a request → operation.
-#include "test/support/gateway_dialect.hpp"
+#include "test/support/gateway/gateway_dialect.hpp"
 
 namespace burrow::test {
 namespace {

@@ -1,10 +1,10 @@
 // Service documents, trace contexts and streams of the native dialect, as functions.
-#include "test/support/gateway_dialect.hpp"
+#include "test/support/gateway/gateway_dialect.hpp"
 
 #include "actors/gateway/native/native_routes.hpp"
-#include "actors/gateway/native/openapi.hpp"
+#include "actors/gateway/native/openapi/openapi.hpp"
 #include "actors/gateway/native/problem_pages.hpp"
-#include "actors/gateway/trace_context.hpp"
+#include "actors/gateway/api/trace_context.hpp"
 
 #include <nlohmann/json.hpp>
 

@@ -1,6 +1,6 @@
 // ~redrive and ~tasks as requests and answers, without a node.
 #include "actors/gateway/native/redrive_json.hpp"
-#include "test/support/gateway_dialect.hpp"
+#include "test/support/gateway/gateway_dialect.hpp"
 
 namespace burrow::test {
 namespace {

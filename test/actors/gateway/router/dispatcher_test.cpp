@@ -1,7 +1,7 @@
 // The dispatcher alone, in one thread and in an order that the test decides: claims whose client went at the wrong
 // moment.
 #include "actors/gateway/router/dispatcher.hpp"
-#include "test/support/queue_names.hpp"
+#include "test/support/queue/queue_names.hpp"
 
 #include <caf/all.hpp>
 #include <caf/scheduler/test_coordinator.hpp>

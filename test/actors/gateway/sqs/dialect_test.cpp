@@ -1,5 +1,5 @@
 // Requests to operations, results to answers.
-#include "test/support/gateway_sqs.hpp"
+#include "test/support/gateway/gateway_sqs.hpp"
 
 #include "cluster/base/limits.hpp"
 #include "cluster/queue/settings_guard.hpp"

@@ -1,5 +1,5 @@
 // Making, changing, reading and listing queues.
-#include "test/support/gateway_sqs.hpp"
+#include "test/support/gateway/gateway_sqs.hpp"
 
 #include "cluster/base/limits.hpp"
 

@@ -1,6 +1,6 @@
 #include "cluster/base/random.hpp"
 #include "cluster/queue/state/draft.hpp"
-#include "test/support/map_view.hpp"
+#include "test/support/cluster/map_view.hpp"
 
 #include <doctest/doctest.h>
 

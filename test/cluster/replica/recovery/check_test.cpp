@@ -2,7 +2,7 @@
 #include "cluster/codec/log_codec.hpp"
 #include "cluster/queue/state/records.hpp"
 #include "cluster/storage/keys.hpp"
-#include "test/support/replica_world.hpp"
+#include "test/support/cluster/replica_world.hpp"
 
 #include <doctest/doctest.h>
 

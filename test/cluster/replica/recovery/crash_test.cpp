@@ -1,5 +1,5 @@
 // Random lives of one replica: proposals, crashes that lose the unsynced suffix, restarts. A failure prints its seed.
-#include "test/support/replica_world.hpp"
+#include "test/support/cluster/replica_world.hpp"
 
 #include <doctest/doctest.h>
 

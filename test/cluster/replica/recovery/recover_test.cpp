@@ -6,7 +6,7 @@
 #include "cluster/replica/recovery/recover.hpp"
 #include "cluster/replica/recovery/repair.hpp"
 #include "cluster/storage/keys.hpp"
-#include "test/support/replica_group.hpp"
+#include "test/support/cluster/replica_group.hpp"
 
 #include <doctest/doctest.h>
 

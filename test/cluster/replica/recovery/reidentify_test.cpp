@@ -3,8 +3,8 @@
 #include "cluster/replica/recovery/repair.hpp"
 #include "cluster/storage/keys.hpp"
 #include "cluster/storage/memory_store.hpp"
-#include "test/support/direct_shard.hpp"
-#include "test/support/queue_names.hpp"
+#include "test/support/cluster/direct_shard.hpp"
+#include "test/support/queue/queue_names.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 // Followers that are behind: how much is under way to them, of one shard and of a node, and that they get everything.
 #include "cluster/replica/snapshot_transfer/catch_up_budget.hpp"
-#include "test/support/replica_group.hpp"
+#include "test/support/cluster/replica_group.hpp"
 
 #include <doctest/doctest.h>
 

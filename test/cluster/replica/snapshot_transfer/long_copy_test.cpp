@@ -1,5 +1,5 @@
 // Copies of a shard that take long while the shard is busy. Chunks, rates and the log limit are scaled down.
-#include "test/support/replica_group.hpp"
+#include "test/support/cluster/replica_group.hpp"
 
 #include <doctest/doctest.h>
 

@@ -3,7 +3,7 @@
 #include "cluster/replica/snapshot_transfer/receiver.hpp"
 #include "cluster/replica/snapshot_transfer/sender.hpp"
 #include "cluster/storage/keys.hpp"
-#include "test/support/replica_part.hpp"
+#include "test/support/cluster/replica_part.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,0 +1,306 @@
+#include "actors/gateway/access/gate.hpp"
+
+#include "actors/gateway/text/base64.hpp"
+#include "actors/gateway/api/names.hpp"
+#include "actors/gateway/access/session.hpp"
+#include "cluster/base/assert.hpp"
+#include "cluster/identity/token.hpp"
+
+#include <openssl/evp.h>
+
+#include <ctime>
+
+namespace burrow {
+namespace {
+
+/// What was sent: id and secret, or why there are none.
+struct sent_credential {
+  identity::refusal why = identity::refusal::none;
+  std::string id, secret;
+};
+
+sent_credential of_token(std::string_view text) {
+  const auto token = identity::read_token(text);
+  if (!token) return {identity::refusal::malformed, {}, {}};
+  return {identity::refusal::none, std::string(token->id), std::string(token->secret)};
+}
+
+/// The first one there is counts, and decides alone.
+sent_credential sent_with(const http_request& head) {
+  std::size_t lines = 0;
+  head.each_line("authorization", [&](std::string_view) { ++lines; });
+  if (lines > 1) return {identity::refusal::malformed, {}, {}};
+  if (lines == 0) {
+    const auto other = head.field("x-auth-token");
+    return other.empty() ? sent_credential{identity::refusal::missing, {}, {}} : of_token(other);
+  }
+  const auto text = head.field("authorization");
+  const auto space = std::min(text.find(' '), text.size());
+  const auto scheme = text.substr(0, space);
+  auto rest = text.substr(space);
+  while (rest.starts_with(' ')) rest.remove_prefix(1);
+  if (equal_ignoring_case(scheme, "bearer")) return of_token(rest);
+  const auto pair = equal_ignoring_case(scheme, "basic") ? base64_decoded(rest) : std::nullopt;
+  const auto colon = pair ? pair->find(':') : std::string::npos;
+  if (colon == std::string::npos) return {identity::refusal::malformed, {}, {}};
+  return {identity::refusal::none, pair->substr(0, colon), pair->substr(colon + 1)};
+}
+
+/// Whoever came by way of a proxy is not on this machine, whatever address the proxy has.
+bool came_through_proxy(const http_request& head) {
+  for (const auto* name : {"forwarded", "via", "x-forwarded-for", "x-forwarded-host", "x-forwarded-proto", "x-real-ip"})
+    if (!head.field(name).empty()) return true;
+  return false;
+}
+
+/// Any web page makes its reader's browser show the certificate, too.
+bool is_of_a_page(const http_request& head) {
+  bool said = false;
+  for (const auto* name : {"origin", "sec-fetch-site"}) head.each_line(name, [&](std::string_view) { said = true; });
+  return said;
+}
+
+std::string day_of(instant at) {
+  const auto t = static_cast<std::time_t>(at.ms / 1000);
+  std::tm parts{};
+  ::gmtime_r(&t, &parts);
+  char text[40];
+  return {text, std::strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", &parts)};
+}
+
+} // namespace
+
+/// SHA-256, looked up once: that costs more than the hash.
+struct gate::hasher {
+  EVP_MD* kind = EVP_MD_fetch(nullptr, "SHA256", nullptr);
+  EVP_MD_CTX* made = EVP_MD_CTX_new();
+
+  hasher() { BURROW_ASSERT(kind != nullptr && made != nullptr); }
+  ~hasher() {
+    EVP_MD_CTX_free(made);
+    EVP_MD_free(kind);
+  }
+  hasher(const hasher&) = delete;
+  hasher& operator=(const hasher&) = delete;
+
+  [[nodiscard]] identity::secret_hash of(std::string_view text) const {
+    identity::secret_hash out{};
+    unsigned size = 0;
+    const bool ok = EVP_DigestInit_ex(made, kind, nullptr) == 1 &&
+                    EVP_DigestUpdate(made, text.data(), text.size()) == 1 &&
+                    EVP_DigestFinal_ex(made, out.data(), &size) == 1;
+    BURROW_ASSERT(ok && size == out.size());
+    return out;
+  }
+};
+
+identity::secret_hash hash_of_secret(std::string_view secret) {
+  identity::secret_hash out{};
+  BURROW_ASSERT(EVP_Digest(secret.data(), secret.size(), out.data(), nullptr, EVP_sha256(), nullptr) == 1);
+  return out;
+}
+
+std::function<std::uint64_t(std::string_view)> account_lives(const gate_options& options) {
+  if (!options.identities) return nullptr;
+  return [known = options.identities](std::string_view account) {
+    // Asked for each receipt.
+    if (known->is_unused()) return std::uint64_t{0};
+    return known->read([&](const auto& all) {
+      const auto owner = all.named(account);
+      return owner && owner->begins_anew ? owner->number : std::uint64_t{0};
+    });
+  };
+}
+
+std::string id_of_certificate(std::string_view subject) {
+  const auto hash = hash_of_secret(subject);
+  return identity::make_id({reinterpret_cast<const char*>(hash.data()), hash.size()});
+}
+
+gate::gate(const gate_options& options)
+    : o_(options)
+    , hash_(std::make_unique<hasher>()) {}
+gate::~gate() = default;
+
+std::optional<session> sent_session(const http_request& head, instant until) {
+  auto sent = sent_with(head);
+  if (sent.why != identity::refusal::none) return std::nullopt;
+  return session{std::move(sent.id), std::move(sent.secret), until};
+}
+
+identity::verdict gate::identify(const http_request& head) const {
+  auto sent = sent_with(head);
+  if (const auto cookie = session_cookie(head); sent.why == identity::refusal::missing && !cookie.empty())
+    if (auto open = open_session(*o_.identities->keys(), o_.cluster, cookie, o_.clock().wall);
+        open && !(o_.signed_out && o_.signed_out->contains(*open)))
+      sent = {identity::refusal::none, std::move(open->id), std::move(open->secret)};
+  if (sent.why == identity::refusal::missing && head.certificate != nullptr && !is_of_a_page(head))
+    return identify_by_certificate(head, o_.clock());
+  if (sent.why != identity::refusal::none) return {sent.why, nullptr};
+  const auto hash = hash_->of(sent.secret);
+  if (o_.local && sent.id == o_.local->id) {
+    const bool here = head.admin && head.near && !came_through_proxy(head);
+    return here && identity::same(hash, o_.local->secret) ? identity::verdict{identity::refusal::none, o_.local}
+                                                          : identity::verdict{identity::refusal::unknown, nullptr};
+  }
+  const auto now = o_.clock();
+  auto found = o_.identities->read([&](const auto& all) { return identity::identify(all, sent.id, hash, now.wall); });
+  if (found.why == identity::refusal::none) found.who->used.note(now.wall);
+  // What it does not know this node may not deny, either: it may be new.
+  if (!o_.identities->is_fresh(now.steady)) return {identity::refusal::stale, nullptr};
+  return found;
+}
+
+identity::verdict gate::identify_by_certificate(const http_request& head, const clock_reading& now) const {
+  const auto& shown = *head.certificate;
+  // The handshake has looked at the dates; a connection may last for longer.
+  if (now.wall.ms / 1000 >= shown.until_s) return {identity::refusal::certificate, nullptr};
+  auto found = o_.identities->read(
+      [&](const auto& all) { return identity::identify_certificate(all, shown.id, shown.subject, now.wall); });
+  if (found.why == identity::refusal::none) found.who->used.note(now.wall);
+  if (!o_.identities->is_fresh(now.steady)) return {identity::refusal::stale, nullptr};
+  return found;
+}
+
+identity::verdict gate::admit(const http_request& head, const identity::demand& what) const {
+  // Managing tenants and keys needs an operator even with auth = none. Otherwise anyone could create a key for the day
+  // that authentication is turned on.
+  const bool asked = o_.keys ? what.need != identity::right::open : what.need == identity::right::entrust;
+  return asked ? judge(head, what) : identity::verdict{};
+}
+
+identity::verdict gate::judge(const http_request& head, const identity::demand& what) const {
+  auto found = identify(head);
+  if (found.why == identity::refusal::none)
+    found.why = o_.identities->read([&](const auto& all) { return identity::allows(all, *found.who, what); });
+  return found;
+}
+
+identity::verdict gate::admit_signer(identity::table::credential_ptr who, const identity::demand& what) const {
+  const auto now = o_.clock();
+  if (!o_.identities->is_fresh(now.steady)) return {identity::refusal::stale, nullptr};
+  const auto why = o_.identities->read([&](const auto& all) {
+    // It may have ended since its secret was asked for.
+    const auto held = all.find(who->id);
+    if (!held || !identity::same(held->secret, who->secret)) return identity::refusal::unknown;
+    who = held; // it may have been imported again with other rights
+    const auto found = identity::judge(all, *held, now.wall);
+    if (found == identity::refusal::none) held->used.note(now.wall);
+    return found == identity::refusal::none ? identity::allows(all, *held, what) : found;
+  });
+  return {why, std::move(who)};
+}
+
+identity::refusal gate::rehearse(const http_request& head, const identity::demand& what) const {
+  return what.need == identity::right::open ? identity::refusal::none : noted(judge(head, what).why, what);
+}
+
+identity::refusal gate::rehearse_signer(identity::refusal why, identity::table::credential_ptr who,
+                                        const identity::demand& what) const {
+  return noted(who ? admit_signer(std::move(who), what).why : why, what);
+}
+
+identity::refusal gate::noted(identity::refusal why, const identity::demand& what) const {
+  if (why == identity::refusal::none || why == identity::refusal::stale) return identity::refusal::none;
+  if (!what.account.empty()) o_.keyless->note(what.account, o_.clock().wall);
+  return why;
+}
+
+bool is_still_valid(const identity_store& known, const identity::credential& who, const clock_reading& now) {
+  const bool good = known.read([&](const auto& all) {
+    const auto held = all.find(who.id);
+    const bool same = held && (held.get() == &who || (held->secret == who.secret && held->role == who.role &&
+                                                      held->tenant == who.tenant && held->queues == who.queues));
+    return same && identity::judge(all, *held, now.wall) == identity::refusal::none;
+  });
+  return good && known.is_fresh(now.steady);
+}
+
+bool gate::is_still_good(const identity::credential& who) const {
+  return is_local(who) || is_still_valid(*o_.identities, who, o_.clock());
+}
+
+std::shared_ptr<const identity::tenant> gate::tenant_of(const identity::credential& who) const {
+  return o_.identities->read([&](const auto& all) { return all.tenant_of(who.tenant); });
+}
+
+std::shared_ptr<const identity::tenant> gate::tenant_named(std::string_view account) const {
+  return o_.identities->read([&](const auto& all) { return all.named(account); });
+}
+
+identity::rate_bounds gate::rates_of(const identity::tenant* owner) const {
+  auto out = o_.rates->fallback();
+  if (owner != nullptr && owner->requests > 0) out[0] = owner->requests;
+  if (owner != nullptr && owner->bytes > 0) out[1] = owner->bytes;
+  return out;
+}
+
+bool shows_secret(const http_request& head) {
+  if (identity::has_secret(head.target)) return true;
+  const auto decoded = head.target.find('%') == head.target.npos ? std::nullopt : percent_decoded(head.target);
+  return decoded && identity::has_secret(*decoded);
+}
+
+namespace {
+
+/// As people say it; operators are named where nobody else will do.
+std::string_view roles_with(identity::right what) {
+  using enum identity::right;
+  switch (what) {
+  case read: return "reader, consumer or owner";
+  case insert: return "producer or owner";
+  case take: return "consumer or owner";
+  case manage: return "owner";
+  case watch: return "monitor or operator";
+  default: return "operator";
+  }
+}
+
+std::string why_forbidden(const identity::verdict& why, identity::right need) {
+  if (!why.who) return "The key may not do this.";
+  if (identity::may(why.who->role, need)) return "The key is for another account, or for other queues.";
+  return "This needs a key with the role " + std::string(roles_with(need)) + "; the one that came has the role " +
+         std::string(to_string(why.who->role)) + ".";
+}
+
+} // namespace
+
+problem problem_of(const identity::verdict& why, identity::right need) {
+  switch (why.why) {
+  case identity::refusal::none:
+  case identity::refusal::missing:
+  case identity::refusal::malformed:
+  case identity::refusal::unknown: return {problem_type::unauthorized, "No good key came with the request.", {}};
+  case identity::refusal::certificate:
+    return {problem_type::unauthorized, "The client certificate belongs to no key, or has expired.", {}};
+  case identity::refusal::disabled: return {problem_type::unauthorized, "The key is disabled.", {}};
+  case identity::refusal::restored:
+    return {problem_type::unauthorized,
+            "The key came back with a backup, and is off until an operator enables such keys.",
+            {}};
+  case identity::refusal::expired:
+    return {problem_type::unauthorized, "The key expired on " + day_of(why.who->expires) + ".", {}};
+  case identity::refusal::suspended: return {problem_type::forbidden, "The account is suspended.", {}};
+  case identity::refusal::ownerless:
+    return {problem_type::forbidden, "No tenant has this account: burrow tenant create makes one.", {}};
+  case identity::refusal::forbidden: return {problem_type::forbidden, why_forbidden(why, need), {}};
+  case identity::refusal::bodies:
+    return {
+        problem_type::forbidden,
+        "Operators are kept from the bodies of messages here (dashboard.bodies): keys of the account read them, and "
+        "detail=attributes shows the rest.",
+        {}};
+  case identity::refusal::stale:
+    return {problem_type::unavailable,
+            "This node is cut off from the others, and cannot know which keys are still good.",
+            {}};
+  case identity::refusal::exposed:
+    return {problem_type::bad_request,
+            "A key stands in the path or query, where many may have read it by now. Make a new one, delete this one, "
+            "and send keys in Authorization.",
+            {}};
+  }
+  return {};
+}
+
+} // namespace burrow

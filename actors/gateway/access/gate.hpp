@@ -1,0 +1,118 @@
+// Who sends a request, and whether they may: asked as soon as the head is read, before any of the body is and before
+// anything is looked up. One a thread, for the hash's scratch space. What is decided is in cluster/identity.
+#pragma once
+
+#include "actors/common/shell.hpp"
+#include "actors/gateway/access/ended_sessions.hpp"
+#include "actors/gateway/api/http.hpp"
+#include "actors/gateway/access/keyless_accounts.hpp"
+#include "actors/gateway/api/problem.hpp"
+#include "actors/gateway/access/session.hpp"
+#include "actors/identity/identity_store.hpp"
+#include "actors/identity/rate_keeper.hpp"
+
+#include <memory>
+#include <optional>
+#include <string_view>
+
+namespace burrow {
+
+/// Whether a path is one of administration, which the admin listener alone has.
+[[nodiscard]] inline bool is_of_admin(std::string_view path) { return path == "/admin" || path.starts_with("/admin/"); }
+
+struct gate_options {
+  bool keys = false; ///< auth = keys; else nobody is asked, but for what makes tenants and keys
+  std::shared_ptr<const identity_store> identities;
+  hash128 cluster{}; ///< that browsers sign in to
+  /// The operator of this process alone: counts on the admin listener, for who sits on this machine (operator.key).
+  identity::table::credential_ptr local;
+  clock_source clock;
+  bool operators_see_bodies = true;   ///< else only an account's own people read what its messages say
+  std::shared_ptr<rate_keeper> rates; ///< null: accounts have none
+  /// What a path below /admin/ needs.
+  std::function<identity::right(const http_request&)> admin_right;
+  /// What an account's own people need of it on public listeners; nothing: it is not served there.
+  std::function<std::optional<identity::right>(const http_request&)> account_right{};
+  /// Where it is noted who would be refused, were `keys` true; null: nowhere.
+  std::shared_ptr<keyless_accounts> keyless{};
+  std::shared_ptr<const ended_sessions> signed_out{}; ///< null: there are none
+};
+
+/// For the sealer: a tenant's own number where an earlier one may have had its name.
+[[nodiscard]] std::function<std::uint64_t(std::string_view)> account_lives(const gate_options& options);
+[[nodiscard]] identity::secret_hash hash_of_secret(std::string_view secret);
+/// Of the key that a certificate with this subject belongs to. It follows from the subject, so there is one at most.
+[[nodiscard]] std::string id_of_certificate(std::string_view subject);
+
+/// Whether a key that was accepted earlier still exists with the same rights, and is neither disabled nor expired.
+[[nodiscard]] bool is_still_valid(const identity_store& known, const identity::credential& who,
+                                  const clock_reading& now);
+
+class gate {
+ public:
+  explicit gate(const gate_options& options);
+  ~gate();
+  gate(const gate&) = delete;
+  gate& operator=(const gate&) = delete;
+
+  /// Whether a request that came in so has to be asked about at all.
+  [[nodiscard]] bool asks(const http_request& head) const {
+    return o_.keys || o_.rates || (head.admin && o_.identities && is_of_admin(head.path));
+  }
+  [[nodiscard]] bool is_on() const { return o_.keys; }
+  [[nodiscard]] identity::verdict admit(const http_request& head, const identity::demand& what) const;
+  /// Identity is being prepared: there are tenants or keys, and nobody is asked for one yet.
+  [[nodiscard]] bool rehearses() const {
+    return !o_.keys && o_.keyless && o_.identities && !o_.identities->is_unused();
+  }
+  /// What admit() would say then.
+  [[nodiscard]] identity::refusal rehearse(const http_request& head, const identity::demand& what) const;
+  /// Likewise of a signed request, whose signer is `who`, or not known for this reason.
+  [[nodiscard]] identity::refusal rehearse_signer(identity::refusal why, identity::table::credential_ptr who,
+                                                  const identity::demand& what) const;
+  /// A credential that was let in a while ago, for a request that goes on.
+  [[nodiscard]] bool is_still_good(const identity::credential& who) const;
+  /// Whether this is the key in operator.key, which is not in the identity table.
+  [[nodiscard]] bool is_local(const identity::credential& who) const { return o_.local && o_.local->id == who.id; }
+  [[nodiscard]] identity::right admin_right(const http_request& head) const { return o_.admin_right(head); }
+  [[nodiscard]] bool shows_bodies_to(const identity::credential& who) const {
+    return o_.operators_see_bodies || who.role != identity::role::operator_;
+  }
+  /// Nothing: it is no view for an account's own people, or not asked for on a public listener.
+  [[nodiscard]] std::optional<identity::right> account_right(const http_request& head) const {
+    return o_.account_right && !head.admin && !head.sqs ? o_.account_right(head) : std::nullopt;
+  }
+  [[nodiscard]] std::shared_ptr<const identity::tenant> tenant_of(const identity::credential& who) const;
+  /// For dialects whose requests are signed.
+  [[nodiscard]] signing_secret secret_of(std::string_view id) const { return o_.identities->secret_of(id); }
+  /// Whether this node may say of a key that there is none.
+  [[nodiscard]] bool knows_all() const { return o_.identities->is_fresh(o_.clock().steady); }
+  /// The key whose secret signed a request: as admit() decides about one that was sent.
+  [[nodiscard]] identity::verdict admit_signer(identity::table::credential_ptr who, const identity::demand& what) const;
+  [[nodiscard]] std::shared_ptr<const identity::tenant> tenant_named(std::string_view account) const;
+  [[nodiscard]] rate_keeper* rates() const { return o_.rates.get(); }
+  /// Those in force; `owner` may be null. Not without rates().
+  [[nodiscard]] identity::rate_bounds rates_of(const identity::tenant* owner) const;
+
+ private:
+  [[nodiscard]] identity::verdict identify(const http_request& head) const;
+  [[nodiscard]] identity::verdict judge(const http_request& head, const identity::demand& what) const;
+  [[nodiscard]] identity::refusal noted(identity::refusal why, const identity::demand& what) const;
+  [[nodiscard]] identity::verdict identify_by_certificate(const http_request& head, const clock_reading& now) const;
+
+  const gate_options& o_;
+  struct hasher;
+  const std::unique_ptr<hasher> hash_;
+};
+
+/// The credential that came in Authorization or X-Auth-Token, for a cookie; nothing: there is none.
+[[nodiscard]] std::optional<session> sent_session(const http_request& head, instant until);
+
+/// A secret stands in the path or query, where many may have read it.
+[[nodiscard]] bool shows_secret(const http_request& head);
+
+/// What the client is told. Who does not know the secret is told the same, whatever is wrong.
+/// `need`: what was asked for; of a role that does not have it the answer says which do.
+[[nodiscard]] problem problem_of(const identity::verdict& why, identity::right need = identity::right::known);
+
+} // namespace burrow

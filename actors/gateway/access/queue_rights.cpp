@@ -1,0 +1,207 @@
+#include "actors/gateway/access/queue_rights.hpp"
+
+#include "actors/gateway/sqs/queue_attributes.hpp"
+#include "cluster/base/limits.hpp"
+
+#include <algorithm>
+#include <iterator>
+
+namespace burrow {
+namespace {
+
+using pattern_list = std::vector<std::string>;
+
+/// Shown in settings in place of a name. No queue can have it, so a client cannot write such a rule back by mistake.
+constexpr std::string_view hidden_queue = "~hidden";
+
+void hide_in(const pattern_list& patterns, queue::message& what) { hide_origin(patterns, what); }
+
+void hide_in(const pattern_list& patterns, queue::task_view& task) {
+  if (task.to && !identity::matches(patterns, *task.to)) task.to = std::string{hidden_queue};
+}
+
+void hide_in(const pattern_list& patterns, queue::settings& value) {
+  auto& rule = value.rules.dead_letter;
+  if (rule && !identity::matches(patterns, rule->queue)) rule->queue = hidden_queue;
+  sqs::rename_allowed_sources(
+      value, [&](std::string_view name) { return identity::matches(patterns, name) ? name : hidden_queue; });
+}
+
+void hide_in(const pattern_list& /*patterns*/, error& why) {
+  if (why == errc::dead_letter_loop) why.context = "Messages would return to this queue, or pass too many queues.";
+}
+
+/// Types that name no other queue.
+template <class T>
+constexpr bool names_no_other_queue =
+    std::is_same_v<T, queue::insert_reply> || std::is_same_v<T, queue::purge_reply> ||
+    std::is_same_v<T, queue::done_reply> || std::is_same_v<T, queue::stats_answer> ||
+    std::is_same_v<T, queue::queues_answer> || std::is_same_v<T, queue::tenants_answer>; // see ranged_read
+
+/// A reply or answer: looks into the field that holds its messages, settings or tasks.
+template <class Result>
+void hide_in([[maybe_unused]] const pattern_list& patterns, [[maybe_unused]] Result& found) {
+  if constexpr (names_no_other_queue<Result>) {
+    return;
+  } else if constexpr (requires { found.items; }) {
+    for (auto& one : found.items) hide_in(patterns, one);
+  } else if constexpr (requires { found.item; }) {
+    if (found.item) hide_in(patterns, *found.item);
+  } else if constexpr (requires { found.task; }) {
+    hide_in(patterns, found.task);
+  } else {
+    hide_in(patterns, found.value);
+  }
+}
+
+/// A page of the list of queues.
+class ranged_list final : public ranged_read {
+ public:
+  ranged_list(const std::vector<std::string>& patterns, const operation& what, bool after_is_marker);
+  std::shared_ptr<operation> next() override;
+  bool take(operation_result& outcome) override;
+
+ private:
+  queue::list_queues asked_;
+  std::vector<identity::name_range> ranges_;
+  std::size_t at_ = 0;
+  queue::queues_answer found_;
+};
+
+ranged_list::ranged_list(const std::vector<std::string>& patterns, const operation& what, bool after_is_marker)
+    : asked_(std::get<queue::list_queues>(what.what))
+    , ranges_(identity::ranges_of(patterns, asked_.prefix)) {
+  // Whether a name that may not be seen is there must make no difference: as a marker it is an unknown one.
+  if (after_is_marker && !identity::matches(patterns, asked_.after)) asked_.after.clear();
+}
+
+std::shared_ptr<operation> ranged_list::next() {
+  // What lies behind a full page is not asked for; there may be something.
+  if (found_.items.size() >= asked_.limit && at_ < ranges_.size()) found_.more = true, at_ = ranges_.size();
+  if (at_ == ranges_.size()) {
+    out_.what = std::move(found_);
+    return nullptr;
+  }
+  const auto& range = ranges_[at_];
+  auto part = asked_;
+  part.prefix = range.prefix;
+  part.limit = range.whole ? 1 : asked_.limit - static_cast<std::uint32_t>(found_.items.size());
+  auto out = std::make_shared<operation>();
+  out->queue.tenant = asked_.tenant;
+  out->what = std::move(part);
+  return out;
+}
+
+bool ranged_list::take(operation_result& outcome) {
+  auto* const part = std::get_if<queue::queues_answer>(&outcome.what);
+  if (part == nullptr) {
+    out_ = std::move(outcome);
+    return false;
+  }
+  const auto& range = ranges_[at_++];
+  if (range.whole) {
+    std::erase_if(part->items, [&](const auto& one) { return one.name != range.prefix; });
+    part->more = false;
+  }
+  std::ranges::move(part->items, std::back_inserter(found_.items));
+  found_.now = std::max(found_.now, part->now);
+  found_.more = found_.more || part->more;
+  if (part->more) at_ = ranges_.size(); // the page goes on within this range
+  return true;
+}
+
+/// The usage that ~limits shows: the sum over all pages of the list of queues.
+class ranged_usage final : public ranged_read {
+ public:
+  ranged_usage(pattern_list patterns, const tenant_id& tenant)
+      : patterns_(std::move(patterns)) {
+    sum_.name = tenant;
+    begin_page({});
+  }
+
+  std::shared_ptr<operation> next() override {
+    for (;;) {
+      if (auto part = page_->next()) return part;
+      const auto found = std::get<queue::queues_answer>(page_->result().what);
+      for (const auto& one : found.items) {
+        ++sum_.queues;
+        sum_.messages += one.visible + one.delayed + one.claimed;
+        sum_.bytes += one.bytes;
+      }
+      if (!found.more || found.items.empty()) break;
+      begin_page(found.items.back().name);
+    }
+    out_.what = queue::tenants_answer{{sum_}, false};
+    return nullptr;
+  }
+
+  bool take(operation_result& outcome) override {
+    if (page_->take(outcome)) return true;
+    out_ = page_->result();
+    return false;
+  }
+
+ private:
+  void begin_page(const std::string& after) {
+    operation list;
+    list.what = queue::list_queues{sum_.name, after, {}, limits::list_items_max, true};
+    page_ = std::make_unique<ranged_list>(patterns_, list, false);
+  }
+
+  pattern_list patterns_;
+  std::unique_ptr<ranged_list> page_;
+  queue::tenant_summary sum_;
+};
+
+} // namespace
+
+bool confine_to_patterns(const std::vector<std::string>& patterns, plan& made, bool node_redrives) {
+  if (patterns.empty()) return true;
+  const auto covers = [&](std::string_view name) { return name.empty() || identity::matches(patterns, name); };
+  // A request may read a second queue on its way, such as the destination of a move task.
+  if (!covers(made.what->queue.queue)) return false;
+  if (const auto* const set = std::get_if<queue::configure>(&made.what->what)) {
+    if (made.rule_kept != 0) made.patterns = patterns;
+    const auto& rule = set->to.values.rules.dead_letter;
+    return !rule || covers(rule->queue);
+  }
+  const auto* const move = std::get_if<queue::redrive>(&made.what->what);
+  if (move == nullptr) return true;
+  if (!move->to && !made.part) {
+    if (!node_redrives) return false;
+    made.part = std::make_shared<partial_redrive>();
+  }
+  if (made.part) made.part->patterns = patterns;
+  return (!move->to || covers(*move->to)) && (!made.part || covers(made.part->from));
+}
+
+void apply_bounds(const identity::tenant& owner, operation& what) {
+  std::visit(
+      [&](auto& body) {
+        if constexpr (requires { body.fallback.tenant_bytes_max; }) {
+          if (owner.stored_bytes > 0) body.fallback.tenant_bytes_max = owner.stored_bytes;
+          if (owner.queues > 0) body.fallback.tenant_queues_max = owner.queues;
+        }
+      },
+      what.what);
+}
+
+void hide_origin(const std::vector<std::string>& patterns, queue::message& what) {
+  if (what.dead_letter && !identity::matches(patterns, what.dead_letter->queue)) what.dead_letter.reset();
+}
+
+void hide_other_queues(const std::vector<std::string>& patterns, operation_result& outcome) {
+  std::visit([&](auto& found) { hide_in(patterns, found); }, outcome.what);
+}
+
+bool reads_whole_account(const operation& what) {
+  return std::holds_alternative<queue::list_queues>(what.what) || std::holds_alternative<read_limits>(what.what);
+}
+
+std::unique_ptr<ranged_read> read_in_ranges(const std::vector<std::string>& patterns, const plan& made) {
+  if (std::holds_alternative<read_limits>(made.what->what))
+    return std::make_unique<ranged_usage>(patterns, made.what->queue.tenant);
+  return std::make_unique<ranged_list>(patterns, *made.what, made.after_is_marker);
+}
+
+} // namespace burrow

@@ -1,0 +1,118 @@
+// The dialect contract. A dialect is a pure pair: request → operation (or an answer at once), and result → response.
+// It opens nothing, waits for nothing and knows no actor, so every rule of an API is tested by calling a function.
+// One instance a thread: it may keep scratch space, but nothing that outlives a call decides anything.
+#pragma once
+
+#include "actors/common/operation.hpp"
+#include "actors/gateway/api/http.hpp"
+#include "actors/gateway/api/problem.hpp"
+#include "actors/gateway/api/partial_redrive.hpp"
+#include "cluster/identity/access.hpp"
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace burrow {
+
+/// What the answer needs to know of the request besides the operation; the dialect's own.
+struct dialect_context {
+  virtual ~dialect_context() = default;
+};
+
+/// Members of a dead-letter rule, as bits.
+enum rule_member : std::uint8_t { rule_queue = 1, rule_max_claims = 2, rule_expired = 4 };
+
+/// What a request means: an answer, or an operation to carry out.
+struct plan {
+  std::optional<http_response> answer;
+  std::shared_ptr<operation> what;
+  std::unique_ptr<dialect_context> context;
+  /// list_queues, list_tenants and their deletions: `after` names an item that must be there, else from the start.
+  bool after_is_marker = false;
+  /// take: only messages with all of these; they are looked for before anything is taken.
+  std::vector<std::pair<std::string, std::string>> match_meta;
+  /// configure: members of its dead-letter rule (rule_member) that it leaves as the queue has them. If the queue has no
+  /// rule to take them from the outcome is errc::invalid_settings.
+  std::uint8_t rule_kept = 0;
+  /// With `rule_kept`: the key's queue patterns. A rule whose target is outside them counts as absent.
+  std::vector<std::string> patterns{};
+  /// What is to be changed must be at none of these versions (messages) or revisions (queues, settings), or with
+  /// `unless_there` must not be there; the dispatcher looks first. It need not look again: none of them ever comes
+  /// back.
+  std::vector<std::uint64_t> unless;
+  bool unless_there = false;
+  std::shared_ptr<partial_redrive> part{}; ///< then the node carries it out, not the queue
+  bool recent_will_do = false;             ///< get_settings: those of the last second (recent_settings.hpp)
+  /// Of a request that is signed as a whole: what `what` needs of its signer.
+  std::optional<identity::demand> needs{};
+  std::string_view route = "none"; ///< for metrics: one of a small fixed set (gateway_metrics.hpp)
+  bool streams = false; ///< the answer goes on: after finish(), events() of one outcome after the other
+};
+
+/// A piece of an answer that goes on.
+struct event_page {
+  std::string text;
+  std::size_t events = 0;
+  bool last = false; ///< nothing follows
+};
+
+/// How much body a request may bring, and what it is to bring more.
+struct body_rule {
+  std::size_t bytes_max = 0;
+  problem_type over = problem_type::request_too_large;
+  std::size_t asked_max = 0; ///< if larger: so much may be let in once ask_body_limit() was answered
+};
+
+/// The signature of one request. Made from its head, so that no body is read for one that cannot be good. Whose the key
+/// is, and whether it still counts, is for others to say: refuse() takes their word.
+class request_signature {
+ public:
+  virtual ~request_signature() = default;
+  /// Does a part of check()'s work on a large body. False: little is left.
+  [[nodiscard]] virtual bool hash_some(const http_request& request) = 0;
+  /// Whether the key's `secret` has signed the request, all of which is there. `owner` stands for the secret as long as
+  /// it lives: another one has another owner.
+  virtual void check(const http_request& request, std::string_view secret, std::shared_ptr<const void> owner) = 0;
+  /// `detail` is for who sent it; empty: what the dialect says then.
+  virtual void refuse(identity::refusal why, std::string detail) = 0;
+  /// To one that is refused.
+  [[nodiscard]] virtual http_response answer(const http_request& request) const = 0;
+
+  std::string key;                                 ///< the id of the key that it names
+  identity::refusal why = identity::refusal::none; ///< as far as was looked
+};
+
+class dialect {
+public:
+  virtual ~dialect() = default;
+  /// Whether a GET may change something: what is to be done stands in the query.
+  [[nodiscard]] virtual bool acts_on_get() const { return false; }
+  /// Requests are signed as a whole: who sends one is known when all of it is there, and each plan says what it needs.
+  [[nodiscard]] virtual bool is_signed() const { return false; }
+  /// Of a dialect that is signed; never null there.
+  [[nodiscard]] virtual std::unique_ptr<request_signature> signature_of(const http_request&) const { return nullptr; }
+  /// What the request needs of who sends it. Known as soon as the head is read, as the next is.
+  [[nodiscard]] virtual identity::demand demand_of(const http_request& head) const = 0;
+  [[nodiscard]] virtual body_rule body_limit(const http_request& head) const = 0;
+  /// What to ask when a body is over `bytes_max` and not over `asked_max`. Without an operation: it is too large.
+  [[nodiscard]] virtual plan ask_body_limit(const http_request& head) const = 0;
+  /// The bound that the answer names. Errors: why there was none.
+  [[nodiscard]] virtual result<std::size_t> body_limit_by(const operation_result& answer) const = 0;
+  /// May move the body out of the request; the views in it stay good until finish() returns.
+  [[nodiscard]] virtual plan begin(http_request& request) const = 0;
+  [[nodiscard]] virtual http_response finish(const http_request& request, const plan& made,
+                                             operation_result& outcome) const = 0;
+  /// An outcome may call for another operation before there is an answer: puts it into `made`. False: finish() is next.
+  [[nodiscard]] virtual bool goes_on(const http_request&, plan&, operation_result&) const { return false; }
+  /// What the connection has against a request, in the words of the dialect.
+  [[nodiscard]] virtual http_response refuse(const http_request& request, const problem& why) const {
+    return problem_response(request, why);
+  }
+  /// What an outcome adds to a stream. Puts the operation that follows into `made`, without a wait.
+  [[nodiscard]] virtual event_page events(const http_request& request, plan& made, operation_result& outcome) const = 0;
+};
+
+} // namespace burrow

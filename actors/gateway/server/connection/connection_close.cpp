@@ -1,0 +1,203 @@
+// How a connection ends: by its deadlines, for want of room, or after its last answer; and whether that answer arrived.
+#include "actors/gateway/server/connection/connection.hpp"
+
+#include "actors/gateway/router/dispatcher.hpp"
+#include "actors/gateway/access/session.hpp"
+#include "cluster/base/limits.hpp"
+
+#include <boost/asio/redirect_error.hpp>
+#include <boost/asio/use_awaitable.hpp>
+
+#include <linux/sockios.h>
+#include <netinet/tcp.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+
+#include <ctime>
+
+namespace burrow {
+namespace {
+
+/// So much of what comes after the last answer is read and dropped, so that the client gets to see that answer.
+constexpr std::size_t dropped_bytes_max = 32 * limits::mib;
+constexpr duration dropped_time_max{2000}, unread_over_max{1000};
+constexpr std::chrono::milliseconds taken_looked_every{100};
+/// What may follow a response in the send queue: a FIN, which counts as one byte, and with TLS an alert.
+constexpr int trailing_bytes_plain = 1, trailing_bytes_tls = 256;
+
+} // namespace
+
+void connection::enter(phase next) {
+  const auto is_idle = [](phase p) { return p == phase::idle || p == phase::leaving; };
+  if (is_idle(next) && !is_idle(phase_)) home_.idle().splice(home_.idle().end(), place_);
+  if (!is_idle(next) && is_idle(phase_)) place_.splice(place_.end(), home_.idle(), node_);
+  phase_ = next;
+}
+
+void connection::set_deadline(phase now, duration from_now) {
+  enter(now);
+  deadline_ = std::chrono::steady_clock::now() + from_now;
+  if (now == phase::body) deadline_ = std::min(deadline_, body_until_);
+}
+
+void connection::check(steady_time now) {
+  if (streaming_ && !closed_ && is_revoked()) return close();
+  if (phase_ == phase::busy) {
+    if (data_ahead_ && call_ && call_->resume && tcp_state() != TCP_ESTABLISHED) client_gone();
+    // Who may no longer have what comes is not held until it does.
+    const bool held = call_ && call_->resume && call_->made.what && call_->made.what->wait.count() > 0;
+    if (held && is_revoked()) close();
+    return;
+  }
+  if (closed_) return;
+  if (is_taking() && !keeps_taking(now)) return cut();
+  if (now < deadline_ || phase_ == phase::writing) return;
+  if (phase_ == phase::leaving) {
+    if (!is_taking()) close();
+    return;
+  }
+  if (phase_ == phase::idle && has_input()) return;
+  // What reads goes on: with a 408, or, where no request had begun, with the end of the connection.
+  if (phase_ == phase::idle)
+    keep_ = false;
+  else
+    timed_out_ = true;
+  error_code ec;
+  socket_.cancel(ec);
+}
+
+bool connection::is_revoked() const {
+  if (!admitted_.who) return false;
+  const auto* const certificate = request_.certificate;
+  if (certificate != nullptr && certificate->id == admitted_.who->id && std::time(nullptr) >= certificate->until_s)
+    return true;
+  // A session may be signed out or expire while its key stays valid.
+  if (!signature_ && !session_cookie(request_).empty() &&
+      home_.gate().admit(request_, {identity::right::known, {}, {}, false}).why != identity::refusal::none)
+    return true;
+  return !home_.gate().is_still_good(*admitted_.who);
+}
+
+bool connection::has_input() {
+  char byte = 0;
+  // What has been read and waits for its turn in the loop is no longer in the socket, but begins where read_some() put
+  // a zero. Without this a request that is just coming in would look like an idle connection.
+  const bool was_read = to_ < buffer_.size() && buffer_[to_] != '\0';
+  return was_read || from_ < to_ || (tls_ && tls_->has_input()) ||
+         ::recv(socket_.native_handle(), &byte, 1, MSG_PEEK | MSG_DONTWAIT) > 0;
+}
+
+/// By what the client's side acknowledges: the socket itself takes more only when a third of its buffer is free, which
+/// is minutes of a slow reader's time.
+bool connection::keeps_taking(steady_time now) {
+  const auto& options = home_.shared().options;
+  int left = 0;
+  if (::ioctl(socket_.native_handle(), SIOCOUTQ, &left) != 0) return false;
+  if (finished_ && left > 0) --left; // the end itself counts as a byte
+  const auto taken = written_ - std::min(written_, static_cast<std::uint64_t>(left));
+  const bool more = taken > taken_;
+  taken_ = taken;
+  if (more) taking_until_ = now + options.unread_max;
+  if (more && phase_ == phase::idle) deadline_ = now + options.idle_max + idle_grace;
+  if (!is_taking()) claim_.reset();
+  if (more || !is_taking()) return true;
+  // An account that holds more than its share has less time.
+  const auto less = held_.is_over() ? std::max(duration{0}, options.unread_max - unread_over_max) : duration{0};
+  return now < taking_until_ - less;
+}
+
+bool connection::abandon_long_poll() {
+  const bool long_poll = call_ && is_claim(*call_->made.what) && call_->made.what->wait.count() > 0;
+  if (!long_poll || tcp_state() == TCP_ESTABLISHED) return false;
+  home_.unclaim(std::exchange(call_, nullptr));
+  return true;
+}
+
+void connection::track_claim(bool written) {
+  if (!written)
+    home_.unclaim(std::move(call_));
+  else if (!closed_) // after a close the kernel goes on sending, and nobody can tell how far it gets
+    claim_ = std::move(call_);
+}
+
+/// A missing acknowledgement proves nothing: a client may read a response and reset the connection before its kernel
+/// acknowledges it. The count of unsent bytes stays valid after a reset.
+bool connection::has_unsent_bytes() {
+  int unsent = 0;
+  if (::ioctl(socket_.native_handle(), SIOCOUTQNSD, &unsent) != 0) return false;
+  return unsent > (tls_ ? trailing_bytes_tls : trailing_bytes_plain);
+}
+
+void connection::end() {
+  error_code ec;
+  closed_ = true;
+  enter(phase::busy); // nobody else need close it
+  socket_.close(ec);
+  if (call_ && call_->resume) client_gone();
+}
+
+void connection::close() {
+  // The kernel may hold megabytes of events, which a revoked key must not get.
+  if (streaming_ && !closed_ && is_revoked() && has_unsent_bytes()) return cut();
+  claim_.reset(); // the kernel still delivers what it has
+  end();
+}
+
+void connection::cut() {
+  error_code ec;
+  socket_.set_option(net::socket_base::linger{true, 0}, ec);
+  const bool undelivered = claim_ && has_unsent_bytes();
+  end();
+  if (undelivered) home_.unclaim(std::move(claim_));
+  claim_.reset();
+}
+
+void connection::close_if_idle() {
+  keep_ = false;
+  if ((phase_ == phase::idle || phase_ == phase::leaving) && !has_input()) close();
+}
+
+void connection::close_for_room() {
+  auto& shared = home_.shared();
+  close();
+  counted_ = false;
+  shared.metrics.closed_for_room();
+  shared.metrics.connections(--shared.connections);
+}
+
+/// A close with input that was not read is a reset, which throws away what of the answer is still on its way, and looks
+/// like a crash to a client that sends its next request at this very moment. So our side ends first.
+connection::task<void> connection::leave() {
+  error_code ec;
+  steady_timer pause{home_.io()};
+  if (!closed_ && !broken_) {
+    if (tls_) tls_->end();
+    socket_.shutdown(tcp_socket::shutdown_send, ec);
+    finished_ = !ec;
+    set_deadline(phase::leaving, dropped_time_max);
+    for (std::size_t dropped = 0; !ended_ && dropped < dropped_bytes_max; dropped += to_) {
+      // To read what strangers send costs more than to refuse it, so each piece has its turn as well.
+      const auto wait = is_refused() ? home_.refusals().next(std::chrono::steady_clock::now()) : refusal_pace::span{};
+      if (wait.count() > 0) {
+        pause.expires_after(wait);
+        co_await pause.async_wait(net::redirect_error(use, ec));
+        if (closed_) break;
+      }
+      from_ = to_ = 0;
+      const bool more = co_await read_some();
+      if (!more) break;
+    }
+  }
+  // Stay until the response to a claim has been sent, or never will be.
+  while (claim_ && !closed_ && has_unsent_bytes()) {
+    if (tcp_state() == TCP_CLOSE || !keeps_taking(std::chrono::steady_clock::now())) {
+      cut();
+      break;
+    }
+    pause.expires_after(taken_looked_every);
+    co_await pause.async_wait(net::redirect_error(use, ec));
+  }
+  if (!closed_) socket_.close(ec);
+}
+
+} // namespace burrow

@@ -1,0 +1,109 @@
+#include "actors/gateway/server/gateway_actor.hpp"
+
+#include "actors/gateway/server/listener.hpp"
+
+#include <algorithm>
+#include <future>
+#include <thread>
+
+namespace burrow {
+namespace {
+
+constexpr std::chrono::milliseconds idle_grace{500}; ///< of a node that ends
+
+class gateway_impl final : public gateway {
+public:
+  gateway_impl(caf::actor_system& system, const caf::actor& supervisor, gateway_options options)
+    : shared_(std::move(options)) {
+    shared_.not_ready = shared_.options.not_ready;
+    const unsigned count = std::max(1U, shared_.options.threads);
+    for (unsigned i = 0; i < count; ++i) threads_.push_back(std::make_unique<io_thread>(shared_, system, supervisor));
+  }
+  ~gateway_impl() override { drain(duration{0}); }
+
+  result<void> open() {
+    const auto& all = shared_.options.listeners;
+    for (const auto& where : all) {
+      // [::]:P takes IPv4 too, unless there is a listener for that.
+      const bool v6_only = std::ranges::any_of(all, [&](const auto& other) {
+        return where.port != 0 && other.port == where.port && other.address.find(':') == std::string::npos;
+      });
+      auto& made = listeners_.emplace_back(std::make_unique<listener>(shared_, threads_, where));
+      if (auto opened = made->open(v6_only); !opened) return opened;
+      if (where.admin) shared_.admin_ports += (shared_.admin_ports.empty() ? "" : ", ") + std::to_string(made->port());
+    }
+    for (auto& l : listeners_) l->accept();
+    for (auto& t : threads_) runners_.emplace_back([&t] { t->run(); });
+    return {};
+  }
+
+  [[nodiscard]] std::vector<std::uint16_t> ports() const override {
+    std::vector<std::uint16_t> out;
+    for (const auto& l : listeners_) out.push_back(l->port());
+    return out;
+  }
+
+  void set_not_ready(std::vector<std::string> reasons) override {
+    const std::lock_guard lock{shared_.mutex};
+    shared_.not_ready = std::move(reasons);
+  }
+
+  void drain(duration time) override {
+    if (std::exchange(drained_, true)) return;
+    const auto until = std::chrono::steady_clock::now() + time;
+    shared_.draining = true;
+    close_listeners();
+    for (auto& t : threads_) t->drain_dispatcher();
+    // A client that keeps its connection busy is told with its next answer; closed between two of its requests it might
+    // just have sent one.
+    do {
+      wait_for_connections(std::min(until, std::chrono::steady_clock::now() + idle_grace));
+      for (auto& t : threads_) t->close_idle(); // and those that have had their last answer since
+    } while (!runners_.empty() && shared_.connections.load() > 0 && std::chrono::steady_clock::now() < until);
+    for (auto& t : threads_) t->close_all();
+    wait_for_connections(std::chrono::steady_clock::now() + std::chrono::milliseconds{200});
+    shared_.background.join(); // what it has to say is said to threads that still run
+    for (auto& t : threads_) t->stop();
+    if (runners_.empty()) {
+      for (auto& t : threads_) t->run(); // never started: what was posted still has to be done
+    }
+    for (auto& r : runners_) r.join();
+    for (auto& t : threads_) t->await_dispatcher();
+  }
+
+private:
+ /// Returns when the last connection that the listeners accepted has been counted.
+ void close_listeners() {
+   auto closed = std::make_shared<std::promise<void>>();
+   const auto done = closed->get_future();
+   net::post(threads_[0]->io(), [this, closed] {
+     for (auto& l : listeners_) l->close();
+     net::post(threads_[0]->io(), [closed] { closed->set_value(); }); // after an accept that has already completed
+   });
+   if (!runners_.empty()) done.wait();
+ }
+
+  void wait_for_connections(steady_time until) const {
+    while (!runners_.empty() && shared_.connections.load() > 0 && std::chrono::steady_clock::now() < until) {
+      std::this_thread::sleep_for(std::chrono::milliseconds{5});
+    }
+  }
+
+  gateway_shared shared_;
+  std::vector<std::unique_ptr<io_thread>> threads_;
+  std::vector<std::unique_ptr<listener>> listeners_;
+  std::vector<std::thread> runners_;
+  bool drained_ = false;
+};
+
+} // namespace
+
+result<std::unique_ptr<gateway>> gateway::start(caf::actor_system& system, const caf::actor& supervisor,
+                                                gateway_options options) {
+  if (options.seal_keys.empty()) return error{errc::config_invalid, "no key to seal receipts with"};
+  auto made = std::make_unique<gateway_impl>(system, supervisor, std::move(options));
+  if (auto opened = made->open(); !opened) return opened.error();
+  return std::unique_ptr<gateway>{std::move(made)};
+}
+
+} // namespace burrow

@@ -1,0 +1,113 @@
+#include "cluster/replica/admission/admission.hpp"
+
+#include "cluster/base/limits.hpp"
+#include "cluster/queue/shares.hpp"
+
+namespace burrow {
+namespace {
+
+constexpr std::size_t command_overhead_bytes = 256;
+
+std::size_t size_of(const proposal& p) {
+  std::size_t total = command_overhead_bytes;
+  for (const auto& b : p.bodies) total += b.size();
+  return total;
+}
+
+} // namespace
+
+admission_options admission_options::standard() {
+  return {limits::waiting_commands_max, limits::inflight_bytes_max,       limits::flight_commands_max,
+          limits::entry_commands_max,   limits::entry_joined_bytes_max,
+          limits::entry_messages_max - limits::entry_due_max};
+}
+
+result<void> admission::add(proposal& what, std::optional<std::size_t> unwritten_max) {
+  const auto size = size_of(what);
+  if (waiting_ >= options_.waiting_commands_max || (waiting_ > 0 && bytes_ + size > options_.waiting_bytes_max)) {
+    return errc::busy;
+  }
+  const auto at = tenants_.try_emplace(what.what.queue.tenant).first;
+  auto& l = at->second;
+  // Half of the room stays for others, or a flood of one tenant would be everybody's 503.
+  if (l.waiting.size() >= (options_.waiting_commands_max + 1) / 2) return errc::busy;
+  if (l.waiting.empty()) turns_.push_back(at);
+  const auto work = queue::share_of(what.what);
+  l.weight = what.weight;
+  l.unwritten_max = unwritten_max;
+  l.waiting.push_back({std::move(what), size, work});
+  ++waiting_;
+  bytes_ += size;
+  return {};
+}
+
+bool admission::may_go(const line& l) const {
+  if (l.unwritten_max && l.unwritten >= *l.unwritten_max * l.weight) return false;
+  const auto all = options_.flight_commands_max;
+  const auto left = turns_.size() > 1 ? all / (l.weight + 1) : 0; // for those who wait as well
+  return l.flight < all - left;
+}
+
+std::vector<proposal> admission::take_entry() {
+  std::vector<proposal> out;
+  std::size_t bytes = 0, work = 0, passed_over = 0;
+  while (passed_over < turns_.size() && out.size() < options_.entry_commands_max &&
+         flight_ < options_.flight_commands_max) {
+    const auto at = turns_.front();
+    auto& l = at->second;
+    if (!may_go(l)) {
+      turns_.pop_front();
+      turns_.push_back(at);
+      ++passed_over;
+      continue;
+    }
+    auto& next = l.waiting.front();
+    // A full entry ends here rather than looking for something smaller further on: order inside a tenant stays.
+    if (!out.empty() && (bytes + next.bytes > options_.entry_bytes_max || work + next.work > options_.entry_work_max)) {
+      break;
+    }
+    bytes += next.bytes;
+    work += next.work;
+    bytes_ -= next.bytes;
+    out.push_back(std::move(next.what));
+    l.waiting.pop_front();
+    --waiting_;
+    ++l.flight;
+    ++l.unwritten;
+    ++flight_;
+    passed_over = 0;
+    if (!l.waiting.empty() && ++l.in_a_row < l.weight) continue;
+    l.in_a_row = 0;
+    turns_.pop_front();
+    if (!l.waiting.empty()) turns_.push_back(at);
+  }
+  return out;
+}
+
+void admission::written(const tenant_id& tenant) {
+  const auto at = tenants_.find(tenant);
+  BURROW_ASSERT(at != tenants_.end() && at->second.unwritten > 0);
+  --at->second.unwritten;
+}
+
+void admission::done(const tenant_id& tenant) {
+  const auto at = tenants_.find(tenant);
+  BURROW_ASSERT(at != tenants_.end() && at->second.flight > 0 && flight_ > 0);
+  --at->second.flight;
+  --flight_;
+  if (at->second.flight == 0 && at->second.waiting.empty()) tenants_.erase(at);
+}
+
+std::vector<proposal> admission::drop_all() {
+  std::vector<proposal> out;
+  for (const auto& at : turns_) {
+    for (auto& w : at->second.waiting) out.push_back(std::move(w.what));
+    at->second.waiting.clear();
+    if (at->second.flight == 0) tenants_.erase(at);
+  }
+  turns_.clear();
+  waiting_ = bytes_ = 0;
+  return out;
+}
+
+} // namespace burrow

@@ -1,0 +1,30 @@
+#include "cluster/replica/admission/flight_limit.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace burrow {
+namespace {
+
+using namespace std::chrono_literals;
+constexpr duration stays_for = 1s;
+constexpr auto usual_sync = 500us;   ///< under load, of a disk that does not hold anybody up
+constexpr auto command_takes = 25us; ///< about, from its request to its answer, on one core
+constexpr int syncs_remembered = 8;
+
+} // namespace
+
+std::optional<std::size_t> flight_rule::of(const tenant_id& tenant, duration now) {
+  if (tenant.empty()) return std::nullopt; // the cluster's own
+  if (last_.tenant != tenant) {
+    std::swap(last_, other_);
+    last_.tenant = tenant;
+  }
+  last_.at = now;
+  if (other_.tenant.empty() || now - other_.at >= stays_for) return std::nullopt;
+  return least_ + static_cast<std::size_t>(std::max(sync_ - usual_sync, 0us) / command_takes);
+}
+
+void flight_rule::synced(std::chrono::microseconds took) { sync_ += (took - sync_) / syncs_remembered; }
+
+} // namespace burrow

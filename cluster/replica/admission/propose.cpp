@@ -1,0 +1,106 @@
+// What becomes an entry: what is refused at once, and what the shard adds by itself.
+#include "cluster/queue/version.hpp"
+#include "cluster/replica/admission/flight_limit.hpp"
+#include "cluster/replica/impl.hpp"
+
+#include <algorithm>
+#include <variant>
+
+namespace burrow {
+namespace {
+
+/// Only what comes with its bodies, within the bounds that a decoder will insist on, may be logged.
+result<void> check(const proposal& p) {
+  if (auto fine = codec::check_limits(p.what); !fine) return fine;
+  std::size_t bytes = 0;
+  if (const auto* const arrive = std::get_if<queue::arrive>(&p.what.what)) {
+    for (const auto& item : arrive->items) {
+      const auto& body = item.what.body;
+      if (body.n >= p.bodies.size() || p.bodies[body.n].size() != body.size) {
+        return error{errc::invalid_parameter, "body of an arrival"};
+      }
+      bytes += body.size;
+    }
+    if (bytes > limits::entry_bytes_max) return errc::too_large;
+    return {};
+  }
+  const auto* const insert = std::get_if<queue::insert>(&p.what.what);
+  if (insert == nullptr) return {};
+  for (const auto& item : insert->items) {
+    if (item.refused != errc::ok) continue;
+    if (item.body >= p.bodies.size() || p.bodies[item.body].size() != item.body_size) {
+      return error{errc::invalid_parameter, "body of an insert"};
+    }
+    bytes += item.body_size;
+  }
+  if (bytes > limits::entry_bytes_max) return errc::too_large;
+  return {};
+}
+
+/// An older program skips what it does not know of such commands, and would go on in another way than others.
+struct needs_groups {
+  bool operator()(const queue::configure& what) const {
+    return (what.to.named & (bit_of(queue::setting::groups) | bit_of(queue::setting::max_group_claimed))) != 0;
+  }
+  bool operator()(const queue::insert& what) const {
+    return std::ranges::any_of(what.items, [](const auto& item) { return item.once != queue::once_in::always; });
+  }
+  bool operator()(const queue::take& what) const { return what.attempt; }
+  bool operator()(const queue::change& what) const { return any_held(what.targets); }
+  bool operator()(const queue::remove& what) const { return any_held(what.targets); }
+  bool operator()(const queue::purge& what) const { return what.forget_ids; }
+  template <class Other>
+  bool operator()(const Other&) const {
+    return false;
+  }
+
+ private:
+  static bool any_held(const std::vector<queue::target>& targets) {
+    return std::ranges::any_of(targets, [](const queue::target& t) { return t.guard.held; });
+  }
+};
+
+} // namespace
+
+void replica::impl::propose(proposal what) {
+  const auto refuse = [&](error why) { effects.push_back(reply_effect{what.from, std::move(why), {}}); };
+  if (damaged) return refuse(errc::unavailable);
+  if (draining) return refuse(errc::draining);
+  // Alone, it leads as soon as its vote is on disk, so what comes before that waits.
+  if (!leads && !is_alone()) return refuse(errc::not_leader);
+  // Both make more of what is on disk: a redrive may bring bodies to another shard.
+  const auto& command = what.what.what;
+  const bool grows = std::holds_alternative<queue::insert>(command) || std::holds_alternative<queue::redrive>(command);
+  // Deletions go on from the reserve; what would fill a majority's disks is refused.
+  if (grows && (disk_is_low || reports.most_are_low())) return refuse(errc::no_space);
+  if (auto fine = check(what); !fine) return refuse(fine.error());
+  if (version.in_force < queue::version_groups && std::visit(needs_groups{}, command)) {
+    // Which one is in force is found out in a moment, and then whoever was refused has tried again.
+    if (version.known < queue::version_groups && version.in_force == 0) return refuse(errc::not_leader);
+    if (version.known < queue::version_groups)
+      return refuse({errc::unavailable, "groups need every node of the cluster to run this version"});
+    version.is_needed = true;
+  }
+  active = now.steady;
+  const auto most = options.flights ? options.flights->of(what.what.queue.tenant, now.steady) : std::nullopt;
+  if (auto taken = proposals.add(what, most); !taken) refuse(taken.error());
+}
+
+// While this replica is about to lead, proposals wait: in a group of one the election takes one sync.
+void replica::impl::propose_waiting() {
+  if (!leads || proposals.waiting() == 0) return;
+  const auto now_of_core = core.status();
+  if (!now_of_core.leads) return; // we are about to hear of it, and so is whoever waits
+  if (now_of_core.transferring) return proposals.refuse_waiting(errc::transferring);
+  switch_version();
+  proposals.propose_waiting();
+}
+
+/// With an entry that is written anyway, so that it costs no sync of its own and wakes no shard. What needs the version
+/// does not wait until the one in force has been looked up: to set it again does no harm.
+void replica::impl::switch_version() {
+  if ((version.in_force == 0 && !version.is_needed) || version.in_force >= version.known) return;
+  if (proposals.propose_own({{}, {}, queue::set_version{version.known}})) version.in_force = version.known;
+}
+
+} // namespace burrow

@@ -1,0 +1,215 @@
+#include "cluster/replica/moves/moves.hpp"
+
+#include <algorithm>
+
+namespace burrow {
+namespace {
+
+using namespace std::chrono_literals;
+constexpr std::uint64_t own_bit = std::uint64_t{1} << 63; // correlation ids of the shell do not have it
+constexpr duration put_off_for{200};
+
+const std::vector<queue::move_key>* moves_of(const queue::reply& reply) {
+  if (const auto* const r = std::get_if<queue::targets_reply>(&reply)) return &r->moves;
+  if (const auto* const r = std::get_if<queue::take_reply>(&reply)) return &r->moves;
+  return nullptr;
+}
+
+} // namespace
+
+move_driver::move_driver(replica_context& with, read_queue& reads)
+    : in_(with)
+    , reads_(reads) {
+  // An answer to a call of an earlier life may still be on its way: it must not be taken for one to a call of this.
+  last_call_ = in_.record.start.value << 32U;
+}
+
+void move_driver::push(std::vector<reply_effect> replies) {
+  for (auto& r : replies) in_.effects.push_back(std::move(r));
+}
+
+void move_driver::clear() {
+  moves_.clear();
+  tasks_.clear();
+  own_reads_.clear();
+  name_calls_.clear();
+  push(held_.take_all());
+}
+
+// ---- replies that wait --------------------------------------------------------------------------------------------
+
+void move_driver::expect(correlation_id who, const queue::reply& reply) {
+  const auto* const begun = moves_of(reply);
+  if (begun != nullptr && !begun->empty()) held_.expect(who, *begun, in_.now.steady + limits::move_answer_max);
+}
+
+void move_driver::reply(reply_effect what) {
+  if (auto now_due = held_.add(std::move(what))) in_.effects.push_back(std::move(*now_due));
+}
+
+// ---- own reads ----------------------------------------------------------------------------------------------------
+
+bool move_driver::is_own(correlation_id read) { return (read.value & own_bit) != 0; }
+
+void move_driver::start_read(queue::query what, bool want_bodies, read_purpose why) {
+  const correlation_id from{++last_read_ | own_bit};
+  own_reads_.emplace(from, why);
+  reads_.add({from, std::move(what), want_bodies});
+}
+
+std::optional<queue::task_id> move_driver::read_done(answer_effect found) {
+  const auto known = own_reads_.extract(found.to);
+  if (known.empty()) return std::nullopt;
+  if (const auto* const task = std::get_if<queue::task_id>(&known.mapped())) return ask_for_names(*task, found.outcome);
+  send_leaving(std::get<shard_id>(known.mapped()), std::move(found));
+  return std::nullopt;
+}
+
+// ---- moves --------------------------------------------------------------------------------------------------------
+
+bool move_driver::start_reads() {
+  moves_.give_up_late(in_.now.steady);
+  put_off_late_tasks();
+  bool reads = false;
+  while (const auto next = moves_.next_read(in_.now.steady)) {
+    start_read({{}, queue::list_leaving{next->to, next->after}}, true, next->to);
+    reads = true;
+  }
+  return reads;
+}
+
+void move_driver::send_leaving(shard_id to, answer_effect found) {
+  auto* const page = found.outcome ? std::get_if<queue::leaving_answer>(&found.outcome.value()) : nullptr;
+  if (page == nullptr) return moves_.read_failed(to, in_.now.steady);
+  queue::arrive what{in_.options.shard, page->done_below, {}};
+  std::vector<shared_bytes> bodies;
+  std::map<queue::move_number, std::size_t> at;
+  for (std::size_t i = 0; i < page->items.size(); ++i) at.emplace(page->items[i].number, i);
+  what.items = moves_.read_done(to, std::move(page->items), page->more);
+  if (what.items.empty()) return;
+  std::vector<queue::move_number> numbers;
+  std::size_t bytes = 0;
+  for (auto& item : what.items) {
+    auto& body = item.what.body;
+    body.index = {};
+    body.n = static_cast<std::uint32_t>(bodies.size());
+    bodies.push_back(found.bodies[at.at(item.number)]);
+    numbers.push_back(item.number);
+    bytes += body.size;
+  }
+  const correlation_id call{++last_call_};
+  in_.counted.arrivals_resent += moves_.sent(to, call, {std::move(numbers), bytes}, in_.now.steady);
+  in_.effects.push_back(call_effect{to, proposal{call, {{}, {}, std::move(what)}, std::move(bodies), false}});
+}
+
+void move_driver::called(correlation_id call, const result<queue::reply>& outcome) {
+  if (in_.serves) (void)moves_.answered(call, outcome, in_.now.steady);
+}
+
+void move_driver::left(const queue::left& applied) {
+  const mover::settled done{applied.to, applied.numbers};
+  moves_.left(done);
+  in_.counted.moves_left += applied.numbers.size();
+  push(held_.left(done));
+}
+
+// ---- tasks --------------------------------------------------------------------------------------------------------
+
+void move_driver::start_tasks(const queue::pending_work& due) {
+  // A task that was put off may have ended since. Its pause must not keep the timer running.
+  std::erase_if(tasks_, [&](const auto& t) { return !t.second.busy && t.second.not_before <= in_.now.steady; });
+  // Steps would only find that there is no room, each for the price of an entry.
+  if (due.moving >= limits::moves_open_max) return;
+  for (const auto& t : due.tasks) {
+    if (t.due > in_.shard_now()) break;
+    const auto [at, fresh] = tasks_.try_emplace(t.task);
+    if (!fresh) continue;
+    at->second = {t.queue, true, in_.now.steady + limits::move_patience + 1s, {}, {}, 0, {}};
+    start_read({t.queue, queue::look_ahead{t.task}}, false, t.task);
+  }
+}
+
+void move_driver::put_off(queue::task_id task) {
+  const auto at = tasks_.find(task);
+  if (at == tasks_.end()) return;
+  std::erase_if(name_calls_, [&](const auto& c) { return c.second.task == task; });
+  at->second.busy = false;
+  at->second.not_before = in_.now.steady + put_off_for;
+  in_.due_stale = true;
+}
+
+void move_driver::put_off_late_tasks() {
+  std::vector<queue::task_id> late;
+  for (const auto& [task, d] : tasks_)
+    if (d.busy && d.calls > 0 && d.late <= in_.now.steady) late.push_back(task);
+  for (const auto task : late) put_off(task);
+}
+
+/// Of the messages that the next step meets, other shards are asked whether their names are taken there.
+std::optional<queue::task_id> move_driver::ask_for_names(queue::task_id task, const result<queue::answer>& found) {
+  const auto at = tasks_.find(task);
+  if (at == tasks_.end()) return std::nullopt;
+  const auto* const ahead = found ? std::get_if<queue::look_ahead_answer>(&found.value()) : nullptr;
+  if (ahead == nullptr) {
+    put_off(task);
+    return std::nullopt;
+  }
+  if (!ahead->runs) {
+    tasks_.erase(at);
+    return std::nullopt;
+  }
+  auto& d = at->second;
+  d.upto = ahead->upto;
+  std::map<queue_ref, name_call> asks;
+  std::map<queue_ref, queue::names_taken> names;
+  for (const auto& n : ahead->ask) {
+    auto& ask = asks[n.to];
+    ask.task = task;
+    ask.to = n.shard;
+    ask.places.push_back(n.at);
+    names[n.to].names.push_back(n.name);
+  }
+  d.calls = asks.size();
+  d.late = in_.now.steady + limits::move_patience;
+  for (auto& [to, ask] : asks) {
+    const correlation_id call{++last_call_};
+    in_.effects.push_back(call_effect{ask.to, question{call, {to, std::move(names[to])}, false}});
+    name_calls_.emplace(call, std::move(ask));
+  }
+  return d.calls == 0 ? std::optional{task} : std::nullopt;
+}
+
+std::optional<queue::task_id> move_driver::called(correlation_id call, const result<queue::answer>& outcome) {
+  if (!in_.serves) return std::nullopt;
+  const auto known = name_calls_.extract(call);
+  if (known.empty()) return std::nullopt;
+  const auto& ask = known.mapped();
+  const auto found = tasks_.find(ask.task);
+  if (found == tasks_.end()) return std::nullopt;
+  const auto* const names = outcome ? std::get_if<queue::names_answer>(&outcome.value()) : nullptr;
+  if (names == nullptr || names->taken.size() != ask.places.size()) {
+    put_off(ask.task);
+    return std::nullopt;
+  }
+  for (std::size_t i = 0; i < ask.places.size(); ++i)
+    if (names->taken[i]) found->second.taken.push_back(ask.places[i]);
+  return --found->second.calls == 0 ? std::optional{ask.task} : std::nullopt;
+}
+
+queue::command move_driver::next_step(queue::task_id task) {
+  auto& d = tasks_.at(task);
+  return {d.queue, {}, queue::redrive_step{task, d.upto, std::move(d.taken)}};
+}
+
+std::optional<duration> move_driver::wake(bool drives) const {
+  std::optional<duration> at = held_.wake();
+  const auto by = [&](std::optional<duration> t) {
+    if (t) at = at ? std::min(*at, *t) : *t;
+  };
+  if (!drives) return at;
+  by(moves_.wake());
+  for (const auto& [task, d] : tasks_) by(d.busy ? d.calls > 0 ? std::optional(d.late) : std::nullopt : d.not_before);
+  return at;
+}
+
+} // namespace burrow

@@ -1,0 +1,114 @@
+#include "cluster/replica/state/bodies.hpp"
+
+#include "cluster/storage/keys.hpp"
+
+namespace burrow {
+namespace {
+
+/// More bodies, and those behind one that is not in memory, the reader has cheaper together.
+constexpr std::size_t looked_up_max = 4;
+
+struct references {
+  std::vector<queue::body_ref> bodies;
+  bool replayed = false; ///< of an earlier reply: its messages, and so their bodies, may be gone
+};
+
+references bodies_of(const queue::reply& reply) {
+  references out;
+  if (const auto* const take = std::get_if<queue::take_reply>(&reply)) {
+    out.bodies.reserve(take->items.size());
+    for (const auto& m : take->items) out.bodies.push_back(m.body);
+    out.replayed = take->replayed;
+  } else if (const auto* const targets = std::get_if<queue::targets_reply>(&reply)) {
+    for (const auto& t : targets->items) {
+      if (t.item) out.bodies.push_back(t.item->body);
+    }
+  }
+  return out;
+}
+
+references bodies_of(const queue::answer& answer) {
+  references out;
+  if (const auto* const list = std::get_if<queue::messages_answer>(&answer)) {
+    for (const auto& m : list->items) out.bodies.push_back(m.body);
+  } else if (const auto* const one = std::get_if<queue::message_answer>(&answer)) {
+    if (one->item) out.bodies.push_back(one->item->body);
+  } else if (const auto* const leaving = std::get_if<queue::leaving_answer>(&answer)) {
+    for (const auto& m : leaving->items) out.bodies.push_back(m.what.body);
+  }
+  return out;
+}
+
+references bodies_of(const response& what) {
+  if (const auto* const read = std::get_if<answer_effect>(&what)) return bodies_of(*read->outcome);
+  const auto& reply = std::get<reply_effect>(what);
+  auto out = bodies_of(*reply.outcome);
+  out.replayed = out.replayed || reply.repeated;
+  return out;
+}
+
+body_key key_of(const queue::body_ref& ref) { return {ref.index, ref.n}; }
+
+/// Whether these are the bytes that the message names, as far as they must be there.
+std::optional<error> check_body(const queue::body_ref& ref, const shared_bytes& bytes, bool may_be_gone) {
+  if (!bytes.present() && may_be_gone) return std::nullopt;
+  if (bytes.present() && bytes.size() == ref.size && hash_of(bytes.view()) == ref.hash) return std::nullopt;
+  const std::string how = bytes.present() ? "not what was stored" : "missing";
+  return error{errc::corrupt, "a message's body is " + how};
+}
+
+std::vector<shared_bytes>& bodies_in(response& what) {
+  return std::visit([](auto& w) -> std::vector<shared_bytes>& { return w.bodies; }, what);
+}
+
+} // namespace
+
+std::optional<response_bodies::outcome> response_bodies::add_to(response what) {
+  auto refs = bodies_of(what);
+  if (refs.bodies.empty()) return outcome{std::move(what), {}};
+  std::vector<shared_bytes> found(refs.bodies.size());
+  body_load load{std::move(what), refs.replayed, std::move(refs.bodies), {}};
+  std::vector<load_item> items;
+  for (std::size_t i = 0; i < load.bodies.size(); ++i) {
+    const auto& ref = load.bodies[i];
+    found[i] = in_.bodies.find(key_of(ref));
+    if (found[i].present()) continue;
+    auto key = keys::body(in_.options.shard, in_.record.generation, ref.index, ref.n);
+    const bool is_for_reader = !items.empty() || load.bodies.size() - i > looked_up_max;
+    const auto got = is_for_reader ? errc::not_here : in_.source.get(family::body, key, read_tier::memory);
+    if (got) {
+      if (got->found) found[i] = shared_bytes(std::move(got->value));
+      if (auto damage = check_body(ref, found[i], load.may_be_gone)) return outcome{std::move(load.what), damage};
+    } else if (got.code() == errc::not_here) {
+      items.reserve(load.bodies.size());
+      items.push_back({family::body, std::move(key)});
+      load.asked.push_back(i);
+      pins_.insert(key_of(ref));
+    } else {
+      return outcome{std::move(load.what), got.error()};
+    }
+  }
+  bodies_in(load.what) = std::move(found);
+  if (items.empty()) {
+    return outcome{std::move(load.what), {}};
+  }
+  in_.loads.start(std::move(items), std::move(load));
+  return std::nullopt;
+}
+
+response_bodies::outcome response_bodies::loaded(body_load load, std::vector<loaded_item> values) {
+  BURROW_ASSERT(values.size() == load.asked.size());
+  auto& found = bodies_in(load.what);
+  for (std::size_t i = 0; i < values.size(); ++i) {
+    const auto& ref = load.bodies[load.asked[i]];
+    pins_.erase(pins_.find(key_of(ref)));
+    if (!values[i].value) return {std::move(load.what), values[i].value.error()};
+    auto& got = std::get<store::lookup>(*values[i].value);
+    auto& into = found[load.asked[i]];
+    if (got.found) into = shared_bytes(std::move(got.value));
+    if (auto damage = check_body(ref, into, load.may_be_gone)) return {std::move(load.what), damage};
+  }
+  return {std::move(load.what), {}};
+}
+
+} // namespace burrow

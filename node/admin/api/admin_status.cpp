@@ -1,0 +1,166 @@
+// /admin/v1/status: how the node is.
+#include "node/admin/api/admin_api.hpp"
+#include "node/admin/common/admin_json.hpp"
+#include "node/admin/common/shard_questions.hpp"
+#include "node/version.hpp"
+
+#include "cluster/codec/log_codec.hpp"
+#include "cluster/placement/safety.hpp"
+#include "cluster/queue/version.hpp"
+#include "cluster/storage/keys.hpp"
+
+#include <caf/all.hpp>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+namespace burrow {
+namespace {
+
+using json = nlohmann::ordered_json;
+constexpr std::uint32_t accounts_counted_max = 1000; ///< beyond them the backlog says that it is a lower bound
+
+struct shard_counts {
+  std::size_t leads = 0, running = 0, damaged = 0, quarantined = 0;
+  std::uint64_t commands = 0, entries = 0;
+  json off = json::array(), ahead = json::array();
+};
+
+shard_counts count(const node_status& known) {
+  shard_counts out;
+  for (const auto& shard : known.shards) {
+    const auto& r = shard.replica;
+    out.leads += r.leads ? 1 : 0;
+    out.running += shard.running ? 1 : 0;
+    out.damaged += r.damaged ? 1 : 0;
+    out.quarantined += r.quarantined ? 1 : 0;
+    out.commands += r.commands_applied;
+    out.entries += r.entries_applied;
+    if (r.damaged || r.quarantined)
+      out.off.push_back({{"shard", shard.shard.value}, {"state", r.damaged ? "damaged" : "quarantined"},
+                         {"why", shard.why}});
+    if (r.time_ahead > duration{0})
+      out.ahead.push_back({{"shard", shard.shard.value},
+                           {"seconds", std::chrono::duration<double>(r.time_ahead).count()}});
+  }
+  return out;
+}
+
+/// As stored, at most a moment ago; a shard without a state will begin with the first.
+std::uint16_t machine_version(const store& data, shard_id shard) {
+  const auto found = data.get(family::raft_state, keys::raft_state(shard), read_tier::disk);
+  const auto record =
+      found && found->found ? codec::decode_replica(shard, found->value) : result<codec::replica_record>(errc::corrupt);
+  if (!record) return queue::version_first;
+  const auto key = keys::queue(shard, record->generation, keys::applied_relative);
+  const auto state = data.get(family::queue, key, read_tier::disk);
+  const auto applied =
+      state && state->found ? codec::decode_applied(shard, state->value) : result<codec::applied_record>(errc::corrupt);
+  return applied ? applied->machine_version : queue::version_first;
+}
+
+/// How many shards here run which version of the queue machine: after an upgrade all go over to the latest.
+json machine_versions(const store& data, const node_status& known) {
+  std::map<std::uint16_t, std::size_t> machines;
+  for (const auto& shard : known.shards)
+    if (shard.running) ++machines[machine_version(data, shard.shard)];
+  json out = json::array();
+  for (const auto& [version, count] : machines) out.push_back({{"version", version}, {"shards", count}});
+  return out;
+}
+
+json backlog(const usage_page& stored) {
+  std::uint64_t messages = 0, bytes = 0, queues = 0;
+  for (const auto& [name, u] : stored.accounts) {
+    messages += u.messages;
+    bytes += u.bytes;
+    queues += u.queues;
+  }
+  return {{"messages", messages}, {"bytes", bytes}, {"queues", queues},
+          {"exact", stored.exact && stored.next.empty()}};
+}
+
+std::int64_t seconds_since(std::chrono::steady_clock::time_point then) {
+  return std::chrono::duration_cast<std::chrono::seconds>(std::chrono::steady_clock::now() - then).count();
+}
+
+} // namespace
+
+/// What may be lost, and who is there. Of a lone node: nothing, and nobody.
+void admin_api::describe_cluster(json& out) {
+  const auto seen = picture();
+  if (!facts_.placement || !seen) {
+    out["can_lose"] = "nothing";
+    out["can_lose_text"] = "no node may fail: there is no other";
+    return;
+  }
+  const auto loss = placement::can_lose(seen->view);
+  out["can_lose"] = seen->whole ? loss.text : "unknown: nobody leads the cluster's metadata just now";
+  out["can_lose_text"] = seen->whole ? json(loss.said) : out["can_lose"];
+  out["hint"] = seen->whole ? loss.hint : "";
+  std::set<zone_id> zones;
+  std::size_t nodes = 0, up = 0, without = seen->view.map.shards.size() - seen->view.shards.size(), short_of = 0;
+  for (const auto& n : seen->view.nodes) {
+    if (n.state == placement::node_state::gone) continue;
+    ++nodes;
+    zones.insert(n.zone);
+    const auto m = std::ranges::find(seen->members, n.node, &membership::member::id);
+    up += m != seen->members.end() && m->state == membership::member_state::alive ? 1 : 0;
+  }
+  for (const auto& s : seen->view.shards) {
+    const auto heard = std::ranges::count_if(s.members, [&](const placement::member_seen& m) {
+      return m.heard && !m.damaged && std::ranges::find(s.config.voters, m.who) != s.config.voters.end();
+    });
+    short_of += static_cast<std::size_t>(heard) < s.config.voters.size() ? 1 : 0;
+  }
+  out["cluster"] = {{"nodes", nodes}, {"up", up}, {"zones", zones.size()}, {"epoch", seen->view.map.epoch},
+                    {"shards", seen->view.map.shards.size()}, {"without_leader", seen->whole ? json(without) : json()},
+                    {"short_of_replicas", seen->whole ? json(short_of) : json()}};
+}
+
+http_response admin_api::status(const job& what) {
+  const auto known = ask_status(system_, supervisor_);
+  if (!known)
+    return no_answer(what);
+  const auto shards = count(*known);
+  const auto now = std::chrono::steady_clock::now();
+  const double span = std::chrono::duration<double>(now - last_asked_).count();
+  const auto grown = static_cast<double>(shards.commands - std::min(last_commands_, shards.commands));
+  last_asked_ = now;
+  last_commands_ = shards.commands;
+
+  const auto& s = facts_.with.values;
+  const auto space = facts_.store->space();
+  const auto inner = facts_.store->stats();
+  json out;
+  out["node"] = s.node;
+  out["zone"] = s.zone;
+  out["node_id"] = fmt::format("{:016x}", facts_.identity.node.value);
+  out["cluster_id"] = hex_id(facts_.identity.cluster);
+  out["version"] = version_text;
+  out["commit"] = version_commit;
+  out["uptime_s"] = seconds_since(facts_.started);
+  out["ready"] = known->ready;
+  const bool bad = !shards.off.empty() || known->disk_stop || !known->ready;
+  out["state"] = bad ? "failing" : known->disk_low || !shards.ahead.empty() ? "warn" : "ok";
+  out["auth"] = s.auth;
+  out["insecure_http"] = s.insecure_http;
+  out["insecure_cluster"] = in_cluster(s) && s.cluster_certificate.empty() && s.insecure_cluster;
+  describe_cluster(out);
+  out["shards"] = {{"count", known->shards.size()},     {"leads", shards.leads},
+                   {"running", shards.running},         {"damaged", shards.damaged},
+                   {"quarantined", shards.quarantined}, {"out_of_service", shards.off},
+                   {"time_ahead", shards.ahead},        {"machine_versions", machine_versions(*facts_.store, *known)}};
+  out["actors"] = {{"tenants", known->tenants}, {"queues", known->queue_actors}, {"restarts", known->restarts}};
+  out["traffic"] = {{"commands", shards.commands}, {"entries", shards.entries},
+                    {"commands_per_s", span > 0 ? grown / span : 0}, {"over_s", span}};
+  out["backlog"] = backlog(ask_usage(system_, reach(), "", accounts_counted_max));
+  out["disk"] = {{"free", space.free}, {"total", space.total}, {"low", known->disk_low}, {"stop", known->disk_stop},
+                 {"tables", inner.table_bytes}, {"wal", inner.wal_bytes}};
+  out["last_backup"] = backup_->last();
+  return json_response(200, out);
+}
+
+} // namespace burrow

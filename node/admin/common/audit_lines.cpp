@@ -1,0 +1,80 @@
+#include "node/admin/common/audit_lines.hpp"
+
+#include "actors/gateway/text/json_document.hpp"
+#include "node/admin/common/admin_json.hpp"
+#include "node/base/files/audit.hpp"
+#include "node/base/text.hpp"
+
+#include <algorithm>
+#include <fstream>
+
+namespace burrow {
+namespace {
+
+using json = nlohmann::ordered_json;
+
+/// The end of a file; empty if there is none.
+std::string end_of(const std::string& path, std::size_t bytes_max) {
+  std::ifstream in(path, std::ios::binary | std::ios::ate);
+  if (!in) return {};
+  const auto size = static_cast<std::size_t>(std::max<std::streamoff>(0, in.tellg()));
+  const auto count = std::min(size, bytes_max);
+  std::string out(count, '\0');
+  in.seekg(static_cast<std::streamoff>(size - count));
+  in.read(out.data(), static_cast<std::streamsize>(count));
+  out.resize(static_cast<std::size_t>(in.gcount()));
+  return out;
+}
+
+/// What every line has by its name, the rest as facts.
+json entry_of(const json& line) {
+  const auto text = [&](const char* name) {
+    return line.contains(name) && line[name].is_string() ? line[name] : json("");
+  };
+  json out{{"at", text("time")},
+           {"event", text("event")},
+           {"who", text("who")},
+           {"outcome", text("outcome")},
+           {"request_id", text("request_id")}};
+  json facts = json::object();
+  for (const auto& [name, value] : line.items())
+    if (name != "time" && !out.contains(name))
+      facts[name] = value.is_string() ? value.get<std::string>() : value.dump();
+  out["facts"] = std::move(facts);
+  return out;
+}
+
+} // namespace
+
+json audit_entries(std::string_view text, const audit_choice& what) {
+  json out = json::array();
+  const auto about = lower_case(what.about);
+  while (!text.empty() && out.size() < what.limit) {
+    if (text.back() == '\n') text.remove_suffix(1);
+    const auto begin = text.rfind('\n');
+    const auto line = begin == text.npos ? text : text.substr(begin + 1);
+    text = begin == text.npos ? std::string_view{} : text.substr(0, begin + 1);
+    if (!about.empty() && lower_case(line).find(about) == std::string::npos) continue;
+    const auto read = parse_json(line);
+    if (!read.is_object() || !read.contains("time") || !read["time"].is_string()) continue;
+    // In one form, so the order of the texts is that of the times; they only go on.
+    if (!what.since.empty() && read["time"].get_ref<const std::string&>() < what.since) break;
+    out.push_back(entry_of(read));
+  }
+  return out;
+}
+
+std::variant<json, problem> read_audit(const std::string& directory, std::string_view query) {
+  audit_choice what{query_value(query, "since"), query_value(query, "about"), 100};
+  const auto limit = query_value(query, "limit");
+  const auto count = limit.empty() ? std::uint64_t{100} : parse_number(limit).value_or(0);
+  if (count == 0 || count > audit_lines_max) return problem{problem_type::malformed, "limit is 1 to 1000.", {}};
+  const bool is_time = what.since.size() >= 20 && what.since[10] == 'T' && what.since.back() == 'Z';
+  if (!what.since.empty() && !is_time)
+    return problem{problem_type::malformed, "since is a time like 2026-01-31T12:00:00Z.", {}};
+  if (is_time) what.since = what.since.substr(0, 19) + 'Z'; // lines have whole seconds
+  what.limit = count;
+  return json{{"entries", audit_entries(end_of(directory + '/' + audit_file, audit_read_bytes_max), what)}};
+}
+
+} // namespace burrow

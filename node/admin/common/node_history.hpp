@@ -1,0 +1,54 @@
+// How this node was, for charts: what it used and did, by the clock of its process. Other nodes ask for theirs.
+#pragma once
+
+#include "actors/common/shell.hpp"
+#include "node/admin/common/time_line.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <array>
+#include <condition_variable>
+#include <functional>
+#include <mutex>
+#include <string_view>
+#include <thread>
+
+namespace burrow {
+
+/// How a question to another node begins; the span in seconds follows.
+inline constexpr std::string_view history_asked = "history ";
+/// cpu: cores; memory, disk: bytes in use; the others a second.
+inline constexpr std::array<std::string_view, 7> node_series{"cpu",    "memory", "disk", "requests",
+                                                             "failed", "insert", "claim"};
+using node_point = std::array<float, node_series.size()>;
+
+class node_history {
+ public:
+  /// `counters`: as /admin/v1/load says them, from the thread of this.
+  node_history(std::function<nlohmann::ordered_json()> counters, clock_source clock);
+  ~node_history() { stop(); }
+  node_history(const node_history&) = delete;
+  node_history& operator=(const node_history&) = delete;
+
+  [[nodiscard]] nlohmann::ordered_json page(duration span);
+  void stop();
+
+ private:
+  void run();
+
+  std::function<nlohmann::ordered_json()> counters_;
+  clock_source clock_;
+  std::mutex mutex_;
+  std::condition_variable wake_;
+  time_line<node_point> line_;
+  bool stopping_ = false;
+  std::thread thread_;
+};
+
+/// What a node did between two looks at its counters; nothing if it was started in between.
+[[nodiscard]] std::optional<node_point> point_between(const nlohmann::ordered_json& before,
+                                                      const nlohmann::ordered_json& now);
+/// Of a node that does not answer: nothing is known.
+[[nodiscard]] nlohmann::ordered_json unknown_history(duration span, instant now);
+
+} // namespace burrow

@@ -1,0 +1,61 @@
+#include "node/admin/common/other_nodes.hpp"
+
+#include "actors/common/messages.hpp"
+
+#include <caf/all.hpp>
+
+#include <algorithm>
+
+namespace burrow {
+namespace {
+
+constexpr auto groups_time = std::chrono::seconds(5);
+/// The doctor times a few syncs; whoever watches the load wants the others' soon.
+constexpr auto doctor_answer_time = std::chrono::seconds(4), load_answer_time = std::chrono::seconds(2);
+
+} // namespace
+
+std::optional<cluster_groups> other_nodes::groups() const {
+  if (!placement_) return std::nullopt;
+  caf::scoped_actor self(system_);
+  std::optional<cluster_groups> out;
+  self->send(placement_, get_cluster{caf::actor_cast<caf::actor>(self)});
+  self->receive([&](cluster_groups& m) { out = std::move(m); }, caf::after(groups_time) >> [] {});
+  return out;
+}
+
+std::vector<node_id> other_nodes::answering(const cluster_groups& seen) {
+  std::vector<node_id> out;
+  for (const auto& n : seen.view.nodes) {
+    const auto m = std::ranges::find(seen.members, n.node, &membership::member::id);
+    if (n.state != placement::node_state::gone && m != seen.members.end() && membership::is_here(m->state))
+      out.push_back(n.node);
+  }
+  return out;
+}
+
+std::map<node_id, node_shown> other_nodes::ask(const std::vector<node_id>& nodes, const std::string& what) const {
+  std::map<node_id, node_shown> out;
+  if (nodes.empty()) return out;
+  caf::scoped_actor self(system_);
+  self->send(status_server_, look_at_nodes{nodes, what, caf::actor_cast<caf::actor>(self)});
+  const auto until = std::chrono::steady_clock::now() + (what == "doctor" ? doctor_answer_time : load_answer_time);
+  bool late = false;
+  while (out.size() < nodes.size() && !late) {
+    const auto left = std::max(until - std::chrono::steady_clock::now(), std::chrono::steady_clock::duration::zero());
+    self->receive([&](node_shown& m) { out.insert_or_assign(m.node, std::move(m)); },
+                  caf::after(std::chrono::duration_cast<std::chrono::milliseconds>(left)) >> [&] { late = true; });
+  }
+  return out;
+}
+
+std::vector<std::string> other_nodes::ask_all(const std::string& what) const {
+  const auto seen = groups();
+  auto others = seen ? answering(*seen) : std::vector<node_id>{};
+  std::erase(others, self_);
+  std::vector<std::string> out;
+  for (auto& [node, shown] : ask(others, what)) out.push_back(std::move(shown.text));
+  return out;
+}
+
+} // namespace burrow

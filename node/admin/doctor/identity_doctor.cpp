@@ -1,0 +1,56 @@
+#include "node/admin/doctor/identity_doctor.hpp"
+
+#include "node/base/text.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace burrow {
+namespace {
+
+constexpr std::size_t named_accounts_max = 8;
+
+double seconds_between(instant from, instant to) {
+  return static_cast<double>(std::max<std::int64_t>(0, to.ms - from.ms)) / 1000;
+}
+
+} // namespace
+
+std::string listed(const std::vector<std::string>& names) {
+  std::string out;
+  for (std::size_t i = 0; i < std::min(named_accounts_max, names.size()); ++i) out += (i == 0 ? "" : ", ") + names[i];
+  if (names.size() > named_accounts_max) out += fmt::format(" and {} more", names.size() - named_accounts_max);
+  return out;
+}
+
+std::vector<finding> diagnose_auth(const std::string& auth, const std::vector<keyless_accounts::account>& keyless,
+                                   instant now) {
+  std::vector<finding> out{{severity::ok, auth_check, auth,
+                            auth == "none" ? "nobody is asked who they are" : "each request needs a credential"}};
+  for (const auto& one : keyless) {
+    if (out.size() > named_accounts_max) {
+      out.push_back({severity::warn, auth_check, fmt::format("{} more accounts", keyless.size() - named_accounts_max),
+                     "their clients would be refused, too", "burrow_auth_would_refuse_total counts them"});
+      break;
+    }
+    out.push_back(
+        {severity::warn, auth_check, one_line(one.name, 80),
+         fmt::format("{} requests without a key that may do this, in {}, the last {} ago", one.requests,
+                     human_time(seconds_between(one.first, one.last)), human_time(seconds_between(one.last, now))),
+         "have its clients send keys (burrow key create) before auth = keys is set"});
+  }
+  return out;
+}
+
+std::vector<finding> without_tenant(const identity::table& all, const std::set<std::string>& accounts) {
+  if (all.about().number == 0) return {};
+  std::vector<std::string> names;
+  for (const auto& one : accounts)
+    if (!all.named(one)) names.push_back(one_line(one, 80));
+  if (names.empty()) return {};
+  return {{severity::warn, "tenants", listed(names), "accounts without a tenant: with auth = keys for operators alone",
+           "burrow tenant create NAME takes one over with its messages"}};
+}
+
+} // namespace burrow

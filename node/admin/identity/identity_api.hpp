@@ -1,0 +1,53 @@
+// What /admin/v1/keys, tenants and auth do, apart from HTTP: who may do what, shown and ordered.
+#pragma once
+
+#include "actors/identity/identity_changes.hpp"
+#include "node/admin/doctor/doctor.hpp"
+#include "node/admin/identity/identity_orders.hpp"
+#include "node/admin/common/shard_questions.hpp"
+#include "node/base/files/audit.hpp"
+
+#include <variant>
+
+namespace burrow {
+
+class identity_api {
+ public:
+  identity_api(caf::actor_system& system, shard_reach shards, std::shared_ptr<identity_store> known,
+               caf::actor spreader, std::shared_ptr<audit_log> audit)
+      : system_(system)
+      , shards_(std::move(shards))
+      , known_(std::move(known))
+      , spreader_(std::move(spreader))
+      , audit_(std::move(audit)) {}
+
+  using answer = std::variant<nlohmann::ordered_json, problem>;
+  /// A page of keys: of one tenant, or all (empty); behind the id `after`.
+  [[nodiscard]] answer keys(const std::string& tenant, const std::string& after) const;
+  [[nodiscard]] answer tenants() const;
+
+  struct order {
+    const nlohmann::ordered_json& body;
+    std::string who, request_id;
+  };
+  [[nodiscard]] answer order_keys(const order& what) const;
+  [[nodiscard]] answer order_tenants(const order& what) const;
+  /// Takes the note away that keeps nodes with auth = none from starting.
+  [[nodiscard]] answer order_auth(const order& what) const;
+
+ private:
+  [[nodiscard]] answer order_all_keys(order_reader& reader, const order& what) const;
+  [[nodiscard]] metadata_reach metadata() const { return {shards_.shards.front(), shards_.router}; }
+  [[nodiscard]] identity_changes table() const { return {system_, metadata(), known_, spreader_}; }
+
+  caf::actor_system& system_;
+  shard_reach shards_;
+  std::shared_ptr<identity_store> known_;
+  caf::actor spreader_;
+  std::shared_ptr<audit_log> audit_;
+};
+
+/// Of keys that end within two weeks; nothing if there are none.
+[[nodiscard]] std::vector<finding> keys_ending(const identity_store& known, instant now);
+
+} // namespace burrow

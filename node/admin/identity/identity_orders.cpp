@@ -1,0 +1,311 @@
+#include "node/admin/identity/identity_orders.hpp"
+
+#include "actors/gateway/access/gate.hpp"
+#include "actors/gateway/api/names.hpp"
+#include "actors/transport/tls/certificates.hpp"
+#include "cluster/base/assert.hpp"
+#include "cluster/identity/token.hpp"
+#include "node/base/files/data_directory.hpp"
+#include "node/base/text.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace burrow {
+namespace {
+
+constexpr std::uint64_t key_life_s_max = 10ULL * 366 * 86'400, bytes_max = 1ULL << 60U;
+constexpr std::uint64_t rate_max = 1'000'000'000'000; // a second
+constexpr const char* no_such_tenant = "No tenant has this name; burrow tenant create makes one.";
+
+bool is_one_of(const std::string& action, std::initializer_list<std::string_view> all) {
+  return std::ranges::find(all, action) != all.end();
+}
+
+/// An id and a secret of deployments and tests: nothing that a stranger could guess, or that reads like another's.
+void check_import(order_reader& order, const key_order& what) {
+  if (!identity::is_secret(what.secret))
+    order.wrong(fmt::format("A secret is {} to {} letters, digits and -._~+/=.", identity::secret_bytes_min,
+                            identity::secret_bytes_max));
+  if (what.id.starts_with("AKIA") || what.id.starts_with("ASIA"))
+    order.wrong("An id that begins like one of AWS would be taken for one.");
+  if (is_of_service(what.made->role)) order.wrong("Keys of operators and monitors are drawn, not imported.");
+}
+
+std::optional<duration> requested_lifetime(order_reader& order) {
+  const auto life = order.number("expires_s", key_life_s_max);
+  if (!life) return std::nullopt;
+  if (*life == 0) order.wrong("\"expires_s\" is 1 or more: the key would end as it begins.");
+  return std::chrono::seconds(*life);
+}
+
+/// The key that replaces `old`: the same rights, and the requested lifetime or that of `old`, counted from now.
+identity::credential successor_of(const identity::credential& old, order_reader& order, instant now) {
+  auto out = old;
+  if (const auto life = requested_lifetime(order))
+    out.expires = now + *life;
+  else if (old.expires != no_instant)
+    out.expires = now + std::max<duration>(old.expires - old.created, std::chrono::seconds(1));
+  return out;
+}
+
+/// A key as the order describes it.
+identity::credential described(order_reader& order, const identity_store& known, instant now) {
+  identity::credential out;
+  const auto role = identity::role_of(order.text("role"));
+  if (!role) order.wrong("\"role\" is reader, producer, consumer, owner, operator or monitor.");
+  out.role = role.value_or(identity::role::reader);
+  const auto tenant = order.text("tenant");
+  const bool of_service = is_of_service(out.role);
+  if (of_service && !tenant.empty()) order.wrong("Operators and monitors belong to no tenant.");
+  if (!of_service && tenant.empty()) order.wrong("\"tenant\" names the account that the key is for.");
+  const auto owner = known.read([&](const identity::table& all) { return all.named(tenant); });
+  if (!of_service && !owner) order.wrong(no_such_tenant, problem_type::tenant_not_found);
+  out.tenant = owner ? owner->number : 0;
+  out.queues = order.texts("queues");
+  for (const auto& one : out.queues) {
+    // What a pattern begins with needs to be no whole name.
+    const auto why = name_problem(one.ends_with('*') ? one.substr(0, one.size() - 1) + 'x' : one);
+    if (!why.empty())
+      order.wrong(
+          fmt::format("\"{}\" is no queue of the account, nor a pattern like orders*. {}", one_line(one, 64), why));
+  }
+  out.label = order.text("label");
+  if (const auto life = requested_lifetime(order)) out.expires = now + *life;
+  return out;
+}
+
+void draw(key_order& what, instant now, const std::string& who) {
+  auto& key = *what.made;
+  key.id = identity::make_id(random_bytes(identity::id_chance_bytes));
+  const auto secret = identity::make_secret(random_bytes(identity::secret_chance_bytes));
+  BURROW_ASSERT(secret.has_value());
+  what.secret = *secret;
+  key.created = now;
+  key.made_by = who.substr(0, 2 * identity::label_bytes_max);
+  key.disabled = key.restored = false;
+}
+
+/// Gives the key a certificate for its secret. Its id follows from the subject, so no other key can have that.
+void certify(order_reader& order, key_order& what, const identity_store& known) {
+  if (!order.has("certificate")) return;
+  const auto subject = order.text("certificate");
+  if (what.action != "create" || !is_name_text(subject) || subject.size() > identity::certificate_bytes_max)
+    return order.wrong(
+        "\"certificate\" is the whole subject of a client's, as burrow cert show has it (CN=till-7,O=Shop, "
+        "no spaces between), for a key that is created.");
+  auto& key = *what.made;
+  key.id = id_of_certificate(subject);
+  key.certificate = subject;
+  what.secret.clear();
+  known.read([&](const identity::table& all) {
+    const auto old = all.find(key.id);
+    what.replaces = old && old->tenant != 0 && !all.tenant_of(old->tenant);
+    if (old && !what.replaces)
+      order.wrong(fmt::format("The certificate belongs to the key {} already.", key.id), problem_type::refused);
+  });
+}
+
+/// Edits a key that is there.
+template <class Edit>
+result<void> edit_key(identity::page& page, const std::string& id, Edit edit) {
+  auto* const found = page.find_credential(id);
+  if (found == nullptr) return errc::message_not_found;
+  edit(*found);
+  return {};
+}
+
+} // namespace
+
+std::string order_reader::text(const char* key) {
+  if (!body_.contains(key)) return {};
+  if (body_[key].is_string()) return body_[key].get<std::string>();
+  wrong(fmt::format("\"{}\" is text.", key));
+  return {};
+}
+
+std::optional<std::uint64_t> order_reader::number(const char* key, std::uint64_t most) {
+  if (!body_.contains(key)) return std::nullopt;
+  if (body_[key].is_number_unsigned() && body_[key].get<std::uint64_t>() <= most)
+    return body_[key].get<std::uint64_t>();
+  wrong(fmt::format("\"{}\" is a number up to {}.", key, most));
+  return std::nullopt;
+}
+
+std::vector<std::string> order_reader::texts(const char* key) {
+  std::vector<std::string> out;
+  if (!body_.contains(key)) return out;
+  if (!body_[key].is_array()) wrong(fmt::format("\"{}\" is a list of texts.", key));
+  for (const auto& one : body_[key]) {
+    if (one.is_string())
+      out.push_back(one.get<std::string>());
+    else
+      wrong(fmt::format("\"{}\" is a list of texts.", key));
+  }
+  return out;
+}
+
+bool order_reader::flag(const char* key) {
+  if (!body_.contains(key)) return false;
+  if (!body_[key].is_boolean()) wrong(fmt::format("\"{}\" is true or false.", key));
+  return body_[key] == true;
+}
+
+void order_reader::wrong(std::string why, problem_type type) {
+  if (!mistake_) mistake_ = problem{type, std::move(why), {}};
+}
+
+const std::vector<std::string> key_order::members{"action", "id",    "tenant",    "role",
+                                                  "queues", "label", "expires_s", "overlap_s",
+                                                  "secret", "page",  "restored",  "certificate"};
+const std::vector<std::string> tenant_order::members{"action",   "tenant", "stored_bytes", "queues",
+                                                     "requests", "bytes",  "weight",       "label"};
+
+key_order read_key_order(order_reader& order, const identity_store& known, instant now, const std::string& who) {
+  key_order out;
+  out.action = order.text("action");
+  out.id = order.text("id");
+  out.overlap = std::chrono::seconds(order.number("overlap_s", key_life_s_max).value_or(0));
+  const bool creates = out.action == "create", imports = out.action == "import";
+  if (!is_one_of(out.action, {"create", "import", "rotate", "disable", "enable", "delete"}))
+    order.wrong("\"action\" is create, import, rotate, disable, enable, delete or reseal.");
+  if (creates != out.id.empty()) order.wrong("\"id\" is that of the key; one that is created gets its own.");
+  if (out.action == "rotate") {
+    const auto old = known.read([&](const identity::table& all) { return all.find(out.id); });
+    if (old && !old->certificate.empty())
+      order.wrong("The key has no secret but a certificate: burrow cert client makes a new one for the same subject.",
+                  problem_type::refused);
+    else if (old)
+      out.made = successor_of(*old, order, now);
+    else
+      order.wrong("No key has this id.", problem_type::key_not_found);
+  }
+  if (creates || imports) out.made = described(order, known, now);
+  if (order.mistake() || !out.made) return out;
+  draw(out, now, who);
+  certify(order, out, known);
+  if (creates) out.id = out.made->id;
+  if (imports) {
+    out.made->id = out.id;
+    out.secret = order.text("secret");
+    check_import(order, out);
+  }
+  if (out.made->certificate.empty()) out.made->secret = hash_of_secret(out.secret);
+  out.made->sealed.clear();
+  if (!is_of_service(out.made->role) && !order.mistake() && !out.secret.empty())
+    out.made->sealed = known.keys()->seal(*out.made, out.secret, random_bytes(secret_nonce_bytes));
+  if (!is_valid(*out.made))
+    order.wrong(
+        "An id is 16 to 64 letters and digits; up to 16 patterns are names, like orders or orders*; a label has "
+        "up to 128 bytes.");
+  return out;
+}
+
+tenant_order read_tenant_order(order_reader& order, const identity_store& known) {
+  tenant_order out;
+  out.action = order.text("action");
+  out.tenant = order.text("tenant");
+  out.stored_bytes = order.number("stored_bytes", bytes_max);
+  out.queues = order.number("queues", bytes_max);
+  out.requests = order.number("requests", rate_max);
+  out.bytes = order.number("bytes", rate_max);
+  out.weight = order.number("weight", identity::tenant_weight_max);
+  if (const auto label = order.text("label"); !label.empty()) out.label = label;
+  if (!is_one_of(out.action, {"create", "set", "suspend", "resume", "delete"}))
+    order.wrong("\"action\" is create, set, suspend, resume or delete.");
+  constexpr auto count = identity::tenant_number_max - identity::tenant_number_min + 1;
+  do out.number = identity::tenant_number_min + random_number() % count;
+  while (known.read([&](const identity::table& all) { return all.tenant_of(out.number) != nullptr; }));
+  identity::tenant like;
+  like.name = out.tenant;
+  like.number = out.number;
+  like.label = out.label.value_or("");
+  if (!is_valid(like) || out.tenant.starts_with('~') || out.tenant.find('/') != std::string::npos)
+    order.wrong("\"tenant\" is the name of an account; a label has up to 128 bytes.");
+  return out;
+}
+
+result<identity_changes::round> enable_restored(identity_changes table, std::uint16_t from) {
+  return table.change_keys(
+      from, [](const identity::credential& key) { return key.restored; },
+      [](identity::credential& key) {
+        key.restored = false;
+        return true;
+      });
+}
+
+result<std::vector<std::string>> carry_out(identity_changes table, const key_order& what, instant now) {
+  if (what.made) {
+    auto made = table.change(what.made->id, [&](identity::page& page) -> result<void> {
+      auto* const old = page.find_credential(what.made->id);
+      if (old != nullptr && !what.replaces) return errc::already_exists;
+      if (old != nullptr)
+        *old = *what.made;
+      else
+        page.credentials.push_back(*what.made);
+      return {};
+    });
+    if (!made || what.action != "rotate") return made;
+  }
+  return table.change(what.id, [&](identity::page& page) -> result<void> {
+    if (what.action == "delete") {
+      const auto gone = std::erase_if(page.credentials, [&](const auto& key) { return key.id == what.id; });
+      return gone > 0 ? result<void>{} : errc::message_not_found;
+    }
+    return edit_key(page, what.id, [&](identity::credential& key) {
+      const auto end = now + what.overlap;
+      if (what.action != "rotate")
+        key.disabled = what.action == "disable", key.restored = key.restored && key.disabled;
+      else if (key.expires == no_instant || key.expires > end)
+        key.expires = end;
+    });
+  });
+}
+
+result<std::vector<std::string>> carry_out(identity_changes table, const tenant_order& what, instant now) {
+  return table.change(what.tenant, [&](identity::page& page) -> result<void> {
+    auto* found = page.find_tenant(what.tenant);
+    if (what.action == "create") {
+      if (found != nullptr) return found->deleted ? errc::task_running : errc::already_exists;
+      found = &page.tenants.emplace_back();
+      found->name = what.tenant;
+      found->number = what.number;
+      found->created = now;
+      found->begins_anew = what.begins_anew;
+    }
+    if (found == nullptr) return errc::account_not_found;
+    if (what.action == "delete") {
+      found->deleted = true; // tenant_removal does the rest
+      return {};
+    }
+    if (found->deleted) return errc::task_running;
+    if (what.action == "suspend" || what.action == "resume") found->suspended = what.action == "suspend";
+    found->stored_bytes = what.stored_bytes.value_or(found->stored_bytes);
+    found->queues = what.queues.value_or(found->queues);
+    found->requests = what.requests.value_or(found->requests);
+    found->bytes = what.bytes.value_or(found->bytes);
+    found->weight = std::max(1U, static_cast<std::uint32_t>(what.weight.value_or(found->weight)));
+    found->label = what.label.value_or(found->label);
+    return {};
+  });
+}
+
+problem problem_of_order(const error& why) {
+  switch (why.code) {
+  case errc::message_not_found: return {problem_type::key_not_found, "No key has this id.", {}};
+  case errc::account_not_found: return {problem_type::tenant_not_found, no_such_tenant, {}};
+  case errc::already_exists: return {problem_type::refused, "It is there already.", {}};
+  case errc::task_running:
+    return {problem_type::refused,
+            "The tenant is being deleted. Its name is free when nothing of it is left: queues remember idempotency "
+            "keys for their dedupe_window (10 minutes as shipped), and tasks for a week.",
+            {}};
+  case errc::too_large: return {problem_type::refused, "There are too many keys and tenants.", {}};
+  case errc::corrupt: return {problem_type::refused, why.context, {}};
+  case errc::unknown_outcome: return {problem_type::commit_unknown, {}, {}};
+  default: return {problem_type::no_leader, "Nobody leads the cluster's metadata (shard 0) at this moment.", {}};
+  }
+}
+
+} // namespace burrow

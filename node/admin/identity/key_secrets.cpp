@@ -1,0 +1,60 @@
+#include "node/admin/identity/key_secrets.hpp"
+
+#include "node/base/files/data_directory.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace burrow {
+namespace {
+
+/// How many keys have a secret that was sealed by a key of which `is` holds.
+template <class Is>
+std::size_t count_sealed(const identity_store& known, Is is) {
+  return known.read([&](const identity::table& all) {
+    return static_cast<std::size_t>(std::ranges::count_if(all.credentials(), [&](const auto& key) {
+      const auto number = secret_keys::number_of(*key);
+      return number && is(*number);
+    }));
+  });
+}
+
+} // namespace
+
+result<identity_changes::round> reseal(identity_changes table, const identity_store& known, std::uint16_t from) {
+  const auto keys = known.keys();
+  return table.change_keys(
+      from, [&](const identity::credential& key) { return keys->is_old(key) && keys->open(key).has_value(); },
+      [&](identity::credential& key) {
+        key.sealed = keys->seal(key, *keys->open(key), random_bytes(secret_nonce_bytes));
+        return true;
+      });
+}
+
+std::size_t count_locked_secrets(const identity_store& known) {
+  const auto keys = known.keys();
+  return count_sealed(
+      known, [&](std::uint32_t number) { return std::ranges::count(keys->all(), number, &secret_key::number) == 0; });
+}
+
+std::vector<finding> secrets_locked(const identity_store& known) {
+  const auto count = count_locked_secrets(known);
+  if (count == 0) return {};
+  return {{severity::warn, "secrets", fmt::format("{} keys", count),
+           "were sealed by a key that this node has not got: signed requests (SQS) with them are 503",
+           "secret_key_file: the same file on each node, with all the keys that were ever in it"}};
+}
+
+std::size_t count_readable_secrets(const identity_store& known) {
+  return count_sealed(known, [](std::uint32_t number) { return number == 0; });
+}
+
+std::vector<finding> secrets_readable(const identity_store& known) {
+  const auto count = count_readable_secrets(known);
+  if (count == 0) return {};
+  return {{severity::warn, "secrets", fmt::format("{} keys", count), "can be read by whoever has a disk or a backup",
+           "burrow cert secrets, secret_key_file on each node, then burrow key reseal"}};
+}
+
+} // namespace burrow

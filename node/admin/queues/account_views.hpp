@@ -1,0 +1,28 @@
+// Accounts as an operator looks at them: what each holds and may hold, and what it was refused in the last hour.
+#pragma once
+
+#include "actors/gateway/access/recent_refusals.hpp"
+#include "actors/identity/identity_store.hpp"
+#include "actors/identity/rate_keeper.hpp"
+#include "node/admin/common/shard_questions.hpp"
+#include "node/base/settings/settings.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <string>
+#include <vector>
+
+namespace burrow {
+
+/// To other nodes; an older one has no answer to it.
+inline constexpr std::string_view refusals_asked = "refusals";
+[[nodiscard]] std::string refusals_told(const recent_refusals& known, instant now);
+
+/// The page with the tenants that belong to it, those that hold nothing, too. `after`: where it begins; `told`: what
+/// each node said of refusals; `rates`: null, if accounts have none.
+[[nodiscard]] nlohmann::ordered_json accounts_json(const usage_page& page, const std::string& after,
+                                                   const std::vector<identity::table::tenant_ptr>& tenants,
+                                                   const std::vector<std::string>& told, const settings& with,
+                                                   const rate_keeper* rates);
+
+} // namespace burrow

@@ -1,0 +1,311 @@
+#include "node/admin/queues/message_views.hpp"
+
+#include "actors/gateway/text/base64.hpp"
+#include "actors/gateway/text/json_scan.hpp"
+#include "cluster/base/limits.hpp"
+#include "cluster/identity/credential.hpp"
+#include "node/admin/common/cluster_names.hpp"
+
+#include <algorithm>
+#include <tuple>
+
+namespace burrow {
+namespace {
+
+using json = nlohmann::ordered_json;
+
+json time_or_null(instant at) { return at == no_instant ? json() : json(at_text(at)); }
+json text_or_null(const std::string& text) { return text.empty() ? json() : json(text); }
+
+std::string_view state_of(const queue::message& m, instant now) {
+  return m.is_visible(now) ? "visible" : m.claimed ? "claimed" : "delayed";
+}
+
+json message_json(const queue::message& m, instant now) {
+  const auto state = state_of(m, now);
+  json out{{"id", m.shown_id()},
+           {"state", state},
+           {"until", state == "visible" ? json() : time_or_null(m.hidden_until)},
+           {"created", at_text(m.created)},
+           {"expires", time_or_null(m.expires)},
+           {"claims", m.claims},
+           {"claims_total", m.claims_total},
+           {"priority", m.attributes.priority},
+           {"type", m.attributes.content_type.empty() ? "application/octet-stream" : m.attributes.content_type},
+           {"size", m.body.size}};
+  out["dead_letter"] = json();
+  if (const auto& from = m.dead_letter)
+    out["dead_letter"] = {
+        {"queue", from->queue}, {"id", from->id}, {"reason", from->reason}, {"at", at_text(from->at)}};
+  return out;
+}
+
+json reason_json(std::string_view reason, json until = {}, json count = {}) {
+  return {{"reason", reason}, {"until", std::move(until)}, {"count", std::move(count)}};
+}
+
+/// Messages that came to a queue by the same way.
+struct dead_group {
+  std::size_t count = 0;
+  instant first, last;
+  json sample;
+  json ids = json::array();
+};
+
+} // namespace
+
+void put_preview(json& into, std::string_view body) {
+  auto text = body.substr(0, message_views::preview_bytes);
+  // A character that was cut in two is no reason to call it bytes.
+  for (int cut = 0; cut < 3 && text.size() < body.size() && !utf8_is_valid(text); ++cut) text.remove_suffix(1);
+  if (utf8_is_valid(text)) {
+    into["preview"] = text;
+    return;
+  }
+  std::string coded;
+  base64_append(coded, body.substr(0, message_views::preview_bytes));
+  into["preview"] = coded;
+  into["preview_encoding"] = "base64";
+}
+
+std::optional<message_views::walked> message_views::walk(const queue_ref& queue, place after, const messages_seen& see,
+                                                         bool newest_first,
+                                                         const std::vector<std::string>& patterns) const {
+  walked out;
+  out.last = after;
+  const auto shard = placement::shard_of(queue, routing_);
+  for (bool wanted = true; wanted && out.looked_at < looked_at_max;) {
+    queue::list_messages page;
+    page.match_hidden = true;
+    page.lifo = newest_first;
+    page.limit = limits::list_items_max;
+    if (out.last.value > 0) page.from.after = out.last;
+    auto found = ask_one<queue::messages_answer>(system_, shards_, {shard, {queue, std::move(page)}});
+    if (!found) return std::nullopt;
+    out.exists = out.exists || found->queue_exists;
+    out.more = found->more;
+    for (auto& m : found->items) {
+      if (m.dead_letter && !identity::matches(patterns, m.dead_letter->queue)) m.dead_letter.reset();
+      wanted = see(m, found->now);
+      if (!wanted) {
+        out.more = true;
+        break;
+      }
+      ++out.looked_at;
+      out.last = m.place;
+    }
+    if (!found->more || found->items.empty()) break;
+  }
+  return out;
+}
+
+void message_views::add_previews(std::vector<std::pair<queue_ref, json*>>& list, bool shown) const {
+  std::vector<shard_question> ask;
+  std::vector<json*> into;
+  std::size_t bytes = 0;
+  for (auto& [queue, one] : list) {
+    (*one)["preview"] = json();
+    const auto size = one->value("size", std::size_t{0});
+    if (!shown || size > previewed_body_max || bytes + size > previewed_bytes_max) continue;
+    bytes += size;
+    ask.push_back({placement::shard_of(queue, routing_), {queue, queue::get_message{one->value("id", "")}}, true});
+    into.push_back(one);
+  }
+  // One that went meanwhile stays without.
+  ask_all(system_, shards_, ask, [&](std::size_t i, answer_effect& a) {
+    const auto* const found = std::get_if<queue::message_answer>(&*a.outcome);
+    if (found != nullptr && found->item && !a.bodies.empty()) put_preview(*into[i], a.bodies.front().view());
+  });
+}
+
+result<json> message_views::messages(const message_choice& what) const {
+  std::vector<json> found;
+  const auto seen = walk(
+      what.queue, what.after,
+      [&](const queue::message& m, instant now) {
+        const bool wanted = (what.state.empty() || state_of(m, now) == what.state) && m.shown_id().starts_with(what.id);
+        if (wanted && found.size() == what.limit) return false;
+        if (wanted) found.push_back(message_json(m, now));
+        return true;
+      },
+      what.newest_first, what.patterns);
+  if (!seen) return errc::not_leader;
+  if (!seen->exists && what.after.value == 0) return errc::queue_not_found;
+  std::vector<std::pair<queue_ref, json*>> shown;
+  for (auto& one : found) shown.emplace_back(what.queue, &one);
+  add_previews(shown, what.previews);
+  json list = json::array();
+  for (auto& one : found) list.push_back(std::move(one));
+  return json{{"messages", std::move(list)},
+              {"looked_at", seen->looked_at},
+              {"next", seen->more ? json(std::to_string(seen->last.value)) : json()}};
+}
+
+std::optional<message_views::line_before>
+message_views::look_before(const queue_ref& queue, const queue::message& which, const queue::queue_rules& rules) const {
+  const bool lifo = rules.lifo.value_or(false), by_priority = rules.priority_max() > 0;
+  const auto mode = rules.grouping();
+  // Whatever follows is taken later, but where groups take turns.
+  const bool by_place = !lifo && !by_priority && mode != queue::group_mode::fair;
+  const auto& group = which.attributes.group;
+  line_before out;
+  std::set<std::string> held; // groups that give nothing now
+  std::uint64_t in_flight = 0;
+  bool reached = false;
+  const auto seen = walk(queue, {}, [&](const queue::message& m, instant now) {
+    reached = reached || m.place == which.place;
+    if (reached && by_place) return false;
+    const auto& its_group = m.attributes.group;
+    const bool visible = m.is_visible(now), same = its_group == group, grouped = !its_group.empty();
+    const auto ours = by_priority ? which.attributes.priority : 0, its = by_priority ? m.attributes.priority : 0;
+    const bool earlier = lifo ? m.place.value > which.place.value : m.place.value < which.place.value;
+    if (mode == queue::group_mode::fifo && grouped && !visible) {
+      if (same && !out.holds) out.holds = m;
+      held.insert(its_group);
+    }
+    if (mode == queue::group_mode::fair && grouped && same && m.claimed && !visible) {
+      ++in_flight;
+      if (!out.holds || m.hidden_until < out.holds->hidden_until) out.holds = m;
+    }
+    if (mode == queue::group_mode::fair && !same) {
+      if (visible) out.turns.insert(its_group);
+    } else if (visible && (its > ours || (its == ours && earlier)) && (same || !held.contains(its_group))) {
+      ++out.count;
+    }
+    return true;
+  });
+  if (!seen) return std::nullopt;
+  const auto most = rules.max_group_claimed.value_or(0);
+  if (mode == queue::group_mode::fair && (most == 0 || in_flight < most)) out.holds.reset();
+  out.exact = (!seen->more || (reached && by_place)) && out.turns.empty();
+  return out;
+}
+
+result<json> message_views::why(const message_question& what) const {
+  const auto shard = placement::shard_of(what.queue, routing_);
+  const auto found =
+      ask_one<queue::message_answer>(system_, shards_, {shard, {what.queue, queue::get_message{what.id}}});
+  const auto stats = ask_one<queue::stats_answer>(system_, shards_, {shard, {what.queue, queue::queue_stats{}}});
+  const auto set = ask_one<queue::settings_answer>(system_, shards_, {shard, {what.queue, queue::get_settings{}}});
+  if (!found || !stats || !set) return errc::not_leader;
+  if (!found->queue_exists) return errc::queue_not_found;
+  if (!found->item) return errc::message_not_found;
+  const auto& m = *found->item;
+  const auto& rules = set->value.rules;
+  const auto state = state_of(m, found->now);
+  json reasons = json::array();
+  if (state == "claimed") reasons.push_back(reason_json("claimed", time_or_null(m.hidden_until), m.claims));
+  if (state == "delayed") reasons.push_back(reason_json("delayed", time_or_null(m.hidden_until)));
+  if (rules.pause_take.value_or(false)) reasons.push_back(reason_json("taking_paused"));
+  const auto most = rules.max_claimed.value_or(what.claimed_max);
+  if (most > 0 && stats->summary.claimed >= most) reasons.push_back(reason_json("claimed_max", {}, most));
+  if (stats->last_minute.claimed + stats->last_minute.deleted == 0) reasons.push_back(reason_json("nobody_takes"));
+  bool exact = true;
+  if (state == "visible") {
+    const auto before = look_before(what.queue, m, rules);
+    if (!before) return errc::not_leader;
+    exact = before->exact;
+    if (const auto& first = before->holds) {
+      reasons.insert(reasons.begin(), reason_json(first->claimed ? "group_claimed" : "group_delayed",
+                                                  time_or_null(first->hidden_until)));
+      reasons.front()["message"] = first->shown_id();
+    }
+    if (before->count > 0) reasons.push_back(reason_json("others_first", {}, before->count));
+    if (!before->turns.empty()) reasons.push_back(reason_json("group_turns", {}, before->turns.size()));
+  }
+  return json{{"state", state},
+              {"reasons", std::move(reasons)},
+              {"exact", exact},
+              {"taken_per_second", static_cast<double>(stats->last_minute.claimed) / 60}};
+}
+
+result<json> message_views::claims(const queue_ref& queue) const {
+  struct claim {
+    std::uint64_t messages = 0;
+    instant first, last; // when the first and the last of them come back
+    claim_id id;
+  };
+  std::map<claim_id, claim> found;
+  const auto seen = walk(queue, {}, [&](const queue::message& m, instant now) {
+    if (!m.claimed || m.is_visible(now)) return true;
+    auto& one = found[m.claim];
+    one.first = one.messages == 0 ? m.hidden_until : std::min(one.first, m.hidden_until);
+    one.last = std::max(one.last, m.hidden_until);
+    ++one.messages;
+    return true;
+  });
+  if (!seen) return errc::not_leader;
+  if (!seen->exists) return errc::queue_not_found;
+  std::vector<claim> all;
+  for (const auto& [id, one] : found) {
+    all.push_back(one);
+    all.back().id = id;
+  }
+  std::ranges::sort(all, {}, &claim::first);
+  json list = json::array();
+  for (const auto& one : all) {
+    if (list.size() == claims_shown_max) break;
+    list.push_back({{"messages", one.messages},
+                    {"first_ends", at_text(one.first)},
+                    {"last_ends", at_text(one.last)},
+                    {"claim", one.id.value}});
+  }
+  return json{{"total", all.size()}, {"complete", !seen->more}, {"claims", std::move(list)}};
+}
+
+json message_views::dead(const survey& all, const dead_letter_choice& what) const {
+  std::set<queue_ref> lie_in;
+  for (const auto& q : *all.queues) {
+    const bool wanted =
+        (what.account.empty() || q.account == what.account) && (what.queue.empty() || q.dead_letters == what.queue);
+    if (wanted && !q.dead_letters.empty()) lie_in.insert({q.account, q.dead_letters});
+  }
+  std::map<std::tuple<queue_ref, std::string, std::string>, dead_group> groups;
+  std::size_t looked_at = 0;
+  bool complete = all.complete;
+  for (const auto& queue : lie_in) {
+    const auto* const held = all.find(queue);
+    if (held == nullptr || held->messages() == 0) continue;
+    if (looked_at >= looked_at_max) {
+      complete = false;
+      break;
+    }
+    const auto add = [&](const queue::message& m, instant now) {
+      const auto from = m.dead_letter.value_or(queue::dead_letter_origin{});
+      if ((!what.from.empty() && from.queue != what.from) || (!what.reason.empty() && from.reason != what.reason))
+        return true;
+      auto& group = groups[{queue, from.queue, from.reason}];
+      const auto at = m.dead_letter ? from.at : m.created;
+      if (group.count++ == 0) {
+        group.first = group.last = at;
+        group.sample = message_json(m, now);
+      }
+      group.first = std::min(group.first, at);
+      group.last = std::max(group.last, at);
+      if (what.with_ids && group.ids.size() < limits::redrive_ids_max) group.ids.push_back(m.shown_id());
+      return true;
+    };
+    const auto seen = walk(queue, {}, add, false, what.patterns);
+    complete = complete && seen && !seen->more;
+    if (seen) looked_at += seen->looked_at;
+  }
+  std::vector<std::pair<queue_ref, json*>> samples;
+  for (auto& [key, group] : groups) samples.emplace_back(std::get<0>(key), &group.sample);
+  add_previews(samples, what.previews);
+  json list = json::array();
+  for (auto& [key, group] : groups) {
+    const auto& [queue, from, reason] = key;
+    list.push_back({{"account", queue.tenant},
+                    {"queue", queue.queue},
+                    {"from", text_or_null(from)},
+                    {"reason", text_or_null(reason)},
+                    {"count", group.count},
+                    {"first", at_text(group.first)},
+                    {"last", at_text(group.last)},
+                    {"sample", std::move(group.sample)}});
+    if (what.with_ids) list.back()["ids"] = std::move(group.ids);
+  }
+  return {{"as_of", at_text(all.at)}, {"complete", complete}, {"looked_at", looked_at}, {"groups", std::move(list)}};
+}
+
+} // namespace burrow

@@ -1,0 +1,267 @@
+#include "node/admin/queues/queue_api.hpp"
+
+#include "actors/gateway/access/gate.hpp"
+#include "node/admin/common/admin_json.hpp"
+#include "node/admin/queues/queue_lists.hpp"
+#include "node/base/text.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+namespace burrow {
+namespace {
+
+using json = nlohmann::ordered_json;
+
+constexpr std::size_t queues_page_max = 1000, messages_page_max = 200;
+constexpr std::string_view states[] = {"visible", "delayed", "claimed"}, ages[] = {"oldest", "newest"};
+
+/// Reads parameters, and keeps the first mistake.
+class query_reader {
+ public:
+  query_reader(std::string_view query, const queue_api::viewer& of)
+      : query_(query)
+      , of_(of) {}
+
+  [[nodiscard]] std::string text(std::string_view name) const { return query_value(query_, name); }
+  std::uint64_t number(std::string_view name, std::uint64_t otherwise, std::uint64_t low, std::uint64_t high) {
+    const auto given = text(name);
+    if (given.empty()) return otherwise;
+    const auto value = parse_number(given);
+    if (value && *value >= low && *value <= high) return *value;
+    wrong(fmt::format("{} is {} to {}, not {}.", name, low, high, one_line(given, 40)));
+    return otherwise;
+  }
+  std::string one_of(std::string_view name, std::span<const std::string_view> known, std::string otherwise = {}) {
+    auto given = text(name);
+    if (given.empty()) return otherwise;
+    if (std::ranges::find(known, given) != known.end()) return given;
+    wrong(fmt::format("{} is one of {}, not {}.", name, fmt::join(known, ", "), one_line(given, 40)));
+    return otherwise;
+  }
+  /// People of an account need not name it, and may name no other.
+  std::string account() {
+    auto given = text("account");
+    if (of_ && given.empty()) return of_->account;
+    if (of_ && given != of_->account) mistake_ = not_theirs();
+    return given;
+  }
+  queue_ref queue() {
+    queue_ref out{account(), text("queue")};
+    if (out.tenant.empty() || out.queue.empty()) wrong("account and queue name the queue.");
+    if (of_ && !out.queue.empty() && !of_->covers(out)) mistake_ = not_theirs();
+    return out;
+  }
+  /// As `queue:ACCOUNT/QUEUE`.
+  std::optional<queue_ref> queue_in(std::string_view text) {
+    constexpr std::string_view begin = "queue:";
+    const auto slash = text.find('/');
+    if (text.starts_with(begin) && slash != text.npos && slash + 1 < text.size())
+      return queue_ref{std::string(text.substr(begin.size(), slash - begin.size())),
+                       std::string(text.substr(slash + 1))};
+    wrong(fmt::format("of is cluster, node:NAME or queue:ACCOUNT/QUEUE, not {}.", one_line(text, 40)));
+    return std::nullopt;
+  }
+  void wrong(std::string why) {
+    if (!mistake_) mistake_ = problem{problem_type::malformed, std::move(why), {}};
+  }
+  [[nodiscard]] const std::optional<problem>& mistake() const { return mistake_; }
+
+ private:
+  std::string_view query_;
+  const queue_api::viewer& of_;
+  std::optional<problem> mistake_;
+};
+
+/// A page that is open asks the same every few seconds. Of a hundred thousand queues that did nothing meanwhile it is
+/// told the same for so long, which the answer says.
+constexpr duration page_good_for{5'000};
+
+problem no_survey() { return {problem_type::overloaded, "The queues are still being counted. Ask again.", {}}; }
+problem problem_of_error(const error& why) { return {problem_of(why.code), why.context, {}}; }
+
+} // namespace
+
+problem not_theirs() { return problem_of(identity::verdict{identity::refusal::forbidden, nullptr}); }
+
+const std::vector<std::string> queue_api::purge_members{"account", "queue", "older_than_s", "dry_run", "cancel"};
+
+queue_api::queue_api(caf::actor_system& system, const queue_api_options& options)
+    : o_(options)
+    , survey_(system, {options.shards, options.routing, options.supervisor, options.clock})
+    , views_(system, o_.shards, options.routing)
+    , purges_(system, options.shards, options.routing, options.clock) {}
+
+void queue_api::stop() {
+  survey_.stop();
+  purges_.stop();
+}
+
+queue_api::answer queue_api::ask(std::string_view operation, std::string_view query, const viewer& of) {
+  if (operation == "queues") return queues(query, of);
+  if (operation == "history") return history(query, of);
+  if (operation == "messages") return messages(query, of);
+  if (operation == "why") return why(query, of);
+  if (operation == "takers") return takers(query, of);
+  if (operation == "dead") return dead(query, of);
+  return json{{"tasks", purges_seen_by(of)}};
+}
+
+std::shared_ptr<const survey> queue_api::seen_by(const viewer& of) {
+  auto all = survey_.latest();
+  return all && of ? std::make_shared<survey>(part_of(*all, *of)) : all;
+}
+
+usage_page queue_api::usage_seen_by(const account_view& of) {
+  const auto seen = seen_by(of);
+  usage_page out;
+  out.exact = seen && seen->complete;
+  if (!seen) return out;
+  auto& sum = out.accounts[of.account];
+  for (const auto& one : *seen->queues) {
+    ++sum.queues;
+    sum.messages += one.messages();
+    sum.bytes += one.bytes;
+  }
+  return out;
+}
+
+json queue_api::purges_seen_by(const viewer& of) {
+  json out = json::array();
+  for (auto& one : purges_.shown())
+    if (!of || of->covers({one.at("account"), one.at("queue")})) out.push_back(std::move(one));
+  return out;
+}
+
+queue_api::answer queue_api::queues(std::string_view query, const viewer& of) {
+  constexpr std::string_view ways[] = {"up", "down"};
+  query_reader read(query, of);
+  queue_choice what;
+  what.account = read.account();
+  what.text = read.text("text");
+  what.where = read.one_of("where", queue_conditions());
+  what.sort = read.one_of("sort", queue_orders(), "name");
+  if (const auto way = read.one_of("order", ways); !way.empty()) what.down = way == "down";
+  what.limit = read.number("limit", 100, 1, queues_page_max);
+  what.after = read.number("after", 0, 0, 1'000'000'000);
+  if (read.mistake()) return *read.mistake();
+  const auto seen = seen_by(of);
+  if (!seen) return no_survey();
+  if (of) return page_of(*seen, what);
+  const std::lock_guard lock(mutex_);
+  const bool same = last_.query == query && last_.queues.lock() == seen->queues && last_.at + page_good_for > seen->at;
+  if (!same) last_ = {std::string(query), seen->queues, seen->at, page_of(*seen, what)};
+  return last_.page;
+}
+
+queue_api::answer queue_api::history(std::string_view query, const viewer& of) {
+  query_reader read(query, of);
+  const duration span = std::chrono::seconds(read.number("span", 900, 60, 86'400));
+  std::optional<queue_ref> which;
+  if (of || !read.text("account").empty() || !read.text("queue").empty())
+    which = read.queue();
+  else if (const auto named = read.text("of"); !named.empty() && named != "cluster")
+    which = read.queue_in(named);
+  if (read.mistake()) return *read.mistake();
+  static_cast<void>(survey_.latest()); // somebody watches: the next points are to come soon
+  return json_of(survey_.history().page(which, span, o_.clock().wall));
+}
+
+queue_api::answer queue_api::messages(std::string_view query, const viewer& of) {
+  query_reader read(query, of);
+  message_choice what;
+  what.queue = read.queue();
+  what.state = read.one_of("state", states);
+  what.id = read.text("id");
+  what.newest_first = read.one_of("order", ages) == "newest";
+  what.limit = read.number("limit", 50, 1, messages_page_max);
+  what.after = {read.number("after", 0, 0, ~std::uint64_t{0})};
+  what.previews = shows_bodies_to(of);
+  if (of) what.patterns = of->queues;
+  if (read.mistake()) return *read.mistake();
+  auto found = views_.messages(what);
+  if (!found) return problem_of_error(found.error());
+  return std::move(*found);
+}
+
+queue_api::answer queue_api::why(std::string_view query, const viewer& of) {
+  query_reader read(query, of);
+  const message_question what{read.queue(), read.text("id"), o_.claimed_max};
+  if (what.id.empty()) read.wrong("id names the message.");
+  if (read.mistake()) return *read.mistake();
+  auto found = views_.why(what);
+  if (!found) return problem_of_error(found.error());
+  return std::move(*found);
+}
+
+queue_api::answer queue_api::takers(std::string_view query, const viewer& of) {
+  query_reader read(query, of);
+  const auto queue = read.queue();
+  if (read.mistake()) return *read.mistake();
+  auto found = views_.claims(queue);
+  if (!found) return problem_of_error(found.error());
+  return std::move(*found);
+}
+
+queue_api::answer queue_api::dead(std::string_view query, const viewer& of) {
+  constexpr std::string_view flags[] = {"true", "false"};
+  query_reader read(query, of);
+  dead_letter_choice what{read.account(),
+                          read.text("queue"),
+                          read.text("from"),
+                          read.text("reason"),
+                          read.one_of("ids", flags) == "true",
+                          shows_bodies_to(of)};
+  if (of) what.patterns = of->queues;
+  if (read.mistake()) return *read.mistake();
+  const auto seen = seen_by(of);
+  return seen ? answer{views_.dead(*seen, what)} : no_survey();
+}
+
+queue_api::answer queue_api::purge(const order& what) {
+  const auto& body = what.body;
+  const auto text = [&](const char* name) {
+    return body.contains(name) && body[name].is_string() ? body[name].get<std::string>() : std::string{};
+  };
+  if (const auto task = text("cancel"); !task.empty()) {
+    const auto theirs = purges_seen_by(what.of);
+    if (what.of && std::ranges::none_of(theirs, [&](const json& one) { return one.at("task") == task; }))
+      return problem_of_error(errc::task_not_found);
+    auto ended = purges_.cancel(task);
+    if (!ended) return problem_of_error(ended.error());
+    return json{{"begun", false}, {"task", std::move(*ended)}};
+  }
+  const json age = body.value("older_than_s", json(0U));
+  const bool good_age = age.is_number_unsigned() && age.get<std::uint64_t>() <= 315'360'000;
+  const bool good_flag = !body.contains("dry_run") || body["dry_run"].is_boolean();
+  purge_order wanted{{text("account"), text("queue")}, {}};
+  if (what.of && wanted.queue.tenant.empty()) wanted.queue.tenant = what.of->account;
+  if (what.of && !wanted.queue.queue.empty() && !what.of->covers(wanted.queue)) return not_theirs();
+  if (wanted.queue.tenant.empty() || wanted.queue.queue.empty() || !good_age || !good_flag)
+    return problem{problem_type::malformed,
+                   "It takes \"account\", \"queue\", \"older_than_s\" (whole seconds) and \"dry_run\"; or \"cancel\".",
+                   {}};
+  wanted.older_than = std::chrono::seconds(age.get<std::uint64_t>());
+  const auto forecast = purges_.look(wanted);
+  if (!forecast) return problem{problem_type::no_leader, "The queue's shard did not answer.", {}};
+  json out{
+      {"begun", false}, {"messages", forecast->messages}, {"claimed", forecast->claimed}, {"exact", forecast->exact}};
+  if (body.value("dry_run", false)) return out;
+  if (auto noted = o_.audit->write({"queue-purge",
+                                    what.who,
+                                    "begins",
+                                    what.request_id,
+                                    {{"queue", wanted.queue.tenant + '/' + wanted.queue.queue},
+                                     {"older_than_s", std::to_string(wanted.older_than.count() / 1000)}}});
+      !noted)
+    return problem{problem_type::not_written, noted.error().context, {}};
+  auto begun = purges_.begin(wanted);
+  if (!begun) return problem_of_error(begun.error());
+  out["begun"] = true;
+  out["task"] = std::move(*begun);
+  return out;
+}
+
+} // namespace burrow

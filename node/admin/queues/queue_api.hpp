@@ -1,0 +1,79 @@
+// What /admin/v1/queues, history, messages, why, dead and purge do, apart from HTTP.
+#pragma once
+
+#include "node/admin/queues/message_views.hpp"
+#include "node/admin/tasks/purge_tasks.hpp"
+#include "node/admin/queues/queue_lists.hpp"
+#include "node/admin/queues/queue_survey.hpp"
+#include "node/base/files/audit.hpp"
+
+#include "actors/gateway/api/problem.hpp"
+
+#include <memory>
+#include <mutex>
+#include <variant>
+
+namespace burrow {
+
+struct queue_api_options {
+  shard_reach shards;
+  placement::routing routing;
+  caf::actor supervisor;
+  clock_source clock;
+  std::shared_ptr<audit_log> audit;
+  std::uint64_t claimed_max = 0; ///< of queues that do not say; 0 = no bound
+  bool operators_see_bodies = true;
+};
+
+/// What people of an account are told who ask about another: the same whether it is there or not.
+[[nodiscard]] problem not_theirs();
+
+class queue_api {
+ public:
+  queue_api(caf::actor_system& system, const queue_api_options& options);
+
+  using answer = std::variant<nlohmann::ordered_json, problem>;
+  /// Who asks, if not an operator: then the answer is about their account alone.
+  using viewer = std::optional<account_view>;
+  /// Of one operation of admin_operations() that asks; the query as it was sent. Any thread.
+  [[nodiscard]] answer ask(std::string_view operation, std::string_view query, const viewer& of);
+
+  /// The sum over the queues that the viewer's patterns cover, from the latest survey.
+  [[nodiscard]] usage_page usage_seen_by(const account_view& of);
+
+  struct order {
+    const nlohmann::ordered_json& body;
+    std::string who, request_id;
+    const viewer& of;
+  };
+  static const std::vector<std::string> purge_members;
+  [[nodiscard]] answer purge(const order& what);
+  void stop();
+
+ private:
+  [[nodiscard]] answer queues(std::string_view query, const viewer& of);
+  [[nodiscard]] answer history(std::string_view query, const viewer& of);
+  [[nodiscard]] answer messages(std::string_view query, const viewer& of);
+  [[nodiscard]] answer why(std::string_view query, const viewer& of);
+  [[nodiscard]] answer takers(std::string_view query, const viewer& of);
+  [[nodiscard]] answer dead(std::string_view query, const viewer& of);
+  [[nodiscard]] bool shows_bodies_to(const viewer& of) const { return of || o_.operators_see_bodies; }
+  [[nodiscard]] std::shared_ptr<const survey> seen_by(const viewer& of);
+  [[nodiscard]] nlohmann::ordered_json purges_seen_by(const viewer& of);
+
+  struct shown_page {
+    std::string query;
+    std::weak_ptr<const queue_list> queues;
+    instant at;
+    nlohmann::ordered_json page;
+  };
+
+  queue_api_options o_;
+  std::mutex mutex_;
+  shown_page last_; ///< that an operator was given
+  queue_survey survey_;
+  message_views views_;
+  purge_tasks purges_;
+};
+
+} // namespace burrow

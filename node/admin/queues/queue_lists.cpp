@@ -1,0 +1,185 @@
+#include "node/admin/queues/queue_lists.hpp"
+
+#include "node/admin/common/cluster_names.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cmath>
+
+namespace burrow {
+namespace {
+
+using json = nlohmann::ordered_json;
+
+constexpr std::array<std::string_view, 5> conditions{"growing", "old", "idle", "dead", "paused"};
+constexpr std::array<std::string_view, 9> orders{"name",  "visible", "oldest", "claimed", "in",
+                                                 "taken", "growth",  "dead",   "bytes"};
+
+json a_second(std::uint64_t in_60_s) { return std::round(static_cast<double>(in_60_s) / 6) / 10; }
+
+json rates_json(const queue::activity& a) {
+  return {{"insert", a_second(a.inserted)},
+          {"claim", a_second(a.claimed)},
+          {"delete", a_second(a.deleted)},
+          {"expire", a_second(a.expired)},
+          {"dead", a_second(a.dead)}};
+}
+
+std::int64_t age_of(const surveyed_queue& q, instant now) {
+  return q.visible == 0 || q.oldest == no_instant || q.oldest > now ? 0 : (now - q.oldest).count() / 1000;
+}
+
+std::uint64_t dead_letters_of(const survey& all, const surveyed_queue& q) {
+  const auto* const found = q.dead_letters.empty() ? nullptr : all.find({q.account, q.dead_letters});
+  return found == nullptr ? 0 : found->messages();
+}
+
+double rise_of(const surveyed_queue& q) {
+  const auto out = q.minute.deleted + q.minute.expired + q.minute.dead;
+  return static_cast<double>(q.minute.inserted) - static_cast<double>(out);
+}
+
+/// One bit for each of `conditions`, in their order. A list asks for all of them of a hundred thousand queues.
+unsigned conditions_of(const survey& all, const surveyed_queue& q) {
+  const duration age = std::chrono::seconds(age_of(q, all.at));
+  const bool growing = q.visible > 0 && rise_of(q) >= static_cast<double>(growth_in_60_s);
+  const bool idle = q.visible > q.blocked && !q.take_paused && !q.keeps_dead_letters && age >= idle_queue_age &&
+                    q.minute.claimed + q.minute.deleted == 0;
+  const bool paused = q.insert_paused || q.take_paused;
+  return unsigned{growing} | unsigned{age >= old_queue_age} << 1 | unsigned{idle} << 2 |
+         unsigned{dead_letters_of(all, q) > 0} << 3 | unsigned{paused} << 4;
+}
+/// 0: it is none, so that every queue is like that.
+unsigned bit_of(std::string_view condition) {
+  const auto at = std::ranges::find(conditions, condition) - conditions.begin();
+  return condition.empty() ? 0 : 1U << at;
+}
+
+json queue_json(const survey& all, const surveyed_queue& q) {
+  return {{"account", q.account},
+          {"queue", q.queue},
+          {"visible", q.visible},
+          {"delayed", q.delayed},
+          {"claimed", q.claimed},
+          {"moving", q.moving},
+          {"bytes", q.bytes},
+          {"oldest_visible_age", q.visible == 0 ? json() : json(age_of(q, all.at))},
+          {"per_second", rates_json(q.minute)},
+          {"growth", std::round(growth_of(q) * 10) / 10},
+          {"paused", {{"insert", q.insert_paused}, {"take", q.take_paused}}},
+          {"idle", is_in("idle", all, q)},
+          {"dead_letter_queue", q.dead_letters.empty() ? json() : json(q.dead_letters)},
+          {"dead", q.dead_letters.empty() ? json() : json(dead_letters_of(all, q))}};
+}
+
+/// What to sort by, but for the name.
+double figure_of(std::string_view order, const survey& all, const surveyed_queue& q) {
+  if (order == "visible") return static_cast<double>(q.visible);
+  if (order == "oldest") return static_cast<double>(age_of(q, all.at));
+  if (order == "claimed") return static_cast<double>(q.claimed);
+  if (order == "in") return static_cast<double>(q.minute.inserted);
+  if (order == "taken") return static_cast<double>(q.minute.claimed);
+  if (order == "growth") return growth_of(q);
+  if (order == "dead") return static_cast<double>(dead_letters_of(all, q));
+  return static_cast<double>(q.bytes);
+}
+
+bool has_text(const surveyed_queue& q, const std::string& text) {
+  if (text.empty() || q.queue.find(text) != q.queue.npos) return true;
+  return (q.account + '/' + q.queue).find(text) != std::string::npos;
+}
+
+struct queue_sum {
+  std::uint64_t visible = 0, delayed = 0, claimed = 0, moving = 0, bytes = 0;
+  std::int64_t oldest = 0;
+  queue::activity minute;
+
+  void add(const surveyed_queue& q, instant now) {
+    visible += q.visible;
+    delayed += q.delayed;
+    claimed += q.claimed;
+    moving += q.moving;
+    bytes += q.bytes;
+    oldest = std::max(oldest, age_of(q, now));
+    minute += q.minute;
+  }
+  [[nodiscard]] json shown() const {
+    return {{"visible", visible},
+            {"delayed", delayed},
+            {"claimed", claimed},
+            {"moving", moving},
+            {"bytes", bytes},
+            {"oldest_visible_age", oldest},
+            {"per_second", rates_json(minute)}};
+  }
+};
+
+} // namespace
+
+survey part_of(const survey& all, const account_view& of) {
+  queue_list mine;
+  const auto name_of = [](const surveyed_queue& q) -> const std::string& { return q.account; };
+  auto at = std::ranges::lower_bound(*all.queues, of.account, {}, name_of);
+  for (; at != all.queues->end() && at->account == of.account; ++at) {
+    if (!of.covers(at->ref())) continue;
+    mine.push_back(*at);
+    if (!of.covers({at->account, at->dead_letters})) mine.back().dead_letters.clear();
+  }
+  return {all.at, all.complete, all.calm, std::make_shared<queue_list>(std::move(mine))};
+}
+
+std::span<const std::string_view> queue_conditions() { return conditions; }
+std::span<const std::string_view> queue_orders() { return orders; }
+
+double growth_of(const surveyed_queue& q) { return rise_of(q) / 60; }
+
+bool is_in(std::string_view condition, const survey& all, const surveyed_queue& q) {
+  return (bit_of(condition) & ~conditions_of(all, q)) == 0;
+}
+
+json page_of(const survey& all, const queue_choice& what) {
+  std::vector<std::pair<double, const surveyed_queue*>> found;
+  std::array<std::size_t, conditions.size()> counts{};
+  std::size_t count = 0;
+  queue_sum sum;
+  const auto wanted = bit_of(what.where);
+  for (const auto& q : *all.queues) {
+    if ((!what.account.empty() && q.account != what.account) || !has_text(q, what.text)) continue;
+    ++count;
+    sum.add(q, all.at);
+    const auto is = conditions_of(all, q);
+    for (std::size_t i = 0; i < conditions.size(); ++i) counts[i] += is >> i & 1U;
+    if ((wanted & ~is) == 0) found.emplace_back(what.sort == "name" ? 0 : figure_of(what.sort, all, q), &q);
+  }
+  // They come by name, which settles what is equal.
+  const bool by_name = what.sort == "name", down = what.down.value_or(!by_name);
+  if (by_name && down) std::ranges::reverse(found);
+  if (!by_name)
+    std::ranges::stable_sort(
+        found, [&](const auto& a, const auto& b) { return down ? a.first > b.first : a.first < b.first; });
+  json list = json::array();
+  const auto end = std::min(found.size(), what.after + what.limit);
+  for (auto i = std::min(what.after, end); i < end; ++i) list.push_back(queue_json(all, *found[i].second));
+  json by_condition{{"all", count}};
+  for (std::size_t i = 0; i < conditions.size(); ++i) by_condition[std::string(conditions[i])] = counts[i];
+  return {{"as_of", at_text(all.at)},
+          {"complete", all.complete},
+          {"total", found.size()},
+          {"counts", std::move(by_condition)},
+          {"sum", sum.shown()},
+          {"queues", std::move(list)},
+          {"next", end < found.size() ? json(std::to_string(end)) : json()}};
+}
+
+json json_of(const history_page& page) {
+  json series = json::object();
+  for (std::size_t i = 0; i < history_series.size(); ++i) {
+    json values = json::array();
+    for (const auto& point : page.points)
+      values.push_back(point ? json(std::round(static_cast<double>((*point)[i]) * 10) / 10) : json());
+    series[std::string(history_series[i])] = std::move(values);
+  }
+  return {{"from", at_text(page.from)}, {"step", page.step.count() / 1000}, {"series", std::move(series)}};
+}
+
+} // namespace burrow

@@ -1,0 +1,307 @@
+#include "node/admin/queues/queue_survey.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <tuple>
+
+namespace burrow {
+namespace {
+
+using namespace std::chrono_literals;
+
+/// Somebody who looked so long ago has gone.
+constexpr duration watched_for = 30s;
+/// Between two surveys: so long that they take a three-hundredth of the time, as far as what somebody sees is no older
+/// than old_after then; and a fifth of the time at most. Those of nobody take a hundredth.
+constexpr duration watched_pause = 2s, watched_pause_max = 7s, unwatched_pause = 60s;
+constexpr int wanted_share = 300, watched_share = 4, unwatched_share = 100;
+/// An older one is not shown while a new one may come at once.
+constexpr duration old_after = 10s, first_wait = 2s, old_wait = 1s;
+/// A follower may be handed a whole state, which counts as no command.
+constexpr duration followed_for = 60s;
+/// A replica does nothing else meanwhile.
+constexpr std::uint32_t queues_a_question = 200, tenants_a_question = 500;
+constexpr std::size_t looked_into_max = 4'000; ///< queues a survey
+
+auto name_of_queue(const surveyed_queue& q) { return std::tie(q.account, q.queue); }
+bool comes_first(const surveyed_queue& a, const surveyed_queue& b) { return name_of_queue(a) < name_of_queue(b); }
+
+bool is_active(const surveyed_queue& q) { return q.minute != queue::activity{}; }
+/// A list does not say whether it is paused, and where its dead letters go.
+bool has_unread_settings(const surveyed_queue& q) { return q.has_settings && !q.looked_into; }
+
+bool holds_the_same(const surveyed_queue& a, const surveyed_queue& b) {
+  return std::tie(a.visible, a.delayed, a.claimed, a.moving, a.bytes, a.blocked) ==
+         std::tie(b.visible, b.delayed, b.claimed, b.moving, b.bytes, b.blocked);
+}
+
+/// What a list does not say is as it was. False: the queue holds something else by now.
+bool keep_details(surveyed_queue& fresh, const surveyed_queue& then) {
+  const bool same = holds_the_same(fresh, then);
+  if (same) fresh.oldest = then.oldest;
+  fresh.minute = then.minute;
+  fresh.dead_letters = then.dead_letters;
+  fresh.insert_paused = then.insert_paused;
+  fresh.take_paused = then.take_paused;
+  fresh.looked_into = then.looked_into;
+  return same;
+}
+
+void take_counts(surveyed_queue& to, const queue::queue_summary& from) {
+  to.visible = from.visible;
+  to.blocked = from.blocked;
+  to.delayed = from.delayed;
+  to.claimed = from.claimed;
+  to.moving = from.moving;
+  to.bytes = from.bytes;
+  to.has_settings = from.has_settings;
+  if (from.has_settings) return;
+  to.insert_paused = to.take_paused = false;
+  to.dead_letters.clear();
+}
+
+shard_question queues_of(const tenant_id& tenant, shard_id shard) {
+  return {shard, {{tenant, {}}, queue::list_queues{tenant, {}, {}, queues_a_question, true}}};
+}
+
+} // namespace
+
+void mark_dead_letter_queues(queue_list& all) {
+  std::set<queue_ref> named;
+  for (const auto& q : all)
+    if (!q.dead_letters.empty()) named.insert({q.account, q.dead_letters});
+  for (auto& q : all) q.keeps_dead_letters = !named.empty() && named.contains(q.ref());
+}
+
+const surveyed_queue* survey::find(const queue_ref& which) const {
+  const auto found = std::ranges::lower_bound(*queues, std::tie(which.tenant, which.queue), {}, name_of_queue);
+  return found != queues->end() && found->account == which.tenant && found->queue == which.queue ? &*found : nullptr;
+}
+
+queue_survey::queue_survey(caf::actor_system& system, survey_options options)
+    : system_(system)
+    , o_(std::move(options))
+    , ended_(o_.clock().steady)
+    , thread_([this] { run(); }) {}
+
+queue_survey::~queue_survey() { stop(); }
+
+void queue_survey::stop() {
+  {
+    const std::lock_guard lock(mutex_);
+    stopping_ = true;
+  }
+  wake_.notify_all();
+  done_.notify_all();
+  if (thread_.joinable()) thread_.join();
+}
+
+std::shared_ptr<const survey> queue_survey::latest() {
+  std::unique_lock lock(mutex_);
+  const auto now = o_.clock();
+  looked_at_ = now.steady;
+  wake_.notify_one(); // its pauses are shorter from now on
+  const auto before = latest_;
+  if (!before || before->at + old_after < now.wall) {
+    hurry_ = true;
+    done_.wait_for(lock, before ? old_wait : first_wait, [&] { return stopping_ || latest_ != before; });
+  }
+  return latest_;
+}
+
+duration queue_survey::pause() const {
+  const bool watched = looked_at_.count() >= 0 && looked_at_ + watched_for > o_.clock().steady;
+  if (!watched) return std::max(unwatched_pause, took_ * unwatched_share);
+  return std::max(std::clamp(took_ * wanted_share, watched_pause, watched_pause_max), took_ * watched_share);
+}
+
+void queue_survey::run() {
+  std::unique_lock lock(mutex_);
+  while (!stopping_) {
+    const auto left = ended_ + pause() - o_.clock().steady;
+    if (!hurry_ && left.count() > 0) {
+      wake_.wait_for(lock, left); // whoever looks ends it, and the pause is another one then
+      continue;
+    }
+    const bool watched = std::exchange(hurry_, false) || pause() < unwatched_pause;
+    const auto before = latest_;
+    lock.unlock();
+    const auto begin = o_.clock().steady;
+    auto made = take(before ? *before : survey{}, watched ? ~std::size_t{0} : unwatched_queues_max);
+    if (made)
+      history_.add(*made);
+    else
+      seen_.clear();
+    lock.lock();
+    latest_ = std::move(made);
+    ended_ = o_.clock().steady;
+    took_ = ended_ - begin;
+    done_.notify_all();
+  }
+}
+
+/// Those that something was written to since they were listed, and all of which that cannot be told.
+std::set<shard_id> queue_survey::changed_shards(duration now) {
+  std::set<shard_id> out;
+  std::map<shard_id, std::uint64_t> applied;
+  if (const auto known = ask_status(system_, o_.supervisor))
+    for (const auto& s : known->shards) {
+      const auto seen = seen_.find(s.shard);
+      const bool followed = !s.replica.leads && seen != seen_.end() && seen->second.at + followed_for < now;
+      if (s.running && !followed) applied[s.shard] = s.replica.commands_applied;
+    }
+  for (std::uint16_t n = 1; n <= o_.routing.shards; ++n) {
+    const auto here = applied.find({n});
+    const auto seen = seen_.find({n});
+    if (here != applied.end() && seen != seen_.end() && seen->second.applied == here->second) continue;
+    out.insert({n});
+    seen_[{n}] = {here == applied.end() ? 0 : here->second, now};
+  }
+  return out;
+}
+
+/// Asks and follows pages. False: a shard did not say all.
+bool queue_survey::follow(std::vector<shard_question> ask, listing& into, std::size_t most) {
+  bool good = true;
+  std::vector<shard_question> next;
+  while (!ask.empty() && into.count <= most) {
+    next.clear();
+    good = ask_all(system_, o_.shards, ask,
+                   [&](std::size_t i, answer_effect& a) {
+                     const auto& asked = ask[i];
+                     if (const auto* const tenants = std::get_if<queue::tenants_answer>(&*a.outcome)) {
+                       for (const auto& t : tenants->items) {
+                         into.count += t.queues;
+                         into.asked.emplace(t.name, asked.shard);
+                         next.push_back(queues_of(t.name, asked.shard));
+                       }
+                       if (!tenants->more || tenants->items.empty()) return;
+                       auto more = std::get<queue::list_tenants>(asked.what.what);
+                       more.after = tenants->items.back().name;
+                       next.push_back({asked.shard, {{}, std::move(more)}});
+                     } else if (const auto* const queues = std::get_if<queue::queues_answer>(&*a.outcome)) {
+                       auto more = std::get<queue::list_queues>(asked.what.what);
+                       for (const auto& q : queues->items) {
+                         auto& one = into.queues.emplace_back();
+                         one.account = more.tenant;
+                         one.queue = q.name;
+                         one.shard = asked.shard;
+                         one.oldest = q.visible > 0 ? q.oldest_created : no_instant;
+                         take_counts(one, q);
+                       }
+                       if (!queues->more || queues->items.empty()) return;
+                       more.after = queues->items.back().name;
+                       next.push_back({asked.shard, {{more.tenant, {}}, std::move(more)}});
+                     }
+                   }) &&
+           good;
+    ask.swap(next);
+  }
+  return good;
+}
+
+/// False: a shard did not say all; then what is known of it is old. Nothing: there are more than `most`.
+std::optional<bool> queue_survey::list_queues(const std::set<shard_id>& of, const queue_list& before, queue_list& into,
+                                              std::size_t most) {
+  if (of.empty()) return true;
+  listing all;
+  std::vector<shard_question> ask;
+  for (const auto shard : of) {
+    queue::list_tenants tenants;
+    tenants.limit = tenants_a_question;
+    ask.push_back({shard, {{}, tenants}});
+  }
+  bool good = follow(std::move(ask), all, most);
+  // A shard names whoever has messages there. Queues that are empty and have settings count, too: their dead letters
+  // may lie elsewhere.
+  std::set<tenant_id> known;
+  for (const auto& [tenant, shard] : all.asked) known.insert(known.end(), tenant);
+  for (const auto& q : before) known.insert(q.account);
+  ask.clear();
+  for (const auto& tenant : known)
+    for (const auto shard : placement::shards_of(tenant, o_.routing))
+      if (of.contains(shard) && !all.asked.contains({tenant, shard})) ask.push_back(queues_of(tenant, shard));
+  good = follow(std::move(ask), all, most) && good;
+  into = std::move(all.queues);
+  return all.count <= most ? std::optional(good) : std::nullopt;
+}
+
+/// Rates, the age of what is visible and settings, of queues that did something. `changed` has one for each queue.
+bool queue_survey::look_into(queue_list& queues, const std::vector<bool>& changed) {
+  std::vector<std::size_t> chosen;
+  const auto urgency = [&](std::size_t i) {
+    if (changed[i] || is_active(queues[i])) return 0;
+    return has_unread_settings(queues[i]) ? 1 : queues[i].looked_into ? 3 : 2;
+  };
+  for (const int wanted : {0, 1, 2})
+    for (std::size_t i = 0; i < queues.size() && chosen.size() < looked_into_max; ++i)
+      if (urgency(i) == wanted) chosen.push_back(i);
+  std::vector<shard_question> ask;
+  std::vector<std::size_t> about;
+  const auto add = [&](std::size_t i, decltype(queue::query::what) what) {
+    ask.push_back({queues[i].shard, {queues[i].ref(), std::move(what)}});
+    about.push_back(i);
+  };
+  for (const auto i : chosen) {
+    queues[i].looked_into = true;
+    add(i, queue::queue_stats{});
+    if (queues[i].has_settings) add(i, queue::get_settings{});
+  }
+  return ask_all(system_, o_.shards, ask, [&](std::size_t n, answer_effect& a) {
+    auto& q = queues[about[n]];
+    if (const auto* const stats = std::get_if<queue::stats_answer>(&*a.outcome)) {
+      take_counts(q, stats->summary);
+      q.oldest = stats->summary.oldest_visible_created;
+      q.minute = stats->last_minute;
+    } else if (const auto* const set = std::get_if<queue::settings_answer>(&*a.outcome)) {
+      const auto& rules = set->value.rules;
+      q.insert_paused = rules.pause_insert.value_or(false);
+      q.take_paused = rules.pause_take.value_or(false);
+      q.dead_letters = rules.dead_letter ? rules.dead_letter->queue : std::string{};
+    }
+  });
+}
+
+/// Null: there are more queues than `most`.
+std::shared_ptr<const survey> queue_survey::take(const survey& before, std::size_t most) {
+  if (before.queues->size() > most) return nullptr;
+  const auto now = o_.clock();
+  auto out = std::make_shared<survey>();
+  out->at = now.wall;
+  const auto listed = changed_shards(now.steady);
+  if (listed.empty() && before.calm) {
+    out->calm = true;
+    out->complete = before.complete;
+    out->queues = before.queues;
+    return out;
+  }
+  queue_list all;
+  const auto whole = list_queues(listed, *before.queues, all, most);
+  if (!whole) return nullptr;
+  out->complete = *whole;
+  std::ranges::sort(all, comes_first);
+  // A change of settings does not show in the counts, so whoever has some counts as changed; of many it would be dear.
+  const bool few = all.size() <= looked_into_max / 2;
+  std::vector<bool> changed(all.size());
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    const auto* const then = before.find(all[i].ref());
+    const bool same = then == nullptr || keep_details(all[i], *then);
+    changed[i] = !same || (few && all[i].has_settings);
+  }
+  // A shard that did not answer shows what it had.
+  queue_list others;
+  for (const auto& q : *before.queues)
+    if (!listed.contains(q.shard) || (!out->complete && !std::ranges::binary_search(all, q, comes_first)))
+      others.push_back(q);
+  std::ranges::move(others, std::back_inserter(all));
+  changed.resize(all.size(), false);
+  if (!look_into(all, changed)) out->complete = false;
+  if (!out->complete) seen_.clear();
+  std::ranges::sort(all, comes_first);
+  mark_dead_letter_queues(all);
+  out->calm = std::ranges::none_of(all, [](const auto& q) { return is_active(q) || has_unread_settings(q); });
+  out->queues = std::make_shared<queue_list>(std::move(all));
+  return out;
+}
+
+} // namespace burrow

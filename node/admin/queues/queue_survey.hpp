@@ -1,0 +1,107 @@
+// What all queues of the cluster hold and do, kept in memory for whoever looks: lists of a hundred thousand are sorted
+// and searched here, not by asking the shards each time. A thread asks them while somebody looks, and else once a
+// minute, for the history; a shard that nothing was written to since is not asked again.
+#pragma once
+
+#include "actors/common/messages.hpp"
+#include "actors/common/shell.hpp"
+#include "cluster/placement/route.hpp"
+#include "node/admin/queues/queue_history.hpp"
+#include "node/admin/common/shard_questions.hpp"
+
+#include <condition_variable>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <string>
+#include <thread>
+#include <vector>
+
+namespace burrow {
+
+struct surveyed_queue {
+  std::string account, queue;
+  shard_id shard;
+  std::uint64_t visible = 0, delayed = 0, claimed = 0, moving = 0, bytes = 0;
+  std::uint64_t blocked = 0; ///< of the visible ones: they wait behind others of their group
+  instant oldest;            ///< insert of the first visible message; no_instant = none
+  queue::activity minute;    ///< in the last 60 s
+  std::string dead_letters;  ///< the queue that they go to; empty = none
+  bool has_settings = false, insert_paused = false, take_paused = false;
+  bool looked_into = false;        ///< its rates and settings were asked for
+  bool keeps_dead_letters = false; ///< of another queue: then nobody is missed who takes from it
+
+  [[nodiscard]] std::uint64_t messages() const { return visible + delayed + claimed; }
+  [[nodiscard]] queue_ref ref() const { return {account, queue}; }
+};
+using queue_list = std::vector<surveyed_queue>;
+/// Sets keeps_dead_letters by what the others say.
+void mark_dead_letter_queues(queue_list& all);
+
+struct survey {
+  instant at;            ///< when it began
+  bool complete = false; ///< every shard answered
+  bool calm = false;     ///< no queue did anything in its last minute, and all settings were read
+  std::shared_ptr<const queue_list> queues = std::make_shared<queue_list>(); ///< by account and name, in byte order
+  /// Null: there is none of that name.
+  [[nodiscard]] const surveyed_queue* find(const queue_ref& which) const;
+};
+
+struct survey_options {
+  shard_reach shards;
+  placement::routing routing;
+  caf::actor supervisor;
+  clock_source clock;
+};
+
+class queue_survey {
+ public:
+  /// With more queues than this nothing is kept for a node that nobody watches.
+  static constexpr std::size_t unwatched_queues_max = 10'000;
+
+  queue_survey(caf::actor_system& system, survey_options options);
+  ~queue_survey();
+  queue_survey(const queue_survey&) = delete;
+  queue_survey& operator=(const queue_survey&) = delete;
+
+  /// The last one; waits a moment for the first, or where the last one is old. Null: it takes longer. Any thread.
+  [[nodiscard]] std::shared_ptr<const survey> latest();
+  [[nodiscard]] queue_history& history() { return history_; }
+  void stop();
+
+ private:
+  struct seen_shard {
+    std::uint64_t applied = 0;
+    duration at{0};
+  };
+  void run();
+  [[nodiscard]] duration pause() const;
+  [[nodiscard]] std::shared_ptr<const survey> take(const survey& before, std::size_t most);
+  [[nodiscard]] std::set<shard_id> changed_shards(duration now);
+  struct listing {
+    queue_list queues;
+    std::set<std::pair<tenant_id, shard_id>> asked;
+    std::size_t count = 0; ///< of queues, as far as tenants were named
+  };
+  [[nodiscard]] bool follow(std::vector<shard_question> ask, listing& into, std::size_t most);
+  [[nodiscard]] std::optional<bool> list_queues(const std::set<shard_id>& of, const queue_list& before,
+                                                queue_list& into, std::size_t most);
+  [[nodiscard]] bool look_into(queue_list& queues, const std::vector<bool>& changed);
+
+  caf::actor_system& system_;
+  const survey_options o_;
+  queue_history history_;
+  std::map<shard_id, seen_shard> seen_; ///< of the thread alone
+
+  std::mutex mutex_;
+  std::condition_variable wake_, done_;
+  std::shared_ptr<const survey> latest_;
+  duration looked_at_{-1};      ///< steady; below 0: nobody ever did
+  duration ended_{0}, took_{0}; ///< the last one
+  bool hurry_ = false, stopping_ = false;
+  std::thread thread_;
+};
+
+} // namespace burrow

@@ -1,0 +1,104 @@
+#include "node/admin/queues/taker_views.hpp"
+
+#include "actors/gateway/text/json_document.hpp"
+#include "node/admin/common/cluster_names.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+
+namespace burrow {
+namespace {
+
+using json = nlohmann::ordered_json;
+using taker = recent_takers::taker;
+
+constexpr std::size_t hash_digits = 16;
+
+/// For other nodes, of which an older one does not know the question.
+json text_of_takers(const std::vector<taker>& all) {
+  json out = json::array();
+  for (const auto& t : all) {
+    json claims = json::array();
+    for (const auto& one : t.claims)
+      if (one.claim != claim_id{}) claims.push_back(one.claim.value);
+    out.push_back({{"who", t.who},
+                   {"client", t.client},
+                   {"first", t.first.ms},
+                   {"last", t.last.ms},
+                   {"messages", t.messages},
+                   {"claims", std::move(claims)}});
+  }
+  return out;
+}
+
+/// Somebody who is answered by several nodes is one taker.
+void add_takers(json& to, const json& more) {
+  for (const auto& t : more) {
+    const auto known = std::ranges::find_if(
+        to, [&](const json& one) { return one.at("who") == t.at("who") && one.at("client") == t.at("client"); });
+    if (known == to.end()) {
+      to.push_back(t);
+      continue;
+    }
+    (*known)["first"] = std::min(known->at("first").get<std::int64_t>(), t.at("first").get<std::int64_t>());
+    (*known)["last"] = std::max(known->at("last").get<std::int64_t>(), t.at("last").get<std::int64_t>());
+    (*known)["messages"] = known->at("messages").get<std::uint64_t>() + t.at("messages").get<std::uint64_t>();
+    for (const auto& claim : t.at("claims")) (*known)["claims"].push_back(claim);
+  }
+}
+
+/// An account's people learn who their own are, and of operators that it was one.
+json shown_taker(const json& one, const identity_store& keys, bool for_account) {
+  const std::string id = one.at("who");
+  if (id.empty()) return {{"who", nullptr}, {"client", one.at("client")}};
+  const auto key = keys.read([&](const auto& all) { return all.find(id); });
+  if (for_account && (!key || identity::is_of_service(key->role)))
+    return {{"who", key ? json("an operator") : json()}, {"client", nullptr}};
+  return {{"who", key ? identity::shown_name(*key) : id}, {"client", one.at("client")}};
+}
+
+} // namespace
+
+std::string takers_question(const queue_ref& queue) {
+  const auto hash = recent_takers::name_hash(queue);
+  return fmt::format("{}{:016x}{:016x}", takers_asked, hash.high, hash.low);
+}
+
+std::string takers_told(const recent_takers& known, std::string_view question) {
+  hash128 queue;
+  const auto hash = question.substr(takers_asked.size());
+  if (hash.size() != 2 * hash_digits) return {};
+  std::from_chars(hash.data(), hash.data() + hash_digits, queue.high, 16);
+  std::from_chars(hash.data() + hash_digits, hash.data() + hash.size(), queue.low, 16);
+  return text_of_takers(known.of(queue)).dump(-1, ' ', false, json::error_handler_t::replace);
+}
+
+void name_takers(json& out, const std::vector<std::string>& told, const identity_store& keys, bool for_account) {
+  json all = json::array();
+  for (const auto& text : told)
+    if (const auto more = parse_json(text); more.is_array()) add_takers(all, more);
+  std::sort(all.begin(), all.end(), [](const json& a, const json& b) {
+    return a.at("last").get<std::int64_t>() > b.at("last").get<std::int64_t>();
+  });
+  for (auto& claim : out["claims"]) {
+    const auto holder = std::ranges::find_if(all, [&](const json& t) {
+      return std::ranges::find(t.at("claims"), claim.at("claim")) != t.at("claims").end();
+    });
+    claim.erase("claim");
+    claim.update(holder == all.end() ? json{{"who", nullptr}, {"client", nullptr}}
+                                     : shown_taker(*holder, keys, for_account));
+  }
+  json takers = json::array();
+  for (const auto& t : all) {
+    auto one = shown_taker(t, keys, for_account);
+    one["since"] = at_text({t.at("first").get<std::int64_t>()});
+    one["last"] = at_text({t.at("last").get<std::int64_t>()});
+    one["messages"] = t.at("messages");
+    takers.push_back(std::move(one));
+  }
+  out["takers"] = std::move(takers);
+}
+
+} // namespace burrow

@@ -1,0 +1,374 @@
+#include "node/admin/tasks/partial_redrives.hpp"
+
+#include "actors/gateway/text/json_document.hpp"
+#include "cluster/base/limits.hpp"
+
+#include <fmt/format.h>
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+namespace burrow {
+namespace {
+
+using json = nlohmann::ordered_json;
+using namespace std::chrono_literals;
+
+constexpr auto redrive_poll = 100ms;
+/// A shard that elects, or has no room, is asked again for a minute.
+constexpr int redrive_tries_max = 600;
+/// Of a queue in which nothing fits the others have their turn in between.
+constexpr int pages_at_once = 10;
+
+std::string hash_text(const hash128& x) { return fmt::format("{:016x}{:016x}", x.high, x.low); }
+std::string hash_text(const queue_ref& queue) { return hash_text(hash_of(queue.tenant, queue.queue)); }
+
+json json_of(const queue::task_view& t) {
+  return {{"id", t.id.value},        {"state", static_cast<int>(t.state)},
+          {"moved", t.moved},        {"skipped", t.skipped},
+          {"failed", t.failed},      {"remaining", t.remaining},
+          {"started", t.started.ms}, {"finished", t.finished.ms},
+          {"to", t.to.value_or("")}, {"rate", t.max_per_second}};
+}
+
+queue::task_view view_of(const json& t) {
+  queue::task_view out;
+  out.id = {t.value("id", std::uint64_t{0})};
+  out.state = static_cast<queue::task_state>(std::clamp(t.value("state", 0), 0, 3));
+  out.moved = t.value("moved", std::uint64_t{0});
+  out.skipped = t.value("skipped", std::uint64_t{0});
+  out.failed = t.value("failed", std::uint64_t{0});
+  out.remaining = t.value("remaining", std::uint64_t{0});
+  out.started = {t.value("started", std::int64_t{0})};
+  out.finished = {t.value("finished", no_instant.ms)};
+  if (auto to = t.value("to", std::string{}); !to.empty()) out.to = std::move(to);
+  out.max_per_second = t.value("rate", std::uint32_t{0});
+  return out;
+}
+
+/// With what the queue said: the steps are part of their redrive.
+queue::tasks_answer all_tasks(std::vector<queue::task_view> of_queue, const json& partial) {
+  std::set<std::uint64_t> steps;
+  for (const auto& t : partial)
+    for (const auto& step : t.value("steps", json::array())) steps.insert(step.get<std::uint64_t>());
+  std::erase_if(of_queue, [&](const auto& t) { return steps.contains(t.id.value); });
+  for (const auto& t : partial) of_queue.push_back(view_of(t));
+  std::ranges::stable_sort(of_queue, [](const auto& a, const auto& b) { return a.started > b.started; });
+  if (of_queue.size() > partial_redrives::shown_max) of_queue.resize(partial_redrives::shown_max);
+  return {std::move(of_queue)};
+}
+
+} // namespace
+
+struct partial_redrives::task {
+  queue_ref queue;
+  queue::redrive order;
+  partial_redrive part;
+  queue::task_view shown;
+  std::deque<std::uint64_t> steps; ///< the last ones
+  std::atomic<bool> cancelled{false};
+  // Of the thread alone.
+  instant began; ///< by the clock of the shard: what comes back later is none of it
+  std::uint64_t total = 0, moved = 0, skipped = 0, failed = 0; ///< without the step under way
+  place at;
+  bool walked = false;
+  redrive_selection selected;
+  redrive_batch batch; ///< of the next step
+  std::optional<queue::task_view> step;
+  int tries = 0;
+};
+
+partial_redrives::partial_redrives(caf::actor_system& system, shard_reach shards, placement::routing routing,
+                                   clock_source clock, node_id self, questioner others)
+    : system_(system)
+    , shards_(std::move(shards))
+    , routing_(routing)
+    , clock_(std::move(clock))
+    , self_(self)
+    , others_(std::move(others))
+    , thread_([this] { run(); }) {}
+
+void partial_redrives::stop() {
+  {
+    const std::lock_guard lock(mutex_);
+    stopping_ = true;
+  }
+  wake_.notify_all();
+  if (thread_.joinable()) thread_.join();
+}
+
+redrive_source partial_redrives::source(const queue_ref& queue) const {
+  return {system_, shards_, placement::shard_of(queue, routing_), queue};
+}
+
+std::optional<queue::task_id> partial_redrives::running_task(const queue_ref& queue) {
+  auto own = ask_one<queue::tasks_answer>(system_, shards_, {source(queue).shard, {queue, queue::list_tasks{}}});
+  const auto all = all_tasks(std::move(own).value_or(queue::tasks_answer{}).items,
+                             ask_all_nodes(std::string(redrives_asked) + hash_text(queue)));
+  const auto found = std::ranges::find(all.items, queue::task_state::running, &queue::task_view::state);
+  return found == all.items.end() ? std::nullopt : std::optional{found->id};
+}
+
+queue::task_id partial_redrives::next_id(instant now) {
+  // No two nodes, and no two lives of one, make the same.
+  const auto made = (std::uint64_t{1} << 63) | (static_cast<std::uint64_t>(now.ms) << 16) | ((self_.value & 0xff) << 8);
+  last_id_ = std::max(made, last_id_ + 1);
+  return {last_id_};
+}
+
+std::optional<queue::task_reply> partial_redrives::repeated(const queue_ref& queue, const queue::redrive& order) {
+  if (order.idempotency_key.empty()) return std::nullopt;
+  for (const auto& one : ask_all_nodes(std::string(redrives_asked) + hash_text(queue))) {
+    if (one.value("key", "") != order.idempotency_key) continue;
+    if (one.value("request", "") != hash_text(order.request_hash))
+      return queue::task_reply{errc::idempotency_key_reused, {}};
+    return queue::task_reply{errc::ok, view_of(one), true};
+  }
+  return std::nullopt;
+}
+
+queue::task_reply partial_redrives::begin(const queue_ref& queue, const queue::redrive& order, partial_redrive& part) {
+  if (auto known = repeated(queue, order)) return *known;
+  // Without a filter it stands in for a task of the queue, and is refused in the same cases.
+  const bool whole = part.from.empty() && part.reason.empty();
+  if (const auto running = whole ? running_task(queue) : std::nullopt) {
+    queue::task_reply refused{errc::task_running, {}};
+    refused.task.id = *running;
+    return refused;
+  }
+  auto found = source(queue).count(order, part);
+  if (!found) return {errc::not_leader, {}};
+  if (whole && !order.to && part.exact && !found->has_origin) return {errc::invalid_parameter, {}};
+  auto one = std::make_shared<task>();
+  one->began = found->now;
+  if (!order.ids.empty()) {
+    one->selected = std::move(found->by_id);
+    one->skipped = part.skipped;
+    one->failed = found->missing;
+    one->walked = true;
+  }
+  one->queue = queue;
+  one->order = order;
+  one->part = part;
+  one->total = part.messages + part.skipped + found->missing;
+  one->order.ids.clear();
+  one->shown.to = order.to;
+  one->shown.max_per_second = order.max_per_second;
+  const auto now = clock_().wall;
+  const std::lock_guard lock(mutex_);
+  const auto runs = [](const task_ptr& t) { return t->shown.state == queue::task_state::running; };
+  const auto ours =
+      std::ranges::count_if(all_, [&](const auto& t) { return runs(t) && t->queue.tenant == queue.tenant; });
+  if (std::cmp_greater_equal(ours, running_of_account_max) ||
+      std::cmp_greater_equal(std::ranges::count_if(all_, runs), running_max))
+    return {errc::busy, {}};
+  one->shown.id = next_id(now);
+  one->shown.started = now;
+  one->shown.finished = no_instant;
+  one->shown.remaining = one->total;
+  all_.push_front(one);
+  if (all_.size() > kept_max) {
+    const auto last = std::find_if_not(all_.rbegin(), all_.rend(), runs);
+    all_.erase(std::next(last).base());
+  }
+  wake_.notify_all();
+  return {errc::ok, one->shown};
+}
+
+json partial_redrives::ask_all_nodes(const std::string& question) {
+  json out = json::array();
+  auto all = others_(question);
+  all.push_back(told(question));
+  for (const auto& text : all)
+    if (const auto more = parse_json(text); more.is_array()) out.insert(out.end(), more.begin(), more.end());
+  return out;
+}
+
+std::string partial_redrives::told(std::string_view question) {
+  const bool ends = question.starts_with(redrive_ended);
+  if (!ends && !question.starts_with(redrives_asked)) return {};
+  const auto which = question.substr(question.find(' ') + 1);
+  json out = json::array();
+  const std::lock_guard lock(mutex_);
+  for (const auto& one : all_) {
+    const bool wanted = ends ? queue::text_of(one->shown.id) == which : hash_text(one->queue) == which;
+    if (!wanted || out.size() == shown_max) continue;
+    if (ends && one->shown.state == queue::task_state::running) {
+      one->cancelled = true;
+      one->shown.state = queue::task_state::cancelled;
+      one->shown.finished = clock_().wall;
+      wake_.notify_all(); // its step is still under way
+    }
+    out.push_back(json_of(one->shown));
+    out.back()["key"] = one->order.idempotency_key;
+    out.back()["request"] = hash_text(one->order.request_hash);
+    out.back()["steps"] = one->steps;
+  }
+  return out.dump(-1, ' ', false, json::error_handler_t::replace);
+}
+
+operation_result partial_redrives::carry_out(const operation& what, partial_redrive& part) {
+  operation_result out;
+  const auto of_queue = std::string(redrives_asked) + hash_text(what.queue);
+  const auto find = [&](queue::task_id id) -> std::optional<queue::task_view> {
+    for (const auto& one : ask_all_nodes(of_queue))
+      if (one.value("id", std::uint64_t{0}) == id.value) return view_of(one);
+    return std::nullopt;
+  };
+  if (const auto* const order = std::get_if<queue::redrive>(&what.what)) {
+    if (part.dry_run)
+      out.what = queue::task_reply{source(what.queue).count(*order, part) ? errc::ok : errc::not_leader, {}};
+    else
+      out.what = begin(what.queue, *order, part);
+  } else if (const auto* const asked = std::get_if<queue::get_task>(&what.what)) {
+    out.what = queue::task_answer{find(asked->task)};
+  } else if (const auto* const ended = std::get_if<queue::cancel_task>(&what.what)) {
+    // Only what is this queue's.
+    if (!find(ended->task)) {
+      out.what = queue::task_reply{errc::task_not_found, {}};
+      return out;
+    }
+    const auto told = ask_all_nodes(std::string(redrive_ended) + queue::text_of(ended->task));
+    out.what =
+        told.empty() ? queue::task_reply{errc::task_not_found, {}} : queue::task_reply{errc::ok, view_of(told.front())};
+  } else {
+    out.what = all_tasks(std::move(part.tasks), ask_all_nodes(of_queue));
+  }
+  return out;
+}
+
+// ---- the thread -------------------------------------------------------------------------------------------------
+
+void partial_redrives::run() {
+  std::unique_lock lock(mutex_);
+  while (!stopping_) {
+    std::vector<task_ptr> todo;
+    for (const auto& one : all_)
+      if (one->shown.state == queue::task_state::running || one->step) todo.push_back(one);
+    if (todo.empty()) {
+      wake_.wait(lock);
+      continue;
+    }
+    lock.unlock();
+    // The first to come is the first to have its turn.
+    for (auto one = todo.rbegin(); one != todo.rend(); ++one) advance(**one);
+    lock.lock();
+    if (!stopping_) wake_.wait_for(lock, redrive_poll);
+  }
+}
+
+void partial_redrives::note(task& one, queue::task_state state) {
+  const std::lock_guard lock(mutex_);
+  auto& shown = one.shown;
+  const auto now = one.step.value_or(queue::task_view{});
+  shown.moved = one.moved + now.moved;
+  shown.skipped = one.skipped + now.skipped;
+  shown.failed = one.failed + now.failed;
+  const auto handled = shown.moved + shown.skipped + shown.failed;
+  const auto chosen = one.batch.ids.size() + one.selected.size();
+  const auto open = chosen - std::min(chosen, now.moved + now.skipped + now.failed);
+  shown.remaining = std::max(one.total - std::min(one.total, handled), open);
+  if (shown.state != queue::task_state::running || state == queue::task_state::running) return;
+  shown.state = state;
+  shown.finished = clock_().wall;
+  if (state == queue::task_state::done) shown.remaining = 0;
+  spdlog::info("redrive {} of {}/{}: {}, {} moved", queue::text_of(shown.id), one.queue.tenant, one.queue.queue,
+               to_string(state), shown.moved);
+}
+
+/// Nothing came of it: it is tried again, for a while.
+void partial_redrives::put_off(task& one) {
+  if (++one.tries < redrive_tries_max) return;
+  one.cancelled = true;
+  one.step.reset();
+  note(one, queue::task_state::failed);
+}
+
+void partial_redrives::advance(task& one) {
+  using enum queue::task_state;
+  if (one.step && !follow_step(one)) return;
+  if (one.cancelled) return note(one, cancelled);
+  const bool enough = one.order.limit > 0 && one.moved >= one.order.limit;
+  if (one.batch.ids.empty() && !enough) {
+    if (one.selected.empty() && !one.walked) pick(one);
+    one.batch = one.selected.take_batch(one.order, one.part, one.moved);
+  }
+  if (enough || (one.batch.ids.empty() && one.walked)) return note(one, done);
+  if (!one.batch.ids.empty()) begin_step(one);
+}
+
+bool partial_redrives::follow_step(task& one) {
+  const auto shard = placement::shard_of(one.queue, routing_);
+  const auto id = one.step->id;
+  if (one.cancelled) static_cast<void>(order_one(system_, shards_, shard, {one.queue, {}, queue::cancel_task{id}}));
+  const auto found = ask_one<queue::task_answer>(system_, shards_, {shard, {one.queue, queue::get_task{id}}});
+  if (!found) {
+    put_off(one);
+    return false;
+  }
+  one.tries = 0;
+  if (found->item) one.step = *found->item;
+  const bool runs = found->item && found->item->state == queue::task_state::running;
+  if (!runs) {
+    one.moved += one.step->moved;
+    one.skipped += one.step->skipped;
+    one.failed += one.step->failed;
+    // Somebody ended the step: he means all of it.
+    if (one.step->state == queue::task_state::cancelled) one.cancelled = true;
+    one.step.reset();
+    one.batch = {};
+  }
+  note(one, queue::task_state::running);
+  return !runs;
+}
+
+/// Hidden ones stay, as in every redrive.
+void partial_redrives::pick(task& one) {
+  for (int pages = 0; pages < pages_at_once && !one.walked && one.selected.size() < limits::redrive_ids_max; ++pages) {
+    const auto page = source(one.queue).page(one.at, one.part.patterns);
+    if (!page) return put_off(one);
+    one.walked = !page->more || page->items.empty();
+    for (const auto& m : page->items) {
+      if (one.selected.size() == limits::redrive_ids_max) {
+        one.walked = false;
+        return;
+      }
+      one.at = m.place;
+      const bool came_back = m.dead_letter && m.dead_letter->at > one.began;
+      const auto fits = came_back ? redrive_fit::no : fit_of(m, page->now, one.order, one.part);
+      if (fits == redrive_fit::moves) one.selected.add(m);
+      if (fits == redrive_fit::stays) ++one.skipped;
+    }
+  }
+}
+
+void partial_redrives::begin_step(task& one) {
+  auto order = one.order;
+  order.ids = one.batch.ids;
+  order.to = one.batch.to;
+  if (order.to) order.to_shard = placement::shard_of({one.queue.tenant, *order.to}, routing_);
+  order.idempotency_key.clear();
+  order.bounds = {};
+  if (order.limit > 0) order.limit -= one.moved;
+  const auto done =
+      order_one(system_, shards_, placement::shard_of(one.queue, routing_), {one.queue, {}, std::move(order)});
+  const auto* const reply = done ? std::get_if<queue::task_reply>(&*done) : nullptr;
+  if (reply == nullptr) return put_off(one);
+  if (reply->problem == errc::task_running) return; // it has its turn when that has ended
+  if (reply->problem == errc::invalid_parameter) {
+    // None of them is there any more.
+    one.failed += one.batch.ids.size();
+    one.batch = {};
+    return;
+  }
+  if (reply->problem != errc::ok) return put_off(one);
+  one.tries = 0;
+  one.step = reply->task;
+  const std::lock_guard lock(mutex_);
+  one.steps.push_back(reply->task.id.value);
+  if (one.steps.size() > shown_max) one.steps.pop_front();
+}
+
+} // namespace burrow

@@ -1,0 +1,199 @@
+#include "node/admin/tasks/purge_tasks.hpp"
+
+#include "cluster/base/limits.hpp"
+#include "node/admin/common/cluster_names.hpp"
+
+#include <fmt/format.h>
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <thread>
+
+namespace burrow {
+namespace {
+
+using json = nlohmann::ordered_json;
+using namespace std::chrono_literals;
+
+/// A forecast reads so many, and a page more.
+constexpr std::uint64_t forecast_max = 100'000;
+/// A shard that elects is asked again for a while.
+constexpr int tries_max = 60;
+constexpr auto next_try = 500ms;
+/// What an entry has due comes off what it may change.
+constexpr std::uint32_t removed_at_once = 500;
+
+} // namespace
+
+std::optional<queue::messages_answer> purge_tasks::next_page(const queue_ref& queue, place after,
+                                                             std::uint32_t limit) const {
+  queue::list_messages page;
+  page.match_hidden = true;
+  page.limit = limit;
+  if (after.value > 0) page.from.after = after;
+  return ask_one<queue::messages_answer>(system_, shards_,
+                                         {placement::shard_of(queue, routing_), {queue, std::move(page)}});
+}
+
+std::optional<purge_tasks::forecast> purge_tasks::look(const purge_order& what) const {
+  forecast out;
+  place at;
+  for (std::uint64_t seen = 0;;) {
+    const auto page = next_page(what.queue, at, limits::list_items_max);
+    if (!page) return std::nullopt;
+    for (const auto& m : page->items) {
+      at = m.place;
+      if (m.created + what.older_than > page->now) continue;
+      ++out.messages;
+      out.claimed += m.claimed && !m.is_visible(page->now) ? 1 : 0;
+    }
+    seen += page->items.size();
+    if (!page->more || page->items.empty()) return out;
+    if (seen >= forecast_max) {
+      out.exact = false;
+      return out;
+    }
+  }
+}
+
+result<json> purge_tasks::begin(const purge_order& what) {
+  const auto now = clock_().wall;
+  auto one = std::make_shared<task>();
+  one->what = what;
+  one->began = now;
+  one->cut = now - what.older_than;
+  const std::lock_guard lock(mutex_);
+  for (const auto& other : all_)
+    if (other->state == "running" && other->what.queue == what.queue) return errc::task_running;
+  one->name = fmt::format("p-{}", last_number_ + 1);
+  if (!thread_.add([this, one] { carry_out(*one); })) return errc::busy;
+  ++last_number_;
+  all_.push_front(one);
+  if (all_.size() > kept_max) all_.pop_back();
+  return json_of(*one);
+}
+
+result<json> purge_tasks::cancel(const std::string& name) {
+  const std::lock_guard lock(mutex_);
+  for (const auto& one : all_) {
+    if (one->name != name) continue;
+    one->cancelled = true;
+    return json_of(*one);
+  }
+  return errc::task_not_found;
+}
+
+json purge_tasks::shown() {
+  json out = json::array();
+  const std::lock_guard lock(mutex_);
+  for (const auto& one : all_) out.push_back(json_of(*one));
+  return out;
+}
+
+void purge_tasks::stop() {
+  {
+    const std::lock_guard lock(mutex_);
+    for (const auto& one : all_) one->cancelled = true;
+  }
+  thread_.stop();
+}
+
+/// Messages lie in the order in which they were put, but those that moved here keep the time of their insert: so all
+/// that is there at the start is looked at.
+void purge_tasks::carry_out(task& one) {
+  std::string state = "done";
+  place at;
+  for (int tries = 0;;) {
+    if (one.cancelled) {
+      state = "cancelled";
+      break;
+    }
+    const auto page = next_page(one.what.queue, at, removed_at_once);
+    std::vector<queue::message> old;
+    if (page)
+      for (const auto& m : page->items)
+        if (m.created <= one.cut) old.push_back(m);
+    const auto did = page && !old.empty() ? remove(one.what.queue, old) : removal{};
+    {
+      const std::lock_guard lock(mutex_);
+      one.removed += did.removed;
+      one.skipped += did.skipped;
+    }
+    if (!page || did.failed) {
+      if (++tries < tries_max) {
+        std::this_thread::sleep_for(next_try);
+        continue;
+      }
+      state = "failed";
+      break;
+    }
+    tries = 0;
+    // What has been put since is none of it.
+    const bool all_new = std::ranges::all_of(page->items, [&](const auto& m) { return m.created > one.began; });
+    if (all_new || !page->more) break;
+    at = page->items.back().place;
+  }
+  const std::lock_guard lock(mutex_);
+  one.state = state;
+  one.ended = clock_().wall;
+  spdlog::info("purge {} of {}/{}: {}, {} removed", one.name, one.what.queue.tenant, one.what.queue.queue, state,
+               one.removed);
+}
+
+purge_tasks::removal purge_tasks::remove(const queue_ref& queue, const std::vector<queue::message>& which) const {
+  removal out;
+  queue::remove order;
+  for (const auto& m : which) {
+    // One that was replaced, claimed or changed since it was looked at is another message.
+    auto& target = order.targets.emplace_back();
+    target.id = m.shown_id();
+    target.guard.if_match = {m.version()};
+  }
+  const auto done = order_one(system_, shards_, placement::shard_of(queue, routing_), {queue, {}, std::move(order)});
+  const auto* const reply = done ? std::get_if<queue::targets_reply>(&*done) : nullptr;
+  out.failed = reply == nullptr;
+  if (out.failed) return out;
+  std::vector<place> want_receipts;
+  for (std::size_t i = 0; i < std::min(which.size(), reply->items.size()); ++i) {
+    const auto problem = reply->items[i].problem;
+    if (problem == errc::ok)
+      ++out.removed;
+    else if (problem == errc::busy)
+      out.failed = true; // of these: the entry had done enough
+    else if (problem == errc::receipt_required)
+      want_receipts.push_back(which[i].place);
+    else if (problem != errc::message_not_found)
+      ++out.skipped;
+  }
+  if (want_receipts.empty()) return out;
+  const auto rest = remove_without_receipt(queue, std::move(want_receipts));
+  return {out.removed + rest.removed, out.skipped + rest.skipped, out.failed || rest.failed};
+}
+
+/// As DELETE on the queue does, which asks for none.
+purge_tasks::removal purge_tasks::remove_without_receipt(const queue_ref& queue, std::vector<place> which) const {
+  const auto count = which.size();
+  queue::take order;
+  order.action = queue::take_action::remove;
+  order.limit = static_cast<std::uint32_t>(count);
+  order.match_hidden = true;
+  order.only = std::move(which);
+  const auto done = order_one(system_, shards_, placement::shard_of(queue, routing_), {queue, {}, std::move(order)});
+  const auto* const reply = done ? std::get_if<queue::take_reply>(&*done) : nullptr;
+  if (reply == nullptr) return {0, 0, true};
+  return {reply->count, count - std::min<std::uint64_t>(count, reply->count), false};
+}
+
+json purge_tasks::json_of(const task& one) {
+  return {{"task", one.name},
+          {"account", one.what.queue.tenant},
+          {"queue", one.what.queue.queue},
+          {"older_than_s", one.what.older_than.count() / 1000},
+          {"state", one.state},
+          {"removed", one.removed},
+          {"skipped", one.skipped},
+          {"started", at_text(one.began)},
+          {"finished", one.ended == no_instant ? json() : json(at_text(one.ended))}};
+}
+
+} // namespace burrow

@@ -1,0 +1,80 @@
+// Removes the messages of a queue that are older than a while, in steps: a queue of millions keeps serving, and whoever
+// ordered it may go and come back. The tasks are this node's and end with it; what they removed is gone.
+#pragma once
+
+#include "actors/common/shell.hpp"
+#include "cluster/placement/route.hpp"
+#include "node/admin/common/shard_questions.hpp"
+#include "node/base/background_thread.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <atomic>
+#include <deque>
+#include <mutex>
+
+namespace burrow {
+
+struct purge_order {
+  queue_ref queue;
+  duration older_than{0}; ///< 0: all that is there now
+};
+
+class purge_tasks {
+ public:
+  static constexpr std::size_t waiting_max = 16, kept_max = 50;
+
+  purge_tasks(caf::actor_system& system, shard_reach shards, placement::routing routing, clock_source clock)
+      : system_(system)
+      , shards_(std::move(shards))
+      , routing_(routing)
+      , clock_(std::move(clock)) {}
+  ~purge_tasks() { stop(); }
+  purge_tasks(const purge_tasks&) = delete;
+  purge_tasks& operator=(const purge_tasks&) = delete;
+
+  /// How many it would remove; looks at a bounded number. Nothing: the shard did not answer.
+  struct forecast {
+    std::uint64_t messages = 0, claimed = 0;
+    bool exact = true;
+  };
+  [[nodiscard]] std::optional<forecast> look(const purge_order& what) const;
+  /// The task as JSON. Errors: busy; task_running, if the queue has one.
+  [[nodiscard]] result<nlohmann::ordered_json> begin(const purge_order& what);
+  /// Error: task_not_found. One that has ended stays as it is.
+  [[nodiscard]] result<nlohmann::ordered_json> cancel(const std::string& name);
+  /// Newest first.
+  [[nodiscard]] nlohmann::ordered_json shown();
+  void stop();
+
+ private:
+  struct task {
+    std::string name;
+    purge_order what;
+    instant cut, began, ended; ///< what was put before `cut` goes
+    std::string state = "running";
+    std::uint64_t removed = 0, skipped = 0; ///< skipped: changed or gone meanwhile
+    std::atomic<bool> cancelled{false};
+  };
+  struct removal {
+    std::uint64_t removed = 0, skipped = 0;
+    bool failed = false;
+  };
+  void carry_out(task& one);
+  [[nodiscard]] removal remove(const queue_ref& queue, const std::vector<queue::message>& which) const;
+  [[nodiscard]] removal remove_without_receipt(const queue_ref& queue, std::vector<place> which) const;
+  [[nodiscard]] std::optional<queue::messages_answer> next_page(const queue_ref& queue, place after,
+                                                                std::uint32_t limit) const;
+  [[nodiscard]] static nlohmann::ordered_json json_of(const task& one);
+
+  caf::actor_system& system_;
+  shard_reach shards_;
+  placement::routing routing_;
+  clock_source clock_;
+  std::mutex mutex_; ///< guards the tasks, but for `cancelled`
+  std::deque<std::shared_ptr<task>> all_;
+  std::uint64_t last_number_ = 0;
+  background_thread thread_{waiting_max};
+};
+
+} // namespace burrow

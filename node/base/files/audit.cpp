@@ -1,0 +1,133 @@
+#include "node/base/files/audit.hpp"
+
+#include "cluster/identity/token.hpp"
+#include "node/base/control_characters.hpp"
+#include "node/base/files/durable_file.hpp"
+
+#include <fmt/chrono.h>
+#include <nlohmann/json.hpp>
+#include <spdlog/spdlog.h>
+
+#include <pwd.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <ctime>
+
+namespace burrow {
+namespace {
+
+constexpr auto summed_up_every = std::chrono::minutes(1);
+
+} // namespace
+
+result<void> audit(const std::string& directory, const audit_event& what) {
+  nlohmann::ordered_json line;
+  line["time"] = fmt::format("{:%Y-%m-%dT%H:%M:%SZ}", fmt::gmtime(std::time(nullptr)));
+  line["event"] = what.event;
+  line["who"] = what.who;
+  line["outcome"] = what.outcome;
+  if (!what.request_id.empty()) line["request_id"] = what.request_id;
+  for (const auto& [name, value] : what.facts) line[name] = value;
+  auto text = line.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + '\n';
+  identity::mask_secrets(text);
+  return append_to_file(directory, audit_file, escape_controls(text, "\n"));
+}
+
+std::string audit_name(std::string_view credential, std::string_view client) {
+  if (credential.empty()) return std::string(client);
+  return std::string(credential).append(" at ").append(client);
+}
+
+std::string audit_user() {
+  const auto uid = ::getuid();
+  passwd entry{};
+  passwd* found = nullptr;
+  char buffer[4096];
+  const bool known = ::getpwuid_r(uid, &entry, buffer, sizeof buffer, &found) == 0 && found;
+  return known ? fmt::format("user {}", found->pw_name) : fmt::format("user {}", uid);
+}
+
+audit_log::audit_log(std::string directory) : directory_(std::move(directory)), thread_([this] { run(); }) {}
+
+audit_log::~audit_log() { stop(); }
+
+void audit_log::stop() {
+  {
+    const std::lock_guard lock(mutex_);
+    stopping_ = true;
+  }
+  wake_.notify_one();
+  if (thread_.joinable()) thread_.join();
+}
+
+result<void> audit_log::write(const audit_event& what) {
+  const std::lock_guard lock(file_);
+  auto done = audit(directory_, what);
+  if (!done) spdlog::error("audit log: {}", done.error().context);
+  return done;
+}
+
+void audit_log::later(audit_event what) {
+  {
+    const std::lock_guard lock(mutex_);
+    if (waiting_.size() >= waiting_max) return void(++lost_);
+    const auto lost = std::exchange(lost_, 0);
+    if (lost > 0) what.facts.emplace_back("lines_lost", std::to_string(lost));
+    waiting_.push_back(std::move(what));
+  }
+  wake_.notify_one();
+}
+
+void audit_log::count(const std::string& event, const std::string& outcome, const std::string& who, std::string about) {
+  {
+    const std::lock_guard lock(mutex_);
+    const bool first = counted_.empty();
+    if (counted_.size() >= counted_max && !about.empty() && !counted_.contains({event, outcome, about})) about = "more";
+    auto& one = counted_[{event, outcome, about}];
+    ++one.times;
+    if (std::ranges::find(one.who, who) == one.who.end()) {
+      if (one.who.size() < counted_named_max)
+        one.who.push_back(who);
+      else
+        one.others = true;
+    }
+    if (!first) return;
+    counted_until_ = std::chrono::steady_clock::now() + summed_up_every;
+  }
+  wake_.notify_one();
+}
+
+void audit_log::sum_up() {
+  for (auto& [name, one] : counted_) {
+    std::string who;
+    for (const auto& each : one.who) who += (who.empty() ? "" : ", ") + each;
+    if (one.others) who += " and others";
+    const auto& [event, outcome, about] = name;
+    waiting_.push_back({event, std::move(who), outcome, {}, {}});
+    if (!about.empty()) waiting_.back().facts.emplace_back("about", about);
+    waiting_.back().facts.emplace_back("times", std::to_string(one.times));
+  }
+  counted_.clear();
+}
+
+void audit_log::run() {
+  std::unique_lock lock(mutex_);
+  const auto has_work = [this] { return stopping_ || !waiting_.empty(); };
+  while (true) {
+    if (counted_.empty())
+      wake_.wait(lock, [&] { return has_work() || !counted_.empty(); });
+    else
+      wake_.wait_until(lock, counted_until_, has_work);
+    if (stopping_ || std::chrono::steady_clock::now() >= counted_until_) sum_up();
+    if (waiting_.empty() && !stopping_) continue;
+    if (waiting_.empty()) return;
+    const auto next = std::move(waiting_.front());
+    waiting_.pop_front();
+    lock.unlock();
+    static_cast<void>(write(next)); // it has said so in the log, and nobody waits for it
+    lock.lock();
+  }
+}
+
+} // namespace burrow

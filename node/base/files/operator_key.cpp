@@ -1,0 +1,42 @@
+#include "node/base/files/operator_key.hpp"
+
+#include "cluster/identity/token.hpp"
+
+#include <fmt/format.h>
+
+namespace burrow {
+namespace {
+
+std::string_view without_spaces(std::string_view text) {
+  constexpr std::string_view spaces = " \t\r";
+  const auto from = text.find_first_not_of(spaces);
+  return from == text.npos ? std::string_view{} : text.substr(from, text.find_last_not_of(spaces) - from + 1);
+}
+
+} // namespace
+
+std::string text_of_key(const key_on_file& key) {
+  std::string out = "# Whoever has this may do what its key may. Send it to nobody.\n";
+  if (!key.endpoint.empty()) out += fmt::format("endpoint = {}\n", key.endpoint);
+  return out + fmt::format("token = {}\n", key.token);
+}
+
+std::optional<key_on_file> read_key(std::string_view text) {
+  key_on_file out;
+  while (!text.empty()) {
+    const auto end = std::min(text.find('\n'), text.size());
+    const auto line = without_spaces(text.substr(0, end));
+    text.remove_prefix(std::min(end + 1, text.size()));
+    if (line.empty() || line.front() == '#') continue;
+    const auto equals = line.find('=');
+    const auto name = equals == line.npos ? std::string_view("token") : without_spaces(line.substr(0, equals));
+    const auto value = equals == line.npos ? line : without_spaces(line.substr(equals + 1));
+    if (name == "token" && identity::read_token(out.token) && identity::read_token(value))
+      return std::nullopt; // which?
+    if (name == "token") out.token = value;
+    if (name == "endpoint") out.endpoint = value;
+  }
+  return identity::read_token(out.token) ? std::optional(std::move(out)) : std::nullopt;
+}
+
+} // namespace burrow

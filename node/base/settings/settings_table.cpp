@@ -1,0 +1,221 @@
+// The table itself, and how a row is named, written and described.
+#include "node/base/settings/settings.hpp"
+
+#include "node/base/text.hpp"
+
+#include <fmt/format.h>
+
+namespace burrow {
+namespace {
+
+using own = settings;
+constexpr std::uint64_t mib = limits::mib, gib = limits::gib;
+
+const setting_row setting_rows[] = {
+    {"node", unit::text, &own::node, 0, 0, true, "Name of this node, shown in logs, the banner and status output."},
+    {"zone", unit::text, &own::zone, 0, 0, true,
+     "Failure domain of this node. Responses report it in the Burrow-Zone header."},
+    {"data", unit::text, &own::data, 0, 0, true,
+     "Directory for all of the node's data. Only one node can use it at a time."},
+    {"http", unit::text, &own::http, 0, 0, true,
+     "Comma-separated addresses of the native API, as HOST:PORT or https://HOST:PORT. Port 0 selects a free port."},
+    {"admin", unit::text, &own::admin, 0, 0, true,
+     "Addresses for administration and metrics. They also serve the native API."},
+    {"sqs", unit::text, &own::sqs, 0, 0, true,
+     "Addresses of the SQS API, such as 127.0.0.1:9324. Setting this enables the SQS API, on the other listeners too."},
+    {"auth", unit::text, &own::auth, 0, 0, true,
+     "Authentication mode. With none, accounts are only namespaces, and any client that reaches a port has full access "
+     "to all of them. With keys, every request needs a key (see burrow key)."},
+    {"insecure_http", unit::flag, &own::insecure_http, 0, 0, true,
+     "Allow non-loopback addresses without auth = keys or without https://. Without keys, any client has full access "
+     "to all accounts. Without TLS, keys and messages can be read in transit."},
+    {"cluster", unit::text, &own::cluster, 0, 0, true,
+     "HOST:PORT of the control transport. The peer transport uses the next port. Both are opened only if cluster, join "
+     "or bootstrap_expect is set; the default is then 127.0.0.1:7700."},
+    {"join", unit::text, &own::join, 0, 0, true,
+     "Comma-separated cluster addresses of nodes whose cluster to join. This node retries until one of them admits "
+     "it."},
+    {"bootstrap_expect", unit::count, &own::bootstrap_expect, 0, 9, true,
+     "Number of empty nodes that form a new cluster. List them all in join. 0 disables this."},
+    {"insecure_cluster", unit::flag, &own::insecure_cluster, 0, 0, true,
+     "Allow a non-loopback cluster address without certificates. Anyone who reaches it can then exhaust the node's "
+     "memory and impersonate a node."},
+    {"cluster_certificate", unit::text, &own::cluster_certificate, 0, 0, true,
+     "Certificate (PEM) of this node; see burrow cert. With cluster_key and cluster_ca set, both transports require "
+     "peers to present a certificate from the same CA."},
+    {"cluster_key", unit::text, &own::cluster_key, 0, 0, true, "File with the private key of cluster_certificate."},
+    {"cluster_ca", unit::text, &own::cluster_ca, 0, 0, true,
+     "Certificate of the CA that all nodes of this cluster share."},
+    {"secret_key_file", unit::text, &own::secret_key_file, 0, 0, true,
+     "File with the keys that encrypt the secrets of tenants' keys. burrow cert ca creates it; use the same file on "
+     "every node. Without it, anyone who can read a disk or a backup can read the secrets."},
+    {"accept_loss", unit::text, &own::accept_loss, 0, 0, true,
+     "Start even though the store lost synced writes, and serve the intact shards. The value is a reason for the audit "
+     "log."},
+    {"drain", unit::seconds, &own::drain, 0, 600, true,
+     "Time that busy connections get to finish when the node stops."},
+    {"shards", unit::count, &own::shards, 1, 1024, true,
+     "Number of shards of a new cluster. It cannot change later. With an existing data directory, the value is only "
+     "compared with the stored one."},
+
+    {"tls.certificate", unit::text, &own::tls_certificate, 0, 0, true,
+     "Certificate (PEM) for https:// addresses, followed by any intermediate certificates."},
+    {"tls.key", unit::text, &own::tls_key, 0, 0, true,
+     "File with the private key of tls.certificate. Both files are reloaded when they change; an invalid pair is "
+     "ignored."},
+    {"tls.client_ca", unit::text, &own::tls_client_ca, 0, 0, true,
+     "CA (PEM) of client certificates. Each certificate acts as a key (see burrow key create --certificate). Never use "
+     "the cluster's CA here."},
+    {"tls.ciphers", unit::text, &own::tls_ciphers, 0, 0, true,
+     "TLS 1.2 cipher suites of https:// addresses, as an OpenSSL cipher list. By default the system's suites are "
+     "allowed, and those with forward secrecy and AEAD are preferred. ECDHE+AESGCM:ECDHE+CHACHA20 forbids the rest."},
+    {"auth.stale", unit::seconds, &own::auth_stale, 5, 3600, true,
+     "Time without contact to any other node after which this node refuses all keys, because it may have missed "
+     "revocations."},
+    {"sqs.account", unit::text, &own::sqs_account, 0, 0, true,
+     "Account that SQS clients use with auth = none, regardless of their credentials."},
+    {"sqs.region", unit::text, &own::sqs_region, 0, 0, true, "Region in queue ARNs."},
+    {"sqs.url", unit::text, &own::sqs_url, 0, 0, true,
+     "Prefix of queue URLs, such as https://sqs.example.com. Set it if clients connect through a proxy."},
+    {"http.threads", unit::count, &own::http_threads, 1, 64, true, "Number of threads for HTTP input and output."},
+    {"http.connections", unit::count, &own::http_connections, 1, 1'000'000, true,
+     "Maximum number of open connections. The node lowers it if the open file limit would leave too few files for the "
+     "store."},
+    {"http.idle", unit::seconds, &own::http_idle, 1, 86'400, true,
+     "Time that an idle connection stays open. Keep it longer than the idle timeout of the clients' connection pools."},
+    {"http.metrics", unit::flag, &own::http_metrics, 0, 0, true,
+     "Also serve /metrics on the public listeners. This exposes the traffic of all tenants."},
+    {"http.names", unit::text, &own::http_names, 0, 0, true,
+     "Comma-separated host names that a proxy or local clients use for this node. Loopback listeners refuse other "
+     "names, so that web pages cannot reach them through DNS rebinding."},
+    {"proxy.trusted", unit::text, &own::proxy_trusted, 0, 0, true,
+     "Comma-separated addresses or networks (10.0.0.0/8) of proxies. Their X-Forwarded-For gives the client's address "
+     "for logs, and their X-Forwarded-Proto, -Host, -Port and -Prefix give the URL for links and cookies. It grants no "
+     "permissions."},
+    {"http.dashboard", unit::flag, &own::http_dashboard, 0, 0, true,
+     "Also serve the dashboard on the public listeners, where a tenant signs in with a key and sees only its own "
+     "account. Requires auth = keys."},
+    {"dashboard.name", unit::text, &own::dashboard_name, 0, 0, true,
+     "Service name shown in the dashboard. If empty, the name is Burrow."},
+    {"dashboard.accent", unit::text, &own::dashboard_accent, 0, 0, true,
+     "Colour of the dashboard's links and buttons, such as 0b6e4f. It needs a contrast ratio of at least 4.5 on white. "
+     "The dark theme derives a lighter colour from it."},
+    {"dashboard.logo", unit::text, &own::dashboard_logo, 0, 0, true,
+     "SVG file of at most 32 KiB, shown as an image instead of the Burrow logo."},
+    {"dashboard.links", unit::text, &own::dashboard_links, 0, 0, true,
+     "Comma-separated extra navigation links, such as Runbooks=https://wiki.example.org/queues."},
+    {"dashboard.bodies", unit::flag, &own::dashboard_bodies, 0, 0, true,
+     "Let operators see message bodies. If false, both the dashboard and the API hide bodies from operators; an "
+     "account's own keys can still read them. false requires auth = keys."},
+    {"compat.content_length_on_204", unit::flag, &own::content_length_on_204, 0, 0, true,
+     "Add Content-Length: 0 to 204 responses. HTTP forbids this, but one client from 2011 fails without it."},
+    {"compat.unknown_parameters", unit::flag, &own::unknown_parameters, 0, 0, true,
+     "Ignore unknown query parameters on requests that change data, as the 2011 service did. A mistyped DELETE with "
+     "?limt=1 then deletes all messages."},
+    {"actors.threads", unit::count, &own::actor_threads, 1, 256, true,
+     "Number of threads that run queue and replica actors."},
+    {"actors.passivate", unit::seconds, &own::passivate, 1, 86'400, true,
+     "Idle time after which a queue actor stops. The next request starts it again."},
+
+    {"limits.default_ttl", unit::seconds, &own::default_ttl, 0, limits::ttl_s_max, true,
+     "Time to live of a message that is inserted without a ttl. 0 means that it never expires. The 2011 service used "
+     "600."},
+    {"limits.default_hide", unit::seconds, &own::default_hide, 0, limits::hide_s_max, true,
+     "Time that a message stays hidden if it is inserted without a hide. 0 makes it visible immediately."},
+    {"limits.max_body", unit::bytes, &own::max_body, 1, limits::body_bytes_max, true,
+     "Maximum size of a message body, unless the queue sets its own limit."},
+    {"limits.max_claimed", unit::count, &own::max_claimed, 0, 1'000'000'000, true,
+     "Maximum number of claimed messages per queue. 0 means no limit."},
+    {"limits.stored_bytes", unit::bytes, &own::stored_bytes, 0, 1'000'000 * gib, true,
+     "Maximum bytes stored per account. Further inserts get 429 quota-exceeded. 0 means no limit."},
+    {"limits.queues", unit::count, &own::queues, 0, 1'000'000'000, true,
+     "Maximum number of queues per account. Creating another gets 429 quota-exceeded. 0 means no limit."},
+    {"limits.requests", unit::count, &own::requests, 0, 1'000'000'000, true,
+     "Maximum requests per second per account, across all nodes. Further requests get 429 rate-limited. 0 means no "
+     "limit. With auth = none, it applies only if set explicitly."},
+    {"limits.bytes", unit::bytes, &own::bytes, 0, 1024 * gib, true,
+     "Maximum request and response bytes per second per account, across all nodes. It is enforced like "
+     "limits.requests."},
+    {"limits.idempotency_keys", unit::count, &own::idempotency_keys, 1, 1'000'000'000, true,
+     "Maximum number of idempotency keys that a queue keeps. At the limit, a request with a new key gets 429 "
+     "dedupe-full."},
+    {"limits.producers", unit::count, &own::producers, 1, 1'000'000'000, true,
+     "Maximum number of producers that a queue tracks. At the limit, a message from a new producer gets 429 "
+     "dedupe-full."},
+    {"limits.waiters", unit::count, &own::waiters, 1, 100'000, true,
+     "Maximum number of concurrent long polls per account. Further ones get 429 too-many-waiters."},
+    {"limits.inflight", unit::count, &own::inflight, 1, 100'000, true,
+     "Maximum number of requests in progress per account. Further requests of that account get 503 overloaded."},
+
+    {"store.block_cache", unit::bytes, &own::block_cache, mib, 1024 * gib, true,
+     "Memory for caching blocks read from disk. A larger cache serves deep backlogs faster."},
+    {"store.write_buffer", unit::bytes, &own::write_buffer, 8 * mib, 64 * gib, true,
+     "Memory for recent writes. A larger buffer produces fewer and larger files."},
+    {"store.wal", unit::bytes, &own::wal, 8 * mib, 64 * gib, true,
+     "Size limit of the write-ahead log, and therefore of the data that a restart must replay."},
+    {"disk.low", unit::bytes, &own::disk_low, mib, gib * 1024 * 1024, true,
+     "Free disk space below which inserts get 503 no-space. Takes and deletes still work."},
+    {"disk.low_per_cent", unit::per_cent, &own::disk_low_per_cent, 0, 90, true,
+     "Like disk.low, as a percentage of the disk. The larger of the two applies."},
+    {"disk.stop", unit::bytes, &own::disk_stop, mib, 1024 * gib, true, "Free disk space below which all writes stop."},
+    {"backup.rate", unit::bytes, &own::backup_rate, 0, 1024 * gib, true,
+     "Maximum bytes per second that a backup reads and writes, so that it does not delay requests. 0 means no limit."},
+    {"log.level", unit::text, &own::log_level, 0, 0, true,
+     "Minimum level of log messages: debug, info, warn or error."},
+    {"log.access", unit::flag, &own::log_access, 0, 0, true,
+     "Log one line per request: client, method, path, status, seconds, bytes and request id. Query strings and bodies "
+     "are never logged."},
+};
+
+} // namespace
+
+std::span<const setting_row> settings_table() { return setting_rows; }
+
+std::string flag_of(const setting_row& row) {
+  std::string text = "--";
+  for (const char c : row.key) text += c == '.' || c == '_' ? '-' : c;
+  return text;
+}
+
+std::string variable_of(const setting_row& row) {
+  std::string text = "BURROW_";
+  for (const char c : row.key) {
+    if (c == '.')
+      text += '_';
+    else
+      text += c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
+  }
+  return text;
+}
+
+std::string value_of(const setting_row& row, const settings& from) {
+  if (const auto* text = std::get_if<std::string settings::*>(&row.target)) return from.*(*text);
+  if (const auto* flag = std::get_if<bool settings::*>(&row.target)) return from.*(*flag) ? "true" : "false";
+  const std::uint64_t number = from.*std::get<std::uint64_t settings::*>(row.target);
+  return row.measure == unit::bytes ? exact_size(number) : std::to_string(number);
+}
+
+std::string settings_text(const settings& from) {
+  std::string out;
+  const settings shipped;
+  for (const auto& row : settings_table()) {
+    const auto value = value_of(row, from);
+    const bool here_only = row.key == "data" || row.key == "accept_loss";
+    if (!here_only && value != value_of(row, shipped)) out += fmt::format("{} = \"{}\"\n", row.key, value);
+  }
+  return out;
+}
+
+std::string range_of(const setting_row& row) {
+  switch (row.measure) {
+  case unit::text: return "";
+  case unit::flag: return "true, false";
+  case unit::bytes: return fmt::format("{} to {}", exact_size(row.low), exact_size(row.high));
+  case unit::seconds: return fmt::format("{} to {} s", row.low, row.high);
+  case unit::per_cent: return fmt::format("{} to {} %", row.low, row.high);
+  case unit::count: return fmt::format("{} to {}", row.low, row.high);
+  }
+  return "";
+}
+
+} // namespace burrow

@@ -1,0 +1,178 @@
+// `burrow context`: named endpoints, and which one is meant when none is named.
+#include "node/base/files/operator_key.hpp"
+#include "node/base/settings/plain_text.hpp"
+#include "node/base/text.hpp"
+#include "node/cli/cli_client.hpp"
+#include "node/cli/contexts.hpp"
+
+#include <fmt/format.h>
+
+#include <cstdlib>
+
+namespace burrow {
+namespace {
+
+std::vector<std::string> names_of(const contexts& all) {
+  std::vector<std::string> out;
+  for (const auto& [name, endpoint] : all.endpoints) out.push_back(name);
+  return out;
+}
+
+int unknown(const contexts& all, const std::string& name, int code) {
+  const auto near = nearest(name, names_of(all));
+  return cli_error(code, fmt::format("unknown context \"{}\"{}; see burrow context list", one_line(name, 63),
+                                     near ? fmt::format("; did you mean {}?", *near) : ""));
+}
+
+/// The contexts, changed and written back.
+template <class Change>
+int change(Change with) {
+  auto all = contexts::load();
+  if (!all) return cli_error(exit_usage, all.error().context);
+  if (const int code = with(*all); code != exit_done) return code;
+  const auto saved = all->save();
+  return saved ? exit_done : cli_error(exit_failed, saved.error().context);
+}
+
+int add(const cli_context& context) {
+  const auto &name = context.words[0], &url = context.words[1];
+  if (!is_context_name(name))
+    return cli_error(exit_usage, "a context name must be 1 to 63 letters, digits, dots, dashes and underscores");
+  if (url.find('@') != std::string::npos)
+    return cli_error(exit_usage, "the URL must not contain a user name or password; use --key-file");
+  if (const auto client = http_client::make(url, 1); !client) return cli_error(exit_usage, client.error().context);
+  std::string key;
+  if (const auto file = context.option("key-file"); !file.empty()) {
+    const auto text = read_text_file(file);
+    if (!text) return cli_error(exit_usage, text.error().context);
+    const auto found = read_key(*text);
+    if (!found) return cli_error(exit_usage, file + " must contain exactly one key of the form brw_ID_SECRET");
+    key = found->token;
+  }
+  return change([&](contexts& all) {
+    all.endpoints[name] = url;
+    all.keys.erase(name);
+    if (!key.empty()) all.keys[name] = key;
+    if (context.has("use") || all.endpoints.size() == 1) all.current = name;
+    if (!context.quiet) fmt::print("{} is {}{}\n", name, url, all.current == name ? " (in use)" : "");
+    return int{exit_done};
+  });
+}
+
+int use(const cli_context& context) {
+  return change([&](contexts& all) {
+    if (!all.endpoints.contains(context.words[0])) return unknown(all, context.words[0], exit_not_found);
+    all.current = context.words[0];
+    if (!context.quiet) fmt::print("{} is in use: {}\n", all.current, all.endpoints[all.current]);
+    return int{exit_done};
+  });
+}
+
+int remove(const cli_context& context) {
+  return change([&](contexts& all) {
+    if (all.endpoints.erase(context.words[0]) == 0) return unknown(all, context.words[0], exit_not_found);
+    all.keys.erase(context.words[0]);
+    if (all.current == context.words[0]) all.current.clear();
+    return int{exit_done};
+  });
+}
+
+int list_contexts(const cli_context& context) {
+  const auto all = contexts::load();
+  if (!all) return cli_error(exit_usage, all.error().context);
+  cli_json out = cli_json::array();
+  std::vector<std::vector<std::string>> rows;
+  for (const auto& [name, endpoint] : all->endpoints) {
+    out.push_back({{"name", name}, {"endpoint", endpoint}, {"current", name == all->current}});
+    rows.push_back({name, endpoint, name == all->current ? "in use" : ""});
+  }
+  if (print_json_list(context, out)) return exit_done;
+  if (rows.empty() && !context.quiet) fmt::print(stderr, "no contexts; create one with burrow context add NAME URL\n");
+  if (!rows.empty()) fmt::print("{}", table_text({"NAME", "ENDPOINT", ""}, rows, context.heads));
+  return exit_done;
+}
+
+int show_context(const cli_context& context) {
+  auto with = context;
+  if (!context.words.empty()) with.named_context = context.words[0];
+  int code = exit_done;
+  std::string from;
+  const auto endpoint = endpoint_of(with, code, &from);
+  if (!endpoint) return code;
+  const cli_json out{{"endpoint", *endpoint}, {"from", from}};
+  if (!print_json_list(context, out)) fmt::print("{}  from {}\n", *endpoint, from);
+  return exit_done;
+}
+
+constexpr cli_flag context_add_flags[] = {
+    {"key-file", "FILE", "Save the key in FILE with the context. Default: no key."},
+    {"use", "", "Make this the default context."},
+};
+
+} // namespace
+
+std::optional<std::string> endpoint_of(const cli_context& context, int& code, std::string* from) {
+  const auto said = [&](std::string text) {
+    if (from) *from = std::move(text);
+  };
+  if (!context.endpoint.empty()) return said("--endpoint"), context.endpoint;
+  const char* endpoint = std::getenv("BURROW_ENDPOINT");
+  if (context.named_context.empty() && endpoint && *endpoint) return said("BURROW_ENDPOINT"), endpoint;
+  const char* named = std::getenv("BURROW_CONTEXT");
+  const auto all = contexts::load();
+  if (!all) {
+    code = cli_error(exit_usage, all.error().context);
+    return std::nullopt;
+  }
+  std::string name = context.named_context;
+  if (name.empty()) name = named && *named ? named : all->current;
+  if (name.empty()) return said("default"), "http://127.0.0.1:8081";
+  const auto found = all->endpoints.find(name);
+  if (found != all->endpoints.end()) return said("context " + name), found->second;
+  code = unknown(*all, name, exit_usage);
+  return std::nullopt;
+}
+
+std::vector<cli_command> context_commands() {
+  return {
+      {"context add", "burrow context add NAME URL [--key-file FILE] [--use]",
+       "Save an endpoint under a name. The first context becomes the default.",
+       "  burrow context add blue http://127.0.0.1:8081\n  burrow context add green http://10.0.0.7:8081 --key-file "
+       "anna.key\n",
+       context_add_flags, 2, 2, add},
+      {"context use",
+       "burrow context use NAME",
+       "Select the default context.",
+       "  burrow context use blue\n  burrow status --context green\n",
+       {},
+       1,
+       1,
+       use},
+      {"context list",
+       "burrow context list",
+       "List the saved contexts.",
+       "  burrow context list\n  burrow context list --output json\n",
+       {},
+       0,
+       0,
+       list_contexts},
+      {"context show",
+       "burrow context show [NAME]",
+       "Show which endpoint the CLI would use, and why.",
+       "  burrow context show\n  burrow context show green --output json\n",
+       {},
+       0,
+       1,
+       show_context},
+      {"context remove",
+       "burrow context remove NAME",
+       "Delete a saved context.",
+       "  burrow context remove green\n  burrow context list\n",
+       {},
+       1,
+       1,
+       remove},
+  };
+}
+
+} // namespace burrow
