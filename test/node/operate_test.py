@@ -138,7 +138,7 @@ def doctor_of_stopped(checks):
         with open(os.path.join(node.data, 'RESTORING'), 'w'):
             pass
         done = burrow('doctor', *more, **env)
-        checks.check('a restore that was cut short', done.returncode == 5 and 'not finished' in done.stdout, shown(done))
+        checks.check('a restore that was cut short', done.returncode == 5 and 'did not finish' in done.stdout, shown(done))
         done = burrow('doctor', '--data', node.data + '-none')
         checks.check('no directory: exit 3, and none is made', done.returncode == 3
                      and not os.path.exists(node.data + '-none'), shown(done))

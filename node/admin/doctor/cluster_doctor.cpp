@@ -61,18 +61,19 @@ private:
 
   void metadata() {
     if (f.whole)
-      return say(severity::ok, "metadata", "shard 0", fmt::format("{} leads it, epoch {}", leader_of(0),
-                                                                   f.view.map.epoch));
+      return say(severity::ok, "metadata", "shard 0",
+                 fmt::format("leader {}, epoch {}", leader_of(0), f.view.map.epoch));
     std::vector<std::string> holders;
     if (!f.view.map.shards.empty())
       for (const auto& v : f.view.map.shards.front().voters) holders.push_back(name(v.node));
-    say(severity::bad, "metadata", "shard 0", "nobody leads it, or its leader does not answer: nothing is moved, and "
-        "nobody is let in", fmt::format("start or reconnect a majority of its nodes: {}", listed(holders)));
+    say(severity::bad, "metadata", "shard 0",
+        "no leader, or the leader does not respond; replicas cannot move and nodes cannot join",
+        fmt::format("start or reconnect a majority of its nodes: {}", listed(holders)));
   }
 
   [[nodiscard]] std::string leader_of(std::uint16_t shard) const {
     const auto at = reports_.find(shard);
-    return at == reports_.end() ? "nobody" : name(at->second->leader);
+    return at == reports_.end() ? "unknown" : name(at->second->leader);
   }
 
   void members() {
@@ -80,25 +81,27 @@ private:
     for (const auto* n : nodes_) {
       const auto up = state_of(n->node);
       if (up == member_state::dead)
-        say(severity::bad, "members", n->name, "it is down: nothing was heard of it for long, and others say the same",
-            fmt::format("start it, or look at the network between; if it is lost for good: burrow node decommission {}",
+        say(severity::bad, "members", n->name,
+            "the node is down: it has been silent for a long time, and other nodes confirm this",
+            fmt::format("start it or check the network; if it is permanently lost, run burrow node decommission {}",
                         n->name));
       else if (up == member_state::left)
-        say(severity::warn, "members", n->name, "it was stopped, and said so",
-            fmt::format("start it again; if it is not to come back: burrow node decommission {}", n->name));
+        say(severity::warn, "members", n->name, "the node was shut down cleanly",
+            fmt::format("start it again; if it will not return, run burrow node decommission {}", n->name));
       else if (up == member_state::suspect)
-        say(severity::warn, "members", n->name, "it does not answer at the moment", "look at its load and its network");
+        say(severity::warn, "members", n->name, "the node is not responding", "check its load and its network");
       const auto report = std::ranges::find(f.reports, n->node, &node_report::node);
       if (is_here(n->node) && report != f.reports.end() && !report->answered)
-        say(severity::warn, "members", n->name, "it is there, but did not say how it is within 4 s",
-            fmt::format("ask it itself: burrow doctor --endpoint http://{}", n->admin));
+        say(severity::warn, "members", n->name, "the node did not report its findings within 4 s, although it is up",
+            fmt::format("query it directly: burrow doctor --endpoint http://{}", n->admin));
       if (n->state == node_state::draining)
-        say(severity::warn, "members", n->name, "it is drained: it leads nothing and gets nothing new",
-            fmt::format("when the work there is done: burrow node drain {} --undo", n->name));
-      if (n->state == node_state::leaving) say(severity::ok, "members", n->name, "it is being emptied for good");
+        say(severity::warn, "members", n->name, "the node is drained: it leads no shards and gets no new replicas",
+            fmt::format("after the maintenance, run burrow node drain {} --undo", n->name));
+      if (n->state == node_state::leaving) say(severity::ok, "members", n->name, "the node is being decommissioned");
     }
     if (out.size() == before)
-      say(severity::ok, "members", "all", fmt::format("{} {} there", nodes_.size(), nodes_.size() == 1 ? "is" : "are"));
+      say(severity::ok, "members", "all",
+          fmt::format("{} {} up", nodes_.size(), nodes_.size() == 1 ? "node is" : "nodes are"));
   }
 
   /// As the asked node sees it; a pair of others shows when one of them is asked.
@@ -111,12 +114,14 @@ private:
       if (!f.linked.contains(n->node)) without.push_back(fmt::format("{} ({})", n->name, n->cluster));
     }
     if (!without.empty())
-      return say(severity::bad, "links", listed(without), fmt::format("no data connection between {} and it",
-                                                                      name(f.asked)),
-                 "open the port after that one in one direction at least; the log and burrow_plane_refusals_total say "
-                 "what was refused");
-    say(severity::ok, "links", "peer transport", fmt::format("{} is connected with {}", name(f.asked),
-        others == 0 ? "nobody: it is alone" : others == 1 ? "the other one" : fmt::format("all {} others", others)));
+      return say(severity::bad, "links", listed(without), fmt::format("no data connection to {}", name(f.asked)),
+                 "open the data port (the cluster port plus one) in at least one direction; the log and "
+                 "burrow_plane_refusals_total show what was refused");
+    say(severity::ok, "links", "peer transport",
+        fmt::format("{} is connected to {}", name(f.asked),
+                    others == 0   ? "no other node: it is the only one up"
+                    : others == 1 ? "the other node"
+                                  : fmt::format("all {} other nodes", others)));
   }
 
   void shards() {
@@ -138,20 +143,23 @@ private:
     }
     const auto before = out.size();
     if (!stopped.empty())
-      say(severity::bad, "replicas", "shards " + listed(stopped), "without a leader or a majority: they serve nothing",
-          "start the nodes that hold them: burrow shards --problems");
+      say(severity::bad, "replicas", "shards " + listed(stopped),
+          "no leader or no majority: these shards are unavailable",
+          "start the nodes that store them; see burrow shards --problems");
     if (!damaged.empty())
-      say(severity::bad, "replicas", "shards " + listed(damaged), "a copy is damaged and votes no more",
-          "it is replaced while the others are whole; look at the disk of its node: burrow shards --problems");
+      say(severity::bad, "replicas", "shards " + listed(damaged), "a replica is damaged and no longer votes",
+          "check the disk of its node (see burrow shards --problems); the replica is replaced automatically if the "
+          "others are intact");
     if (!silent.empty())
-      say(severity::warn, "replicas", "shards " + listed(silent), "a copy does not answer its leader",
-          "burrow shards --problems says which; a node that is dead for 10 minutes is replaced within its zone");
+      say(severity::warn, "replicas", "shards " + listed(silent), "a replica does not respond to its leader",
+          "find it with burrow shards --problems; a node that is down for 10 minutes is replaced within its zone");
     if (!lagging.empty())
-      say(severity::warn, "replicas", "shards " + listed(lagging), "a copy is behind its leader",
-          "look at the disk and the load of its node: burrow shards --problems");
+      say(severity::warn, "replicas", "shards " + listed(lagging), "a replica lags behind its leader",
+          "check the disk and the load of its node; see burrow shards --problems");
     if (out.size() == before)
-      say(severity::ok, "replicas", "all shards", copying == 0 ? "every copy answers and is up to date"
-                                                               : fmt::format("{} copies are being made", copying));
+      say(severity::ok, "replicas", "all shards",
+          copying == 0 ? "every replica responds and is up to date"
+                       : fmt::format("{} replicas are being copied", copying));
   }
 
   void safety() {
@@ -161,16 +169,17 @@ private:
     if (!loss.stopped.empty() || loss.any_node || nodes_.size() < 2) return say(severity::ok, "safety", "all", seen);
     std::vector<std::string> needed;
     for (const auto n : loss.needed_nodes) needed.push_back(name(n));
-    say(severity::warn, "safety", listed(needed), fmt::format("{}; shards stop without {}", seen,
-        needed.size() == 1 ? "this node" : "any one of these nodes"),
-        nodes_.size() < 3 ? "add a third node: burrow serve --join" : "stop none of them; bring back what is missing");
+    say(severity::warn, "safety", listed(needed),
+        fmt::format("{}; shards stop without {}", seen, needed.size() == 1 ? "this node" : "any one of these nodes"),
+        nodes_.size() < 3 ? "add a third node: burrow serve --join"
+                          : "keep these nodes running, and bring the missing nodes back");
   }
 
   void zones() {
     std::map<zone_id, std::size_t> held;
     for (const auto* n : nodes_)
       if (n->state == node_state::storage || n->state == node_state::draining) ++held[n->zone];
-    if (nodes_.size() < 3) return say(severity::ok, "zones", "all", "too few nodes for zones to count");
+    if (nodes_.size() < 3) return say(severity::ok, "zones", "all", "zones do not matter with fewer than three nodes");
     const auto before = out.size();
     std::string counts;
     std::size_t most = 0, least = nodes_.size();
@@ -180,11 +189,16 @@ private:
       least = std::min(least, count);
     }
     if (held.size() < 3)
-      say(severity::warn, "zones", "cluster", fmt::format("nodes stand in {} zone{} ({}): the loss of one may stop "
-          "everything", held.size(), held.size() == 1 ? "" : "s", counts), "start nodes in a third zone: --zone");
+      say(severity::warn, "zones", "cluster",
+          fmt::format("the nodes are in {} zone{} ({}): losing one zone may stop the cluster", held.size(),
+                      held.size() == 1 ? "" : "s", counts),
+          "start nodes in a third zone with --zone");
     else if (most >= 2 * least && most - least > 1)
-      say(severity::warn, "zones", "cluster", fmt::format("unevenly many nodes ({}): each zone holds a copy of every "
-          "shard, so the smallest has most to do", counts), "add nodes where there are few");
+      say(severity::warn, "zones", "cluster",
+          fmt::format("the zones differ in size ({}): each zone stores a replica of every shard, so the nodes of the "
+                      "smallest zone have the highest load",
+                      counts),
+          "add nodes to the smaller zones");
     std::vector<std::string> sharing;
     for (std::size_t i = 0; i < f.view.map.shards.size() && held.size() >= 3; ++i) {
       const auto& voters = f.view.map.shards[i].voters;
@@ -193,10 +207,10 @@ private:
       if (in.size() < voters.size()) sharing.push_back(std::to_string(i));
     }
     if (!sharing.empty())
-      say(severity::warn, "zones", "shards " + listed(sharing), "two copies stand in one zone",
-          "burrow rebalance --dry-run shows what will be moved; nothing is while a zone is down");
+      say(severity::warn, "zones", "shards " + listed(sharing), "two replicas are in the same zone",
+          "see the planned moves with burrow rebalance --dry-run; nothing moves while a zone is down");
     if (out.size() == before)
-      say(severity::ok, "zones", "all", fmt::format("{}; no shard has two copies in one", counts));
+      say(severity::ok, "zones", "all", fmt::format("{}; no shard has two replicas in one zone", counts));
   }
 
   void leaders() {
@@ -218,9 +232,10 @@ private:
     const auto share = static_cast<double>(f.view.map.shards.size()) / static_cast<double>(led.size());
     const auto pinned = static_cast<double>(std::ranges::count(f.view.map.shards, who, &shard_place::pinned_to));
     if (f.view.map.shards.size() > 8 && static_cast<double>(most) > std::max(1.5 * share + 2, pinned))
-      return say(severity::warn, "leaders", name(who), "it leads more than its share: " + counts,
-                 "they spread by themselves when their copies have caught up: burrow rebalance --dry-run");
-    say(severity::ok, "leaders", "all", "spread: " + counts);
+      return say(severity::warn, "leaders", name(who), "the node leads more than its share of shards: " + counts,
+                 "wait: leaders are rebalanced automatically once the replicas have caught up; see burrow rebalance "
+                 "--dry-run");
+    say(severity::ok, "leaders", "all", "shards led per node: " + counts);
   }
 
   void versions() {
@@ -246,8 +261,8 @@ private:
     for (const auto& [mode, names] : by)
       seen += fmt::format("{}{} on {}", seen.empty() ? "" : "; ", mode, listed(names));
     say(severity::warn, auth_check, "cluster", seen,
-        "set auth = keys on every node, and restart one after the other: whoever reaches one without owns all "
-        "accounts");
+        "set auth = keys on every node and restart them one at a time; any client that reaches a node without it has "
+        "full access to all accounts");
   }
 
   /// Against the median of all, so that the one that is off is named, whichever is asked.
@@ -269,7 +284,8 @@ private:
       say(sure > clock_bad_s ? severity::bad : severity::warn, "clocks", name(r->node),
           fmt::format("{:.2f} s {} {} (within {:.0f} ms)", std::abs(off), off > 0 ? "ahead of" : "behind",
                       known.size() == 2 ? name(middle->node) : "most others", std::ceil(within * 1e3)),
-          fmt::format("set it right on {}, and run a time service there: systemd-timesyncd or chrony", name(r->node)));
+          fmt::format("correct the clock on {}, and run a time service there, such as systemd-timesyncd or chrony",
+                      name(r->node)));
     }
     if (out.size() == before)
       say(severity::ok, "clocks", "all", fmt::format("at most {:.0f} ms apart (within {:.0f} ms)",

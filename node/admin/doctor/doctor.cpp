@@ -54,31 +54,33 @@ private:
   void disk() {
     const auto& s = f.with;
     if (f.disk_total == 0)
-      return say(severity::bad, "disk", s.data, "cannot be looked at", "does the directory exist?");
+      return say(severity::bad, "disk", s.data, "cannot read the free space", "check that the directory exists");
     const auto low = std::max(s.disk_low, f.disk_total / 100 * s.disk_low_per_cent);
-    const auto seen = fmt::format("{} free of {}; inserts stop below {}, everything below {}", human_size(f.disk_free),
+    const auto seen = fmt::format("{} free of {}; inserts stop below {}, all writes below {}", human_size(f.disk_free),
                                   human_size(f.disk_total), human_size(low), human_size(s.disk_stop));
-    if (f.disk_free < s.disk_stop) return say(severity::bad, "disk", s.data, seen, "make room: nothing is written");
-    if (f.disk_free < low) return say(severity::bad, "disk", s.data, seen, "make room: inserts are refused");
-    if (f.disk_free < 2 * low) return say(severity::warn, "disk", s.data, seen, "make room before the mark is reached");
+    if (f.disk_free < s.disk_stop)
+      return say(severity::bad, "disk", s.data, seen, "free disk space: all writes are rejected");
+    if (f.disk_free < low) return say(severity::bad, "disk", s.data, seen, "free disk space: inserts are rejected");
+    if (f.disk_free < 2 * low) return say(severity::warn, "disk", s.data, seen, "free disk space before inserts stop");
     say(severity::ok, "disk", s.data, seen);
   }
 
   void sync() {
     if (f.in_memory)
-      return say(severity::warn, "sync", f.with.data, "the data lie in memory (tmpfs): no sync can keep them",
+      return say(severity::warn, "sync", f.with.data,
+                 "the data directory is in memory (tmpfs): a sync does not make writes durable",
                  "move the data directory to a disk");
     if (f.sync_seconds.empty())
-      return say(severity::bad, "sync", f.with.data, "a file there cannot be written and synced",
-                 "look at permissions and the disk");
+      return say(severity::bad, "sync", f.with.data, "cannot write and sync a file in this directory",
+                 "check the permissions and the disk");
     auto sorted = f.sync_seconds;
     std::sort(sorted.begin(), sorted.end());
     const auto median = sorted[sorted.size() / 2];
     const auto seen = fmt::format("a sync takes {:.1f} ms, at most {:.1f} ms", median * 1e3, sorted.back() * 1e3);
     if (median > sync_slow_s)
-      say(severity::bad, "sync", f.with.data, seen, "every write waits so long: use a faster disk");
+      say(severity::bad, "sync", f.with.data, seen, "use a faster disk: every write waits for a sync");
     else if (median > sync_warn_s)
-      say(severity::warn, "sync", f.with.data, seen, "is the disk busy with something else?");
+      say(severity::warn, "sync", f.with.data, seen, "check whether another workload uses the disk");
     else
       say(severity::ok, "sync", f.with.data, seen);
   }
@@ -87,26 +89,29 @@ private:
     const auto seen = fmt::format("{} open files allowed", f.files_max);
     if (f.files_max >= files_wanted) return say(severity::ok, "files", "process", seen);
     say(f.files_max < 4096 ? severity::bad : severity::warn, "files", "process", seen,
-        fmt::format("raise it to {}: LimitNOFILE= in the unit, or ulimit -n", files_wanted));
+        fmt::format("raise the limit to {} with LimitNOFILE= in the systemd unit, or with ulimit -n", files_wanted));
   }
 
   void clock() {
     if (f.time_ahead_s > 0)
-      return say(severity::warn, "clock", "shard time",
-                 fmt::format("{:.1f} s ahead of the clock; it runs at half speed until they meet", f.time_ahead_s),
-                 "set the clock right; expiry and claims take twice as long meanwhile");
+      return say(
+          severity::warn, "clock", "shard time",
+          fmt::format("{:.1f} s ahead of the system clock; shard time runs at half speed until the clock catches up",
+                      f.time_ahead_s),
+          "correct the system clock; until then, messages and claims take twice as long to expire");
     if (f.clock_disciplined == false)
-      return say(severity::warn, "clock", "system", "the kernel says that nothing keeps the clock right",
-                 "run a time service: systemctl status systemd-timesyncd, or chrony");
-    say(severity::ok, "clock", "system", f.clock_disciplined ? "kept right" : "not known");
+      return say(severity::warn, "clock", "system", "the kernel reports that the clock is not synchronized",
+                 "run a time service such as chrony or systemd-timesyncd; check it with systemctl status");
+    say(severity::ok, "clock", "system", f.clock_disciplined ? "synchronized" : "synchronization state unknown");
   }
 
   void ports() {
     if (!f.ports_known)
-      return say(severity::ok, "ports", "not looked at", "the directory does not say which the node has",
-                 "name its settings: burrow doctor --config FILE");
+      return say(severity::ok, "ports", "not checked", "the data directory does not record the node's ports",
+                 "pass the node's settings: burrow doctor --config FILE");
     for (const auto& taken : f.ports_taken)
-      say(severity::bad, "ports", taken, "cannot be listened on", "what has it? ss -ltnp; or change http, admin");
+      say(severity::bad, "ports", taken, "cannot listen on this address",
+          "find the process that uses it with ss -ltnp, or change the http or admin setting");
     if (f.ports_taken.empty())
       say(severity::ok, "ports", f.with.http + ", " + f.with.admin, f.running ? "serving" : "free");
   }
@@ -117,61 +122,64 @@ private:
     if (s.cluster_certificate.empty()) {
       const auto at = parse_endpoint(s.cluster.empty() ? cluster_default : s.cluster);
       if (at && is_loopback(at->host))
-        return say(severity::ok, "certificates", "cluster", "none, and on loopback alone");
+        return say(severity::ok, "certificates", "cluster", "none; the cluster listens only on loopback");
       return say(severity::bad, "certificates", "cluster",
-                 "none: whoever reaches the cluster's ports can take this node's memory and speak as a peer",
-                 "burrow cert ca, burrow cert node; then cluster_certificate, cluster_key, cluster_ca on every node");
+                 "none: anyone who reaches the cluster's ports can exhaust this node's memory and act as a peer",
+                 "run burrow cert ca and burrow cert node, then set cluster_certificate, cluster_key and cluster_ca on "
+                 "every node");
     }
     if (!f.certificate_problem.empty())
       return say(severity::bad, "certificates", s.cluster_certificate, f.certificate_problem,
-                 "put good files in their place: burrow cert node, burrow cert show");
+                 "replace the files: create them with burrow cert node, and check them with burrow cert show");
     if (f.certificate_reloads_failed)
-      say(severity::warn, "certificates", s.cluster_certificate, "files that were changed are not used",
-          "the log names the file and what is wrong with it; the last good ones go on");
+      say(severity::warn, "certificates", s.cluster_certificate, "the changed files could not be loaded",
+          "see the log for the file and the error; the node keeps using the last valid files");
     if (!f.certificate_until_unix)
-      return say(severity::warn, "certificates", s.cluster_certificate, "it is not known until when they are good",
+      return say(severity::warn, "certificates", s.cluster_certificate, "the expiry date is unknown",
                  "burrow cert show " + s.cluster_certificate);
     const auto left = *f.certificate_until_unix - f.now_unix;
     const auto seen = left <= 0 ? "the certificate or its CA has expired: other nodes refuse it"
-                                : fmt::format("good for {} more", human_time(static_cast<double>(left)));
+                                : fmt::format("expires in {}", human_time(static_cast<double>(left)));
     if (left < certificate_bad_s || left < certificate_warn_s)
       return say(left < certificate_bad_s ? severity::bad : severity::warn, "certificates", s.cluster_certificate, seen,
-                 "renew it: burrow cert node, and put the files in the place of the old; no restart is needed");
+                 "renew it with burrow cert node and replace the old files; no restart is needed");
     say(severity::ok, "certificates", s.cluster_certificate, seen);
   }
 
   void store() {
     const auto& where = f.with.data;
     if (f.restore_unfinished)
-      return say(severity::bad, "store", where, "a restore into it was not finished",
+      return say(severity::bad, "store", where, "a restore into this directory did not finish",
                  "remove the directory and restore again");
     if (!f.store_problem.empty())
       return say(severity::bad, "store", where, f.store_problem,
-                 "find out why; restore a backup, or go on with what can be read: burrow serve --accept-loss "
-                 "\"reason\"");
+                 "find the cause, then restore a backup, or continue with the readable data: burrow serve "
+                 "--accept-loss \"reason\"");
     if (f.format != 0 && !keys::reads_format(f.format))
       return say(severity::bad, "store", where,
-                 fmt::format("format {}, this program reads up to {}", f.format, keys::format_latest),
-                 "use the program that wrote it");
+                 fmt::format("format {}, but this version reads only formats up to {}", f.format, keys::format_latest),
+                 "use the version of burrow that wrote it");
     if (f.stalls > 0)
-      return say(severity::warn, "store", where, fmt::format("writes were slowed down {} times", f.stalls),
-                 "is the disk too slow for what is stored? raise store.write_buffer and store.wal");
+      return say(severity::warn, "store", where, fmt::format("writes were throttled {} times", f.stalls),
+                 "check whether the disk is fast enough for the load; raise store.write_buffer and store.wal");
     say(severity::ok, "store", where, f.format == 0 ? "nothing stored yet" : fmt::format("format {}", f.format));
   }
 
   void shards() {
     for (const auto& [shard, why] : f.damaged)
       say(severity::bad, "shards", fmt::format("shard {}", shard), "damaged: " + why,
-          fmt::format("look at the disk; restore a backup, or stop the node and keep what can be read: "
-                      "burrow shard repair {} --accept-loss \"reason\" --data {}", shard, f.with.data));
+          fmt::format("check the disk, then restore a backup, or stop the node and keep the readable data: burrow "
+                      "shard repair {} --accept-loss \"reason\" --data {}",
+                      shard, f.with.data));
     for (const auto& [shard, why] : f.quarantined)
       say(severity::bad, "shards", fmt::format("shard {}", shard), why,
-          "report it; with a program that can apply the entry: stop, remove APPLYING from the data directory, start");
+          "report this bug; once you have a version that can apply the entry, stop the node, remove APPLYING from the "
+          "data directory, and start it");
     if (f.damaged.empty() && f.unchecked)
-      say(severity::warn, "shards", "UNCHECKED", "a loss was accepted, and not every shard was found whole since",
-          "start the node: it checks them");
+      say(severity::warn, "shards", "UNCHECKED", "data loss was accepted, and some shards have not been verified since",
+          "start the node to verify them");
     else if (f.damaged.empty() && f.quarantined.empty())
-      say(severity::ok, "shards", "all", f.running ? "in service" : "none is known to be out of service");
+      say(severity::ok, "shards", "all", f.running ? "in service" : "no shard is known to be out of service");
   }
 
   void config() {
@@ -179,42 +187,43 @@ private:
     const auto before = out.size();
     if (s.insecure_http)
       say(severity::warn, "config", "insecure_http",
-          s.auth == "none" ? "nobody is asked who they are: whoever reaches the ports owns all accounts"
-                           : "there is no TLS: whoever listens on the way has keys and messages",
-          "set auth = keys and begin addresses with https://, or listen on loopback behind a proxy that has TLS");
+          s.auth == "none" ? "authentication is off: anyone who reaches the ports has full access to all accounts"
+                           : "TLS is off: anyone on the network path can read keys and messages",
+          "set auth = keys and use https:// addresses, or listen on loopback behind a TLS proxy");
     if (s.auth != "none" && f.member && s.cluster_certificate.empty() && s.insecure_cluster)
-      say(severity::warn, "config", "insecure_cluster", "a stranger who speaks as a node needs no key",
+      say(severity::warn, "config", "insecure_cluster", "anyone who poses as a node gets access without a key",
           "give the nodes certificates: burrow cert --help");
     if (!s.accept_loss.empty())
-      say(severity::warn, "config", "accept_loss", "still set: the next lost write would be accepted unseen",
-          "take it out of the configuration");
+      say(severity::warn, "config", "accept_loss", "still set: the next lost write would be accepted silently",
+          "remove it from the configuration");
     if (s.disk_low < s.disk_stop + s.wal + 2 * 256 * limits::mib)
       say(severity::warn, "config", "disk.low", "the log and two compactions do not fit between disk.stop and disk.low",
-          fmt::format("set it to {} at least", human_size(s.disk_stop + s.wal + 2 * 256 * limits::mib)));
+          fmt::format("set it to at least {}", human_size(s.disk_stop + s.wal + 2 * 256 * limits::mib)));
     if (s.http_metrics)
-      say(severity::warn, "config", "http.metrics", "the traffic of all tenants shows on the public listeners",
+      say(severity::warn, "config", "http.metrics", "the public listeners expose the traffic metrics of all tenants",
           "read the metrics from the admin listener");
-    if (out.size() == before) say(severity::ok, "config", "settings", "nothing to remark");
+    if (out.size() == before) say(severity::ok, "config", "settings", "no problems found");
   }
 
   void refusals() {
     if (!f.running) return;
     for (const auto& [name, times] : f.refusals)
       say(severity::warn, "refusals", name,
-          fmt::format("{:.0f} since the start {} ago", times, human_time(static_cast<double>(f.uptime_s))),
-          name.starts_with("burrow_restarts") ? "the log says which actor failed, and why"
-                                              : "the node was at a bound: look at the load, the limits.* settings, and "
-                                                "the manual's list of metrics");
-    if (f.refusals.empty()) say(severity::ok, "refusals", "requests", "none was turned away by a bound of the node");
+          fmt::format("{:.0f} since the node started {} ago", times, human_time(static_cast<double>(f.uptime_s))),
+          name.starts_with("burrow_restarts")
+              ? "see the log for the actor that failed and the reason"
+              : "the node reached a limit; check the load, the limits.* settings and the manual's list of metrics");
+    if (f.refusals.empty()) say(severity::ok, "refusals", "requests", "no request was rejected by a node limit");
   }
 
   void backup() {
     if (f.with_others) // what one member has is no backup; one of a whole cluster is not there yet
-      return say(severity::ok, "backup", f.with.data, "of a cluster there is none yet; its copies stand in its zones");
+      return say(severity::ok, "backup", f.with.data,
+                 "backups of a cluster are not supported; its data is replicated across its zones");
     if (!f.backup_unix)
-      return say(severity::warn, "backup", f.with.data, "there never was one", "burrow backup create DIRECTORY");
+      return say(severity::warn, "backup", f.with.data, "no backup has been created", "burrow backup create DIRECTORY");
     const auto age = std::max<std::int64_t>(0, f.now_unix - *f.backup_unix);
-    const auto seen = fmt::format("the last one is {} old", human_time(static_cast<double>(age)));
+    const auto seen = fmt::format("the last backup is {} old", human_time(static_cast<double>(age)));
     if (age > backup_age_max_s) say(severity::warn, "backup", f.with.data, seen, "burrow backup create DIRECTORY");
     else say(severity::ok, "backup", f.with.data, seen);
   }

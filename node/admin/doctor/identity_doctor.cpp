@@ -26,19 +26,20 @@ std::string listed(const std::vector<std::string>& names) {
 
 std::vector<finding> diagnose_auth(const std::string& auth, const std::vector<keyless_accounts::account>& keyless,
                                    instant now) {
-  std::vector<finding> out{{severity::ok, auth_check, auth,
-                            auth == "none" ? "nobody is asked who they are" : "each request needs a credential"}};
+  std::vector<finding> out{
+      {severity::ok, auth_check, auth, auth == "none" ? "authentication is off" : "every request needs a credential"}};
   for (const auto& one : keyless) {
     if (out.size() > named_accounts_max) {
       out.push_back({severity::warn, auth_check, fmt::format("{} more accounts", keyless.size() - named_accounts_max),
-                     "their clients would be refused, too", "burrow_auth_would_refuse_total counts them"});
+                     "their clients would also be rejected",
+                     "see burrow_auth_would_refuse_total for the number of requests"});
       break;
     }
     out.push_back(
         {severity::warn, auth_check, one_line(one.name, 80),
-         fmt::format("{} requests without a key that may do this, in {}, the last {} ago", one.requests,
+         fmt::format("{} requests without a sufficient key in {}, the latest {} ago", one.requests,
                      human_time(seconds_between(one.first, one.last)), human_time(seconds_between(one.last, now))),
-         "have its clients send keys (burrow key create) before auth = keys is set"});
+         "give its clients keys (burrow key create) before you set auth = keys"});
   }
   return out;
 }
@@ -49,8 +50,9 @@ std::vector<finding> without_tenant(const identity::table& all, const std::set<s
   for (const auto& one : accounts)
     if (!all.named(one)) names.push_back(one_line(one, 80));
   if (names.empty()) return {};
-  return {{severity::warn, "tenants", listed(names), "accounts without a tenant: with auth = keys for operators alone",
-           "burrow tenant create NAME takes one over with its messages"}};
+  return {{severity::warn, "tenants", listed(names),
+           "accounts without a tenant: with auth = keys, only operators can use them",
+           "run burrow tenant create NAME to adopt an account with its messages"}};
 }
 
 } // namespace burrow

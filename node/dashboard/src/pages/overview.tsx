@@ -68,7 +68,7 @@ function troubles({ findings }: api.Findings): Trouble[] {
     const about = f.node
       ? `${nodes.sort().join(", ")}, ${f.check === "config" || f.check === "refusals" ? f.object : f.check}`
       : f.object;
-    const parts = f.evidence.startsWith("it ") ? [about, f.evidence.slice(2)] : [about, `: ${f.evidence}`];
+    const parts = [about, f.evidence.startsWith("the node ") ? f.evidence.slice("the node".length) : `: ${f.evidence}`];
     return {
       tone: f.severity as "bad" | "warn",
       advice: f.advice,
