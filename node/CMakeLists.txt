@@ -19,7 +19,20 @@ add_custom_target(burrow_dashboard DEPENDS ${bundled})
 set_source_files_properties(dashboard/dashboard_files.cpp PROPERTIES OBJECT_DEPENDS "${bundled}"
   COMPILE_DEFINITIONS "BURROW_DASHBOARD=\"${dashboard}\"" SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
 
+# The schemas of /admin/v1 are embedded as string literals.
+file(GLOB schema_files CONFIGURE_DEPENDS admin/api/schemas/*.json)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${schema_files})
+set(schema_literals "")
+foreach(schema_file ${schema_files})
+  file(READ ${schema_file} schema_text)
+  string(APPEND schema_literals "R\"json(${schema_text})json\",\n")
+endforeach()
+set(embedded_schemas ${generated}/node/admin_schema_files.cpp)
+configure_file(admin/api/schemas/embed.cpp.in ${embedded_schemas} @ONLY)
+set_source_files_properties(${embedded_schemas} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cpp)
+list(APPEND sources ${embedded_schemas})
 list(FILTER sources EXCLUDE REGEX "/(main|simulator)\\.cpp$")
 burrow_library(burrow_node SOURCES ${sources} LINK burrow_gateway burrow_transport burrow_actors burrow_rocks
   Boost::program_options nlohmann_json::nlohmann_json prometheus-cpp::core spdlog::spdlog fmt::fmt)

@@ -4,14 +4,15 @@
 usage: api_types.py [--write]     exit 1 if the file is old
 """
 import difflib
+import glob
 import json
 import os
 import re
 import sys
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-SOURCES = {'admin': ('node/admin/api/admin_schemas.cpp', 'node/admin/api/queue_schemas.cpp'),
-           'native': ('actors/gateway/native/openapi/openapi_schemas.cpp',)}
+ADMIN_SCHEMAS = 'node/admin/api/schemas/*.json'
+NATIVE_SCHEMAS = 'actors/gateway/native/openapi/openapi_schemas.cpp'
 TARGET = 'node/dashboard/src/api.ts'
 SCHEMA = re.compile(r'\{"(\w+)",\s*R"\((.*?)\)"\}', re.S)
 HEAD = '// Types of the answers of /admin/v1 and of the native API. Generated: test/lint/fresh_types.sh --write.\n'
@@ -46,14 +47,23 @@ def type_of(schema):
         kind, 'unknown')
 
 
+def admin_schemas():
+    for path in sorted(glob.glob(ADMIN_SCHEMAS, root_dir=ROOT)):
+        with open(os.path.join(ROOT, path), encoding='utf-8') as f:
+            yield from json.load(f).items()
+
+
+def native_schemas():
+    with open(os.path.join(ROOT, NATIVE_SCHEMAS), encoding='utf-8') as f:
+        return [(name, json.loads(text)) for name, text in SCHEMA.findall(f.read())]
+
+
 def types():
     out = HEAD
-    for space, paths in SOURCES.items():
+    for space, schemas in (('admin', admin_schemas()), ('native', native_schemas())):
         out += f'\nexport namespace {space} {{\n'
-        for path in paths:
-            with open(os.path.join(ROOT, path), encoding='utf-8') as f:
-                for name, text in SCHEMA.findall(f.read()):
-                    out += f'  export type {name} = {type_of(json.loads(text))};\n'
+        for name, schema in schemas:
+            out += f'  export type {name} = {type_of(schema)};\n'
         out += '}\n'
     return out
 

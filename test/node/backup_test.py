@@ -134,7 +134,7 @@ def refusals(checks, node, directory):
         checks.check(name, done.returncode == code and text in done.stderr, shown(done))
 
     refused('a directory that holds something', 2, 'not an empty directory', directory)
-    refused('one inside of the data', 2, "node's own", os.path.join(node.data, 'inner'))
+    refused('one inside of the data', 2, "outside the node's data directory", os.path.join(node.data, 'inner'))
     refused('one that cannot be', 2, 'cannot make', '/proc/none/such')
     admin = Client(node.admin)
     answer = admin.call('POST', '/admin/v1/backup', '{"directory": "/tmp/never"}', {'Content-Type': 'text/plain'})

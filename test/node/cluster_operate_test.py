@@ -61,12 +61,12 @@ def runs_alone():
                 ('doctor of itself', (0, 5, 8), ('verdict',), ('doctor', '--node', 'n1')),
                 ('doctor of nobody', 3, ('n9',), ('doctor', '--node', 'n9')),
                 ('top', 0, ('n1', 'solo/box', 'no node may fail'), ('top', '--once', '--interval', '1')),
-                ('drain', 5, ('runs alone',), ('node', 'drain', 'n1')),
-                ('decommission', 5, ('runs alone',), ('node', 'decommission', 'n1', '--yes')),
+                ('drain', 5, ('not part of a cluster',), ('node', 'drain', 'n1')),
+                ('decommission', 5, ('not part of a cluster',), ('node', 'decommission', 'n1', '--yes')),
                 ('leave', 5, ('not part of a cluster', 'stop the process'), ('node', 'leave', '--yes')),
-                ('move', 5, ('runs alone',), ('shard', 'move', '7', '--from', 'n1', '--to', 'n2')),
-                ('transfer', 5, ('runs alone',), ('shard', 'transfer-leader', '7', '--to', 'n1')),
-                ('rebalance', 5, ('runs alone',), ('rebalance', '--dry-run'))):
+                ('move', 5, ('not part of a cluster',), ('shard', 'move', '7', '--from', 'n1', '--to', 'n2')),
+                ('transfer', 5, ('not part of a cluster',), ('shard', 'transfer-leader', '7', '--to', 'n1')),
+                ('rebalance', 5, ('not part of a cluster',), ('rebalance', '--dry-run'))):
             want(f'alone: {name}', burrow(node, *words), code, *texts)
         done = burrow(node, 'doctor', '--output', 'json')
         checks.check('alone: its findings are its own', {f['node'] for f in findings(done)} == {'n1'}, done.stdout[-300:])

@@ -76,7 +76,7 @@ def logs(node):
             raw.recv(4096)
     directory = f'{node.scratch}/backup\n{NAME}\x1b\x7f'
     Client(node.admin).call('POST', '/admin/v1/backup', {'directory': directory})
-    wait(lambda: all(text in node.log_tail(100000) for text in ('backup of', '/a/c1', '/a/raw')), 'the log lines')
+    wait(lambda: all(text in node.log_tail(100000) for text in ('backed up', '/a/c1', '/a/raw')), 'the log lines')
     with open(node.log_path, 'rb') as f:
         log = f.read()
     checks.check('the log and the access log', not controls_in(log) and b'backup\\u000an' in log, log[-900:])

@@ -249,6 +249,22 @@ def purge(client, admin):
           and left == [f'new{i}' for i in range(30)], f'{done} {len(left)}')
 
 
+def many_purges(client, admin):
+    def tasks():
+        return admin.call('GET', '/admin/v1/purge').json()['tasks']
+
+    started = []
+    for batch in range(3):
+        queues = [f'many{batch}-{i}' for i in range(20)]
+        for queue in queues:
+            put(client, f'purged/{queue}', 2, 'm')
+        started += [admin.call('POST', '/admin/v1/purge', {'account': 'purged', 'queue': queue}).json()['task']['task']
+                    for queue in queues]
+        until(lambda: all(t['state'] != 'running' for t in tasks()), 'the purges to finish')
+    check('the node lists its last 50 purges', [t['task'] for t in tasks()] == started[::-1][:50], repr(tasks()))
+    check('each purge emptied its queue', {(t['state'], t['removed']) for t in tasks()} == {('done', 2)}, repr(tasks()))
+
+
 def commands(node):
     def burrow(*words):
         command = [BINARY, *words, '--endpoint', f'http://127.0.0.1:{node.admin}']
@@ -320,7 +336,7 @@ shard_sizes()
 with Node() as one:
     one.start()
     public, operator = one.client(), Client(one.admin)
-    for step in (queues, messages, why, groups, dead_letters, redrives, figures, purge):
+    for step in (queues, messages, why, groups, dead_letters, redrives, figures, purge, many_purges):
         step(public, operator)
     commands(one)
     many(one)

@@ -1,7 +1,8 @@
 // /admin/v1/members, shards, events and cluster: the cluster as this node, or the planner, sees it. Decided in
 // cluster/placement; here are questions, names and JSON.
-#include "actors/gateway/text/json_document.hpp"
-#include "node/admin/api/admin_api.hpp"
+#include "node/admin/api/admin_context.hpp"
+#include "node/admin/api/admin_handlers.hpp"
+#include "node/admin/api/admin_request.hpp"
 #include "node/admin/common/admin_json.hpp"
 #include "node/admin/common/cluster_names.hpp"
 #include "node/admin/common/shard_questions.hpp"
@@ -18,17 +19,15 @@ namespace burrow {
 namespace {
 
 using json = nlohmann::ordered_json;
-using namespace placement;
 constexpr auto answer_time = std::chrono::seconds(5);
 constexpr std::uint64_t events_shown_max = 1000;
 
-json member_json(const cluster_groups& seen, const node_entry& n) {
+json member_json(const cluster_groups& seen, const placement::node_entry& n) {
   std::size_t holds = 0, votes = 0, leads = 0;
   for (const auto& place : seen.view.map.shards) {
     votes += static_cast<std::size_t>(std::ranges::count(place.voters, n.node, &raft::member::node));
-    holds += static_cast<std::size_t>(std::ranges::count_if(place.newcomers, [&](const newcomer& c) {
-      return c.who.node == n.node;
-    }));
+    holds += static_cast<std::size_t>(
+        std::ranges::count_if(place.newcomers, [&](const placement::newcomer& c) { return c.who.node == n.node; }));
   }
   for (const auto& s : seen.view.shards) leads += s.leader == n.node ? 1 : 0;
   const auto up = answers_text(seen, n.node);
@@ -39,10 +38,11 @@ json member_json(const cluster_groups& seen, const node_entry& n) {
   return out;
 }
 
-json shard_json(const cluster_view& view, std::size_t i) {
+json shard_json(const placement::cluster_view& view, std::size_t i) {
   const auto& place = view.map.shards[i];
   json out{{"shard", i}};
-  const auto seen = std::ranges::find(view.shards, shard_id{static_cast<std::uint16_t>(i)}, &shard_seen::shard);
+  const auto seen =
+      std::ranges::find(view.shards, shard_id{static_cast<std::uint16_t>(i)}, &placement::shard_seen::shard);
   const bool led = seen != view.shards.end();
   out["leader"] = led ? json(name_of(view.nodes, seen->leader)) : json();
   out["pinned"] = place.pinned ? json(name_of(view.nodes, place.pinned_to())) : json();
@@ -99,8 +99,8 @@ std::optional<std::string> as_event_time(std::string_view text) {
   return std::string(text.substr(0, form.size())) + fraction + "Z";
 }
 
-json plan_json(const operator_answer& a, const std::vector<node_entry>& nodes) {
-  const auto moves = [&](const std::vector<shard_move>& list) {
+json plan_json(const operator_answer& a, const std::vector<placement::node_entry>& nodes) {
+  const auto moves = [&](const std::vector<placement::shard_move>& list) {
     json out = json::array();
     for (const auto& m : list)
       out.push_back({{"shard", m.shard.value}, {"from", name_of(nodes, m.from)},
@@ -112,77 +112,65 @@ json plan_json(const operator_answer& a, const std::vector<node_entry>& nodes) {
           {"bytes", a.plan.bytes}, {"begun", a.begun}};
 }
 
+http_response submit_change(const admin_context& admin, const admin_request& request, const std::string& action,
+                            operator_request ask, const std::vector<placement::node_entry>& nodes) {
+  if (!ask.dry_run && ask.what != operator_request::kind::rebalance) {
+    const auto noted = admin.facts.audit->write({"cluster-" + action,
+                                                 request.client,
+                                                 "begins",
+                                                 request.request_id,
+                                                 {{"node", name_of(nodes, ask.node)},
+                                                  {"to", name_of(nodes, ask.to)},
+                                                  {"shard", std::to_string(ask.shard.value)},
+                                                  {"reason", ask.reason}}});
+    if (!noted) return admin_error(request, problem_type::not_written, noted.error().context);
+  }
+  caf::scoped_actor self(admin.system);
+  std::optional<operator_answer> out;
+  ask.from = caf::actor_cast<caf::actor>(self);
+  self->send(admin.facts.placement, ask);
+  self->receive([&](operator_answer& m) { out = std::move(m); }, caf::after(answer_time) >> [] {});
+  if (!out) return actors_timed_out(request);
+  if (out->problem != errc::ok)
+    return admin_error(request, problem_type::no_leader, "The metadata shard (shard 0) has no leader. Retry later.");
+  auto plan = plan_json(*out, nodes);
+  if (ask.dry_run || out->begun || ask.what == operator_request::kind::rebalance) return json_response(200, plan);
+  return admin_error(request, problem_type::refused, out->plan.refusal, {{"plan", std::move(plan)}});
+}
+
 } // namespace
 
-/// A lone node is a cluster of one: the same answers, from its own status.
-std::optional<cluster_groups> admin_api::picture() {
-  if (facts_.placement) return others_->groups();
-  const auto known = ask_status(system_, supervisor_);
-  if (!known) return std::nullopt;
-  cluster_groups out;
-  out.whole = true;
-  out.view.nodes = {facts_.self};
-  out.view.seen = {{facts_.self.node, membership::member_state::alive, {}}};
-  out.members = {{facts_.self.node, 0, 0, membership::member_state::alive, {}}};
-  for (const auto& s : known->shards) {
-    out.view.map.shards.push_back({s.group.members.voters, {s.replica.in, s.group.configured}, {}, {facts_.self.node}});
-    if (!s.running || !s.replica.leads) continue;
-    shard_seen seen{s.shard,
-                    facts_.self.node,
-                    s.replica.in,
-                    s.group.members,
-                    s.group.configured,
-                    s.group.changing,
-                    {},
-                    facts_.store->bytes_of(s.shard)};
-    for (const auto& v : s.group.members.voters) {
-      member_seen m;
-      m.who = v;
-      m.heard = m.caught_up = true;
-      seen.members.push_back(m);
-    }
-    out.view.shards.push_back(std::move(seen));
-  }
-  return out;
-}
-
-http_response admin_api::no_answer(const job& what) {
-  return trouble(what, problem_type::overloaded, "The node's actors did not answer in time.");
-}
-
-http_response admin_api::members(const job& what) {
-  const auto seen = picture();
-  if (!seen) return no_answer(what);
+http_response serve_members(admin_context& admin, const admin_request& request) {
+  const auto seen = admin.cluster();
+  if (!seen) return actors_timed_out(request);
   json list = json::array();
   for (const auto& n : seen->view.nodes)
-    if (n.state != node_state::gone) list.push_back(member_json(*seen, n));
+    if (n.state != placement::node_state::gone) list.push_back(member_json(*seen, n));
   std::sort(list.begin(), list.end(), [](const json& a, const json& b) {
     return a["node"].get_ref<const std::string&>() < b["node"].get_ref<const std::string&>();
   });
   return json_response(200, {{"members", list}, {"complete", seen->whole}});
 }
 
-http_response admin_api::shards(const job& what) {
-  const auto seen = picture();
-  if (!seen) return no_answer(what);
+http_response serve_shards(admin_context& admin, const admin_request& request) {
+  const auto seen = admin.cluster();
+  if (!seen) return actors_timed_out(request);
   json list = json::array();
   for (std::size_t i = 0; i < seen->view.map.shards.size(); ++i) list.push_back(shard_json(seen->view, i));
   return json_response(200, {{"epoch", seen->view.map.epoch}, {"complete", seen->whole}, {"shards", list}});
 }
 
-http_response admin_api::events(const job& what) {
-  auto seen = picture();
-  if (!seen) return no_answer(what);
-  const auto bad = [&](const char* why) {
-    return trouble(what, problem_type::malformed, why);
-  };
-  const auto since = query_value(what.query, "since"), about = query_value(what.query, "about");
-  const auto limit_text = query_value(what.query, "limit");
+http_response serve_events(admin_context& admin, const admin_request& request) {
+  auto seen = admin.cluster();
+  if (!seen) return actors_timed_out(request);
+  const auto bad = [&](const char* why) { return admin_error(request, problem_type::malformed, why); };
+  const auto since = query_value(request.query, "since"), about = query_value(request.query, "about");
+  const auto limit_text = query_value(request.query, "limit");
   const auto limit = limit_text.empty() ? std::optional<std::uint64_t>(events_shown_max) : parse_number(limit_text);
-  if (!limit || *limit == 0 || *limit > events_shown_max) return bad("\"limit\" is 1 to 1000.");
+  if (!limit || *limit == 0 || *limit > events_shown_max) return bad("\"limit\" must be between 1 and 1000.");
   const auto from = as_event_time(since);
-  if (!since.empty() && !from) return bad("\"since\" is a time as events have it: 2026-01-31T12:00:00Z.");
-  std::ranges::move(identity_events_->all(), std::back_inserter(seen->events));
+  if (!since.empty() && !from) return bad("\"since\" must be a UTC time such as 2026-01-31T12:00:00Z.");
+  std::ranges::move(admin.key_events->all(), std::back_inserter(seen->events));
   std::ranges::stable_sort(seen->events, {}, &cluster_event::wall);
   json list = json::array();
   for (auto e = seen->events.rbegin(); e != seen->events.rend() && list.size() < *limit; ++e) {
@@ -195,16 +183,9 @@ http_response admin_api::events(const job& what) {
   return json_response(200, {{"events", list}});
 }
 
-http_response admin_api::order(const job& what) {
-  if (!says_json(what.content_type)) return not_json(what);
-  const auto body = parse_json(what.body, json_request_limits);
-  const auto bad = [&](const std::string& why) {
-    return trouble(what, problem_type::malformed, why);
-  };
-  if (!body.is_object()) return bad("The body must be a JSON object.");
-  static const std::vector<std::string> members{"action", "node", "from", "to", "shard", "dry_run", "force", "reason"};
-  for (const auto& [name, value] : body.items())
-    if (auto refused = misspelt(what, name, members)) return *refused;
+http_response serve_cluster_change(admin_context& admin, const admin_request& request) {
+  const auto& body = request.body;
+  const auto bad = [&](const std::string& why) { return admin_error(request, problem_type::malformed, why); };
   const auto text = [&](const char* key) {
     return body.contains(key) && body[key].is_string() ? body[key].get<std::string>() : std::string{};
   };
@@ -214,11 +195,12 @@ http_response admin_api::order(const job& what) {
       {"transfer", kind::transfer}, {"unpin", kind::unpin}, {"rebalance", kind::rebalance}};
   const auto action = actions.find(text("action"));
   if (action == actions.end())
-    return bad("\"action\" is one of drain, undo, decommission, move, transfer, unpin, rebalance.");
-  if (!facts_.placement)
-    return trouble(what, problem_type::no_cluster, "This node runs alone: there is nowhere to move anything to.");
-  const auto seen = picture();
-  if (!seen) return no_answer(what);
+    return bad("\"action\" must be drain, undo, decommission, move, transfer, unpin or rebalance.");
+  if (!admin.facts.placement)
+    return admin_error(request, problem_type::no_cluster,
+                       "This node is not part of a cluster, so nothing can be moved.");
+  const auto seen = admin.cluster();
+  if (!seen) return actors_timed_out(request);
   operator_request ask;
   ask.what = action->second;
   const bool of_node = ask.what == kind::drain || ask.what == kind::undo || ask.what == kind::decommission;
@@ -226,47 +208,26 @@ http_response admin_api::order(const job& what) {
     if (text(key).empty()) continue;
     const auto* const node = named(seen->view.nodes, text(key));
     if (node == nullptr)
-      return trouble(what, problem_type::node_not_found, fmt::format("No node is called {}.", text(key)));
+      return admin_error(request, problem_type::node_not_found, fmt::format("No node is named {}.", text(key)));
     *to = node->node;
   }
-  if (of_node && ask.node.value == 0) return bad("\"node\" names no node.");
+  if (of_node && ask.node.value == 0) return bad("\"node\" is required.");
   if (ask.what == kind::move || ask.what == kind::transfer || ask.what == kind::unpin) {
     if (!body.contains("shard") || !body["shard"].is_number_unsigned() ||
         body["shard"].get<std::uint64_t>() >= seen->view.map.shards.size())
-      return bad("\"shard\" is no shard of this cluster.");
+      return bad("\"shard\" must be the number of a shard of this cluster.");
     ask.shard = {body["shard"].get<std::uint16_t>()};
     if ((ask.what != kind::unpin && ask.to.value == 0) || (ask.what == kind::move && ask.node.value == 0))
-      return bad("\"from\" and \"to\" name nodes.");
+      return bad("\"to\" must name a node. For a move, \"from\" must also name one.");
   }
   for (const auto& [key, to] : {std::pair{"dry_run", &ask.dry_run}, std::pair{"force", &ask.force}}) {
     if (!body.contains(key)) continue;
-    if (!body[key].is_boolean()) return bad(fmt::format("\"{}\" is true or false.", key));
+    if (!body[key].is_boolean()) return bad(fmt::format("\"{}\" must be true or false.", key));
     *to = body[key].get<bool>();
   }
   ask.reason = text("reason");
-  if (ask.force && ask.reason.empty()) return bad("\"force\" needs the reason as text, for the audit log.");
-  return ordered(what, action->first, std::move(ask), seen->view.nodes);
-}
-
-http_response admin_api::ordered(const job& what, const std::string& action, operator_request ask,
-                                 const std::vector<node_entry>& nodes) {
-  if (!ask.dry_run && ask.what != operator_request::kind::rebalance) {
-    const auto noted = facts_.audit->write({"cluster-" + action, what.client, "begins", what.request_id,
-                                            {{"node", name_of(nodes, ask.node)}, {"to", name_of(nodes, ask.to)},
-                                             {"shard", std::to_string(ask.shard.value)}, {"reason", ask.reason}}});
-    if (!noted) return trouble(what, problem_type::not_written, noted.error().context);
-  }
-  caf::scoped_actor self(system_);
-  std::optional<operator_answer> out;
-  ask.from = caf::actor_cast<caf::actor>(self);
-  self->send(facts_.placement, ask);
-  self->receive([&](operator_answer& m) { out = std::move(m); }, caf::after(answer_time) >> [] {});
-  if (!out) return no_answer(what);
-  if (out->problem != errc::ok)
-    return trouble(what, problem_type::no_leader, "Nobody leads the cluster's metadata (shard 0) at this moment.");
-  auto plan = plan_json(*out, nodes);
-  if (ask.dry_run || out->begun || ask.what == operator_request::kind::rebalance) return json_response(200, plan);
-  return trouble(what, problem_type::refused, out->plan.refusal, {{"plan", std::move(plan)}});
+  if (ask.force && ask.reason.empty()) return bad("\"force\" requires a \"reason\" string for the audit log.");
+  return submit_change(admin, request, action->first, std::move(ask), seen->view.nodes);
 }
 
 } // namespace burrow

@@ -1,6 +1,8 @@
 // /admin/v1/doctor: facts of this node and, in a cluster, what the others say of themselves and what the map shows.
 #include "actors/gateway/text/json_document.hpp"
-#include "node/admin/api/admin_api.hpp"
+#include "node/admin/api/admin_context.hpp"
+#include "node/admin/api/admin_handlers.hpp"
+#include "node/admin/api/admin_request.hpp"
 #include "node/admin/common/admin_json.hpp"
 #include "node/admin/doctor/cluster_doctor.hpp"
 #include "node/admin/common/cluster_names.hpp"
@@ -16,8 +18,6 @@
 
 namespace burrow {
 namespace {
-
-using namespace placement;
 
 /// The value of a metric without labels, the sum of one with; nothing if it is not shown.
 std::optional<double> metric_value(const std::vector<prometheus::MetricFamily>& all, std::string_view name) {
@@ -46,79 +46,80 @@ std::vector<std::pair<std::string, double>> refusals(const std::vector<prometheu
   return out;
 }
 
+/// Findings about accounts that have no tenant.
+std::vector<finding> tenants_missing(const admin_context& admin) {
+  constexpr std::uint32_t page_max = 1000;
+  constexpr std::size_t accounts_max = 10'000;
+  std::set<std::string> accounts;
+  std::string after;
+  do {
+    const auto page =
+        admin.facts.identities->is_unused() ? usage_page{} : ask_usage(admin.system, admin.reach(), after, page_max);
+    for (const auto& [name, usage] : page.accounts) accounts.insert(name);
+    after = page.next;
+  } while (!after.empty() && accounts.size() < accounts_max);
+  return admin.facts.identities->read([&](const auto& all) { return without_tenant(all, accounts); });
+}
+
 } // namespace
 
-/// Nothing if the actors do not answer. Both threads of administration come here.
-std::optional<std::vector<finding>> admin_api::own_findings() {
-  const auto known = ask_status(system_, supervisor_);
+std::optional<std::vector<finding>> own_findings(const admin_context& admin) {
+  const auto known = ask_status(admin.system, admin.supervisor);
   if (!known) return std::nullopt;
-  auto facts = machine_facts(facts_.with.values);
+  auto facts = machine_facts(admin.facts.with.values);
   facts.running = true;
-  facts.uptime_s = std::chrono::duration_cast<std::chrono::seconds>(std::chrono::steady_clock::now() - facts_.started)
-                     .count();
-  facts.format = facts_.identity.format;
+  facts.uptime_s =
+      std::chrono::duration_cast<std::chrono::seconds>(std::chrono::steady_clock::now() - admin.facts.started).count();
+  facts.format = admin.facts.identity.format;
   for (const auto& shard : known->shards) {
     if (shard.replica.damaged) facts.damaged[shard.shard.value] = shard.why;
     if (shard.replica.quarantined) facts.quarantined[shard.shard.value] = shard.why;
     facts.time_ahead_s = std::max(facts.time_ahead_s,
                                   std::chrono::duration<double>(shard.replica.time_ahead).count());
   }
-  facts.unchecked = facts_.loss->pending();
-  facts.stalls = facts_.store->stats().stalls;
-  const auto metrics = facts_.registry->Collect();
+  facts.unchecked = admin.facts.loss->pending();
+  facts.stalls = admin.facts.store->stats().stalls;
+  const auto metrics = admin.facts.registry->Collect();
   facts.refusals = refusals(metrics);
-  const auto last = backup_->last();
+  const auto last = admin.backup->last();
   if (last.is_object()) facts.backup_unix = last.value("unix", std::int64_t{0});
-  if (facts_.placement) {
+  if (admin.facts.placement) {
     facts.member = true;
-    facts.with_others = facts_.linked && !facts_.linked().empty();
-    if (!facts_.with.values.cluster_certificate.empty())
+    facts.with_others = admin.facts.linked && !admin.facts.linked().empty();
+    if (!admin.facts.with.values.cluster_certificate.empty())
       if (const auto at = metric_value(metrics, "burrow_certificate_expiry_seconds"))
         facts.certificate_until_unix = static_cast<std::int64_t>(*at);
     const auto failed = metric_value(metrics, "burrow_certificate_reload_failures_total");
     facts.certificate_reloads_failed = failed.value_or(0) > 0;
   }
   auto out = diagnose(facts);
-  std::ranges::move(secrets_locked(*facts_.identities), std::back_inserter(out));
+  std::ranges::move(secrets_locked(*admin.facts.identities), std::back_inserter(out));
   const auto now = read_clocks().wall;
-  const auto& auth = facts_.with.values.auth;
+  const auto& auth = admin.facts.with.values.auth;
   std::vector<keyless_accounts::account> keyless;
-  if (facts_.keyless && auth == "none") keyless = facts_.keyless->all(now);
+  if (admin.facts.keyless && auth == "none") keyless = admin.facts.keyless->all(now);
   for (auto& one : diagnose_auth(auth, keyless, now)) out.push_back(std::move(one));
-  for (auto& one : out) one.node = facts_.with.values.node;
+  for (auto& one : out) one.node = admin.facts.with.values.node;
   return out;
 }
 
-std::vector<finding> admin_api::tenants_missing() {
-  constexpr std::uint32_t page_max = 1000;
-  constexpr std::size_t accounts_max = 10'000;
-  std::set<std::string> accounts;
-  std::string after;
-  do {
-    const auto page = facts_.identities->is_unused() ? usage_page{} : ask_usage(system_, reach(), after, page_max);
-    for (const auto& [name, usage] : page.accounts) accounts.insert(name);
-    after = page.next;
-  } while (!after.empty() && accounts.size() < accounts_max);
-  return facts_.identities->read([&](const auto& all) { return without_tenant(all, accounts); });
-}
-
-http_response admin_api::doctor(const job& what) {
-  const auto wanted = query_value(what.query, "node");
-  const bool is_own = wanted == facts_.with.values.node;
+http_response serve_doctor(admin_context& admin, const admin_request& request) {
+  const auto wanted = query_value(request.query, "node");
+  const bool is_own = wanted == admin.facts.with.values.node;
   const auto nobody = [&] {
-    return trouble(what, problem_type::node_not_found, fmt::format("No node is called {}.", wanted));
+    return admin_error(request, problem_type::node_not_found, fmt::format("No node is named {}.", wanted));
   };
-  if (!facts_.placement && !wanted.empty() && !is_own) return nobody();
-  auto own = own_findings();
-  if (!own) return no_answer(what);
-  auto ending = keys_ending(*facts_.identities, read_clocks().wall);
-  std::ranges::move(secrets_readable(*facts_.identities), std::back_inserter(ending));
-  for (auto& one : tenants_missing()) ending.push_back(std::move(one));
-  if (!facts_.placement) own->insert(own->end(), ending.begin(), ending.end());
-  if (!facts_.placement || is_own) return json_response(200, to_json(*own));
-  const auto seen = picture();
-  if (!seen) return no_answer(what);
-  cluster_facts facts{seen->whole, seen->view, facts_.identity.node, {}, {}};
+  if (!admin.facts.placement && !wanted.empty() && !is_own) return nobody();
+  auto own = own_findings(admin);
+  if (!own) return actors_timed_out(request);
+  auto ending = keys_ending(*admin.facts.identities, read_clocks().wall);
+  std::ranges::move(secrets_readable(*admin.facts.identities), std::back_inserter(ending));
+  for (auto& one : tenants_missing(admin)) ending.push_back(std::move(one));
+  if (!admin.facts.placement) own->insert(own->end(), ending.begin(), ending.end());
+  if (!admin.facts.placement || is_own) return json_response(200, to_json(*own));
+  const auto seen = admin.cluster();
+  if (!seen) return actors_timed_out(request);
+  cluster_facts facts{seen->whole, seen->view, admin.facts.identity.node, {}, {}};
   std::vector<node_id> others;
   for (const auto node : other_nodes::answering(*seen))
     if (node != facts.asked) others.push_back(node);
@@ -128,7 +129,7 @@ http_response admin_api::doctor(const job& what) {
     if (entry->node == facts.asked) return json_response(200, to_json(*own));
     others = {entry->node};
   }
-  const auto answers = others_->ask(others, "doctor");
+  const auto answers = admin.others->ask(others, "doctor");
   facts.reports.push_back({facts.asked, true, 0, 0, std::move(*own)});
   for (const auto node : others) {
     auto& report = facts.reports.emplace_back();
@@ -141,15 +142,15 @@ http_response admin_api::doctor(const job& what) {
     report.answered = said.has_value();
     if (said) report.findings = std::move(*said);
   }
-  if (facts_.linked)
-    for (const auto node : facts_.linked()) facts.linked.insert(node);
+  if (admin.facts.linked)
+    for (const auto node : admin.facts.linked()) facts.linked.insert(node);
   if (wanted.empty()) {
     auto all = diagnose_cluster(facts);
     all.insert(all.end(), ending.begin(), ending.end());
     return json_response(200, to_json(all));
   }
   if (!facts.reports.back().answered)
-    return trouble(what, problem_type::overloaded, fmt::format("{} did not answer.", wanted));
+    return admin_error(request, problem_type::overloaded, fmt::format("{} did not respond.", wanted));
   return json_response(200, to_json(facts.reports.back().findings));
 }
 

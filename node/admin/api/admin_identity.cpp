@@ -1,32 +1,75 @@
-// /admin/v1/keys, tenants and auth as requests; what they do is in identity_api.
-#include "actors/gateway/text/json_document.hpp"
-#include "node/admin/api/admin_api.hpp"
+// /admin/v1/keys, tenants, auth and session. The work is done in identity/.
+#include "node/admin/api/admin_context.hpp"
+#include "node/admin/api/admin_handlers.hpp"
+#include "node/admin/api/admin_request.hpp"
 #include "node/admin/common/admin_json.hpp"
+#include "node/admin/identity/admin_session.hpp"
 #include "node/admin/identity/identity_api.hpp"
+#include "node/base/node_process.hpp"
 
 namespace burrow {
+namespace {
 
-http_response admin_api::identities(const job& what) {
-  static const std::vector<std::string> of_auth{"action", "reason"};
-  const identity_api api(system_, reach(), facts_.identities, facts_.identity_spreader, facts_.audit);
-  const bool of_keys = what.path.ends_with("/keys"), of_tenants = what.path.ends_with("/tenants");
-  identity_api::answer out;
-  if (what.method == http_method::get) {
-    out = of_keys ? api.keys(query_value(what.query, "tenant"), query_value(what.query, "after")) : api.tenants();
-  } else {
-    if (!says_json(what.content_type)) return not_json(what);
-    const auto body = parse_json(what.body, json_request_limits);
-    if (!body.is_object()) return trouble(what, problem_type::malformed, "The body must be a JSON object.");
-    const auto& members = of_keys ? key_order::members : of_tenants ? tenant_order::members : of_auth;
-    for (const auto& [name, value] : body.items())
-      if (auto refused = misspelt(what, name, members)) return *refused;
-    const identity_api::order order{body, what.client, what.request_id};
-    out = of_keys ? api.order_keys(order) : of_tenants ? api.order_tenants(order) : api.order_auth(order);
-  }
-  if (const auto* const wrong = std::get_if<problem>(&out)) return trouble(what, wrong->type, wrong->detail);
-  auto answer = json_response(200, std::get<nlohmann::ordered_json>(out));
-  answer.fields.emplace_back("Cache-Control", "no-store"); // it may hold a secret
-  return answer;
+using json = nlohmann::ordered_json;
+
+identity_api identity_api_of(const admin_context& admin) {
+  return {admin.system, admin.reach(), admin.facts.identities, admin.facts.identity_spreader, admin.facts.audit};
+}
+
+/// The people of an account learn nothing of nodes.
+json session_json(const settings& s, const std::string& who, const queue_api::viewer& of) {
+  if (of)
+    return {{"auth", s.auth}, {"name", who}, {"role", to_string(of->role)}, {"account", of->account}, {"bodies", true}};
+  return {{"auth", s.auth},     {"node", s.node},
+          {"zone", s.zone},     {"name", who.empty() ? json() : json(who)},
+          {"role", "operator"}, {"bodies", s.dashboard_bodies}};
+}
+
+http_response session_response(const admin_request& request, const json& body) {
+  auto response = json_response(200, body);
+  if (!request.cookie.empty()) response.fields.emplace_back("Set-Cookie", request.cookie);
+  return response;
+}
+
+} // namespace
+
+http_response serve_keys(admin_context& admin, const admin_request& request) {
+  const auto tenant = query_value(request.query, "tenant"), after = query_value(request.query, "after");
+  return admin_response(request, identity_api_of(admin).keys(tenant, after));
+}
+
+http_response serve_key_change(admin_context& admin, const admin_request& request) {
+  return admin_response(request, identity_api_of(admin).order_keys({request.body, request.client, request.request_id}));
+}
+
+http_response serve_tenants(admin_context& admin, const admin_request& request) {
+  return admin_response(request, identity_api_of(admin).tenants());
+}
+
+http_response serve_tenant_change(admin_context& admin, const admin_request& request) {
+  return admin_response(request,
+                        identity_api_of(admin).order_tenants({request.body, request.client, request.request_id}));
+}
+
+http_response serve_auth_change(admin_context& admin, const admin_request& request) {
+  return admin_response(request, identity_api_of(admin).order_auth({request.body, request.client, request.request_id}));
+}
+
+void read_session_headers(const admin_context& admin, const http_request& http, admin_request& request) {
+  const auto& cluster = admin.facts.identity.cluster;
+  const auto keys = admin.facts.identities->keys();
+  if (keys && http.method == http_method::delete_)
+    request.signs_out = open_session(*keys, cluster, session_cookie(http), read_clocks().wall);
+  request.cookie = session_cookie_for(http, cluster, admin.facts.with.values.auth != "none" ? keys : nullptr);
+}
+
+http_response serve_session(admin_context& admin, const admin_request& request) {
+  return session_response(request, session_json(admin.facts.with.values, request.who, request.viewer));
+}
+
+http_response serve_sign_out(admin_context& admin, const admin_request& request) {
+  if (request.signs_out) admin.sessions->sign_out(*request.signs_out);
+  return session_response(request, json::object()); // open to every client, so it reveals nothing
 }
 
 } // namespace burrow

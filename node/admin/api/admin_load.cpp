@@ -1,6 +1,8 @@
 // /admin/v1/load: what the nodes are doing, as counters that whoever watches takes the differences of.
 #include "actors/gateway/text/json_document.hpp"
-#include "node/admin/api/admin_api.hpp"
+#include "node/admin/api/admin_context.hpp"
+#include "node/admin/api/admin_handlers.hpp"
+#include "node/admin/api/admin_request.hpp"
 #include "node/admin/common/admin_json.hpp"
 #include "node/admin/common/cluster_names.hpp"
 #include "node/base/node_process.hpp"
@@ -104,12 +106,11 @@ json counters_of(const admin_facts& of) {
   return out;
 }
 
-/// Both threads of administration come here.
-json admin_api::own_load() {
-  auto out = counters_of(facts_);
+json own_load(const admin_context& admin) {
+  auto out = counters_of(admin.facts);
   json shards = json::array();
   std::size_t replicas = 0;
-  if (const auto known = ask_status(system_, supervisor_)) {
+  if (const auto known = ask_status(admin.system, admin.supervisor)) {
     replicas = known->shards.size();
     for (const auto& s : known->shards)
       if (s.running && s.replica.leads) shards.push_back({s.shard.value, s.replica.commands_applied});
@@ -120,17 +121,18 @@ json admin_api::own_load() {
   return out;
 }
 
-http_response admin_api::load(const job& what) {
-  const auto seen = picture();
-  if (!seen) return no_answer(what);
+http_response serve_load(admin_context& admin, const admin_request& request) {
+  const auto seen = admin.cluster();
+  if (!seen) return actors_timed_out(request);
   std::vector<node_id> others = other_nodes::answering(*seen);
-  std::erase(others, facts_.identity.node);
-  const auto answers = others_->ask(others, "load");
+  std::erase(others, admin.facts.identity.node);
+  const auto answers = admin.others->ask(others, "load");
   json nodes = json::array();
   for (const auto& n : seen->view.nodes) {
     if (n.state == placement::node_state::gone) continue;
     json shown;
-    if (n.node == facts_.identity.node) shown = own_load();
+    if (n.node == admin.facts.identity.node)
+      shown = own_load(admin);
     else if (const auto found = answers.find(n.node); found != answers.end())
       shown = parse_json(found->second.text);
     nodes.push_back({{"node", n.name}, {"zone", n.zone}, {"state", state_text(*seen, n)},
@@ -140,7 +142,7 @@ http_response admin_api::load(const job& what) {
     return a["node"].get_ref<const std::string&>() < b["node"].get_ref<const std::string&>();
   });
   const auto loss = placement::can_lose(seen->view);
-  const bool lone = !facts_.placement;
+  const bool lone = !admin.facts.placement;
   return json_response(200, {{"at", at_text(read_clocks().wall)},
                              {"complete", seen->whole},
                              {"can_lose", !seen->whole ? "unknown"

@@ -1,7 +1,6 @@
-// /admin/v1/openapi.json: the table of admin_routes.cpp as an OpenAPI 3.1 document.
-#include "node/admin/api/admin_routes.hpp"
+#include "node/admin/api/admin_openapi.hpp"
 
-#include <nlohmann/json.hpp>
+#include "node/admin/api/admin_routes.hpp"
 
 #include <map>
 #include <set>
@@ -43,35 +42,33 @@ json problem_answer(const std::set<std::string>& slugs) {
   return out;
 }
 
-json responses(const admin_operation& op, bool head) {
+json responses(const admin_route& op, bool head) {
   json out = json::object();
-  for (const auto& answer : op.answers) {
-    json one{{"description", answer.meaning}, {"headers", headers()}};
-    if (!head) one["content"]["application/json"]["schema"] = schema_ref(answer.schema);
-    out[std::to_string(answer.status)] = std::move(one);
-  }
+  json success{{"description", op.success.description}, {"headers", headers()}};
+  if (!head) success["content"]["application/json"]["schema"] = schema_ref(op.success.schema);
+  out[std::to_string(op.success.status)] = std::move(success);
   std::map<int, std::set<std::string>> slugs;
   slugs[401].emplace(facts_of(problem_type::unauthorized).slug);
   slugs[403].emplace(facts_of(problem_type::forbidden).slug);
   const auto of_kind = is_safe(op.method) ? std::span<const problem_type>{} : errors_of_change;
-  for (const auto& some : {op.problems, std::span<const problem_type>(of_any), of_kind})
+  for (const auto& some : {std::span<const problem_type>(op.problems), std::span<const problem_type>(of_any), of_kind})
     for (const auto type : some) slugs[facts_of(type).status].emplace(facts_of(type).slug);
   for (const auto& [status, names] : slugs) out[std::to_string(status)] = problem_answer(names);
   return out;
 }
 
-json document_of(const admin_operation& op, bool head) {
+json document_of(const admin_route& op, bool head) {
   json out{{"operationId", head ? std::string(op.id) + "Head" : std::string(op.id)},
            {"summary", op.summary},
            {"x-burrow-roles", to_string(op.need)}};
-  if (op.of_account) {
-    const auto roles = to_string(*op.of_account); // operators belong to no account
+  if (op.tenant_need) {
+    const auto roles = to_string(*op.tenant_need); // operators belong to no account
     out["x-burrow-account-roles"] = roles.substr(0, roles.find(", operator"));
   }
   out["parameters"] = json::array();
-  for (const auto& p : op.parameters) out["parameters"].push_back(parameter("query", p.name, p.schema, p.meaning));
-  out["parameters"].push_back(
-    parameter("header", "X-Request-Id", R"({"type": "string"})", "Given back; else the server makes one"));
+  for (const auto& p : op.parameters) out["parameters"].push_back(parameter("query", p.name, p.schema, p.description));
+  out["parameters"].push_back(parameter("header", "X-Request-Id", R"({"type": "string"})",
+                                        "Returned in the response; the server generates one if it is absent"));
   if (!op.body.empty()) {
     out["requestBody"]["required"] = true;
     out["requestBody"]["content"]["application/json"]["schema"] = schema_ref(op.body);
@@ -90,23 +87,31 @@ std::string_view key_of(http_method method) {
 
 } // namespace
 
+const json& admin_schemas() {
+  static const json all = [] {
+    json merged = json::object();
+    for (const auto text : admin_schema_files()) merged.update(json::parse(text));
+    return merged;
+  }();
+  return all;
+}
+
 std::string admin_document() {
   json out{{"openapi", "3.1.0"}};
   out["info"] = {{"title", "Burrow administration"},
                  {"version", "1.0"},
-                 {"description", "What operators ask and order, on the admin listener. Orders are JSON and go to the "
-                                 "audit log; unknown parameters are ignored by questions and "
-                                 "refused by orders; errors: RFC 9457. What has x-burrow-account-roles is served on "
-                                 "public listeners, too, if http.dashboard is on: to the people of an account, about "
-                                 "that account alone, which `account` then need not name."}};
-  for (const auto& op : admin_operations()) {
+                 {"description",
+                  "The operators' API, served on the admin listener. Commands take a JSON body and are written to the "
+                  "audit log. Queries ignore unknown parameters, and commands reject them. Errors follow RFC 9457. If "
+                  "http.dashboard is on, public listeners also serve the operations that have x-burrow-account-roles. "
+                  "There they cover only the caller's own account, and `account` is optional."}};
+  for (const auto& op : admin_routes()) {
     auto& item = out["paths"][std::string(op.path)];
     item[std::string(key_of(op.method))] = document_of(op, false);
     if (op.method == http_method::get) item["head"] = document_of(op, true);
   }
-  for (const auto& some : {admin_schemas(), admin_queue_schemas()})
-    for (const auto& s : some) out["components"]["schemas"][std::string(s.name)] = json::parse(s.text);
-  out["components"]["headers"]["X-Request-Id"] = {{"description", "Of the request, or made by the server"},
+  out["components"]["schemas"] = admin_schemas();
+  out["components"]["headers"]["X-Request-Id"] = {{"description", "The request's id, or one that the server generated"},
                                                   {"schema", {{"type", "string"}}}};
   return out.dump();
 }

@@ -1,53 +1,51 @@
-// Everything that /admin/v1 serves: one row an operation. admin_api finds what to do by this table, and
-// /admin/v1/openapi.json is written from it, so neither can say what the other does not. To add one: add its row here
-// (a schema: admin_schemas.cpp) and its function to admin_api; test/node/admin_document_test.py checks both ways.
+// The table of /admin/v1. Dispatch, access checks and /admin/v1/openapi.json all come from it.
 #pragma once
 
 #include "actors/gateway/api/problem.hpp"
 #include "cluster/identity/credential.hpp"
+#include "node/admin/api/admin_handlers.hpp"
 
 #include <optional>
 #include <span>
-#include <string>
 #include <string_view>
+#include <vector>
 
 namespace burrow {
 
 struct admin_parameter {
-  std::string_view name, schema, meaning; ///< the schema in JSON
+  std::string_view name, schema, description; ///< the schema is JSON text
 };
-struct admin_answer {
+
+struct admin_success {
   int status = 200;
-  std::string_view meaning, schema; ///< a name of admin_schemas()
+  std::string_view schema, description; ///< the schema is a name from schemas/
 };
 
-struct admin_operation {
-  http_method method = http_method::get; ///< get serves HEAD too
-  identity::required_right need;         ///< of who sends it
+struct admin_route {
+  http_method method = http_method::get; ///< a GET route also serves HEAD
   std::string_view path;
-  std::string_view id; ///< operationId
+  admin_route_handler& handler;
+  std::string_view id; ///< the OpenAPI operationId
+  identity::required_right need;
+  /// The right that a tenant needs on public listeners (http.dashboard). Without one, they do not serve the route.
+  std::optional<identity::right> tenant_need{};
   std::string_view summary;
-  std::span<const admin_parameter> parameters;
-  std::string_view body; ///< a name of admin_schemas(); empty: none is read
-  std::span<const admin_answer> answers;
-  std::span<const problem_type> problems; ///< beside those that any request may meet
-  /// What an account's own people need on public listeners (http.dashboard); nothing: it is not served there.
-  std::optional<identity::right> of_account{};
+  std::vector<admin_parameter> parameters{};
+  std::string_view body{}; ///< the name of the body's schema; empty if the route reads no body
+  /// Whether the body must be an object that has only fields of its schema. If not, the handler checks it.
+  bool checks_fields = true;
+  admin_success success;
+  std::vector<problem_type> problems{}; ///< in addition to those that any request can get
+  admin_header_reader* read_headers = nullptr;
 };
-[[nodiscard]] std::span<const admin_operation> admin_operations();
-/// What a request needs; of what is not served any good credential, since it is refused to everybody alike.
+
+[[nodiscard]] std::span<const admin_route> admin_routes();
+/// Returns null if no route has this method and path.
+[[nodiscard]] const admin_route* find_admin_route(http_method method, std::string_view path);
+
+/// The right that a request needs on an admin listener. Any valid key may learn that a route does not exist.
 [[nodiscard]] identity::right right_of_admin(http_method method, std::string_view path);
-
+/// The right that it needs on a public listener; nothing if it is not served there.
 [[nodiscard]] std::optional<identity::right> right_of_account(http_method method, std::string_view path);
-
-/// A named schema of the document, in JSON Schema 2020-12.
-struct admin_schema {
-  std::string_view name, text;
-};
-[[nodiscard]] std::span<const admin_schema> admin_schemas();
-[[nodiscard]] std::span<const admin_schema> admin_queue_schemas();
-
-/// An OpenAPI 3.1 document.
-[[nodiscard]] std::string admin_document();
 
 } // namespace burrow

@@ -1,5 +1,7 @@
 // /admin/v1/status: how the node is.
-#include "node/admin/api/admin_api.hpp"
+#include "node/admin/api/admin_context.hpp"
+#include "node/admin/api/admin_handlers.hpp"
+#include "node/admin/api/admin_request.hpp"
 #include "node/admin/common/admin_json.hpp"
 #include "node/admin/common/shard_questions.hpp"
 #include "node/version.hpp"
@@ -86,18 +88,16 @@ std::int64_t seconds_since(std::chrono::steady_clock::time_point then) {
   return std::chrono::duration_cast<std::chrono::seconds>(std::chrono::steady_clock::now() - then).count();
 }
 
-} // namespace
-
 /// What may be lost, and who is there. Of a lone node: nothing, and nobody.
-void admin_api::describe_cluster(json& out) {
-  const auto seen = picture();
-  if (!facts_.placement || !seen) {
+void describe_cluster(const admin_context& admin, json& out) {
+  const auto seen = admin.cluster();
+  if (!admin.facts.placement || !seen) {
     out["can_lose"] = "nothing";
-    out["can_lose_text"] = "no node may fail: there is no other";
+    out["can_lose_text"] = "no node may fail: this is the only node";
     return;
   }
   const auto loss = placement::can_lose(seen->view);
-  out["can_lose"] = seen->whole ? loss.text : "unknown: nobody leads the cluster's metadata just now";
+  out["can_lose"] = seen->whole ? loss.text : "unknown: the metadata shard has no leader";
   out["can_lose_text"] = seen->whole ? json(loss.said) : out["can_lose"];
   out["hint"] = seen->whole ? loss.hint : "";
   std::set<zone_id> zones;
@@ -120,46 +120,48 @@ void admin_api::describe_cluster(json& out) {
                     {"short_of_replicas", seen->whole ? json(short_of) : json()}};
 }
 
-http_response admin_api::status(const job& what) {
-  const auto known = ask_status(system_, supervisor_);
-  if (!known)
-    return no_answer(what);
+} // namespace
+
+http_response serve_status(admin_context& admin, const admin_request& request) {
+  const auto known = ask_status(admin.system, admin.supervisor);
+  if (!known) return actors_timed_out(request);
   const auto shards = count(*known);
   const auto now = std::chrono::steady_clock::now();
-  const double span = std::chrono::duration<double>(now - last_asked_).count();
-  const auto grown = static_cast<double>(shards.commands - std::min(last_commands_, shards.commands));
-  last_asked_ = now;
-  last_commands_ = shards.commands;
+  const double span = std::chrono::duration<double>(now - admin.last_asked).count();
+  const auto grown = static_cast<double>(shards.commands - std::min(admin.last_commands, shards.commands));
+  admin.last_asked = now;
+  admin.last_commands = shards.commands;
 
-  const auto& s = facts_.with.values;
-  const auto space = facts_.store->space();
-  const auto inner = facts_.store->stats();
+  const auto& s = admin.facts.with.values;
+  const auto space = admin.facts.store->space();
+  const auto inner = admin.facts.store->stats();
   json out;
   out["node"] = s.node;
   out["zone"] = s.zone;
-  out["node_id"] = fmt::format("{:016x}", facts_.identity.node.value);
-  out["cluster_id"] = hex_id(facts_.identity.cluster);
+  out["node_id"] = fmt::format("{:016x}", admin.facts.identity.node.value);
+  out["cluster_id"] = hex_id(admin.facts.identity.cluster);
   out["version"] = version_text;
   out["commit"] = version_commit;
-  out["uptime_s"] = seconds_since(facts_.started);
+  out["uptime_s"] = seconds_since(admin.facts.started);
   out["ready"] = known->ready;
   const bool bad = !shards.off.empty() || known->disk_stop || !known->ready;
   out["state"] = bad ? "failing" : known->disk_low || !shards.ahead.empty() ? "warn" : "ok";
   out["auth"] = s.auth;
   out["insecure_http"] = s.insecure_http;
   out["insecure_cluster"] = in_cluster(s) && s.cluster_certificate.empty() && s.insecure_cluster;
-  describe_cluster(out);
-  out["shards"] = {{"count", known->shards.size()},     {"leads", shards.leads},
-                   {"running", shards.running},         {"damaged", shards.damaged},
-                   {"quarantined", shards.quarantined}, {"out_of_service", shards.off},
-                   {"time_ahead", shards.ahead},        {"machine_versions", machine_versions(*facts_.store, *known)}};
+  describe_cluster(admin, out);
+  out["shards"] = {
+      {"count", known->shards.size()},     {"leads", shards.leads},
+      {"running", shards.running},         {"damaged", shards.damaged},
+      {"quarantined", shards.quarantined}, {"out_of_service", shards.off},
+      {"time_ahead", shards.ahead},        {"machine_versions", machine_versions(*admin.facts.store, *known)}};
   out["actors"] = {{"tenants", known->tenants}, {"queues", known->queue_actors}, {"restarts", known->restarts}};
   out["traffic"] = {{"commands", shards.commands}, {"entries", shards.entries},
                     {"commands_per_s", span > 0 ? grown / span : 0}, {"over_s", span}};
-  out["backlog"] = backlog(ask_usage(system_, reach(), "", accounts_counted_max));
+  out["backlog"] = backlog(ask_usage(admin.system, admin.reach(), "", accounts_counted_max));
   out["disk"] = {{"free", space.free}, {"total", space.total}, {"low", known->disk_low}, {"stop", known->disk_stop},
                  {"tables", inner.table_bytes}, {"wal", inner.wal_bytes}};
-  out["last_backup"] = backup_->last();
+  out["last_backup"] = admin.backup->last();
   return json_response(200, out);
 }
 

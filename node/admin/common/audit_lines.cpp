@@ -68,10 +68,11 @@ std::variant<json, problem> read_audit(const std::string& directory, std::string
   audit_choice what{query_value(query, "since"), query_value(query, "about"), 100};
   const auto limit = query_value(query, "limit");
   const auto count = limit.empty() ? std::uint64_t{100} : parse_number(limit).value_or(0);
-  if (count == 0 || count > audit_lines_max) return problem{problem_type::malformed, "limit is 1 to 1000.", {}};
+  if (count == 0 || count > audit_lines_max)
+    return problem{problem_type::malformed, "limit must be between 1 and 1000.", {}};
   const bool is_time = what.since.size() >= 20 && what.since[10] == 'T' && what.since.back() == 'Z';
   if (!what.since.empty() && !is_time)
-    return problem{problem_type::malformed, "since is a time like 2026-01-31T12:00:00Z.", {}};
+    return problem{problem_type::malformed, "since must be a UTC time such as 2026-01-31T12:00:00Z.", {}};
   if (is_time) what.since = what.since.substr(0, 19) + 'Z'; // lines have whole seconds
   what.limit = count;
   return json{{"entries", audit_entries(end_of(directory + '/' + audit_file, audit_read_bytes_max), what)}};

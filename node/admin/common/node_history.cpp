@@ -49,18 +49,10 @@ json unknown_history(duration span, instant now) {
   return series_json(time_line<node_point>{}.page(span, sample_good_for, now));
 }
 
-node_history::node_history(std::function<json()> counters, clock_source clock)
+node_history::node_history(job_runner& jobs, std::function<json()> counters, clock_source clock)
     : counters_(std::move(counters))
-    , clock_(std::move(clock))
-    , thread_([this] { run(); }) {}
-
-void node_history::stop() {
-  {
-    const std::lock_guard lock(mutex_);
-    stopping_ = true;
-  }
-  wake_.notify_all();
-  if (thread_.joinable()) thread_.join();
+    , clock_(std::move(clock)) {
+  jobs.start_permanent([this](job& self) { run(self); });
 }
 
 json node_history::page(duration span) {
@@ -69,15 +61,13 @@ json node_history::page(duration span) {
   return series_json(line_.page(span, fine ? sample_good_for : minute_good_for, clock_().wall));
 }
 
-void node_history::run() {
+void node_history::run(job& self) {
   auto before = counters_();
-  std::unique_lock lock(mutex_);
-  while (!wake_.wait_for(lock, sample_every, [this] { return stopping_; })) {
-    lock.unlock();
+  while (self.sleep_for(sample_every)) {
     auto now = counters_();
     const auto point = point_between(before, now);
     before = std::move(now);
-    lock.lock();
+    const std::lock_guard lock(mutex_);
     if (point) line_.add(clock_().wall, *point);
   }
 }

@@ -2,16 +2,15 @@
 #pragma once
 
 #include "actors/common/shell.hpp"
+#include "node/admin/common/job_runner.hpp"
 #include "node/admin/common/time_line.hpp"
 
 #include <nlohmann/json.hpp>
 
 #include <array>
-#include <condition_variable>
 #include <functional>
 #include <mutex>
 #include <string_view>
-#include <thread>
 
 namespace burrow {
 
@@ -24,25 +23,20 @@ using node_point = std::array<float, node_series.size()>;
 
 class node_history {
  public:
-  /// `counters`: as /admin/v1/load says them, from the thread of this.
-  node_history(std::function<nlohmann::ordered_json()> counters, clock_source clock);
-  ~node_history() { stop(); }
+  /// `counters`: returns the counters of /admin/v1/load. The sampling job calls it.
+  node_history(job_runner& jobs, std::function<nlohmann::ordered_json()> counters, clock_source clock);
   node_history(const node_history&) = delete;
   node_history& operator=(const node_history&) = delete;
 
   [[nodiscard]] nlohmann::ordered_json page(duration span);
-  void stop();
 
  private:
-  void run();
+  void run(job& self);
 
   std::function<nlohmann::ordered_json()> counters_;
   clock_source clock_;
   std::mutex mutex_;
-  std::condition_variable wake_;
   time_line<node_point> line_;
-  bool stopping_ = false;
-  std::thread thread_;
 };
 
 /// What a node did between two looks at its counters; nothing if it was started in between.

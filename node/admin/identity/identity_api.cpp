@@ -118,7 +118,7 @@ identity_api::answer identity_api::order_all_keys(order_reader& reader, const or
   const auto page = reader.number("page", identity::pages_count - 1);
   const bool seals = reader.text("action") == "reseal";
   if (!seals && (reader.text("action") != "enable" || !reader.text("id").empty()))
-    reader.wrong("\"restored\" goes with enable, and without an \"id\": it means all such keys.");
+    reader.wrong("\"restored\" selects all restored keys. Use it with the action enable and without \"id\".");
   if (reader.mistake()) return *reader.mistake();
   if (!page)
     if (auto noted =
@@ -140,7 +140,7 @@ identity_api::answer identity_api::order_tenants(const order& what) const {
   if (wanted.action == "create") {
     const auto held = await_usage_of(system_, shards_, wanted.tenant);
     if (!held.exact)
-      return problem{problem_type::no_leader, "Not every shard can say what it holds of the account.", {}};
+      return problem{problem_type::no_leader, "Some shards did not report the account's usage. Retry later.", {}};
     wanted.begins_anew = held.accounts.empty();
   }
   if (auto noted =
@@ -155,7 +155,8 @@ identity_api::answer identity_api::order_tenants(const order& what) const {
 identity_api::answer identity_api::order_auth(const order& what) const {
   order_reader reader(what.body);
   const auto action = reader.text("action"), reason = reader.text("reason");
-  if (action != "off" || reason.empty()) reader.wrong("\"action\" is off, and \"reason\" says why, for the audit log.");
+  if (action != "off" || reason.empty())
+    reader.wrong("\"action\" must be off, and \"reason\" is required for the audit log.");
   if (reader.mistake()) return *reader.mistake();
   if (auto noted = audit_->write({"auth-off", what.who, "begins", what.request_id, {{"reason", reason}}}); !noted)
     return unwritten(noted.error());
@@ -176,8 +177,9 @@ std::vector<finding> keys_ending(const identity_store& known, instant now) {
     std::string names{};
     std::size_t count = 0;
   };
-  group with_secret{"burrow key rotate ID --overlap 24h, and give the new one to whoever uses it"};
-  group with_certificate{"burrow key delete ID, then burrow key create with the same --certificate, which stays good"};
+  group with_secret{"run burrow key rotate ID --overlap 24h, and give the new key to its clients"};
+  group with_certificate{
+      "run burrow key delete ID, then burrow key create with the same --certificate; the certificate stays valid"};
   known.read([&](const identity::table& all) {
     for (const auto& key : all.credentials()) {
       if (key->disabled || key->expires <= now || key->expires > now + soon) continue;
@@ -189,7 +191,8 @@ std::vector<finding> keys_ending(const identity_store& known, instant now) {
   std::vector<finding> out;
   for (const auto* of : {&with_secret, &with_certificate})
     if (of->count > 0)
-      out.push_back({severity::warn, "keys", of->names, fmt::format("{} end within 14 days", of->count), of->advice});
+      out.push_back(
+          {severity::warn, "keys", of->names, fmt::format("{} will expire within 14 days", of->count), of->advice});
   return out;
 }
 

@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::uint64_t key_life_s_max = 10ULL * 366 * 86'400, bytes_max = 1ULL << 60U;
 constexpr std::uint64_t rate_max = 1'000'000'000'000; // a second
-constexpr const char* no_such_tenant = "No tenant has this name; burrow tenant create makes one.";
+constexpr const char* no_such_tenant = "No tenant has this name. Create it with burrow tenant create.";
 
 bool is_one_of(const std::string& action, std::initializer_list<std::string_view> all) {
   return std::ranges::find(all, action) != all.end();
@@ -26,17 +26,17 @@ bool is_one_of(const std::string& action, std::initializer_list<std::string_view
 /// An id and a secret of deployments and tests: nothing that a stranger could guess, or that reads like another's.
 void check_import(order_reader& order, const key_order& what) {
   if (!identity::is_secret(what.secret))
-    order.wrong(fmt::format("A secret is {} to {} letters, digits and -._~+/=.", identity::secret_bytes_min,
-                            identity::secret_bytes_max));
+    order.wrong(fmt::format("A secret must have {} to {} characters: letters, digits and -._~+/=.",
+                            identity::secret_bytes_min, identity::secret_bytes_max));
   if (what.id.starts_with("AKIA") || what.id.starts_with("ASIA"))
-    order.wrong("An id that begins like one of AWS would be taken for one.");
-  if (is_of_service(what.made->role)) order.wrong("Keys of operators and monitors are drawn, not imported.");
+    order.wrong("The id must not start with AKIA or ASIA, because it would be mistaken for an AWS key.");
+  if (is_of_service(what.made->role)) order.wrong("Operator and monitor keys cannot be imported. Create them instead.");
 }
 
 std::optional<duration> requested_lifetime(order_reader& order) {
   const auto life = order.number("expires_s", key_life_s_max);
   if (!life) return std::nullopt;
-  if (*life == 0) order.wrong("\"expires_s\" is 1 or more: the key would end as it begins.");
+  if (*life == 0) order.wrong("\"expires_s\" must be at least 1, or the key would expire immediately.");
   return std::chrono::seconds(*life);
 }
 
@@ -54,12 +54,12 @@ identity::credential successor_of(const identity::credential& old, order_reader&
 identity::credential described(order_reader& order, const identity_store& known, instant now) {
   identity::credential out;
   const auto role = identity::role_of(order.text("role"));
-  if (!role) order.wrong("\"role\" is reader, producer, consumer, owner, operator or monitor.");
+  if (!role) order.wrong("\"role\" must be reader, producer, consumer, owner, operator or monitor.");
   out.role = role.value_or(identity::role::reader);
   const auto tenant = order.text("tenant");
   const bool of_service = is_of_service(out.role);
-  if (of_service && !tenant.empty()) order.wrong("Operators and monitors belong to no tenant.");
-  if (!of_service && tenant.empty()) order.wrong("\"tenant\" names the account that the key is for.");
+  if (of_service && !tenant.empty()) order.wrong("Operator and monitor keys cannot belong to a tenant.");
+  if (!of_service && tenant.empty()) order.wrong("\"tenant\" is required: it names the key's account.");
   const auto owner = known.read([&](const identity::table& all) { return all.named(tenant); });
   if (!of_service && !owner) order.wrong(no_such_tenant, problem_type::tenant_not_found);
   out.tenant = owner ? owner->number : 0;
@@ -68,8 +68,8 @@ identity::credential described(order_reader& order, const identity_store& known,
     // What a pattern begins with needs to be no whole name.
     const auto why = name_problem(one.ends_with('*') ? one.substr(0, one.size() - 1) + 'x' : one);
     if (!why.empty())
-      order.wrong(
-          fmt::format("\"{}\" is no queue of the account, nor a pattern like orders*. {}", one_line(one, 64), why));
+      order.wrong(fmt::format("\"{}\" is neither a valid queue name nor a pattern such as orders*. {}",
+                              one_line(one, 64), why));
   }
   out.label = order.text("label");
   if (const auto life = requested_lifetime(order)) out.expires = now + *life;
@@ -93,8 +93,8 @@ void certify(order_reader& order, key_order& what, const identity_store& known) 
   const auto subject = order.text("certificate");
   if (what.action != "create" || !is_name_text(subject) || subject.size() > identity::certificate_bytes_max)
     return order.wrong(
-        "\"certificate\" is the whole subject of a client's, as burrow cert show has it (CN=till-7,O=Shop, "
-        "no spaces between), for a key that is created.");
+        "\"certificate\" is allowed only with create. It must be the full subject of a client certificate as burrow "
+        "cert show prints it, with no spaces between the parts: CN=till-7,O=Shop.");
   auto& key = *what.made;
   key.id = id_of_certificate(subject);
   key.certificate = subject;
@@ -103,7 +103,7 @@ void certify(order_reader& order, key_order& what, const identity_store& known) 
     const auto old = all.find(key.id);
     what.replaces = old && old->tenant != 0 && !all.tenant_of(old->tenant);
     if (old && !what.replaces)
-      order.wrong(fmt::format("The certificate belongs to the key {} already.", key.id), problem_type::refused);
+      order.wrong(fmt::format("The certificate already belongs to key {}.", key.id), problem_type::refused);
   });
 }
 
@@ -121,7 +121,7 @@ result<void> edit_key(identity::page& page, const std::string& id, Edit edit) {
 std::string order_reader::text(const char* key) {
   if (!body_.contains(key)) return {};
   if (body_[key].is_string()) return body_[key].get<std::string>();
-  wrong(fmt::format("\"{}\" is text.", key));
+  wrong(fmt::format("\"{}\" must be a string.", key));
   return {};
 }
 
@@ -129,38 +129,32 @@ std::optional<std::uint64_t> order_reader::number(const char* key, std::uint64_t
   if (!body_.contains(key)) return std::nullopt;
   if (body_[key].is_number_unsigned() && body_[key].get<std::uint64_t>() <= most)
     return body_[key].get<std::uint64_t>();
-  wrong(fmt::format("\"{}\" is a number up to {}.", key, most));
+  wrong(fmt::format("\"{}\" must be an integer between 0 and {}.", key, most));
   return std::nullopt;
 }
 
 std::vector<std::string> order_reader::texts(const char* key) {
   std::vector<std::string> out;
   if (!body_.contains(key)) return out;
-  if (!body_[key].is_array()) wrong(fmt::format("\"{}\" is a list of texts.", key));
+  if (!body_[key].is_array()) wrong(fmt::format("\"{}\" must be an array of strings.", key));
   for (const auto& one : body_[key]) {
     if (one.is_string())
       out.push_back(one.get<std::string>());
     else
-      wrong(fmt::format("\"{}\" is a list of texts.", key));
+      wrong(fmt::format("\"{}\" must be an array of strings.", key));
   }
   return out;
 }
 
 bool order_reader::flag(const char* key) {
   if (!body_.contains(key)) return false;
-  if (!body_[key].is_boolean()) wrong(fmt::format("\"{}\" is true or false.", key));
+  if (!body_[key].is_boolean()) wrong(fmt::format("\"{}\" must be true or false.", key));
   return body_[key] == true;
 }
 
 void order_reader::wrong(std::string why, problem_type type) {
   if (!mistake_) mistake_ = problem{type, std::move(why), {}};
 }
-
-const std::vector<std::string> key_order::members{"action", "id",    "tenant",    "role",
-                                                  "queues", "label", "expires_s", "overlap_s",
-                                                  "secret", "page",  "restored",  "certificate"};
-const std::vector<std::string> tenant_order::members{"action",   "tenant", "stored_bytes", "queues",
-                                                     "requests", "bytes",  "weight",       "label"};
 
 key_order read_key_order(order_reader& order, const identity_store& known, instant now, const std::string& who) {
   key_order out;
@@ -169,12 +163,13 @@ key_order read_key_order(order_reader& order, const identity_store& known, insta
   out.overlap = std::chrono::seconds(order.number("overlap_s", key_life_s_max).value_or(0));
   const bool creates = out.action == "create", imports = out.action == "import";
   if (!is_one_of(out.action, {"create", "import", "rotate", "disable", "enable", "delete"}))
-    order.wrong("\"action\" is create, import, rotate, disable, enable, delete or reseal.");
-  if (creates != out.id.empty()) order.wrong("\"id\" is that of the key; one that is created gets its own.");
+    order.wrong("\"action\" must be create, import, rotate, disable, enable, delete or reseal.");
+  if (creates != out.id.empty()) order.wrong("\"id\" must name the key. Omit it for create, which generates the id.");
   if (out.action == "rotate") {
     const auto old = known.read([&](const identity::table& all) { return all.find(out.id); });
     if (old && !old->certificate.empty())
-      order.wrong("The key has no secret but a certificate: burrow cert client makes a new one for the same subject.",
+      order.wrong("The key uses a certificate and has no secret to rotate. Issue a new certificate for the same "
+                  "subject with burrow cert client.",
                   problem_type::refused);
     else if (old)
       out.made = successor_of(*old, order, now);
@@ -196,9 +191,8 @@ key_order read_key_order(order_reader& order, const identity_store& known, insta
   if (!is_of_service(out.made->role) && !order.mistake() && !out.secret.empty())
     out.made->sealed = known.keys()->seal(*out.made, out.secret, random_bytes(secret_nonce_bytes));
   if (!is_valid(*out.made))
-    order.wrong(
-        "An id is 16 to 64 letters and digits; up to 16 patterns are names, like orders or orders*; a label has "
-        "up to 128 bytes.");
+    order.wrong("The id must have 16 to 64 letters and digits. A key may have up to 16 queue patterns, such as orders "
+                "or orders*, and a label of up to 128 bytes.");
   return out;
 }
 
@@ -213,7 +207,7 @@ tenant_order read_tenant_order(order_reader& order, const identity_store& known)
   out.weight = order.number("weight", identity::tenant_weight_max);
   if (const auto label = order.text("label"); !label.empty()) out.label = label;
   if (!is_one_of(out.action, {"create", "set", "suspend", "resume", "delete"}))
-    order.wrong("\"action\" is create, set, suspend, resume or delete.");
+    order.wrong("\"action\" must be create, set, suspend, resume or delete.");
   constexpr auto count = identity::tenant_number_max - identity::tenant_number_min + 1;
   do out.number = identity::tenant_number_min + random_number() % count;
   while (known.read([&](const identity::table& all) { return all.tenant_of(out.number) != nullptr; }));
@@ -222,7 +216,7 @@ tenant_order read_tenant_order(order_reader& order, const identity_store& known)
   like.number = out.number;
   like.label = out.label.value_or("");
   if (!is_valid(like) || out.tenant.starts_with('~') || out.tenant.find('/') != std::string::npos)
-    order.wrong("\"tenant\" is the name of an account; a label has up to 128 bytes.");
+    order.wrong("\"tenant\" must be a valid account name, and \"label\" may have up to 128 bytes.");
   return out;
 }
 
@@ -295,16 +289,16 @@ problem problem_of_order(const error& why) {
   switch (why.code) {
   case errc::message_not_found: return {problem_type::key_not_found, "No key has this id.", {}};
   case errc::account_not_found: return {problem_type::tenant_not_found, no_such_tenant, {}};
-  case errc::already_exists: return {problem_type::refused, "It is there already.", {}};
+  case errc::already_exists: return {problem_type::refused, "A key or tenant with this id or name already exists.", {}};
   case errc::task_running:
     return {problem_type::refused,
-            "The tenant is being deleted. Its name is free when nothing of it is left: queues remember idempotency "
-            "keys for their dedupe_window (10 minutes as shipped), and tasks for a week.",
+            "The tenant is being deleted. Its name can be reused once all its data is gone: queues keep idempotency "
+            "keys for their dedupe_window (10 minutes by default), and tasks for a week.",
             {}};
   case errc::too_large: return {problem_type::refused, "There are too many keys and tenants.", {}};
   case errc::corrupt: return {problem_type::refused, why.context, {}};
   case errc::unknown_outcome: return {problem_type::commit_unknown, {}, {}};
-  default: return {problem_type::no_leader, "Nobody leads the cluster's metadata (shard 0) at this moment.", {}};
+  default: return {problem_type::no_leader, "The metadata shard (shard 0) has no leader. Retry later.", {}};
   }
 }
 

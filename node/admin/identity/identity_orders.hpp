@@ -33,7 +33,6 @@ class order_reader {
 };
 
 struct key_order {
-  static const std::vector<std::string> members;
   std::string action, id; ///< of the key that it is about; of `create` the new one's
   std::optional<identity::credential> made;
   std::string secret;    ///< of `made`; empty: it has a certificate
@@ -44,7 +43,6 @@ struct key_order {
                                        const std::string& who);
 
 struct tenant_order {
-  static const std::vector<std::string> members;
   std::string action, tenant;
   std::optional<std::uint64_t> stored_bytes, queues, requests, bytes, weight;
   std::optional<std::string> label;

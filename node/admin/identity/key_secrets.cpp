@@ -42,8 +42,8 @@ std::vector<finding> secrets_locked(const identity_store& known) {
   const auto count = count_locked_secrets(known);
   if (count == 0) return {};
   return {{severity::warn, "secrets", fmt::format("{} keys", count),
-           "were sealed by a key that this node has not got: signed requests (SQS) with them are 503",
-           "secret_key_file: the same file on each node, with all the keys that were ever in it"}};
+           "their secrets are encrypted with a key that this node lacks; signed (SQS) requests that use them get 503",
+           "use the same secret_key_file on every node, and keep all the keys that it ever contained"}};
 }
 
 std::size_t count_readable_secrets(const identity_store& known) {
@@ -53,8 +53,9 @@ std::size_t count_readable_secrets(const identity_store& known) {
 std::vector<finding> secrets_readable(const identity_store& known) {
   const auto count = count_readable_secrets(known);
   if (count == 0) return {};
-  return {{severity::warn, "secrets", fmt::format("{} keys", count), "can be read by whoever has a disk or a backup",
-           "burrow cert secrets, secret_key_file on each node, then burrow key reseal"}};
+  return {{severity::warn, "secrets", fmt::format("{} keys", count),
+           "their secrets can be read by anyone who has a disk or a backup",
+           "run burrow cert secrets, set secret_key_file on every node, then run burrow key reseal"}};
 }
 
 } // namespace burrow

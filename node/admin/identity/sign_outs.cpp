@@ -7,7 +7,6 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
-#include <condition_variable>
 
 namespace burrow {
 namespace {
@@ -29,13 +28,10 @@ sign_outs::sign_outs(std::shared_ptr<ended_sessions> sessions, std::string direc
     spdlog::error("cannot read the list of signed-out sessions: {}", stored.error().context);
 }
 
-void sign_outs::start_catching_up() {
-  catching_up_ = std::jthread([this](const std::stop_token& stop) {
-    std::mutex mutex;
-    std::condition_variable_any wake;
-    std::unique_lock lock{mutex};
+void sign_outs::start_catching_up(job_runner& jobs) {
+  jobs.start_permanent([this](job& self) {
     auto interval = catch_up_interval_min;
-    while (!wake.wait_for(lock, stop, interval, [&] { return stop.stop_requested(); })) {
+    while (self.sleep_for(interval)) {
       for (const auto& entries : ask_(std::string{sign_outs_asked})) keep(entries);
       interval = std::min(2 * interval, catch_up_interval_max);
     }

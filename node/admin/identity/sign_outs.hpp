@@ -3,13 +3,13 @@
 #pragma once
 
 #include "actors/gateway/access/ended_sessions.hpp"
+#include "node/admin/common/job_runner.hpp"
 
 #include <functional>
 #include <memory>
 #include <mutex>
 #include <string>
 #include <string_view>
-#include <thread>
 #include <vector>
 
 namespace burrow {
@@ -24,7 +24,7 @@ class sign_outs {
   /// Loads the list from the data directory into `sessions`.
   sign_outs(std::shared_ptr<ended_sessions> sessions, std::string directory, ask_others ask);
 
-  void start_catching_up();
+  void start_catching_up(job_runner& jobs);
   /// Blocks until the other nodes have replied or timed out.
   void sign_out(const session& which);
   [[nodiscard]] std::string reply_to(std::string_view question);
@@ -37,7 +37,6 @@ class sign_outs {
   const ask_others ask_;
   const std::shared_ptr<ended_sessions> sessions_;
   std::mutex file_mutex_;
-  std::jthread catching_up_; ///< last, so that it stops first
 };
 
 } // namespace burrow

@@ -31,14 +31,14 @@ class query_reader {
     if (given.empty()) return otherwise;
     const auto value = parse_number(given);
     if (value && *value >= low && *value <= high) return *value;
-    wrong(fmt::format("{} is {} to {}, not {}.", name, low, high, one_line(given, 40)));
+    wrong(fmt::format("{} must be between {} and {}, not {}.", name, low, high, one_line(given, 40)));
     return otherwise;
   }
   std::string one_of(std::string_view name, std::span<const std::string_view> known, std::string otherwise = {}) {
     auto given = text(name);
     if (given.empty()) return otherwise;
     if (std::ranges::find(known, given) != known.end()) return given;
-    wrong(fmt::format("{} is one of {}, not {}.", name, fmt::join(known, ", "), one_line(given, 40)));
+    wrong(fmt::format("{} must be one of {}, not {}.", name, fmt::join(known, ", "), one_line(given, 40)));
     return otherwise;
   }
   /// People of an account need not name it, and may name no other.
@@ -50,7 +50,7 @@ class query_reader {
   }
   queue_ref queue() {
     queue_ref out{account(), text("queue")};
-    if (out.tenant.empty() || out.queue.empty()) wrong("account and queue name the queue.");
+    if (out.tenant.empty() || out.queue.empty()) wrong("The parameters account and queue are required.");
     if (of_ && !out.queue.empty() && !of_->covers(out)) mistake_ = not_theirs();
     return out;
   }
@@ -61,7 +61,8 @@ class query_reader {
     if (text.starts_with(begin) && slash != text.npos && slash + 1 < text.size())
       return queue_ref{std::string(text.substr(begin.size(), slash - begin.size())),
                        std::string(text.substr(slash + 1))};
-    wrong(fmt::format("of is cluster, node:NAME or queue:ACCOUNT/QUEUE, not {}.", one_line(text, 40)));
+    wrong(
+        fmt::format("The parameter of must be cluster, node:NAME or queue:ACCOUNT/QUEUE, not {}.", one_line(text, 40)));
     return std::nullopt;
   }
   void wrong(std::string why) {
@@ -79,35 +80,18 @@ class query_reader {
 /// told the same for so long, which the answer says.
 constexpr duration page_good_for{5'000};
 
-problem no_survey() { return {problem_type::overloaded, "The queues are still being counted. Ask again.", {}}; }
+problem no_survey() { return {problem_type::overloaded, "The queues are still being counted. Retry later.", {}}; }
 problem problem_of_error(const error& why) { return {problem_of(why.code), why.context, {}}; }
 
 } // namespace
 
 problem not_theirs() { return problem_of(identity::verdict{identity::refusal::forbidden, nullptr}); }
 
-const std::vector<std::string> queue_api::purge_members{"account", "queue", "older_than_s", "dry_run", "cancel"};
-
-queue_api::queue_api(caf::actor_system& system, const queue_api_options& options)
+queue_api::queue_api(job_runner& jobs, caf::actor_system& system, const queue_api_options& options)
     : o_(options)
-    , survey_(system, {options.shards, options.routing, options.supervisor, options.clock})
+    , survey_(jobs, system, {options.shards, options.routing, options.supervisor, options.clock})
     , views_(system, o_.shards, options.routing)
-    , purges_(system, options.shards, options.routing, options.clock) {}
-
-void queue_api::stop() {
-  survey_.stop();
-  purges_.stop();
-}
-
-queue_api::answer queue_api::ask(std::string_view operation, std::string_view query, const viewer& of) {
-  if (operation == "queues") return queues(query, of);
-  if (operation == "history") return history(query, of);
-  if (operation == "messages") return messages(query, of);
-  if (operation == "why") return why(query, of);
-  if (operation == "takers") return takers(query, of);
-  if (operation == "dead") return dead(query, of);
-  return json{{"tasks", purges_seen_by(of)}};
-}
+    , purges_(jobs, system, options.shards, options.routing, options.clock) {}
 
 std::shared_ptr<const survey> queue_api::seen_by(const viewer& of) {
   auto all = survey_.latest();
@@ -189,7 +173,7 @@ queue_api::answer queue_api::messages(std::string_view query, const viewer& of) 
 queue_api::answer queue_api::why(std::string_view query, const viewer& of) {
   query_reader read(query, of);
   const message_question what{read.queue(), read.text("id"), o_.claimed_max};
-  if (what.id.empty()) read.wrong("id names the message.");
+  if (what.id.empty()) read.wrong("The parameter id is required.");
   if (read.mistake()) return *read.mistake();
   auto found = views_.why(what);
   if (!found) return problem_of_error(found.error());
@@ -241,11 +225,12 @@ queue_api::answer queue_api::purge(const order& what) {
   if (what.of && !wanted.queue.queue.empty() && !what.of->covers(wanted.queue)) return not_theirs();
   if (wanted.queue.tenant.empty() || wanted.queue.queue.empty() || !good_age || !good_flag)
     return problem{problem_type::malformed,
-                   "It takes \"account\", \"queue\", \"older_than_s\" (whole seconds) and \"dry_run\"; or \"cancel\".",
+                   "Send \"account\" and \"queue\", optionally with \"older_than_s\" (whole seconds) and \"dry_run\" "
+                   "(true or false). To cancel a purge, send \"cancel\".",
                    {}};
   wanted.older_than = std::chrono::seconds(age.get<std::uint64_t>());
   const auto forecast = purges_.look(wanted);
-  if (!forecast) return problem{problem_type::no_leader, "The queue's shard did not answer.", {}};
+  if (!forecast) return problem{problem_type::no_leader, "The queue's shard did not respond. Retry later.", {}};
   json out{
       {"begun", false}, {"messages", forecast->messages}, {"claimed", forecast->claimed}, {"exact", forecast->exact}};
   if (body.value("dry_run", false)) return out;

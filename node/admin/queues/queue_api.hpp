@@ -30,13 +30,19 @@ struct queue_api_options {
 
 class queue_api {
  public:
-  queue_api(caf::actor_system& system, const queue_api_options& options);
+  queue_api(job_runner& jobs, caf::actor_system& system, const queue_api_options& options);
 
   using answer = std::variant<nlohmann::ordered_json, problem>;
   /// Who asks, if not an operator: then the answer is about their account alone.
   using viewer = std::optional<account_view>;
-  /// Of one operation of admin_operations() that asks; the query as it was sent. Any thread.
-  [[nodiscard]] answer ask(std::string_view operation, std::string_view query, const viewer& of);
+  // These take the query string as it was sent. Any thread.
+  [[nodiscard]] answer queues(std::string_view query, const viewer& of);
+  [[nodiscard]] answer history(std::string_view query, const viewer& of);
+  [[nodiscard]] answer messages(std::string_view query, const viewer& of);
+  [[nodiscard]] answer why(std::string_view query, const viewer& of);
+  [[nodiscard]] answer takers(std::string_view query, const viewer& of);
+  [[nodiscard]] answer dead(std::string_view query, const viewer& of);
+  [[nodiscard]] nlohmann::ordered_json purges_seen_by(const viewer& of);
 
   /// The sum over the queues that the viewer's patterns cover, from the latest survey.
   [[nodiscard]] usage_page usage_seen_by(const account_view& of);
@@ -46,20 +52,11 @@ class queue_api {
     std::string who, request_id;
     const viewer& of;
   };
-  static const std::vector<std::string> purge_members;
   [[nodiscard]] answer purge(const order& what);
-  void stop();
 
  private:
-  [[nodiscard]] answer queues(std::string_view query, const viewer& of);
-  [[nodiscard]] answer history(std::string_view query, const viewer& of);
-  [[nodiscard]] answer messages(std::string_view query, const viewer& of);
-  [[nodiscard]] answer why(std::string_view query, const viewer& of);
-  [[nodiscard]] answer takers(std::string_view query, const viewer& of);
-  [[nodiscard]] answer dead(std::string_view query, const viewer& of);
   [[nodiscard]] bool shows_bodies_to(const viewer& of) const { return of || o_.operators_see_bodies; }
   [[nodiscard]] std::shared_ptr<const survey> seen_by(const viewer& of);
-  [[nodiscard]] nlohmann::ordered_json purges_seen_by(const viewer& of);
 
   struct shown_page {
     std::string query;

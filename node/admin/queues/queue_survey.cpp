@@ -78,33 +78,27 @@ const surveyed_queue* survey::find(const queue_ref& which) const {
   return found != queues->end() && found->account == which.tenant && found->queue == which.queue ? &*found : nullptr;
 }
 
-queue_survey::queue_survey(caf::actor_system& system, survey_options options)
+queue_survey::queue_survey(job_runner& jobs, caf::actor_system& system, survey_options options)
     : system_(system)
     , o_(std::move(options))
     , ended_(o_.clock().steady)
-    , thread_([this] { run(); }) {}
-
-queue_survey::~queue_survey() { stop(); }
-
-void queue_survey::stop() {
-  {
-    const std::lock_guard lock(mutex_);
-    stopping_ = true;
-  }
-  wake_.notify_all();
-  done_.notify_all();
-  if (thread_.joinable()) thread_.join();
-}
+    , job_(jobs.start_permanent([this](job& self) { run(self); })) {}
 
 std::shared_ptr<const survey> queue_survey::latest() {
   std::unique_lock lock(mutex_);
   const auto now = o_.clock();
   looked_at_ = now.steady;
-  wake_.notify_one(); // its pauses are shorter from now on
+  job_->wake(); // its pauses are shorter from now on
   const auto before = latest_;
   if (!before || before->at + old_after < now.wall) {
     hurry_ = true;
-    done_.wait_for(lock, before ? old_wait : first_wait, [&] { return stopping_ || latest_ != before; });
+    const auto deadline = job::clock::now() + (before ? old_wait : first_wait);
+    for (bool progressed = true; progressed && latest_ == before;) {
+      const auto surveys = job_->progress();
+      lock.unlock();
+      progressed = job_->await_progress(surveys, deadline);
+      lock.lock();
+    }
   }
   return latest_;
 }
@@ -115,12 +109,13 @@ duration queue_survey::pause() const {
   return std::max(std::clamp(took_ * wanted_share, watched_pause, watched_pause_max), took_ * watched_share);
 }
 
-void queue_survey::run() {
-  std::unique_lock lock(mutex_);
-  while (!stopping_) {
+void queue_survey::run(job& self) {
+  while (!self.is_cancelled()) {
+    std::unique_lock lock(mutex_);
     const auto left = ended_ + pause() - o_.clock().steady;
     if (!hurry_ && left.count() > 0) {
-      wake_.wait_for(lock, left); // whoever looks ends it, and the pause is another one then
+      lock.unlock();
+      self.sleep_for(left); // latest() interrupts this, because a viewer shortens the pause
       continue;
     }
     const bool watched = std::exchange(hurry_, false) || pause() < unwatched_pause;
@@ -136,7 +131,7 @@ void queue_survey::run() {
     latest_ = std::move(made);
     ended_ = o_.clock().steady;
     took_ = ended_ - begin;
-    done_.notify_all();
+    self.add_progress(1);
   }
 }
 

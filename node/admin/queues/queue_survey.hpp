@@ -1,22 +1,21 @@
 // What all queues of the cluster hold and do, kept in memory for whoever looks: lists of a hundred thousand are sorted
-// and searched here, not by asking the shards each time. A thread asks them while somebody looks, and else once a
+// and searched here, not by asking the shards each time. A job asks them while somebody looks, and else once a
 // minute, for the history; a shard that nothing was written to since is not asked again.
 #pragma once
 
 #include "actors/common/messages.hpp"
 #include "actors/common/shell.hpp"
 #include "cluster/placement/route.hpp"
-#include "node/admin/queues/queue_history.hpp"
+#include "node/admin/common/job_runner.hpp"
 #include "node/admin/common/shard_questions.hpp"
+#include "node/admin/queues/queue_history.hpp"
 
-#include <condition_variable>
 #include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
 #include <set>
 #include <string>
-#include <thread>
 #include <vector>
 
 namespace burrow {
@@ -61,22 +60,20 @@ class queue_survey {
   /// With more queues than this nothing is kept for a node that nobody watches.
   static constexpr std::size_t unwatched_queues_max = 10'000;
 
-  queue_survey(caf::actor_system& system, survey_options options);
-  ~queue_survey();
+  queue_survey(job_runner& jobs, caf::actor_system& system, survey_options options);
   queue_survey(const queue_survey&) = delete;
   queue_survey& operator=(const queue_survey&) = delete;
 
   /// The last one; waits a moment for the first, or where the last one is old. Null: it takes longer. Any thread.
   [[nodiscard]] std::shared_ptr<const survey> latest();
   [[nodiscard]] queue_history& history() { return history_; }
-  void stop();
 
  private:
   struct seen_shard {
     std::uint64_t applied = 0;
     duration at{0};
   };
-  void run();
+  void run(job& self);
   [[nodiscard]] duration pause() const;
   [[nodiscard]] std::shared_ptr<const survey> take(const survey& before, std::size_t most);
   [[nodiscard]] std::set<shard_id> changed_shards(duration now);
@@ -93,15 +90,14 @@ class queue_survey {
   caf::actor_system& system_;
   const survey_options o_;
   queue_history history_;
-  std::map<shard_id, seen_shard> seen_; ///< of the thread alone
+  std::map<shard_id, seen_shard> seen_; ///< used only by the job
 
   std::mutex mutex_;
-  std::condition_variable wake_, done_;
   std::shared_ptr<const survey> latest_;
   duration looked_at_{-1};      ///< steady; below 0: nobody ever did
   duration ended_{0}, took_{0}; ///< the last one
-  bool hurry_ = false, stopping_ = false;
-  std::thread thread_;
+  bool hurry_ = false;
+  std::shared_ptr<job> job_; ///< its progress is the number of finished surveys
 };
 
 } // namespace burrow

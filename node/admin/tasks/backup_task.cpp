@@ -33,7 +33,9 @@ std::int64_t unix_now() { return std::time(nullptr); }
 
 } // namespace
 
-backup_task::backup_task(backup_options options) : o_(std::move(options)) {
+backup_task::backup_task(job_runner& jobs, backup_options options)
+    : jobs_(jobs)
+    , o_(std::move(options)) {
   remove_all(o_.data + '/' + checkpoint_name);
   state_ = {{"state", "none"}};
   if (const auto last = read_whole_file(o_.data + '/' + last_name)) last_ = parse_json(*last);
@@ -44,9 +46,9 @@ backup_task::backup_task(backup_options options) : o_(std::move(options)) {
                                 last_.value("seconds", 0.0));
 }
 
-backup_task::~backup_task() {
-  cancelled_ = true;
-  if (thread_.joinable()) thread_.join();
+std::shared_ptr<job> backup_task::running() const {
+  const std::lock_guard lock(mutex_);
+  return running_;
 }
 
 json backup_task::last() const {
@@ -57,8 +59,8 @@ json backup_task::last() const {
 json backup_task::status() const {
   const std::lock_guard lock(mutex_);
   auto out = state_;
-  if (busy_) {
-    out["bytes_done"] = bytes_done_.load();
+  if (running_) {
+    out["bytes_done"] = running_->progress();
     out["seconds"] = std::chrono::duration<double>(steady::now() - began_).count();
   }
   out["last"] = last_;
@@ -66,31 +68,29 @@ json backup_task::status() const {
 }
 
 result<void> backup_task::start(const order& what) {
-  if (busy_.exchange(true)) return error{errc::busy, "a backup is under way"};
-  if (thread_.joinable()) thread_.join();
-  cancelled_ = false;
-  bytes_done_ = 0;
+  if (running()) return error{errc::busy, "a backup is already running"};
   began_ = steady::now();
   backup_manifest manifest;
   auto ready = prepare(what, manifest);
-  if (!ready) {
-    remove_all(o_.data + '/' + checkpoint_name);
-    busy_ = false;
-    return ready;
-  }
-  {
+  if (ready) {
     const std::lock_guard lock(mutex_);
-    state_ = {{"state", "running"}, {"directory", what.directory}, {"created", manifest.created},
-              {"bytes", manifest.bytes()}, {"files", manifest.files.size()}, {"not_whole", what.not_whole}};
+    running_ = jobs_.start([this, what, manifest](job& self) mutable { run(self, what, manifest); });
+    if (running_) {
+      state_ = {{"state", "running"},        {"directory", what.directory},    {"created", manifest.created},
+                {"bytes", manifest.bytes()}, {"files", manifest.files.size()}, {"not_whole", what.not_whole}};
+      return {};
+    }
+    ready = error{errc::io_failed, "cannot start the backup job; see the node's log"};
   }
-  thread_ = std::thread([this, what, manifest = std::move(manifest)]() mutable { run(what, std::move(manifest)); });
-  return {};
+  remove_all(o_.data + '/' + checkpoint_name);
+  return ready;
 }
 
 result<void> backup_task::prepare(const order& what, backup_manifest& manifest) {
   if (what.directory.empty() || what.directory.front() != '/')
-    return error{errc::config_invalid, "the directory has to be an absolute path, as the node sees it"};
-  if (lies_in(what.directory, o_.data)) return error{errc::config_invalid, "the directory lies in the node's own"};
+    return error{errc::config_invalid, "the directory must be an absolute path on the node's host"};
+  if (lies_in(what.directory, o_.data))
+    return error{errc::config_invalid, "the directory must be outside the node's data directory"};
   if (auto made = make_empty_directory(what.directory); !made) return made;
   if (auto noted = o_.audit->write({"backup-create", what.who, "begins", what.request_id,
                                     {{"directory", what.directory}}}); !noted) return noted;
@@ -102,7 +102,7 @@ result<void> backup_task::prepare(const order& what, backup_manifest& manifest) 
     std::error_code wrong;
     const auto from = o_.data + '/' + name;
     if (fs::exists(from, wrong)) fs::copy_file(from, copy + '/' + name, wrong);
-    if (wrong) return error{errc::io_failed, fmt::format("copy {}: {}", from, wrong.message())};
+    if (wrong) return error{errc::io_failed, fmt::format("cannot copy {}: {}", from, wrong.message())};
   }
   manifest.version = version_text;
   manifest.commit = version_commit;
@@ -115,27 +115,27 @@ result<void> backup_task::prepare(const order& what, backup_manifest& manifest) 
   for (const auto& name : *names) {
     std::error_code wrong;
     manifest.files.push_back({name, fs::file_size(copy + '/' + name, wrong), {}});
-    if (wrong) return error{errc::io_failed, fmt::format("look at {}: {}", name, wrong.message())};
+    if (wrong) return error{errc::io_failed, fmt::format("cannot read the size of {}: {}", name, wrong.message())};
   }
   struct statvfs space {};
-  if (::statvfs(what.directory.c_str(), &space) != 0) return error{errc::io_failed, "look at " + what.directory};
+  if (::statvfs(what.directory.c_str(), &space) != 0)
+    return error{errc::io_failed, "cannot read the free space of " + what.directory};
   const auto free = std::uint64_t{space.f_bavail} * space.f_frsize;
   if (free >= manifest.bytes() + o_.reserve) return {};
-  return error{errc::no_space, fmt::format("{} has {} free, the backup needs {} and {} have to stay free",
-                                           what.directory, human_size(free), human_size(manifest.bytes()),
-                                           human_size(o_.reserve))};
+  return error{errc::no_space,
+               fmt::format("{} has {} free, but the backup needs {} and {} must stay free", what.directory,
+                           human_size(free), human_size(manifest.bytes()), human_size(o_.reserve))};
 }
 
-void backup_task::run(order what, backup_manifest manifest) {
-  const auto done = copy(what, manifest);
+void backup_task::run(job& self, const order& what, backup_manifest& manifest) {
+  const auto done = copy(self, what, manifest);
   remove_all(o_.data + '/' + checkpoint_name);
   if (!done)
     for (const auto& f : manifest.files) remove_all(what.directory + '/' + f.name);
-  settle(what, manifest, done);
-  busy_ = false;
+  settle(self, what, manifest, done);
 }
 
-result<void> backup_task::copy(const order& what, backup_manifest& manifest) {
+result<void> backup_task::copy(job& self, const order& what, backup_manifest& manifest) {
   const auto from = o_.data + '/' + checkpoint_name;
   std::set<std::string> directories{what.directory};
   for (auto& f : manifest.files) {
@@ -143,8 +143,8 @@ result<void> backup_task::copy(const order& what, backup_manifest& manifest) {
     const auto parent = fs::path(to).parent_path().string();
     std::error_code wrong;
     if (directories.insert(parent).second) fs::create_directories(parent, wrong);
-    if (wrong) return error{errc::io_failed, fmt::format("make {}: {}", parent, wrong.message())};
-    auto made = hash_file(from + '/' + f.name, to, [this](std::uint64_t bytes) { return pace(bytes); });
+    if (wrong) return error{errc::io_failed, fmt::format("cannot create {}: {}", parent, wrong.message())};
+    auto made = hash_file(from + '/' + f.name, to, [&](std::uint64_t bytes) { return pace(self, bytes); });
     if (!made) return made.error();
     f.size = made->size;
     f.sha256 = std::move(made->sha256);
@@ -154,23 +154,25 @@ result<void> backup_task::copy(const order& what, backup_manifest& manifest) {
   return replace_file(what.directory, backup_manifest::file_name, encode(manifest));
 }
 
-/// Waits as long as the bound asks for; false once it was cancelled.
-bool backup_task::pace(std::uint64_t bytes) {
-  const auto done = bytes_done_ += bytes;
-  if (o_.bytes_per_s > 0) {
-    const auto due = began_ + std::chrono::microseconds(done * 1'000'000 / o_.bytes_per_s);
-    while (!cancelled_ && steady::now() < due)
-      std::this_thread::sleep_for(std::min<steady::duration>(due - steady::now(), std::chrono::milliseconds(50)));
-  }
-  return !cancelled_;
+/// Counts copied bytes and waits as long as the rate limit requires. Returns false once cancelled.
+bool backup_task::pace(job& self, std::uint64_t bytes) const {
+  const auto copied = self.add_progress(bytes);
+  if (o_.bytes_per_s == 0) return !self.is_cancelled();
+  return self.sleep_until(began_ + std::chrono::microseconds(copied * 1'000'000 / o_.bytes_per_s));
 }
 
-void backup_task::settle(const order& what, const backup_manifest& manifest, const result<void>& done) {
+void backup_task::settle(const job& self, const order& what, const backup_manifest& manifest,
+                         const result<void>& done) {
   const double seconds = std::chrono::duration<double>(steady::now() - began_).count();
-  const char* word = done ? "done" : cancelled_ ? "cancelled" : "failed";
-  json state{{"state", word}, {"directory", what.directory}, {"created", manifest.created},
-             {"bytes", manifest.bytes()}, {"files", manifest.files.size()}, {"not_whole", what.not_whole},
-             {"bytes_done", bytes_done_.load()}, {"seconds", seconds}};
+  const char* word = done ? "done" : self.is_cancelled() ? "cancelled" : "failed";
+  json state{{"state", word},
+             {"directory", what.directory},
+             {"created", manifest.created},
+             {"bytes", manifest.bytes()},
+             {"files", manifest.files.size()},
+             {"not_whole", what.not_whole},
+             {"bytes_done", self.progress()},
+             {"seconds", seconds}};
   if (!done) state["why"] = done.error().context;
   audit_event line{"backup-create", what.who, word, what.request_id, {{"directory", what.directory}}};
   if (!done) line.facts.emplace_back("why", done.error().context);
@@ -181,22 +183,24 @@ void backup_task::settle(const order& what, const backup_manifest& manifest, con
     good = {{"created", manifest.created}, {"unix", at}, {"directory", what.directory}, {"bytes", manifest.bytes()},
             {"seconds", seconds}, {"not_whole", what.not_whole}};
     if (auto kept = replace_file(o_.data, last_name, good.dump() + '\n'); !kept)
-      spdlog::warn("{}: {}", last_name, kept.error().context);
+      spdlog::warn("cannot record the backup in {}: {}", last_name, kept.error().context);
     o_.metrics->backup_known(at, manifest.bytes(), seconds);
-    spdlog::info("backup of {} into {} in {:.1f} s", human_size(manifest.bytes()), what.directory, seconds);
+    spdlog::info("backed up {} to {} in {:.1f} s", human_size(manifest.bytes()), what.directory, seconds);
   } else {
-    spdlog::error("backup into {} {}: {}", what.directory, word, done.error().context);
+    spdlog::error("backup to {} {}: {}", what.directory, word, done.error().context);
   }
-  o_.metrics->backup_ended(done.ok(), cancelled_);
+  o_.metrics->backup_ended(done.ok(), self.is_cancelled());
   const std::lock_guard lock(mutex_);
   state_ = std::move(state);
+  running_.reset();
   if (done) last_ = std::move(good);
 }
 
 void backup_task::cancel(const std::string& who, const std::string& request_id) {
-  if (!busy_) return;
+  const auto backup = running();
+  if (!backup) return;
   static_cast<void>(o_.audit->write({"backup-cancel", who, "begins", request_id}));
-  cancelled_ = true;
+  backup->cancel();
 }
 
 } // namespace burrow

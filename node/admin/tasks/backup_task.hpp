@@ -1,8 +1,9 @@
 // The backup of a running node: a copy of the store at one moment, made into a directory that the operator names, by a
-// thread of its own at a bounded rate, so that nobody who writes waits for it. One at a time. A copy that was not
+// background job at a bounded rate, so that nobody who writes waits for it. One at a time. A copy that was not
 // finished leaves no manifest. What became of the last one is kept in the file `BACKUP` of the data directory.
 #pragma once
 
+#include "node/admin/common/job_runner.hpp"
 #include "node/base/files/audit.hpp"
 #include "node/base/node_metrics.hpp"
 #include "node/offline/backup_manifest.hpp"
@@ -11,11 +12,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include <atomic>
 #include <chrono>
 #include <memory>
 #include <mutex>
-#include <thread>
 
 namespace burrow {
 
@@ -36,8 +35,7 @@ public:
   static constexpr const char* checkpoint_name = "checkpoint";
   static constexpr const char* last_name = "BACKUP";
 
-  explicit backup_task(backup_options options);
-  ~backup_task();
+  backup_task(job_runner& jobs, backup_options options);
   backup_task(const backup_task&) = delete;
   backup_task& operator=(const backup_task&) = delete;
 
@@ -46,7 +44,7 @@ public:
     std::vector<std::uint16_t> not_whole; ///< shards out of service now
   };
   /// The moment of the copy lies between this call and its return. Errors: busy (one is under way), config_invalid (the
-  /// directory), no_space, io_failed; then nothing is left of it.
+  /// directory), no_space, io_failed; then nothing is left of it. Call it from one thread only.
   [[nodiscard]] result<void> start(const order& what);
   /// Ends the one that is under way, if there is one.
   void cancel(const std::string& who, const std::string& request_id);
@@ -57,18 +55,18 @@ public:
 
 private:
   result<void> prepare(const order& what, backup_manifest& manifest);
-  void run(order what, backup_manifest manifest);
-  result<void> copy(const order& what, backup_manifest& manifest);
-  void settle(const order& what, const backup_manifest& manifest, const result<void>& done);
-  [[nodiscard]] bool pace(std::uint64_t bytes);
+  void run(job& self, const order& what, backup_manifest& manifest);
+  result<void> copy(job& self, const order& what, backup_manifest& manifest);
+  void settle(const job& self, const order& what, const backup_manifest& manifest, const result<void>& done);
+  [[nodiscard]] bool pace(job& self, std::uint64_t bytes) const;
+  [[nodiscard]] std::shared_ptr<job> running() const;
 
+  job_runner& jobs_;
   backup_options o_;
   mutable std::mutex mutex_;
   nlohmann::ordered_json state_, last_; ///< guarded by mutex_
-  std::atomic<std::uint64_t> bytes_done_{0};
-  std::atomic<bool> cancelled_{false}, busy_{false};
+  std::shared_ptr<job> running_;        ///< likewise; null if no backup is running. Its progress is in bytes.
   std::chrono::steady_clock::time_point began_;
-  std::thread thread_;
 };
 
 } // namespace burrow

@@ -7,6 +7,7 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <atomic>
 #include <set>
 #include <utility>
 
@@ -69,7 +70,7 @@ struct partial_redrives::task {
   queue::task_view shown;
   std::deque<std::uint64_t> steps; ///< the last ones
   std::atomic<bool> cancelled{false};
-  // Of the thread alone.
+  // Used only by the queue's job.
   instant began; ///< by the clock of the shard: what comes back later is none of it
   std::uint64_t total = 0, moved = 0, skipped = 0, failed = 0; ///< without the step under way
   place at;
@@ -80,24 +81,15 @@ struct partial_redrives::task {
   int tries = 0;
 };
 
-partial_redrives::partial_redrives(caf::actor_system& system, shard_reach shards, placement::routing routing,
-                                   clock_source clock, node_id self, questioner others)
-    : system_(system)
+partial_redrives::partial_redrives(job_runner& jobs, caf::actor_system& system, shard_reach shards,
+                                   placement::routing routing, clock_source clock, node_id self, questioner others)
+    : jobs_(jobs)
+    , system_(system)
     , shards_(std::move(shards))
     , routing_(routing)
     , clock_(std::move(clock))
     , self_(self)
-    , others_(std::move(others))
-    , thread_([this] { run(); }) {}
-
-void partial_redrives::stop() {
-  {
-    const std::lock_guard lock(mutex_);
-    stopping_ = true;
-  }
-  wake_.notify_all();
-  if (thread_.joinable()) thread_.join();
-}
+    , others_(std::move(others)) {}
 
 redrive_source partial_redrives::source(const queue_ref& queue) const {
   return {system_, shards_, placement::shard_of(queue, routing_), queue};
@@ -164,6 +156,11 @@ queue::task_reply partial_redrives::begin(const queue_ref& queue, const queue::r
   if (std::cmp_greater_equal(ours, running_of_account_max) ||
       std::cmp_greater_equal(std::ranges::count_if(all_, runs), running_max))
     return {errc::busy, {}};
+  if (!queues_with_job_.contains(queue)) {
+    if (queues_with_job_.size() >= running_max) return {errc::busy, {}}; // a cancelled redrive keeps its job briefly
+    if (!jobs_.start([this, queue](job& self) { run(self, queue); })) return {errc::busy, {}};
+    queues_with_job_.insert(queue);
+  }
   one->shown.id = next_id(now);
   one->shown.started = now;
   one->shown.finished = no_instant;
@@ -173,7 +170,6 @@ queue::task_reply partial_redrives::begin(const queue_ref& queue, const queue::r
     const auto last = std::find_if_not(all_.rbegin(), all_.rend(), runs);
     all_.erase(std::next(last).base());
   }
-  wake_.notify_all();
   return {errc::ok, one->shown};
 }
 
@@ -199,7 +195,6 @@ std::string partial_redrives::told(std::string_view question) {
       one->cancelled = true;
       one->shown.state = queue::task_state::cancelled;
       one->shown.finished = clock_().wall;
-      wake_.notify_all(); // its step is still under way
     }
     out.push_back(json_of(one->shown));
     out.back()["key"] = one->order.idempotency_key;
@@ -239,24 +234,25 @@ operation_result partial_redrives::carry_out(const operation& what, partial_redr
   return out;
 }
 
-// ---- the thread -------------------------------------------------------------------------------------------------
+// ---- the job ----------------------------------------------------------------------------------------------------
 
-void partial_redrives::run() {
-  std::unique_lock lock(mutex_);
-  while (!stopping_) {
-    std::vector<task_ptr> todo;
-    for (const auto& one : all_)
-      if (one->shown.state == queue::task_state::running || one->step) todo.push_back(one);
-    if (todo.empty()) {
-      wake_.wait(lock);
-      continue;
-    }
-    lock.unlock();
-    // The first to come is the first to have its turn.
-    for (auto one = todo.rbegin(); one != todo.rend(); ++one) advance(**one);
-    lock.lock();
-    if (!stopping_) wake_.wait_for(lock, redrive_poll);
-  }
+std::vector<partial_redrives::task_ptr> partial_redrives::next_round(const queue_ref& queue) {
+  std::vector<task_ptr> round;
+  const std::lock_guard lock(mutex_);
+  for (const auto& one : all_)
+    if (one->queue == queue && (one->shown.state == queue::task_state::running || one->step)) round.push_back(one);
+  std::ranges::reverse(round);
+  if (round.empty()) queues_with_job_.erase(queue);
+  return round;
+}
+
+void partial_redrives::run(job& self, const queue_ref& queue) {
+  do {
+    const auto round = next_round(queue);
+    if (round.empty()) return;
+    for (const auto& one : round)
+      if (!self.is_cancelled()) advance(*one);
+  } while (self.sleep_for(redrive_poll));
 }
 
 void partial_redrives::note(task& one, queue::task_state state) {

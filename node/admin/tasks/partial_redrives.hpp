@@ -6,15 +6,14 @@
 #include "actors/common/shell.hpp"
 #include "actors/gateway/api/partial_redrive.hpp"
 #include "cluster/placement/route.hpp"
+#include "node/admin/common/job_runner.hpp"
 #include "node/admin/tasks/redrive_source.hpp"
 
 #include <nlohmann/json.hpp>
 
-#include <atomic>
-#include <condition_variable>
 #include <deque>
 #include <mutex>
-#include <thread>
+#include <set>
 
 namespace burrow {
 
@@ -27,9 +26,8 @@ class partial_redrives {
   /// What the other nodes answer to a question.
   using questioner = std::function<std::vector<std::string>(const std::string& question)>;
 
-  partial_redrives(caf::actor_system& system, shard_reach shards, placement::routing routing, clock_source clock,
-                   node_id self, questioner others);
-  ~partial_redrives() { stop(); }
+  partial_redrives(job_runner& jobs, caf::actor_system& system, shard_reach shards, placement::routing routing,
+                   clock_source clock, node_id self, questioner others);
   partial_redrives(const partial_redrives&) = delete;
   partial_redrives& operator=(const partial_redrives&) = delete;
 
@@ -37,7 +35,6 @@ class partial_redrives {
   [[nodiscard]] operation_result carry_out(const operation& what, partial_redrive& part);
   /// For other nodes: this one's as JSON. Empty: it is no such question.
   [[nodiscard]] std::string told(std::string_view question);
-  void stop();
 
  private:
   struct task;
@@ -50,7 +47,10 @@ class partial_redrives {
   /// Those of a queue or the one that is named, of this node and of the others.
   [[nodiscard]] nlohmann::ordered_json ask_all_nodes(const std::string& question);
 
-  void run();
+  /// The job of one source queue. It advances that queue's redrives, oldest first, and returns when none is left.
+  void run(job& self, const queue_ref& queue);
+  /// Returns the redrives that the queue's job still has to advance. If there are none, unregisters the job.
+  [[nodiscard]] std::vector<task_ptr> next_round(const queue_ref& queue);
   void advance(task& one);
   /// Whether the step under way has ended.
   [[nodiscard]] bool follow_step(task& one);
@@ -59,18 +59,17 @@ class partial_redrives {
   void note(task& one, queue::task_state state);
   void put_off(task& one);
 
+  job_runner& jobs_;
   caf::actor_system& system_;
   shard_reach shards_;
   placement::routing routing_;
   clock_source clock_;
   const node_id self_;
   const questioner others_;
-  std::mutex mutex_; ///< guards the tasks' `shown` and `steps`
-  std::condition_variable wake_;
+  std::mutex mutex_;         ///< guards the fields below, and the tasks' `shown` and `steps`
   std::deque<task_ptr> all_; ///< newest first
   std::uint64_t last_id_ = 0;
-  bool stopping_ = false;
-  std::thread thread_;
+  std::set<queue_ref> queues_with_job_;
 };
 
 } // namespace burrow

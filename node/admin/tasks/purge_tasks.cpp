@@ -7,7 +7,7 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
-#include <thread>
+#include <utility>
 
 namespace burrow {
 namespace {
@@ -63,13 +63,17 @@ result<json> purge_tasks::begin(const purge_order& what) {
   one->began = now;
   one->cut = now - what.older_than;
   const std::lock_guard lock(mutex_);
+  const auto is_running = [](const auto& other) { return other->state == "running"; };
   for (const auto& other : all_)
-    if (other->state == "running" && other->what.queue == what.queue) return errc::task_running;
+    if (is_running(other) && other->what.queue == what.queue) return errc::task_running;
+  if (std::cmp_greater_equal(std::ranges::count_if(all_, is_running), running_max)) return errc::busy;
   one->name = fmt::format("p-{}", last_number_ + 1);
-  if (!thread_.add([this, one] { carry_out(*one); })) return errc::busy;
+  one->worker = jobs_.start([this, one](job& self) { carry_out(self, *one); });
+  if (!one->worker) return errc::busy;
   ++last_number_;
   all_.push_front(one);
-  if (all_.size() > kept_max) all_.pop_back();
+  static_assert(running_max < kept_max, "a full list must contain a finished task to drop");
+  if (all_.size() > kept_max) all_.erase(std::next(std::find_if_not(all_.rbegin(), all_.rend(), is_running)).base());
   return json_of(*one);
 }
 
@@ -77,7 +81,7 @@ result<json> purge_tasks::cancel(const std::string& name) {
   const std::lock_guard lock(mutex_);
   for (const auto& one : all_) {
     if (one->name != name) continue;
-    one->cancelled = true;
+    one->worker->cancel();
     return json_of(*one);
   }
   return errc::task_not_found;
@@ -90,21 +94,13 @@ json purge_tasks::shown() {
   return out;
 }
 
-void purge_tasks::stop() {
-  {
-    const std::lock_guard lock(mutex_);
-    for (const auto& one : all_) one->cancelled = true;
-  }
-  thread_.stop();
-}
-
 /// Messages lie in the order in which they were put, but those that moved here keep the time of their insert: so all
 /// that is there at the start is looked at.
-void purge_tasks::carry_out(task& one) {
+void purge_tasks::carry_out(job& self, task& one) {
   std::string state = "done";
   place at;
   for (int tries = 0;;) {
-    if (one.cancelled) {
+    if (self.is_cancelled()) {
       state = "cancelled";
       break;
     }
@@ -121,7 +117,7 @@ void purge_tasks::carry_out(task& one) {
     }
     if (!page || did.failed) {
       if (++tries < tries_max) {
-        std::this_thread::sleep_for(next_try);
+        self.sleep_for(next_try);
         continue;
       }
       state = "failed";

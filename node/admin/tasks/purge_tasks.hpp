@@ -4,12 +4,11 @@
 
 #include "actors/common/shell.hpp"
 #include "cluster/placement/route.hpp"
+#include "node/admin/common/job_runner.hpp"
 #include "node/admin/common/shard_questions.hpp"
-#include "node/base/background_thread.hpp"
 
 #include <nlohmann/json.hpp>
 
-#include <atomic>
 #include <deque>
 #include <mutex>
 
@@ -22,14 +21,15 @@ struct purge_order {
 
 class purge_tasks {
  public:
-  static constexpr std::size_t waiting_max = 16, kept_max = 50;
+  static constexpr std::size_t running_max = 20, kept_max = 50;
 
-  purge_tasks(caf::actor_system& system, shard_reach shards, placement::routing routing, clock_source clock)
-      : system_(system)
+  purge_tasks(job_runner& jobs, caf::actor_system& system, shard_reach shards, placement::routing routing,
+              clock_source clock)
+      : jobs_(jobs)
+      , system_(system)
       , shards_(std::move(shards))
       , routing_(routing)
       , clock_(std::move(clock)) {}
-  ~purge_tasks() { stop(); }
   purge_tasks(const purge_tasks&) = delete;
   purge_tasks& operator=(const purge_tasks&) = delete;
 
@@ -45,7 +45,6 @@ class purge_tasks {
   [[nodiscard]] result<nlohmann::ordered_json> cancel(const std::string& name);
   /// Newest first.
   [[nodiscard]] nlohmann::ordered_json shown();
-  void stop();
 
  private:
   struct task {
@@ -54,27 +53,27 @@ class purge_tasks {
     instant cut, began, ended; ///< what was put before `cut` goes
     std::string state = "running";
     std::uint64_t removed = 0, skipped = 0; ///< skipped: changed or gone meanwhile
-    std::atomic<bool> cancelled{false};
+    std::shared_ptr<job> worker;
   };
   struct removal {
     std::uint64_t removed = 0, skipped = 0;
     bool failed = false;
   };
-  void carry_out(task& one);
+  void carry_out(job& self, task& one);
   [[nodiscard]] removal remove(const queue_ref& queue, const std::vector<queue::message>& which) const;
   [[nodiscard]] removal remove_without_receipt(const queue_ref& queue, std::vector<place> which) const;
   [[nodiscard]] std::optional<queue::messages_answer> next_page(const queue_ref& queue, place after,
                                                                 std::uint32_t limit) const;
   [[nodiscard]] static nlohmann::ordered_json json_of(const task& one);
 
+  job_runner& jobs_;
   caf::actor_system& system_;
   shard_reach shards_;
   placement::routing routing_;
   clock_source clock_;
-  std::mutex mutex_; ///< guards the tasks, but for `cancelled`
+  std::mutex mutex_; ///< guards the tasks
   std::deque<std::shared_ptr<task>> all_;
   std::uint64_t last_number_ = 0;
-  background_thread thread_{waiting_max};
 };
 
 } // namespace burrow

@@ -36,24 +36,14 @@ bool have_done(caf::actor_system& system, const shard_reach& shards, shard_id sh
 
 } // namespace
 
-tenant_removal::tenant_removal(caf::actor_system& system, tenant_removal_options options)
+tenant_removal::tenant_removal(job_runner& jobs, caf::actor_system& system, tenant_removal_options options)
     : system_(system)
-    , o_(std::move(options))
-    , thread_([this] { run(); }) {}
-
-tenant_removal::~tenant_removal() {
-  {
-    const std::lock_guard lock(mutex_);
-    stopping_ = true;
-  }
-  wake_.notify_one();
-  thread_.join();
+    , o_(std::move(options)) {
+  jobs.start_permanent([this](job& self) { run(self); });
 }
 
-void tenant_removal::run() {
-  std::unique_lock lock(mutex_);
-  while (!wake_.wait_for(lock, removal_every, [this] { return stopping_; })) {
-    lock.unlock();
+void tenant_removal::run(job& self) {
+  while (self.sleep_for(removal_every)) {
     std::vector<identity::table::tenant_ptr> gone;
     if (o_.known->leads())
       o_.known->read([&](const identity::table& all) {
@@ -62,8 +52,8 @@ void tenant_removal::run() {
             if (one->deleted) gone.push_back(one);
       });
     for (const auto& one : gone)
-      if (remove(*one)) spdlog::info("tenant {} is gone, and its name is free", one->name);
-    lock.lock();
+      if (!self.is_cancelled() && remove(self, *one))
+        spdlog::info("tenant {} was removed; its name can be reused", one->name);
   }
 }
 
@@ -72,13 +62,13 @@ bool tenant_removal::is_wanted(const identity::tenant& gone) const {
   return held && held->deleted && o_.known->leads();
 }
 
-bool tenant_removal::remove(const identity::tenant& gone) {
+bool tenant_removal::remove(const job& self, const identity::tenant& gone) {
   const auto keys = o_.table.change_keys(
       0, [&](const identity::credential& key) { return key.tenant == gone.number; },
       [](const identity::credential&) { return false; });
   if (!keys || keys->next) return false;
   for (const auto shard : placement::shards_of(gone.name, o_.routing))
-    if (!empty_shard(gone, shard)) return false;
+    if (!empty_shard(self, gone, shard)) return false;
   // What is remembered of requests ends by itself, and would answer those of the next tenant.
   const auto held = ask_usage_of(system_, o_.shards, gone.name);
   if (!held.exact || !held.accounts.empty() || !is_wanted(gone)) return false;
@@ -91,9 +81,9 @@ bool tenant_removal::remove(const identity::tenant& gone) {
   return freed.ok();
 }
 
-bool tenant_removal::empty_shard(const identity::tenant& gone, shard_id shard) {
+bool tenant_removal::empty_shard(const job& self, const identity::tenant& gone, shard_id shard) {
   for (std::string after;;) {
-    if (!is_wanted(gone)) return false;
+    if (self.is_cancelled() || !is_wanted(gone)) return false;
     shard_work ask;
     ask.questions.push_back(
         {correlation_id{0}, {{gone.name, {}}, queue::list_queues{gone.name, after, {}, queues_a_step, true}}, false});

@@ -5,12 +5,9 @@
 
 #include "actors/identity/identity_changes.hpp"
 #include "cluster/placement/route.hpp"
+#include "node/admin/common/job_runner.hpp"
 #include "node/admin/common/shard_questions.hpp"
 #include "node/base/files/audit.hpp"
-
-#include <condition_variable>
-#include <mutex>
-#include <thread>
 
 namespace burrow {
 
@@ -25,25 +22,20 @@ struct tenant_removal_options {
 
 class tenant_removal {
  public:
-  tenant_removal(caf::actor_system& system, tenant_removal_options options);
-  ~tenant_removal();
+  tenant_removal(job_runner& jobs, caf::actor_system& system, tenant_removal_options options);
   tenant_removal(const tenant_removal&) = delete;
   tenant_removal& operator=(const tenant_removal&) = delete;
 
  private:
-  void run();
+  void run(job& self);
   /// Once through all that the tenant has. True: there was nothing left, and its name is free.
-  bool remove(const identity::tenant& gone);
-  [[nodiscard]] bool empty_shard(const identity::tenant& gone, shard_id shard);
+  bool remove(const job& self, const identity::tenant& gone);
+  [[nodiscard]] bool empty_shard(const job& self, const identity::tenant& gone, shard_id shard);
   /// Another node may have finished, and somebody else may have the name by now.
   [[nodiscard]] bool is_wanted(const identity::tenant& gone) const;
 
   caf::actor_system& system_;
   tenant_removal_options o_;
-  std::mutex mutex_;
-  std::condition_variable wake_;
-  bool stopping_ = false;
-  std::thread thread_;
 };
 
 } // namespace burrow

@@ -1,18 +1,8 @@
 // Types of the answers of /admin/v1 and of the native API. Generated: test/lint/fresh_types.sh --write.
 
 export namespace admin {
-  export type Count = number;
-  export type MaybeCount = number | null;
-  export type Number = number;
-  export type Name = string;
-  export type Time = string;
-  export type Document = { openapi: string; info: Record<string, unknown>; paths: Record<string, unknown>; };
-  export type Problem = { type: string; title: string; status: number; detail?: string; instance?: string; request_id: string; retryable: boolean; plan?: Plan; };
-  export type Status = { node: Name; zone: string; node_id: string; cluster_id: string; version: string; commit: string; uptime_s: Count; ready: boolean; auth: "none" | "keys"; state: "ok" | "warn" | "failing"; insecure_http: boolean; insecure_cluster: boolean; can_lose: string; hint?: string; can_lose_text?: string; cluster?: { nodes: Count; up: Count; zones: Count; epoch: Count; shards: Count; without_leader: MaybeCount; short_of_replicas: MaybeCount; }; shards: { count: Count; leads: Count; running: Count; damaged: Count; quarantined: Count; out_of_service: ({ shard: Count; state: "damaged" | "quarantined"; why: string; })[]; time_ahead: ({ shard: Count; seconds: Number; })[]; machine_versions: ({ version: Count; shards: Count; })[]; }; actors: { tenants: Count; queues: Count; restarts: Count; }; traffic: { commands: Count; entries: Count; commands_per_s: Number; over_s: Number; }; backlog: { messages: Count; bytes: Count; queues: Count; exact: boolean; }; disk: { free: Count; total: Count; low: boolean; stop: boolean; tables: Count; wal: Count; }; last_backup: LastBackup; };
-  export type Settings = ({ key: Name; value: string; source: string; })[];
   export type Usage = { exact: boolean; next: string | null; accounts: ({ account: Name; queues: Count; messages: Count; bytes: Count; })[]; };
   export type Accounts = { exact: boolean; next: string | null; accounts: ({ account: Name; queues: Count; messages: Count; bytes: Count; tenant: boolean; suspended: boolean; deleted: boolean; limits: { requests: number | null; bytes: number | null; queues: number | null; stored_bytes: number | null; }; refused: { rights: number; rate: number; limit: number; }; })[]; };
-  export type Findings = { verdict: "ok" | "warn" | "bad"; findings: ({ severity: "ok" | "warn" | "bad"; check: Name; node: string | null; object: string; evidence: string; advice: string; })[]; };
   export type LastBackup = { created: Time; unix: Count; directory: string; bytes: Count; seconds: Number; not_whole: (Count)[]; } | null;
   export type Backup = { state: "none" | "running" | "done" | "failed" | "cancelled"; directory?: string; created?: Time; bytes?: Count; bytes_done?: Count; files?: Count; seconds?: Number; not_whole?: (Count)[]; why?: string; readable_secrets?: number; last: LastBackup; };
   export type BackupOrder = { directory: string; };
@@ -27,9 +17,16 @@ export namespace admin {
   export type Plan = { allowed: boolean; refusal: string; forceable: boolean; summary: string; leaders: Moves; replicas: Moves; bytes: Count; begun: boolean; };
   export type LeaveOrder = Record<string, unknown>;
   export type Left = { node: Name; left: true; };
+  export type Count = number;
+  export type MaybeCount = number | null;
+  export type Number = number;
+  export type Name = string;
+  export type Time = string;
+  export type Document = { openapi: string; info: Record<string, unknown>; paths: Record<string, unknown>; };
+  export type Problem = { type: string; title: string; status: number; detail?: string; instance?: string; request_id: string; retryable: boolean; plan?: Plan; };
+  export type MaybeTime = null | Time;
   export type Key = { id: Name; tenant: string | null; role: Role; queues: (string)[]; label: string; made_by: string; created: MaybeTime; certificate: string | null; expires: MaybeTime; disabled: boolean; restored: boolean; last_used: null | Time; };
   export type Role = "reader" | "producer" | "consumer" | "owner" | "operator" | "monitor";
-  export type MaybeTime = null | Time;
   export type Keys = { keys: (Key)[]; next: string | null; };
   export type KeyOrder = { action: "create" | "import" | "rotate" | "disable" | "enable" | "delete" | "reseal"; id?: string; tenant?: string; role?: Role; queues?: (string)[]; label?: string; expires_s?: number; overlap_s?: number; certificate?: string; secret?: string; page?: number; restored?: boolean; };
   export type KeyChanged = { id?: Name; missing: Missing; secret?: string; token?: string; certificate?: string; changed?: number; next?: number | null; locked?: number; };
@@ -40,6 +37,19 @@ export namespace admin {
   export type TenantChanged = { tenant: string; missing: Missing; };
   export type AuthOrder = { action: "off"; reason: string; };
   export type AuthChanged = { was: string | null; };
+  export type Session = { auth: "none" | "keys"; node?: Name; zone?: string; name: string | null; role: Role; bodies: boolean; account?: string; };
+  export type SessionOrder = Record<string, unknown>;
+  export type SessionEnded = Record<string, unknown>;
+  export type MessageSeen = { id: Name; state: "visible" | "delayed" | "claimed"; until: MaybeTime; created: Time; expires: MaybeTime; claims: Count; claims_total: Count; priority: Count; type: string; size: Count; dead_letter: { queue: string; id: string; reason: string; at: Time; } | null; preview: string | null; preview_encoding?: "base64"; };
+  export type Messages = { messages: (MessageSeen)[]; looked_at: number; next: string | null; };
+  export type Why = { state: "visible" | "delayed" | "claimed"; reasons: ({ reason: "claimed" | "delayed" | "taking_paused" | "claimed_max" | "nobody_takes" | "others_first" | "group_claimed" | "group_delayed" | "group_turns"; until: MaybeTime; count: number | null; message?: Name; })[]; exact: boolean; taken_per_second: Number; };
+  export type Takers = { total: Count; complete: boolean; claims: ({ messages: Count; first_ends: Time; last_ends: Time; who: string | null; client: string | null; })[]; takers: ({ who: string | null; client: string | null; since: Time; last: Time; messages: Count; })[]; };
+  export type DeadLetters = { as_of: Time; complete: boolean; looked_at: Count; groups: ({ account: Name; queue: Name; from: string | null; reason: string | null; count: Count; first: Time; last: Time; sample: MessageSeen; ids?: (string)[]; })[]; };
+  export type Status = { node: Name; zone: string; node_id: string; cluster_id: string; version: string; commit: string; uptime_s: Count; ready: boolean; auth: "none" | "keys"; state: "ok" | "warn" | "failing"; insecure_http: boolean; insecure_cluster: boolean; can_lose: string; hint?: string; can_lose_text?: string; cluster?: { nodes: Count; up: Count; zones: Count; epoch: Count; shards: Count; without_leader: MaybeCount; short_of_replicas: MaybeCount; }; shards: { count: Count; leads: Count; running: Count; damaged: Count; quarantined: Count; out_of_service: ({ shard: Count; state: "damaged" | "quarantined"; why: string; })[]; time_ahead: ({ shard: Count; seconds: Number; })[]; machine_versions: ({ version: Count; shards: Count; })[]; }; actors: { tenants: Count; queues: Count; restarts: Count; }; traffic: { commands: Count; entries: Count; commands_per_s: Number; over_s: Number; }; backlog: { messages: Count; bytes: Count; queues: Count; exact: boolean; }; disk: { free: Count; total: Count; low: boolean; stop: boolean; tables: Count; wal: Count; }; last_backup: LastBackup; };
+  export type Settings = ({ key: Name; value: string; source: string; })[];
+  export type Findings = { verdict: "ok" | "warn" | "bad"; findings: ({ severity: "ok" | "warn" | "bad"; check: Name; node: string | null; object: string; evidence: string; advice: string; })[]; };
+  export type Brand = { accounts: boolean; name: string; accent: [string, string] | null; links: ([string, string])[]; };
+  export type Audit = { entries: ({ at: Time; event: string; who: string; outcome: string; request_id: string; facts: Record<string, string>; })[]; };
   export type Rates = { insert: Number; claim: Number; delete: Number; expire: Number; dead: Number; };
   export type Queue = { account: Name; queue: Name; visible: Count; delayed: Count; claimed: Count; moving: Count; bytes: Count; oldest_visible_age: number | null; per_second: Rates; growth: number; paused: { insert: boolean; take: boolean; }; idle: boolean; dead_letter_queue: string | null; dead: number | null; };
   export type Queues = { as_of: Time; complete: boolean; total: number; counts: { all: Count; growing: Count; old: Count; idle: Count; dead: Count; paused: Count; }; sum: { visible: Count; delayed: Count; claimed: Count; moving: Count; bytes: Count; oldest_visible_age: Count; per_second: Rates; }; queues: (Queue)[]; next: string | null; };
@@ -47,20 +57,10 @@ export namespace admin {
   export type QueueSeries = { visible: Series; delayed: Series; claimed: Series; insert: Series; claim: Series; delete: Series; dead: Series; oldest: Series; };
   export type NodeSeries = { cpu: Series; memory: Series; disk: Series; requests: Series; failed: Series; insert: Series; claim: Series; };
   export type History = { from: Time; step: number; series: QueueSeries | NodeSeries; };
-  export type MessageSeen = { id: Name; state: "visible" | "delayed" | "claimed"; until: MaybeTime; created: Time; expires: MaybeTime; claims: Count; claims_total: Count; priority: Count; type: string; size: Count; dead_letter: { queue: string; id: string; reason: string; at: Time; } | null; preview: string | null; preview_encoding?: "base64"; };
-  export type Messages = { messages: (MessageSeen)[]; looked_at: number; next: string | null; };
-  export type Why = { state: "visible" | "delayed" | "claimed"; reasons: ({ reason: "claimed" | "delayed" | "taking_paused" | "claimed_max" | "nobody_takes" | "others_first" | "group_claimed" | "group_delayed" | "group_turns"; until: MaybeTime; count: number | null; message?: Name; })[]; exact: boolean; taken_per_second: Number; };
-  export type Takers = { total: Count; complete: boolean; claims: ({ messages: Count; first_ends: Time; last_ends: Time; who: string | null; client: string | null; })[]; takers: ({ who: string | null; client: string | null; since: Time; last: Time; messages: Count; })[]; };
-  export type DeadLetters = { as_of: Time; complete: boolean; looked_at: Count; groups: ({ account: Name; queue: Name; from: string | null; reason: string | null; count: Count; first: Time; last: Time; sample: MessageSeen; ids?: (string)[]; })[]; };
   export type PurgeOrder = { account?: string; queue?: string; older_than_s?: number; dry_run?: boolean; cancel?: string; };
   export type PurgeTask = { task: Name; account: Name; queue: Name; older_than_s: Count; state: "running" | "done" | "cancelled" | "failed"; removed: Count; skipped: number; started: Time; finished: MaybeTime; };
   export type Purges = { tasks: (PurgeTask)[]; };
   export type PurgeBegun = { begun: boolean; messages?: Count; claimed?: number; exact?: boolean; task?: PurgeTask; };
-  export type Brand = { accounts: boolean; name: string; accent: [string, string] | null; links: ([string, string])[]; };
-  export type Session = { auth: "none" | "keys"; node?: Name; zone?: string; name: string | null; role: Role; bodies: boolean; account?: string; };
-  export type SessionOrder = Record<string, unknown>;
-  export type SessionEnded = Record<string, unknown>;
-  export type Audit = { entries: ({ at: Time; event: string; who: string; outcome: string; request_id: string; facts: Record<string, string>; })[]; };
 }
 
 export namespace native {

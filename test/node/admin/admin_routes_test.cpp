@@ -1,5 +1,5 @@
-// /admin/v1's own description has what is served and nothing else.
-#include "node/admin/api/admin_api.hpp"
+// The route table of /admin/v1, its schemas, and the OpenAPI document that is generated from them.
+#include "node/admin/api/admin_openapi.hpp"
 #include "node/admin/api/admin_routes.hpp"
 
 #include <doctest/doctest.h>
@@ -8,19 +8,17 @@
 
 using namespace burrow;
 
-TEST_CASE("the document of /admin/v1 has every row of its table, and each row is served") {
+TEST_CASE("the document of /admin/v1 has every route, and each route can be reached") {
   const auto document = nlohmann::json::parse(admin_document());
   CHECK(document["openapi"] == "3.1.0");
   std::set<std::string_view> ids, paths;
   std::size_t described = 0, expected = 0;
-  for (const auto& op : admin_operations()) {
-    CHECK_MESSAGE(admin_api::serves(op.id), op.id);
-    CHECK(ids.insert(op.id).second);
-    paths.insert(op.path);
-    expected += op.method == http_method::get ? 2 : 1;
-    CHECK_FALSE(op.answers.empty());
+  for (const auto& route : admin_routes()) {
+    CHECK_MESSAGE(find_admin_route(route.method, route.path) == &route, route.id);
+    CHECK(ids.insert(route.id).second);
+    paths.insert(route.path);
+    expected += route.method == http_method::get ? 2 : 1;
   }
-  CHECK_FALSE(admin_api::serves("burn"));
   for (const auto& item : document["paths"].items()) {
     CHECK_MESSAGE(paths.contains(item.key()), item.key());
     described += item.value().size();
@@ -29,17 +27,33 @@ TEST_CASE("the document of /admin/v1 has every row of its table, and each row is
   CHECK(document["paths"].size() == paths.size());
 }
 
-TEST_CASE("every schema that is named is there, and every one that is there is named") {
-  const auto text = admin_document();
-  std::set<std::string_view> names;
-  for (const auto& some : {admin_schemas(), admin_queue_schemas()})
-    for (const auto& schema : some) {
-      CHECK(names.insert(schema.name).second);
-      const auto reference = "\"#/components/schemas/" + std::string(schema.name) + "\"";
-      CHECK_MESSAGE(text.find(reference) != std::string::npos, schema.name);
-    }
-  for (const auto& op : admin_operations()) {
-    if (!op.body.empty()) CHECK(names.contains(op.body));
-    for (const auto& answer : op.answers) CHECK_MESSAGE(names.contains(answer.schema), answer.schema);
+TEST_CASE("HEAD finds the GET route of /admin/v1, and other methods and paths find none") {
+  const auto* const status = find_admin_route(http_method::head, "/admin/v1/status");
+  REQUIRE(status != nullptr);
+  CHECK(status->id == "status");
+  CHECK(find_admin_route(http_method::post, "/admin/v1/status") == nullptr);
+  CHECK(find_admin_route(http_method::head, "/admin/v1/leave") == nullptr);
+  CHECK(right_of_admin(http_method::get, "/admin/v1/burn") == identity::right::known);
+  CHECK_FALSE(right_of_account(http_method::get, "/admin/v1/burn").has_value());
+  CHECK_FALSE(right_of_account(http_method::get, "/admin/v1/keys").has_value());
+}
+
+TEST_CASE("every schema of /admin/v1 is defined once and used") {
+  const auto document = admin_document();
+  std::size_t defined = 0;
+  for (const auto file : admin_schema_files()) defined += nlohmann::json::parse(file).size();
+  CHECK(defined == admin_schemas().size());
+  for (const auto& schema : admin_schemas().items())
+    CHECK_MESSAGE(document.find("\"#/components/schemas/" + schema.key() + "\"") != std::string::npos, schema.key());
+}
+
+TEST_CASE("every schema that a route of /admin/v1 names exists") {
+  for (const auto& route : admin_routes()) {
+    CHECK_MESSAGE(admin_schemas().contains(std::string(route.success.schema)), route.id);
+    // The body's schema makes the dispatcher require application/json, which a cross-site form cannot send.
+    CHECK_MESSAGE(route.body.empty() == (route.method != http_method::post), route.id);
+    if (route.body.empty()) continue;
+    const auto& body = admin_schemas().at(std::string(route.body));
+    if (route.checks_fields) CHECK_MESSAGE(body.contains("properties"), route.id);
   }
 }

@@ -1,0 +1,84 @@
+#include "node/admin/api/admin_context.hpp"
+
+#include "node/base/node_process.hpp"
+
+#include <caf/all.hpp>
+
+namespace burrow {
+
+admin_context::admin_context(caf::actor_system& actors, caf::actor node_supervisor, std::vector<caf::actor> node_shards,
+                             admin_facts node_facts)
+    : system(actors)
+    , supervisor(std::move(node_supervisor))
+    , shards(std::move(node_shards))
+    , facts(std::move(node_facts))
+    , last_asked(facts.started) {
+  const auto& s = facts.with.values;
+  const placement::routing routing{facts.identity.shards, facts.identity.shards_per_tenant};
+  const metadata_reach metadata{shards.front(), facts.router};
+  const identity_changes identity_table{system, metadata, facts.identities, facts.identity_spreader};
+  const auto ask_others = [this](const std::string& question) { return others->ask_all(question); };
+  facts.identities->watch([to = key_events](const std::string& text) { to->note(text); });
+  others = std::make_unique<other_nodes>(system, facts.identity.node, facts.placement, facts.status_server);
+  backup = std::make_unique<backup_task>(jobs, backup_options{s.data, facts.store, s.node, facts.identity,
+                                                              s.backup_rate, s.disk_low, facts.audit, facts.metrics});
+  removal = std::make_unique<tenant_removal>(
+      jobs, system, tenant_removal_options{reach(), routing, facts.identities, identity_table, facts.audit, s.node});
+  queues = std::make_unique<queue_api>(
+      jobs, system,
+      queue_api_options{reach(), routing, supervisor, read_clocks, facts.audit, s.max_claimed, s.dashboard_bodies});
+  redrives =
+      std::make_unique<partial_redrives>(jobs, system, reach(), routing, read_clocks, facts.identity.node, ask_others);
+  history = std::make_unique<node_history>(
+      jobs, [this] { return counters_of(facts); }, read_clocks);
+  sessions = std::make_unique<sign_outs>(facts.signed_out, s.data, ask_others);
+  if (facts.source && s.auth != "none") sessions->start_catching_up(jobs);
+}
+
+void admin_context::stop() {
+  facts.identities->watch(nullptr);
+  jobs.stop();
+  removal.reset();
+  queues.reset();
+  redrives.reset();
+  history.reset();
+  sessions.reset();
+  others.reset();
+  backup.reset();
+  supervisor = nullptr;
+  shards.clear();
+  facts.placement = facts.router = facts.status_server = facts.identity_spreader = nullptr;
+}
+
+std::optional<cluster_groups> admin_context::cluster() const {
+  if (facts.placement) return others->groups();
+  const auto known = ask_status(system, supervisor);
+  if (!known) return std::nullopt;
+  cluster_groups out;
+  out.whole = true;
+  out.view.nodes = {facts.self};
+  out.view.seen = {{facts.self.node, membership::member_state::alive, {}}};
+  out.members = {{facts.self.node, 0, 0, membership::member_state::alive, {}}};
+  for (const auto& s : known->shards) {
+    out.view.map.shards.push_back({s.group.members.voters, {s.replica.in, s.group.configured}, {}, {facts.self.node}});
+    if (!s.running || !s.replica.leads) continue;
+    placement::shard_seen seen{s.shard,
+                               facts.self.node,
+                               s.replica.in,
+                               s.group.members,
+                               s.group.configured,
+                               s.group.changing,
+                               {},
+                               facts.store->bytes_of(s.shard)};
+    for (const auto& v : s.group.members.voters) {
+      placement::member_seen m;
+      m.who = v;
+      m.heard = m.caught_up = true;
+      seen.members.push_back(m);
+    }
+    out.view.shards.push_back(std::move(seen));
+  }
+  return out;
+}
+
+} // namespace burrow

@@ -1,0 +1,94 @@
+// What the handlers of /admin/v1 work with: the parts of the running node, and the services that only they use.
+#pragma once
+
+#include "actors/common/messages.hpp"
+#include "actors/gateway/server/gateway_actor.hpp"
+#include "actors/gateway/api/problem.hpp"
+#include "actors/identity/identity_changes.hpp"
+#include "actors/identity/rate_keeper.hpp"
+#include "actors/membership/placement_actor.hpp"
+#include "actors/membership/status_server.hpp"
+#include "node/admin/tasks/backup_task.hpp"
+#include "node/admin/doctor/doctor.hpp"
+#include "node/admin/identity/identity_events.hpp"
+#include "node/admin/common/job_runner.hpp"
+#include "node/admin/common/node_history.hpp"
+#include "node/admin/common/other_nodes.hpp"
+#include "node/admin/tasks/partial_redrives.hpp"
+#include "node/admin/queues/queue_api.hpp"
+#include "node/admin/common/shard_questions.hpp"
+#include "node/admin/identity/sign_outs.hpp"
+#include "node/admin/tasks/tenant_removal.hpp"
+#include "node/base/files/data_directory.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <chrono>
+#include <set>
+
+namespace burrow {
+
+struct admin_facts {
+  loaded_settings with;
+  codec::node_record identity;
+  std::shared_ptr<rocks_store> store;
+  std::chrono::steady_clock::time_point started;
+  std::shared_ptr<prometheus::Registry> registry;
+  std::shared_ptr<accepted_loss> loss;
+  std::shared_ptr<audit_log> audit;
+  std::shared_ptr<node_metrics> metrics;
+  placement::node_entry self;
+  // Of a member of a cluster; null: a lone node.
+  caf::actor placement{}, router{}, status_server{};
+  std::shared_ptr<status_source> source{};
+  std::function<std::set<node_id>()> linked{};
+  std::shared_ptr<identity_store> identities{};
+  caf::actor identity_spreader{};
+  std::shared_ptr<keyless_accounts> keyless{};
+  std::shared_ptr<recent_takers> takers{};
+  std::shared_ptr<recent_refusals> refusals{};
+  std::shared_ptr<ended_sessions> signed_out{};
+  std::shared_ptr<rate_keeper> rates{}; ///< null: accounts have none
+};
+
+/// Shared by all request threads. The services are thread-safe.
+struct admin_context {
+  /// Well above what backups, purges, redrives and the permanent jobs can reach under their own limits.
+  static constexpr std::size_t jobs_max = 128;
+
+  /// Creates the services and starts their jobs.
+  admin_context(caf::actor_system& actors, caf::actor node_supervisor, std::vector<caf::actor> node_shards,
+                admin_facts node_facts);
+  /// Stops the jobs and releases all actors. No handler may run during or after this call.
+  void stop();
+
+  [[nodiscard]] shard_reach reach() const { return {shards, facts.router}; }
+  /// The cluster as this node sees it; a single node is a cluster of one. Nothing if the actors do not respond.
+  [[nodiscard]] std::optional<cluster_groups> cluster() const;
+
+  caf::actor_system& system;
+  caf::actor supervisor;
+  std::vector<caf::actor> shards;
+  admin_facts facts;
+  std::unique_ptr<backup_task> backup;
+  std::unique_ptr<tenant_removal> removal;
+  std::unique_ptr<queue_api> queues;
+  std::unique_ptr<other_nodes> others;
+  std::unique_ptr<partial_redrives> redrives;
+  std::unique_ptr<node_history> history;
+  std::unique_ptr<sign_outs> sessions;
+  std::shared_ptr<identity_events> key_events = std::make_shared<identity_events>();
+  // The previous sample of /admin/v1/status. Only the operators' thread uses these.
+  std::uint64_t last_commands = 0;
+  std::chrono::steady_clock::time_point last_asked;
+  job_runner jobs{jobs_max}; ///< last, so that it stops before the services are destroyed
+};
+
+/// The counters of /admin/v1/load that need no query to an actor. Any thread.
+[[nodiscard]] nlohmann::ordered_json counters_of(const admin_facts& of);
+/// This node's part of /admin/v1/load. Any thread.
+[[nodiscard]] nlohmann::ordered_json own_load(const admin_context& admin);
+/// This node's part of /admin/v1/doctor; nothing if the actors do not respond. Any thread.
+[[nodiscard]] std::optional<std::vector<finding>> own_findings(const admin_context& admin);
+
+} // namespace burrow

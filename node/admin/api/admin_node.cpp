@@ -1,0 +1,84 @@
+// Routes about this node alone: the OpenAPI document, settings, branding, the audit log, and leaving the cluster.
+#include "actors/gateway/access/forwarded.hpp"
+#include "node/admin/api/admin_context.hpp"
+#include "node/admin/api/admin_handlers.hpp"
+#include "node/admin/api/admin_openapi.hpp"
+#include "node/admin/api/admin_request.hpp"
+#include "node/admin/common/admin_json.hpp"
+#include "node/admin/common/audit_lines.hpp"
+#include "node/base/files/cluster_files.hpp"
+#include "node/base/files/durable_file.hpp"
+#include "node/base/settings/brand.hpp"
+#include "node/base/text.hpp"
+
+#include <fmt/format.h>
+#include <spdlog/spdlog.h>
+
+#include <signal.h>
+#include <unistd.h>
+
+namespace burrow {
+
+http_response serve_document(admin_context&, const admin_request& request) {
+  http_response out;
+  out.fields.emplace_back("Content-Type", "application/json");
+  out.body = with_openapi_server(admin_document(), request.prefix);
+  return out;
+}
+
+http_response serve_config(admin_context& admin, const admin_request&) {
+  auto out = nlohmann::ordered_json::array();
+  const auto table = settings_table();
+  for (std::size_t i = 0; i < table.size(); ++i) {
+    out.push_back({{"key", table[i].key},
+                   {"value", value_of(table[i], admin.facts.with.values)},
+                   {"source", admin.facts.with.sources[i]}});
+  }
+  return json_response(200, out);
+}
+
+http_response serve_brand(admin_context& admin, const admin_request& request) {
+  // The node checked these settings when it started.
+  return json_response(200, brand_json(admin.facts.with.values, request.viewer.has_value()).value());
+}
+
+http_response serve_audit(admin_context& admin, const admin_request& request) {
+  return admin_response(request, read_audit(admin.facts.with.values.data, request.query));
+}
+
+/// Only what holds nothing and was told to go may go: then nobody needs it, and the map names it no more. The word is
+/// on disk before the process ends, so that the directory does not come back as a node that nobody knows.
+http_response serve_leave(admin_context& admin, const admin_request& request) {
+  const auto& name = admin.facts.with.values.node;
+  if (!admin.facts.placement)
+    return admin_error(request, problem_type::no_cluster,
+                       "This node is not part of a cluster. Stop the process instead.");
+  const auto known = ask_status(admin.system, admin.supervisor);
+  const auto seen = admin.cluster();
+  if (!known || !seen) return actors_timed_out(request);
+  const auto* const self = placement::find(seen->view.nodes, admin.facts.identity.node);
+  const bool told =
+      self == nullptr || self->state == placement::node_state::leaving || self->state == placement::node_state::gone;
+  if (!told)
+    return admin_error(
+        request, problem_type::refused,
+        fmt::format("{0} is still an active member. Decommission it first: burrow node decommission {0}", name));
+  if (!known->shards.empty())
+    return admin_error(
+        request, problem_type::refused,
+        fmt::format(
+            "{} still has replicas of {} shards. Wait until they have moved, or these shards would lose a replica.",
+            name, known->shards.size()));
+  if (auto noted =
+          admin.facts.audit->write({"cluster-leave", request.client, "begins", request.request_id, {{"node", name}}});
+      !noted)
+    return admin_error(request, problem_type::not_written, noted.error().context);
+  if (auto kept = replace_file(admin.facts.with.values.data, left_file, hex_id(admin.facts.identity.cluster) + '\n');
+      !kept)
+    return admin_error(request, problem_type::not_written, kept.error().context);
+  spdlog::info("this node has left its cluster permanently and is stopping; its data directory cannot be used again");
+  ::kill(::getpid(), SIGTERM); // as a service manager would: answers what it holds, this one too, and ends
+  return json_response(202, {{"node", name}, {"left", true}});
+}
+
+} // namespace burrow

@@ -1,0 +1,99 @@
+// Routes about queues and their messages. queues/queue_api.hpp does the work that needs only the shards.
+#include "actors/gateway/text/json_document.hpp"
+#include "node/admin/api/admin_context.hpp"
+#include "node/admin/api/admin_handlers.hpp"
+#include "node/admin/api/admin_request.hpp"
+#include "node/admin/common/admin_json.hpp"
+#include "node/admin/common/cluster_names.hpp"
+#include "node/admin/queues/taker_views.hpp"
+#include "node/base/node_process.hpp"
+#include "node/base/text.hpp"
+
+#include <fmt/format.h>
+
+namespace burrow {
+namespace {
+
+using json = nlohmann::ordered_json;
+
+/// A page that is open asks every few seconds: of each queue the audit log has a line a minute.
+void note_reading(const admin_context& admin, const admin_request& request) {
+  if (request.viewer || request.who.empty() || !admin.facts.with.values.dashboard_bodies) return;
+  const auto account = query_value(request.query, "account"), queue = query_value(request.query, "queue");
+  admin.facts.audit->count(std::string(bodies_read_event), "done", request.client,
+                           account.empty() ? "all accounts" : account + (queue.empty() ? "" : '/' + queue));
+}
+
+/// Of `of=node:NAME`; else empty.
+std::string node_of(std::string_view query) {
+  constexpr std::string_view begin = "node:";
+  const auto of = query_value(query, "of");
+  return of.starts_with(begin) ? of.substr(begin.size()) : std::string{};
+}
+
+queue_api::answer history_of_node(const admin_context& admin, const admin_request& request, std::string_view node) {
+  const auto given = query_value(request.query, "span");
+  const auto span = given.empty() ? std::optional<std::uint64_t>(900) : parse_number(given);
+  if (!span || *span < 60 || *span > 86'400)
+    return problem{problem_type::malformed, "span must be between 60 and 86400 seconds.", {}};
+  const std::chrono::seconds back(*span);
+  if (node == admin.facts.with.values.node) return admin.history->page(back);
+  const auto seen = admin.facts.placement ? admin.cluster() : std::nullopt;
+  const auto* const found = seen ? named(seen->view.nodes, std::string(node)) : nullptr;
+  if (found == nullptr) return problem{problem_type::node_not_found, {}, {}};
+  if (found->node == admin.facts.identity.node) return admin.history->page(back);
+  for (auto& [id, shown] : admin.others->ask({found->node}, fmt::format("{}{}", history_asked, *span)))
+    if (auto told = parse_json(shown.text); told.is_object()) return told;
+  return unknown_history(back, read_clocks().wall);
+}
+
+} // namespace
+
+http_response serve_queues(admin_context& admin, const admin_request& request) {
+  return admin_response(request, admin.queues->queues(request.query, request.viewer));
+}
+
+http_response serve_history(admin_context& admin, const admin_request& request) {
+  if (const auto node = node_of(request.query); !node.empty() && !request.viewer)
+    return admin_response(request, history_of_node(admin, request, node));
+  return admin_response(request, admin.queues->history(request.query, request.viewer));
+}
+
+http_response serve_messages(admin_context& admin, const admin_request& request) {
+  const auto outcome = admin.queues->messages(request.query, request.viewer);
+  if (std::holds_alternative<json>(outcome)) note_reading(admin, request);
+  return admin_response(request, outcome);
+}
+
+http_response serve_why(admin_context& admin, const admin_request& request) {
+  return admin_response(request, admin.queues->why(request.query, request.viewer));
+}
+
+http_response serve_takers(admin_context& admin, const admin_request& request) {
+  auto outcome = admin.queues->takers(request.query, request.viewer);
+  if (auto* const claims = std::get_if<json>(&outcome)) {
+    const auto account = request.viewer ? request.viewer->account : query_value(request.query, "account");
+    const auto question = takers_question({account, query_value(request.query, "queue")});
+    auto replies = admin.others->ask_all(question);
+    replies.push_back(takers_told(*admin.facts.takers, question));
+    name_takers(*claims, replies, *admin.facts.identities, request.viewer.has_value());
+  }
+  return admin_response(request, outcome);
+}
+
+http_response serve_dead_letters(admin_context& admin, const admin_request& request) {
+  const auto outcome = admin.queues->dead(request.query, request.viewer);
+  if (std::holds_alternative<json>(outcome)) note_reading(admin, request);
+  return admin_response(request, outcome);
+}
+
+http_response serve_purges(admin_context& admin, const admin_request& request) {
+  return json_response(200, {{"tasks", admin.queues->purges_seen_by(request.viewer)}});
+}
+
+http_response serve_purge_change(admin_context& admin, const admin_request& request) {
+  return admin_response(request,
+                        admin.queues->purge({request.body, request.client, request.request_id, request.viewer}));
+}
+
+} // namespace burrow
