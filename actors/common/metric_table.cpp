@@ -50,6 +50,8 @@ constexpr std::array rows{
                "Streams reset since the other node acknowledged nothing for three seconds."},
     metric_row{"burrow_plane_frames_total", counter, "", "direction", "Frames exchanged with other nodes."},
     metric_row{"burrow_plane_bytes_total", counter, "bytes", "direction", "Bytes exchanged with other nodes."},
+    metric_row{"burrow_zone_bytes_total", counter, "bytes", "zone, kind",
+               "Bytes sent to the nodes of a zone, this node's zone included: replication, forward, snapshot, other."},
     metric_row{
         "burrow_plane_dropped_total", counter, "", "reason",
         "Frames for other nodes that were dropped: no stream (down), too much waiting (full), or lost with one."},

@@ -62,6 +62,8 @@ public:
   virtual ~peer_transport() = default;
   /// Whom to keep connected. A new address or life of a known peer replaces the old.
   virtual void know(node_id peer, std::string name, std::string host, std::uint16_t port) = 0;
+  /// The zone of a known peer. It only labels the bytes that are sent to the peer.
+  virtual void set_zone(node_id /*peer*/, zone_id /*zone*/) {}
   virtual void forget(node_id peer) = 0;
   /// Any thread; never blocks. False: dropped, since no stream is up or too much waits for this peer. What is sent to
   /// oneself comes back through the sink.

@@ -8,6 +8,7 @@
 
 #include <charconv>
 #include <map>
+#include <tuple>
 #include <utility>
 
 namespace burrow {
@@ -153,9 +154,10 @@ private:
     const auto address = split_address(m.facts.cluster);
     if (!address || address->second == 0xFFFF) return; // the peer transport's is the port after it
     auto& told = told_[m.id];
-    if (told == std::pair{m.facts.name, m.facts.cluster}) return;
-    told = {m.facts.name, m.facts.cluster};
+    if (told == std::tie(m.facts.name, m.facts.cluster, m.facts.zone)) return;
+    told = {m.facts.name, m.facts.cluster, m.facts.zone};
     o_.transport->know(m.id, m.facts.name, address->first, static_cast<std::uint16_t>(address->second + 1));
+    o_.transport->set_zone(m.id, m.facts.zone);
     if (o_.control) self_->send(o_.control, control_know{m.id, m.facts.name, address->first, address->second});
   }
 
@@ -182,7 +184,8 @@ private:
   member_list list_;
   std::vector<caf::actor> subscribers_; ///< at most limits::members_max
   std::vector<caf::actor> replicas_;
-  std::map<node_id, std::pair<std::string, std::string>> told_; ///< name and address, as the transports know them
+  /// Name, address and zone, as the transports know them.
+  std::map<node_id, std::tuple<std::string, std::string, zone_id>> told_;
   std::optional<duration> armed_;
   rate_limit garbage_, refusals_;
 };

@@ -13,7 +13,7 @@ public:
   void fill(std::vector<frame> frames);
   /// Valid until the next fill().
   [[nodiscard]] const std::vector<net::const_buffer>& buffers() const { return buffers_; }
-  [[nodiscard]] std::size_t frames() const { return frames_.size(); }
+  [[nodiscard]] const std::vector<frame>& frames() const { return frames_; }
   [[nodiscard]] std::size_t cost() const { return cost_; } ///< as the outbox counts it
   void clear();
 

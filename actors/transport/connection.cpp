@@ -97,7 +97,7 @@ void connection::check(steady_time now) {
 void connection::flush() {
   if (writing_ || !open_ || closed_) return;
   batch_.fill(home_.waiting().take(lane(), bounds::write_bytes_max));
-  if (batch_.frames() == 0) return;
+  if (batch_.frames().empty()) return;
   writing_ = true;
   auto then = [self = shared_from_this()](error_code ec, std::size_t bytes) { self->wrote(ec, bytes); };
   if (tls_) net::async_write(*tls_, batch_.buffers(), std::move(then));
@@ -106,7 +106,8 @@ void connection::flush() {
 
 void connection::wrote(error_code ec, std::size_t bytes) {
   writing_ = false;
-  home_.counts().sent(ec ? 0 : batch_.frames(), bytes);
+  home_.counts().sent(ec ? 0 : batch_.frames().size(), bytes);
+  if (!ec) home_.sent(theirs_.who.node, batch_);
   const auto cost = batch_.cost();
   batch_.clear();
   if (ec) return close(ec.message());

@@ -23,7 +23,37 @@ auto& made(Builder builder, prometheus::Registry& registry, std::string_view nam
   return builder.Name(std::string{name}).Help(std::string{at->help}).Register(registry).Add(with);
 }
 
+constexpr std::array traffic_kinds{"replication", "forward", "snapshot", "other"};
+
+/// An index into traffic_kinds.
+std::size_t traffic_kind_of(frame_kind kind) {
+  switch (kind) {
+  case frame_kind::replica: return 0;
+  case frame_kind::forward: return 1;
+  case frame_kind::bulk: return 2;
+  case frame_kind::probe:
+  case frame_kind::join: break;
+  }
+  return 3;
+}
+
 } // namespace
+
+void zone_counters::sent(std::span<const frame> frames) const {
+  std::array<std::size_t, traffic_kinds.size()> bytes{};
+  for (const auto& f : frames) bytes[traffic_kind_of(f.kind)] += header_bytes + f.bytes.size();
+  for (std::size_t i = 0; i < bytes.size(); ++i)
+    if (bytes[i] > 0) by_kind[i]->Increment(static_cast<double>(bytes[i]));
+}
+
+zone_counters metrics::zone(const zone_id& name) {
+  zone_counters out;
+  for (std::size_t i = 0; i < traffic_kinds.size(); ++i) {
+    const labels with{{"zone", name}, {"kind", traffic_kinds[i]}};
+    out.by_kind[i] = &made(prometheus::BuildCounter(), *registry_, "burrow_zone_bytes_total", with);
+  }
+  return out;
+}
 
 metrics::metrics(std::shared_ptr<prometheus::Registry> registry)
   : registry_(registry ? std::move(registry) : std::make_shared<prometheus::Registry>()) {

@@ -6,6 +6,7 @@
 
 #include <array>
 #include <memory>
+#include <span>
 
 namespace prometheus {
 class Registry;
@@ -16,6 +17,12 @@ class Gauge;
 namespace burrow::transport {
 
 enum class dropped : std::uint8_t { down, full, too_large, lost };
+
+/// The series of burrow_zone_bytes_total for one zone. Valid as long as the `metrics` that returned it.
+struct zone_counters {
+  std::array<prometheus::Counter*, 4> by_kind{};
+  void sent(std::span<const frame> frames) const;
+};
 
 class metrics {
 public:
@@ -31,8 +38,9 @@ public:
   void dropped_frames(dropped why, std::size_t frames);
   void certificates(std::int64_t expires_s);
   void reload_failed();
+  [[nodiscard]] zone_counters zone(const zone_id& name);
 
-private:
+ private:
   std::shared_ptr<prometheus::Registry> registry_;
   std::array<prometheus::Gauge*, 3> connections_{};
   std::array<prometheus::Counter*, refusal_names.size()> refused_{};

@@ -29,6 +29,9 @@ public:
       core_.know(peer, std::move(n), std::move(h), port);
     });
   }
+  void set_zone(node_id peer, zone_id zone) override {
+    post([this, peer, z = std::move(zone)] { core_.set_zone(peer, z); });
+  }
   void forget(node_id peer) override {
     post([this, peer] { core_.forget(peer); });
   }

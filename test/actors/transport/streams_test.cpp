@@ -232,3 +232,26 @@ TEST_CASE("many threads send at once, and what each says stays in order") {
   std::array<int, 4> next{};
   for (const auto& f : b.heard_now()) CHECK(f.bytes == std::to_string(next[f.shard.value]++));
 }
+
+TEST_CASE("sent bytes are counted by kind once the peer's zone is known") {
+  transport_node a(1, "a"), b(2, "b"), c(3, "c");
+  a.know(b), a.know(c);
+  a.transport().set_zone(b.id(), "east");
+  a.transport().set_zone({9}, "not a peer");
+  REQUIRE(a.linked(b));
+  REQUIRE(a.linked(c));
+  REQUIRE(a.send(c, "its zone is unknown"));
+  REQUIRE(a.send(b, std::string(100, 'x'), frame_kind::replica));
+  REQUIRE(a.send(b, std::string(200, 'x'), frame_kind::replica));
+  REQUIRE(a.send(b, std::string(100'000, 'x'), frame_kind::forward));
+  REQUIRE(a.send(b, std::string(10, 'x'), frame_kind::probe));
+  REQUIRE(a.send_once_up(b, std::string(5000, 'x'), frame_kind::bulk));
+  REQUIRE(b.until([&] { return b.heard.size() == 5; }));
+  REQUIRE(c.until([&] { return c.heard.size() == 1; }));
+  a.stop(); // all writes have completed
+  constexpr auto header = transport::header_bytes;
+  CHECK(a.count("burrow_zone_bytes_total", "replication") == 300 + 2 * header);
+  CHECK(a.count("burrow_zone_bytes_total", "forward") == 100'000 + header);
+  CHECK(a.count("burrow_zone_bytes_total", "snapshot") == 5000 + header);
+  CHECK(a.count("burrow_zone_bytes_total", "other") == 10 + header);
+}
