@@ -146,6 +146,7 @@ void actor_metrics::forward_failed(forward_failure why) {
 
 std::size_t actor_metrics::queue_actors_now() const { return rounded(queue_actors_->Value()); }
 std::size_t actor_metrics::waiters_now() const { return rounded(waiters_->Value()); }
+std::size_t actor_metrics::questions_now() const { return rounded(questions_->Value()); }
 std::size_t actor_metrics::shards_damaged_now() const { return rounded(damaged_->Value()); }
 double actor_metrics::shard_time_ahead_now() const { return time_ahead_->Value(); }
 std::size_t actor_metrics::forwarded_now(forward_kind what) const {

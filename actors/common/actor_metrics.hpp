@@ -73,6 +73,7 @@ public:
 
   [[nodiscard]] std::size_t queue_actors_now() const;
   [[nodiscard]] std::size_t waiters_now() const;
+  [[nodiscard]] std::size_t questions_now() const;
   [[nodiscard]] std::size_t restarts_now() const;
   [[nodiscard]] std::size_t repeats_now(repeated what) const;
   [[nodiscard]] std::size_t shards_damaged_now() const;

@@ -65,7 +65,9 @@ bool queue_shell::retry_stale_refusal(key k, const queue::reply& reply) {
   return true;
 }
 
-void queue_shell::note_inserted(const queue::insert_reply& r) {
+void queue_shell::note_inserted(const operation& insert, const queue::insert_reply& r) {
+  // Only a hint: if the take finds nothing, the replica still responds without an entry (replica_doubtful.cpp).
+  if (takers_.empty() && added_visible_message(insert, r)) takeable_ = true;
   for (const auto& item : r.items) {
     if (item.status != queue::insert_status::failed)
       queue_exists_ = true;

@@ -50,6 +50,17 @@ bool may_look_first(const queue_request& r) {
   return take != nullptr && !r.further && !r.what->retry_id.again;
 }
 
+bool added_visible_message(const operation& insert, const queue::insert_reply& reply) {
+  const auto* const request = std::get_if<queue::insert>(&insert.what);
+  if (request == nullptr || reply.replayed) return false;
+  for (std::size_t i = 0; i < std::min(request->items.size(), reply.items.size()); ++i) {
+    const auto status = reply.items[i].status;
+    const bool stored = status == queue::insert_status::created || status == queue::insert_status::replaced;
+    if (stored && request->items[i].hide.value_or(request->fallback.hide) == duration{0}) return true;
+  }
+  return false;
+}
+
 bool is_same_operation(const operation& a, const operation& b) {
   return a.retry_id.gateway != 0 && a.retry_id.gateway == b.retry_id.gateway &&
          a.retry_id.number == b.retry_id.number;

@@ -52,6 +52,8 @@ struct queue_request {
 
 /// A take that certainly matches nothing when a look finds nothing.
 [[nodiscard]] bool may_look_first(const queue_request& r);
+/// Whether an insert stored a message without a delay, so that the next take will probably find it.
+[[nodiscard]] bool added_visible_message(const operation& insert, const queue::insert_reply& reply);
 /// Whether they are copies of one operation of a gateway.
 [[nodiscard]] bool is_same_operation(const operation& a, const operation& b);
 /// Whether a reply told again (reply_effect::repeated) lacks messages that its client has to be shown: what was removed

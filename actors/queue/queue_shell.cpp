@@ -177,7 +177,7 @@ void queue_shell::on_reply(reply_effect& m) {
   if (m.repeated && lacks_messages(*at(k).what, reply)) return finish(k, errc::unknown_outcome);
   if (auto* taken = std::get_if<queue::take_reply>(&reply)) return on_take(k, m, *taken);
   bool visible_left = false;
-  if (const auto* put = std::get_if<queue::insert_reply>(&reply)) note_inserted(*put);
+  if (const auto* put = std::get_if<queue::insert_reply>(&reply)) note_inserted(*at(k).what, *put);
   if (const auto* targets = std::get_if<queue::targets_reply>(&reply)) visible_left = targets->visible_left;
   operation_result out;
   std::visit(

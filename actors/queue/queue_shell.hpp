@@ -48,7 +48,7 @@ private:
   void on_results(shard_results& m);
   void on_reply(reply_effect& m);
   void on_take(key k, reply_effect& m, queue::take_reply& r);
-  void note_inserted(const queue::insert_reply& r);
+  void note_inserted(const operation& insert, const queue::insert_reply& r);
   void on_answer(answer_effect& m);
   void fill_window();
   void finish(key k, operation_result what);
@@ -122,7 +122,7 @@ private:
   std::uint32_t left_alone_ = 0;   ///< inserts for which nobody is to claim, since the last who tried found nothing
   std::uint64_t wakes_ = 0;        ///< messages that no woken taker has been sent for yet
   std::unordered_map<std::string, key> running_; ///< idempotency keys of requests with the replica, and whose they are
-  bool takeable_ = false;          ///< the last take left something: the next needs no look
+  bool takeable_ = false;                        ///< a take left something, or an insert added it: no look is needed
   bool queue_exists_ = false;      ///< as the last look, take or insert said
   bool watching_ = false, looking_ = false, flushing_ = false, stopping_ = false, replica_lost_ = false;
   bool claiming_arriving_ = false; ///< takes are proposed for what inserts of this drain bring

@@ -165,3 +165,23 @@ TEST_CASE("commands that seem to do nothing are done where they follow one that 
     }
   }
 }
+
+TEST_CASE_FIXTURE(polled, "a take after an insert is proposed without a read") {
+  for (int n = 0; n < 3; ++n) {
+    w.put(jobs, "x");
+    w.run(100ms);
+    const auto before = w.metrics().questions_now();
+    CHECK(ask<queue::take_reply>(claim(0)).count == 1);
+    CHECK(w.metrics().questions_now() == before);
+    CHECK(ask<queue::take_reply>(claim(0)).count == 0);
+    CHECK(w.metrics().questions_now() == before + 1);
+  }
+}
+
+TEST_CASE_FIXTURE(polled, "a take writes nothing if the inserted message was deleted in the meantime") {
+  const auto put = w.put(jobs, "x");
+  w.run(100ms);
+  const auto id = w.answer<queue::insert_reply>(put)->items.at(0).id.text26();
+  REQUIRE(ask<queue::targets_reply>(of<queue::remove>(id)).items.at(0).problem == errc::ok);
+  CHECK(writes_nothing([&] { CHECK(ask<queue::take_reply>(claim(0)).count == 0); }));
+}
