@@ -107,7 +107,7 @@ void connection::flush() {
 void connection::wrote(error_code ec, std::size_t bytes) {
   writing_ = false;
   home_.counts().sent(ec ? 0 : batch_.frames().size(), bytes);
-  if (!ec) home_.sent(theirs_.who.node, batch_);
+  if (!ec) home_.counts().sent_to(theirs_.who.node, batch_.frames());
   const auto cost = batch_.cost();
   batch_.clear();
   if (ec) return close(ec.message());

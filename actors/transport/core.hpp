@@ -54,7 +54,6 @@ public:
 
   // What the contract asks (peer_transport.hpp).
   void know(node_id id, std::string name, std::string host, std::uint16_t port);
-  void set_zone(node_id id, const zone_id& zone);
   void forget(node_id id);
   void become(node_identity self);
   void ask(std::string host, std::uint16_t port, std::string question, std::function<void(result<std::string>)> done);
@@ -79,7 +78,6 @@ public:
   void opened(const std::shared_ptr<connection>& one);
   void ended(const std::shared_ptr<connection>& one);
   void received(frame_received what) { options_.sinks.received(std::move(what)); }
-  void sent(node_id to, const write_batch& batch);
   void question(const std::shared_ptr<connection>& one, std::string text);
   void refused(const connection& one, refusal why, std::string_view more = "");
   void refused_by(const connection& one, refusal why);
@@ -99,7 +97,6 @@ private:
     bool known = false;
     std::optional<peer_address> found_at; ///< the seed where it responded; dialed instead of `host` until that fails
     lane fast, bulk;
-    std::optional<zone_counters> zone;
     [[nodiscard]] peer_address address() const { return found_at.value_or(peer_address{host, port}); }
     [[nodiscard]] lane& of(stream_kind stream) { return stream == stream_kind::bulk ? bulk : fast; }
   };

@@ -30,15 +30,6 @@ void core::know(node_id id, std::string name, std::string host, std::uint16_t po
   }
 }
 
-void core::set_zone(node_id id, const zone_id& zone) {
-  if (const auto found = peers_.find(id); found != peers_.end()) found->second.zone = metrics_.zone(zone);
-}
-
-void core::sent(node_id to, const write_batch& batch) {
-  const auto found = peers_.find(to);
-  if (found != peers_.end() && found->second.zone) found->second.zone->sent(batch.frames());
-}
-
 void core::found_at(const node_identity& who, const peer_address& address) {
   if (ending_) return;
   auto& p = peers_[who.node]; // it is unknown here if it joined while this node was down

@@ -39,22 +39,6 @@ std::size_t traffic_kind_of(frame_kind kind) {
 
 } // namespace
 
-void zone_counters::sent(std::span<const frame> frames) const {
-  std::array<std::size_t, traffic_kinds.size()> bytes{};
-  for (const auto& f : frames) bytes[traffic_kind_of(f.kind)] += header_bytes + f.bytes.size();
-  for (std::size_t i = 0; i < bytes.size(); ++i)
-    if (bytes[i] > 0) by_kind[i]->Increment(static_cast<double>(bytes[i]));
-}
-
-zone_counters metrics::zone(const zone_id& name) {
-  zone_counters out;
-  for (std::size_t i = 0; i < traffic_kinds.size(); ++i) {
-    const labels with{{"zone", name}, {"kind", traffic_kinds[i]}};
-    out.by_kind[i] = &made(prometheus::BuildCounter(), *registry_, "burrow_zone_bytes_total", with);
-  }
-  return out;
-}
-
 metrics::metrics(std::shared_ptr<prometheus::Registry> registry)
   : registry_(registry ? std::move(registry) : std::make_shared<prometheus::Registry>()) {
   const auto counter = [&](std::string_view name, const labels& with = {}) {
@@ -101,6 +85,22 @@ void metrics::sent(std::size_t frames, std::size_t bytes) {
 }
 void metrics::dropped_frames(dropped why, std::size_t frames) {
   if (frames > 0) dropped_[static_cast<std::size_t>(why)]->Increment(static_cast<double>(frames));
+}
+
+void metrics::set_zone(node_id peer, const zone_id& zone) {
+  for (std::size_t i = 0; i < traffic_kinds.size(); ++i) {
+    const labels with{{"zone", zone}, {"kind", traffic_kinds[i]}};
+    zone_bytes_[peer].at(i) = &made(prometheus::BuildCounter(), *registry_, "burrow_zone_bytes_total", with);
+  }
+}
+
+void metrics::sent_to(node_id peer, std::span<const frame> frames) {
+  const auto counters = zone_bytes_.find(peer);
+  if (counters == zone_bytes_.end()) return;
+  std::array<std::size_t, traffic_kinds.size()> bytes{};
+  for (const auto& f : frames) bytes[traffic_kind_of(f.kind)] += header_bytes + f.bytes.size();
+  for (std::size_t i = 0; i < bytes.size(); ++i)
+    if (bytes[i] > 0) counters->second[i]->Increment(static_cast<double>(bytes[i]));
 }
 
 } // namespace burrow::transport

@@ -1,10 +1,11 @@
-// The transport's figures; the rows are in actors/common/metric_table.cpp. Every function from any thread.
+// The transport's figures; the rows are in actors/common/metric_table.cpp. Any thread, unless noted.
 #pragma once
 
 #include "actors/transport/outbox.hpp"
 #include "actors/transport/wire.hpp"
 
 #include <array>
+#include <map>
 #include <memory>
 #include <span>
 
@@ -17,12 +18,6 @@ class Gauge;
 namespace burrow::transport {
 
 enum class dropped : std::uint8_t { down, full, too_large, lost };
-
-/// The series of burrow_zone_bytes_total for one zone. Valid as long as the `metrics` that returned it.
-struct zone_counters {
-  std::array<prometheus::Counter*, 4> by_kind{};
-  void sent(std::span<const frame> frames) const;
-};
 
 class metrics {
 public:
@@ -38,7 +33,12 @@ public:
   void dropped_frames(dropped why, std::size_t frames);
   void certificates(std::int64_t expires_s);
   void reload_failed();
-  [[nodiscard]] zone_counters zone(const zone_id& name);
+
+  // Bytes by zone. Only on the transport's thread.
+  void set_zone(node_id peer, const zone_id& zone);
+  void forget_zone(node_id peer) { zone_bytes_.erase(peer); }
+  /// Counts nothing while the peer's zone is unknown.
+  void sent_to(node_id peer, std::span<const frame> frames);
 
  private:
   std::shared_ptr<prometheus::Registry> registry_;
@@ -48,6 +48,7 @@ public:
   std::array<prometheus::Counter*, 2> frames_{}, bytes_{}; ///< in, out
   prometheus::Counter *dial_failed_, *stalled_, *reload_failed_;
   prometheus::Gauge* expires_;
+  std::map<node_id, std::array<prometheus::Counter*, 4>> zone_bytes_; ///< of the peer's zone, by kind of traffic
 };
 
 } // namespace burrow::transport

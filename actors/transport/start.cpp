@@ -30,10 +30,13 @@ public:
     });
   }
   void set_zone(node_id peer, zone_id zone) override {
-    post([this, peer, z = std::move(zone)] { core_.set_zone(peer, z); });
+    post([this, peer, z = std::move(zone)] { core_.counts().set_zone(peer, z); });
   }
   void forget(node_id peer) override {
-    post([this, peer] { core_.forget(peer); });
+    post([this, peer] {
+      core_.forget(peer);
+      core_.counts().forget_zone(peer);
+    });
   }
   void become(node_identity self) override {
     self_ = self.node.value;

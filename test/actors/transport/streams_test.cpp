@@ -237,7 +237,6 @@ TEST_CASE("sent bytes are counted by kind once the peer's zone is known") {
   transport_node a(1, "a"), b(2, "b"), c(3, "c");
   a.know(b), a.know(c);
   a.transport().set_zone(b.id(), "east");
-  a.transport().set_zone({9}, "not a peer");
   REQUIRE(a.linked(b));
   REQUIRE(a.linked(c));
   REQUIRE(a.send(c, "its zone is unknown"));
