@@ -128,7 +128,7 @@ void replica::impl::finish_entry(const local_entry& local, queue::outcome& out) 
     moves.expect(local.origins[i].from, out.replies[i]);
     reply_effect reply{local.origins[i].from, std::move(out.replies[i]), {}, repeated};
     if (local.origins[i].want_bodies)
-      respond_with_bodies(std::move(reply));
+      respond_with_bodies(std::move(reply), local.origins[i].by_ref_above);
     else
       moves.reply(std::move(reply));
   }

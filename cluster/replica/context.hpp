@@ -4,6 +4,7 @@
 
 #include "cluster/base/limits.hpp"
 #include "cluster/raft/raft.hpp"
+#include "cluster/replica/local_bodies/body_read_queue.hpp"
 #include "cluster/replica/state/body_cache.hpp"
 #include "cluster/replica/state/loads.hpp"
 #include "cluster/replica/state/overlay.hpp"
@@ -40,6 +41,7 @@ struct replica_context {
   clock_reading now;
   std::vector<replica_effect> effects;
   load_table loads{effects};
+  body_read_queue body_reads{effects};
   body_cache bodies{limits::body_cache_bytes_max};
 
   codec::applied_record applied;

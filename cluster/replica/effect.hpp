@@ -41,6 +41,7 @@ struct proposal {
   std::vector<shared_bytes> bodies;
   bool want_bodies = false; ///< the reply's messages are to come with their bodies
   std::uint32_t weight = 1; ///< of its tenant (admission.hpp)
+  std::uint32_t by_ref_above = 0; ///< larger bodies are neither read nor returned (body_fetcher.hpp); 0 = no limit
 };
 
 /// A linearizable read.
@@ -48,6 +49,13 @@ struct question {
   correlation_id from;
   queue::query what;
   bool want_bodies = false;
+  std::uint32_t by_ref_above = 0; ///< as in proposal
+};
+
+/// A request for bodies that a leader left out of a response. Any replica serves it, without a read round.
+struct body_read {
+  correlation_id from;
+  std::vector<queue::body_ref> refs;
 };
 
 /// Entries of the log with their bodies, from `first` on: no more than bytes_max, or one.
@@ -116,6 +124,14 @@ struct answer_effect {
   std::vector<shared_bytes> bodies;
 };
 
+/// The result of a body_read: one element per reference, not present if this replica does not have it. The bytes are
+/// unverified. Errors: busy; unavailable (out of service, or too far behind).
+struct bodies_effect {
+  correlation_id to;
+  errc problem = errc::ok;
+  std::vector<shared_bytes> bodies{};
+};
+
 /// Only a leader says it.
 struct notify_effect {
   queue::effect what;
@@ -175,8 +191,9 @@ struct call_effect {
   std::variant<proposal, question> what; ///< `from` is the number of the call
 };
 
-using replica_effect = std::variant<persist_effect, load_effect, reply_effect, answer_effect, notify_effect,
-                                    usage_effect, role_effect, timer_effect, damaged_effect, time_ahead_effect,
-                                    send_effect, pin_effect, unpin_effect, leader_effect, distrust_effect, call_effect>;
+using replica_effect =
+    std::variant<persist_effect, load_effect, reply_effect, answer_effect, notify_effect, usage_effect, role_effect,
+                 timer_effect, damaged_effect, time_ahead_effect, send_effect, pin_effect, unpin_effect, leader_effect,
+                 distrust_effect, call_effect, bodies_effect>;
 
 } // namespace burrow

@@ -54,7 +54,8 @@ struct replica::impl : replica_context {
   void ask(question what);
   void answer_reads();
   void loaded(load_id id, std::vector<loaded_item> values);
-  void respond_with_bodies(response what);
+  void serve_body_reads();
+  void respond_with_bodies(response what, std::uint32_t by_ref_above);
   void respond(response_bodies::outcome what);
   void respond(response what);
   void respond_without_bodies(const response& what);

@@ -49,6 +49,7 @@ void replica::impl::fail(error why) {
   catch_up.give_back();
   outbox.drop_all();
   for (const auto& waits : loads.drop_all()) respond_without_bodies(waits);
+  body_reads.refuse_all();
   effects.push_back(damaged_effect{std::move(why)});
 }
 
@@ -205,6 +206,7 @@ std::vector<replica_effect> replica::take_effects() {
     r.drain_core();
     r.apply_committed();
     r.answer_reads();
+    r.serve_body_reads();
     r.check_due();
     // What is read is mostly in memory, and then the next piece can be read at once.
     for (std::size_t n = 0; r.drive_moves() && n < limits::move_batches_max; ++n) r.answer_reads();

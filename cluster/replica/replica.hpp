@@ -90,6 +90,8 @@ public:
 
   void propose(clock_reading now, proposal what);
   void ask(clock_reading now, question what);
+  /// Leader or not. A read waits until the entries that it names are on this replica's disk.
+  void read_bodies(clock_reading now, body_read what);
   /// What the command would be answered by the state as it is applied here, if it would do nothing to it. That a read
   /// was answered just before makes it an answer to the command. Nothing: it has to be proposed.
   [[nodiscard]] std::optional<queue::reply> fruitless(clock_reading now, const queue::command& what);

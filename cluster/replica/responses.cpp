@@ -30,7 +30,7 @@ void replica::impl::answer_reads() {
       stats->last_minute = rates.of(now.steady, asked.what.queue);
     answer_effect answer{asked.from, std::move(found), {}};
     if (asked.want_bodies)
-      respond_with_bodies(std::move(answer));
+      respond_with_bodies(std::move(answer), asked.by_ref_above);
     else
       respond(std::move(answer));
   }
@@ -45,6 +45,27 @@ std::optional<queue::reply> replica::fruitless(clock_reading now, const queue::c
   auto out = queue::fruitless({r.options.shard, {r.applied.index.value + 1}, r.shard_now()}, what, state);
   // A store that fails is told of by whoever has to read it.
   return state.failure() ? std::nullopt : std::move(out);
+}
+
+// ---- bodies for a response of the leader ------------------------------------------------------------------------
+
+void replica::read_bodies(clock_reading now, body_read what) {
+  auto& r = *impl_;
+  r.advance_time(now);
+  if (r.damaged) return r.effects.push_back(bodies_effect{what.from, errc::unavailable});
+  r.body_reads.add(r.now.steady, std::move(what));
+}
+
+void replica::impl::serve_body_reads() {
+  if (body_reads.empty()) return;
+  for (auto& read : body_reads.take_ready(core.status().persisted)) {
+    if (damaged)
+      effects.push_back(bodies_effect{read.from, errc::unavailable});
+    else if (auto done = with_bodies.serve(std::move(read)))
+      respond(*std::move(done));
+  }
+  body_reads.expire(now.steady);
+  if (draining) body_reads.refuse_all();
 }
 
 // ---- loads ------------------------------------------------------------------------------------------------------
@@ -69,8 +90,8 @@ void replica::impl::loaded(load_id id, std::vector<loaded_item> values) {
 
 // ---- responses --------------------------------------------------------------------------------------------------
 
-void replica::impl::respond_with_bodies(response what) {
-  if (auto done = with_bodies.add_to(std::move(what))) respond(*std::move(done));
+void replica::impl::respond_with_bodies(response what, std::uint32_t by_ref_above) {
+  if (auto done = with_bodies.add_to(std::move(what), by_ref_above)) respond(*std::move(done));
 }
 
 void replica::impl::respond(response_bodies::outcome what) {
@@ -81,6 +102,7 @@ void replica::impl::respond(response_bodies::outcome what) {
 
 void replica::impl::respond(response what) {
   if (auto* const reply = std::get_if<reply_effect>(&what)) return moves.reply(std::move(*reply));
+  if (auto* const served = std::get_if<bodies_effect>(&what)) return effects.push_back(std::move(*served));
   auto& answer = std::get<answer_effect>(what);
   if (move_driver::is_own(answer.to))
     propose_step(moves.read_done(std::move(answer)));
@@ -92,6 +114,8 @@ void replica::impl::respond(response what) {
 void replica::impl::respond_without_bodies(const response& what) {
   if (const auto* const reply = std::get_if<reply_effect>(&what)) {
     respond(reply_effect{reply->to, errc::unknown_outcome, {}});
+  } else if (const auto* const served = std::get_if<bodies_effect>(&what)) {
+    respond(bodies_effect{served->to, errc::unavailable});
   } else {
     respond(answer_effect{std::get<answer_effect>(what).to, errc::unavailable, {}});
   }

@@ -49,7 +49,7 @@ raft::command_bytes proposal_queue::build_entry(std::vector<proposal> items) {
     if (auto* const insert = std::get_if<queue::insert>(&p.what.what)) number_bodies(*insert, p.bodies, out.bodies);
     if (auto* const arrive = std::get_if<queue::arrive>(&p.what.what)) number_bodies(*arrive, p.bodies, out.bodies);
     local->command.what.commands.push_back(std::move(p.what));
-    local->origins.push_back({p.from, p.want_bodies});
+    local->origins.push_back({p.from, p.want_bodies, p.by_ref_above});
   }
   return encode(std::move(local), std::move(out));
 }

@@ -13,6 +13,7 @@ namespace burrow {
 struct origin {
   correlation_id from;
   bool want_bodies = false;
+  std::uint32_t by_ref_above = 0;
 };
 
 /// What hangs on raft::command_bytes::decoded: the leader applies what it proposed without decoding it.

@@ -50,8 +50,11 @@ references bodies_of(const response& what) {
 body_key key_of(const queue::body_ref& ref) { return {ref.index, ref.n}; }
 
 /// Whether these are the bytes that the message names, as far as they must be there.
-std::optional<error> check_body(const queue::body_ref& ref, const shared_bytes& bytes, bool may_be_gone) {
-  if (!bytes.present() && may_be_gone) return std::nullopt;
+std::optional<error> check_body(const queue::body_ref& ref, const shared_bytes& bytes, const body_load& load) {
+  // The reference of a body_read is not from this state. The message may be deleted here already, or the log may hold
+  // an entry of a former leader at that index. Neither is damage, and the requester verifies the bytes.
+  if (std::holds_alternative<bodies_effect>(load.what)) return std::nullopt;
+  if (!bytes.present() && load.may_be_gone) return std::nullopt;
   if (bytes.present() && bytes.size() == ref.size && hash_of(bytes.view()) == ref.hash) return std::nullopt;
   const std::string how = bytes.present() ? "not what was stored" : "missing";
   return error{errc::corrupt, "a message's body is " + how};
@@ -63,14 +66,22 @@ std::vector<shared_bytes>& bodies_in(response& what) {
 
 } // namespace
 
-std::optional<response_bodies::outcome> response_bodies::add_to(response what) {
+std::optional<response_bodies::outcome> response_bodies::add_to(response what, std::uint32_t by_ref_above) {
   auto refs = bodies_of(what);
   if (refs.bodies.empty()) return outcome{std::move(what), {}};
-  std::vector<shared_bytes> found(refs.bodies.size());
-  body_load load{std::move(what), refs.replayed, std::move(refs.bodies), {}};
+  return fill({std::move(what), refs.replayed, std::move(refs.bodies), {}}, by_ref_above);
+}
+
+std::optional<response_bodies::outcome> response_bodies::serve(body_read what) {
+  return fill({bodies_effect{what.from}, true, std::move(what.refs), {}}, 0);
+}
+
+std::optional<response_bodies::outcome> response_bodies::fill(body_load load, std::uint32_t by_ref_above) {
+  std::vector<shared_bytes> found(load.bodies.size());
   std::vector<load_item> items;
   for (std::size_t i = 0; i < load.bodies.size(); ++i) {
     const auto& ref = load.bodies[i];
+    if (by_ref_above > 0 && ref.size > by_ref_above) continue;
     found[i] = in_.bodies.find(key_of(ref));
     if (found[i].present()) continue;
     auto key = keys::body(in_.options.shard, in_.record.generation, ref.index, ref.n);
@@ -78,7 +89,7 @@ std::optional<response_bodies::outcome> response_bodies::add_to(response what) {
     const auto got = is_for_reader ? errc::not_here : in_.source.get(family::body, key, read_tier::memory);
     if (got) {
       if (got->found) found[i] = shared_bytes(std::move(got->value));
-      if (auto damage = check_body(ref, found[i], load.may_be_gone)) return outcome{std::move(load.what), damage};
+      if (auto damage = check_body(ref, found[i], load)) return outcome{std::move(load.what), damage};
     } else if (got.code() == errc::not_here) {
       items.reserve(load.bodies.size());
       items.push_back({family::body, std::move(key)});
@@ -106,7 +117,7 @@ response_bodies::outcome response_bodies::loaded(body_load load, std::vector<loa
     auto& got = std::get<store::lookup>(*values[i].value);
     auto& into = found[load.asked[i]];
     if (got.found) into = shared_bytes(std::move(got.value));
-    if (auto damage = check_body(ref, into, load.may_be_gone)) return {std::move(load.what), damage};
+    if (auto damage = check_body(ref, into, load)) return {std::move(load.what), damage};
   }
   return {std::move(load.what), {}};
 }

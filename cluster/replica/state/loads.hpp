@@ -25,7 +25,7 @@ struct load_holder {
 };
 
 /// A reply or a read result that is complete but for its bodies.
-using response = std::variant<reply_effect, answer_effect>;
+using response = std::variant<reply_effect, answer_effect, bodies_effect>;
 
 struct state_load {
   load_holder* into; ///< must outlive the load or be released

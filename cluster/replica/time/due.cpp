@@ -111,6 +111,7 @@ std::optional<duration> replica::impl::next_wake() {
   // The step of a task starts with a read that the next turn answers. On an idle shard no input would cause one.
   if (serves && reads.has_new()) by(now.steady);
   by(moves.wake(serves && !draining));
+  by(body_reads.wake());
   by(ticks.wake());
   by(receiver.wake());
   if (time_ahead_told) by(*time_ahead_told + tell_ahead_every);

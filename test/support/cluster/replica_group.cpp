@@ -68,6 +68,8 @@ void replica_group::carry_out(std::uint64_t n, replica_effect& e) {
     x.replies.insert_or_assign(r->to, std::move(*r));
   } else if (auto* const a = std::get_if<answer_effect>(&e)) {
     x.answers.insert_or_assign(a->to, std::move(*a));
+  } else if (auto* const b = std::get_if<bodies_effect>(&e)) {
+    BURROW_ASSERT(x.served.emplace(b->to, *b).second);
   } else if (const auto* const t = std::get_if<timer_effect>(&e)) {
     x.timer = t->steady;
   } else if (const auto* const pin = std::get_if<pin_effect>(&e)) {
@@ -149,6 +151,13 @@ correlation_id replica_group::propose(std::uint64_t n, queue::command what, std:
 correlation_id replica_group::ask(std::uint64_t n, queue::query what) {
   const correlation_id from{++last_correlation_};
   subject(n).ask(now(at(n)), {from, std::move(what), true});
+  settle();
+  return from;
+}
+
+correlation_id replica_group::read_bodies(std::uint64_t n, std::vector<queue::body_ref> refs) {
+  const correlation_id from{++last_correlation_};
+  subject(n).read_bodies(now(at(n)), {from, std::move(refs)});
   settle();
   return from;
 }

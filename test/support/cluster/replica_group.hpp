@@ -26,6 +26,7 @@ public:
     std::map<raft::session_id, std::shared_ptr<const pinned_state>> pins;
     std::map<correlation_id, reply_effect> replies;
     std::map<correlation_id, answer_effect> answers;
+    std::map<correlation_id, bodies_effect> served;
     std::vector<role_effect> roles;
     std::map<family, std::size_t> loads; ///< that it asked for
     std::optional<raft::member> leader; ///< as it said last
@@ -56,6 +57,7 @@ public:
 
   correlation_id propose(std::uint64_t n, queue::command what, std::vector<shared_bytes> bodies = {});
   correlation_id ask(std::uint64_t n, queue::query what);
+  correlation_id read_bodies(std::uint64_t n, std::vector<queue::body_ref> refs);
   /// Puts one message through whoever leads; its reply, null if there was none within a minute.
   const reply_effect* put(const std::string& name, const std::string& body);
 
