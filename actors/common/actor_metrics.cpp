@@ -81,6 +81,9 @@ actor_metrics::actor_metrics(std::shared_ptr<prometheus::Registry> registry)
   const char* forwards[] = {"operation", "question", "proposal"};
   for (std::size_t i = 0; i < forwarded_.kinds.size(); ++i)
     forwarded_.kinds[i] = add_counter(r, "burrow_forwarded_total", {{"kind", forwards[i]}});
+  const char* sources[] = {"leader", "zone", "fallback"};
+  for (std::size_t i = 0; i < forwarded_.bodies.size(); ++i)
+    forwarded_.bodies[i] = add_counter(r, "burrow_bodies_total", {{"from", sources[i]}});
   const char* failures[] = {"no_leader", "busy", "lost", "malformed"};
   for (std::size_t i = 0; i < forward_failed_.size(); ++i)
     forward_failed_[i] = add_counter(r, "burrow_forward_failed_total", {{"reason", failures[i]}});
@@ -138,6 +141,9 @@ void actor_metrics::shard_time_ahead(shard_id shard, duration ahead) {
 }
 void actor_metrics::forwarded(forward_kind what) { forwarded_.kinds.at(static_cast<std::size_t>(what))->Increment(); }
 void actor_metrics::crossed_zones() { forwarded_.across_zones->Increment(); }
+void actor_metrics::bodies(body_source from, std::size_t count) {
+  if (count > 0) forwarded_.bodies.at(static_cast<std::size_t>(from))->Increment(static_cast<double>(count));
+}
 void actor_metrics::forward_served() { forward_served_->Increment(); }
 void actor_metrics::forward_repeated() { forward_repeated_->Increment(); }
 void actor_metrics::forward_failed(forward_failure why) {
@@ -151,6 +157,9 @@ std::size_t actor_metrics::shards_damaged_now() const { return rounded(damaged_-
 double actor_metrics::shard_time_ahead_now() const { return time_ahead_->Value(); }
 std::size_t actor_metrics::forwarded_now(forward_kind what) const {
   return rounded(forwarded_.kinds.at(static_cast<std::size_t>(what))->Value());
+}
+std::size_t actor_metrics::bodies_now(body_source from) const {
+  return rounded(forwarded_.bodies.at(static_cast<std::size_t>(from))->Value());
 }
 std::size_t actor_metrics::forward_repeated_now() const { return rounded(forward_repeated_->Value()); }
 std::size_t actor_metrics::forward_failed_now(forward_failure why) const {

@@ -35,6 +35,8 @@ enum class repeated : unsigned char { answered, lost };
 enum class restarted : unsigned char { queue, tenant, replica, reader, ticker };
 enum class forward_kind : unsigned char { operation, question, proposal };
 enum class forward_failure : unsigned char { no_leader, busy, lost, malformed };
+/// Where a body came from: with the leader's response, from this zone's replica, or by a second request to the leader.
+enum class body_source : unsigned char { leader, zone, fallback };
 
 class actor_metrics {
 public:
@@ -67,6 +69,7 @@ public:
   void forwarded(forward_kind what);
   /// An operation was carried out in another zone.
   void crossed_zones();
+  void bodies(body_source from, std::size_t count);
   void forward_served();
   void forward_repeated();
   void forward_failed(forward_failure why);
@@ -79,6 +82,7 @@ public:
   [[nodiscard]] std::size_t shards_damaged_now() const;
   [[nodiscard]] double shard_time_ahead_now() const;
   [[nodiscard]] std::size_t forwarded_now(forward_kind what) const;
+  [[nodiscard]] std::size_t bodies_now(body_source from) const;
   [[nodiscard]] std::size_t forward_repeated_now() const;
   [[nodiscard]] std::size_t forward_failed_now(forward_failure why) const;
 
@@ -102,6 +106,7 @@ private:
   struct {
     std::array<prometheus::Counter*, 3> kinds;
     prometheus::Counter* across_zones;
+    std::array<prometheus::Counter*, 3> bodies;
   } forwarded_{};
   std::array<prometheus::Counter*, 4> forward_failed_;
   prometheus::Counter *forward_served_, *forward_repeated_;

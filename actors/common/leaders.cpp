@@ -47,6 +47,19 @@ node_id leaders::another_holder(shard_id shard, node_id avoided, std::size_t att
   return {count == 0 ? 0 : others[attempt % count]};
 }
 
+node_id leaders::zone_replica(shard_id shard, node_id leader) const {
+  const auto* e = at(shard);
+  if (e == nullptr) return {};
+  node_id out;
+  for (const auto& voter : e->zone_voters) {
+    const node_id node{voter.load(plain)};
+    if (node.value == 0) break;
+    if (node == leader) return {};
+    if (out.value == 0 || node == self_) out = node;
+  }
+  return out;
+}
+
 void leaders::replica_says(shard_id shard, node_id leader) {
   auto* const e = at(shard);
   if (e == nullptr) return;
@@ -69,6 +82,12 @@ void leaders::held_by(shard_id shard, std::span<const node_id> nodes) {
   auto* const e = at(shard);
   if (e == nullptr) return;
   for (std::size_t i = 0; i < holders_max; ++i) e->holders[i].store(i < nodes.size() ? nodes[i].value : 0, plain);
+}
+
+void leaders::set_zone_voters(shard_id shard, std::span<const node_id> nodes) {
+  auto* const e = at(shard);
+  if (e == nullptr) return;
+  for (std::size_t i = 0; i < holders_max; ++i) e->zone_voters[i].store(i < nodes.size() ? nodes[i].value : 0, plain);
 }
 
 void leaders::gone(node_id node) {

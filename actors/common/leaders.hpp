@@ -31,6 +31,8 @@ public:
   [[nodiscard]] node_id whom_to_ask(shard_id shard, std::size_t attempt) const;
   /// Of the nodes that hold the shard one that is neither this nor `avoided`: another one with each attempt. 0 = none.
   [[nodiscard]] node_id another_holder(shard_id shard, node_id avoided, std::size_t attempt) const;
+  /// A voter of the shard in this node's zone, preferably this node. 0 if there is none, or if `leader` is one.
+  [[nodiscard]] node_id zone_replica(shard_id shard, node_id leader) const;
 
   // Any thread.
   /// What this node's replica takes for true (leader_effect); 0 = nobody. Counts more than what others say, unless it
@@ -42,13 +44,15 @@ public:
   void denied(shard_id shard, node_id by);
   /// As the shard map has it.
   void held_by(shard_id shard, std::span<const node_id> nodes);
+  /// The shard's voters in this node's zone, from the shard map.
+  void set_zone_voters(shard_id shard, std::span<const node_id> nodes);
   /// What was only heard of a node that is gone is forgotten; the replicas find out about it by themselves.
   void gone(node_id node);
 
 private:
   struct entry {
     std::atomic<std::uint64_t> own{0}, heard{0};
-    std::array<std::atomic<std::uint64_t>, holders_max> holders{};
+    std::array<std::atomic<std::uint64_t>, holders_max> holders{}, zone_voters{};
   };
   [[nodiscard]] entry* at(shard_id shard) const { return shard.value < count_ ? &entries_[shard.value] : nullptr; }
 

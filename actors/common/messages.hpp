@@ -71,11 +71,13 @@ struct shard_work {
   caf::actor from;
   std::shared_ptr<tenant_account> account; ///< of the inserts among them; null: the shard's own bounds are all
   bool queue_exists = false;               ///< their queue did a moment ago; a guess that may be wrong
+  std::vector<body_read> body_reads{};
 };
 /// Their outcomes, all that is ready at once, in no particular order.
 struct shard_results {
   std::vector<reply_effect> replies;
   std::vector<answer_effect> answers;
+  std::vector<bodies_effect> bodies{};
 };
 /// To the router of calls between shards (forwarding/shard_calls.hpp). Each proposal and question in it is answered to
 /// `work.from` by shard_results, as a replica would. Errors of its own: not_leader (nothing was done: nobody is known

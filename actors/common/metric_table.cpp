@@ -63,6 +63,9 @@ constexpr std::array rows{
                "Operations, reads and calls between shards that went to the node that leads their shard."},
     metric_row{"burrow_forwarded_across_zones_total", counter, "", "",
                "Operations that another zone carried out for a client of this node."},
+    metric_row{"burrow_bodies_total", counter, "", "from",
+               "Message bodies of requests that this node forwarded, by source: the leader's response (leader), a "
+               "replica in this zone (zone), or a second request to the leader (fallback)."},
     metric_row{"burrow_forward_served_total", counter, "", "",
                "Operations, reads and calls that this node took on for another one."},
     metric_row{"burrow_forward_repeated_total", counter, "", "",

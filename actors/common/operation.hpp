@@ -63,6 +63,8 @@ struct operation {
   /// list_messages of a stream: its place among the held requests of the account, taken with its first operation and
   /// kept until the last of them is gone, whether it waits or its client is slow to read.
   std::shared_ptr<budget_share> waiter_slot{};
+  /// Set by the dispatcher that forwards it: the leader leaves out larger bodies (body_fetcher.hpp). 0 = no limit.
+  std::uint32_t by_ref_above = 0;
 };
 
 struct operation_result {

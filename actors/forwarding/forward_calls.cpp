@@ -54,8 +54,10 @@ std::optional<forward_calls::outcome> forward_calls::take(const forward_in& fram
   const auto found = under_way_.find(got->head.number);
   if (got->head.port != port_ || found == under_way_.end() || found->second.to != frame.from) return std::nullopt;
   const auto e = found->second;
-  if (got->head.leader.value != 0) net_->table().heard(e.shard, got->head.leader);
-  if (got->head.leader != frame.from) net_->table().denied(e.shard, frame.from);
+  if (!std::holds_alternative<bodies_effect>(got->what)) { // a follower that lags may name a former leader
+    if (got->head.leader.value != 0) net_->table().heard(e.shard, got->head.leader);
+    if (got->head.leader != frame.from) net_->table().denied(e.shard, frame.from);
+  }
   give_back(e);
   number_of_.erase(e.id);
   under_way_.erase(found);

@@ -10,42 +10,11 @@ namespace burrow {
 namespace {
 
 using google::protobuf::Arena;
-using body_fields = google::protobuf::RepeatedPtrField<proto::forward_body>;
 
 constexpr std::uint32_t kind_asks = 1, kind_tells = 2;
-constexpr std::size_t bodies_max = limits::entry_messages_max;
 constexpr std::size_t revisions_max = limits::http_head_bytes_max; ///< more do not fit into a request
 
 // ---- what both directions share -----------------------------------------------------------------------------------
-
-void write(body_fields& out, const std::vector<shared_bytes>& in) {
-  out.Reserve(static_cast<int>(in.size()));
-  for (const auto& body : in) {
-    auto& field = *out.Add();
-    if (body.present()) field.set_content(body.view().data(), body.size());
-  }
-}
-/// Moves the bytes out: a large body is not copied once more.
-std::vector<shared_bytes> read(codec::reader& r, body_fields& in) {
-  std::vector<shared_bytes> out;
-  codec::bounded(r, in.size(), bodies_max);
-  out.reserve(static_cast<std::size_t>(in.size()));
-  for (auto& field : in) {
-    if (field.content().size() > limits::body_bytes_max) r.ok = false;
-    out.push_back(field.has_content() ? shared_bytes(std::move(*field.mutable_content())) : shared_bytes());
-  }
-  return out;
-}
-
-void write(proto::forward_error& out, const error& in) {
-  out.set_code(static_cast<std::uint32_t>(in.code));
-  out.set_context(in.context);
-}
-error read(codec::reader& r, const proto::forward_error& in) {
-  const auto code = codec::read_code(r, in.code());
-  if (code == errc::ok) r.ok = false;
-  return {code, in.context()};
-}
 
 /// What commands say of bodies by their number.
 std::vector<raft::body_part> described(const std::vector<shared_bytes>& bodies) {
@@ -97,12 +66,13 @@ void write(proto::forward_operation& out, const operation& in) {
       }
     },
     in.what);
-  write(*out.mutable_bodies(), in.bodies);
+  codec::write(*out.mutable_bodies(), in.bodies);
   out.set_want_bodies(in.want_bodies);
   out.set_wait_ms(static_cast<std::uint64_t>(std::max(in.wait, duration{0}).count()));
   out.set_in_steps(in.in_steps);
   out.set_steps_limit(in.steps_limit);
   for (const auto revision : in.known_revisions) out.add_known_revisions(revision);
+  out.set_by_ref_above(in.by_ref_above);
   out.set_seated(in.waiter_slot != nullptr);
 }
 
@@ -119,7 +89,7 @@ std::shared_ptr<operation> read_operation(proto::forward_operation& in) {
   auto out = std::make_shared<operation>();
   const std::vector<raft::body_part> none;
   codec::reader r{none};
-  out->bodies = read(r, *in.mutable_bodies());
+  out->bodies = codec::read(r, *in.mutable_bodies());
   bool fine = r.ok;
   if (in.has_command()) {
     auto command = read_command(in.command(), out->bodies);
@@ -135,6 +105,7 @@ std::shared_ptr<operation> read_operation(proto::forward_operation& in) {
     return nullptr;
   }
   out->want_bodies = in.want_bodies();
+  out->by_ref_above = in.by_ref_above();
   fine = fine && in.wait_ms() <= static_cast<std::uint64_t>(limits::http_wait_max.count());
   out->wait = duration{static_cast<std::int64_t>(in.wait_ms())};
   out->in_steps = in.in_steps();
@@ -176,21 +147,27 @@ std::string finished_result(const result_head& head, proto::forward_frame& frame
   Arena arena;
   auto& refusal = begin_result(arena, head);
   const error why{errc::too_large, "answer of another node"};
-  if (frame.has_result()) write(*refusal.mutable_result()->mutable_error(), why);
-  else if (frame.has_reply()) write(*refusal.mutable_reply()->mutable_error(), why);
-  else write(*refusal.mutable_answer()->mutable_error(), why);
+  if (frame.has_result())
+    codec::write(*refusal.mutable_result()->mutable_error(), why);
+  else if (frame.has_reply())
+    codec::write(*refusal.mutable_reply()->mutable_error(), why);
+  else
+    codec::write(*refusal.mutable_answer()->mutable_error(), why);
   return finished(refusal);
 }
 
 void write(proto::forward_result& out, const operation_result& in) {
   std::visit(
-    [&]<class T>(const T& what) {
-      if constexpr (std::is_same_v<T, error>) write(*out.mutable_error(), what);
-      else if constexpr (std::is_constructible_v<queue::reply, const T&>) codec::write(*out.mutable_reply(), what);
-      else codec::write(*out.mutable_answer(), what);
-    },
-    in.what);
-  write(*out.mutable_bodies(), in.bodies);
+      [&]<class T>(const T& what) {
+        if constexpr (std::is_same_v<T, error>)
+          codec::write(*out.mutable_error(), what);
+        else if constexpr (std::is_constructible_v<queue::reply, const T&>)
+          codec::write(*out.mutable_reply(), what);
+        else
+          codec::write(*out.mutable_answer(), what);
+      },
+      in.what);
+  codec::write(*out.mutable_bodies(), in.bodies);
   out.set_waiters(in.waiters);
   for (const auto& undo : in.claimed_before) codec::write(*out.add_claimed_before(), undo);
   out.set_step(in.step);
@@ -213,7 +190,7 @@ bool adopt_result(operation_result& out, Variant& from) {
 std::shared_ptr<operation_result> read_result(codec::reader& r, proto::forward_result& in) {
   auto out = std::make_shared<operation_result>();
   if (in.has_error()) {
-    out->what = read(r, in.error());
+    out->what = codec::read(r, in.error());
   } else if (in.has_reply()) {
     auto reply = codec::read(r, in.reply());
     if (!adopt_result(*out, reply)) r.ok = false;
@@ -223,7 +200,7 @@ std::shared_ptr<operation_result> read_result(codec::reader& r, proto::forward_r
   } else {
     r.ok = false;
   }
-  out->bodies = read(r, *in.mutable_bodies());
+  out->bodies = codec::read(r, *in.mutable_bodies());
   out->waiters = in.waiters();
   std::size_t places = 0;
   for (const auto& undo : in.claimed_before()) {
@@ -240,9 +217,10 @@ template <class Effect, class Message, class Content>
 Effect read_effect(codec::reader& r, Message& in, const Content* content) {
   Effect out{{}, errc::unknown_outcome, {}};
   if (content != nullptr) out.outcome = codec::read(r, *content);
-  else if (in.has_error()) out.outcome = read(r, in.error());
+  else if (in.has_error())
+    out.outcome = codec::read(r, in.error());
   else r.ok = false;
-  out.bodies = read(r, *in.mutable_bodies());
+  out.bodies = codec::read(r, *in.mutable_bodies());
   return out;
 }
 
@@ -259,7 +237,7 @@ std::string encode_ask(const ask_head& head, const proposal& what) {
   auto& frame = begin_ask(arena, head);
   auto& out = *frame.mutable_proposal();
   codec::write(*out.mutable_command(), what.what);
-  write(*out.mutable_bodies(), what.bodies);
+  codec::write(*out.mutable_bodies(), what.bodies);
   out.set_want_bodies(what.want_bodies);
   return finished(frame);
 }
@@ -274,6 +252,12 @@ std::string encode_ask(const ask_head& head, const asked_withdraw&) {
   Arena arena;
   auto& frame = begin_ask(arena, head);
   frame.mutable_withdraw();
+  return finished(frame);
+}
+std::string encode_ask(const ask_head& head, const body_read& what) {
+  Arena arena;
+  auto& frame = begin_ask(arena, head);
+  codec::write(*frame.mutable_get_bodies(), what.refs);
   return finished(frame);
 }
 
@@ -294,7 +278,7 @@ result<asked> decode_ask(std::string_view bytes) {
   } else if (in.has_proposal()) {
     auto& p = *in.mutable_proposal();
     proposal what;
-    what.bodies = read(r, *p.mutable_bodies());
+    what.bodies = codec::read(r, *p.mutable_bodies());
     auto command = read_command(p.command(), what.bodies);
     if (!r.ok || !command) return error{errc::malformed, "proposal"};
     what.what = std::move(*command);
@@ -304,6 +288,9 @@ result<asked> decode_ask(std::string_view bytes) {
     question what{{}, codec::read(r, in.question().query()), in.question().want_bodies()};
     if (!r.ok) return error{errc::malformed, "query"};
     out.what = std::move(what);
+  } else if (in.has_get_bodies()) {
+    out.what = body_read{{}, codec::read(r, in.get_bodies())};
+    if (!r.ok) return error{errc::malformed, "body references"};
   } else if (!in.has_withdraw()) {
     return error{errc::malformed, "question of a kind that is not known"};
   }
@@ -330,8 +317,9 @@ std::string encode_result(const result_head& head, const reply_effect& what) {
   auto& frame = begin_result(arena, head);
   auto& out = *frame.mutable_reply();
   if (what.outcome) codec::write(*out.mutable_reply(), what.outcome.value());
-  else write(*out.mutable_error(), what.outcome.error());
-  write(*out.mutable_bodies(), what.bodies);
+  else
+    codec::write(*out.mutable_error(), what.outcome.error());
+  codec::write(*out.mutable_bodies(), what.bodies);
   return finished_result(head, frame);
 }
 std::string encode_result(const result_head& head, const answer_effect& what) {
@@ -339,8 +327,16 @@ std::string encode_result(const result_head& head, const answer_effect& what) {
   auto& frame = begin_result(arena, head);
   auto& out = *frame.mutable_answer();
   if (what.outcome) codec::write(*out.mutable_answer(), what.outcome.value());
-  else write(*out.mutable_error(), what.outcome.error());
-  write(*out.mutable_bodies(), what.bodies);
+  else
+    codec::write(*out.mutable_error(), what.outcome.error());
+  codec::write(*out.mutable_bodies(), what.bodies);
+  return finished_result(head, frame);
+}
+std::string encode_result(const result_head& head, const bodies_effect& what) {
+  Arena arena;
+  auto& frame = begin_result(arena, head);
+  frame.mutable_bodies()->set_problem(static_cast<std::uint32_t>(what.problem));
+  codec::write(*frame.mutable_bodies()->mutable_bodies(), what.bodies);
   return finished_result(head, frame);
 }
 
@@ -361,6 +357,9 @@ result<told> decode_result(std::string_view bytes) {
   } else if (in.has_answer()) {
     auto& m = *in.mutable_answer();
     out.what = read_effect<answer_effect>(r, m, m.has_answer() ? &m.answer() : nullptr);
+  } else if (in.has_bodies()) {
+    auto& m = *in.mutable_bodies();
+    out.what = bodies_effect{{}, codec::read_code(r, m.problem()), codec::read(r, *m.mutable_bodies())};
   } else {
     r.ok = false;
   }

@@ -31,13 +31,14 @@ struct asked_withdraw {};
 /// is this node's own, and so is its waiter slot, if it had one.
 struct asked {
   ask_head head;
-  std::variant<std::shared_ptr<operation>, proposal, question, asked_withdraw> what;
+  std::variant<std::shared_ptr<operation>, proposal, question, asked_withdraw, body_read> what;
 };
 
 [[nodiscard]] std::string encode_ask(const ask_head& head, const operation& what);
 [[nodiscard]] std::string encode_ask(const ask_head& head, const proposal& what);
 [[nodiscard]] std::string encode_ask(const ask_head& head, const question& what);
 [[nodiscard]] std::string encode_ask(const ask_head& head, const asked_withdraw& what);
+[[nodiscard]] std::string encode_ask(const ask_head& head, const body_read& what);
 /// Errors: malformed, too_large.
 [[nodiscard]] result<asked> decode_ask(std::string_view bytes);
 /// Who sent what could not be decoded, so that it can be told; nothing if not even that can be read.
@@ -53,13 +54,14 @@ struct result_head {
 /// Correlation ids do not cross.
 struct told {
   result_head head;
-  std::variant<std::shared_ptr<operation_result>, reply_effect, answer_effect> what;
+  std::variant<std::shared_ptr<operation_result>, reply_effect, answer_effect, bodies_effect> what;
 };
 
 /// An outcome that is over limits::forward_frame_bytes_max is told as too_large.
 [[nodiscard]] std::string encode_result(const result_head& head, const operation_result& what);
 [[nodiscard]] std::string encode_result(const result_head& head, const reply_effect& what);
 [[nodiscard]] std::string encode_result(const result_head& head, const answer_effect& what);
+[[nodiscard]] std::string encode_result(const result_head& head, const bodies_effect& what);
 [[nodiscard]] result<told> decode_result(std::string_view bytes);
 
 /// The port that an outcome goes to, without decoding the rest; nothing: it is a question, or neither.

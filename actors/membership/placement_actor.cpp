@@ -228,6 +228,12 @@ void placement_shell::act_by_map() {
     const shard_id shard{static_cast<std::uint16_t>(i)};
     std::vector<node_id> holders;
     for (const auto& v : known_.map.shards[i].voters) holders.push_back(v.node);
+    auto zone_voters = holders;
+    std::erase_if(zone_voters, [&](node_id voter) {
+      const auto* const entry = find(known_.nodes, voter);
+      return entry == nullptr || entry->zone != o_.self.zone;
+    });
+    o_.table->set_zone_voters(shard, zone_voters);
     for (const auto& n : known_.map.shards[i].newcomers) holders.push_back(n.who.node);
     o_.table->held_by(shard, holders);
     self_->send(o_.supervisor, host_shard{shard, own[i]});

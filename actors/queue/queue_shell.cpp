@@ -111,7 +111,7 @@ void queue_shell::look(key k) {
 
 void queue_shell::ask(key k, queue::query what) {
   at(k).stage = request_stage::asking;
-  outgoing_.questions.push_back({{k}, std::move(what), at(k).what->want_bodies});
+  outgoing_.questions.push_back({{k}, std::move(what), at(k).what->want_bodies, at(k).what->by_ref_above});
 }
 
 /// The last moment to see that nobody listens any more: for such a client nothing is claimed or removed.
@@ -132,7 +132,8 @@ void queue_shell::propose(key k) {
   if (const auto* const put = std::get_if<queue::insert>(&r.what->what)) arriving_ += put->items.size();
   ++with_replica_;
   const auto weight = o_.common->weight ? o_.common->weight(r.what->queue.tenant) : 1;
-  outgoing_.proposals.push_back({{k}, std::move(*command), r.what->bodies, r.what->want_bodies, weight});
+  outgoing_.proposals.push_back(
+      {{k}, std::move(*command), r.what->bodies, r.what->want_bodies, weight, r.what->by_ref_above});
 }
 
 void queue_shell::fill_window() {

@@ -105,7 +105,8 @@ void replica_shell::work(shard_work& m) {
   if (m.account && !m.proposals.empty()) accounts_.know(m.proposals.front().what.queue.tenant, m.account);
   for (auto& p : m.proposals) take_in(at, m, p);
   for (auto& q : m.questions) ask(at, m.from, q);
-  inputs_ += m.proposals.size() + m.questions.size();
+  for (auto& read : m.body_reads) read_bodies(at, m.from, read);
+  inputs_ += m.proposals.size() + m.questions.size() + m.body_reads.size();
   if (inputs_ >= limits::drain_inputs_max) flush();
   else flush_later();
 }
@@ -191,6 +192,12 @@ void replica_shell::ask(const clock_reading& at, const caf::actor& from, questio
   }
   q.from = callers_.add({from, q.from});
   core_->ask(at, std::move(q));
+}
+
+void replica_shell::read_bodies(const clock_reading& at, const caf::actor& from, body_read& read) {
+  if (refused() != errc::ok) return callers_.results_for(from).bodies.push_back({read.from, errc::unavailable});
+  read.from = callers_.add({from, read.from});
+  core_->read_bodies(at, std::move(read));
 }
 
 void replica_shell::open_account(const account_open& m) {

@@ -74,6 +74,12 @@ void replica_shell::carry_out(answer_effect& e) {
   callers_.results_for(who.from).answers.push_back(std::move(e));
 }
 
+void replica_shell::carry_out(bodies_effect& e) {
+  const auto who = callers_.take(e.to);
+  e.to = who.theirs;
+  callers_.results_for(who.from).bodies.push_back(std::move(e));
+}
+
 void replica_shell::carry_out(notify_effect& e) {
   auto& seen = std::get<queue::became_visible>(e.what);
   const auto at = watchers_.find(seen.queue);

@@ -49,6 +49,7 @@ private:
   void decide(doubtful_proposal& d, const answer_effect& read);
   void note_refusals(const caf::actor& from, const reply_effect& e);
   void ask(const clock_reading& at, const caf::actor& from, question& q);
+  void read_bodies(const clock_reading& at, const caf::actor& from, body_read& read);
   void open_account(const account_open& m);
   void account_told(const replica_callers::caller& who, const answer_effect& e);
   void take_loaded(loaded& m);
@@ -77,6 +78,7 @@ private:
   void carry_out(load_effect& e);
   void carry_out(reply_effect& e);
   void carry_out(answer_effect& e);
+  void carry_out(bodies_effect& e);
   void carry_out(notify_effect& e);
   void carry_out(usage_effect& e) { accounts_.holds(std::move(e.what)); }
   void carry_out(const role_effect& e);

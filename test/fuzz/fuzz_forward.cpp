@@ -12,12 +12,14 @@ std::string encoded(const asked& a) {
   if (const auto* const what = std::get_if<std::shared_ptr<operation>>(&a.what)) return encode_ask(a.head, **what);
   if (const auto* const what = std::get_if<proposal>(&a.what)) return encode_ask(a.head, *what);
   if (const auto* const what = std::get_if<question>(&a.what)) return encode_ask(a.head, *what);
+  if (const auto* const what = std::get_if<body_read>(&a.what)) return encode_ask(a.head, *what);
   return encode_ask(a.head, asked_withdraw{});
 }
 std::string encoded(const told& t) {
   if (const auto* const what = std::get_if<std::shared_ptr<operation_result>>(&t.what))
     return encode_result(t.head, **what);
   if (const auto* const what = std::get_if<reply_effect>(&t.what)) return encode_result(t.head, *what);
+  if (const auto* const what = std::get_if<bodies_effect>(&t.what)) return encode_result(t.head, *what);
   return encode_result(t.head, std::get<answer_effect>(t.what));
 }
 

@@ -32,8 +32,9 @@ std::shared_ptr<operation_result> failed_result(error why) {
 
 dispatcher_state::dispatcher_state(caf::event_based_actor* self, dispatcher_options options)
   : self_(self), options_(std::move(options)) {
-  if (options_.forward.net)
-    calls_ = std::make_unique<forward_calls>(options_.forward.net, caf::actor_cast<caf::actor>(self_));
+  if (!options_.forward.net) return;
+  calls_ = std::make_unique<forward_calls>(options_.forward.net, caf::actor_cast<caf::actor>(self_));
+  bodies_ = std::make_unique<body_calls>(self_, *options_.forward.net, *calls_, options_.supervisor);
 }
 
 caf::behavior dispatcher_state::make_behavior() {
@@ -43,16 +44,17 @@ caf::behavior dispatcher_state::make_behavior() {
   });
   self_->set_default_handler(caf::drop);
   return {
-    [this](dispatcher_work& work) { on_work(work), deliver(); },
-    [this](const completed& what) { on_completed(what), deliver(); },
-    [this](const resolved& what) { on_resolved(what), deliver(); },
-    [this](const shard_results& what) { on_results(what), deliver(); },
-    [this](const replicas& what) { on_replicas(what), deliver(); },
-    [this](const forward_in& what) { on_told(what), deliver(); },
-    [this](const forward_lost& what) { on_lost(what), deliver(); },
-    [this](dispatcher_again_atom) { on_again(), deliver(); },
-    [this](dispatcher_tick_atom) { on_tick(), deliver(); },
-    [this](drain_dispatcher_atom) { on_drain(), deliver(); },
+      [this](dispatcher_work& work) { on_work(work), deliver(); },
+      [this](const completed& what) { on_completed(what), deliver(); },
+      [this](const resolved& what) { on_resolved(what), deliver(); },
+      [this](const shard_results& what) { on_results(what), deliver(); },
+      [this](const replicas& what) { on_replicas(what), deliver(); },
+      [this](const forward_in& what) { on_told(what), deliver(); },
+      [this](const forward_lost& what) { on_lost(what), deliver(); },
+      [this](dispatcher_again_atom) { on_again(), deliver(); },
+      [this](dispatcher_tick_atom) { on_tick(), deliver(); },
+      [this](body_tick_atom) { bodies_->tick(), deliver(); },
+      [this](drain_dispatcher_atom) { on_drain(), deliver(); },
   };
 }
 
@@ -161,6 +163,8 @@ void dispatcher_state::end(request r, std::shared_ptr<operation_result> outcome)
 }
 
 void dispatcher_state::deliver() {
+  if (bodies_)
+    for (auto& fetched : bodies_->flush()) on_fetched(std::move(fetched));
   if (!ready_.empty()) options_.deliver(std::exchange(ready_, {}));
   if (queues_.size() > options_.queues_max) drop_old_queues();
 }
@@ -278,66 +282,6 @@ void dispatcher_state::queue_lost(known_queue& q, bool passivated) {
   queues_.erase(queue_ref{q.name});
 }
 
-// ---- shards -----------------------------------------------------------------------------------------------------
-
-void dispatcher_state::ask(shard_id shard, decltype(queue::query::what) what, job_ptr job) {
-  questions_.emplace(next_++, question_entry{shard, std::move(what), std::move(job),
-                                             now() + options_.patience});
-  ask_all_unsent();
-  tick_soon();
-}
-
-void dispatcher_state::ask_all_unsent() {
-  bool here = false;
-  for (auto& [number, q] : questions_) {
-    if (q.sent || (may_lead_elsewhere() && ask_elsewhere(number, q))) continue;
-    here = true;
-    if (q.shard.value < replicas_.size() && replicas_[q.shard.value]) ask_replica(number, q);
-  }
-  if (here && replicas_.empty() && !std::exchange(replicas_asked_, true))
-    self_->send(options_.supervisor, get_replicas{caf::actor_cast<caf::actor>(self_)});
-}
-
-void dispatcher_state::ask_replica(std::uint64_t number, question_entry& q) {
-  q.sent = true;
-  q.elsewhere = false;
-  shard_work work;
-  question one;
-  one.from = correlation_id{number};
-  one.what.what = q.what;
-  work.questions.push_back(std::move(one));
-  work.from = caf::actor_cast<caf::actor>(self_);
-  self_->send(replicas_[q.shard.value], std::move(work));
-}
-
-void dispatcher_state::forget_replicas() {
-  for (const auto& r : replicas_) {
-    if (r) self_->demonitor(r);
-  }
-  replicas_.clear();
-}
-
-void dispatcher_state::on_replicas(const replicas& what) {
-  replicas_asked_ = false;
-  forget_replicas();
-  replicas_ = what.by_shard;
-  for (const auto& r : replicas_) {
-    if (r) self_->monitor(r);
-  }
-  ask_all_unsent();
-}
-
-void dispatcher_state::on_results(const shard_results& what) {
-  for (const auto& a : what.answers) {
-    if (!may_lead_elsewhere() || !send_again(a.to.value, a.outcome)) answer(a.to.value, a.outcome);
-  }
-}
-
-void dispatcher_state::answer(std::uint64_t number, result<queue::answer> outcome) {
-  auto node = questions_.extract(number);
-  if (!node.empty()) node.mapped().job->answered(*this, node.mapped().shard, std::move(outcome));
-}
-
 // ---- time -------------------------------------------------------------------------------------------------------
 
 void dispatcher_state::tick_soon() {
@@ -349,7 +293,8 @@ void dispatcher_state::on_tick() {
   const auto at = now();
   std::vector<std::uint64_t> late;
   for (const auto& [number, r] : requests_) {
-    if (r.deadline <= at) late.push_back(number);
+    // A fetch has its own timeouts, and undoes the claim if it fails.
+    if (r.deadline <= at && !r.incomplete) late.push_back(number);
   }
   for (const auto number : late) {
     auto node = requests_.extract(number);

@@ -84,6 +84,7 @@ bool dispatcher_state::place_elsewhere(std::uint64_t number, request& r) {
   const auto shard = shard_of(*r.queue);
   const auto& table = options_.forward.net->table();
   if (table.leads_here(shard)) {
+    if (r.hops == 0) r.what->by_ref_above = 0; // an earlier attempt may have gone to another zone
     r.sent_at = now();
     return false;
   }
@@ -106,6 +107,7 @@ errc dispatcher_state::send_to(node_id to, std::uint64_t number, request& r) {
   if (to.value == 0 || to == options_.forward.net->table().self() || to == r.asked_by) return errc::unavailable;
   const auto at = now();
   const auto patience = std::chrono::duration_cast<duration>(r.deadline - at);
+  if (r.hops == 0) r.what->by_ref_above = by_ref_above(r, to);
   const auto sent = calls_->ask({number, to, shard_of(*r.queue), r.hops + 1, patience}, *r.what);
   if (sent != errc::ok) return sent;
   r.sent_to = to;
@@ -135,6 +137,7 @@ void dispatcher_state::note_way(shard_id shard, node_id by, errc outcome) {
 void dispatcher_state::on_told(const forward_in& m) {
   auto got = calls_->take(m);
   if (!got) return;
+  if (body_calls::owns(got->id)) return bodies_->received(got->id, std::move(got->what));
   const auto found = requests_.find(got->id);
   if (found == requests_.end()) {
     auto* const told = std::get_if<answer_effect>(&got->what.what);
@@ -155,14 +158,15 @@ void dispatcher_state::on_told(const forward_in& m) {
   if (send_again(got->id, *outcome, leader)) return;
   outcome->zone = got->what.head.zone;
   if (outcome->zone != options_.forward.net->zone()) options_.forward.net->metrics().crossed_zones();
-  auto node = requests_.extract(got->id);
-  end(std::move(node.mapped()), std::move(outcome));
+  end_with_bodies(got->id, leader.value != 0 ? leader : got->by, std::move(outcome));
 }
 
 void dispatcher_state::on_lost(const forward_lost& m) {
   for (auto& [shard, way] : ways_round_) way.works = way.works && way.by != m.peer;
   for (const auto id : calls_->lost(m.peer)) {
-    if (const auto r = requests_.find(id); r != requests_.end()) {
+    if (body_calls::owns(id)) {
+      bodies_->lost(id);
+    } else if (const auto r = requests_.find(id); r != requests_.end()) {
       r->second.sent_to = {};
       outcome_lost(id, r->second);
     } else if (const auto q = questions_.find(id); q != questions_.end()) {

@@ -1,7 +1,9 @@
-// Inside of the dispatcher actor: dispatcher.cpp has the queues and shards of this node, dispatcher_forward.cpp those
-// that lead elsewhere; scatter_gather.cpp, dead_letters.cpp and look_first.cpp have requests in several steps.
+// Inside of the dispatcher actor: dispatcher.cpp and dispatcher_shards.cpp have the queues and shards of this node,
+// dispatcher_forward.cpp those that lead elsewhere, and dispatcher_bodies.cpp the bodies that their leaders leave out.
+// scatter_gather.cpp, dead_letters.cpp and look_first.cpp have requests in several steps.
 #pragma once
 
+#include "actors/forwarding/body_calls.hpp"
 #include "actors/forwarding/forward_calls.hpp"
 #include "actors/gateway/router/dispatcher.hpp"
 #include "cluster/base/limits.hpp"
@@ -39,6 +41,8 @@ public:
   void ask(shard_id shard, decltype(queue::query::what) what, job_ptr job);
   void finish(const call_ptr& what, std::shared_ptr<operation_result> outcome);
   void begin(const call_ptr& what);
+  /// Runs a request again whose bodies could not be fetched, provided that its claim is `undone`.
+  void repeat_with_bodies(std::uint64_t number, bool undone);
   [[nodiscard]] const placement::routing& routing() const { return options_.routing; }
 
 private:
@@ -63,6 +67,8 @@ private:
     time_point sent_at{}, again_at{}; ///< epoch = it was not sent; it does not wait to be sent again
     time_point held_until{};   ///< of one that may be held
     bool unsure = false;       ///< one that changes something went to a node that was lost
+    std::shared_ptr<operation_result> incomplete; ///< the leader's result, while its bodies are being fetched
+    bool fetch_failed = false;                    ///< so the leader must send all bodies
   };
   struct known_queue {
     queue_ref name;
@@ -142,9 +148,16 @@ private:
   void again_soon();
   void wake(shard_id shard);
   [[nodiscard]] static bool is_under_way_here(const request& r) {
-    return r.sent_to.value == 0 && r.again_at == time_point{};
+    return r.sent_to.value == 0 && r.again_at == time_point{} && !r.incomplete;
   }
   [[nodiscard]] shard_id shard_of(known_queue& q) const;
+
+  // Bodies from this zone (dispatcher_bodies.cpp).
+  /// The value of operation::by_ref_above for sending it to that node.
+  [[nodiscard]] std::uint32_t by_ref_above(request& r, node_id to) const;
+  /// Ends a forwarded request, after fetching the bodies that `leader` left out of its result.
+  void end_with_bodies(std::uint64_t number, node_id leader, std::shared_ptr<operation_result> outcome);
+  void on_fetched(body_fetcher::finished fetched);
 
   caf::event_based_actor* self_;
   dispatcher_options options_;
@@ -157,6 +170,7 @@ private:
   std::vector<caf::actor> replicas_;
   std::vector<call_ptr> ready_;
   std::unique_ptr<forward_calls> calls_; ///< null: all shards lead here
+  std::unique_ptr<body_calls> bodies_;   ///< likewise
   std::unordered_map<shard_id, time_point> woken_;
   std::unordered_map<shard_id, relay_route> ways_round_;
   std::uint64_t gateway_ = 0, last_repeat_ = 0; ///< queue::request_id of this dispatcher

@@ -93,6 +93,7 @@ private:
     entry e{m.from, head, nullptr, proposed != nullptr};
     if (what != nullptr) e.operation = call_of(m.from, head, std::move(*what));
     if (flight_[m.from] >= o_.flight_max) return refuse(e, errc::busy);
+    if (auto* const read = std::get_if<body_read>(&got->what)) return read_bodies(std::move(e), std::move(*read));
     const bool here = o_.net->table().leads_here(head.shard);
     const auto replica = replicas_.of(head.shard);
     if (const auto* const q = std::get_if<question>(&got->what); q != nullptr && !here && pass_on(e, *q)) return;
@@ -112,6 +113,19 @@ private:
       self_->send(replica, std::move(work));
     }
     open_.emplace(id, std::move(e));
+  }
+
+  /// A follower serves it, too.
+  void read_bodies(entry e, body_read read) {
+    const auto replica = replicas_.of(e.head.shard);
+    if (!replica) return static_cast<void>(tell(e.from, e.head, bodies_effect{{}, errc::unavailable}));
+    read.from = {++last_id_};
+    ++flight_[e.from];
+    open_.emplace(last_id_, std::move(e));
+    shard_work work;
+    work.from = me();
+    work.body_reads.push_back(std::move(read));
+    self_->send(replica, std::move(work));
   }
 
   /// Operations are passed on by the dispatcher. Proposals are not: the replica whose they are sends them again.
@@ -180,6 +194,8 @@ private:
     for (auto& one : m.replies)
       if (const auto e = close(one.to.value)) tell(e->from, e->head, one);
     for (auto& one : m.answers)
+      if (const auto e = close(one.to.value)) tell(e->from, e->head, one);
+    for (auto& one : m.bodies)
       if (const auto e = close(one.to.value)) tell(e->from, e->head, one);
   }
 

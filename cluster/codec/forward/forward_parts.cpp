@@ -16,6 +16,34 @@ void bounded(reader& r, int count, std::size_t most) {
   if (static_cast<std::size_t>(count) > most) r.ok = false;
 }
 
+void write(body_fields& out, const std::vector<shared_bytes>& in) {
+  out.Reserve(static_cast<int>(in.size()));
+  for (const auto& body : in) {
+    auto& field = *out.Add();
+    if (body.present()) field.set_content(body.view().data(), body.size());
+  }
+}
+std::vector<shared_bytes> read(reader& r, body_fields& in) {
+  std::vector<shared_bytes> out;
+  bounded(r, in.size(), limits::entry_messages_max);
+  out.reserve(static_cast<std::size_t>(in.size()));
+  for (auto& field : in) {
+    if (field.content().size() > limits::body_bytes_max) r.ok = false;
+    out.push_back(field.has_content() ? shared_bytes(std::move(*field.mutable_content())) : shared_bytes());
+  }
+  return out;
+}
+
+void write(proto::forward_error& out, const error& in) {
+  out.set_code(static_cast<std::uint32_t>(in.code));
+  out.set_context(in.context);
+}
+error read(reader& r, const proto::forward_error& in) {
+  const auto code = read_code(r, in.code());
+  if (code == errc::ok) r.ok = false;
+  return {code, in.context()};
+}
+
 void write(proto::body_reference& out, const queue::body_ref& in) {
   out.set_index(in.index.value);
   out.set_n(in.n);
@@ -25,6 +53,18 @@ void write(proto::body_reference& out, const queue::body_ref& in) {
 }
 queue::body_ref read(const proto::body_reference& in) {
   return {{in.index()}, in.n(), in.size(), {in.hash_high(), in.hash_low()}};
+}
+
+void write(proto::forward_get_bodies& out, const std::vector<queue::body_ref>& in) {
+  for (const auto& ref : in) write(*out.add_refs(), ref);
+}
+std::vector<queue::body_ref> read(reader& r, const proto::forward_get_bodies& in) {
+  bounded(r, in.refs_size(), limits::entry_messages_max);
+  std::vector<queue::body_ref> out;
+  std::uint64_t bytes = 0;
+  for (int i = 0; r.ok && i < in.refs_size(); ++i) bytes += out.emplace_back(read(in.refs(i))).size;
+  if (bytes > limits::forward_frame_bytes_max) r.ok = false; // no frame could hold the result
+  return out;
 }
 
 void write(proto::message_view& out, const queue::message& in) {

@@ -14,9 +14,18 @@ namespace burrow::codec {
 void write(proto::query& out, const queue::query& in);
 void write(proto::reply& out, const queue::reply& in);
 void write(proto::answer& out, const queue::answer& in);
+void write(proto::forward_get_bodies& out, const std::vector<queue::body_ref>& in);
+[[nodiscard]] std::vector<queue::body_ref> read(reader& r, const proto::forward_get_bodies& in);
 [[nodiscard]] queue::query read(reader& r, const proto::query& in);
 [[nodiscard]] queue::reply read(reader& r, const proto::reply& in);
 [[nodiscard]] queue::answer read(reader& r, const proto::answer& in);
+
+using body_fields = google::protobuf::RepeatedPtrField<proto::forward_body>;
+void write(body_fields& out, const std::vector<shared_bytes>& in);
+/// Moves the bytes out: a large body is not copied once more.
+[[nodiscard]] std::vector<shared_bytes> read(reader& r, body_fields& in);
+void write(proto::forward_error& out, const error& in);
+[[nodiscard]] error read(reader& r, const proto::forward_error& in);
 
 /// A code that this version does not know is malformed: nobody could say whether anything was done.
 [[nodiscard]] errc read_code(reader& r, std::uint32_t code);

@@ -65,3 +65,15 @@ TEST_CASE("while nobody is known the nodes that hold a shard are asked in turn, 
   table.gone(three);
   CHECK(table.whom_to_ask(led_shard, 0).value == 0);
 }
+
+TEST_CASE("the zone's replica is this node if possible, and none if the leader is in the zone") {
+  leaders table({1}, 3);
+  CHECK(table.zone_replica({2}, {9}) == node_id{});
+  const std::vector<node_id> voters{{4}, {1}};
+  table.set_zone_voters({2}, voters);
+  CHECK(table.zone_replica({2}, {9}) == node_id{1});
+  CHECK(table.zone_replica({2}, {4}) == node_id{});
+  CHECK(table.zone_replica({7}, {9}) == node_id{});
+  table.set_zone_voters({2}, std::span(voters).first(1));
+  CHECK(table.zone_replica({2}, {9}) == node_id{4});
+}

@@ -56,6 +56,7 @@ struct frames {
     out.bodies = bodies();
     out.want_bodies = chance.chance(500);
     out.wait = duration{static_cast<std::int64_t>(chance.below(120'000))};
+    out.by_ref_above = static_cast<std::uint32_t>(chance.below(3) * 512);
     out.in_steps = chance.chance(300);
     out.steps_limit = chance.below(5000);
     if (chance.chance(300)) out.known_revisions = {chance.next(), 7};
@@ -220,4 +221,24 @@ TEST_CASE("a code of a later version is refused: nobody could say whether anythi
   CHECK(decode_result(encode_result(head, later)).code() == errc::malformed);
   const reply_effect fine{{}, error{errc::ok}, {}};
   CHECK(decode_result(encode_result(head, fine)).code() == errc::malformed);
+}
+
+TEST_CASE("a body read and its result survive the wire, within their limits") {
+  const ask_head head{1, 2, {3}, 1, duration{1000}};
+  body_read read{{}, {{{7}, 1, 600, {8, 9}}, {{10}, 0, 0, {}}}};
+  const auto got = decode_ask(encode_ask(head, read));
+  REQUIRE(got.ok());
+  CHECK(std::get<body_read>(got->what).refs == read.refs);
+  read.refs.assign(limits::entry_messages_max + 1, {});
+  CHECK(decode_ask(encode_ask(head, read)).code() == errc::malformed);
+  read.refs.assign(2, {{7}, 0, limits::body_bytes_max, {}});
+  CHECK(decode_ask(encode_ask(head, read)).code() == errc::malformed);
+
+  const auto served =
+      decode_result(encode_result({1, 2, {}, "z"}, bodies_effect{{}, errc::ok, {shared_bytes(""), {}}}));
+  REQUIRE(served.ok());
+  CHECK(std::get<bodies_effect>(served->what).bodies.at(0).present());
+  CHECK_FALSE(std::get<bodies_effect>(served->what).bodies.at(1).present());
+  const auto busy = decode_result(encode_result({1, 2, {}, "z"}, bodies_effect{{}, errc::busy}));
+  CHECK(std::get<bodies_effect>(busy->what).problem == errc::busy);
 }
