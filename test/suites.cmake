@@ -93,6 +93,8 @@ burrow_test(raft_world PART suites COMMAND burrow_sim --world raft --from 1 --co
 burrow_test(replica_world PART suites COMMAND burrow_sim --world replicas --from 1 --count 60)
 # Seeds from 1000000000 on also draw queue settings, purges and deletions.
 burrow_test(settings_world PART suites COMMAND burrow_sim --world replicas --from 1000000001 --count 100)
+# Seeds from 3000000000 on also fetch bodies from followers.
+burrow_test(bodies_world PART suites COMMAND burrow_sim --world replicas --from 3000000001 --count 40)
 burrow_test(mutations_apply PART suites COMMAND python3 test/mutations/run.py --dry-run)
 burrow_test(sim_mutations_apply PART suites COMMAND python3 test/sim/mutations/run.py --dry-run)
 
@@ -158,7 +160,7 @@ burrow_test(dashboard PART timing COST 20 ALONE
   COMMAND test/dashboard/browser_test.py --timing large first_look many_messages)
 
 burrow_test(all PART scenarios COST 900 ALONE COMMAND python3 test/chaos/run.py)
-foreach(suite account_limits addresses pinned_leader queue_work)
+foreach(suite account_limits addresses pinned_leader queue_work zone_bodies)
   burrow_test(${suite} PART scenarios COST 90 COMMAND python3 test/node/${suite}_test.py --full)
 endforeach()
 burrow_test(loop PART crash COST 300 COMMAND python3 test/node/crash_loop.py --rounds 100 --seconds 1200)

@@ -27,6 +27,7 @@ struct replica_plan {
   std::uint64_t disk_low = 0; ///< per mille: a fault is a disk that runs low, or has room again
   std::uint64_t rot = 0;      ///< per mille: a crash, and a bit of the disk that flips
   std::uint64_t forget = 0;   ///< per mille: a crash, and a disk that has lost what was synced
+  std::uint32_t by_ref_above = 0; ///< claims and lists fetch larger bodies from a random replica; 0 = none
   [[nodiscard]] std::string text() const;
 };
 

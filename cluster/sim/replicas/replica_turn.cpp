@@ -134,7 +134,10 @@ void replica_world::carry_out(replica_node& n, replica_slot&, reply_effect& e) {
   if (!e.outcome) return done(e.to.value, false, e.outcome.code());
   auto& op = at->second.op;
   op.reply = std::move(e.outcome).value();
-  if (const auto* const take = std::get_if<queue::take_reply>(&*op.reply)) {
+  const auto* const take = std::get_if<queue::take_reply>(&*op.reply);
+  if (take != nullptr && by_ref_above(op) > 0) {
+    fetch_bodies(op, n, take->items, std::move(e.bodies));
+  } else if (take != nullptr) {
     for (std::size_t i = 0; i < take->items.size(); ++i) {
       if (i < e.bodies.size() && hash_of(e.bodies[i].view()) == take->items[i].body.hash) continue;
       found_.add("acknowledged", "operation " + std::to_string(op.number) + " took a message with another body");
@@ -148,7 +151,10 @@ void replica_world::carry_out(replica_node& n, replica_slot&, answer_effect& e) 
   const auto at = open_.find(e.to.value);
   if (at == open_.end()) return;
   if (!e.outcome) return done(e.to.value, false, e.outcome.code());
-  at->second.op.answer = std::move(e.outcome).value();
+  auto& op = at->second.op;
+  op.answer = std::move(e.outcome).value();
+  const auto* const list = std::get_if<queue::messages_answer>(&*op.answer);
+  if (list != nullptr && by_ref_above(op) > 0) fetch_bodies(op, n, list->items, std::move(e.bodies));
   done(e.to.value, true, errc::ok);
 }
 

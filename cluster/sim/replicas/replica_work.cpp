@@ -40,10 +40,14 @@ void replica_world::send(operation op, std::size_t client, replica_node& n) {
   const auto command = op.command;
   const auto query = op.query;
   auto bodies = op.bodies;
+  const auto above = by_ref_above(op);
+  if (plan_.by_ref_above > 0) bodies_.inserted(bodies);
   open_.emplace(number, under_way{std::move(op), client});
   aimed_ = 0;
-  if (command) s.core->propose(clock_of(n), {{number}, *command, std::move(bodies), true});
-  else s.core->ask(clock_of(n), {{number}, *query, false});
+  if (command)
+    s.core->propose(clock_of(n), {{number}, *command, std::move(bodies), true, 1, above});
+  else
+    s.core->ask(clock_of(n), {{number}, *query, above > 0, above});
   if (client != nobody) schedule(plan_.patience, kind::patience, 0, 0, number);
   input_done(n, s);
   aim(n);

@@ -136,6 +136,8 @@ void replica_world::handle_world(const event& e) {
     replace_lost();
     return schedule(impatient_after, e.what);
   case kind::heal: return net_.heal();
+  case kind::body_read: return deliver_body_read({e.slot});
+  case kind::body_tick: return tick_fetcher();
   default: return;
   }
 }

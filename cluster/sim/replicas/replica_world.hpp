@@ -6,6 +6,7 @@
 
 #include "cluster/sim/changes.hpp"
 #include "cluster/sim/checkers/acknowledged.hpp"
+#include "cluster/sim/checkers/bodies.hpp"
 #include "cluster/sim/checkers/bounds.hpp"
 #include "cluster/sim/checkers/commits.hpp"
 #include "cluster/sim/checkers/leaders.hpp"
@@ -39,8 +40,26 @@ class replica_world {
   [[nodiscard]] std::vector<micros> failover(); ///< replica_failover.cpp, instead of run()
 
  private:
-  enum class kind : std::uint8_t { tick, deliver, drain, written, restart, read, loaded, suspect, // of a node
-                                   client, patience, transfer, change, fault, quiet, impatient, heal };
+  enum class kind : std::uint8_t {
+    tick,
+    deliver,
+    drain,
+    written,
+    restart,
+    read,
+    loaded,
+    suspect, // of a node
+    client,
+    patience,
+    transfer,
+    change,
+    fault,
+    quiet,
+    impatient,
+    heal,
+    body_read,
+    body_tick
+  };
   struct event {
     micros at = 0;
     std::uint64_t sequence = 0;
@@ -109,6 +128,16 @@ class replica_world {
   void count_end_of(const replica_slot& s);
   void moves_end();
   void write_to(std::size_t shard, replica_node& n);
+
+  // replica_bodies.cpp: clients that fetch bodies by reference
+  [[nodiscard]] std::uint32_t by_ref_above(const operation& op) const;
+  void fetch_bodies(const operation& op, const replica_node& leader, std::span<const queue::message> messages,
+                    std::vector<shared_bytes> included);
+  void flush_fetcher();
+  void deliver_body_read(correlation_id id);
+  void tick_fetcher();
+  void carry_out(replica_node& n, replica_slot& s, bodies_effect& e);
+  [[nodiscard]] duration fetcher_time() const { return duration{static_cast<std::int64_t>(now_ / ms)}; }
 
   // replica_disk.cpp: the log writer, the readers, starts
   void start_writing(replica_node& n);
@@ -192,8 +221,12 @@ class replica_world {
     correlation_id call;
   };
   std::map<correlation_id, caller> calls_; ///< of one shard to another, by the number that it has at the other
+  body_fetcher fetcher_;                   ///< of all clients
+  std::map<correlation_id, body_fetcher::read> body_reads_; ///< without a result
+  bool fetcher_ticks_ = false;
 
   findings found_;
+  bodies bodies_;
   coverage met_;
   promises promises_;
   linearizable linearizable_;
