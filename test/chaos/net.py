@@ -131,8 +131,8 @@ class Network:
                 self.rule(name, '-A', 'INPUT', '-s', host, '-m', 'statistic', '--mode', 'random', '--probability',
                           str(share), '-j', 'DROP')
 
-    def delay(self, name, milliseconds, jitter=0):
-        """Of what that node sends to others."""
+    def delay(self, name, milliseconds, jitter=0, receivers=None):
+        """Of what that node sends to `receivers`; by default, to all others."""
         program = compiled(os.path.join(HERE, 'delay.c'), '-lnetfilter_queue', '-lnfnetlink', program=True)
         process = subprocess.Popen([*self.prefix(name), program, '1', str(milliseconds), str(jitter)],
                                    stdout=subprocess.PIPE, text=True)
@@ -140,7 +140,7 @@ class Network:
             raise RuntimeError('the delayer did not start')
         self.delayers[name] = process
         for other, host in self.hosts.items():
-            if other != name:
+            if other != name and (receivers is None or other in receivers):
                 self.rule(name, '-A', 'OUTPUT', '-d', host, '-j', 'NFQUEUE', '--queue-num', '1', '--queue-bypass')
 
     def end_delay(self, name):
