@@ -34,7 +34,7 @@ result<std::string> read_to_end(int file) {
 result<void> check_is_file(const std::string& path) {
   struct stat found {};
   if (::stat(path.c_str(), &found) != 0 || S_ISREG(found.st_mode) || S_ISDIR(found.st_mode)) return {};
-  return error{errc::io_failed, "a pipe, socket or device, and no file"};
+  return error{errc::io_failed, "a pipe, socket or device, not a regular file"};
 }
 
 result<std::string> read_whole_file(const std::string& path) {

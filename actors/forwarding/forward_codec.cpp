@@ -175,7 +175,7 @@ std::string finished_result(const result_head& head, proto::forward_frame& frame
   if (out.size() <= limits::forward_frame_bytes_max) return out;
   Arena arena;
   auto& refusal = begin_result(arena, head);
-  const error why{errc::too_large, "answer of another node"};
+  const error why{errc::too_large, "response from another node"};
   if (frame.has_result()) write(*refusal.mutable_result()->mutable_error(), why);
   else if (frame.has_reply()) write(*refusal.mutable_reply()->mutable_error(), why);
   else write(*refusal.mutable_answer()->mutable_error(), why);
@@ -283,7 +283,7 @@ result<asked> decode_ask(std::string_view bytes) {
   proto::forward_frame in;
   if (!in.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return error{errc::malformed, "question"};
   const auto head = read_ask_head(in);
-  if (!head) return error{errc::malformed, "head of a question"};
+  if (!head) return error{errc::malformed, "invalid header in a forwarded read"};
   asked out{*head, asked_withdraw{}};
   const std::vector<raft::body_part> none;
   codec::reader r{none};
@@ -305,7 +305,7 @@ result<asked> decode_ask(std::string_view bytes) {
     if (!r.ok) return error{errc::malformed, "query"};
     out.what = std::move(what);
   } else if (!in.has_withdraw()) {
-    return error{errc::malformed, "question of a kind that is not known"};
+    return error{errc::malformed, "unknown type of forwarded read"};
   }
   return out;
 }
@@ -349,7 +349,7 @@ result<told> decode_result(std::string_view bytes) {
   proto::forward_frame in;
   if (!in.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return error{errc::malformed, "outcome"};
   if (in.kind() != kind_tells || in.port() == 0 || in.zone().size() > limits::name_bytes_max)
-    return error{errc::malformed, "head of an outcome"};
+    return error{errc::malformed, "invalid header in a forwarded result"};
   told out{{in.port(), in.number(), {in.leader()}, in.zone()}, {}};
   const std::vector<raft::body_part> none;
   codec::reader r{none};
@@ -364,7 +364,7 @@ result<told> decode_result(std::string_view bytes) {
   } else {
     r.ok = false;
   }
-  if (!r.ok) return error{errc::malformed, "outcome that does not agree with itself"};
+  if (!r.ok) return error{errc::malformed, "inconsistent forwarded result"};
   return out;
 }
 

@@ -36,7 +36,7 @@ result<void> take_pages(registry_items items, identity_store& into) {
     if (!page) continue;
     const bool newer = into.read([&](const auto& all) { return all.version_of(*page) == 0; });
     if (!into.take(*page, std::move(value)) && newer)
-      return error{errc::corrupt, "shard 0 has tenants and keys that this program cannot read; a later one wrote them"};
+      return error{errc::corrupt, "cannot read the tenants and keys in shard 0: a later version of burrow wrote them"};
   }
   return {};
 }
@@ -66,7 +66,7 @@ result<void> read_each(caf::actor_system& system, const metadata_reach& shard, c
         },
         caf::after(shard.patience) >>
             [&] {
-              done = error{errc::timed_out, "shard 0 did not answer"};
+              done = error{errc::timed_out, "shard 0 did not respond"};
             });
   }
   return done;
@@ -115,7 +115,7 @@ result<registry_items> read_or_found(caf::actor_system& system, const metadata_r
     // Whether it was put there, or another one, is read next.
     (void)replace_in_registry(system, shard, key, {}, value);
   }
-  return error{errc::unavailable, "shard 0 takes nothing; the log says why"};
+  return error{errc::unavailable, "shard 0 is not accepting writes; see the log for the cause"};
 }
 
 result<void> load_identities(caf::actor_system& system, const metadata_reach& shard, identity_store& into) {
@@ -138,7 +138,7 @@ result<std::vector<std::string>> identity_changes::change(std::string_view name_
       if (!wanted.empty() && before == wanted) return spread(index, std::move(wanted), when);
       auto page =
           before.empty() ? result<identity::page>(identity::page{}) : codec::decode_identity_page(index, before);
-      if (!page) return error{errc::corrupt, "shard 0 has tenants or keys that this program cannot read"};
+      if (!page) return error{errc::corrupt, "shard 0 has tenants or keys that this version cannot read"};
       if (auto edited = edit(*page); !edited) return edited.error();
       ++page->version;
       auto after = codec::encode_identity_page(index, *page);

@@ -84,7 +84,7 @@ private:
   }
 
   void warn(node_id from, const error& why) {
-    warn("membership: node " + std::to_string(from.value) + " said something unreadable: " + why.context, garbage_);
+    warn("membership: node " + std::to_string(from.value) + " sent a malformed message: " + why.context, garbage_);
   }
   void warn(const std::string& text, rate_limit& rate) {
     if (o_.warn && rate.allows(now())) o_.warn(text);
@@ -131,7 +131,8 @@ private:
 
   static std::string text_of(const membership::refused& no) {
     const auto who = "membership: node " + std::to_string(no.who.id.value) + " (" + no.who.facts.name + ") refused: ";
-    if (no.why == membership::refusal_reason::no_room) return who + "the cluster has no room for more nodes";
+    if (no.why == membership::refusal_reason::no_room)
+      return who + "the cluster has reached its maximum number of nodes";
     return who + "its name belongs to node " + std::to_string(no.holder.value);
   }
 

@@ -277,7 +277,7 @@ void answer_join(const join_in& m, join_answer a) { m.answer(codec::encode_admin
 void placement_shell::on_join(join_in& m) {
   const auto read = codec::decode_admin(m.question);
   const auto* const q = read ? std::get_if<join_request>(&*read) : nullptr;
-  if (q == nullptr) return answer_join(m, no_admission(standing::refused, "the question cannot be read"));
+  if (q == nullptr) return answer_join(m, no_admission(standing::refused, "cannot decode the join request"));
   if (auto founder = join_founder(known_, o_.shards, o_.shards_per_tenant, *q))
     return answer_join(m, std::move(*founder));
   if (lead_) return admit(m, *q);
@@ -291,7 +291,7 @@ void placement_shell::pass_on(join_in& m, const join_request& q) {
   const auto* const there = all.empty() ? nullptr : find(known_.nodes, all[++passed_on_ % all.size()]);
   if (q.passed || there == nullptr) {
     return answer_join(
-        m, no_admission(standing::member, "nobody leads the cluster's metadata at this moment", o_.cluster));
+        m, no_admission(standing::member, "the cluster's metadata (shard 0) currently has no leader", o_.cluster));
   }
   auto again = q;
   again.passed = true;
@@ -302,7 +302,8 @@ void placement_shell::pass_on(join_in& m, const join_request& q) {
     const auto heard = said ? codec::decode_admin(*said) : result<placement::admin_message>{said.error()};
     const auto* const a = heard ? std::get_if<join_answer>(&*heard) : nullptr;
     if (a != nullptr && is_word_of_member(*a, cluster)) return m.answer(std::move(said).value());
-    m.answer(codec::encode_admin(no_admission(standing::member, "the leader of the metadata did not answer", cluster)));
+    m.answer(codec::encode_admin(
+        no_admission(standing::member, "the leader of the cluster's metadata (shard 0) did not respond", cluster)));
   };
   o_.transport->ask(at->first, static_cast<std::uint16_t>(at->second + 1), codec::encode_admin(again), std::move(done));
 }

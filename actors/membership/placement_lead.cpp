@@ -70,12 +70,12 @@ void placement_shell::took(const queue::registry_answer& m) {
   for (const auto& [key, value] : m.items) {
     if (key == map_key) {
       auto map = codec::decode_map(value);
-      if (!map) return say("the shard map cannot be read; nothing is planned");
+      if (!map) return say("cannot read the shard map; placement is suspended");
       lead.map = std::move(map).value();
       lead.stored_map = value;
     } else if (key.starts_with(node_prefix)) {
       auto entry = codec::decode_node_entry(value);
-      if (!entry) return say("the entry of a node cannot be read; nothing is planned");
+      if (!entry) return say("cannot read a node's entry; placement is suspended");
       lead.stored_nodes[entry->node] = value;
       lead.nodes.push_back(std::move(entry).value());
     }
@@ -84,7 +84,7 @@ void placement_shell::took(const queue::registry_answer& m) {
   const auto own = duties_of(lead.map, o_.self.node);
   // By a map that does not know its own leader every replica here would be erased.
   if (own.empty() || own.front().shard.value != 0)
-    return say("the shard map does not name this node, which leads shard 0; nothing is done by it");
+    return say("this node leads shard 0 but is not in the shard map; placement is suspended");
   lead.read = true;
   publish();
 }
@@ -221,7 +221,7 @@ void placement_shell::order(const std::vector<step>& steps) {
 
 void placement_shell::admit(join_in& m, const join_request& q) {
   if (!lead_->read || writing_)
-    return answer_join(m, no_admission(standing::member, "the cluster's metadata is being written", o_.cluster));
+    return answer_join(m, no_admission(standing::member, "the cluster's metadata is being updated", o_.cluster));
   auto decision = placement::decide_join({o_.cluster, o_.shards, o_.shards_per_tenant, lead_->map, lead_->nodes,
                                           nodes_in(seen_), version_known(known_, members_, o_.self.node)},
                                          q);
@@ -235,9 +235,10 @@ void placement_shell::admit(join_in& m, const join_request& q) {
     if (known == nodes.end()) nodes.push_back(std::move(entry));
     else *known = std::move(entry);
   }
-  say(q.self.name + " is let in, zone " + q.self.zone);
+  say(q.self.name + " was admitted in zone " + q.self.zone);
   write(lead_->map, std::move(nodes), {}, [this, m, reply = std::move(decision.answer)](bool done) mutable {
-    if (!done) return answer_join(m, no_admission(standing::member, "the metadata could not be written", o_.cluster));
+    if (!done)
+      return answer_join(m, no_admission(standing::member, "could not write the cluster's metadata", o_.cluster));
     if (lead_) {
       reply.map = lead_->map;
       reply.nodes = lead_->nodes;
@@ -264,7 +265,7 @@ void placement_shell::run_queued() {
       const auto at = std::ranges::find(nodes, m->node, &node_entry::node);
       if (at == nodes.end() || at->state != m->expected || at->state == node_state::gone) continue;
       at->state = m->wanted;
-      say(at->name + " is to be " + std::string(to_string(m->wanted)) +
+      say(at->name + " was set to " + std::string(to_string(m->wanted)) +
           (m->reason.empty() ? "" : ", forced: " + m->reason));
       write(lead_->map, std::move(nodes), {}, nullptr);
     } else if (auto steps = requested_steps(view(), o_.cluster, request); !steps.empty()) {

@@ -92,7 +92,7 @@ private:
   }
   [[nodiscard]] loaded_item read_pinned(const load& m, const load_item& item) {
     const auto at = find(m.what.session, m.from);
-    if (at == pins_.end()) return {error{errc::unavailable, "nothing is pinned for this session"}};
+    if (at == pins_.end()) return {error{errc::unavailable, "this session has no pinned snapshot"}};
     return read_item(*at->state, item);
   }
 

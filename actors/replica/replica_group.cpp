@@ -66,8 +66,8 @@ void replica_shell::carry_out(const distrust_effect& e) {
   distrusted_.insert_or_assign(e.who, e.why);
   if (!o_.notice) return;
   const auto* const what = e.why == distrust_effect::reason::forgot
-                             ? "its log ends below what it acknowledged"
-                             : "its state differs from the other replicas'";
+                               ? "its log is missing entries that it acknowledged"
+                               : "its state differs from that of the other replicas";
   o_.notice({shard_notice::kind::distrusted, o_.shard.shard, what, {}, e.who.node});
 }
 

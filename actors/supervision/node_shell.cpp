@@ -163,7 +163,8 @@ void node_shell::down(const caf::down_msg& m) {
 bool node_shell::helper_down(const caf::down_msg& m) {
   if (m.source == helpers_.log_writer.address()) {
     if (stopping_ == stop_stage::log_writer) self_->quit(); // the last one: all is written and synced
-    else fail({errc::io_failed, "the log writer ended: " + caf::to_string(m.reason)});
+    else
+      fail({errc::io_failed, "the log writer exited: " + caf::to_string(m.reason)});
     return true;
   }
   const bool ticker = m.source == helpers_.ticker.address();
@@ -171,7 +172,7 @@ bool node_shell::helper_down(const caf::down_msg& m) {
     if (!ticker && m.source != helpers_.readers[i].address()) continue;
     if (stopping_ == stop_stage::log_writer) return true;
     if (!helper_log_.failed(now())) {
-      fail({errc::unavailable, "readers or the ticker fail again and again: " + caf::to_string(m.reason)});
+      fail({errc::unavailable, "a reader or the ticker failed repeatedly: " + caf::to_string(m.reason)});
       return true;
     }
     o_.metrics->restart(ticker ? restarted::ticker : restarted::reader);

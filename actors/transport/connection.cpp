@@ -62,7 +62,8 @@ void connection::ask(std::string host, std::uint16_t port, std::string question,
 void connection::finish() {
   if (!done_) return;
   const auto done = std::exchange(done_, nullptr);
-  if (answer_.empty()) done(error{errc::unavailable, why_.empty() ? "no answer" : why_});
+  if (answer_.empty())
+    done(error{errc::unavailable, why_.empty() ? "no response" : why_});
   else done(std::move(answer_));
 }
 
@@ -78,17 +79,17 @@ void connection::check(steady_time now) {
   if (closed_) return;
   if (timed_ && now >= deadline_) {
     if (!dialed_ && !asked_) home_.refused(*this, refusal::too_slow);
-    return close("no answer in time");
+    return close("timed out waiting for a response");
   }
   if (!open_) return;
   const auto progress = progress_of(socket_.native_handle());
-  if (!progress) return close("the socket is gone");
+  if (!progress) return close("the socket was closed");
   if (progress->acknowledged != acknowledged_ || !(progress->waiting || writing_)) {
     acknowledged_ = progress->acknowledged;
     moved_ = now;
   } else if (now - moved_ >= bounds::stall_max) {
     home_.counts().stalled();
-    close("it takes nothing any more");
+    close("the peer stopped accepting data");
   }
 }
 
@@ -133,7 +134,7 @@ task<bool> connection::read_some() {
   const auto into = net::buffer(buffer_);
   if (tls_) n = co_await tls_->async_read_some(into, net::redirect_error(use, ec));
   else n = co_await socket_.async_read_some(into, net::redirect_error(use, ec));
-  if (ec) close(ec == net::error::eof ? "closed by the other side" : ec.message());
+  if (ec) close(ec == net::error::eof ? "closed by the peer" : ec.message());
   unread_ = {buffer_.data(), n};
   co_return !ec;
 }
@@ -144,7 +145,7 @@ task<bool> connection::read_frame(frame_parser::parsed& out) {
     if (state == frame_parser::state::frame) co_return true;
     if (state == frame_parser::state::oversized) {
       home_.refused(*this, refusal::malformed);
-      close("a frame over the bound");
+      close("frame exceeds the size limit");
       co_return false;
     }
     if (!co_await read_some()) co_return false;
@@ -167,7 +168,7 @@ task<void> connection::read_frames() {
     home_.counts().received(frames, bytes);
     if (!right || state == frame_parser::state::oversized) {
       home_.refused(*this, refusal::malformed);
-      close("frames that we do not know");
+      close("unknown frame type");
     }
     if (closed_) co_return;
     if (!co_await read_some()) co_return;

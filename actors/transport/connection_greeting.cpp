@@ -82,7 +82,7 @@ task<void> connection::call() {
   tune_socket(socket_.native_handle());
   if (!co_await secure()) co_return;
   // While we were on the way the other side may have called: it then has our word already.
-  if (!home_.may_greet(*this)) co_return close("called by the other side", true);
+  if (!home_.may_greet(*this)) co_return close("replaced by an incoming connection", true);
   greeted_ = true;
   auto hello = encode_greeting({greeting_step::hello, home_.self(), stream_, meant_, {}});
   if (!co_await write_now(std::move(hello))) co_return;
@@ -141,7 +141,7 @@ task<std::optional<greeting>> connection::read_greeting(greeting_step wanted) {
   if (got && got->step == wanted) co_return got;
   if (got && got->step == greeting_step::refused) {
     home_.refused_by(*this, got->why);
-    close("refused by the other side: " + std::string(to_string(got->why)), got->why == refusal::crossed);
+    close("refused by the peer: " + std::string(to_string(got->why)), got->why == refusal::crossed);
   } else {
     co_await refuse(wrong);
   }
@@ -164,7 +164,7 @@ task<void> connection::put_question() {
   frame_parser::parsed one;
   if (!co_await read_frame(one)) co_return;
   if (one.kind != static_cast<std::uint8_t>(frame_kind::join)) {
-    close("an answer of another kind");
+    close("unexpected response type");
     co_return;
   }
   answer_ = std::move(one.bytes);
@@ -177,7 +177,7 @@ task<void> connection::take_question() {
   if (!co_await read_frame(one)) co_return;
   if (one.kind != static_cast<std::uint8_t>(frame_kind::join)) {
     home_.refused(*this, refusal::malformed);
-    co_return close("a question of another kind");
+    co_return close("unexpected request type");
   }
   home_.question(shared_from_this(), std::move(one.bytes));
   // The asker says no more: what ends this is our answer, its going away, or the deadline.
@@ -186,7 +186,7 @@ task<void> connection::take_question() {
 
 void connection::answer(std::string text) {
   if (closed_ || !asked_ || writing_) return;
-  if (text.size() > bounds::join_bytes_max) return close("an answer over the bound");
+  if (text.size() > bounds::join_bytes_max) return close("response exceeds the size limit");
   writing_ = true;
   auto bytes = std::make_shared<std::string>(frame_of(text, frame_kind::join));
   auto then = [self = shared_from_this(), bytes](error_code, std::size_t) {

@@ -32,7 +32,7 @@ void core::end() {
     listener_.close();
     sweep_timer_.cancel();
     for (auto& [id, p] : peers_) p.fast.again.reset(), p.bulk.again.reset();
-    for (const auto& one : connections_) one->close("the node stops", true);
+    for (const auto& one : connections_) one->close("this node is stopping", true);
     work_.reset();
     if (connections_.empty()) return;
     // All of them end within a few turns; this bounds the wait.
@@ -45,7 +45,7 @@ void core::end() {
 
 void core::become(node_identity self) {
   options_.self = std::move(self);
-  for (const auto& one : connections_) one->close("this node has another identity now", true);
+  for (const auto& one : connections_) one->close("this node's identity changed", true);
   for (auto& [id, p] : peers_) dial_later(id, stream_kind::fast, duration{0});
 }
 
@@ -91,11 +91,11 @@ void core::sweep() {
     }
     if (const auto news = certificates_.look(now)) {
       if (*news) {
-        say(level::info, "new certificates are in use");
+        say(level::info, "certificates reloaded");
         if (options_.sinks.certificates) options_.sinks.certificates();
       } else {
         say(level::error,
-            fmt::format("the new certificates are not used, the last good ones stay: {}", news->error().context));
+            fmt::format("cannot reload the certificates, keeping the previous ones: {}", news->error().context));
       }
     }
     sweep();

@@ -25,7 +25,8 @@ void core::know(node_id id, std::string name, std::string host, std::uint16_t po
   for (const auto stream : {stream_kind::fast, stream_kind::bulk}) {
     auto& l = p.of(stream);
     l.failures = 0;
-    if (l.calling) l.calling->close("it has another address now", true);
+    if (l.calling)
+      l.calling->close("the peer's address changed", true);
     else dial_later(id, stream, duration{0});
   }
 }
@@ -38,7 +39,7 @@ void core::found_at(const node_identity& who, const peer_address& address) {
   p.found_at = address;
   p.fast.failures = p.bulk.failures = 0;
   if (!p.fast.calling) return dial(who.node, stream_kind::fast);
-  if (!p.fast.calling->greeted()) p.fast.calling->close("found at another address", true);
+  if (!p.fast.calling->greeted()) p.fast.calling->close("the peer was found at another address", true);
 }
 
 void core::forget(node_id id) {
@@ -116,23 +117,23 @@ void core::opened(const std::shared_ptr<connection>& one) {
   auto& p = found->second;
   auto& l = p.of(one->stream());
   auto& mine = one->dialed() ? l.calling : l.called;
-  if (mine != one || who.life < p.life) return one->close("another one came first", true);
+  if (mine != one || who.life < p.life) return one->close("another connection was established first", true);
   mine.reset();
-  if (l.calling) l.calling->close("called by the other side", true);
+  if (l.calling) l.calling->close("replaced by an incoming connection", true);
   if (const auto old = std::exchange(l.up, nullptr)) {
-    lane_down(who.node, p, one->stream(), "it began another");
-    old->close("it began another", true);
+    lane_down(who.node, p, one->stream(), "the peer opened a new connection");
+    old->close("the peer opened a new connection", true);
   }
   if (who.life > std::exchange(p.life, who.life)) {
     auto& other = p.of(one->stream() == stream_kind::fast ? stream_kind::bulk : stream_kind::fast);
-    if (other.up && other.up->theirs().who.life < who.life) other.up->close("the node was started anew", true);
+    if (other.up && other.up->theirs().who.life < who.life) other.up->close("the peer restarted", true);
   }
   p.name = who.name;
   l.up = one;
   outbox_.open(one->lane());
   metrics_.connections(one->stream(), 1);
   if (one->stream() != stream_kind::fast) return;
-  say(level::info, fmt::format("connected with node {} at {}", who.name, one->address()));
+  say(level::info, fmt::format("connected to node {} at {}", who.name, one->address()));
   tell(who.node, true, who.life);
   dial_later(who.node, stream_kind::bulk, duration{0});
 }
@@ -141,7 +142,7 @@ void core::lane_down(node_id id, peer& of, stream_kind stream, std::string_view 
   metrics_.dropped_frames(dropped::lost, outbox_.close({id, stream}));
   metrics_.connections(stream, -1);
   if (stream != stream_kind::fast) return;
-  say(level::info, fmt::format("no longer connected with node {}: {}", of.name, why));
+  say(level::info, fmt::format("disconnected from node {}: {}", of.name, why));
   tell(id, false, of.life);
 }
 
@@ -166,7 +167,7 @@ void core::ended(const std::shared_ptr<connection>& one) {
       metrics_.dial_failed();
       const auto at = p.address();
       if (limiter_.next(line_limiter::sorts - 1, steady_clock::now()))
-        say(level::info, fmt::format("no connection with node {} at {}:{}: {}", p.name, at.host, at.port, one->why()));
+        say(level::info, fmt::format("cannot connect to node {} at {}:{}: {}", p.name, at.host, at.port, one->why()));
       if (stream == stream_kind::fast) p.found_at.reset();
       if (stream == stream_kind::fast && !l.up) tell(id, false, 0);
     }

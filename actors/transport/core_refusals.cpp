@@ -10,24 +10,25 @@ namespace {
 
 std::string_view in_words(refusal why) {
   switch (why) {
-    case refusal::malformed: return "what it sent is not our protocol, or over a bound";
-    case refusal::other_version: return "it speaks another version of the protocol";
-    case refusal::other_cluster: return "it belongs to another cluster";
-    case refusal::own_id: return "it has this node's own id: a copied data directory, or the node called itself";
-    case refusal::name_in_use: return "its name is that of another node that is up";
-    case refusal::old_life: return "a newer process of this node was here already";
-    case refusal::wrong_node: return "another node was meant";
-    case refusal::certificate: return "its certificate is not for the name that it gave";
-    case refusal::no_admission: return "admit questions are not answered here, or too many are asked";
-    case refusal::tls: return "no TLS with a certificate of our CA";
-    case refusal::too_slow: return "it did not say who it is in time";
-    case refusal::too_many: return "too many that did not say who they are";
-    case refusal::recovered: return "it is of the cluster that this one was recovered from, and has no part in it";
-    case refusal::none:
-    case refusal::not_joined:
-    case refusal::crossed: break;
+  case refusal::malformed: return "it sent data that is malformed or exceeds a limit";
+  case refusal::other_version: return "it uses a different protocol version";
+  case refusal::other_cluster: return "it belongs to another cluster";
+  case refusal::own_id: return "it has this node's id: the data directory was copied, or the node connected to itself";
+  case refusal::name_in_use: return "its name is in use by another running node";
+  case refusal::old_life: return "a newer process of that node has already connected";
+  case refusal::wrong_node: return "the connection was intended for another node";
+  case refusal::certificate: return "its certificate does not match its node name";
+  case refusal::no_admission: return "this node is not accepting join requests, or has received too many";
+  case refusal::tls: return "TLS with a certificate from the cluster's CA is required";
+  case refusal::too_slow: return "it did not identify itself in time";
+  case refusal::too_many: return "too many unidentified connections";
+  case refusal::recovered:
+    return "it belongs to the cluster from before the recovery, and was not included in the recovery";
+  case refusal::none:
+  case refusal::not_joined:
+  case refusal::crossed: break;
   }
-  return "for an unknown reason";
+  return "unknown reason";
 }
 
 /// Of a stranger: nothing but what was checked gets into a line.
@@ -61,7 +62,7 @@ refusal core::called_by(const std::shared_ptr<connection>& one) {
   }
   auto& to = peers_[who.node].of(one->stream());
   if (to.calling && to.calling->greeted() && self().node < who.node) return refusal::crossed;
-  if (to.called) to.called->close("called once more", true);
+  if (to.called) to.called->close("replaced by a newer incoming connection", true);
   to.called = one;
   return refusal::none;
 }
@@ -72,7 +73,7 @@ void core::refused(const connection& one, refusal why, std::string_view more) {
   if (!before) return;
   say(level::warning, fmt::format("refused {} {}: {}{}{}{}", one.dialed() ? "the node at" : "a connection from",
                                   name_of(one), in_words(why), more.empty() ? "" : "; ", more,
-                                  *before > 0 ? fmt::format(" ({} more since the last line)", *before) : ""));
+                                  *before > 0 ? fmt::format(" ({} more since the last report)", *before) : ""));
 }
 
 void core::refused_by(const connection& one, refusal why) {
@@ -81,11 +82,11 @@ void core::refused_by(const connection& one, refusal why) {
   if (!limiter_.next(sort, steady_clock::now())) return;
   if (why == refusal::recovered)
     return say(level::error,
-               fmt::format("the node at {} refuses us: our cluster was recovered without this node (burrow "
-                           "recover) and has a new history. What this node holds is of the old one: keep "
-                           "its data directory if you miss something, and let it join with an empty one",
+               fmt::format("the node at {} refused this node: the cluster was recovered without it (burrow recover) "
+                           "and has a new history. This node's data belongs to the old history. Keep its data "
+                           "directory if any messages are missing, and rejoin with an empty one",
                            name_of(one)));
-  say(level::warning, fmt::format("the node at {} refuses us: {}", name_of(one), to_string(why)));
+  say(level::warning, fmt::format("the node at {} refused this node: {}", name_of(one), to_string(why)));
 }
 
 // ---- who calls ----------------------------------------------------------------------------------------------------
@@ -103,7 +104,7 @@ void core::adopt(tcp_socket socket) {
     // The oldest has to go, not the new one: a peer is through in milliseconds, and who sits here is none.
     refused(oldest ? *oldest : *one, refusal::too_many);
     if (!oldest) return;
-    oldest->close("too many strangers", true);
+    oldest->close("too many unidentified connections", true);
   }
   connections_.insert(one);
   one->accept();

@@ -52,7 +52,7 @@ public:
   void ask(std::string host, std::uint16_t port, std::string question,
            std::function<void(result<std::string>)> done) override {
     // Whatever becomes of the transport, the asker hears of it once.
-    if (question.size() > transport::bounds::join_bytes_max) return done(error{errc::too_large, "an join question"});
+    if (question.size() > transport::bounds::join_bytes_max) return done(error{errc::too_large, "join request"});
     auto kept = std::make_shared<std::function<void(result<std::string>)>>(std::move(done));
     const bool posted = post([this, port, kept, h = std::move(host), q = std::move(question)]() mutable {
       core_.ask(std::move(h), port, std::move(q), std::move(*kept));
@@ -97,7 +97,7 @@ private:
 } // namespace
 
 result<std::unique_ptr<peer_transport>> start_peer_transport(peer_transport_options options) {
-  if (!options.sinks.received) return error{errc::config_invalid, "a peer transport needs somebody who receives"};
+  if (!options.sinks.received) return error{errc::config_invalid, "the peer transport requires a receiver"};
   auto made = std::make_unique<asio_peer_transport>(std::move(options));
   if (auto opened = made->open(); !opened) return opened.error();
   return std::unique_ptr<peer_transport>{std::move(made)};

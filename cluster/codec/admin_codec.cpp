@@ -131,8 +131,8 @@ bool is_state(std::uint32_t x) {
 }
 
 result<node_entry> read(const proto::placed_node& in) {
-  if (in.layout() != layout) return bad("a node's entry of an unknown layout");
-  if (!is_state(in.state())) return bad("an unknown state of a node");
+  if (in.layout() != layout) return bad("node entry has an unknown layout");
+  if (!is_state(in.state())) return bad("unknown node state");
   node_entry out{{in.node()},  in.name(),  in.zone(),    in.cluster(),
                  in.http(),    in.admin(), in.version(), static_cast<node_state>(in.state())};
   if (auto checked = validate(out); !checked) return checked.error();
@@ -157,7 +157,7 @@ result<shard_place> read(const proto::placed_shard& in, const proto::placed_map&
   const auto count = static_cast<std::uint64_t>(map.nodes_size());
   if (in.voters_size() % 2 != 0 || in.newcomers_size() % 3 != 0 || in.voters_size() > 2 * members ||
       in.newcomers_size() > 3 * members || in.leaders_size() > members) {
-    return bad("a shard's place of no shape");
+    return bad("malformed shard placement");
   }
   shard_place out;
   out.noted = {{in.noted_term()}, {in.noted_index()}};
@@ -172,10 +172,10 @@ result<shard_place> read(const proto::placed_shard& in, const proto::placed_map&
 }
 
 result<shard_map> read(const proto::placed_map& in) {
-  if (in.layout() != layout) return bad("a map of an unknown layout");
+  if (in.layout() != layout) return bad("shard map has an unknown layout");
   if (static_cast<std::size_t>(in.shards_size()) > static_cast<std::size_t>(limits::shards_max) + 1 ||
       static_cast<std::size_t>(in.nodes_size()) > limits::node_entries_max) {
-    return error{errc::too_large, "a map over the bounds"};
+    return error{errc::too_large, "shard map exceeds the limits"};
   }
   shard_map out;
   out.epoch = in.epoch();
@@ -193,13 +193,13 @@ result<shard_map> read(const proto::placed_map& in) {
 /// has replaced it.
 result<void> agree(const shard_map& map, const std::vector<node_entry>& nodes) {
   for (const auto n : nodes_of(map)) {
-    if (find(nodes, n) == nullptr) return bad("the map names an unknown node");
+    if (find(nodes, n) == nullptr) return bad("shard map refers to an unknown node");
   }
   return {};
 }
 
 result<admin_message> read(const proto::join_request& in) {
-  if (!in.has_self()) return bad("a question of nobody");
+  if (!in.has_self()) return bad("join request has no sender");
   auto self = read(in.self());
   if (!self) return self.error();
   if (in.expect() > limits::bootstrap_nodes_max) return error{errc::too_large, "too many nodes expected"};
@@ -218,9 +218,9 @@ result<admin_message> read(const proto::join_request& in) {
 
 result<admin_message> read(const proto::join_answer& in) {
   join_answer out;
-  if (in.standing() > static_cast<std::uint32_t>(standing::refused)) return bad("an unknown standing");
+  if (in.standing() > static_cast<std::uint32_t>(standing::refused)) return bad("unknown join status");
   out.is = static_cast<standing>(in.standing());
-  if (in.text().size() > limits::refusal_bytes_max) return error{errc::too_large, "a long refusal"};
+  if (in.text().size() > limits::refusal_bytes_max) return error{errc::too_large, "refusal text is too long"};
   out.text = in.text();
   if (in.has_cluster()) out.cluster = read(in.cluster());
   if (in.shards() > limits::shards_max || in.shards_per_tenant() > limits::shards_max) return bad("too many shards");
@@ -229,12 +229,13 @@ result<admin_message> read(const proto::join_answer& in) {
   if (in.expect() > limits::bootstrap_nodes_max) return error{errc::too_large, "too many nodes expected"};
   out.expect = in.expect();
   out.name_taken = in.name_taken();
-  if (out.name_taken && out.is != standing::refused) return bad("a name in the way of one that is not refused");
+  if (out.name_taken && out.is != standing::refused) return bad("name conflict in a response that is not a refusal");
   const bool admitted = out.is == standing::admitted;
   const bool named = out.is == standing::promised || out.is == standing::member || admitted;
-  if (named != out.cluster.has_value() && out.is != standing::refused) return bad("a standing without its cluster");
+  if (named != out.cluster.has_value() && out.is != standing::refused)
+    return bad("join status does not match the cluster id");
   if (!admitted && (in.nodes_size() > 0 || in.has_map() || in.shards() != 0 || in.shards_per_tenant() != 0)) {
-    return bad("a map for one that is not admitted");
+    return bad("shard map sent to a node that was not admitted");
   }
   if (!admitted) return admin_message{std::move(out)};
   auto nodes = read_nodes(in.nodes());
@@ -242,7 +243,7 @@ result<admin_message> read(const proto::join_answer& in) {
   auto map = read(in.map());
   if (!map) return map.error();
   if (map->shards.size() != static_cast<std::size_t>(out.shards) + 1 || out.shards == 0 || out.shards_per_tenant == 0) {
-    return bad("a map of other shards");
+    return bad("shard map has the wrong number of shards");
   }
   if (auto checked = agree(*map, *nodes); !checked) return checked.error();
   out.nodes = std::move(*nodes);
@@ -251,22 +252,23 @@ result<admin_message> read(const proto::join_answer& in) {
 }
 
 result<admin_message> read(const proto::map_order& in) {
-  if (!in.has_cluster()) return bad("an order of no cluster");
+  if (!in.has_cluster()) return bad("command has no cluster id");
   auto nodes = read_nodes(in.nodes());
   if (!nodes) return nodes.error();
   auto map = read(in.map());
   if (!map) return map.error();
-  if (map->epoch == 0) return bad("a map without an epoch");
+  if (map->epoch == 0) return bad("shard map has no epoch");
   if (auto checked = agree(*map, *nodes); !checked) return checked.error();
   return admin_message{map_order{read(in.cluster()), std::move(*map), std::move(*nodes)}};
 }
 
 result<admin_message> read(const proto::node_order& in) {
-  if (!in.has_cluster() || in.node() == 0) return bad("an order for nobody");
-  if (!is_state(in.expected()) || !is_state(in.wanted())) return bad("an unknown state of a node");
+  if (!in.has_cluster() || in.node() == 0) return bad("command has no cluster id or node id");
+  if (!is_state(in.expected()) || !is_state(in.wanted())) return bad("unknown node state");
   // Gone is what the planner finds; nobody orders it.
-  if (static_cast<node_state>(in.wanted()) == node_state::gone) return bad("no order makes a node gone");
-  if (in.reason().size() > limits::refusal_bytes_max) return error{errc::too_large, "a long reason"};
+  if (static_cast<node_state>(in.wanted()) == node_state::gone)
+    return bad("a command cannot set a node's state to gone");
+  if (in.reason().size() > limits::refusal_bytes_max) return error{errc::too_large, "reason is too long"};
   return admin_message{node_order{read(in.cluster()),
                                   {in.node()},
                                   static_cast<node_state>(in.expected()),
@@ -328,7 +330,7 @@ result<admin_message> decode_admin(std::string_view bytes) {
   case proto::admin_envelope::kPin: return read_order(m.pin());
   case proto::admin_envelope::WHAT_NOT_SET: break;
   }
-  return bad("an admin message of an unknown kind");
+  return bad("unknown admin message type");
 }
 
 } // namespace burrow::codec

@@ -33,15 +33,15 @@ bool is_member(const raft::configuration& c, const raft::member& who) {
 }
 
 result<shard_seen> read(const proto::seen_shard& in) {
-  if (in.shard() > limits::shards_max || in.leader() == 0) return bad_order("a report of no shard");
+  if (in.shard() > limits::shards_max || in.leader() == 0) return bad_order("report has an invalid shard or leader");
   shard_seen out{{static_cast<std::uint16_t>(in.shard())}, {in.leader()}, {in.term()}, codec::read(in.config()),
                  {in.configured()}, in.changing(), {}, in.bytes()};
-  if (!sound(out.config)) return bad_order("a report of members that cannot be");
+  if (!sound(out.config)) return bad_order("report has an invalid membership");
   for (const auto& m : in.members()) {
     member_seen seen{codec::read(m.who()), m.heard(), m.caught_up(), {m.caught_up_since_ms()},
                      m.lag(),              m.damaged(), m.installing()};
     const bool twice = std::ranges::find(out.members, seen.who, &member_seen::who) != out.members.end();
-    if (twice || !is_member(out.config, seen.who)) return bad_order("a report of one that is no member");
+    if (twice || !is_member(out.config, seen.who)) return bad_order("report lists a duplicate replica or a non-member");
     out.members.push_back(seen);
   }
   return out;
@@ -94,9 +94,9 @@ void write_order(proto::group_order& out, const group_order& in) {
 }
 
 result<admin_message> read_order(const proto::report_order& in) {
-  if (!in.has_cluster()) return bad_order("a report of no cluster");
+  if (!in.has_cluster()) return bad_order("report has no cluster id");
   if (static_cast<std::size_t>(std::max(in.shards_size(), in.damaged_size())) > std::size_t{limits::shards_max} + 1)
-    return error{errc::too_large, "a report of too many shards"};
+    return error{errc::too_large, "report has too many shards"};
   report_order out{read(in.cluster()), in.epoch(), {in.now_ms()}, {}};
   for (const auto& s : in.shards()) {
     auto shard = read(s);
@@ -109,17 +109,17 @@ result<admin_message> read_order(const proto::report_order& in) {
 
 result<admin_message> read_order(const proto::group_order& in) {
   if (!in.has_cluster() || in.shard() > limits::shards_max || in.leader() == 0)
-    return bad_order("an order for no shard");
+    return bad_order("command has an invalid cluster, shard or leader");
   const shard_id shard{static_cast<std::uint16_t>(in.shard())};
   if (in.what_case() == proto::group_order::kTransferTo) {
-    if (in.transfer_to() == 0) return bad_order("a transfer to nobody");
+    if (in.transfer_to() == 0) return bad_order("leadership transfer has no target");
     return admin_message{group_order{read(in.cluster()), transfer{shard, {in.leader()}, {in.transfer_to()}}}};
   }
-  if (in.what_case() != proto::group_order::kMembers) return bad_order("an order of an unknown kind");
+  if (in.what_case() != proto::group_order::kMembers) return bad_order("unknown command type");
   change_members out{shard, {in.leader()}, codec::read(in.members().expected()), codec::read(in.members().voters()),
                      codec::read(in.members().learners())};
   if (!sound(out.expected) || !sound(out.voters) || !sound(out.learners) || out.voters.empty())
-    return bad_order("an order for members that cannot be");
+    return bad_order("command has an invalid membership");
   return admin_message{group_order{read(in.cluster()), std::move(out)}};
 }
 
@@ -147,7 +147,7 @@ void write_order(proto::pin_order& out, const pin_order& in) {
 }
 
 result<admin_message> read_order(const proto::groups_request& in) {
-  if (!in.has_cluster()) return bad_order("a question of no cluster");
+  if (!in.has_cluster()) return bad_order("request has no cluster id");
   return admin_message{groups_request{read(in.cluster()), in.number()}};
 }
 
@@ -159,7 +159,7 @@ result<admin_message> read_order(const proto::groups_reply& in) {
 
 result<admin_message> read_order(const proto::move_order& in) {
   if (!in.has_cluster() || in.shard() > limits::shards_max || in.from() == 0 || in.to() == 0)
-    return bad_order("a move of nothing");
+    return bad_order("move request has an invalid cluster, shard or node");
   const shard_id shard{static_cast<std::uint16_t>(in.shard())};
   return admin_message{move_order{read(in.cluster()), shard, {in.from()}, {in.to()}}};
 }

@@ -118,9 +118,9 @@ result<membership::probe_message> decode_probe(std::string_view bytes) {
   if (!what) return error{errc::malformed, "unknown probe"};
   if (in.your_life() > counter_max || in.your_incarnation() > counter_max ||
       in.your_state() > static_cast<std::uint32_t>(member_state::left))
-    return error{errc::malformed, "opinion of a probe"};
+    return error{errc::malformed, "invalid member state in a probe"};
   auto rumours = read(in.rumours(), limits::probe_rumours_max);
-  if (!rumours) return error{errc::malformed, "rumours of a probe"};
+  if (!rumours) return error{errc::malformed, "invalid gossip in a probe"};
   return membership::probe_message{{in.your_life(), in.your_incarnation(), static_cast<member_state>(in.your_state())},
                                    *what,
                                    std::move(*rumours)};
@@ -140,7 +140,7 @@ result<gossip> decode_gossip(std::string_view bytes) {
   if (bytes.size() > limits::control_message_bytes_max) return errc::too_large;
   proto::gossip_message in;
   if (!in.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return error{errc::malformed, "gossip"};
-  if (in.answer() && !in.exchange()) return error{errc::malformed, "rumours want no answer"};
+  if (in.answer() && !in.exchange()) return error{errc::malformed, "gossip requests a response outside an exchange"};
   auto rumours = read(in.rumours(), in.exchange() ? limits::exchange_part_max : limits::rumours_message_max);
   if (!rumours) return error{errc::malformed, "rumours"};
   if (!in.exchange()) return gossip{std::move(*rumours)};

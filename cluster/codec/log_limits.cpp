@@ -116,10 +116,10 @@ bool within_limits(const queue::message& m) { return fits(m); }
 
 result<void> check_limits(const queue::command& command) {
   if (!fits(command.queue.tenant, limits::name_bytes_max) || !fits(command.queue.queue, limits::name_bytes_max)) {
-    return error{errc::too_large, "name of account or queue"};
+    return error{errc::too_large, "account or queue name"};
   }
   if (!std::visit([](const auto& what) { return fits(what); }, command.what)) {
-    return error{errc::invalid_parameter, "a part of the command is over its limit"};
+    return error{errc::invalid_parameter, "part of the command exceeds its limit"};
   }
   return {};
 }

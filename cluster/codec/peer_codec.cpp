@@ -234,14 +234,14 @@ result<shard_message> decode_peer(std::string_view bytes) {
   } else if (in.has_pull_chunk()) {
     auto chunk = read_chunk(in.pull_chunk());
     if (in.pull_chunk().family() > 0xFF || !is_sound(chunk) || checksum_of(chunk) != in.pull_chunk().checksum()) {
-      return error{errc::malformed, "chunk of a state"};
+      return error{errc::malformed, "snapshot chunk"};
     }
     out.what = bulk_message{from, to, std::move(chunk)};
   } else {
     auto what = read_raft(in);
     if (!what) return error{errc::malformed, "unknown peer message"};
     raft::peer_message m{from, to, {in.term()}, std::move(*what)};
-    if (!is_sound(m)) return error{errc::malformed, "peer message that does not agree with itself"};
+    if (!is_sound(m)) return error{errc::malformed, "inconsistent peer message"};
     out.what = std::move(m);
   }
   return out;

@@ -49,7 +49,7 @@ bool may(role who, right what) {
 
 std::string_view to_string(right r) {
   switch (r) {
-  case right::open: return "nobody is asked";
+  case right::open: return "no key required";
   case right::known: return "any role";
   case right::read: return "reader, consumer, owner, operator";
   case right::insert: return "producer, owner, operator";

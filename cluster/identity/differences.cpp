@@ -12,17 +12,17 @@ std::string described(const credential& key) {
 /// Empty: nothing that anybody would look for.
 std::string change_of(const tenant& before, const tenant& after) {
   const auto who = "tenant " + after.name;
-  if (before.number != after.number) return who + " is another one";
-  if (before.deleted != after.deleted) return who + " is being removed";
-  if (before.suspended != after.suspended) return who + (after.suspended ? " is suspended" : " is resumed");
-  return before == after ? "" : who + " has other bounds";
+  if (before.number != after.number) return who + " was replaced";
+  if (before.deleted != after.deleted) return who + " is being deleted";
+  if (before.suspended != after.suspended) return who + (after.suspended ? " was suspended" : " was resumed");
+  return before == after ? "" : who + " has new limits";
 }
 
 std::string change_of(const credential& before, const credential& after) {
   const auto who = described(after);
-  if (before.disabled != after.disabled) return who + (after.disabled ? " is disabled" : " is enabled");
-  if (before.restored != after.restored) return who + (after.restored ? " is off since a restore" : " is enabled");
-  return before.expires != after.expires ? who + " ends at another time" : "";
+  if (before.disabled != after.disabled) return who + (after.disabled ? " was disabled" : " was enabled");
+  if (before.restored != after.restored) return who + (after.restored ? " was disabled by a restore" : " was enabled");
+  return before.expires != after.expires ? who + " has a new expiry time" : "";
 }
 
 template <class Item, class Name, class Describe>
@@ -30,11 +30,11 @@ void compare(const std::vector<Item>& before, const std::vector<Item>& after, Na
              std::vector<std::string>& out) {
   for (const auto& one : after) {
     const auto old = std::ranges::find(before, one.*name, name);
-    auto text = old == before.end() ? describe(one) + " is new" : change_of(*old, one);
+    auto text = old == before.end() ? describe(one) + " was created" : change_of(*old, one);
     if (!text.empty()) out.push_back(std::move(text));
   }
   for (const auto& one : before)
-    if (std::ranges::find(after, one.*name, name) == after.end()) out.push_back(describe(one) + " is gone");
+    if (std::ranges::find(after, one.*name, name) == after.end()) out.push_back(describe(one) + " was deleted");
 }
 
 } // namespace
@@ -44,7 +44,7 @@ std::vector<std::string> differences(const page& before, const page& after) {
   compare(
       before.tenants, after.tenants, &tenant::name, [](const tenant& x) { return "tenant " + x.name; }, out);
   compare(before.credentials, after.credentials, &credential::id, described, out);
-  if (out.size() > differences_max) out = {std::to_string(out.size()) + " tenants and keys were changed together"};
+  if (out.size() > differences_max) out = {std::to_string(out.size()) + " tenants and keys were changed at once"};
   return out;
 }
 

@@ -10,20 +10,20 @@ namespace burrow::placement {
 result<void> check_bootstrap(const bootstrap_options& options, std::size_t expect) {
   const auto wrong = [](std::string text) { return error{errc::config_invalid, std::move(text)}; };
   if (expect == 0 || expect > limits::bootstrap_nodes_max) {
-    return wrong("bootstrap-expect is 1 to " + std::to_string(limits::bootstrap_nodes_max));
+    return wrong("bootstrap-expect must be from 1 to " + std::to_string(limits::bootstrap_nodes_max));
   }
   if (options.addresses.size() != expect) {
-    return wrong("bootstrap-expect is " + std::to_string(expect) + ", but join names " +
+    return wrong("bootstrap-expect is " + std::to_string(expect) + ", but join lists " +
                  std::to_string(options.addresses.size()) + " addresses");
   }
   auto sorted = options.addresses;
   std::sort(sorted.begin(), sorted.end());
-  if (std::adjacent_find(sorted.begin(), sorted.end()) != sorted.end()) return wrong("join names an address twice");
+  if (std::adjacent_find(sorted.begin(), sorted.end()) != sorted.end()) return wrong("join lists an address twice");
   for (const auto& a : sorted) {
     if (!is_address(a)) return wrong("join: " + a + " is not HOST:PORT");
   }
   if (!std::binary_search(sorted.begin(), sorted.end(), options.self)) {
-    return wrong("join does not name this node's own address " + options.self);
+    return wrong("join must include this node's own address " + options.self);
   }
   return {};
 }
@@ -59,7 +59,8 @@ void bootstrap::asked(std::uint64_t question, const join_request& what, const st
   // Meant for a member that was at this address before. Its asker may be this very node, which would take what it hears
   // back through others for theirs.
   if (what.passed) {
-    effects_.emplace_back(join_answer_effect{question, no_admission(standing::empty, "waits to be let in itself")});
+    effects_.emplace_back(
+        join_answer_effect{question, no_admission(standing::empty, "this node has not joined a cluster yet")});
     return;
   }
   if (what.promise && !creator_) give(*what.promise);
@@ -137,7 +138,7 @@ std::string bootstrap::waiting_for() const {
     if (a == options_.self) continue;
     const auto at = heard_.find(a);
     if (at == heard_.end()) {
-      add(a, "does not answer");
+      add(a, "is not responding");
       continue;
     }
     const auto& answer = at->second;
@@ -146,16 +147,17 @@ std::string bootstrap::waiting_for() const {
     if (answer.is == standing::refused) {
       add(a, "refuses: " + answer.text);
     } else if (promise_ && answer.cluster && *answer.cluster != *promise_) {
-      add(a, "belongs or is promised to another cluster: wipe it, or this one");
+      add(a, "belongs to or is reserved for another cluster: wipe that node or this one");
     } else if (waits && answer.expect != expect) {
-      add(a, "expects " + std::to_string(answer.expect) + " nodes, this one " + std::to_string(expect));
+      add(a, "expects " + std::to_string(answer.expect) + " nodes, but this node expects " + std::to_string(expect));
     } else if (answer.is == standing::empty) {
-      add(a, "is empty and has promised nothing yet");
+      add(a, "is empty and has not yet agreed to form the cluster");
     }
   }
   for (const auto& [address, answer] : heard_)
-    if (out.empty() && creator_ && !others_.contains(address)) add(address, "has promised, and not said yet who it is");
-  if (out.empty() && !creator_) out = "the first address of the list, which creates the cluster";
+    if (out.empty() && creator_ && !others_.contains(address))
+      add(address, "has agreed to form the cluster, but has not identified itself yet");
+  if (out.empty() && !creator_) out = "the first node in the join list, which creates the cluster";
   return out;
 }
 

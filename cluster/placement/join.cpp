@@ -23,34 +23,35 @@ bool is_name_taken(const known_cluster& known, const join_request& q) {
 std::string refusal(const known_cluster& known, const join_request& q) {
   if (const auto checked = validate(q.self); !checked) return checked.error().context;
   if (q.protocol != admin_protocol) {
-    return "this cluster speaks protocol " + std::to_string(admin_protocol) + ", not " + std::to_string(q.protocol);
+    return "the cluster uses protocol version " + std::to_string(admin_protocol) + ", not " +
+           std::to_string(q.protocol);
   }
-  if (q.machine < known.machine) return "this cluster runs a later version of the program; install that on this node";
+  if (q.machine < known.machine) return "the cluster runs a later version of burrow; upgrade this node";
   if (q.cluster && *q.cluster != known.cluster) {
-    return "this directory belongs to another cluster; start with an empty one";
+    return "the data directory belongs to another cluster; start with an empty one";
   }
   const auto* const before = find(known.nodes, q.self.node);
   if (before != nullptr && before->state == node_state::gone) {
-    return "node " + before->name + " has left the cluster for good; wipe its directory and join anew";
+    return "node " + before->name + " has left the cluster permanently; wipe its data directory and join again";
   }
   if (before != nullptr && before->zone != q.self.zone) {
     return "node " + before->name + " was in zone " + before->zone +
-           "; decommission it and join anew to move it to another";
+           "; to change its zone, decommission it and join again";
   }
   if (before == nullptr && !q.empty)
-    return "a directory with data that this cluster does not know can not join; wipe it";
+    return "the data directory contains data that does not belong to this cluster; wipe it before joining";
   const auto* const other = find_name(known.nodes, q.self.name);
   for (const auto& e : known.nodes) {
     const bool own = e.node == q.self.node || (other != nullptr && e.node == other->node);
     if (!own && e.state != node_state::gone && e.cluster == q.self.cluster && !is_dead(known, e.node)) {
-      return "the address " + e.cluster + " is that of node " + e.name;
+      return "the address " + e.cluster + " is in use by node " + e.name;
     }
   }
   const auto staying = std::count_if(known.nodes.begin(), known.nodes.end(),
                                      [](const auto& e) { return e.state != node_state::gone; });
   const bool replaces = before != nullptr || other != nullptr;
   if (!replaces && static_cast<std::size_t>(staying) >= limits::cluster_nodes_max) {
-    return "the cluster has as many nodes as it can";
+    return "the cluster has reached its maximum number of nodes";
   }
   return {};
 }
@@ -96,7 +97,7 @@ join_decision decide_join(const known_cluster& known, const join_request& questi
   }
   if (is_name_taken(known, question)) {
     out.answer.is = standing::refused;
-    out.answer.text = "the name " + question.self.name + " is in use by a node that lives";
+    out.answer.text = "the name " + question.self.name + " is in use by a running node";
     out.answer.name_taken = true;
     return out;
   }

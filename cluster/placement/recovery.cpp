@@ -32,12 +32,12 @@ hash128 id_of(const std::vector<survivor>& who) {
 }
 
 result<void> check(const std::vector<survivor>& who) {
-  if (who.empty()) return wrong("no survivor is named");
+  if (who.empty()) return wrong("no surviving node was specified");
   for (std::size_t i = 0; i < who.size(); ++i) {
     const auto& s = who[i];
-    if (i > 0 && s.self.node == who[i - 1].self.node) return wrong("node " + s.self.name + " is named twice");
+    if (i > 0 && s.self.node == who[i - 1].self.node) return wrong("node " + s.self.name + " was specified twice");
     if (s.cluster != who[0].cluster || s.shards != who[0].shards || s.shards_per_tenant != who[0].shards_per_tenant)
-      return wrong("nodes " + who[0].self.name + " and " + s.self.name + " are of different clusters");
+      return wrong("nodes " + who[0].self.name + " and " + s.self.name + " belong to different clusters");
   }
   return {};
 }

@@ -85,7 +85,8 @@ std::string others_in_zone(const cluster_view& view, const node_entry& entry) {
 request_plan check_leaving(const cluster_view& view, const node_entry& entry) {
   const auto after = with_state(view, entry.node, node_state::leaving);
   const view_index seen(after);
-  if (seen.a_zone_is_gone()) return refused("a whole zone is down, and nothing is moved until a node of it is back");
+  if (seen.a_zone_is_gone())
+    return refused("a whole zone is down; replicas cannot move until one of its nodes is back");
   const view_index with(view);
   const auto before = target_of(with), targets = target_of(seen);
   const auto ends = [](const shard_target& target) {
@@ -107,8 +108,7 @@ request_plan check_leaving(const cluster_view& view, const node_entry& entry) {
     return refused(counted(stuck, "shard") + " could not keep three voters without " + entry.name +
                    ": add a node" + (with.zones() < 3 ? "" : " in zone " + entry.zone) + " first");
   }
-  if (stuck > 0)
-    return refused(entry.name + " holds the only vote of " + counted(stuck, "shard") + ": add a node first");
+  if (stuck > 0) return refused(entry.name + " is the only voter of " + counted(stuck, "shard") + ": add a node first");
   if (poorer > 0) {
     return refused(counted(poorer, "shard") + " would have two replicas in one zone: zone " + entry.zone +
                    " would lose its only copy", true);
@@ -122,16 +122,17 @@ request_plan drain_plan(const cluster_view& view, node_id node) {
   const auto* const entry = find(view.nodes, node);
   if (entry == nullptr || entry->state == node_state::gone) return refused("no such node");
   if (entry->state == node_state::leaving)
-    return refused(entry->name + " is being decommissioned: it leads nothing already");
+    return refused(entry->name + " is being decommissioned and already leads no shards");
   const auto risk = can_lose(view);
   request_plan out;
   const view_index seen(view);
   if (seen.up(node) && std::find(risk.needed_nodes.begin(), risk.needed_nodes.end(), node) != risk.needed_nodes.end()) {
-    out = refused("shards would stop without " + entry->name + (risk.hint.empty() ? "" : ": " + risk.hint), true);
+    out = refused(
+        "shards would become unavailable without " + entry->name + (risk.hint.empty() ? "" : ": " + risk.hint), true);
   }
   for (const auto& e : view.nodes) {
     if (e.node != node && e.state == node_state::draining && out.allowed() && e.zone != entry->zone) {
-      out = refused(e.name + " in zone " + e.zone + " is being drained: one zone at a time", true);
+      out = refused(e.name + " in zone " + e.zone + " is being drained; drain one zone at a time", true);
     }
   }
   out.leaders = led_by(view, node);
@@ -165,7 +166,7 @@ request_plan decommission_plan(const cluster_view& view, node_id node) {
   const auto others = others_in_zone(view, *entry);
   out.summary = entry->name + " holds " + counted(duties_of(view.map, node).size(), "replica") + ", and " +
                 std::to_string(out.replicas.size()) + " (" + size_text(out.bytes) + ") must be copied. Zone " +
-                entry->zone + (others.empty() ? " keeps no node." : " keeps " + others + ".");
+                entry->zone + (others.empty() ? " will have no nodes." : " keeps " + others + ".");
   return out;
 }
 
@@ -178,12 +179,13 @@ request_plan move_plan(const cluster_view& view, shard_id shard, node_id from, n
     return std::find_if(place.voters.begin(), place.voters.end(), [&](const auto& v) { return v.node == node; });
   };
   const auto old = on(from);
-  if (old == place.voters.end()) return refused(name + " has no vote on " + name_of(view, from));
+  if (old == place.voters.end()) return refused(name + " has no voter on " + name_of(view, from));
   if (on(to) != place.voters.end()) return refused(name + " is on " + name_of(view, to) + " already");
-  if (!seen.takes(to)) return refused(name_of(view, to) + " takes no replicas: it is down, draining or leaving");
-  if (seen.a_zone_is_gone()) return refused("a whole zone is down, and nothing is moved until a node of it is back");
-  if (!place.newcomers.empty()) return refused(name + " is being moved already");
-  if (place.voters.size() < 3) return refused(name + " has one voter until there are three nodes");
+  if (!seen.takes(to)) return refused(name_of(view, to) + " cannot accept replicas: it is down, draining or leaving");
+  if (seen.a_zone_is_gone())
+    return refused("a whole zone is down; replicas cannot move until one of its nodes is back");
+  if (!place.newcomers.empty()) return refused(name + " is already being moved");
+  if (place.voters.size() < 3) return refused(name + " has only one voter until the cluster has three nodes");
   const auto* const r = seen.report(shard.value);
   if (r == nullptr) return refused(name + " has no leader");
   std::vector<node_id> now, then;
@@ -198,14 +200,14 @@ request_plan move_plan(const cluster_view& view, shard_id shard, node_id from, n
   }
   if (seen.takes(from) && held[to] + 1 >= held[from] - 1 + 2) {
     return refused(name_of(view, to) + " holds " + counted(held[to], "replica") + " and " + name_of(view, from) + " " +
-                   std::to_string(held[from]) + ": it would be moved back");
+                   std::to_string(held[from]) + ": balancing would move the replica back");
   }
   request_plan out;
   out.bytes = r->bytes;
   out.replicas = {{shard, from, to, r->bytes}};
   out.steps = {add_learner{shard, {view.map.next_replica, to}, old->replica}};
   out.summary =
-      name + " goes from " + name_of(view, from) + " to " + name_of(view, to) + " (" + size_text(r->bytes) + ").";
+      name + " moves from " + name_of(view, from) + " to " + name_of(view, to) + " (" + size_text(r->bytes) + ").";
   return out;
 }
 
@@ -216,17 +218,17 @@ request_plan transfer_plan(const cluster_view& view, shard_id shard, node_id to)
   const auto* const r = seen.report(shard.value);
   if (r == nullptr) return refused(name + " has no leader");
   if (r->leader == to) return refused(name_of(view, to) + " leads " + name + " already");
-  if (r->changing || !r->config.leaving.empty()) return refused(name + " is changing its voters or leader now");
+  if (r->changing || !r->config.leaving.empty()) return refused(name + " is currently changing its voters or leader");
   const auto& voters = r->config.voters;
   const auto at = std::find_if(voters.begin(), voters.end(), [&](const auto& v) { return v.node == to; });
-  if (at == voters.end()) return refused(name + " has no vote on " + name_of(view, to));
-  if (!seen.takes(to)) return refused(name_of(view, to) + " leads nothing: it is down, draining or leaving");
+  if (at == voters.end()) return refused(name + " has no voter on " + name_of(view, to));
+  if (!seen.takes(to)) return refused(name_of(view, to) + " cannot become a leader: it is down, draining or leaving");
   if (!seen.ready(shard.value, *at)) return refused(name_of(view, to) + " has not caught up with " + name);
   request_plan out;
   if (seen.place(shard.value).pinned_to() != to) out.steps.push_back(pin_leader{shard, to});
   out.steps.push_back(transfer{shard, r->leader, to});
   out.leaders = {{shard, r->leader, to, 0}};
-  out.summary = name + " is handed from " + name_of(view, r->leader) + " to " + name_of(view, to) + ".";
+  out.summary = name + " changes its leader from " + name_of(view, r->leader) + " to " + name_of(view, to) + ".";
   return out;
 }
 

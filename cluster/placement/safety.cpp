@@ -43,7 +43,7 @@ std::string hint_of(const view_index& seen, const loss& out) {
   }
   if (staying < 2) return "add two more nodes";
   if (staying < 3) return "add a third node";
-  if (!out.any_node) return "copies are being made";
+  if (!out.any_node) return "replicas are being copied";
   return out.any_zone || seen.zones() >= 3 ? "" : "add nodes in a third zone";
 }
 
@@ -68,7 +68,7 @@ std::string missing(const view_index& seen) {
 std::string sentence(const view_index& seen, const loss& out) {
   if (out.any_node || out.any_zone) return out.text;
   auto why = missing(seen);
-  if (why.empty() && seen.view.nodes.size() < 2) why = "there is no other";
+  if (why.empty() && seen.view.nodes.size() < 2) why = "this is the only node";
   return "no node may fail: " + (why.empty() ? out.hint : why);
 }
 

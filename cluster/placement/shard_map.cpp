@@ -17,25 +17,26 @@ result<void> check_place(const shard_place& place, replica_id next, std::size_t 
   std::set<replica_id> replicas;
   std::set<node_id> voters, newcomers;
   for (const auto& v : place.voters) {
-    if (v.replica.value == 0 || v.replica >= next || v.node.value == 0) return wrong("a voter that cannot be");
-    if (!replicas.insert(v.replica).second || !voters.insert(v.node).second) return wrong("a voter named twice");
+    if (v.replica.value == 0 || v.replica >= next || v.node.value == 0) return wrong("invalid voter");
+    if (!replicas.insert(v.replica).second || !voters.insert(v.node).second) return wrong("duplicate voter");
   }
   for (const auto& n : place.newcomers) {
     if (n.who.replica.value == 0 || n.who.replica >= next || n.who.node.value == 0) {
-      return wrong("a newcomer that cannot be");
+      return wrong("invalid new replica");
     }
     if (!replicas.insert(n.who.replica).second || !newcomers.insert(n.who.node).second) {
-      return wrong("a newcomer named twice");
+      return wrong("duplicate new replica");
     }
     const auto old = std::find_if(place.voters.begin(), place.voters.end(),
                                   [&](const raft::member& v) { return v.replica == n.instead_of; });
-    if (n.instead_of.value != 0 && old == place.voters.end()) return wrong("a newcomer instead of nobody");
+    if (n.instead_of.value != 0 && old == place.voters.end()) return wrong("new replica replaces an unknown voter");
     // A node runs one replica of a shard, so the newcomer there is only for what the node has lost.
     const bool own_place = old != place.voters.end() && old->node == n.who.node;
-    if (voters.count(n.who.node) != 0 && !own_place) return wrong("a newcomer on the node of a voter");
+    if (voters.count(n.who.node) != 0 && !own_place) return wrong("new replica is on the same node as a voter");
   }
   const std::set<node_id> leaders(place.leaders.begin(), place.leaders.end());
-  if (leaders != voters || leaders.size() != place.leaders.size()) return wrong("leaders that are not the voters");
+  if (leaders != voters || leaders.size() != place.leaders.size())
+    return wrong("preferred leaders do not match the voters");
   return {};
 }
 
@@ -55,7 +56,7 @@ result<void> validate(const shard_map& map) {
   if (map.shards.size() > static_cast<std::size_t>(limits::shards_max) + 1) return bad("too many shards");
   // The first ids are hashes (first_replica_of), so the next may be anywhere; but there must be room above it.
   if (map.next_replica.value > ~std::uint64_t{0} - (std::uint64_t{1} << 32)) return bad("no replica ids left");
-  if ((map.epoch == 0) != map.shards.empty()) return bad("a map without an epoch");
+  if ((map.epoch == 0) != map.shards.empty()) return bad("shard map has no epoch");
   for (std::size_t n = 0; n < map.shards.size(); ++n) {
     if (auto checked = check_place(map.shards[n], map.next_replica, n); !checked) return checked;
   }
@@ -82,9 +83,9 @@ bool is_address(std::string_view text) {
 }
 
 result<void> validate(const node_entry& entry) {
-  if (entry.node.value == 0) return bad("a node without an id");
-  if (!is_node_name(entry.name)) return bad("a node's name is 1 to 64 of [a-z0-9._-]");
-  if (!is_node_name(entry.zone)) return bad("a zone's name is 1 to 64 of [a-z0-9._-]");
+  if (entry.node.value == 0) return bad("node has no id");
+  if (!is_node_name(entry.name)) return bad("a node name must be 1 to 64 characters from [a-z0-9._-]");
+  if (!is_node_name(entry.zone)) return bad("a zone name must be 1 to 64 characters from [a-z0-9._-]");
   if (!is_address(entry.cluster)) return bad("the cluster address is not HOST:PORT");
   for (const auto* const address : {&entry.http, &entry.admin}) {
     if (!address->empty() && !is_address(*address)) return bad("an address is not HOST:PORT");
@@ -92,9 +93,9 @@ result<void> validate(const node_entry& entry) {
   const auto printable = [](char c) { return c > ' ' && c < 0x7f; };
   if (entry.version.size() > limits::version_bytes_max ||
       !std::all_of(entry.version.begin(), entry.version.end(), printable)) {
-    return bad("a version that cannot be");
+    return bad("invalid version");
   }
-  if (entry.state < node_state::storage || entry.state > node_state::gone) return bad("an unknown state of a node");
+  if (entry.state < node_state::storage || entry.state > node_state::gone) return bad("unknown node state");
   return {};
 }
 
@@ -104,8 +105,8 @@ result<void> validate(const std::vector<node_entry>& entries) {
   std::set<std::string_view> names;
   for (const auto& e : entries) {
     if (auto checked = validate(e); !checked) return checked;
-    if (!ids.insert(e.node).second) return bad("a node named twice");
-    if (e.state != node_state::gone && !names.insert(e.name).second) return bad("two nodes of one name");
+    if (!ids.insert(e.node).second) return bad("duplicate node id");
+    if (e.state != node_state::gone && !names.insert(e.name).second) return bad("duplicate node name");
   }
   if (names.size() > limits::cluster_nodes_max) return error{errc::too_large, "too many nodes"};
   return {};

@@ -83,15 +83,15 @@ struct telling {
   }
 
   std::string operator()(const add_learner& s) const { return "copy to " + name(s.who.node); }
-  std::string operator()(const drop_learner& s) const { return "no copy to " + name(s.who.node) + " any more"; }
+  std::string operator()(const drop_learner& s) const { return "copy to " + name(s.who.node) + " cancelled"; }
   std::string operator()(const note_voters& s) const { return "voters are " + list(s.voters); }
   std::string operator()(const set_leaders& s) const { return "preferred leaders " + list(s.order); }
   std::string operator()(const pin_leader& s) const {
     return s.node.value == 0 ? "leader unpinned" : "leader pinned to " + name(s.node);
   }
-  std::string operator()(const mark_gone& s) const { return name(s.node) + " is empty and gone"; }
+  std::string operator()(const mark_gone& s) const { return name(s.node) + " is empty and has left the cluster"; }
   std::string operator()(const change_members& s) const {
-    return "voters to be " + list(s.voters) + (s.learners.empty() ? "" : ", learners " + list(s.learners));
+    return "changing voters to " + list(s.voters) + (s.learners.empty() ? "" : ", learners " + list(s.learners));
   }
   std::string operator()(const transfer& s) const { return "leadership from " + name(s.from) + " to " + name(s.to); }
 };

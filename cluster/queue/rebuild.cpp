@@ -37,7 +37,7 @@ rebuild_report rebuilder::report() const {
     if (had <= q.seen) continue;
     out.lost_messages += had - q.seen;
     if (out.lost.size() < rebuild_report::lost_named_max)
-      out.lost.push_back({q.ref, {}, std::to_string(had - q.seen) + " messages stood where nothing can be read"});
+      out.lost.push_back({q.ref, {}, std::to_string(had - q.seen) + " messages were stored in unreadable blocks"});
   }
   return out;
 }
@@ -97,7 +97,7 @@ void rebuilder::take_message(std::string_view key, std::string_view value) {
   auto found = queues_.find(number);
   if (found == queues_.end()) {
     const auto named = registered_.find(number);
-    if (named == registered_.end()) return lose({}, {}, "the name of its queue is lost");
+    if (named == registered_.end()) return lose({}, {}, "its queue's name is lost");
     ++report_.lost_records;
     old_queue made{named->second, {}};
     made.record.number = {number};
@@ -116,7 +116,7 @@ void rebuilder::take_message(std::string_view key, std::string_view value) {
 void rebuilder::take_leaving(std::string_view key, std::string_view value) {
   if (!key::is_leaving(key)) return;
   auto what = decode_leaving(key::move_of(key), value);
-  if (!what) return lose({}, {}, "it was leaving, and cannot be read");
+  if (!what) return lose({}, {}, "it was being moved and cannot be read");
   const auto& m = what->moved.what;
   if (!has_body_(m.body)) return lose(what->from, m.shown_id(), "its body is lost");
   report_.newest = std::max(report_.newest, m.body.index);
@@ -170,7 +170,7 @@ std::vector<delta::change> rebuilder::take() {
     if (!message.item.name.empty())
       if (const auto at = w.state().get(key::name(q.record.number, message.item.name)))
         if (const auto h = read(w, q, decode_places(*at).front())) {
-          lose(q.ref, message.item.name, "there is a later one of that name");
+          lose(q.ref, message.item.name, "a later message has the same id");
           report_.bytes -= h->item().body.size;
           --report_.messages;
           drop(w, q, *h, going::deleted);

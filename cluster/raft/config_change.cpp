@@ -52,7 +52,7 @@ std::vector<member> members_of(const configuration& config) {
 }
 
 result<void> check_members(const std::vector<member>& voters, const std::vector<member>& learners) {
-  if (voters.empty()) return error{errc::invalid_parameter, "a group needs a voter"};
+  if (voters.empty()) return error{errc::invalid_parameter, "a Raft group needs at least one voter"};
   if (voters.size() + learners.size() > limits::raft_members_max / 2) {
     return error{errc::invalid_parameter, "too many members"};
   }
@@ -60,7 +60,7 @@ result<void> check_members(const std::vector<member>& voters, const std::vector<
   for (const auto* const set : {&voters, &learners}) {
     for (const auto& m : *set) {
       if (std::find(seen.begin(), seen.end(), m.replica) != seen.end()) {
-        return error{errc::invalid_parameter, "a replica is named twice"};
+        return error{errc::invalid_parameter, "duplicate replica"};
       }
       seen.push_back(m.replica);
     }
@@ -84,11 +84,11 @@ result<log_index> raft::change(const config_change& wanted) {
     if (is_voter(s.config(), v.replica)) continue;
     const auto* const p = l->find(v.replica);
     if (p == nullptr || !is_member(s.config(), v.replica)) {
-      return error{errc::invalid_parameter, "a newcomer must be a learner first"};
+      return error{errc::invalid_parameter, "a new replica must be a learner first"};
     }
     // Few entries may be many bytes: as long as some have to be read back, commits would wait for its disk.
     if (!s.from_memory(*p) || p->match.value + s.options.catch_up_entries < s.committed.value)
-      return error{errc::busy, "a newcomer has not caught up"};
+      return error{errc::busy, "a new replica has not caught up"};
   }
   s.append_own({{s.entries.last().value + 1},
                 s.hard.term,

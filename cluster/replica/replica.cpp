@@ -55,8 +55,8 @@ void replica::impl::fail(error why) {
 // Twice the process ended while it applied this entry: a third time would take all other shards along, again and again.
 void replica::impl::enter_quarantine(log_index entry) {
   quarantined = true;
-  fail({errc::unavailable, "quarantined: the process ended twice while it applied entry " +
-                             std::to_string(entry.value) + " of shard " + std::to_string(options.shard.value)});
+  fail({errc::unavailable, "quarantined: the process crashed twice while applying entry " +
+                               std::to_string(entry.value) + " of shard " + std::to_string(options.shard.value)});
 }
 
 void replica::impl::lose_leadership() {

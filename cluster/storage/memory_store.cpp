@@ -115,7 +115,7 @@ void memory_store::lose_synced(std::size_t batches) {
 
 result<void> memory_store::check_synced() const {
   if (sequence_ >= synced_) return {};
-  return error{errc::lost_writes, std::to_string(synced_ - sequence_) + " sequence numbers of synced data are gone"};
+  return error{errc::lost_writes, std::to_string(synced_ - sequence_) + " sequence numbers of synced data were lost"};
 }
 
 bool memory_store::is_here(const range& wanted, read_tier tier) const {

@@ -64,7 +64,7 @@ x509_ptr begin(EVP_PKEY* key, const std::string& name, validity when) {
 }
 
 result<certificate_pair> signed_by(X509* what, EVP_PKEY* own, EVP_PKEY* issuer) {
-  if (X509_sign(what, issuer, EVP_sha256()) == 0) return wrong("OpenSSL could not sign");
+  if (X509_sign(what, issuer, EVP_sha256()) == 0) return wrong("OpenSSL could not sign the certificate");
   certificate_pair out{written([&](BIO* b) { return PEM_write_bio_X509(b, what) == 1; }), written([&](BIO* b) {
                          return PEM_write_bio_PKCS8PrivateKey(b, own, nullptr, nullptr, 0, nullptr, nullptr) == 1;
                        })};
@@ -112,15 +112,16 @@ struct issued {
 result<certificate_pair> issue(const certificate_pair& ca, const issued& what, validity when) {
   const auto issuer = read_certificate(reading(ca.certificate).get());
   const key_ptr issuing{PEM_read_bio_PrivateKey(reading(ca.key).get(), nullptr, no_passphrase, nullptr)};
-  if (!issuer || X509_check_ca(issuer.get()) == 0) return wrong("the certificate of the CA is not one");
-  if (!issuing) return wrong("the key of the CA is not a private key without a passphrase");
-  if (X509_check_private_key(issuer.get(), issuing.get()) != 1) return wrong("the key of the CA is not its own");
+  if (!issuer || X509_check_ca(issuer.get()) == 0) return wrong("the CA's certificate is not a valid CA certificate");
+  if (!issuing) return wrong("the CA's key must be a private key without a passphrase");
+  if (X509_check_private_key(issuer.get(), issuing.get()) != 1)
+    return wrong("the CA's key does not match its certificate");
   if (seconds_of(X509_get0_notAfter(issuer.get())) < when.until_s)
-    return wrong("the CA expires before the certificate would; --days says for how long it is to be good");
+    return wrong("the CA expires before the certificate would; use --days to shorten the certificate's lifetime");
   const key_ptr key{EVP_EC_gen("P-256")};
   const auto made = key ? begin(key.get(), what.name, when) : nullptr;
   if (!made || X509_set_issuer_name(made.get(), X509_get_subject_name(issuer.get())) != 1)
-    return wrong("OpenSSL could not make a key and a certificate");
+    return wrong("OpenSSL could not generate a key and a certificate");
   auto* const c = made.get();
   const bool good = extend(c, issuer.get(), NID_basic_constraints, "critical,CA:FALSE") &&
                     extend(c, issuer.get(), NID_key_usage, "critical,digitalSignature") &&
@@ -128,7 +129,7 @@ result<certificate_pair> issue(const certificate_pair& ca, const issued& what, v
                     (what.names.empty() || extend(c, issuer.get(), NID_subject_alt_name, what.names)) &&
                     extend(c, issuer.get(), NID_subject_key_identifier, "hash") &&
                     extend(c, issuer.get(), NID_authority_key_identifier, "keyid");
-  return good ? signed_by(c, key.get(), issuing.get()) : wrong("OpenSSL could not extend the certificate");
+  return good ? signed_by(c, key.get(), issuing.get()) : wrong("OpenSSL could not add the certificate's extensions");
 }
 
 } // namespace
@@ -137,12 +138,12 @@ result<certificate_pair> make_authority(const std::string& name, validity when) 
   const key_ptr key{EVP_EC_gen("P-256")};
   const auto made = key ? begin(key.get(), name, when) : nullptr;
   if (!made || X509_set_issuer_name(made.get(), X509_get_subject_name(made.get())) != 1)
-    return wrong("OpenSSL could not make a key and a certificate");
+    return wrong("OpenSSL could not generate a key and a certificate");
   auto* const c = made.get();
   const bool good = extend(c, c, NID_basic_constraints, "critical,CA:TRUE,pathlen:0") &&
                     extend(c, c, NID_key_usage, "critical,keyCertSign,cRLSign") &&
                     extend(c, c, NID_subject_key_identifier, "hash");
-  return good ? signed_by(c, key.get(), key.get()) : wrong("OpenSSL could not extend the certificate");
+  return good ? signed_by(c, key.get(), key.get()) : wrong("OpenSSL could not add the certificate's extensions");
 }
 
 result<certificate_pair> issue_for_node(const certificate_pair& ca, const std::string& node, validity when) {
@@ -172,7 +173,7 @@ result<std::vector<certificate_facts>> describe_certificates(const std::string& 
   while (const auto one = read_certificate(in.get())) out.push_back(facts_of(one.get()));
   const bool clean = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
   ERR_clear_error();
-  if (out.empty() || !clean) return wrong("holds no certificate in PEM form, or a broken one");
+  if (out.empty() || !clean) return wrong("contains no valid PEM certificate");
   return out;
 }
 

@@ -4,7 +4,9 @@
 
 namespace burrow {
 
-idle_memory::idle_memory(std::shared_ptr<rocks_store> store) : store_(std::move(store)), thread_([this] { run(); }) {}
+idle_memory::idle_memory(std::shared_ptr<rocks_store> store)
+    : store_(std::move(store))
+    , thread_([this] { run(); }) {}
 
 idle_memory::~idle_memory() { stop(); }
 
@@ -32,7 +34,7 @@ void idle_memory::run() {
     if (stopping_) return;
     due_ = false;
     lock.unlock();
-    if (auto flushed = store_->flush_idle(); !flushed) spdlog::warn("flush when idle: {}", flushed.error().context);
+    if (auto flushed = store_->flush_idle(); !flushed) spdlog::warn("idle flush failed: {}", flushed.error().context);
     lock.lock();
   }
 }

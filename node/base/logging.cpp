@@ -60,7 +60,7 @@ public:
   }
   ~access_writer() {
     const auto lost = threads_->overrun_counter();
-    if (lost > 0) spdlog::warn("{} lines of the access log were lost: standard error was too slow", lost);
+    if (lost > 0) spdlog::warn("{} access log lines were dropped because standard error was too slow", lost);
   }
 
   void write(const answered_request& r) {

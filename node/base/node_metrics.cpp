@@ -14,7 +14,8 @@ prometheus::Gauge* gauge(prometheus::Registry& registry, const char* name, const
 } // namespace
 
 void mark_starting(prometheus::Registry& registry, bool starting) {
-  gauge(registry, "burrow_node_starting", "1 while the node waits for its store or its cluster and serves no client.")
+  gauge(registry, "burrow_node_starting",
+        "1 while the node is waiting for its store or cluster and is not serving clients.")
       ->Set(starting ? 1 : 0);
 }
 
@@ -22,14 +23,14 @@ node_metrics::node_metrics(const std::shared_ptr<prometheus::Registry>& registry
   auto& r = *registry_;
   mark_starting(r, false);
   last_ = gauge(r, "burrow_backup_last_timestamp_seconds",
-                "When the last good backup was finished, in Unix time; 0: never.");
-  bytes_ = gauge(r, "burrow_backup_last_bytes", "Size of the last good backup.");
-  seconds_ = gauge(r, "burrow_backup_last_duration_seconds", "How long the last good backup took.");
+                "Completion time of the last successful backup, in Unix time; 0 if there was none.");
+  bytes_ = gauge(r, "burrow_backup_last_bytes", "Size of the last successful backup.");
+  seconds_ = gauge(r, "burrow_backup_last_duration_seconds", "Duration of the last successful backup.");
   set_aside_ = gauge(r, "burrow_store_set_aside_timestamp_seconds",
-                     "When this node last moved a store to lost/, since it had lost synced writes, in Unix time; 0: "
-                     "none is there.");
-  auto& ended = prometheus::BuildCounter().Name("burrow_backups_total").Help("Backups that ended, by outcome.")
-                  .Register(r);
+                     "Time at which this node last moved a store to lost/ after losing synced writes, in Unix time; 0 "
+                     "if there is none.");
+  auto& ended =
+      prometheus::BuildCounter().Name("burrow_backups_total").Help("Finished backups, by outcome.").Register(r);
   done_ = &ended.Add({{"outcome", "done"}});
   failed_ = &ended.Add({{"outcome", "failed"}});
   cancelled_ = &ended.Add({{"outcome", "cancelled"}});

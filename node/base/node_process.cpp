@@ -31,7 +31,7 @@ int exit_status_of(const error& why) {
 }
 
 void end_process(const error& why) {
-  spdlog::critical("the node ends: {}: {}", to_string(why.code), why.context);
+  spdlog::critical("the node is exiting: {}: {}", to_string(why.code), why.context);
   spdlog::default_logger()->flush();
   std::_Exit(exit_status_of(why));
 }

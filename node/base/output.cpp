@@ -66,7 +66,7 @@ class log_stream {
         return;
       }
       if (lost_ > 0) {
-        const auto text = fmt::format("{} lines are missing here: nobody took them\n", lost_);
+        const auto text = fmt::format("{} lines were dropped here because the output was not being read\n", lost_);
         lost_ = 0;
         (void)write_all(file_, text.data(), text.size());
       }

@@ -114,15 +114,15 @@ result<backup_manifest> read_manifest(const std::string& directory) {
   const auto bytes = read_whole_file(path);
   if (!bytes && errno == ENOENT)
     return error{errc::config_invalid,
-                 fmt::format("{} holds no backup: there is no {}", directory, backup_manifest::file_name)};
+                 fmt::format("{} is not a backup: {} is missing", directory, backup_manifest::file_name)};
   if (!bytes) return error{errc::io_failed, fmt::format("{}: cannot be read: {}", path, bytes.error().context)};
   const auto& text = *bytes;
   auto all = parse_json(text);
   const error damaged{errc::corrupt, path + " is damaged"};
   if (!all.is_object()) return damaged;
   if (all.value("burrow_backup", json()) != backup_manifest::format)
-    return error{errc::config_invalid, fmt::format("{} has another format than {}, which is what this program reads",
-                                                   path, backup_manifest::format)};
+    return error{errc::config_invalid, fmt::format("{} is not in format {}, the only one that this version reads", path,
+                                                   backup_manifest::format)};
   all.erase("sha256");
   if (sealed(all) != text) return damaged;
   backup_manifest out;
@@ -191,7 +191,7 @@ result<std::vector<std::string>> files_below(const std::string& directory) {
   std::error_code wrong;
   for (fs::recursive_directory_iterator at(directory, wrong), end; !wrong && at != end; at.increment(wrong))
     if (at->is_regular_file(wrong)) out.push_back(fs::relative(at->path(), directory, wrong).string());
-  if (wrong) return error{errc::io_failed, fmt::format("list {}: {}", directory, wrong.message())};
+  if (wrong) return error{errc::io_failed, fmt::format("cannot list {}: {}", directory, wrong.message())};
   std::sort(out.begin(), out.end());
   return out;
 }
@@ -199,10 +199,10 @@ result<std::vector<std::string>> files_below(const std::string& directory) {
 result<void> make_empty_directory(const std::string& path) {
   std::error_code wrong;
   if (fs::exists(path, wrong) && (!fs::is_directory(path, wrong) || !fs::is_empty(path, wrong)))
-    return error{errc::config_invalid, fmt::format("{} is there and not an empty directory", path)};
+    return error{errc::config_invalid, fmt::format("{} exists and is not an empty directory", path)};
   const bool made = !wrong && fs::create_directories(path, wrong);
   if (!wrong && made) fs::permissions(path, fs::perms::owner_all, wrong);
-  if (wrong) return error{errc::config_invalid, fmt::format("cannot make {}: {}", path, wrong.message())};
+  if (wrong) return error{errc::config_invalid, fmt::format("cannot create {}: {}", path, wrong.message())};
   return {};
 }
 

@@ -30,20 +30,22 @@ namespace fs = std::filesystem;
 result<void> copy_files(const std::string& from, const std::string& to, const backup_manifest& manifest,
                         const backup_progress& step) {
   struct statvfs space {};
-  if (::statvfs(to.c_str(), &space) != 0) return error{errc::io_failed, "look at " + to};
+  if (::statvfs(to.c_str(), &space) != 0) return error{errc::io_failed, "cannot determine the free space of " + to};
   if (const auto free = std::uint64_t{space.f_bavail} * space.f_frsize; free < manifest.bytes())
-    return error{errc::no_space, fmt::format("{} has {} free, the backup needs {}", to, human_size(free),
+    return error{errc::no_space, fmt::format("{} has {} free, but the backup needs {}", to, human_size(free),
                                              human_size(manifest.bytes()))};
   std::uint64_t done = 0;
   for (const auto& f : manifest.files) {
     std::error_code wrong;
     fs::create_directories(fs::path(to + '/' + f.name).parent_path(), wrong);
-    if (wrong) return error{errc::io_failed, fmt::format("make a directory for {}: {}", f.name, wrong.message())};
+    if (wrong)
+      return error{errc::io_failed, fmt::format("cannot create a directory for {}: {}", f.name, wrong.message())};
     const auto made = hash_file(from + '/' + f.name, to + '/' + f.name,
                                 [&](std::uint64_t bytes) { return step(done += bytes, manifest.bytes()); });
     if (!made) return made.error();
     if (made->size != f.size || made->sha256 != f.sha256)
-      return error{errc::corrupt, fmt::format("{} is not what was written: burrow backup verify {}", f.name, from)};
+      return error{errc::corrupt,
+                   fmt::format("{} does not match the manifest; run burrow backup verify {}", f.name, from)};
   }
   return sync_directory(to + "/rocks");
 }
@@ -59,7 +61,7 @@ result<std::size_t> turn_keys_off(store& data, node_id self) {
     for (const auto& [key, value] : std::get<queue::registry_answer>(*found).items) {
       const auto index = identity::page_in_key(key);
       auto page = index ? codec::decode_identity_page(*index, value) : errc::corrupt;
-      if (!page) return error{errc::corrupt, "keys that this program cannot read"};
+      if (!page) return error{errc::corrupt, "this version cannot read the keys"};
       if (page->credentials.empty()) continue;
       for (auto& one : page->credentials) {
         count += one.disabled || one.restored ? 0 : 1;
@@ -70,7 +72,8 @@ result<std::size_t> turn_keys_off(store& data, node_id self) {
       if (!after) return after.error();
       const auto done = metadata.run({{}, {}, queue::registry_put{key, std::move(*after)}});
       if (!done) return done.error();
-      if (std::get<queue::done_reply>(*done).problem != errc::ok) return error{errc::corrupt, "shard 0 refuses them"};
+      if (std::get<queue::done_reply>(*done).problem != errc::ok)
+        return error{errc::corrupt, "shard 0 rejected the change"};
     }
   }
   if (const auto last = metadata.finish(); !last) return last.error();
@@ -103,7 +106,7 @@ result<void> renew(const std::string& data, restored_keys keys, restored_backup&
       out.keys_off = *off;
     else
       return error{off.error().code,
-                   fmt::format("its keys cannot be turned off ({}); --keys keep leaves them on",
+                   fmt::format("cannot disable the backup's keys ({}); pass --keys keep to leave them enabled",
                                off.error().context.empty() ? "shard 0 is out of service" : off.error().context)};
   }
   write_batch batch;
@@ -131,8 +134,9 @@ result<restored_backup> restore_backup(const std::string& directory, const std::
   auto manifest = read_manifest(directory);
   if (!manifest) return manifest.error();
   if (!keys::reads_format(manifest->identity.format))
-    return error{errc::config_invalid, fmt::format("the backup has data of format {}, this program reads up to {}",
-                                                   manifest->identity.format, keys::format_latest)};
+    return error{errc::config_invalid,
+                 fmt::format("the backup has data format {}, but this version reads formats up to {}",
+                             manifest->identity.format, keys::format_latest)};
   restored_backup out;
   out.manifest = std::move(*manifest);
   if (auto made = make_empty_directory(data); !made) return made.error();

@@ -31,12 +31,13 @@ result<void> compare_files(const std::string& directory, backup_verdict& out, co
     if (!seen) out.files.push_back(fmt::format("{}: {}", f.name, seen.error().context));
     else if (seen->size != f.size)
       out.files.push_back(fmt::format("{} has {} bytes instead of {}", f.name, seen->size, f.size));
-    else if (seen->sha256 != f.sha256) out.files.push_back(f.name + " is not what was written: its hash differs");
+    else if (seen->sha256 != f.sha256)
+      out.files.push_back(f.name + " is corrupt: its hash differs from the manifest");
   }
   const auto names = files_below(directory);
   if (!names) return names.error();
   for (const auto& name : *names)
-    if (!expected.contains(name)) out.files.push_back(name + " does not belong to it");
+    if (!expected.contains(name)) out.files.push_back(name + " is not listed in the manifest");
   return {};
 }
 
@@ -46,14 +47,15 @@ result<void> check_shards(const std::string& directory, backup_verdict& out, con
   options.read_only = true;
   auto opened = rocks_store::open(options);
   if (!opened) {
-    out.files.push_back("the store in it does not open: " + opened.error().context);
+    out.files.push_back("cannot open the backup's store: " + opened.error().context);
     return {};
   }
   const auto& identity = out.manifest.identity;
   const auto record = (*opened)->get(family::raft_state, keys::node_wide("node"), read_tier::disk);
   if (!record) return record.error();
   const auto known = record->found ? codec::decode_node(record->value) : result<codec::node_record>(errc::corrupt);
-  if (!known || *known != identity) out.files.push_back("the store in it is another node's than the manifest says");
+  if (!known || *known != identity)
+    out.files.push_back("the backup's store belongs to a different node than the manifest names");
   for (std::uint16_t n = 0; n <= identity.shards; ++n) {
     replica_options shard;
     shard.shard = {n};

@@ -35,8 +35,7 @@ error wrong(std::string text) { return {errc::config_invalid, std::move(text)}; 
 /// What lies in a file: of one survivor, or all that `burrow recover --output json` prints.
 result<std::vector<placement::survivor>> read_survivors(const std::string& path) {
   const auto text = read_whole_file(path);
-  if (!text && errno == ENOENT)
-    return wrong(fmt::format("{}: there is no data directory and no file of that name", path));
+  if (!text && errno == ENOENT) return wrong(fmt::format("{}: no such data directory or file", path));
   if (!text) return wrong(fmt::format("{}: cannot be read: {}", path, text.error().context));
   const auto all = parse_json(*text);
   std::vector<placement::survivor> out;
@@ -52,17 +51,18 @@ result<std::vector<placement::survivor>> read_survivors(const std::string& path)
 /// A node's directory that may be recovered, or why it may not.
 result<placement::map_order> map_in(const std::string& directory) {
   std::error_code unseen;
-  if (!fs::exists(directory + "/rocks", unseen)) return wrong(fmt::format("{} is no node's data directory", directory));
+  if (!fs::exists(directory + "/rocks", unseen)) return wrong(fmt::format("{} is not a data directory", directory));
   if (fs::exists(directory + '/' + left_file, unseen))
-    return wrong(fmt::format("{} is of a node that has left its cluster for good and holds nothing of it", directory));
+    return wrong(fmt::format("{} belongs to a node that has left its cluster permanently and holds none of its data",
+                             directory));
   if (fs::exists(directory + '/' + restoring_file, unseen))
-    return wrong(fmt::format("a restore into {} was not finished; restore again", directory));
+    return wrong(fmt::format("a restore into {} did not finish; restore again", directory));
   auto map = read_cluster_file(directory);
   if (!map) return map.error();
   const bool begun = fs::exists(directory + '/' + recovering_file, unseen); // then it may be that of the new cluster
   if (!*map || (!begun && (**map).nodes.size() < 2))
-    return wrong(fmt::format("{} is of a node that is its whole cluster: there is nobody to go on without; start it",
-                             directory));
+    return wrong(
+        fmt::format("{} belongs to the only node of its cluster, which needs no recovery; start the node", directory));
   return std::move(**map);
 }
 
@@ -83,12 +83,12 @@ result<placement::survivor> look_into(const std::string& directory, const placem
   const auto identity = found->found ? codec::decode_node(found->value) : result<codec::node_record>(errc::corrupt);
   if (!identity) return error{errc::corrupt, fmt::format("the node record in {} is damaged", directory)};
   if (!keys::reads_format(identity->format))
-    return wrong(fmt::format("{} has format {}, this program reads formats up to {}", directory, identity->format,
+    return wrong(fmt::format("{} has format {}, but this version reads formats up to {}", directory, identity->format,
                              keys::format_latest));
   const auto* const self = placement::find(map.nodes, identity->node);
   if (self == nullptr || identity->cluster != map.cluster)
-    return error{errc::corrupt,
-                 fmt::format("{}/{} does not name the node whose store is beside it", directory, cluster_file)};
+    return error{errc::corrupt, fmt::format("{}/{} does not list the node that owns the store in this directory",
+                                            directory, cluster_file)};
   auto copies = held_copies(**store, identity->shards);
   if (!copies) return copies.error();
   return placement::survivor{identity->cluster, identity->shards,     identity->shards_per_tenant, *self,
@@ -127,7 +127,7 @@ class recover_impl final : public recover_job {
     for (const auto& s : sources_)
       if (s.here) here.insert(s.what.self.node);
     std::erase_if(sources_, [&](const recover_source& s) { return !s.here && here.contains(s.what.self.node); });
-    if (here.empty()) return wrong("no data directory is given, only what others hold");
+    if (here.empty()) return wrong("no data directory was specified, only reports from other nodes");
     for (const auto& s : sources_) {
       all.push_back(s.what);
       given_up_.erase(s.what.self.node);

@@ -63,8 +63,8 @@ public:
     }
     for (const auto shard : shards) {
       if (shard.value > data_.identity.shards)
-        return error{errc::config_invalid, fmt::format("there is no shard {}: they are 0 to {}", shard.value,
-                                                       data_.identity.shards)};
+        return error{errc::config_invalid,
+                     fmt::format("there is no shard {}; valid shards are 0 to {}", shard.value, data_.identity.shards)};
       if (auto done = survey(shard, true); !done) return done;
       hit_.erase(shard);
     }
@@ -111,9 +111,11 @@ private:
   result<void> rescue() {
     const auto need = data_.store->stats().table_bytes;
     if (const auto space = data_.store->space(); space.free < need + with_.disk_stop)
-      return error{errc::no_space, fmt::format("blocks of the store cannot be read, so it has to be copied without "
-                                               "them: {} are needed, {} are free", human_size(need),
-                                               human_size(space.free))};
+      return error{
+          errc::no_space,
+          fmt::format(
+              "the store has unreadable blocks and must be copied without them, which needs {}, but only {} is free",
+              human_size(need), human_size(space.free))};
     auto options = store_options(with_);
     options.directory = beside();
     const auto gaps = rescue_tables(*data_.store, options, may_be_old);
@@ -181,7 +183,7 @@ private:
 result<std::unique_ptr<shard_repair>> shard_repair::open(const settings& with, std::vector<shard_id> shards) {
   std::error_code unseen;
   if (!fs::exists(with.data + "/rocks", unseen))
-    return error{errc::config_invalid, fmt::format("data: there is no node in {}", with.data)};
+    return error{errc::config_invalid, fmt::format("data: {} contains no node data", with.data)};
   auto data = data_directory::open(with);
   if (!data) return data.error();
   auto made = std::make_unique<repair_impl>(with, std::move(*data));

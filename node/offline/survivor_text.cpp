@@ -76,7 +76,7 @@ result<placement::survivor> read_survivor(const json& from) {
   }
   good = good && out.shards <= limits::shards_max && placement::validate(out.self).ok();
   if (good) return out;
-  return error{errc::config_invalid, "is not what burrow recover --output json says of a node"};
+  return error{errc::config_invalid, "is not a node report from burrow recover --output json"};
 }
 
 } // namespace burrow

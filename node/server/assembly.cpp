@@ -172,14 +172,15 @@ void running_node::tell_ready(const node_status& now) {
   const auto without = std::ranges::count_if(now.shards, [&](const shard_status& s) {
     return !s.settled(data_.identity.node);
   });
-  if (without > 0) reasons.push_back(fmt::format("{} shards here have no leader that is known", without));
+  if (without > 0) reasons.push_back(fmt::format("{} shards on this node have no known leader", without));
   gateway_->set_not_ready(std::move(reasons));
 }
 
 result<void> running_node::wait_until_ready() {
   caf::scoped_actor self(*system_);
   const bool checking = data_.loss->pending();
-  if (checking) spdlog::warn("comparing shards with their hashes, since a loss was accepted; this may take a while");
+  if (checking)
+    spdlog::warn("verifying shards against their hashes because data loss was accepted; this may take a while");
   const auto most = std::chrono::seconds(checking ? ready_time_checking : ready_time);
   const auto until = steady::now() + most;
   while (steady::now() < until) {
@@ -189,8 +190,8 @@ result<void> running_node::wait_until_ready() {
     if (known && known->settled) return checking ? note_checked(*known) : result<void>{};
     std::this_thread::sleep_for(checking ? 20ms : 1ms);
   }
-  return error{errc::unavailable, fmt::format("not every shard could be served within {} s; the log says which",
-                                              most.count())};
+  return error{errc::unavailable,
+               fmt::format("some shards did not become available within {} s; the log lists them", most.count())};
 }
 
 /// A shard that leads has been found whole, and has written down that its life went up.
@@ -198,7 +199,7 @@ result<void> running_node::note_checked(const node_status& known) {
   std::set<shard_id> not_whole;
   for (const auto& shard : known.shards)
     if (!shard.running && data_.loss->must_check(shard.shard)) not_whole.insert(shard.shard);
-  spdlog::info("{} of {} shards are whole", known.shards.size() - not_whole.size(), known.shards.size());
+  spdlog::info("{} of {} shards are intact", known.shards.size() - not_whole.size(), known.shards.size());
   return data_.loss->settle(std::move(not_whole));
 }
 
@@ -220,10 +221,11 @@ result<std::vector<seal_key>> running_node::find_keys(const shard_reach& shards)
     const bool later = !keys && (keys.code() == errc::not_leader || keys.code() == errc::unknown_outcome ||
                                  keys.code() == errc::timed_out || keys.code() == errc::busy);
     if (!later) return keys;
-    if (asked_to_end()) return error{errc::unavailable, "asked to end before the cluster's metadata had a leader"};
+    if (asked_to_end()) return error{errc::unavailable, "stopped before the cluster's metadata had a leader"};
     if (steady::now() >= say_at) {
-      spdlog::info("waiting for a leader of the cluster's metadata (shard 0), a majority of whose replicas has to run: "
-                   "{}", to_string(keys.code()));
+      spdlog::info(
+          "waiting for a leader of the cluster's metadata (shard 0), which needs a majority of its replicas: {}",
+          to_string(keys.code()));
       say_at = steady::now() + 10s;
     }
     cluster_->wake(shard_id{0});

@@ -11,9 +11,9 @@ namespace burrow {
 
 result<void> check_member(const settings& with) {
   if (std::error_code unseen; std::filesystem::exists(with.data + '/' + left_file, unseen))
-    return error{errc::config_invalid, fmt::format("data: {} is of a node that has left its cluster for good; wipe it, "
-                                                   "and let it join anew",
-                                                   with.data)};
+    return error{errc::config_invalid,
+                 fmt::format("data: {} belongs to a node that has left its cluster permanently; wipe it and join again",
+                             with.data)};
   const auto map = read_cluster_file(with.data);
   if (!map) return map.error();
   if (!*map || (**map).nodes.size() < 2) return {};
@@ -21,10 +21,10 @@ result<void> check_member(const settings& with) {
   const auto* const self = placement::find_name((**map).nodes, with.node);
   const bool others_vote = self != nullptr && placement::only_voter_of((**map).map, self->node).empty();
   if (!with.accept_loss.empty() && others_vote)
-    return error{errc::config_invalid, fmt::format("accept_loss: {} belongs to a cluster of {} nodes, where it would "
-                                                   "promise what it has forgotten. Wipe it, and let it join anew: the "
-                                                   "others have its copies",
-                                                   with.data, nodes)};
+    return error{errc::config_invalid,
+                 fmt::format("accept_loss: {} belongs to a cluster of {} nodes, where this node could vote with an "
+                             "incomplete log. Wipe it and join again; the other nodes have replicas of its shards",
+                             with.data, nodes)};
   if (in_cluster(with)) return {};
   return error{errc::config_invalid, fmt::format("data: {} belongs to a cluster of {} nodes; start it with --cluster "
                                                  "HOST:PORT, as before",

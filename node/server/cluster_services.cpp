@@ -72,7 +72,8 @@ result<void> cluster_services::start_transport(node_identity self) {
   const auto address = await_listen_address("cluster", at->front().host);
   if (!address) return address.error();
   listen_address_ = *address;
-  if (listen_address_ != at->front().host) spdlog::info("cluster: {} is {}", at->front().host, listen_address_);
+  if (listen_address_ != at->front().host)
+    spdlog::info("cluster: {} resolves to {}", at->front().host, listen_address_);
   peer_transport_options o;
   o.address = listen_address_;
   o.seeds = seeds_of(with_);
@@ -125,7 +126,7 @@ result<void> cluster_services::know(data_directory& data) {
   identity_ = data.identity;
   store_ = data.store;
   if (!data.set_aside.empty())
-    news_ = with_.node + " had lost synced writes and begins anew; its old store is in " + data.set_aside;
+    news_ = with_.node + " lost synced writes and restarted with an empty store; its old store is in " + data.set_aside;
   if (auto gone = forget_promise(with_.data); !gone) return gone;
   auto life = data.begin_life(read_clocks().wall.ms);
   if (!life) return life.error();
@@ -134,7 +135,7 @@ result<void> cluster_services::know(data_directory& data) {
   if (!map) return map.error();
   map_ = std::move(map).value();
   if (map_ && map_->cluster != identity_.cluster)
-    return error{errc::corrupt, fmt::format("data: {}/{} is of another cluster", with_.data, cluster_file)};
+    return error{errc::corrupt, fmt::format("data: {}/{} belongs to another cluster", with_.data, cluster_file)};
   auto stored = data.stored_replicas();
   if (!stored) return stored.error();
   if (auto fine = check_learners(data); !fine) return fine;
@@ -148,8 +149,8 @@ result<void> cluster_services::know(data_directory& data) {
   const auto outlived = outlived_clusters(with_.data);
   if (!outlived) return outlived.error();
   if (!outlived->empty())
-    news_ = fmt::format("this cluster goes on with what {} held on {}, when the rest was lost: {}", with_.node,
-                        outlived->back().when, outlived->back().reason);
+    news_ = fmt::format("this cluster was recovered from the data of {} on {}, after the other nodes were lost: {}",
+                        with_.node, outlived->back().when, outlived->back().reason);
   if (!transport_) return start_transport(self);
   transport_->become(self);
   return {};
@@ -168,9 +169,8 @@ result<void> cluster_services::check_learners(const data_directory& data) const 
     for (const auto& one : shard.newcomers)
       if (std::ranges::find(record->config.learners, one.who) == record->config.learners.end())
         return error{errc::lost_writes,
-                     fmt::format("shard {} has lost that another node copies it, which may hold more. "
-                                 "Stop all nodes and let the copies decide: burrow recover, with the "
-                                 "data directories of all",
+                     fmt::format("shard {} lost the record of a replica on another node, which may have more data. "
+                                 "Stop all nodes and run burrow recover with all of their data directories",
                                  n)};
   }
   return {};
@@ -192,7 +192,7 @@ void cluster_services::fill(node_supervisor_options& options) {
   options.hosted = hosted_;
   options.transport = transport_;
   options.leader = [table = table_](shard_id shard, std::optional<node_id> leader) {
-    spdlog::debug("shard {} leads on {:016x}", shard.value, leader.value_or(node_id{}).value);
+    spdlog::debug("shard {} is led by {:016x}", shard.value, leader.value_or(node_id{}).value);
     table->replica_says(shard, leader.value_or(node_id{}));
   };
   options.replicas_changed = [t = targets_](const std::vector<caf::actor>& all) { t->replicas(all); };
@@ -227,7 +227,7 @@ result<void> cluster_services::start(caf::actor_system& system, const caf::actor
   o.clock = read_clocks;
   o.keep = [directory = with_.data](const placement::map_order& what) {
     const auto kept = write_cluster_file(directory, what);
-    if (!kept) spdlog::error("the map of the cluster could not be kept: {}", kept.error().context);
+    if (!kept) spdlog::error("cannot save the cluster map: {}", kept.error().context);
     return kept.ok();
   };
   o.send = [control = control_](node_id to, std::string order) {
@@ -300,7 +300,7 @@ void cluster_services::watch(caf::actor_system& system) {
     for (const auto& one : all) self->monitor(one);
     self->set_down_handler([](const caf::down_msg& m) {
       if (m.reason == caf::exit_reason::user_shutdown) return;
-      end_process({errc::unavailable, "an actor of the cluster's side ended: " + caf::to_string(m.reason)});
+      end_process({errc::unavailable, "a cluster actor exited: " + caf::to_string(m.reason)});
     });
     return {[self](stop_atom) { self->quit(); }};
   });
@@ -329,7 +329,7 @@ result<void> cluster_services::start_membership(caf::actor_system& system) {
   m.transport = transport_;
   m.control = control_;
   m.superseded = [](std::uint64_t) {
-    spdlog::critical("another process runs as this node, and was started later: this one ends");
+    spdlog::critical("a newer process is running as this node; exiting");
     spdlog::default_logger()->flush();
     std::_Exit(1);
   };

@@ -123,7 +123,7 @@ void damage_watch::run() {
 }
 
 void damage_watch::look_through(const damaged_table& table) {
-  spdlog::error("store: a block cannot be read, and its part of the store is not compacted any more: {}", table.why);
+  spdlog::error("store: a block cannot be read, so its part of the store is no longer compacted: {}", table.why);
   const auto now = store_->pin();
   if (!now) return spdlog::error("store: {}", now.error().context);
   const still_store still(*store_, *now, stopping_);
@@ -141,8 +141,8 @@ void damage_watch::look_through(const damaged_table& table) {
     }
   }
   if (!needed && !stopping_)
-    spdlog::warn("store: no shard needs that block; `burrow shard repair 0` on the stopped node writes the store anew "
-                 "without it");
+    spdlog::warn("store: no shard needs that block; to rewrite the store without it, stop the node and run `burrow "
+                 "shard repair 0`");
 }
 
 } // namespace burrow

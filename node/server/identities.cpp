@@ -47,12 +47,11 @@ result<void> learn_identities(caf::actor_system& system, const metadata_reach& s
   const bool on = with.values.auth != "none";
   if (on == !note->empty()) return {};
   if (!on)
-    return error{
-        errc::config_invalid,
-        fmt::format("auth: identity is on here since {}, and with auth = none ({}) everybody would own all "
-                    "accounts. Set auth = keys; or, if that is meant, take it back on a node that runs: burrow "
-                    "auth off --force REASON",
-                    note->front().second, with.source_of("auth"))};
+    return error{errc::config_invalid,
+                 fmt::format("auth: authentication has been enabled since {}, and auth = none ({}) would give every "
+                             "client full access to all accounts. Set auth = keys, or disable authentication on a "
+                             "running node with: burrow auth off --force REASON",
+                             note->front().second, with.source_of("auth"))};
   const auto now = static_cast<std::time_t>(read_clocks().wall.ms / 1000);
   const auto text = fmt::format("{:%Y-%m-%d}, when {} started with it", fmt::gmtime(now), with.values.node);
   auto noted = ask_until_led([&] { return replace_in_registry(system, shard, key, {}, text); });

@@ -44,7 +44,8 @@ result<std::optional<promise>> read_promise(const std::string& directory) {
   byte_reader in(**bytes);
   promise out{in.hash(), {}};
   if (in.ok() && !in.done()) out.self = {in.u64()};
-  if (!in.done()) return error{errc::corrupt, directory + "/PROMISE is damaged; it holds nothing else, remove it"};
+  if (!in.done())
+    return error{errc::corrupt, directory + "/PROMISE is damaged; it contains no other data, so remove it"};
   return std::optional{out};
 }
 
@@ -68,7 +69,7 @@ public:
   void ask(std::string bytes, join_handler::answer to) {
     auto read = codec::decode_admin(bytes);
     const auto* const q = read ? std::get_if<join_request>(&*read) : nullptr;
-    if (q == nullptr) return to(codec::encode_admin(no_admission(standing::refused, "the question cannot be read")));
+    if (q == nullptr) return to(codec::encode_admin(no_admission(standing::refused, "cannot decode the join request")));
     const std::lock_guard lock(mutex_);
     askers_.emplace(++last_, std::move(to));
     questions_.push_back({last_, *q});
@@ -122,7 +123,7 @@ public:
       bootstrap_.emplace(std::move(o), *promised ? std::optional((**promised).cluster) : std::nullopt);
     }
     while (!done_) {
-      if (asked_to_end()) return error{errc::unavailable, "asked to end before there was a cluster"};
+      if (asked_to_end()) return error{errc::unavailable, "stopped before joining a cluster"};
       if (bootstrap_) {
         bootstrap_->tick({since_start().count()});
         carry_out();
@@ -191,13 +192,15 @@ private:
       auto read = codec::decode_admin(*one.answer);
       const auto* const a = read ? std::get_if<join_answer>(&*read) : nullptr;
       if (a != nullptr) heard(one.address, *a);
-      else last_words_ = fmt::format("{}: its answer cannot be read ({})", one.address,
-                                     read ? "another message" : read.error().context);
+      else
+        last_words_ = fmt::format("{}: cannot decode its response ({})", one.address,
+                                  read ? "unexpected message type" : read.error().context);
     }
     for (const auto& q : questions) {
       if (bootstrap_)
         bootstrap_->asked(q.number, q.what, listed_.entry_of(q.what.self.cluster));
-      else in_->answer(q.number, no_admission(standing::empty, "waits to be let in itself"));
+      else
+        in_->answer(q.number, no_admission(standing::empty, "this node has not joined a cluster yet"));
     }
     if (bootstrap_) carry_out();
   }
@@ -206,7 +209,7 @@ private:
     if (!a.text.empty()) last_words_ = fmt::format("{}: {}", address, a.text);
     const auto news = news_in(a, was_in_ ? std::optional(was_in_->cluster) : std::nullopt, name_taken_for());
     if (news == join_news::of_others) {
-      last_words_ = fmt::format("{}: is of another cluster than {}/{}", address, with_.data, cluster_file);
+      last_words_ = fmt::format("{}: belongs to a different cluster than {}/{}", address, with_.data, cluster_file);
     } else if (news == join_news::admitted) {
       formed out;
       out.record = {self_.node, *a.cluster, a.shards, a.shards_per_tenant, keys::format_version};
@@ -215,7 +218,7 @@ private:
     } else if (news == join_news::name_taken) {
       name_is_taken();
     } else if (news == join_news::refused) {
-      failed_ = error{errc::config_invalid, fmt::format("join: {} refuses this node: {}", address, a.text)};
+      failed_ = error{errc::config_invalid, fmt::format("join: {} refused this node: {}", address, a.text)};
     } else if (bootstrap_) {
       bootstrap_->answered(address, a);
     }
@@ -224,7 +227,7 @@ private:
   /// Others may take who comes back so soon without its disk for the one that has just ended.
   void name_is_taken() {
     if (!name_taken_at_) name_taken_at_ = since_start();
-    last_words_ += fmt::format("; if that one has just ended, it will be known to be dead: asks on for {} s",
+    last_words_ += fmt::format("; if that node has just stopped, it will soon be declared dead; retrying for {} s",
                                std::chrono::ceil<std::chrono::seconds>(known_dead_within - name_taken_for()).count());
   }
   [[nodiscard]] duration name_taken_for() const {
@@ -305,7 +308,8 @@ void join_handler::ask(std::string question, std::string from, answer to) {
     whom = whom_;
   }
   if (whom) whom(std::move(question), std::move(from), std::move(to));
-  else to(codec::encode_admin(no_admission(standing::empty, "this node is starting; ask again")));
+  else
+    to(codec::encode_admin(no_admission(standing::empty, "this node is starting; retry later")));
 }
 
 result<formed> form(const settings& with, node_id self, peer_transport& transport, join_handler& joins) {

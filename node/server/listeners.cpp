@@ -9,9 +9,9 @@ namespace {
 
 void tell_certificate(const result<bool>& read) {
   if (read)
-    spdlog::info("https listeners: the changed certificate is in use");
+    spdlog::info("https listeners: certificate reloaded");
   else
-    spdlog::error("https listeners: the changed certificate is not used, the one before is: {}", read.error().context);
+    spdlog::error("https listeners: cannot reload the certificate, keeping the previous one: {}", read.error().context);
 }
 
 } // namespace

@@ -135,7 +135,7 @@ def refusals(checks, node, directory):
 
     refused('a directory that holds something', 2, 'not an empty directory', directory)
     refused('one inside of the data', 2, "node's own", os.path.join(node.data, 'inner'))
-    refused('one that cannot be', 2, 'cannot make', '/proc/none/such')
+    refused('one that cannot be', 2, 'cannot create', '/proc/none/such')
     admin = Client(node.admin)
     answer = admin.call('POST', '/admin/v1/backup', '{"directory": "/tmp/never"}', {'Content-Type': 'text/plain'})
     checks.check('a form in a browser cannot order one', answer.status == 415 and not os.path.exists('/tmp/never'))
@@ -173,7 +173,7 @@ def verified(checks, directory):
         if os.path.exists(target):
             started = burrow('serve', '--data', target)
             checks.check('a half restored directory is not served', started.returncode == 2
-                         and 'not finished' in started.stderr, shown(started))
+                         and 'did not finish' in started.stderr, shown(started))
             subprocess.run(['rm', '-rf', target], check=True)
         with open(path, 'r+b') as f:
             f.seek(at)
@@ -184,7 +184,7 @@ def verified(checks, directory):
     checks.check('a file too many is noticed', done.returncode == 5 and 'more' in done.stdout, shown(done))
     os.remove(os.path.join(directory, 'more'))
     done = burrow('backup', 'verify', os.path.dirname(directory))
-    checks.check('what is no backup is exit 3', done.returncode == 3 and 'no backup' in done.stderr, shown(done))
+    checks.check('what is no backup is exit 3', done.returncode == 3 and 'is not a backup' in done.stderr, shown(done))
 
 
 def restored(checks, node, directory, before, claimed):

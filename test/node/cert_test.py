@@ -118,7 +118,8 @@ def refusing(checks):
             ('days that are none', 2, '--days', 'node', 'c', '--ca', AT, '--out', AT, '--days', '0'),
             ('longer than the CA', 5, 'expires before', 'node', 'c', '--ca', os.path.join(PLACE, 'short'), '--out', AT),
             ('no CA there', 3, 'burrow cert ca', 'node', 'c', '--ca', PLACE, '--out', AT),
-            ('a key of another CA', 5, 'not its own', 'node', 'c', '--ca', os.path.join(PLACE, 'mixed'), '--out', AT)]:
+            ('a key of another CA', 5, 'does not match its certificate', 'node', 'c', '--ca',
+             os.path.join(PLACE, 'mixed'), '--out', AT)]:
         if name == 'longer than the CA':
             burrow('cert', 'ca', '--out', os.path.join(PLACE, 'short'), '--days', '3')
         if name.startswith('a key of another'):

@@ -97,7 +97,7 @@ def refused_starts():
     cluster = ['--node', 'n1', '--cluster', f'127.0.0.1:{free_ports(1)[0]}', '--cluster-certificate', 'n1.chain',
                '--cluster-key', 'n1.key']
     for certificate, key, more, error in (
-            ('rsa', 'ec', [], 'is not the key of'), ('ec', 'rsa', [], 'is not the key of'),
+            ('rsa', 'ec', [], 'does not match the certificate'), ('ec', 'rsa', [], 'does not match the certificate'),
             ('client-only', 'client-only', [], 'serverAuth'), ('ec', 'ec', ['--tls-ciphers', 'NONE'], 'tls.ciphers'),
             ('ec', 'ec', [*cluster, '--cluster-ca', 'root.pem', '--tls-client-ca', 'clients.pem'], 'act as nodes')):
         done = run(*serve, '--tls-certificate', certificate + '.pem', '--tls-key', key + '.key', *more)
@@ -123,18 +123,19 @@ def renewal(node):
     install('rsa', 'ec')
     node.process.send_signal(signal.SIGHUP)
     checks.check('a mismatched renewal is logged, and the old pair stays',
-                 wait(lambda: 'is not the key of' in node.log_tail(), 'the error') and presents(node.https, 'rsa'))
+                 wait(lambda: 'does not match the certificate' in node.log_tail(), 'the error')
+                 and presents(node.https, 'rsa'))
     metrics = Client(node.admin).call('GET', '/metrics').body
     checks.check('it is counted', b'\nburrow_http_certificate_reload_failures_total 0' not in metrics
                  and b'\nburrow_http_certificate_reload_failures_total ' in metrics)
     install('ec', 'ec')
     node.process.send_signal(signal.SIGHUP)
     checks.check('a good renewal is used', wait(lambda: presents(node.https, 'ec'), 'the new certificate'))
-    wait(lambda: 'is in use' in node.log_tail(), 'the log line')
-    before = node.log_tail().count('is in use')
+    wait(lambda: 'certificate reloaded' in node.log_tail(), 'the log line')
+    before = node.log_tail().count('certificate reloaded')
     node.process.send_signal(signal.SIGHUP)
     checks.check('SIGHUP reloads unchanged files too',
-                 wait(lambda: node.log_tail().count('is in use') > before, 'another reload'))
+                 wait(lambda: node.log_tail().count('certificate reloaded') > before, 'another reload'))
 
 
 def cluster_of_intermediate():
@@ -154,7 +155,7 @@ def cluster_of_intermediate():
             checks.check(f'port +{port - c[0].cluster} refuses the certificate of a sibling CA', got == b'', got)
         c[0].send(signal.SIGHUP)
         checks.check('SIGHUP reloads the cluster certificates',
-                     wait(lambda: 'new certificates are in use' in c[0].log_tail(100000), 'the reload'))
+                     wait(lambda: 'certificates reloaded' in c[0].log_tail(100000), 'the reload'))
 
 
 def main():

@@ -155,7 +155,7 @@ def retries(checks, call):
     first, again = (json.loads(want('put with a key', 0, '', *once).out) for _ in range(2))
     checks.check('put with a key, twice, is one message', first['id'] == again['id'] and again.get('replayed') and
                  first['created'], repr((first, again)))
-    says('a key for something else', 2, 'Key was used', *once[:3], 'y', *once[4:])
+    says('a key for something else', 2, 'key was used', *once[:3], 'y', *once[4:])
     for queue, more in (('a', []), ('b', ['--id', 'm']), ('c', ['--type', 'application/json'])):
         producer = ['queue', 'put', f'by/{queue}', '1', '--producer', 'p', '--sequence', '7', *more]
         want('put with a sequence', 0, '', *producer)
@@ -295,9 +295,9 @@ def redrives(checks, node, call):
     result = json.loads(done.out) if done else {}
     checks.check('what was put in directly is skipped', result.get('state') == 'done' and result.get('skipped') == 1,
                  repr(result))
-    want('nothing there came from another queue', 2, 'name one in', 'queue', 'redrive', 'dl/41')
+    want('nothing there came from another queue', 2, 'Specify a target', 'queue', 'redrive', 'dl/41')
     want('a rate out of range', 2, '--rate must be 1', 'queue', 'redrive', 'dl/41', '--rate', '0')
-    want('to the queue itself', 2, 'itself', 'queue', 'redrive', 'dl/41', '--to', '41')
+    want('to the queue itself', 2, 'a different queue', 'queue', 'redrive', 'dl/41', '--to', '41')
 
 
 def looking(checks, node, call):

@@ -189,9 +189,10 @@ def one_authority(at):
             with open(f'{at}/{name}.pem', encoding='ascii') as one:
                 f.write(one.read())
     for name, arguments, says in (
-            ('the CA of the nodes signs clients', [*base, *nodes, '--tls-client-ca', at + '/ca.pem'], 'signs nodes'),
-            ('one of two CAs does', [*base, *nodes, '--tls-client-ca', at + '/both.pem'], 'signs nodes'),
-            ('a certificate for a CA', [*base, '--tls-client-ca', at + '/till-7.pem'], 'no authority'),
+            ('the CA of the nodes signs clients', [*base, *nodes, '--tls-client-ca', at + '/ca.pem'],
+             'signs node certificates'),
+            ('one of two CAs does', [*base, *nodes, '--tls-client-ca', at + '/both.pem'], 'signs node certificates'),
+            ('a certificate for a CA', [*base, '--tls-client-ca', at + '/till-7.pem'], 'not a CA certificate'),
             ('a CA that is not there', [*base, '--tls-client-ca', at + '/none.pem'], 'none.pem'),
             ('no address that could ask', [*plain, '--tls-client-ca', at + '/http-ca.pem'], 'tls.certificate')):
         done = subprocess.run([BINARY, *arguments], stdin=subprocess.DEVNULL, capture_output=True, text=True,

@@ -81,7 +81,7 @@ def comes_back(c, writers):
     c.wait(lambda: has_all_copies(c, victim), 60, 'its copies')
     kept = glob.glob(victim.data + '/lost/store-*/rocks/*.log')
     checks.check('what is left of its store is kept', len(kept) > 0)
-    checks.check('its log says so', 'begins anew' in victim.log_tail(200000))
+    checks.check('its log says so', 'restarts with a new id' in victim.log_tail(200000))
     with open(victim.data + '/audit.log', encoding='utf-8') as f:
         checks.check('and the audit log', 'set-aside' in f.read())
     checks.check('it is another node under its old name', entry(others, victim.name) != old)
@@ -119,7 +119,8 @@ def heals(c):
     flip_last(victim, '.sst', 'needle-body needle-body')
     victim.start()
     c.wait(victim.ready, 60, f'{victim.name} to be ready')
-    write_until(lambda: 'is damaged and serves nothing' in victim.log_tail(200000), client, 'a compaction meets the block')
+    write_until(lambda: 'is damaged and out of service' in victim.log_tail(200000), client,
+                'a compaction meets the block')
     checks.check('meanwhile the others serve it', client.call('GET', f'{VICTIM}/needle-one').status == 200)
 
     c.wait(lambda: copies() > before, 60, 'another copy to be ordered')
@@ -174,17 +175,17 @@ def wiped():
         intruder.start('--join', f'{others[1].address},{creator.address}')
         begun = time.monotonic()
         try:
-            c.wait(lambda: 'asks on for' in intruder.log_tail(), 20, 'the intruder to ask')
+            c.wait(lambda: 'declared dead; retrying for' in intruder.log_tail(), 20, 'the intruder to ask')
             comes_back_by_itself(c, creator, others, before, old)
             status = intruder.process.wait(90)
         finally:
             intruder.kill()
         waited, log = time.monotonic() - begun, intruder.log_tail(100000)
-        said = log.count(f'the name {intruder.name} is in use by a node that lives; if that one has just ended')
+        said = log.count(f'the name {intruder.name} is in use by a running node; if that node has just stopped')
         checks.check('the log says meanwhile what it waits for', said >= 5, log[-1000:])
         checks.check('the name of one that lives is refused in the end', status == 2, f'exit {status}')
         checks.check('and why', log.endswith(
-            f'refuses this node: the name {intruder.name} is in use by a node that lives\n'), log[-1000:])
+            f'refused this node: the name {intruder.name} is in use by a running node\n'), log[-1000:])
         checks.check('not before its holder could be known to be dead', 60 <= waited < 75, f'{waited:.1f} s')
         checks.check('who has noticed nothing', others[0].ready())
 

@@ -217,7 +217,7 @@ def events(c):
         want('drain in a second zone at a time', burrow(c[0], 'node', 'drain', 'n1'), 5, 'one zone at a time', '--force')
         want('drain --check says so, too', burrow(c[0], 'node', 'drain', 'n1', '--check'), 5, 'one zone at a time')
         want('undone', burrow(c[1], 'node', 'drain', 'n3', '--undo'), 0)
-        c.wait(lambda: any(w in seen() for w in ('n3 is to be', 'n3')), 10, 'what is new')
+        c.wait(lambda: any(w in seen() for w in ('n3 was set to', 'n3')), 10, 'what is new')
         following.send_signal(signal.SIGINT)
         err = following.communicate(timeout=10)[1]
         checks.check('events -f ends with 130', following.returncode == 130 and 'stopped watching' in err, err)
@@ -272,7 +272,7 @@ def leaves(c):
     run = subprocess.run([BINARY, 'serve', '--node', 'n4', '--zone', 'a', '--data', c[3].data, '--http', '127.0.0.1:0',
                           '--admin', '127.0.0.1:0', '--cluster', c[3].address, '--join', c[0].address],
                          capture_output=True, text=True, timeout=30)
-    want('its directory starts no more', run, 2, 'left its cluster for good', 'wipe')
+    want('its directory starts no more', run, 2, 'left its cluster permanently', 'wipe')
     with open(os.path.join(c[3].data, 'audit.log'), encoding='utf-8') as log:
         checks.check('it is in the audit log', 'cluster-leave' in log.read())
 
@@ -289,7 +289,7 @@ def one_is_down(c):
     checks.check('doctor: copies that do not answer', any(f[0] == 'replicas' for f in found), repr(found))
     want('doctor to people says what to do', burrow(c[2], 'doctor'), 5, 'do: start it')
     want('shards --problems', burrow(c[0], 'shards', '--problems'), 8, 'n2(down)')
-    want('drain of what is needed now', burrow(c[0], 'node', 'drain', 'n1'), 5, 'would stop without n1')
+    want('drain of what is needed now', burrow(c[0], 'node', 'drain', 'n1'), 5, 'would become unavailable without n1')
     want('top without it', burrow(c[0], 'top', '--once', '--interval', '1'), 0, '2 of 3 nodes', 'dead')
     c[1].start()
     c.wait(c[1].ready, 60, 'n2 to be back')

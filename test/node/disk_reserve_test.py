@@ -78,7 +78,7 @@ def above_free_space(checks):
         node.arguments = SMALL + ['--disk-low', str(free + 64 * 1024 * MIB)]
         node.start()
         client = node.client()
-        checks.check('a start below the mark says so', 'the disk is low' in node.log_tail(), node.log_tail())
+        checks.check('a start below the mark says so', 'disk space is low' in node.log_tail(), node.log_tail())
         refused(checks, 'low from the start', client)
         goes_on(checks, 'low from the start', client)
         node.kill()
@@ -127,7 +127,7 @@ def fill_and_empty(checks):
             with open(filler, 'wb') as f:
                 os.posix_fallocate(f.fileno(), 0, free - LOW + 32 * MIB)
             checks.check('the disk fills: inserts are refused', until(lambda: insert_status(client) == 503))
-            checks.check('the log says that the disk is low', 'the disk is low' in node.log_tail(), node.log_tail())
+            checks.check('the log says that the disk is low', 'disk space is low' in node.log_tail(), node.log_tail())
             refused(checks, 'disk low', client)
             goes_on(checks, 'disk low', client)
             os.truncate(filler, free - LOW - 16 * MIB)

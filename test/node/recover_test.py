@@ -118,7 +118,7 @@ def main():
         # A lost node comes back with its disk, and knows where the others are.
         old = c[0]
         old.start()
-        c.wait(lambda: 'recovered without this node' in old.log_tail(100000), 60, 'the old node to hear why')
+        c.wait(lambda: 'recovered without it' in old.log_tail(100000), 60, 'the old node to hear why')
         checks.check('an old node is not ready', not old.ready())
         names = {m['node'] for m in third.ask('/admin/v1/members')['members']}
         checks.check('and has no part in it', names == {'n3', 'n4'}, repr(names))

@@ -148,7 +148,8 @@ def met_by_a_compaction(checks):
             os.truncate(node.log_path, 0)
             node.start()
             client = node.client()
-            write_until(lambda: 'is damaged and serves nothing' in node.log_tail(), client, 'a compaction meets the block')
+            write_until(lambda: 'is damaged and out of service' in node.log_tail(), client,
+                        'a compaction meets the block')
             until(lambda: status(node)['shards']['out_of_service'], 'the shard refuses')
             shard = status(node)['shards']['out_of_service'][0]['shard']
             refused(checks, round, client)

@@ -244,7 +244,7 @@ def used(node):
                  offered[2] == ['keep', 'off'], offered)
     burrow(node, 'key', 'disable', idle['id'])
     seen = burrow(node, 'events', '--about', idle['id']).stdout
-    checks.check('events show changes of keys', 'is new' in seen and 'is disabled' in seen, seen)
+    checks.check('events show changes of keys', 'was created' in seen and 'was disabled' in seen, seen)
     node.kill(signal.SIGTERM)
     with open(os.path.join(node.data, 'audit.log'), encoding='utf-8') as f:
         lines = [json.loads(line) for line in f]

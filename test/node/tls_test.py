@@ -140,10 +140,10 @@ def changing(checks, node, directory):
     with open(directory + '/http.pem', 'a', encoding='ascii') as f:
         f.write('-----BEGIN CERTIFICATE-----\nbroken\n-----END CERTIFICATE-----\n')
     until = time.monotonic() + 30
-    while 'is not used' not in node.log_tail() and time.monotonic() < until:
+    while 'cannot reload the certificate' not in node.log_tail() and time.monotonic() < until:
         time.sleep(0.1)
     checks.check('a broken certificate is not used, and the log says so', shown_to(node) == before
-                 and 'is not used' in node.log_tail())
+                 and 'cannot reload the certificate' in node.log_tail())
     issue(directory, '127.0.0.1', force=True)
     until = time.monotonic() + 30
     while shown_to(node) == before and time.monotonic() < until:

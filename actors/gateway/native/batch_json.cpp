@@ -14,7 +14,7 @@ namespace burrow {
 namespace {
 
 problem bad_json(std::string detail) { return {problem_type::invalid_json, std::move(detail), {}}; }
-problem too_many() { return {problem_type::batch_too_large, "A batch has at most 100 entries.", {}}; }
+problem too_many() { return {problem_type::batch_too_large, "A batch can have at most 100 entries.", {}}; }
 
 /// Of the envelope and all entries together; a message body is one field. Each unknown field costs a search for a
 /// similar name. A full batch with every known field has about 2500.
@@ -23,7 +23,7 @@ constexpr std::size_t batch_fields_max = 10'000;
 constexpr std::size_t meta_fields_max = 4 * limits::meta_count_max;
 
 problem too_many_fields() {
-  return {problem_type::request_too_large, "A batch has at most 10000 fields outside of message bodies.", {}};
+  return {problem_type::request_too_large, "A batch can have at most 10000 fields outside message bodies.", {}};
 }
 
 /// A scan with a limit on the objects and fields that object() interprets.
@@ -91,7 +91,7 @@ std::string unknown_member(std::string_view name, std::span<const std::string_vi
   // What lists show bodies with: ignored, it would have Base64 kept as it is.
   const auto near = name == "body_encoding" ? std::optional<std::string>{"body_base64"}
                                             : nearest(name, std::vector<std::string>(known.begin(), known.end()));
-  return near ? "Member " + std::string{name} + " is not known here; did you mean " + *near + "?" : std::string{};
+  return near ? "Field " + std::string{name} + " is unknown; did you mean " + *near + "?" : std::string{};
 }
 
 /// The raw values of one entry; empty = absent or null.
@@ -183,31 +183,35 @@ void trace_of(const raw_message& raw, queue::message_attributes& out) {
 
 std::optional<problem_type> interpret(const raw_message& raw, batch_message& out) {
   const auto wrong = [&](std::string why) { return out.why = std::move(why), problem_type::invalid_parameter; };
-  const auto seconds = [](std::int64_t most) { return " is whole seconds from 0 to " + std::to_string(most) + "."; };
-  if (!string_of(raw.id, out.id)) return wrong("Member id is a string.");
+  const auto seconds = [](std::int64_t most) {
+    return " must be a whole number of seconds from 0 to " + std::to_string(most) + ".";
+  };
+  if (!string_of(raw.id, out.id)) return wrong("Field id must be a string.");
   if (!raw.id.empty()) out.why = name_problem(out.id);
   if (!out.why.empty()) return out.id.clear(), problem_type::invalid_name;
   auto& type = out.attributes.content_type;
   if (!string_of(raw.content_type, type) || (!type.empty() && !is_content_type(type)))
-    return wrong("Member content_type is a string of at most 255 visible characters.");
-  if (!seconds_of(raw.ttl, limits::ttl_s_max, out.ttl)) return wrong("Member ttl" + seconds(limits::ttl_s_max));
-  if (!seconds_of(raw.hide, limits::hide_s_max, out.hide)) return wrong("Member hide" + seconds(limits::hide_s_max));
-  if (!body_of(raw, out)) return wrong("Member body_base64 is Base64 with its padding, and stands for body.");
+    return wrong("Field content_type must be a string of at most 255 printable characters.");
+  if (!seconds_of(raw.ttl, limits::ttl_s_max, out.ttl)) return wrong("Field ttl" + seconds(limits::ttl_s_max));
+  if (!seconds_of(raw.hide, limits::hide_s_max, out.hide)) return wrong("Field hide" + seconds(limits::hide_s_max));
+  if (!body_of(raw, out)) return wrong("Field body_base64 must be padded Base64, and cannot be combined with body.");
   if (!meta_of(raw.meta, out.attributes))
-    return wrong("Member meta has at most 16 strings under names of [a-z0-9-]{1,64}, 4096 bytes together.");
+    return wrong(
+        "Field meta can have at most 16 strings, with names matching [a-z0-9-]{1,64} and 4096 bytes in total.");
   std::optional<std::int64_t> priority;
   if (!seconds_of(raw.priority, limits::priorities_max - 1, priority))
-    return wrong("Member priority is a whole number from 0 to 9.");
+    return wrong("Field priority must be an integer from 0 to 9.");
   out.has_priority = priority.has_value();
   out.attributes.priority = static_cast<std::uint8_t>(priority.value_or(0));
   auto& group = out.attributes.group;
   if (!string_of(raw.group, group) || (!raw.group.empty() && !name_problem(group).empty()))
-    return wrong("Member group is a name.");
+    return wrong("Field group must be a valid name.");
   if (!raw.persistent.empty()) {
-    if (raw.persistent != "true" && raw.persistent != "false") return wrong("Member persistent is true or false.");
+    if (raw.persistent != "true" && raw.persistent != "false") return wrong("Field persistent must be true or false.");
     out.attributes.persistent = raw.persistent == "true";
   }
-  if (!producer_of(raw, out)) return wrong("Members producer, a name, and sequence, a number from 1, go together.");
+  if (!producer_of(raw, out))
+    return wrong("Fields producer (a name) and sequence (an integer of at least 1) must be used together.");
   if (!raw.traceparent.empty()) trace_of(raw, out.attributes);
   return std::nullopt;
 }
@@ -273,9 +277,9 @@ std::variant<message_batch, problem> read_message_batch(std::string_view text, u
   });
   if (too_long) return too_many();
   if (scan.is_over_limit()) return too_many_fields();
-  if (!ok) return bad_json("The body is not {\"messages\": [{...}, ...]} in valid JSON.");
+  if (!ok) return bad_json("The body must be valid JSON of the form {\"messages\": [{...}, ...]}.");
   if (strict && !unknown.empty()) return bad_json(std::move(unknown));
-  if (out.entries.empty()) return bad_json("A batch has at least one entry.");
+  if (out.entries.empty()) return bad_json("A batch must have at least one entry.");
   return out;
 }
 
@@ -320,9 +324,9 @@ std::variant<receipt_batch, problem> read_receipt_batch(std::string_view text, u
   });
   if (too_long) return too_many();
   if (scan.is_over_limit()) return too_many_fields();
-  if (!ok) return bad_json("The body is not {\"messages\": [{\"id\", \"receipt\"}, ...]} in valid JSON.");
+  if (!ok) return bad_json("The body must be valid JSON of the form {\"messages\": [{\"id\", \"receipt\"}, ...]}.");
   if (strict && !unknown.empty()) return bad_json(std::move(unknown));
-  if (out.entries.empty()) return bad_json("A batch has at least one entry.");
+  if (out.entries.empty()) return bad_json("A batch must have at least one entry.");
   return out;
 }
 

@@ -34,7 +34,7 @@ native_dialect::target_path native_dialect::target_path::of(std::string_view pat
   if (segments.size() > 1 && segments.back().empty()) return out; // ends in a slash
   const auto name = [&](std::size_t i, std::string& into) {
     auto decoded = percent_decoded(segments[i]);
-    constexpr std::string_view broken = "A name is not percent-encoded as it should be.";
+    constexpr std::string_view broken = "A name in the path has invalid percent-encoding.";
     const auto why = decoded ? name_problem(*decoded) : broken;
     if (decoded) into = std::move(*decoded);
     if (i > 1 && into.starts_with('~')) return true;
@@ -123,7 +123,7 @@ plan native_dialect::begin_anywhere(http_request& request) const {
   plan out = begin_at(request, at);
   const bool refused = out.answer && out.answer->status >= 300;
   if (!refused && !may_match(request, at.kind)) {
-    constexpr std::string_view why = "What this changes has no ETag that If-Match could name.";
+    constexpr std::string_view why = "If-Match cannot be used here, because the target of this request has no ETag.";
     out = at_once(request, {problem_type::etag_mismatch, std::string{why}, {}});
   }
   out.route = route.metric;

@@ -143,7 +143,7 @@ plan native_dialect::by_receipts(const http_request& request, const queue_ref& q
   auto read = read_receipt_batch(request.body, unknown_of(options_));
   if (auto* p = std::get_if<problem>(&read)) return at_once(request, *p);
   auto& batch = std::get<receipt_batch>(read);
-  if (extend && !batch.hide) return at_once(request, {problem_type::invalid_parameter, "~extend needs `hide`.", {}});
+  if (extend && !batch.hide) return at_once(request, {problem_type::invalid_parameter, "~extend requires `hide`.", {}});
   auto context = std::make_unique<native_context>();
   context->is_batch = context->is_change = true;
   context->entries = batch.entries.size();

@@ -40,7 +40,7 @@ plan native_dialect::redrive(const http_request& request, const queue_ref& queue
   auto read = read_redrive(request.body, part);
   if (auto* p = std::get_if<problem>(&read)) return at_once(request, *p);
   auto& what = std::get<queue::redrive>(read);
-  if (what.to == queue.queue) return at_once(request, bad_target("`to` is the queue itself."));
+  if (what.to == queue.queue) return at_once(request, bad_target("`to` must be a different queue."));
   what.fallback = options_.defaults;
   if (auto p = read_key(request, hash_of(request.body), what)) return at_once(request, *p);
   if (!what.idempotency_key.empty()) what.bounds = options_.dedupe;
@@ -82,7 +82,8 @@ http_response native_dialect::redriven(const http_request& request, const plan& 
   const bool starts = std::holds_alternative<queue::redrive>(made.what->what);
   if (made.part && made.part->dry_run && reply.problem == errc::ok) return forecast_response(*made.part);
   if (reply.problem == errc::invalid_parameter)
-    return problem_response(request, bad_target("No message among them came from another queue: name one in `to`."));
+    return problem_response(
+        request, bad_target("None of the selected messages came from another queue. Specify a target in `to`."));
   if (reply.problem != errc::ok) {
     std::string detail;
     if (reply.problem == errc::task_running && reply.task.id.value != 0)

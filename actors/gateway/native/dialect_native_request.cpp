@@ -153,7 +153,7 @@ std::optional<problem> native_dialect::guard_of(const http_request& request, con
   if (given.receipt) sealed = *given.receipt;
   if (!sealed.empty() || given.receipt) {
     const auto r = sealer_.open_receipt(queue, sealed);
-    if (!r) return problem{problem_type::receipt_stale, "The receipt is not one of this queue.", {}};
+    if (!r) return problem{problem_type::receipt_stale, "The receipt was not issued by this queue.", {}};
     out.receipt = r->claim;
     out.receipt_claims = r->claims;
     out.receipt_place = r->place;
@@ -204,7 +204,7 @@ std::optional<problem> native_dialect::attributes_of(const http_request& request
                                                      queue::message_attributes& out) const {
   const auto bad = [](std::string why) { return problem{problem_type::invalid_parameter, std::move(why), {}}; };
   out.content_type = request.field("content-type");
-  if (!is_content_type(out.content_type)) return bad("Content-Type is longer than 255 bytes or not ASCII.");
+  if (!is_content_type(out.content_type)) return bad("Content-Type must be at most 255 ASCII characters.");
   out.priority = given.priority;
   out.persistent = given.persistent;
   for (const auto& [name, value] : request.fields) {
@@ -212,10 +212,11 @@ std::optional<problem> native_dialect::attributes_of(const http_request& request
     std::string lower{name.substr(12)};
     for (char& c : lower) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c | 32) : c;
     if (!add_meta(out, lower, std::string{value}))
-      return bad("Burrow-Meta-{name}: at most 16, names of [a-z0-9-]{1,64}, 4096 bytes together.");
+      return bad("At most 16 Burrow-Meta-{name} headers are allowed, with names matching [a-z0-9-]{1,64} and 4096 "
+                 "bytes in total.");
   }
   if (const auto group = request.field("burrow-group"); !group.empty()) {
-    if (!name_problem(group).empty()) return bad("Burrow-Group is no name.");
+    if (!name_problem(group).empty()) return bad("Burrow-Group must be a valid name.");
     out.group = group;
   }
   if (!request.field("traceparent").empty()) keep_trace(out, request);

@@ -18,10 +18,11 @@ plan native_dialect::stream(const http_request& request, const queue_ref& queue)
   const auto refused = [&](std::string why) {
     return at_once(request, {problem_type::invalid_parameter, std::move(why), {}});
   };
-  if (given.lifo.value_or(false)) return refused("A stream goes forward: there is no order=lifo.");
-  if (given.detail == detail_level::none) return refused("A stream shows messages: there is no detail=none.");
+  if (given.lifo.value_or(false)) return refused("Streams do not support order=lifo.");
+  if (given.detail == detail_level::none) return refused("Streams do not support detail=none.");
   if (const named_tags wanted(request, "if-match"); wanted.given && !wanted.any)
-    return at_once(request, {problem_type::etag_mismatch, "A stream has no ETag that If-Match could name.", {}});
+    return at_once(request,
+                   {problem_type::etag_mismatch, "If-Match cannot be used with a stream, because it has no ETag.", {}});
   // A client that comes back sends the path of its first request, and where it has got to since.
   if (const auto last = request.field("last-event-id"); !last.empty()) {
     given.cursor = std::string{last};

@@ -29,7 +29,7 @@ bool named_tags::name(std::string_view etag) const {
 
 std::optional<http_response> instead_of(const http_request& request, std::string_view etag) {
   if (const named_tags wanted(request, "if-match"); wanted.given && !wanted.match(etag))
-    return problem_response(request, {problem_type::etag_mismatch, "The ETag is none of those in If-Match.", {}});
+    return problem_response(request, {problem_type::etag_mismatch, "The ETag does not match If-Match.", {}});
   if (!named_tags(request, "if-none-match").name(etag)) return std::nullopt;
   return http_response{304, {{"ETag", std::string{etag}}}, {}, false};
 }

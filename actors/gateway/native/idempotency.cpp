@@ -32,7 +32,7 @@ std::optional<problem> key_of(const http_request& request, std::string_view& out
   if (key.count == 0) return std::nullopt;
   const bool fits = key.count == 1 && !key.value.empty() && key.value.size() <= limits::idempotency_key_bytes_max;
   const bool visible = std::all_of(key.value.begin(), key.value.end(), [](char c) { return c > 0x20 && c < 0x7F; });
-  if (!fits || !visible) return bad("Idempotency-Key is one field of 1 to 255 visible ASCII characters.");
+  if (!fits || !visible) return bad("Idempotency-Key must appear once and have 1 to 255 visible ASCII characters.");
   out = key.value;
   return std::nullopt;
 }
@@ -57,10 +57,11 @@ std::optional<problem> read_producer(const http_request& request, queue::insert_
   const only_field producer(request, "burrow-producer"), sequence(request, "burrow-sequence");
   if (producer.count == 0 && sequence.count == 0) return std::nullopt;
   // One alone would promise what only both can keep.
-  if (producer.count != 1 || sequence.count != 1) return bad("Burrow-Producer and Burrow-Sequence go together, once.");
-  if (!is_producer(producer.value)) return bad("Burrow-Producer is 1 to 64 of A-Z a-z 0-9 . _ -");
+  if (producer.count != 1 || sequence.count != 1)
+    return bad("Burrow-Producer and Burrow-Sequence must be sent together, once each.");
+  if (!is_producer(producer.value)) return bad("Burrow-Producer must be 1 to 64 characters from A-Z a-z 0-9 . _ -");
   const auto number = sequence_of(sequence.value);
-  if (!number) return bad("Burrow-Sequence is a whole number from 1 to 9223372036854775807.");
+  if (!number) return bad("Burrow-Sequence must be an integer from 1 to 9223372036854775807.");
   out.attributes.producer = producer.value;
   out.sequence = *number;
   return std::nullopt;

@@ -21,96 +21,119 @@ constexpr std::uint32_t on_page = out_cursor | out_link;
 
 // ---- answers ------------------------------------------------------------------------------------------------------
 
-constexpr native_answer not_modified = {304, "Not changed since the ETag that was named", media::none, {}, out_etag};
-constexpr native_answer of_root[] = {{200, "The versions", media::json, "Versions"}};
-constexpr native_answer of_accounts[] = {
-  {200, "Accounts, in byte order", media::json, "Accounts", on_page}, {204, "With detail=none"}};
+constexpr native_answer not_modified = {304, "Not modified: the ETag matches If-None-Match", media::none, {}, out_etag};
+constexpr native_answer of_root[] = {{200, "The API versions", media::json, "Versions"}};
+constexpr native_answer of_accounts[] = {{200, "Accounts, in byte order", media::json, "Accounts", on_page},
+                                         {204, "With detail=none"}};
 constexpr native_answer of_accounts_gone[] = {
-  {200, "The accounts whose messages were removed", media::json, "Accounts", on_page | out_durability},
-  {204, "With detail=none", media::none, {}, out_durability | out_cursor}};
-constexpr native_answer of_queues[] = {
-  {200, "Queues, in byte order", media::json, "Queues", on_page}, {204, "With detail=none"}};
+    {200, "The accounts whose messages were deleted", media::json, "Accounts", on_page | out_durability},
+    {204, "With detail=none", media::none, {}, out_durability | out_cursor}};
+constexpr native_answer of_queues[] = {{200, "Queues, in byte order", media::json, "Queues", on_page},
+                                       {204, "With detail=none"}};
 constexpr native_answer of_queues_gone[] = {
-  {200, "The queues whose messages were removed", media::json, "Queues", on_page | out_durability},
-  {204, "With detail=none", media::none, {}, out_durability | out_cursor}};
-constexpr native_answer of_list[] = {
-  {200, "Messages in insert order; a stream if the request accepts text/event-stream", media::events, "Messages",
-   on_page | out_count | out_etag | out_no_store},
-  {204, "With detail=none", media::none, {}, on_page | out_count | out_etag}, not_modified};
+    {200, "The queues whose messages were deleted", media::json, "Queues", on_page | out_durability},
+    {204, "With detail=none", media::none, {}, out_durability | out_cursor}};
+constexpr native_answer of_list[] = {{200,
+                                      "Messages in insert order; a stream if the request accepts text/event-stream",
+                                      media::events, "Messages", on_page | out_count | out_etag | out_no_store},
+                                     {204, "With detail=none", media::none, {}, on_page | out_count | out_etag},
+                                     not_modified};
 constexpr native_answer of_take[] = {
-  {200, "The messages that were matched", media::json, "Messages", on_page | changed | out_no_store | out_replayed},
-  {204, "With detail=none", media::none, {}, on_page | changed | out_replayed}};
+    {200, "The matching messages", media::json, "Messages", on_page | changed | out_no_store | out_replayed},
+    {204, "With detail=none", media::none, {}, on_page | changed | out_replayed}};
 constexpr native_answer of_removal[] = {
-  {200, "The messages that were matched", media::json, "Messages", on_page | changed | out_no_store},
-  {204, "With detail=none", media::none, {}, on_page | changed}};
+    {200, "The matching messages", media::json, "Messages", on_page | changed | out_no_store},
+    {204, "With detail=none", media::none, {}, on_page | changed}};
 constexpr native_answer of_put[] = {
-  {201, "Inserted", media::none, {}, out_etag | out_ttl | out_location | out_durability | out_replayed},
-  {204, "Replaced, or a duplicate", media::none, {},
-   out_etag | out_ttl | out_durability | out_replayed | out_duplicate}};
+    {201, "Inserted", media::none, {}, out_etag | out_ttl | out_location | out_durability | out_replayed},
+    {204,
+     "The message was replaced, or was a duplicate",
+     media::none,
+     {},
+     out_etag | out_ttl | out_durability | out_replayed | out_duplicate}};
 constexpr native_answer of_one[] = {
-  {200, "The message in the form of `detail`", media::one, "Message", out_etag | out_trace | out_no_store},
-  {204, "With detail=none", media::none, {}, out_etag}, not_modified};
-constexpr native_answer of_one_changed[] = {
-  {200, "The message in the form of `detail`", media::one, "Message", out_trace | out_durability | out_no_store},
-  {204, "Done", media::none, {}, out_durability}};
+    {200, "The message, in the form that `detail` selects", media::one, "Message", out_etag | out_trace | out_no_store},
+    {204, "With detail=none", media::none, {}, out_etag},
+    not_modified};
+constexpr native_answer of_one_changed[] = {{200, "The message, in the form that `detail` selects", media::one,
+                                             "Message", out_trace | out_durability | out_no_store},
+                                            {204, "Done", media::none, {}, out_durability}};
 constexpr native_answer of_batch[] = {
-  {200, "One result an entry, in order", media::json, "Results", out_durability | out_replayed},
-  {201, "The one message of another content type", media::json, "Inserted",
-   out_etag | out_ttl | out_location | out_durability | out_replayed},
-  {204, "A duplicate of its producer", media::none, {},
-   out_etag | out_ttl | out_durability | out_replayed | out_duplicate}};
+    {200, "One result per entry, in request order", media::json, "Results", out_durability | out_replayed},
+    {201, "The single message that was inserted, if the body is not a batch", media::json, "Inserted",
+     out_etag | out_ttl | out_location | out_durability | out_replayed},
+    {204,
+     "A duplicate: the producer's sequence number was already seen",
+     media::none,
+     {},
+     out_etag | out_ttl | out_durability | out_replayed | out_duplicate}};
 constexpr native_answer of_receipts[] = {
-  {200, "One result an entry, in order", media::json, "Results", out_durability}};
+    {200, "One result per entry, in request order", media::json, "Results", out_durability}};
 constexpr native_answer of_stats[] = {{200, "Counts, ages and rates", media::json, "Stats"}};
 constexpr native_answer of_limits[] = {
-    {200, "Each limit in force, and what is used of it", media::json, "Limits", out_no_store}};
-constexpr native_answer of_settings[] = {
-  {200, "Every member in force", media::json, "Settings", out_etag}, not_modified};
+    {200, "Each limit in effect and its current usage", media::json, "Limits", out_no_store}};
+constexpr native_answer of_settings[] = {{200, "All settings in effect", media::json, "Settings", out_etag},
+                                         not_modified};
 constexpr native_answer of_settings_put[] = {
-  {200, "Replaced", media::json, "Settings", out_etag | out_durability},
-  {201, "There were none", media::json, "Settings", out_etag | out_durability}};
+    {200, "Replaced", media::json, "Settings", out_etag | out_durability},
+    {201, "The settings were created", media::json, "Settings", out_etag | out_durability}};
 constexpr native_answer of_settings_patch[] = {
-  {200, "Every member in force", media::json, "Settings", out_etag | out_durability}};
-constexpr native_answer of_settings_gone[] = {{204, "Back to defaults", media::none, {}, out_durability}};
+    {200, "All settings in effect", media::json, "Settings", out_etag | out_durability}};
+constexpr native_answer of_settings_gone[] = {{204, "The defaults were restored", media::none, {}, out_durability}};
 constexpr native_answer of_redrive[] = {
-    {200, "With `dry_run`: how many it would move", media::json, "RedriveForecast", out_no_store},
-    {202, "The task that moves them", media::json, "Task",
+    {200, "With `dry_run`: the number of messages that would be moved", media::json, "RedriveForecast", out_no_store},
+    {202, "The task that moves the messages", media::json, "Task",
      out_location | out_durability | out_no_store | out_replayed}};
 constexpr native_answer of_tasks[] = {{200, "Tasks", media::json, "Tasks", out_no_store}};
 constexpr native_answer of_task[] = {{200, "The task", media::json, "Task", out_no_store}};
 constexpr native_answer of_task_cancelled[] = {
-  {202, "It begins no other move", media::json, "Task", out_durability | out_no_store}};
+    {202, "The task starts no further moves", media::json, "Task", out_durability | out_no_store}};
 constexpr native_answer of_openapi[] = {{200, "This document", media::json, "Document", out_etag}, not_modified};
-constexpr native_answer of_problem[] = {{200, "What it means and what to do", media::html, "ProblemPage"}};
-constexpr native_answer of_live[] = {{200, "The process can answer", media::text}};
-constexpr native_answer of_ready[] = {
-  {200, "It can serve", media::text}, {503, "It cannot, and why", media::text}};
-constexpr native_answer of_metrics[] = {{200, "Prometheus text", media::text}};
+constexpr native_answer of_problem[] = {
+    {200, "The meaning of the problem and what to do about it", media::html, "ProblemPage"}};
+constexpr native_answer of_live[] = {{200, "The process is responding", media::text}};
+constexpr native_answer of_ready[] = {{200, "The node is ready", media::text},
+                                      {503, "The node is not ready; the body gives the reasons", media::text}};
+constexpr native_answer of_metrics[] = {{200, "Metrics in the Prometheus text format", media::text}};
 
 // ---- problems -----------------------------------------------------------------------------------------------------
 
 constexpr problem_type for_service[] = {invalid_parameter, invalid_cursor, account_not_found};
 constexpr problem_type for_account[] = {invalid_name, invalid_parameter, invalid_cursor, account_not_found};
-constexpr problem_type for_list[] = {invalid_name, invalid_parameter, invalid_cursor, queue_not_found,
-                                     message_not_found, too_many_waiters, etag_mismatch};
-constexpr problem_type for_take[] = {invalid_name, invalid_parameter, invalid_cursor, queue_not_found,
-                                     message_not_found, too_many_waiters, queue_paused, ttl_too_long, already_exists,
-                                     idempotency_in_progress, idempotency_key_reused, dedupe_full};
-constexpr problem_type for_removal[] = {invalid_name, invalid_parameter, invalid_cursor, queue_not_found,
-                                        message_not_found, too_many_waiters, queue_paused, already_exists};
-constexpr problem_type for_put[] = {
-  invalid_name, invalid_parameter, ttl_too_long, message_not_found, queue_paused, durability_unavailable,
-  receipt_stale, etag_mismatch, already_exists, body_too_large, quota_exceeded, queue_full, no_space,
-  idempotency_in_progress, idempotency_key_reused, dedupe_full};
+constexpr problem_type for_list[] = {invalid_name,      invalid_parameter, invalid_cursor, queue_not_found,
+                                     message_not_found, too_many_waiters,  etag_mismatch};
+constexpr problem_type for_take[] = {
+    invalid_name, invalid_parameter, invalid_cursor, queue_not_found,         message_not_found,      too_many_waiters,
+    queue_paused, ttl_too_long,      already_exists, idempotency_in_progress, idempotency_key_reused, dedupe_full};
+constexpr problem_type for_removal[] = {invalid_name,      invalid_parameter, invalid_cursor, queue_not_found,
+                                        message_not_found, too_many_waiters,  queue_paused,   already_exists};
+constexpr problem_type for_put[] = {invalid_name,   invalid_parameter,       ttl_too_long,           message_not_found,
+                                    queue_paused,   durability_unavailable,  receipt_stale,          etag_mismatch,
+                                    already_exists, body_too_large,          quota_exceeded,         queue_full,
+                                    no_space,       idempotency_in_progress, idempotency_key_reused, dedupe_full};
 constexpr problem_type for_one[] = {invalid_name, invalid_parameter, message_not_found, etag_mismatch};
-constexpr problem_type for_change[] = {invalid_name, invalid_parameter, ttl_too_long, message_not_found, receipt_stale,
-                                       etag_mismatch, already_exists, receipt_required};
-constexpr problem_type for_remove[] = {invalid_name, invalid_parameter, message_not_found, receipt_stale, etag_mismatch,
-                                       already_exists, receipt_required};
-constexpr problem_type for_messages[] = {
-  invalid_name, invalid_parameter, invalid_json, ttl_too_long, queue_paused, durability_unavailable, receipt_stale,
-  etag_mismatch, message_not_found, body_too_large, batch_too_large, batch_rejected, quota_exceeded, queue_full,
-  no_space, idempotency_in_progress, idempotency_key_reused, dedupe_full};
+constexpr problem_type for_change[] = {invalid_name,  invalid_parameter, ttl_too_long,   message_not_found,
+                                       receipt_stale, etag_mismatch,     already_exists, receipt_required};
+constexpr problem_type for_remove[] = {invalid_name,  invalid_parameter, message_not_found, receipt_stale,
+                                       etag_mismatch, already_exists,    receipt_required};
+constexpr problem_type for_messages[] = {invalid_name,
+                                         invalid_parameter,
+                                         invalid_json,
+                                         ttl_too_long,
+                                         queue_paused,
+                                         durability_unavailable,
+                                         receipt_stale,
+                                         etag_mismatch,
+                                         message_not_found,
+                                         body_too_large,
+                                         batch_too_large,
+                                         batch_rejected,
+                                         quota_exceeded,
+                                         queue_full,
+                                         no_space,
+                                         idempotency_in_progress,
+                                         idempotency_key_reused,
+                                         dedupe_full};
 constexpr problem_type for_receipts[] = {invalid_name, invalid_parameter, invalid_json, batch_too_large};
 constexpr problem_type for_queue[] = {invalid_name, invalid_parameter};
 constexpr problem_type for_limits[] = {invalid_name, invalid_parameter};
@@ -118,23 +141,32 @@ constexpr problem_type for_settings_read[] = {invalid_name, invalid_parameter, e
 constexpr problem_type for_settings[] = {invalid_name,  invalid_parameter,      invalid_settings, invalid_json,
                                          etag_mismatch, unsupported_media_type, already_exists,   quota_exceeded,
                                          no_space,      dead_letter_loop};
-constexpr problem_type for_redrive[] = {invalid_name, invalid_parameter, invalid_json, unsupported_media_type,
-                                        task_running, quota_exceeded,    no_space,
-                                        idempotency_in_progress, idempotency_key_reused, dedupe_full};
+constexpr problem_type for_redrive[] = {
+    invalid_name,           invalid_parameter, invalid_json, unsupported_media_type,
+    task_running,           quota_exceeded,    no_space,     idempotency_in_progress,
+    idempotency_key_reused, dedupe_full};
 constexpr problem_type for_task[] = {invalid_name, invalid_parameter, task_not_found};
 constexpr problem_type for_document[] = {invalid_parameter};
 constexpr problem_type for_openapi[] = {invalid_parameter, etag_mismatch};
 constexpr problem_type for_problem[] = {not_found, not_acceptable, invalid_parameter};
 
-constexpr problem_type of_any[] = {bad_request, request_timeout, request_too_large, uri_too_long, headers_too_large,
-                                   internal, not_implemented, no_leader, draining, overloaded, unavailable,
-                                   commit_unknown, misdirected_request};
+constexpr problem_type of_any[] = {bad_request, request_timeout, request_too_large,  uri_too_long, headers_too_large,
+                                   internal,    not_implemented, no_leader,          draining,     overloaded,
+                                   unavailable, commit_unknown,  misdirected_request};
 constexpr problem_type of_change[] = {invalid_parameter, cross_origin, etag_mismatch};
 
 // ---- methods ------------------------------------------------------------------------------------------------------
 
-constexpr native_method at_root[] = {
-    {get, right::open, "versions", "Versions of this API", 0, in_prefer, media::none, {}, of_root, for_document}};
+constexpr native_method at_root[] = {{get,
+                                      right::open,
+                                      "versions",
+                                      "List the versions of this API",
+                                      0,
+                                      in_prefer,
+                                      media::none,
+                                      {},
+                                      of_root,
+                                      for_document}};
 constexpr native_method at_service[] = {{get,
                                          right::operate,
                                          "listAccounts",
@@ -149,7 +181,7 @@ constexpr native_method at_service[] = {{get,
                                         {delete_,
                                          right::operate,
                                          "deleteAccounts",
-                                         "Remove all messages of the accounts that match",
+                                         "Delete all messages of the matching accounts",
                                          name_list,
                                          in_prefer,
                                          media::none,
@@ -171,7 +203,7 @@ constexpr native_method at_account[] = {{get,
                                         {delete_,
                                          right::manage,
                                          "deleteQueues",
-                                         "Remove all messages of the queues that match",
+                                         "Delete all messages of the matching queues",
                                          name_list | with_include_empty,
                                          in_prefer,
                                          media::none,
@@ -179,40 +211,39 @@ constexpr native_method at_account[] = {{get,
                                          of_queues_gone,
                                          for_account,
                                          out_cursor}};
-constexpr native_method at_queue[] = {
-    {get,
-     right::read,
-     "listMessages",
-     "Read messages; changes nothing",
-     list,
-     in_prefer | in_if_match | in_if_none_match | in_last_event,
-     media::none,
-     {},
-     of_list,
-     for_list,
-     on_page | out_count},
-    {post,
-     right::take,
-     "takeMessages",
-     "Set ttl and hide of the messages that match; with hide above 0 this claims them",
-     list | with_ttl | with_hide,
-     in_prefer | in_if_match | in_none_match | in_key,
-     media::none,
-     {},
-     of_take,
-     for_take,
-     on_page | out_count},
-    {delete_,
-     right::take,
-     "deleteMessages",
-     "Remove the messages that match",
-     list,
-     in_prefer | in_if_match | in_none_match,
-     media::none,
-     {},
-     of_removal,
-     for_removal,
-     on_page | out_count}};
+constexpr native_method at_queue[] = {{get,
+                                       right::read,
+                                       "listMessages",
+                                       "Read messages without changing them",
+                                       list,
+                                       in_prefer | in_if_match | in_if_none_match | in_last_event,
+                                       media::none,
+                                       {},
+                                       of_list,
+                                       for_list,
+                                       on_page | out_count},
+                                      {post,
+                                       right::take,
+                                       "takeMessages",
+                                       "Set ttl and hide of the matching messages; a hide above 0 claims them",
+                                       list | with_ttl | with_hide,
+                                       in_prefer | in_if_match | in_none_match | in_key,
+                                       media::none,
+                                       {},
+                                       of_take,
+                                       for_take,
+                                       on_page | out_count},
+                                      {delete_,
+                                       right::take,
+                                       "deleteMessages",
+                                       "Delete the matching messages",
+                                       list,
+                                       in_prefer | in_if_match | in_none_match,
+                                       media::none,
+                                       {},
+                                       of_removal,
+                                       for_removal,
+                                       on_page | out_count}};
 constexpr native_method at_message[] = {
     {put,
      right::insert,
@@ -227,7 +258,7 @@ constexpr native_method at_message[] = {
     {get,
      right::read,
      "getMessage",
-     "Read a message, hidden or not",
+     "Read a message, even if it is hidden",
      with_detail,
      in_prefer | in_if_match | in_if_none_match,
      media::none,
@@ -237,7 +268,7 @@ constexpr native_method at_message[] = {
     {post,
      right::take,
      "changeMessage",
-     "Set ttl and hide; hide 0 releases it",
+     "Set ttl and hide of a message; a hide of 0 releases it",
      with_detail | with_receipt | with_ttl | with_hide,
      in_prefer | in_if_match | in_none_match | in_receipt,
      media::none,
@@ -247,7 +278,7 @@ constexpr native_method at_message[] = {
     {delete_,
      right::take,
      "deleteMessage",
-     "Remove a message",
+     "Delete a message",
      with_detail | with_receipt,
      in_prefer | in_if_match | in_none_match | in_receipt,
      media::none,
@@ -255,10 +286,10 @@ constexpr native_method at_message[] = {
      of_one_changed,
      for_remove}};
 constexpr native_method at_messages[] = {
-    {post, right::insert, "insertMessages", "Insert up to 100 messages, or one without a name", inserting,
+    {post, right::insert, "insertMessages", "Insert up to 100 messages, or one message with a generated id", inserting,
      in_prefer | in_if_match | in_none_match | in_receipt | in_group | in_meta | in_trace | in_key | in_producer,
      media::batch, "Batch", of_batch, for_messages}};
-constexpr native_method at_ack[] = {{post, right::take, "acknowledgeMessages", "Remove up to 100 messages by receipt",
+constexpr native_method at_ack[] = {{post, right::take, "acknowledgeMessages", "Delete up to 100 messages by receipt",
                                      0, in_prefer, media::json, "Acknowledge", of_receipts, for_receipts}};
 constexpr native_method at_extend[] = {{post, right::take, "extendMessages",
                                         "Set hide of up to 100 messages by receipt; 0 releases them", 0, in_prefer,
@@ -266,7 +297,7 @@ constexpr native_method at_extend[] = {{post, right::take, "extendMessages",
 constexpr native_method at_stats[] = {{get,
                                        right::read,
                                        "queueStats",
-                                       "Depth, ages and rates of a queue",
+                                       "Get a queue's depth, ages and rates",
                                        0,
                                        in_prefer,
                                        media::none,
@@ -276,7 +307,7 @@ constexpr native_method at_stats[] = {{get,
 constexpr native_method at_limits[] = {{get,
                                         right::read,
                                         "accountLimits",
-                                        "Limits of an account and their use",
+                                        "Get an account's limits and usage",
                                         0,
                                         in_prefer,
                                         media::none,
@@ -287,7 +318,7 @@ constexpr native_method at_settings[] = {
     {get,
      right::manage,
      "getSettings",
-     "Settings in force",
+     "Get the settings in effect",
      with_detail | settings_only,
      in_prefer | in_if_match | in_if_none_match,
      media::none,
@@ -301,7 +332,7 @@ constexpr native_method at_settings[] = {
     {delete_,
      right::manage,
      "deleteSettings",
-     "Back to defaults",
+     "Restore the default settings",
      0,
      in_prefer | in_if_match | in_none_match,
      media::none,
@@ -309,12 +340,12 @@ constexpr native_method at_settings[] = {
      of_settings_gone,
      for_settings}};
 constexpr native_method at_redrive[] = {{post, right::manage, "redrive",
-                                         "Start to move messages on, each to where it came from or to one queue", 0,
+                                         "Start moving messages back to their source queues, or to one target queue", 0,
                                          in_prefer | in_key, media::json, "Redrive", of_redrive, for_redrive}};
 constexpr native_method at_tasks[] = {{get,
                                        right::manage,
                                        "listTasks",
-                                       "The last 50 tasks, newest first",
+                                       "List the last 50 tasks, newest first",
                                        0,
                                        in_prefer,
                                        media::none,
@@ -322,11 +353,11 @@ constexpr native_method at_tasks[] = {{get,
                                        of_tasks,
                                        for_queue}};
 constexpr native_method at_task[] = {
-    {get, right::manage, "getTask", "How far a task is", 0, in_prefer, media::none, {}, of_task, for_task},
+    {get, right::manage, "getTask", "Get a task's progress", 0, in_prefer, media::none, {}, of_task, for_task},
     {delete_,
      right::manage,
      "cancelTask",
-     "Cancel a task: moves that have begun are completed",
+     "Cancel a task; moves in progress still complete",
      0,
      in_prefer,
      media::none,
@@ -336,7 +367,7 @@ constexpr native_method at_task[] = {
 constexpr native_method at_openapi[] = {{get,
                                          right::open,
                                          "openapi",
-                                         "What this listener serves",
+                                         "Get the OpenAPI document of this listener",
                                          0,
                                          in_prefer | in_if_match | in_if_none_match,
                                          media::none,
@@ -346,7 +377,7 @@ constexpr native_method at_openapi[] = {{get,
 constexpr native_method at_problem[] = {{get,
                                          right::open,
                                          "explainProblem",
-                                         "What a problem means and what to do",
+                                         "Explain a problem type",
                                          0,
                                          in_prefer,
                                          media::none,
@@ -354,9 +385,17 @@ constexpr native_method at_problem[] = {{get,
                                          of_problem,
                                          for_problem}};
 constexpr native_method at_live[] = {
-    {get, right::open, "live", "Whether the process can answer", 0, 0, media::none, {}, of_live, {}}};
-constexpr native_method at_ready[] = {
-    {get, right::open, "ready", "Whether it can serve", 0, 0, media::none, {}, of_ready, {}}};
+    {get, right::open, "live", "Check whether the process is responding", 0, 0, media::none, {}, of_live, {}}};
+constexpr native_method at_ready[] = {{get,
+                                       right::open,
+                                       "ready",
+                                       "Check whether the node is ready to serve requests",
+                                       0,
+                                       0,
+                                       media::none,
+                                       {},
+                                       of_ready,
+                                       {}}};
 constexpr native_method at_metrics[] = {
     {get, right::watch, "metrics", "Figures", 0, 0, media::none, {}, of_metrics, {}}};
 
@@ -386,12 +425,12 @@ static_assert(std::size(routes) == static_cast<std::size_t>(place_kind::metrics)
 
 std::string_view name_of(http_method method) {
   switch (method) {
-    case get: return "GET, HEAD";
-    case put: return "PUT";
-    case post: return "POST";
-    case patch: return "PATCH";
-    case delete_: return "DELETE";
-    default: return {};
+  case get: return "GET, HEAD";
+  case put: return "PUT";
+  case post: return "POST";
+  case patch: return "PATCH";
+  case delete_: return "DELETE";
+  default: return {};
   }
 }
 

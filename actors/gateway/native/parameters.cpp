@@ -117,23 +117,25 @@ problem bad_parameter(std::string_view name, std::string_view why) {
 
 /// What the value may be, for who has sent another.
 std::string allowed(std::uint32_t bit, std::uint32_t known) {
-  const auto seconds = [](std::int64_t most) { return "is whole seconds from 0 to " + std::to_string(most) + "."; };
+  const auto seconds = [](std::int64_t most) {
+    return "must be a whole number of seconds from 0 to " + std::to_string(most) + ".";
+  };
   switch (bit) {
   case with_ttl: return seconds(limits::ttl_s_max);
   case with_hide: return seconds(limits::hide_s_max);
-  case with_wait: return "is whole seconds from 0.";
-  case with_limit: return "is a whole number from 1.";
-  case with_priority: return "is a whole number from 0 to 9.";
+  case with_wait: return "must be a whole number of seconds, 0 or more.";
+  case with_limit: return "must be an integer of at least 1.";
+  case with_priority: return "must be an integer from 0 to 9.";
   case with_persistent:
-  case with_include_empty: return "is true or false.";
-  case with_order: return "is fifo or lifo.";
-  case with_on_empty: return "is 404 or 200.";
-  case with_match_meta: return "is name:value, at most 16 times.";
+  case with_include_empty: return "must be true or false.";
+  case with_order: return "must be fifo or lifo.";
+  case with_on_empty: return "must be 404 or 200.";
+  case with_match_meta: return "must be name:value, and can appear at most 16 times.";
   case with_detail:
-    if ((known & settings_only) != 0) return "is all or full.";
-    return (known & names_only) != 0 ? "is none, id, attributes, all or full."
-                                     : "is none, id, attributes, body, all or full.";
-  default: return "is not percent-encoded as it should be.";
+    if ((known & settings_only) != 0) return "must be all or full.";
+    return (known & names_only) != 0 ? "must be none, id, attributes, all or full."
+                                     : "must be none, id, attributes, body, all or full.";
+  default: return "has invalid percent-encoding.";
   }
 }
 
@@ -144,11 +146,10 @@ problem unknown(std::string_view name, std::uint32_t known) {
   }
   std::string lower{name.substr(0, 64)};
   for (char& c : lower) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c | 32) : c;
-  if (const auto near = nearest(lower, here))
-    return bad_parameter(name, "is not known here; did you mean " + *near + "?");
-  std::string why = "is not known here; ";
-  for (const auto& one : here) why += (&one == here.data() ? "there are " : ", ") + one;
-  return bad_parameter(name, why + (here.empty() ? "there are none." : "."));
+  if (const auto near = nearest(lower, here)) return bad_parameter(name, "is unknown; did you mean " + *near + "?");
+  std::string why = "is unknown; ";
+  for (const auto& one : here) why += (&one == here.data() ? "valid parameters are " : ", ") + one;
+  return bad_parameter(name, why + (here.empty() ? "this request takes no parameters." : "."));
 }
 
 } // namespace
@@ -171,7 +172,7 @@ std::optional<problem> read_parameters(std::string_view query, const parameter_r
     const auto equals = pair.find('=');
     const auto name = percent_decoded(pair.substr(0, equals), true);
     const auto value = equals == std::string_view::npos ? std::string_view{} : pair.substr(equals + 1);
-    if (!name) return bad_parameter("?", "is not percent-encoded as it should be.");
+    if (!name) return bad_parameter("?", "has invalid percent-encoding.");
     const auto at = index_of(*name);
     const auto bit = at < known_names.size() ? known_names[at].bit : 0;
     if ((bit & rule.known) == 0) {
@@ -189,7 +190,7 @@ std::optional<problem> read_parameters(std::string_view query, const parameter_r
     if (!value || !set(known_names[at].bit, *value, rule.known, out))
       return bad_parameter(known_names[at].name, allowed(known_names[at].bit, rule.known));
   }
-  if (out.cursor && out.marker) return bad_parameter("cursor", "and marker do not go together.");
+  if (out.cursor && out.marker) return bad_parameter("cursor", "cannot be combined with marker.");
   return std::nullopt;
 }
 

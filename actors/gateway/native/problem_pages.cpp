@@ -9,107 +9,122 @@
 namespace burrow {
 namespace {
 
-constexpr std::string_view wait_and_repeat = "Wait as long as Retry-After says, then send the same request again.";
+constexpr std::string_view wait_and_repeat = "Wait for the time given in Retry-After, then retry the request.";
 
 // In the order of problem_type.
 constexpr std::array pages = {
     problem_page{
-        "An account, queue or message id is not 1 to 255 bytes of UTF-8 without slashes and control characters, "
-        "begins with a tilde, or is not percent-encoded as it should be.",
-        "Use another name."},
-    problem_page{"A parameter, field or member has a value that is not allowed, or a request that may change something "
-                 "has a parameter that no path has; `parameter` says which.",
-                 "Correct it: `detail` names the nearest one that is read there. Nothing was changed."},
-    problem_page{"The cursor is damaged, belongs to another queue, or was made in another order.",
-                 "Begin without a cursor, or use one of this list in the order it was made in."},
-    problem_page{"The body is not JSON in UTF-8, or JSON of another shape than asked for.", "Correct the body."},
-    problem_page{"A setting is unknown or out of its range; `errors` points at each.", "Correct what is pointed at."},
-    problem_page{"The queue has a max_ttl, and the message was to live longer, or for ever.",
-                 "Give a shorter ttl, or have the queue's settings changed."},
-    problem_page{"What came is not a request of HTTP/1.1 as its standard has it.",
-                 "Mend the client, or the proxy in front of it."},
-    problem_page{"There is no credential, or it is not valid any more.", "Send a valid one."},
-    problem_page{"The credential is of another account, or its role does not allow this.",
-                 "Use a credential that does. Nothing is said about what exists."},
-    problem_page{"The operation is switched off here.",
-                 "Name the account: operations on all of them need an operator."},
+        "An account name, queue name or message id is invalid. It must be 1 to 255 bytes of correctly percent-encoded "
+        "UTF-8, must not contain slashes or control characters, and must not start with a tilde.",
+        "Use a valid name."},
     problem_page{
-        "A web page of another origin had its reader's browser send this: Sec-Fetch-Site or Origin says so. It "
-        "may change nothing here.",
-        "Send it from a page of this service, or not from a browser. Behind a proxy that changes Host, name "
-        "the service in the setting http.names."},
-    problem_page{"The request came in on a loopback address under a name that is not known to be this node's. Any web "
-                 "page may give its own name such an address, so such names are not served.",
-                 "Use the address or localhost, or add the name to the setting http.names."},
-    problem_page{"Nothing is served at this path.", "Check the path; /openapi.json lists all there are."},
-    problem_page{"The account has no queue with a message, or none that matches.", "Nothing: there is nothing there."},
-    problem_page{"The queue has no message.", "Nothing, or wait for one with `wait`."},
-    problem_page{"No such message is there, or none that matches: finished, expired, hidden or never put.",
-                 "To a worker: the message is not yours any more; drop the work."},
-    problem_page{"The queue has no such task, or it is no longer among the last 50.", "List the tasks."},
-    problem_page{"The path does not have this method; Allow lists those it has.", "Use one of these."},
-    problem_page{"The request accepts none of the forms that there are.", "Accept another form, or any."},
-    problem_page{"The Content-Type is not one that is read here.", "Send JSON, and say so."},
-    problem_page{"The head or the body of the request came too slowly.", "Send it again, on a new connection."},
-    problem_page{"The queue is paused for this kind of request.", "Wait until it is resumed."},
-    problem_page{"A message that must outlive a crash was put into a queue of the durability `memory`.",
-                 "Leave `persistent` out, or have the queue's durability changed."},
-    problem_page{"Following dead_letter from the target leads back, or over more than 8 queues.",
+        "A parameter, header or JSON field has an invalid value, or a request that can change data has an unknown "
+        "parameter. `parameter` identifies it.",
+        "Correct the request. For an unknown name, `detail` suggests the closest valid one. Nothing was changed."},
+    problem_page{"The cursor is corrupt, belongs to another queue, or was created for a different order.",
+                 "Start again without a cursor, or use a cursor from this list with its original order."},
+    problem_page{"The body is not valid UTF-8 JSON, or does not have the expected structure.", "Correct the body."},
+    problem_page{"A setting is unknown or out of range. `errors` lists each one.",
+                 "Correct the settings listed in `errors`."},
+    problem_page{"The message's ttl is unlimited or exceeds the queue's max_ttl.",
+                 "Use a shorter ttl, or change the queue's max_ttl."},
+    problem_page{"The request is not valid HTTP/1.1.", "Check the client and any proxy."},
+    problem_page{"The credential is missing or no longer valid.", "Send a valid credential."},
+    problem_page{"The credential belongs to another account, or its role does not allow the request.",
+                 "Use a credential that allows the request. The response does not reveal whether the resource exists."},
+    problem_page{"The operation is disabled on this listener.",
+                 "Specify an account. Operations on all accounts require an operator."},
+    problem_page{"Sec-Fetch-Site or Origin shows that a browser sent the request from a page of another origin. Such "
+                 "requests cannot change data.",
+                 "Send the request from a page of this service, or from a client that is not a browser. If a proxy "
+                 "rewrites Host, add the service's name to the http.names setting."},
+    problem_page{"The request reached a loopback address with a host name that this node does not recognize. Such "
+                 "names are rejected, because any web page can point its own name at a loopback address.",
+                 "Use the IP address or localhost, or add the name to the http.names setting."},
+    problem_page{"The path does not exist.", "Check the path. /openapi.json lists all paths."},
+    problem_page{"The account has no queue with messages, or no queue matches.",
+                 "No action is needed. The result is empty."},
+    problem_page{"The queue has no messages.", "No action is needed. To wait for a message, use `wait`."},
+    problem_page{"The message does not exist, or no message matches. It may have been deleted, have expired, be "
+                 "hidden, or never have been inserted.",
+                 "A worker that gets this no longer holds the message and should abandon the work."},
+    problem_page{"The queue has no such task, or the task is no longer among the last 50.", "List the queue's tasks."},
+    problem_page{"The path does not support this method.", "Use one of the methods in the Allow header."},
+    problem_page{"The Accept header allows none of the available media types.",
+                 "Accept a different media type, or */*."},
+    problem_page{"The request's Content-Type is not supported at this path.",
+                 "Send JSON with Content-Type: application/json."},
+    problem_page{"The request's headers or body did not arrive in time.", "Retry the request on a new connection."},
+    problem_page{"The queue is paused for this kind of request.", "Wait until the queue is resumed."},
+    problem_page{
+        "A persistent message was sent to a queue with the durability `memory`, which does not survive a crash.",
+        "Omit `persistent`, or change the queue's durability."},
+    problem_page{"The dead_letter rules would form a loop, or a chain of more than 8 queues.",
                  "Choose another target."},
-    problem_page{"The queue has a task that is running.", "Wait until it is done, or cancel it."},
-    problem_page{"The first request with this Idempotency-Key is still being carried out.", wait_and_repeat},
-    problem_page{"The message was claimed again, replaced or released since this receipt was made.",
-                 "Drop the work and do not repeat: another may have the message."},
-    problem_page{"It was changed by another, or is not there.", "Read it again and decide anew."},
-    problem_page{"It is there already.", "After a repeated insert: done. Else choose another id."},
-    problem_page{"The queue asks for a receipt and the request has none.", "Send the receipt that the claim showed."},
-    problem_page{"The body is larger than the queue's max_body.", "Send less, or have max_body raised."},
-    problem_page{"The request is larger than is read: 8 MiB of JSON, 64 KiB of settings.", "Split it."},
-    problem_page{"A batch has at most 100 entries.", "Split it."},
-    problem_page{"Path and query are longer than 8 KiB.", "Shorten them."},
-    problem_page{"The head is over 32 KiB or 128 fields.", "Send fewer or shorter fields."},
-    problem_page{"The Idempotency-Key was used for another request.", "Use a new key for a new request."},
-    problem_page{"An entry of an atomic batch is bad; `errors` points at it. Nothing was stored.",
-                 "Correct the entries that are pointed at."},
-    problem_page{"The account sends more than its rate.", wait_and_repeat},
-    problem_page{"The account has too many requests that are held by `wait`, or streams.", wait_and_repeat},
-    problem_page{"The queue remembers as many idempotency keys or producers as it may.", wait_and_repeat},
-    problem_page{"The account has as many queues or stored bytes as it may.",
-                 "Do not repeat: make room, or have the quota raised."},
-    problem_page{"The queue holds as many messages or bytes as its settings allow.",
-                 "Back off, then send the same request again; takers make room."},
-    problem_page{"A defect of the service. The request did not cause it alone.", "Report it with the request_id."},
-    problem_page{"The request uses a transfer coding other than chunked.", "Send the body as it is, or chunked."},
-    problem_page{"The queue's shard has no leader at the moment. Nothing was done.", wait_and_repeat},
-    problem_page{"The node is stopping. Nothing was done.", "Send the same request to any other node, or wait."},
-    problem_page{"The node is short of memory or time. Nothing was done.", wait_and_repeat},
-    problem_page{"The disks are too full for inserts. Nothing was done; taking and deleting go on.", wait_and_repeat},
-    problem_page{"The queue's shard is out of service until an operator acts. Nothing was done.", wait_and_repeat},
-    problem_page{"Whether it was done is not known: a leader was lost, or time ran out.",
-                 "Send the same request again, with the same id, key or receipt."},
-    problem_page{"An order or a question to administration has a member or parameter that is missing or not allowed.",
-                 "Correct what the detail names. Nothing was done."},
-    problem_page{"No node of the cluster has this name or id.", "Name one of those that burrow members lists."},
+    problem_page{"The queue already has a running task.", "Wait for the task to finish, or cancel it."},
+    problem_page{"The first request with this Idempotency-Key is still in progress.", wait_and_repeat},
+    problem_page{"The message was claimed again, replaced or released after this receipt was issued.",
+                 "Abandon the work and do not retry. Another worker may hold the message."},
+    problem_page{"The resource was changed by another request, or does not exist.",
+                 "Read the resource again, then decide whether to retry."},
+    problem_page{"The resource already exists.",
+                 "If this was a retried insert, it has succeeded. Otherwise, choose another id."},
+    problem_page{"The queue requires a receipt, but the request has none.",
+                 "Send the receipt that the claim returned."},
+    problem_page{"The body is larger than the queue's max_body.", "Send a smaller body, or raise max_body."},
+    problem_page{"The request exceeds the size limit: 8 MiB for JSON, 64 KiB for settings.", "Split the request."},
+    problem_page{"The batch has more than 100 entries.", "Split the batch."},
+    problem_page{"The path and query string are longer than 8 KiB.", "Shorten them."},
+    problem_page{"The request has more than 32 KiB of headers, or more than 128 headers.",
+                 "Send fewer or shorter headers."},
+    problem_page{"The Idempotency-Key was already used for a different request.",
+                 "Use a new key for each new request."},
+    problem_page{"An atomic batch has an invalid entry, so nothing was stored.",
+                 "Correct the entries listed in `errors`."},
+    problem_page{"The account has exceeded its rate limit.", wait_and_repeat},
+    problem_page{"The account has too many open long polls (`wait`) or streams.", wait_and_repeat},
+    problem_page{"The queue has reached its limit of idempotency keys or producers.", wait_and_repeat},
+    problem_page{"The account has reached its limit of queues or stored bytes.",
+                 "Do not retry until you have deleted messages or queues, or the quota has been raised."},
+    problem_page{"The queue has reached its limit of messages or bytes.",
+                 "Back off, then retry the request. Space is freed as consumers delete messages."},
+    problem_page{"The service encountered a bug. The request alone did not cause it.",
+                 "Report the error and include the request_id."},
+    problem_page{"The request uses a transfer coding other than chunked.",
+                 "Send the body chunked, or without a transfer coding."},
+    problem_page{"The queue's shard currently has no leader. Nothing was changed.", wait_and_repeat},
+    problem_page{"The node is stopping. Nothing was changed.", "Retry the request on another node, or wait."},
+    problem_page{"The node is short of memory or processing time. Nothing was changed.", wait_and_repeat},
+    problem_page{"There is not enough disk space for inserts. Nothing was changed. Takes and deletes still work.",
+                 wait_and_repeat},
+    problem_page{"The queue's shard is out of service until an operator intervenes. Nothing was changed.",
+                 wait_and_repeat},
+    problem_page{"The request may or may not have taken effect, because the leader was lost or the request timed out.",
+                 "Retry the request with the same id, idempotency key or receipt."},
+    problem_page{"A field or parameter of an admin request is missing or invalid.",
+                 "Correct the item named in `detail`. Nothing was changed."},
+    problem_page{"No node in the cluster has this name or id.", "Run burrow members to list the nodes."},
+    problem_page{"The request would cause the loss of a replica, a majority or a zone, or does not apply in the "
+                 "current state. `detail` gives the reason, and `plan` shows what would have been done.",
+                 "Fix the cause. If the plan allows it, you can force the request by giving a reason."},
+    problem_page{"The node is not part of a cluster, so there is no other node to move anything to.",
+                 "Join other nodes to it first."},
     problem_page{
-        "The order would take a copy, a majority or a zone away, or makes no sense as things stand; the detail "
-        "says why, and `plan` what would have been done.",
-        "Mend what stands in the way. Where the plan allows it, force with a reason goes on."},
-    problem_page{"The node runs alone: there is no other one to move anything to.", "Let other nodes join it first."},
-    problem_page{"One member does not hold all that its cluster acknowledged, so a copy of it is no backup.",
-                 "Back up lone nodes; there is no backup of a whole cluster yet."},
-    problem_page{"The node makes one backup at a time, and one is under way.",
-                 "Wait until it has ended, or cancel it."},
-    problem_page{"The file system of the backup has too little room for it.",
-                 "Make room, or choose another directory."},
-    problem_page{"A backup goes into a directory of the node that is new or empty, given by its absolute path as "
-                 "`directory`.",
-                 "Give another directory."},
-    problem_page{"The backup could not be read or written; the detail says what failed. Nothing is left of it.",
-                 "Look at the disks, then begin it again."},
-    problem_page{"What has to be on disk before an order is carried out could not be written. Nothing was done.",
-                 "Look at the disk of the data directory; nothing else goes on safely without it either."},
-    problem_page{"No key has this id.", "List the keys; one that is deleted is gone for good."},
-    problem_page{"No tenant has this name.", "List the tenants, or make it."},
+        "A single node does not hold everything that its cluster acknowledged, so a copy of it is not a valid backup.",
+        "Back up standalone nodes only. Backups of a whole cluster are not supported."},
+    problem_page{"A backup is already running. A node runs only one at a time.",
+                 "Wait for the backup to finish, or cancel it."},
+    problem_page{"The target file system does not have enough free space for the backup.",
+                 "Free some space, or choose another directory."},
+    problem_page{"`directory` must be the absolute path of a new or empty directory on the node.",
+                 "Choose another directory."},
+    problem_page{"A read or write failed during the backup; `detail` says which. The partial backup was removed.",
+                 "Check the disks, then start the backup again."},
+    problem_page{
+        "The request must be recorded on disk before it is executed, and that write failed. Nothing was changed.",
+        "Check the disk of the data directory. The node cannot operate safely without it."},
+    problem_page{"No key has this id.", "List the keys. A deleted key cannot be restored."},
+    problem_page{"No tenant has this name.", "List the tenants, or create this one."},
 };
 static_assert(pages.size() == problem_types);
 
@@ -151,8 +166,8 @@ std::string html_of(const problem_facts& facts, const problem_page& text) {
   append_number(out, facts.status);
   out += ", <code>/problems/";
   out += facts.slug;
-  out += facts.retryable ? "</code>. The same request may work later.</p>\n<h2>What it means</h2>\n<p>"
-                         : "</code>. The same request will not work later.</p>\n<h2>What it means</h2>\n<p>";
+  out += facts.retryable ? "</code>. A retry may succeed.</p>\n<h2>What it means</h2>\n<p>"
+                         : "</code>. A retry will not succeed.</p>\n<h2>What it means</h2>\n<p>";
   out += text.meaning;
   out += "</p>\n<h2>What to do</h2>\n<p>";
   out += text.what_to_do;
@@ -180,13 +195,15 @@ const problem_page& page_of(problem_type type) { return pages[static_cast<std::s
 http_response problem_page_response(const http_request& request, std::string_view slug) {
   std::size_t at = 0;
   while (at < problem_types && facts_of(static_cast<problem_type>(at)).slug != slug) ++at;
-  if (at == problem_types) return problem_response(request, {problem_type::not_found, "There is no such problem.", {}});
+  if (at == problem_types)
+    return problem_response(request, {problem_type::not_found, "There is no such problem type.", {}});
   const auto type = static_cast<problem_type>(at);
   const auto accept = request.field("accept");
   const int json = accept.empty() ? 1000 : weight_of(accept, json_type);
   const int html = accept.empty() ? 0 : weight_of(accept, html_type);
   if (json == 0 && html == 0)
-    return problem_response(request, {problem_type::not_acceptable, "There are JSON and HTML.", {}});
+    return problem_response(request,
+                            {problem_type::not_acceptable, "This page is available only as JSON or HTML.", {}});
   http_response out;
   // Who says nothing in particular is no browser.
   const bool as_html = html > json || (html == json && accept.find(html_type) < accept.find(json_type));

@@ -10,11 +10,10 @@ namespace burrow {
 namespace {
 
 problem other_shape() {
-  return {
-      problem_type::invalid_json,
-      "The body is not {\"to\", \"ids\", \"from\", \"reason\", \"limit\", \"max_per_second\", \"dry_run\"} in valid "
-      "JSON.",
-      {}};
+  return {problem_type::invalid_json,
+          "The body must be valid JSON of the form {\"to\", \"ids\", \"from\", \"reason\", \"limit\", "
+          "\"max_per_second\", \"dry_run\"}.",
+          {}};
 }
 
 problem refused_member(problem_type type, std::string_view member, std::string_view why) {
@@ -45,7 +44,7 @@ std::optional<problem> read_queue(std::string_view member, std::string_view raw,
   if (raw.front() != '"') return other_shape();
   out = json_unquoted(raw);
   if (name_problem(*out).empty()) return std::nullopt;
-  return refused_member(problem_type::invalid_name, member, "is not the name of a queue.");
+  return refused_member(problem_type::invalid_name, member, "must be a valid queue name.");
 }
 
 /// Makes `out` if the request is for a part, or to be counted only.
@@ -55,11 +54,11 @@ std::optional<problem> read_part(const raw_redrive& raw, std::shared_ptr<partial
   if (raw.reason != "null" && raw.reason.front() != '"') return other_shape();
   const auto reason = raw.reason == "null" ? std::string{} : json_unquoted(raw.reason);
   if (raw.reason != "null" && reason != "max_claims" && reason != "expired" && reason != "none")
-    return refused_member(problem_type::invalid_parameter, "reason", "is max_claims, expired or none.");
+    return refused_member(problem_type::invalid_parameter, "reason", "must be max_claims, expired or none.");
   if (raw.dry_run != "true" && raw.dry_run != "false") return other_shape();
   if (!from && reason.empty() && raw.dry_run == "false") return std::nullopt;
   if (raw.ids != "null" && (from || !reason.empty()))
-    return refused_member(problem_type::invalid_parameter, "ids", "names messages; `from` and `reason` do so, too.");
+    return refused_member(problem_type::invalid_parameter, "ids", "cannot be combined with `from` or `reason`.");
   out = std::make_shared<partial_redrive>();
   out->from = from.value_or("");
   out->reason = reason;
@@ -78,13 +77,14 @@ std::optional<problem> read_ids(std::string_view raw, std::vector<std::string>& 
     const char* const from = scan.at();
     if (!scan.string()) return other_shape();
     auto id = json_unquoted({from, static_cast<std::size_t>(scan.at() - from)});
-    if (!name_problem(id).empty()) return refused_member(problem_type::invalid_name, "ids", "has one that is no id.");
+    if (!name_problem(id).empty())
+      return refused_member(problem_type::invalid_name, "ids", "contains an invalid message id.");
     if (seen.insert(id).second) out.push_back(std::move(id));
     if (!scan.take(',')) break;
   }
   if (count <= limits::redrive_ids_max && !scan.take(']')) return other_shape();
   if (count >= 1 && count <= limits::redrive_ids_max) return std::nullopt;
-  return refused_member(problem_type::invalid_parameter, "ids", "has 1 to 1000 of them, or is null.");
+  return refused_member(problem_type::invalid_parameter, "ids", "must be null or have 1 to 1000 entries.");
 }
 static_assert(limits::redrive_ids_max == 1000);
 
@@ -95,7 +95,7 @@ std::optional<problem> read_number(std::string_view member, std::string_view raw
   out = static_cast<std::uint64_t>(n.value_or(0));
   if (n && out >= low && out <= high) return std::nullopt;
   return refused_member(problem_type::invalid_parameter, member,
-                        "is a whole number from " + std::to_string(low) + " to " + std::to_string(high) + ".");
+                        "must be an integer from " + std::to_string(low) + " to " + std::to_string(high) + ".");
 }
 
 void task_json(std::string& out, const queue::task_view& task) {

@@ -69,15 +69,15 @@ private:
     auto& guard = change_->guard.if_match;
     own_guard_ = guard.empty();
     if (!own_guard_ && std::find(guard.begin(), guard.end(), own.revision) == guard.end())
-      return fail(dispatcher, {errc::etag_mismatch, "The settings were changed by another."});
+      return fail(dispatcher, {errc::etag_mismatch, "The settings were changed by another request."});
     guard = {own.revision};
     follow(dispatcher, rule().queue);
   }
 
   void follow(dispatcher_state& dispatcher, const std::string& next) {
     chain_.push_back(next);
-    if (next == what_->queue.queue) return loop(dispatcher, "Messages would come back: ");
-    if (chain_.size() > limits::dead_letter_hops_max) return loop(dispatcher, "Messages would pass too many queues: ");
+    if (next == what_->queue.queue) return loop(dispatcher, "The dead-letter rules would form a loop: ");
+    if (chain_.size() > limits::dead_letter_hops_max) return loop(dispatcher, "The chain would be too long: ");
     read(dispatcher, next, step::chain);
   }
 

@@ -52,7 +52,7 @@ class look_first final : public dispatcher_job {
     const auto version = version_in(*outcome);
     const bool named = made.unless_there || (version && std::ranges::find(made.unless, *version) != made.unless.end());
     if (!version || !named) return dispatcher.begin(owner_);
-    dispatcher.finish(owner_, failed_result({errc::already_exists, "It is what If-None-Match names."}));
+    dispatcher.finish(owner_, failed_result({errc::already_exists, "The current ETag matches If-None-Match."}));
   }
 
  private:

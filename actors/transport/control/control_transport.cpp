@@ -212,14 +212,15 @@ private:
     const auto from = caf::actor_cast<caf::actor>(self_->current_sender());
     if (!from) return;
     const auto what = codec::decode_control(m.bytes);
-    if (!what) return refuse(from, control_refusal::garbage, "unreadable message");
+    if (!what) return refuse(from, control_refusal::garbage, "malformed message");
     std::visit([&](const auto& content) { on(from, content); }, *what);
   }
 
   void on(const caf::actor& from, const codec::control_hello& m) {
-    if (m.version != codec::control_version) return refuse(from, control_refusal::version, "another protocol version");
+    if (m.version != codec::control_version)
+      return refuse(from, control_refusal::version, "different protocol version");
     if (m.cluster != o_.self.cluster || m.cluster == hash128{})
-      return refuse(from, control_refusal::cluster, "another cluster");
+      return refuse(from, control_refusal::cluster, "different cluster");
     if (m.node == o_.self.node || m.name == o_.self.name)
       return refuse(from, control_refusal::identity, "id or name in use");
     for (const auto& [id, known] : peers_.out)
@@ -239,7 +240,8 @@ private:
     if (peer == nullptr || peer->second.welcome) return;
     if (m.who.node != peer->first || m.who.cluster != o_.self.cluster || m.who.version != codec::control_version) {
       // Its address is another's by now.
-      refused(control_refusal::identity, "node " + std::to_string(m.who.node.value) + " answers for another");
+      refused(control_refusal::identity,
+              "node " + std::to_string(m.who.node.value) + " responded in place of another node");
       drop(*peer);
       return again(*peer);
     }
@@ -253,7 +255,7 @@ private:
   void on(const caf::actor& from, const codec::control_refused& m) {
     auto* const peer = peers_.by_handle(from.address());
     if (peer == nullptr) return;
-    warn("control transport: node " + std::to_string(peer->first.value) + " refused us: " + m.why);
+    warn("control transport: node " + std::to_string(peer->first.value) + " refused this node: " + m.why);
     drop(*peer);
     again(*peer);
   }

@@ -13,8 +13,9 @@ result<void> certificate_watch::use_files() {
   if (!set->is_for(name)) {
     std::string names;
     for (const auto& one : set->names()) names += (names.empty() ? "" : ", ") + one;
-    return error{errc::config_invalid, fmt::format("{}: is for {}, not for node {}", options_.tls->files.certificate,
-                                                   names.empty() ? "nobody" : names, name)};
+    return error{errc::config_invalid,
+                 fmt::format("{}: is issued for {}, not for node {}", options_.tls->files.certificate,
+                             names.empty() ? "no name" : names, name)};
   }
   auto made = make_tls_context(*set);
   if (!made) return made.error();

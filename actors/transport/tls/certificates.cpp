@@ -100,29 +100,28 @@ void trust_authorities(X509_STORE* store, const std::vector<x509_ptr>& authoriti
 /// The checks that every set must pass: each file parses, the key matches, and the CA file holds only CAs.
 result<void> parse_set(const certificate_set& pem, const certificate_files& files, parsed_set& set) {
   set.chain = parse_certificates(pem.certificate());
-  if (set.chain.empty()) return invalid(files.certificate, "holds no certificate in PEM form, or a broken one");
+  if (set.chain.empty()) return invalid(files.certificate, "contains no valid PEM certificate");
   set.authorities = parse_certificates(pem.ca());
-  if (set.authorities.empty() && !files.ca.empty())
-    return invalid(files.ca, "holds no certificate in PEM form, or a broken one");
+  if (set.authorities.empty() && !files.ca.empty()) return invalid(files.ca, "contains no valid PEM certificate");
   bool asked = false;
   auto& key = set.key;
   key.reset(PEM_read_bio_PrivateKey(reading(pem.key()).get(), nullptr, no_passphrase, &asked));
   ERR_clear_error();
-  if (asked) return invalid(files.key, "has a passphrase, and nobody can type it");
-  if (!key) return invalid(files.key, "holds no private key in PEM form");
+  if (asked) return invalid(files.key, "is protected by a passphrase, which is not supported");
+  if (!key) return invalid(files.key, "contains no PEM private key");
   if (X509_check_private_key(set.chain[0].get(), key.get()) != 1) {
     ERR_clear_error();
-    return invalid(files.key, fmt::format("is not the key of {}", files.certificate));
+    return invalid(files.key, fmt::format("does not match the certificate {}", files.certificate));
   }
   for (const auto& one : set.authorities)
-    if (X509_check_ca(one.get()) == 0) return invalid(files.ca, "holds a certificate that is no authority's");
+    if (X509_check_ca(one.get()) == 0) return invalid(files.ca, "contains a certificate that is not a CA certificate");
   return {};
 }
 
 error refused_by_openssl(const std::string& path) {
   const char* const reason = ERR_reason_error_string(ERR_peek_last_error());
   ERR_clear_error();
-  return invalid(path, reason != nullptr ? reason : "is refused by OpenSSL");
+  return invalid(path, reason != nullptr ? reason : "was rejected by OpenSSL");
 }
 
 bool is_issued_by(X509* certificate, X509* issuer) {
@@ -148,7 +147,7 @@ std::string why_not(const parsed_set& set, int purpose, std::int64_t now_s) {
   if (at && code == X509_V_ERR_CERT_HAS_EXPIRED)
     return fmt::format("expired on {}", day_of(seconds_of(X509_get0_notAfter(at))));
   if (at && code == X509_V_ERR_CERT_NOT_YET_VALID)
-    return fmt::format("is valid from {} on only", day_of(seconds_of(X509_get0_notBefore(at))));
+    return fmt::format("is not valid until {}", day_of(seconds_of(X509_get0_notBefore(at))));
   return X509_verify_cert_error_string(code);
 }
 
@@ -213,21 +212,21 @@ result<void> check_authorities_apart(const std::string& clients, const std::stri
     const auto bytes = read_file(*path);
     if (!bytes) return bytes.error();
     *into = parse_certificates(*bytes);
-    if (into->empty()) return invalid(*path, "holds no certificate in PEM form, or a broken one");
+    if (into->empty()) return invalid(*path, "contains no valid PEM certificate");
   }
   for (const auto& one : all[0]) {
-    if (X509_check_ca(one.get()) == 0) return invalid(clients, "holds a certificate that is no authority's");
+    if (X509_check_ca(one.get()) == 0) return invalid(clients, "contains a certificate that is not a CA certificate");
     // By their keys: an authority may have renewed its certificate.
     for (const auto& other : all[1])
       if (EVP_PKEY_eq(X509_get0_pubkey(one.get()), X509_get0_pubkey(other.get())) == 1)
         return invalid(clients,
-                       fmt::format("holds {}, which is in {} too: it signs nodes, so whoever has a certificate "
-                                   "of it is one. Clients need a CA of their own: burrow cert client makes it",
+                       fmt::format("contains {}, which is also in {} and signs node certificates, so its clients could "
+                                   "act as nodes. Use a separate CA for clients; burrow cert client creates one",
                                    text_of_name(X509_get_subject_name(one.get())), nodes));
     for (const auto& other : all[1])
       if (is_issued_by(one.get(), other.get()))
-        return invalid(clients, fmt::format("holds {}, which was issued by a CA in {} that signs nodes, so its clients "
-                                            "could act as nodes. Put only the nodes' own CA into that file",
+        return invalid(clients, fmt::format("contains {}, which was issued by a CA in {} that signs nodes, so its "
+                                            "clients could act as nodes. Put only the nodes' own CA into that file",
                                             text_of_name(X509_get_subject_name(one.get())), nodes));
   }
   return {};
@@ -262,9 +261,8 @@ result<certificate_set> certificate_set::load_https(const certificate_files& fil
   auto* const own = set.chain[0].get();
   const auto starts_s = seconds_of(X509_get0_notBefore(own));
   out->expires_s_ = seconds_of(X509_get0_notAfter(own));
-  if (out->expires_s_ <= now_s)
-    return invalid(files.certificate, "has expired; its last day was " + day_of(out->expires_s_));
-  if (starts_s > now_s) return invalid(files.certificate, "is not valid yet, only from " + day_of(starts_s));
+  if (out->expires_s_ <= now_s) return invalid(files.certificate, "expired on " + day_of(out->expires_s_));
+  if (starts_s > now_s) return invalid(files.certificate, "is not valid until " + day_of(starts_s));
   if ((X509_get_extended_key_usage(own) & (XKU_SSL_SERVER | XKU_ANYEKU)) == 0)
     return invalid(files.certificate, "is not a server certificate: its extended key usage lacks serverAuth");
   return out;
@@ -290,7 +288,7 @@ result<void> certificate_set::check(const certificate_files& files, std::int64_t
   trust_authorities(set.store.get(), set.authorities);
   for (const int purpose : {X509_PURPOSE_SSL_SERVER, X509_PURPOSE_SSL_CLIENT})
     if (const auto why = why_not(set, purpose, now_s); !why.empty())
-      return invalid(files.certificate, fmt::format("{} (checked with {} as a certificate of a {})", why, files.ca,
+      return invalid(files.certificate, fmt::format("{} (verified against {} as a {} certificate)", why, files.ca,
                                                     purpose == X509_PURPOSE_SSL_SERVER ? "server" : "client"));
   names_ = certificate_names(set.chain[0].get());
   expires_s_ = seconds_of(X509_get0_notAfter(set.chain[0].get()));

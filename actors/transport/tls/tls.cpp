@@ -11,7 +11,8 @@ result<std::shared_ptr<net::ssl::context>> make_tls_context(const certificate_se
   const auto failed = [&](std::string_view what) {
     return error{errc::config_invalid, std::string(what) + ": " + ec.message()};
   };
-  if (SSL_CTX_set_min_proto_version(raw, TLS1_3_VERSION) != 1) return error{errc::config_invalid, "no TLS 1.3 here"};
+  if (SSL_CTX_set_min_proto_version(raw, TLS1_3_VERSION) != 1)
+    return error{errc::config_invalid, "TLS 1.3 is not available"};
   // A resumed session would not show its certificate again, which may have expired or changed its CA by then.
   SSL_CTX_set_session_cache_mode(raw, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_options(raw, SSL_OP_NO_TICKET);

@@ -17,7 +17,7 @@ result<void> check(const proposal& p) {
     for (const auto& item : arrive->items) {
       const auto& body = item.what.body;
       if (body.n >= p.bodies.size() || p.bodies[body.n].size() != body.size) {
-        return error{errc::invalid_parameter, "body of an arrival"};
+        return error{errc::invalid_parameter, "body of a moved message"};
       }
       bytes += body.size;
     }
@@ -78,7 +78,7 @@ void replica::impl::propose(proposal what) {
     // Which one is in force is found out in a moment, and then whoever was refused has tried again.
     if (version.known < queue::version_groups && version.in_force == 0) return refuse(errc::not_leader);
     if (version.known < queue::version_groups)
-      return refuse({errc::unavailable, "groups need every node of the cluster to run this version"});
+      return refuse({errc::unavailable, "groups are not available until every node in the cluster runs this version"});
     version.is_needed = true;
   }
   active = now.steady;

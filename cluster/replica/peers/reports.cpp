@@ -44,8 +44,8 @@ result<void> peer_reports::compare(const raft::reported& r) {
   for (const auto& [who, about] : reports_) {
     const bool agrees = about.hash_index == r.about.hash_index && about.state_hash == r.about.state_hash;
     if (who == r.who.replica || !agrees) continue;
-    return error{errc::corrupt,
-                 "the state at entry " + std::to_string(about.hash_index.value) + " is not that of two other replicas"};
+    return error{errc::corrupt, "the state at entry " + std::to_string(about.hash_index.value) +
+                                    " differs from that of two other replicas"};
   }
   in_.effects.push_back(distrust_effect{r.who, distrust_effect::reason::diverged, r.about.hash_index});
   return {};

@@ -18,12 +18,12 @@ public:
     sum_ = sum_ + hash_of(relative, value);
     if (queue::key::is_leaving(relative)) {
       const auto leaving = queue::decode_leaving(queue::key::move_of(relative), value);
-      if (!leaving) return error{errc::corrupt, "a message that moves cannot be read"};
+      if (!leaving) return error{errc::corrupt, "cannot decode a message that is being moved"};
       return check_body(leaving->moved.what.body);
     }
     if (!queue::key::is_message(relative)) return {};
     const auto read = queue::decode_message({queue::key::last_number(relative)}, value);
-    if (!read) return error{errc::corrupt, "a message of the state cannot be read"};
+    if (!read) return error{errc::corrupt, "cannot decode a stored message"};
     return check_body(read->item.body);
   }
 
@@ -35,7 +35,7 @@ public:
     if (!got) return got.error();
     if (got->found && got->value.size() == size && hash_of(got->value) == hash) return {};
     return error{errc::corrupt, "body " + std::to_string(n) + " of entry " + std::to_string(index.value) +
-                                  (got->found ? " is not what was stored" : " is missing")};
+                                    (got->found ? " is corrupt" : " is missing")};
   }
 
   [[nodiscard]] const hash128& sum() const { return sum_; }
@@ -68,8 +68,8 @@ result<void> check_stored(const store& from, shard_id shard, const stored_replic
     if (!page->items.empty()) request.from = page->items.back().first + '\0';
   }
   if (check.sum() != stored.applied.state_hash) {
-    return error{errc::corrupt, "the state at entry " + std::to_string(stored.applied.index.value) +
-                                  " is not what its hash says"};
+    return error{errc::corrupt,
+                 "the state at entry " + std::to_string(stored.applied.index.value) + " does not match its hash"};
   }
   // An entry that is not applied yet has all its bodies: only the delta of an apply removes one.
   for (const auto& e : stored.tail) {

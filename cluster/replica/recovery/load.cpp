@@ -34,7 +34,7 @@ public:
     const auto term_at = [&](std::uint64_t index) -> result<term> {
       auto got = from_.get(family::raft_log, keys::raft_log(shard_, {index}), read_tier::disk);
       if (!got) return got.error();
-      if (!got->found) return error{errc::corrupt, "a gap in the log"};
+      if (!got->found) return error{errc::corrupt, "the log has a gap"};
       auto e = codec::decode_entry(shard_, {index}, got->value);
       if (!e) return e.error();
       ++probes;
@@ -51,7 +51,7 @@ public:
       for (auto at = last; high - low > 1; at = low + (high - low) / 2) {
         const auto there = term_at(at);
         if (!there) return there.error();
-        if (*there < *t) return error{errc::corrupt, "term of a log entry"};
+        if (*there < *t) return error{errc::corrupt, "a log entry has an invalid term"};
         (*there == *t ? low : high) = at;
       }
       first = low + 1;
@@ -77,11 +77,12 @@ result<void> read_tail(const store& from, shard_id shard, stored_replica& out) {
     for (const auto& [key, value] : page->items) {
       const auto place = keys::parse_raft_log(key);
       const auto expected = out.tail.empty() ? out.applied.index.value + 1 : out.tail.back().index.value + 1;
-      if (!place || place->second.value != expected) return error{errc::corrupt, "a gap in the log"};
+      if (!place || place->second.value != expected) return error{errc::corrupt, "the log has a gap"};
       auto e = codec::decode_entry(shard, place->second, value);
       if (!e) return e.error();
       const auto before = out.tail.empty() ? out.applied.term : out.tail.back().term;
-      if (e->term < before || e->term > out.record.hard.term) return error{errc::corrupt, "term of a log entry"};
+      if (e->term < before || e->term > out.record.hard.term)
+        return error{errc::corrupt, "a log entry has an invalid term"};
       if (auto fine = decode_payload(*e); !fine) {
         return error{errc::corrupt, "logged command: " + std::string(to_string(fine.code()))};
       }
@@ -168,15 +169,15 @@ result<std::shared_ptr<const stored_replica>> load_replica(const store& from, co
     auto got = codec::decode_applied(options.shard, applied->value);
     if (!got) return got.error();
     if (got->machine_version > queue::version_supported) {
-      return error{errc::unavailable, "a later version of the program has written this shard (machine version " +
-                                        std::to_string(got->machine_version) + ", and " +
-                                        std::to_string(queue::version_supported) + " is known here)"};
+      return error{errc::unavailable, "a later version of burrow wrote this shard (machine version " +
+                                          std::to_string(got->machine_version) + ", but only up to " +
+                                          std::to_string(queue::version_supported) + " is supported)"};
     }
     out->applied = *got;
   }
   // The log is cut below written deltas only, so the state cannot lie below its beginning.
   if (out->applied.index.value + 1 < out->record.log_first.value || out->applied.term > out->record.hard.term) {
-    return error{errc::corrupt, "the state lies below the log"};
+    return error{errc::corrupt, "the applied state is older than the start of the log"};
   }
   if (auto fine = term_finder(from, options.shard).find(*out); !fine) return fine.error();
   if (auto fine = read_tail(from, options.shard, *out); !fine) return fine.error();

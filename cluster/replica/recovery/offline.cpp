@@ -13,7 +13,7 @@ result<void> offline_replica::start() {
   if (auto done = pump(); !done) return done.error();
   const auto status = replica_->status();
   if (status.leads && status.applied == status.last) return {};
-  return error{errc::corrupt, "the log of the shard cannot be applied"};
+  return error{errc::corrupt, "cannot apply the shard's log"};
 }
 
 result<queue::reply> offline_replica::run(queue::command what) {

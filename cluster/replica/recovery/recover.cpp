@@ -76,7 +76,8 @@ result<void> write_map(store& data, node_id self, const recovery& plan) {
   for (auto& [key, value] : wanted) {
     const auto done = metadata.run({{}, {}, queue::registry_put{key, std::move(value)}});
     if (!done) return done.error();
-    if (std::get<queue::done_reply>(*done).problem != errc::ok) return error{errc::corrupt, "the map is refused"};
+    if (std::get<queue::done_reply>(*done).problem != errc::ok)
+      return error{errc::corrupt, "the shard map was rejected"};
   }
   const auto last = metadata.finish();
   return last ? result<void>{} : result<void>(last.error());

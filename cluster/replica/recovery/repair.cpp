@@ -108,7 +108,7 @@ private:
     report.record_lost = !read;
     if (read) record_ = *read;
     if (read && (record_.config.voters.size() > 1 || !record_.config.leaving.empty()))
-      return error{errc::invalid_parameter, "the shard has other replicas, and is repaired by copying from them"};
+      return error{errc::invalid_parameter, "the shard has other replicas and is repaired by copying from them"};
     if (!read) {
       // The last generation that there is anything of.
       scan_request last{keys::raft_state(shard_), keys::after_prefix(keys::raft_state(shard_)),
@@ -293,7 +293,7 @@ result<repair_report> repair_shard(store& data, const new_identity& as) {
     if (!damage) return damage.error();
     if (!*damage) return std::move(*out);
   }
-  return error{errc::corrupt, "the shard is damaged still"};
+  return error{errc::corrupt, "the shard is still damaged"};
 }
 
 } // namespace burrow

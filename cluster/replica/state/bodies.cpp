@@ -53,7 +53,7 @@ body_key key_of(const queue::body_ref& ref) { return {ref.index, ref.n}; }
 std::optional<error> check_body(const queue::body_ref& ref, const shared_bytes& bytes, bool may_be_gone) {
   if (!bytes.present() && may_be_gone) return std::nullopt;
   if (bytes.present() && bytes.size() == ref.size && hash_of(bytes.view()) == ref.hash) return std::nullopt;
-  const std::string how = bytes.present() ? "not what was stored" : "missing";
+  const std::string how = bytes.present() ? "corrupt" : "missing";
   return error{errc::corrupt, "a message's body is " + how};
 }
 

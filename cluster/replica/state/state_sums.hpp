@@ -15,11 +15,11 @@ public:
     state_ = state_ + hash_of(key, value);
     if (queue::key::is_leaving(key)) { // its bytes are ours until it has left
       const auto leaving = queue::decode_leaving(queue::key::move_of(key), value);
-      if (!leaving) return error{errc::corrupt, "a message that moves cannot be read"};
+      if (!leaving) return error{errc::corrupt, "cannot decode a message that is being moved"};
       name(leaving->moved.what.body);
     } else if (queue::key::is_message(key)) {
       const auto read = queue::decode_message({queue::key::last_number(key)}, value);
-      if (!read) return error{errc::corrupt, "a message of the state cannot be read"};
+      if (!read) return error{errc::corrupt, "cannot decode a stored message"};
       name(read->item.body);
     }
     return {};

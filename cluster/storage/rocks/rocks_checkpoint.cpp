@@ -16,7 +16,7 @@ result<void> rocks_store::checkpoint(const std::string& to) const {
   // and is copied as far as it goes.
   constexpr auto no_flush = std::numeric_limits<std::uint64_t>::max();
   if (status.ok()) status = maker->CreateCheckpoint(to + "/rocks", no_flush);
-  if (!status.ok()) return rocks_error(errc::io_failed, "copy the store", status);
+  if (!status.ok()) return rocks_error(errc::io_failed, "cannot copy the store", status);
   if (auto marked = synced_marker::create(to, number); !marked) return marked.error();
   return {};
 }

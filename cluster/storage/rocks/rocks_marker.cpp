@@ -20,7 +20,7 @@ error failed(const char* what, errc code = errc::io_failed) {
 }
 
 error no_mark(const char* why) {
-  return {errc::corrupt, std::string("the mark SYNCED ") + why + ", so nobody knows what the store has lost"};
+  return {errc::corrupt, std::string("the SYNCED marker ") + why + ", so it is unknown whether the store lost data"};
 }
 
 bool sync_directory(const std::string& directory) {

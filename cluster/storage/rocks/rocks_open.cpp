@@ -46,14 +46,14 @@ result<void> check_replay(rocksdb::DB& db, const gapless_replay& replay, const s
   const auto reached = db.GetLatestSequenceNumber();
   if (replay.flushed_past_zeros() || (replay.begins_with_zeros() && reached < marked))
     return error{errc::lost_writes, "the WAL in " + directory + " begins with zeros; " + std::to_string(marked) +
-                                        " sequence numbers were synced, and what is left of them is unknown"};
+                                        " sequence numbers were synced, and it is unknown how many remain"};
   if (reached < marked) return replay_refusal(directory, reached, marked);
   const auto last = replay.last();
   const auto flushed = flushed_sequence(db);
   if (!last || *last >= flushed) return {};
   auto refusal = replay_refusal(directory, *last, flushed);
   if (refusal.code == errc::lost_writes)
-    refusal.context = std::to_string(flushed - *last) + " sequence numbers of synced data are gone: the WAL ends at " +
+    refusal.context = std::to_string(flushed - *last) + " sequence numbers of synced data were lost: the WAL ends at " +
                       std::to_string(*last) + ", but a table has " + std::to_string(flushed);
   return refusal;
 }
@@ -157,7 +157,7 @@ result<void> rocks_store::implementation::settle(bool repair) {
     settings.env = env.get();
     status = rocksdb::RepairDB(rocks_directory(options), settings, rocks_families(options, cache, recovery::past_gaps));
   }
-  if (!status.ok()) return rocks_error(errc::io_failed, "repair the store", status);
+  if (!status.ok()) return rocks_error(errc::io_failed, "cannot repair the store", status);
   if (auto opened = open_database(recovery::past_gaps, true); !opened) return opened;
   // The damaged WAL must not be met again by the next start, which is strict.
   const std::vector<rocksdb::ColumnFamilyHandle*> all(families.begin(), families.end());
@@ -166,8 +166,8 @@ result<void> rocks_store::implementation::settle(bool repair) {
   for (auto* handle : all)
     if (repair && status.ok()) status = db->CompactRange(rocksdb::CompactRangeOptions(), handle, nullptr, nullptr);
   if (!status.ok())
-    return rocks_error(status.IsCorruption() ? errc::corrupt : errc::io_failed, "write down what is left of the store",
-                       status);
+    return rocks_error(status.IsCorruption() ? errc::corrupt : errc::io_failed,
+                       "cannot save the remaining contents of the store", status);
   close_database();
   // Opened strictly at once, so that what runs has been checked as any other start is.
   if (auto made = synced_marker::create(options.directory, 0); !made) return made.error();
@@ -187,7 +187,7 @@ result<void> rocks_store::implementation::open_what_is_left() {
 result<std::unique_ptr<rocks_store>> rocks_store::open(const rocks_options& options) {
   std::error_code failed;
   if (!options.read_only) std::filesystem::create_directories(options.directory, failed);
-  if (failed) return error{errc::io_failed, "make " + options.directory + ": " + failed.message()};
+  if (failed) return error{errc::io_failed, "cannot create " + options.directory + ": " + failed.message()};
   auto self = std::make_unique<implementation>();
   self->options = options;
   auto disk = options.file_system ? options.file_system : read_page_cache(rocksdb::FileSystem::Default());

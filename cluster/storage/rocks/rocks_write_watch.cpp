@@ -30,7 +30,7 @@ struct listener {
   [[nodiscard]] bool concerns(const std::string& path) const { return path.starts_with(directory); }
   io pass(io status, errc code = errc::io_failed) const {
     if (status.ok() || status.IsNotSupported()) return status;
-    failed(rocks_error(is_full(status) ? errc::no_space : code, "write to the store", status));
+    failed(rocks_error(is_full(status) ? errc::no_space : code, "cannot write to the store", status));
     return status;
   }
 };

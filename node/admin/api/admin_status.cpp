@@ -93,7 +93,7 @@ void admin_api::describe_cluster(json& out) {
   const auto seen = picture();
   if (!facts_.placement || !seen) {
     out["can_lose"] = "nothing";
-    out["can_lose_text"] = "no node may fail: there is no other";
+    out["can_lose_text"] = "no node may fail: this is the only node";
     return;
   }
   const auto loss = placement::can_lose(seen->view);

@@ -18,7 +18,7 @@ result<accepted_loss> accepted_loss::open(const std::string& directory) {
     if (read.ec == std::errc{} && read.ptr == end) out.shards_.insert(shard_id{number});
     else out.all_ = true;
   }
-  if (file.bad()) return error{errc::io_failed, std::string("read ") + file_name};
+  if (file.bad()) return error{errc::io_failed, std::string("cannot read ") + file_name};
   out.all_ = out.all_ || out.shards_.empty();
   return out;
 }

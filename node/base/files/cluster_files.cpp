@@ -56,7 +56,7 @@ result<std::vector<outlived_cluster>> outlived_clusters(const std::string& direc
     one.reason = line.substr(54);
     out.push_back(std::move(one));
   }
-  if (in.bad()) return error{errc::io_failed, fmt::format("read {}/{}", directory, recovered_file)};
+  if (in.bad()) return error{errc::io_failed, fmt::format("cannot read {}/{}", directory, recovered_file)};
   return out;
 }
 

@@ -38,7 +38,7 @@ result<void> expect_empty(const store& data) {
   for (const auto f : {family::raft_log, family::body, family::raft_state, family::queue}) {
     const auto page = data.scan(f, {.from = "", .to = ""}, read_tier::disk);
     if (!page) return page.error();
-    if (!page->items.empty()) return error{errc::corrupt, "data: the node's own record is missing in the store"};
+    if (!page->items.empty()) return error{errc::corrupt, "data: the node record is missing from the store"};
   }
   return {};
 }
@@ -56,20 +56,22 @@ result<void> identify(data_directory& out, const settings& with, const node_form
   const auto key = keys::node_wide("node");
   const auto found = out.store->get(family::raft_state, key, read_tier::disk);
   if (found.code() == errc::corrupt)
-    return error{errc::corrupt, fmt::format("data: who this node is cannot be read in {} ({}). Restore a backup with "
-                                            "`burrow restore`; a member of a cluster is wiped, and joins anew",
-                                            with.data, found.error().context)};
+    return error{errc::corrupt,
+                 fmt::format("data: cannot read the node's identity in {} ({}). Restore a backup with `burrow "
+                             "restore`; if the node is part of a cluster, wipe it and join again",
+                             with.data, found.error().context)};
   if (!found) return found.error();
   if (found->found) {
     auto record = codec::decode_node(found->value);
     if (!record) return error{record.code(), fmt::format("data: the node record in {} is damaged", with.data)};
     out.identity = *record;
     if (!keys::reads_format(out.identity.format))
-      return error{errc::config_invalid, fmt::format("data: {} has format {}, this program reads formats up to {}",
+      return error{errc::config_invalid, fmt::format("data: {} has format {}, but this version reads formats up to {}",
                                                      with.data, out.identity.format, keys::format_latest)};
     if (with.shards != limits::shards_default && with.shards != out.identity.shards)
-      return error{errc::config_invalid, fmt::format("shards: the cluster in {} has {} shards, for good; not {}",
-                                                     with.data, out.identity.shards, with.shards)};
+      return error{errc::config_invalid,
+                   fmt::format("shards: the cluster in {} has {} shards, which cannot be changed to {}", with.data,
+                               out.identity.shards, with.shards)};
     if (!alone || out.identity.format == keys::format_latest) return {};
     out.identity.format = keys::format_latest;
     return keep_identity(out);
@@ -103,20 +105,22 @@ result<std::string> set_aside(const std::string& directory, const std::string& l
     if (!failed && std::filesystem::exists(from, failed))
       std::filesystem::rename(from, directory + '/' + name + '/' + part, failed);
   }
-  if (failed) return error{errc::io_failed, fmt::format("data: move {} to {}: {}", directory, name, failed.message())};
+  if (failed)
+    return error{errc::io_failed, fmt::format("data: cannot move {} to {}: {}", directory, name, failed.message())};
   for (const auto* const changed : {"", "/lost"})
     if (auto synced = sync_directory(directory + changed); !synced) return synced.error();
-  spdlog::error("store: {}. This node begins anew, under another id, with copies from the other nodes of its cluster; "
-                "what is left of its store is in {}/{}", lost, directory, name);
+  spdlog::error("store: {}. This node restarts with a new id and copies its shards from the other nodes; its old store "
+                "is in {}/{}",
+                lost, directory, name);
   return name;
 }
 
 /// Why a member must keep its store, whatever it has lost; empty: others vote on all that it holds.
 std::string kept_because(const placement::map_order& known, const std::string& name) {
   const auto* const self = placement::find_name(known.nodes, name);
-  if (self == nullptr || known.map.shards.empty()) return "nobody knows which other node has copies of its shards";
+  if (self == nullptr || known.map.shards.empty()) return "it is unknown which other nodes have replicas of its shards";
   const auto alone = placement::only_voter_of(known.map, self->node);
-  return alone.empty() ? "" : fmt::format("{} shards have no other voter than this node", alone.size());
+  return alone.empty() ? "" : fmt::format("this node is the only voter of {} shards", alone.size());
 }
 
 /// The store, salvaged if it lost synced writes and the operator accepts that. What is to be checked afterwards, and
@@ -139,14 +143,16 @@ result<std::unique_ptr<rocks_store>> open_store(const settings& with, const plac
       return rocks_store::open(options);
     }
     if (!proven && because.empty())
-      return error{errc::corrupt, fmt::format("{}. Nothing was changed. Others have its copies: to go on with those, "
-                                              "move {} away, and let this node join anew", lost, with.data)};
-    lost += "; the store is kept, since " + because;
+      return error{errc::corrupt, fmt::format("{}. Nothing was changed. Other nodes have replicas of its shards; to "
+                                              "use those, move {} away and join the cluster again",
+                                              lost, with.data)};
+    lost += "; the store was kept because " + because;
   }
   if (with.accept_loss.empty())
-    return error{errc::lost_writes, lost + ". Find out why; to go on with what can be read: burrow serve --accept-loss "
-                                           "\"reason\""};
-  spdlog::warn("accept_loss: \"{}\": {}: going on with what can be read", with.accept_loss, lost);
+    return error{
+        errc::lost_writes,
+        lost + ". Find the cause. To continue with the readable data, run: burrow serve --accept-loss \"reason\""};
+  spdlog::warn("accept_loss: \"{}\": {}: continuing with the readable data", with.accept_loss, lost);
   if (auto noted = audit(with.data, {"accept-loss", audit_user(), "begins", {},
                                     {{"reason", with.accept_loss}, {"lost", lost}}}); !noted)
     return noted.error();
@@ -166,7 +172,7 @@ result<int> lock_directory(const std::string& directory) {
     made.push_back(at);
   fs::create_directories(directory, failed);
   if (failed)
-    return error{errc::config_invalid, fmt::format("data: cannot make {}: {}", directory, failed.message())};
+    return error{errc::config_invalid, fmt::format("data: cannot create {}: {}", directory, failed.message())};
   // A new directory's own name must be on disk, or a power cut takes with it all that was synced inside.
   for (const auto& path : made)
     if (auto synced = sync_directory(path.parent_path().string()); !synced) return synced.error();
@@ -230,11 +236,12 @@ result<data_directory> data_directory::open(const settings& with, const node_for
   out.lock = *lock;
   std::error_code unseen;
   if (std::filesystem::exists(with.data + '/' + restoring_file, unseen))
-    return error{errc::config_invalid, fmt::format("data: a restore into {} was not finished; remove the directory and "
-                                                   "restore again", with.data)};
+    return error{
+        errc::config_invalid,
+        fmt::format("data: a restore into {} did not finish; remove the directory and restore again", with.data)};
   if (std::filesystem::exists(with.data + '/' + recovering_file, unseen))
     return error{errc::config_invalid,
-                 fmt::format("data: the recovery of {} was not finished; run burrow recover again", with.data)};
+                 fmt::format("data: the recovery of {} did not finish; run burrow recover again", with.data)};
   auto loss = accepted_loss::open(with.data);
   if (!loss) return loss.error();
   out.loss = std::make_shared<accepted_loss>(std::move(*loss));
@@ -244,7 +251,7 @@ result<data_directory> data_directory::open(const settings& with, const node_for
   auto store = open_store(with, is_member ? &**map : nullptr, out);
   if (!store) return store.error();
   out.store = std::shared_ptr<rocks_store>(std::move(*store));
-  for (const auto& text : out.store->mended()) spdlog::warn("store: {}. Have a look at the disk", text);
+  for (const auto& text : out.store->mended()) spdlog::warn("store: {}. Check the disk", text);
   const bool alone = !form || (*map && !is_member);
   if (auto known = identify(out, with, form, alone); !known) return known.error();
   return out;
@@ -258,7 +265,7 @@ result<std::uint64_t> data_directory::begin_life(std::int64_t wall_ms) {
   if (found->found) {
     byte_reader in(found->value);
     last = in.u64();
-    if (!in.done()) return error{errc::corrupt, "data: the node's count of its starts is damaged"};
+    if (!in.done()) return error{errc::corrupt, "data: the node's start counter is damaged"};
   }
   const auto life = std::max(static_cast<std::uint64_t>(std::max<std::int64_t>(wall_ms, 1)), last + 1);
   std::string value;

@@ -44,13 +44,15 @@ result<std::vector<secret_key>> parse_secret_keys(std::string_view text) {
     const auto name = parse_number(std::string(bare_part(line.substr(0, equals))));
     auto bytes = bytes_of_hex(bare_part(line.substr(std::min(equals + 1, line.size()))));
     if (!name || *name == 0 || *name > UINT32_MAX || !bytes)
-      return error{errc::config_invalid,
-                   fmt::format("line {} is not NUMBER = KEY, from 1 and with 64 hexadecimal digits", number)};
+      return error{
+          errc::config_invalid,
+          fmt::format("line {} must be NUMBER = KEY, with a number of at least 1 and a key of 64 hexadecimal digits",
+                      number)};
     if (std::ranges::count(out, *name, &secret_key::number) > 0)
-      return error{errc::config_invalid, fmt::format("line {}: key {} comes twice", number, *name)};
+      return error{errc::config_invalid, fmt::format("line {}: duplicate key {}", number, *name)};
     out.push_back({static_cast<std::uint32_t>(*name), std::move(*bytes)});
   }
-  if (out.empty()) return error{errc::config_invalid, "there is no key in it"};
+  if (out.empty()) return error{errc::config_invalid, "the file contains no key"};
   if (out.size() > secret_keys_max)
     return error{errc::config_invalid, fmt::format("more than {} keys", secret_keys_max)};
   return out;

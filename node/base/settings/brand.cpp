@@ -51,13 +51,14 @@ result<accent_colours> read_accent(std::string_view text) {
   const auto digits = text.substr(text.starts_with('#') ? 1 : 0);
   if (digits.size() != 6 || digits.find_first_not_of("0123456789abcdefABCDEF") != digits.npos)
     return error{errc::config_invalid,
-                 fmt::format("a colour is six digits, such as 0b6e4f, not \"{}\"", one_line(text, 40))};
+                 fmt::format("must be six hexadecimal digits, such as 0b6e4f, not \"{}\"", one_line(text, 40))};
   colour light{};
   for (std::size_t i = 0; i < 3; ++i) light[i] = std::stoi(std::string(digits.substr(2 * i, 2)), nullptr, 16);
   if (const auto found = contrast_of(light, light_ground); found < contrast_min)
-    return error{errc::config_invalid,
-                 fmt::format("{} is too pale to be read: its contrast on the light ground is {:.1f}, and has to be {}",
-                             text_of_colour(light), std::floor(found * 10) / 10, contrast_min)};
+    return error{
+        errc::config_invalid,
+        fmt::format("{} is too pale: its contrast ratio on the light background is {:.1f}, but must be at least {}",
+                    text_of_colour(light), std::floor(found * 10) / 10, contrast_min)};
   colour dark = light;
   for (int white = 0; contrast_of(dark, dark_ground) < contrast_min; ++white)
     for (std::size_t i = 0; i < 3; ++i) dark[i] = light[i] + (255 - light[i]) * white / 100;
@@ -74,10 +75,12 @@ result<named_links> read_links(std::string_view text) {
     const auto host = to.find("://");
     const bool known = to.starts_with("https://") || to.starts_with("http://");
     if (name.empty() || !known || host + 3 == to.size() || to.find_first_of(" \"<>") != to.npos)
-      return error{errc::config_invalid, fmt::format("NAME=https://ADDRESS, ..., not \"{}\"", one_line(one, 80))};
+      return error{errc::config_invalid,
+                   fmt::format("must be NAME=https://ADDRESS, ..., not \"{}\"", one_line(one, 80))};
     out.emplace_back(name, to);
   }
-  if (out.size() > links_max) return error{errc::config_invalid, fmt::format("{} links at most", links_max)};
+  if (out.size() > links_max)
+    return error{errc::config_invalid, fmt::format("at most {} links are allowed", links_max)};
   return out;
 }
 
@@ -87,7 +90,7 @@ result<std::string> read_logo(const std::string& path) {
   if (!text) return error{errc::config_invalid, text.error().context};
   if (text->size() > logo_bytes_max)
     return error{errc::config_invalid, fmt::format("{} has {} bytes, more than 32 KiB", path, text->size())};
-  if (text->find("<svg") == std::string::npos) return error{errc::config_invalid, path + " is no SVG file"};
+  if (text->find("<svg") == std::string::npos) return error{errc::config_invalid, path + " is not an SVG file"};
   return text;
 }
 
@@ -106,13 +109,11 @@ result<nlohmann::ordered_json> brand_json(const settings& s, bool of_accounts) {
 std::vector<std::pair<std::string_view, std::string>> dashboard_mistakes(const settings& s) {
   std::vector<std::pair<std::string_view, std::string>> out;
   if (s.http_dashboard && s.auth == "none")
-    out.emplace_back(
-        "http.dashboard",
-        "needs auth = keys: nobody is asked who they are without it, and all accounts would be open to all");
+    out.emplace_back("http.dashboard",
+                     "requires auth = keys; without authentication, every visitor could access every account");
   if (!s.dashboard_bodies && s.auth == "none")
-    out.emplace_back(
-        "dashboard.bodies",
-        "needs auth = keys: without it anybody reads all messages, and there are no operators to keep out");
+    out.emplace_back("dashboard.bodies", "requires auth = keys; without authentication, any client can read all "
+                                         "messages and there is no operator role to restrict");
   if (const auto accent = read_accent(s.dashboard_accent); !accent)
     out.emplace_back("dashboard.accent", accent.error().context);
   if (const auto links = read_links(s.dashboard_links); !links)

@@ -33,7 +33,7 @@ result<endpoint> parse_endpoint(std::string_view text) {
   if (host.size() > 2 && host.front() == '[' && host.back() == ']') host = host.substr(1, host.size() - 2);
   if (host == "localhost") host = "127.0.0.1";
   if (!port || *port > 65'535 || host.empty() || !is_host_text(host))
-    return error{errc::config_invalid, fmt::format("an address is HOST:PORT, not \"{}\"", one_line(text, 60))};
+    return error{errc::config_invalid, fmt::format("an address must be HOST:PORT, not \"{}\"", one_line(text, 60))};
   return endpoint{host, static_cast<std::uint16_t>(*port), tls};
 }
 

@@ -20,7 +20,7 @@ result<std::vector<std::string>> parse_host_names(std::string_view text) {
     });
     if (!plain || one.empty() || one.front() == '.' || one.back() == '.')
       return error{errc::config_invalid,
-                   fmt::format("names of hosts without port or scheme, not \"{}\"", one_line(one, 60))};
+                   fmt::format("must be host names without a port or scheme, not \"{}\"", one_line(one, 60))};
     out.emplace_back(one);
   }
   return out;

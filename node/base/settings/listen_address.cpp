@@ -55,7 +55,7 @@ result<std::string> await_listen_address(std::string_view setting, const std::st
     const auto why = fmt::format("{}: {}", setting, address.error().context);
     if (asked_to_end()) return error{errc::unavailable, why};
     if (std::chrono::steady_clock::now() >= deadline)
-      return error{errc::config_invalid, why + "; correct the setting or the name's record"};
+      return error{errc::config_invalid, why + "; correct the setting or the DNS record"};
     if (!logged) spdlog::warn("{}; retrying for {} s", why, own_name_patience.count());
     std::this_thread::sleep_for(std::chrono::milliseconds(500));
   }

@@ -42,7 +42,7 @@ std::string set_value(const setting_row& row, settings& into, const std::string&
   }
   if (const auto* target = std::get_if<bool settings::*>(&row.target)) {
     const auto word = lower_case(text);
-    if (word != "true" && word != "false") return fmt::format("{} is true or false, not \"{}\"", row.key, text);
+    if (word != "true" && word != "false") return fmt::format("{} must be true or false, not \"{}\"", row.key, text);
     into.*(*target) = word == "true";
     return {};
   }
@@ -106,8 +106,8 @@ result<std::vector<flag_value>> parse_flags(const std::vector<std::string>& argu
       const auto name = word.substr(0, word.find('='));
       if (!word.starts_with('-'))
         return invalid(
-            fmt::format("serve takes flags only, not \"{}\"{}", one_line(word, 60), suggestion("--" + name, names)));
-      return invalid(fmt::format("no flag {}{}", word, suggestion(name, names)));
+            fmt::format("serve accepts only flags, not \"{}\"{}", one_line(word, 60), suggestion("--" + name, names)));
+      return invalid(fmt::format("unknown flag {}{}", word, suggestion(name, names)));
     }
     out.push_back({option.string_key, option.value.empty() ? "" : option.value.front()});
   }
@@ -127,31 +127,30 @@ void check_cluster(const settings& s, std::vector<mistake>& out) {
   if (!own)
     out.push_back({{"cluster"}, own.error().context});
   else if (own->front().tls)
-    out.push_back(
-        {{"cluster"}, "HOST:PORT without https://: nodes have certificates of their own (cluster_certificate)"});
+    out.push_back({{"cluster"}, "must be HOST:PORT without https://; use cluster_certificate for TLS between nodes"});
   else if (own->size() != 1 || own->front().port == 0 || own->front().port == 65535)
-    out.push_back({{"cluster"}, fmt::format("one HOST:PORT, with a port from 1 to 65534, not \"{}\"", s.cluster)});
+    out.push_back({{"cluster"}, fmt::format("must be one HOST:PORT with port 1 to 65534, not \"{}\"", s.cluster)});
   else if (files == 0 && !is_loopback(own->front().host) && !s.insecure_cluster)
     out.push_back({{"cluster", "insecure_cluster"},
-                   fmt::format("{} is not a loopback address, and there are no certificates: a stranger could take "
-                               "this node's memory and speak as a peer. Make some (burrow cert --help), or, if that "
-                               "is meant, add --insecure-cluster.",
+                   fmt::format("{} is not a loopback address, and no certificates are set: anyone who reaches it could "
+                               "exhaust this node's memory and impersonate a node. Create certificates (burrow cert "
+                               "--help), or pass --insecure-cluster to allow this.",
                                own->front().host)});
   if (files != 0 && files != 3)
     out.push_back(
         {{!s.cluster_certificate.empty() ? "cluster_certificate"
           : !s.cluster_key.empty()       ? "cluster_key"
                                          : "cluster_ca"},
-         fmt::format("{} of cluster_certificate, cluster_key, cluster_ca are set: all three or none of them", files)});
+         fmt::format("{} of cluster_certificate, cluster_key, cluster_ca are set; set all three or none", files)});
   const auto others = s.join.empty() ? std::vector<endpoint>{} : parse_endpoints(s.join);
   if (!others)
     out.push_back({{"join"}, others.error().context});
   else if (s.bootstrap_expect > 0 && others->empty())
     out.push_back({{"bootstrap_expect", "join"},
-                   fmt::format("needs join with the addresses of all {} nodes, this one's too", s.bootstrap_expect)});
+                   fmt::format("requires join to list all {} nodes, including this one", s.bootstrap_expect)});
   else if (s.bootstrap_expect > 0 && others->size() != s.bootstrap_expect)
     out.push_back({{"bootstrap_expect", "join"},
-                   fmt::format("{}, but join names {} addresses; it must name all of them, this node's own too",
+                   fmt::format("{}, but join lists {} addresses; it must list all nodes, including this one",
                                s.bootstrap_expect, others->size())});
 }
 
@@ -162,10 +161,9 @@ void check_names(const settings& s, std::vector<mistake>& out) {
       return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '.' || c == '_' || c == '-';
     });
     if (text->empty() || text->size() > 63 || !visible)
-      out.push_back({{name}, fmt::format("1 to 63 visible ASCII characters, not \"{}\"", one_line(*text, 70))});
+      out.push_back({{name}, fmt::format("must be 1 to 63 visible ASCII characters, not \"{}\"", one_line(*text, 70))});
     else if (in_cluster(s) && !plain)
-      out.push_back(
-          {{name}, fmt::format("in a cluster of a-z, 0-9, '.', '_' and '-', not \"{}\"", one_line(*text, 70))});
+      out.push_back({{name}, fmt::format("must use only [a-z0-9._-] in a cluster, not \"{}\"", one_line(*text, 70))});
   }
 }
 
@@ -178,13 +176,14 @@ std::vector<address_setting> listening(const settings& s) {
 
 void check_sqs(const settings& s, std::vector<mistake>& out) {
   if (const auto why = name_problem(s.sqs_account); !why.empty())
-    out.push_back({{"sqs.account"}, fmt::format("names no account. {}", why)});
+    out.push_back({{"sqs.account"}, fmt::format("is not a valid account name. {}", why)});
   const bool region =
       !s.sqs_region.empty() && s.sqs_region.size() <= 63 && std::ranges::all_of(s.sqs_region, [](char c) {
         return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-';
       });
   if (!region)
-    out.push_back({{"sqs.region"}, fmt::format("1 to 63 of a-z, 0-9 and '-', not \"{}\"", one_line(s.sqs_region, 70))});
+    out.push_back(
+        {{"sqs.region"}, fmt::format("must match [a-z0-9-]{{1,63}}, not \"{}\"", one_line(s.sqs_region, 70))});
   const auto begin = s.sqs_url.find("://");
   const auto scheme = s.sqs_url.substr(0, std::min(begin, s.sqs_url.size()));
   const bool plain = begin != std::string::npos && (scheme == "http" || scheme == "https") &&
@@ -192,23 +191,22 @@ void check_sqs(const settings& s, std::vector<mistake>& out) {
   if (!s.sqs_url.empty() && !plain)
     out.push_back(
         {{"sqs.url"},
-         fmt::format("http://HOST or https://HOST:PORT without a path, not \"{}\"", one_line(s.sqs_url, 100))});
+         fmt::format("must be http://HOST or https://HOST:PORT without a path, not \"{}\"", one_line(s.sqs_url, 100))});
 }
 
 void check_tls(const settings& s, std::vector<mistake>& out) {
   const bool certificate = !s.tls_certificate.empty(), key = !s.tls_key.empty();
   if (certificate != key)
-    out.push_back(
-        {{certificate ? "tls.certificate" : "tls.key"}, "needs the other one of tls.certificate and tls.key"});
+    out.push_back({{certificate ? "tls.certificate" : "tls.key"}, "tls.certificate and tls.key must be set together"});
   if (!is_tls_cipher_list(s.tls_ciphers)) out.push_back({{"tls.ciphers"}, "selects no TLS 1.2 cipher suite"});
   if (!s.tls_client_ca.empty() && !certificate && !key)
     out.push_back({{"tls.client_ca", "tls.certificate"},
-                   "clients show certificates to https:// addresses alone, which need tls.certificate and tls.key"});
+                   "client certificates work only on https:// addresses, which require tls.certificate and tls.key"});
   for (const auto& [name, text] : listening(s)) {
     const auto endpoints = parse_endpoints(text);
     if (endpoints && !certificate && !key && std::ranges::any_of(*endpoints, &endpoint::tls))
-      out.push_back(
-          {{name, "tls.certificate"}, "https needs tls.certificate and tls.key: burrow cert server makes them"});
+      out.push_back({{name, "tls.certificate"},
+                     "https requires tls.certificate and tls.key; create them with burrow cert server"});
   }
 }
 
@@ -235,11 +233,12 @@ std::vector<mistake> check(const settings& s) {
     const auto open = std::ranges::find_if(
         *endpoints, [&](const endpoint& e) { return !is_loopback(e.host) && !(e.tls && s.auth != "none"); });
     if (open == endpoints->end() || s.insecure_http) continue;
-    const char* const why = s.auth == "none" ? "nobody is asked who they are: whoever reaches it owns all accounts"
-                                             : "there is no TLS: whoever listens on the way has keys and messages";
+    const char* const why = s.auth == "none"
+                                ? "authentication is off: any client that reaches it has full access to all accounts"
+                                : "TLS is off: keys and messages can be read in transit";
     out.push_back(
         {{name, "insecure_http"},
-         fmt::format("{} is not a loopback address, and {}. If that is meant, add --insecure-http.", open->host, why)});
+         fmt::format("{} is not a loopback address, and {}. To allow this, pass --insecure-http.", open->host, why)});
   }
   check_tls(s, out);
   check_files(s, out);
@@ -250,13 +249,13 @@ std::vector<mistake> check(const settings& s) {
   if (const auto known = parse_host_names(s.http_names); !known) out.push_back({{"http.names"}, known.error().context});
   if (const auto known = trusted_proxies::of(s.proxy_trusted); !known)
     out.push_back({{"proxy.trusted"}, known.error().context});
-  if (s.data.empty()) out.push_back({{"data"}, "names no directory"});
+  if (s.data.empty()) out.push_back({{"data"}, "must not be empty"});
   if (s.disk_stop >= s.disk_low) out.push_back({{"disk.stop", "disk.low"}, "must be below disk.low"});
   if (s.auth != "none" && s.auth != "keys")
-    out.push_back({{"auth"}, fmt::format("none or keys, not \"{}\"", one_line(s.auth, 40))});
+    out.push_back({{"auth"}, fmt::format("must be none or keys, not \"{}\"", one_line(s.auth, 40))});
   constexpr std::string_view levels[] = {"debug", "info", "warn", "error"};
   if (std::ranges::count(levels, s.log_level) == 0)
-    out.push_back({{"log.level"}, fmt::format("debug, info, warn or error, not \"{}\"", s.log_level)});
+    out.push_back({{"log.level"}, fmt::format("must be debug, info, warn or error, not \"{}\"", s.log_level)});
   return out;
 }
 
@@ -277,12 +276,12 @@ class settings_reader {
         mistakes_.push_back(fmt::format("{}: {}", where, line.mistake));
       else if (row == settings_table().end())
         mistakes_.push_back(
-            fmt::format("{}: no setting {}{}", where, one_line(line.key, 60), suggestion(line.key, keys())));
+            fmt::format("{}: unknown setting {}{}", where, one_line(line.key, 60), suggestion(line.key, keys())));
       else {
         const auto [first, fresh] = lines.try_emplace(row->key, line.number);
         if (!fresh)
           out_.warnings.push_back(
-              fmt::format("{}: {} stands in line {} already; the last one counts", where, row->key, first->second));
+              fmt::format("{}: {} is already set on line {}; the last value is used", where, row->key, first->second));
         read_line(*row, line.raw, where);
       }
     }
@@ -301,7 +300,7 @@ class settings_reader {
       for (const auto& row : settings_table()) {
         if (flag_of(row).substr(2) != flag.name) continue;
         if (!given.insert(row.key).second)
-          out_.warnings.push_back(fmt::format("--{} is given twice; the last one counts", flag.name));
+          out_.warnings.push_back(fmt::format("--{} is given twice; the last value is used", flag.name));
         // Program_options fills an implicit value in only when it stores, which we do ourselves.
         const bool alone = row.measure == unit::flag && flag.value.empty();
         set(row, alone ? "true" : flag.value, "--" + flag.name);
@@ -321,7 +320,7 @@ class settings_reader {
     if (mistakes_.empty()) return std::move(out_);
     std::ranges::stable_sort(mistakes_, {}, [this](const std::string& one) { return line_of(one); });
     if (mistakes_.size() == 1) return invalid(mistakes_.front());
-    std::string all = fmt::format("{} mistakes", mistakes_.size());
+    std::string all = fmt::format("{} configuration errors", mistakes_.size());
     for (const auto& one : mistakes_) all += "\n  " + one;
     return invalid(std::move(all));
   }
@@ -348,13 +347,13 @@ class settings_reader {
     std::string wrong = value ? std::string{} : value.error().context;
     std::error_code unseen;
     // Names on the disk are bytes, so one that is there is meant.
-    if (value && !is_utf8(*value) && !fs::exists(*value, unseen)) wrong = "the value is not in UTF-8; save the file so";
+    if (value && !is_utf8(*value) && !fs::exists(*value, unseen)) wrong = "invalid UTF-8; save the file as UTF-8";
     // Quotes and what stood behind a # were read otherwise once. A node that now looked elsewhere would begin empty.
     const auto before = released_value(raw);
     const auto has_store = [&](const std::string& directory) { return fs::exists(directory + "/rocks", unseen); };
     if (value && row.key == "data" && *value != before && !before.empty() && has_store(before) && !has_store(*value))
-      wrong = fmt::format("this meant the directory {} until now, which holds a node's data, and now means {}. Name "
-                          "the one that holds them, or rename it",
+      wrong = fmt::format("earlier versions read this as the directory {}, which contains a node's data, but it now "
+                          "means {}. Specify the directory that contains the data, or rename it",
                           before, *value);
     if (wrong.empty()) return set(row, *value, where);
     mistakes_.push_back(fmt::format("{}: {}: {}", where, row.key, wrong));

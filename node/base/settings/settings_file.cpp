@@ -55,9 +55,10 @@ bool read_line(std::string_view raw, std::string_view content, std::string& sect
     section = lower_case(trimmed(content.substr(1, bracket - 1)));
     if (!section.empty()) section += '.';
     if (rest.empty() || is_comment(rest)) return false;
-    line.mistake = fmt::format("a section has a line of its own, without \"{}\"", one_line(rest, 60));
+    line.mistake =
+        fmt::format("a section header must be on its own line, but is followed by \"{}\"", one_line(rest, 60));
   } else if (equals == std::string_view::npos) {
-    line.mistake = fmt::format("a line is NAME = VALUE, not \"{}\"", one_line(content, 60));
+    line.mistake = fmt::format("expected NAME = VALUE, not \"{}\"", one_line(content, 60));
   } else {
     line.key = section + lower_case(trimmed(content.substr(0, content.find('='))));
     line.raw = raw.substr(equals + 1);
@@ -89,15 +90,16 @@ result<std::string> setting_value(std::string_view raw, hash_sign hash) {
   if (hash == hash_sign::text) return std::string(text);
   if (std::ranges::any_of(quotes, [&](const auto& pair) { return text.starts_with(pair.first); }))
     return error{errc::config_invalid,
-                 fmt::format("the quotes are not closed, or more stands behind them: {}", one_line(text, 60))};
+                 fmt::format("missing closing quote, or extra text after it: {}", one_line(text, 60))};
   for (auto at = text.find('#'); at != std::string_view::npos; at = text.find('#', at + 1)) {
     const auto rest = text.substr(at);
     if (hash == hash_sign::either) {
       if (at > 0 && !blank(text[at - 1])) continue;
       if (rest.size() > 1 && !blank(rest[1]) && rest[1] != '#')
-        return error{errc::config_invalid, fmt::format("\"{}\" may be a comment or belong to the value: put a space "
-                                                       "behind the #, or quotes around the value",
-                                                       one_line(rest, 40))};
+        return error{
+            errc::config_invalid,
+            fmt::format("\"{}\" could be a comment or part of the value; put a space after the #, or quote the value",
+                        one_line(rest, 40))};
     }
     return std::string(trimmed(text.substr(0, at)));
   }

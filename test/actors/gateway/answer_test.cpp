@@ -258,7 +258,7 @@ TEST_CASE("problems are JSON, or text for a client that takes only that") {
   CHECK(body["retryable"] == false);
   const auto text = n.begin("GET", "/unknown", {{"Accept", "text/plain"}}).answer.value();
   CHECK(field_of(text, "Content-Type") == "text/plain; charset=utf-8");
-  CHECK(text.body == "Nothing is served at this path\n");
+  CHECK(text.body == "Path not found\n");
   CHECK(json::accept(n.begin("GET", "/unknown", {{"Accept", "text/plain, */*"}}).answer->body));
 }
 

@@ -62,7 +62,7 @@ TEST_CASE("a node that is not one of us, or not who it says, is refused with the
   SUBCASE("an older life of one that is up") {
     hello = hello_of(2, "b"), hello.who.life = 0, why = refusal::old_life;
   }
-  SUBCASE("another node was meant") { hello.meant = {77}, why = refusal::wrong_node; }
+  SUBCASE("intended for another node") { hello.meant = {77}, why = refusal::wrong_node; }
   SUBCASE("a name that is none") { hello.who.name = "Bad Name\n", why = refusal::malformed; }
   SUBCASE("no name") { hello.who.name = "", why = refusal::malformed; }
   SUBCASE("no id") { hello.who.node = {}, why = refusal::malformed; }
@@ -202,10 +202,10 @@ TEST_CASE("the one that calls looks as closely as the one that is called") {
   transport_node other(5, "other", [](peer_transport_options& o) { o.self.cluster = {3, 3}; });
   // Right address, wrong node: the id is that of nobody there.
   a.transport().know({2}, "b", "127.0.0.1", other.transport().port());
-  CHECK(a.told("refuses us"));
+  CHECK(a.told("refused this node"));
   transport_node c(3, "c");
   a.transport().know({4}, "d", "127.0.0.1", c.transport().port());
-  CHECK(c.told("another node was meant"));
+  CHECK(c.told("intended for another node"));
   CHECK(a.until([&] { return !a.links.empty() && !a.links.back().up; }));
   CHECK(a.until([&] { return a.count("burrow_plane_dial_failures_total") >= 2; }));
 }

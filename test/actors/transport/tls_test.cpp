@@ -53,7 +53,7 @@ TEST_CASE("whoever has no certificate of our CA for his name is refused") {
   SUBCASE("another CA") {
     transport_node b(2, "b", with(foreign.make(other.path, "b"), other / "data-b"));
     b.know(a);
-    CHECK(a.told("no TLS with a certificate of our CA"));
+    CHECK(a.told("TLS with a certificate from the cluster's CA is required"));
     CHECK_FALSE(b.send(a, "x"));
   }
   SUBCASE("another CA, with ours beside it so that it believes us") {
@@ -62,12 +62,12 @@ TEST_CASE("whoever has no certificate of our CA for his name is refused") {
     transport_node b(2, "b", with(files, other / "data-b"));
     REQUIRE(b.started());
     b.know(a);
-    CHECK(a.told("no TLS with a certificate of our CA"));
+    CHECK(a.told("TLS with a certificate from the cluster's CA is required"));
   }
   SUBCASE("plain text") {
     transport_node b(2, "b");
     b.know(a);
-    CHECK(a.told("no TLS with a certificate of our CA"));
+    CHECK(a.told("TLS with a certificate from the cluster's CA is required"));
     CHECK(b.until([&] { return !b.links.empty() && !b.links.back().up; }));
   }
   SUBCASE("a certificate of another node") {
@@ -77,7 +77,7 @@ TEST_CASE("whoever has no certificate of our CA for his name is refused") {
     REQUIRE(b.started());
     b.transport().become({transport_cluster, {2}, "b", 1});
     b.know(a);
-    CHECK(a.told("its certificate is not for the name that it gave"));
+    CHECK(a.told("its certificate does not match its node name"));
     reason = "certificate";
   }
   CHECK(a.until([&] { return a.count("burrow_plane_refusals_total", reason) >= 1; }));
@@ -107,18 +107,22 @@ TEST_CASE("a transport does not start on files that are wrong, and names the one
   SUBCASE("no certificate file") { std::filesystem::remove(files.certificate), part = "a.pem: No such file"; }
   SUBCASE("no key file") { std::filesystem::remove(files.key), part = "a.key: No such file"; }
   SUBCASE("a directory for a CA") { files.ca = at.path, part = "Is a directory"; }
-  SUBCASE("rubbish for a certificate") { put_text(files.certificate, "hello"), part = "a.pem: holds no certificate"; }
+  SUBCASE("rubbish for a certificate") {
+    put_text(files.certificate, "hello"), part = "a.pem: contains no valid PEM certificate";
+  }
   SUBCASE("half a certificate") {
     const auto text = text_of(files.certificate);
-    put_text(files.certificate, text.substr(0, text.size() / 2)), part = "a.pem: holds no certificate";
+    put_text(files.certificate, text.substr(0, text.size() / 2)), part = "a.pem: contains no valid PEM certificate";
   }
-  SUBCASE("rubbish for a key") { put_text(files.key, "hello"), part = "a.key: holds no private key"; }
-  SUBCASE("the key of another") { put_text(files.key, ca.issue("a").key), part = "a.key: is not the key of"; }
+  SUBCASE("rubbish for a key") { put_text(files.key, "hello"), part = "a.key: contains no PEM private key"; }
+  SUBCASE("the key of another") {
+    put_text(files.key, ca.issue("a").key), part = "a.key: does not match the certificate";
+  }
   SUBCASE("a CA that did not sign it") { put_text(files.ca, foreign.pair.certificate), part = "a.pem: "; }
-  SUBCASE("a CA that is none") { put_text(files.ca, ca.issue("b").certificate), part = "no authority's"; }
+  SUBCASE("a CA that is none") { put_text(files.ca, ca.issue("b").certificate), part = "not a CA certificate"; }
   SUBCASE("expired") { files = ca.write(at.path, "a", ca.issue("a", -30, -1)), part = "a.pem: expired on 20"; }
-  SUBCASE("not yet") { files = ca.write(at.path, "a", ca.issue("a", 2, 30)), part = "is valid from 20"; }
-  SUBCASE("of another node") { files = ca.make(at.path, "b"), part = "b.pem: is for b, not for node a"; }
+  SUBCASE("not yet") { files = ca.write(at.path, "a", ca.issue("a", 2, 30)), part = "is not valid until 20"; }
+  SUBCASE("of another node") { files = ca.make(at.path, "b"), part = "b.pem: is issued for b, not for node a"; }
   SUBCASE("a key with a passphrase") {
     put_text(files.key, "-----BEGIN ENCRYPTED PRIVATE KEY-----\n"
                         "MIGjMF8GCSqGSIb3DQEFDTBSMDEGCSqGSIb3DQEFDDAkBBDzWTmXk7WlZTq5Zz8L\n"
@@ -164,7 +168,7 @@ TEST_CASE("new files are taken up without a restart, and broken ones change noth
   transport_node a(1, "a", with(files, at / "data-a"));
   REQUIRE(a.started());
   put_text(files.key, "broken");
-  REQUIRE(a.told("the last good ones stay"));
+  REQUIRE(a.told("keeping the previous ones"));
   CHECK(a.count("burrow_certificate_reload_failures_total") == 1);
   CHECK(std::filesystem::read_symlink(at / "data-a/current") == "1");
   {
@@ -174,7 +178,7 @@ TEST_CASE("new files are taken up without a restart, and broken ones change noth
     REQUIRE(a.linked(b));
   }
   (void)new_ca.make(at.path, "a");
-  REQUIRE(a.told("new certificates are in use"));
+  REQUIRE(a.told("certificates reloaded"));
   CHECK(std::filesystem::read_symlink(at / "data-a/current") == "2");
   temporary_directory other;
   transport_node c(3, "c", with(new_ca.make(other.path, "c"), other / "data-c"));
@@ -182,5 +186,5 @@ TEST_CASE("new files are taken up without a restart, and broken ones change noth
   CHECK(a.linked(c));
   transport_node d(4, "d", with(old_ca.make(other.path, "d"), other / "data-d"));
   d.know(a);
-  CHECK(a.told("no TLS with a certificate of our CA"));
+  CHECK(a.told("TLS with a certificate from the cluster's CA is required"));
 }

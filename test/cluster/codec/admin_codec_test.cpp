@@ -125,13 +125,13 @@ TEST_CASE("admin messages that do not agree with themselves are refused") {
   burrow::random r(9);
   map_order order{{1, 1}, any_map(r, 3), any_nodes(r)};
   order.nodes.erase(order.nodes.begin());
-  CHECK(codec::decode_admin(codec::encode_admin(order)).error().context == "the map names an unknown node");
+  CHECK(codec::decode_admin(codec::encode_admin(order)).error().context == "shard map refers to an unknown node");
   order = {{1, 1}, {}, any_nodes(r)};
   CHECK_FALSE(codec::decode_admin(codec::encode_admin(order)).ok());
   order = {{1, 1}, any_map(r, 3), any_nodes(r)};
   order.nodes[1].name = order.nodes[0].name;
   order.nodes[0].state = order.nodes[1].state = node_state::storage;
-  CHECK(codec::decode_admin(codec::encode_admin(order)).error().context == "two nodes of one name");
+  CHECK(codec::decode_admin(codec::encode_admin(order)).error().context == "duplicate node name");
   join_answer a;
   a.is = standing::admitted;
   a.cluster = hash128{1, 1};
@@ -139,7 +139,7 @@ TEST_CASE("admin messages that do not agree with themselves are refused") {
   a.shards_per_tenant = 4;
   a.nodes = any_nodes(r);
   a.map = any_map(r, 5);
-  CHECK(codec::decode_admin(codec::encode_admin(a)).error().context == "a map of other shards");
+  CHECK(codec::decode_admin(codec::encode_admin(a)).error().context == "shard map has the wrong number of shards");
   a.is = standing::promised;
   CHECK_FALSE(codec::decode_admin(codec::encode_admin(a)).ok());
   a = {};

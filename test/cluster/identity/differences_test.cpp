@@ -22,10 +22,10 @@ TEST_CASE("what was done to tenants and keys is said in a line for each") {
   after.credentials[1].sealed = "anew";
   after.credentials.emplace_back().id = "BKC";
   using lines = std::vector<std::string>;
-  CHECK(differences(before, after) ==
-        lines{"tenant shop is suspended", "tenant bank is gone", "key BKA (till-7) is disabled", "key BKC is new"});
+  CHECK(differences(before, after) == lines{"tenant shop was suspended", "tenant bank was deleted",
+                                            "key BKA (till-7) was disabled", "key BKC was created"});
   for (int i = 0; i < 9; ++i) after.credentials.emplace_back().id = "BKD" + std::to_string(i);
-  CHECK(differences(before, after) == lines{"13 tenants and keys were changed together"});
+  CHECK(differences(before, after) == lines{"13 tenants and keys were changed at once"});
 }
 
 } // namespace

@@ -198,15 +198,15 @@ TEST_CASE("bootstrap: nothing is created before the last one has promised") {
   CHECK(std::get<ask_effect>(effects[0]).promise == hash128{7, 7});
   heard(1, standing::promised, hash128{7, 7});
   CHECK(first.take_effects().empty());
-  CHECK(first.waiting_for() == address(2) + " is empty and has promised nothing yet");
+  CHECK(first.waiting_for() == address(2) + " is empty and has not yet agreed to form the cluster");
   heard(2, standing::promised, hash128{7, 7}, 5);
   CHECK(first.take_effects().empty());
-  CHECK(first.waiting_for() == address(2) + " expects 5 nodes, this one 3");
+  CHECK(first.waiting_for() == address(2) + " expects 5 nodes, but this node expects 3");
   heard(2, standing::promised, hash128{8, 8});
   CHECK(first.take_effects().empty());
   heard(2, standing::promised, hash128{7, 7});
   CHECK(first.take_effects().empty());
-  CHECK(first.waiting_for() == address(1) + " has promised, and not said yet who it is");
+  CHECK(first.waiting_for() == address(1) + " has agreed to form the cluster, but has not identified itself yet");
   for (const std::size_t n : {1, 2}) {
     join_request q;
     q.self = entry(n);

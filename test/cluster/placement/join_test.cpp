@@ -74,25 +74,25 @@ TEST_CASE("strangers are refused, each with its reason") {
   CHECK(refused_join(known, q).find("another cluster") != std::string::npos);
   q = asks(node(3, "n3"));
   q.protocol = 99;
-  CHECK(refused_join(known, q) == "this cluster speaks protocol 1, not 99");
+  CHECK(refused_join(known, q) == "the cluster uses protocol version 1, not 99");
   q = asks(node(3, "n3"));
   known.machine = 2;
-  CHECK(refused_join(known, q).find("later version of the program") != std::string::npos);
+  CHECK(refused_join(known, q).find("later version of burrow") != std::string::npos);
   known.machine = 1;
   q.empty = false;
-  CHECK(refused_join(known, q).find("does not know") != std::string::npos);
-  CHECK(refused_join(known, asks(node(3, "n2"))) == "the name n2 is in use by a node that lives");
+  CHECK(refused_join(known, q).find("does not belong to this cluster") != std::string::npos);
+  CHECK(refused_join(known, asks(node(3, "n2"))) == "the name n2 is in use by a running node");
   CHECK(decide_join(known, asks(node(3, "n2"))).answer.name_taken);
-  CHECK(refused_join(known, asks(node(3, "N 3"))).find("a node's name") == 0);
+  CHECK(refused_join(known, asks(node(3, "N 3"))).find("a node name") == 0);
   q = asks(node(3, "n3"));
   q.self.cluster = known.nodes[1].cluster;
-  CHECK(refused_join(known, q).find("is that of node n2") != std::string::npos);
+  CHECK(refused_join(known, q).find("is in use by node n2") != std::string::npos);
   q.self.name = "n1"; // that n1 may die does not help
-  CHECK(refused_join(known, q).find("is that of node n2") != std::string::npos);
+  CHECK(refused_join(known, q).find("is in use by node n2") != std::string::npos);
   CHECK_FALSE(decide_join(known, q).answer.name_taken);
   CHECK(refused_join(known, asks(node(2, "n2", "c"))).find("was in zone b") != std::string::npos);
   known.nodes[1].state = node_state::gone;
-  CHECK(refused_join(known, asks(node(2, "n2", "b"))).find("for good") != std::string::npos);
+  CHECK(refused_join(known, asks(node(2, "n2", "b"))).find("permanently") != std::string::npos);
 }
 
 TEST_CASE("the name of a dead node passes on, and the dead one is gone") {
@@ -112,7 +112,7 @@ TEST_CASE("a cluster has a bound of nodes, and forgets gone ones that hold nothi
   auto known = cluster_of_two();
   for (std::uint64_t n = 3; n <= limits::cluster_nodes_max; ++n)
     known.nodes.push_back(node(n, "n" + std::to_string(n)));
-  CHECK(refused_join(known, asks(node(1000, "more"))).find("as many nodes") != std::string::npos);
+  CHECK(refused_join(known, asks(node(1000, "more"))).find("maximum number of nodes") != std::string::npos);
   for (auto& e : known.nodes) {
     if (e.node.value > 3) e.state = node_state::gone;
   }

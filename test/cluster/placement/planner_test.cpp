@@ -83,9 +83,10 @@ TEST_CASE("steps of one kind are told in one line, when no more of them come") {
   lines.add({set_leaders{{4}, {a, b}}, set_leaders{{3}, {a, b}}, set_leaders{{5}, {b, a}}, mark_gone{b}}, nodes,
             start + 900ms);
   CHECK(lines.due(start + 1'899ms).empty());
-  CHECK(lines.due(start + 1'900ms) ==
-        std::vector<std::string>{"10 shards: leadership from " + n1 + " to n2", "shards 3, 4: preferred leaders " + n1 +
-                                 " n2", "shard 5: preferred leaders n2 " + n1, "n2 is empty and gone"});
+  CHECK(lines.due(start + 1'900ms) == std::vector<std::string>{"10 shards: leadership from " + n1 + " to n2",
+                                                               "shards 3, 4: preferred leaders " + n1 + " n2",
+                                                               "shard 5: preferred leaders n2 " + n1,
+                                                               "n2 is empty and has left the cluster"});
   CHECK(lines.due(start + 1h).empty());
 }
 
@@ -151,7 +152,7 @@ TEST_CASE("a node of three may not be decommissioned, nor the last of a zone wit
 
 TEST_CASE("the only machine can be exchanged for another") {
   quiet_world w;
-  CHECK(decommission_plan(w.view(), {1}).refusal == "n1 holds the only vote of 12 shards: add a node first");
+  CHECK(decommission_plan(w.view(), {1}).refusal == "n1 is the only voter of 12 shards: add a node first");
   const auto b = w.join("n2", "a");
   w.rest();
   REQUIRE(decommission_plan(w.view(), {1}).allowed());
@@ -252,7 +253,7 @@ TEST_CASE("a damaged replica is replaced on its own node, under a new id") {
 
 TEST_CASE("draining is refused where shards would stop, or a second zone would be down") {
   quiet_world one;
-  CHECK(drain_plan(one.view(), {1}).refusal == "shards would stop without n1: add two more nodes");
+  CHECK(drain_plan(one.view(), {1}).refusal == "shards would become unavailable without n1: add two more nodes");
   three w;
   w.set_state(w.a, node_state::draining);
   CHECK(drain_plan(w.view(), w.b).refusal.find("one zone at a time") != std::string::npos);
@@ -260,7 +261,7 @@ TEST_CASE("draining is refused where shards would stop, or a second zone would b
   w.die(w.a);
   w.turn();
   const auto asked = drain_plan(w.view(), w.b);
-  CHECK(asked.refusal == "shards would stop without n2: n1 is down");
+  CHECK(asked.refusal == "shards would become unavailable without n2: n1 is down");
   CHECK(asked.forceable);
 }
 
@@ -273,8 +274,8 @@ TEST_CASE("a move is data first, and refused where it makes no sense") {
   const auto from = on(w.a) ? w.a : w.a2, to = on(w.a) ? w.a2 : w.a;
   CHECK(move_plan(w.view(), {3}, from, on(w.b) ? w.b2 : w.b).refusal.find("two replicas in one zone") !=
         std::string::npos);
-  CHECK(move_plan(w.view(), {3}, to, from).refusal.find("has no vote") != std::string::npos);
-  CHECK(move_plan(w.view(), {3}, from, to).refusal.find("it would be moved back") != std::string::npos);
+  CHECK(move_plan(w.view(), {3}, to, from).refusal.find("has no voter") != std::string::npos);
+  CHECK(move_plan(w.view(), {3}, from, to).refusal.find("would move the replica back") != std::string::npos);
   CHECK(move_plan(w.view(), {99}, from, to).refusal == "no such shard");
   const auto steps = w.steps_taken;
   CHECK(rebalance_plan(w.view()).replicas.empty());

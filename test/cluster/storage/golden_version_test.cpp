@@ -108,7 +108,7 @@ TEST_CASE("a shard that a later machine has written is refused, and left as it i
   later.put(family::queue, key, codec::encode_applied(first_shard.shard, state));
   REQUIRE(s.write(later).ok());
   const auto before = list_of(s);
-  CHECK(direct_shard(s, first_shard).why_not.find("a later version of the program") != std::string::npos);
+  CHECK(direct_shard(s, first_shard).why_not.find("a later version of burrow") != std::string::npos);
   CHECK(list_of(s) == before);
 }
 

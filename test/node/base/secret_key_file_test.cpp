@@ -19,7 +19,7 @@ TEST_CASE("a wrong file of secret keys is refused by its line, without telling w
   for (const auto& [text, says] :
        std::vector<std::pair<std::string, std::string>>{{"", "no key"},
                                                         {"# nothing\n\n", "no key"},
-                                                        {"1 = " + good + "\n1 = " + good, "line 2: key 1 comes twice"},
+                                                        {"1 = " + good + "\n1 = " + good, "line 2: duplicate key 1"},
                                                         {"0 = " + good, "line 1"},
                                                         {"\n1 = " + good.substr(1), "line 2"},
                                                         {"1 = " + good.substr(1) + "g", "line 1"},

@@ -96,16 +96,17 @@ TEST_CASE("a # in a value is kept, or refused where nobody can tell") {
   CHECK(value("accept_loss = disk #3 failed # twice").accept_loss == "disk #3 failed # twice");
   CHECK(value("drain = 5# seconds").drain == 5);
   CHECK(value("http = 127.0.0.1:1 #old").http == "127.0.0.1:1");
-  CHECK(refusal_of_file("zone = rack #3\n").find(path + ":1: zone: \"#3\" may be a comment") != std::string::npos);
-  CHECK(refusal_of_file("node = \"n1\n").find("quotes are not closed") != std::string::npos);
+  CHECK(refusal_of_file("zone = rack #3\n").find(path + ":1: zone: \"#3\" could be a comment") != std::string::npos);
+  CHECK(refusal_of_file("node = \"n1\n").find("missing closing quote") != std::string::npos);
 }
 
 TEST_CASE("all mistakes are told at once, each with its line, in the order of the file") {
   const auto text = refusal_of_file("node = a b\nzone\n[limits]\nwaitres = 3\nmax_body = 17 MiB\n[disk]\nlow = much\n"
                                     "stop = 1000 GiB\n[x] y\n");
   std::size_t at = 0;
-  for (const auto* part : {"6 mistakes", ":1: node: ", ":2: a line is NAME = VALUE", ":4: no setting limits.waitres",
-                           ":5: limits.max_body must be", ":7: disk.low must be", ":9: a section has a line"}) {
+  for (const auto* part :
+       {"6 configuration errors", ":1: node: ", ":2: expected NAME = VALUE", ":4: unknown setting limits.waitres",
+        ":5: limits.max_body must be", ":7: disk.low must be", ":9: a section header must be"}) {
     const auto found = text.find(part, at);
     CHECK_MESSAGE(found != std::string::npos, part, " behind the others in ", text);
     at = found == std::string::npos ? at : found;
@@ -123,15 +124,15 @@ TEST_CASE("a setting that is given twice has its last value, and is told") {
   CHECK(loaded->values.zone == "b");
   // A flag that goes before the file is no mistake.
   CHECK(loaded->warnings ==
-        std::vector<std::string>{path + ":7: limits.waiters stands in line 3 already; the last one counts",
-                                 "--zone is given twice; the last one counts"});
+        std::vector<std::string>{path + ":7: limits.waiters is already set on line 3; the last value is used",
+                                 "--zone is given twice; the last value is used"});
   CHECK(load_file(clean)->warnings.empty());
 }
 
 TEST_CASE("text that is not UTF-8 is refused, unless it names what is there") {
   CHECK(refusal_of_file("data = /srv/b\xFC"
                         "cher\n")
-            .find("not in UTF-8") != std::string::npos);
+            .find("invalid UTF-8") != std::string::npos);
   const std::string name = "settings_b\xFC"
                            "cher";
   std::filesystem::create_directory(name);
@@ -142,7 +143,7 @@ TEST_CASE("text that is not UTF-8 is refused, unless it names what is there") {
 TEST_CASE("a line that named another directory in version 0.1.0 is not taken for a new node") {
   const std::string old = "settings_file_test.data";
   std::filesystem::create_directories(old + "/rocks");
-  CHECK(refusal_of_file("data = " + old + "#2\n").find("holds a node's data") != std::string::npos);
+  CHECK(refusal_of_file("data = " + old + "#2\n").find("contains a node's data") != std::string::npos);
   std::filesystem::create_directories(old + "#2/rocks");
   CHECK(load_file("data = " + old + "#2\n"));
   std::filesystem::remove_all(old);

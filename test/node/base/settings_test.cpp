@@ -98,15 +98,15 @@ TEST_CASE("an unknown key of the file is refused with file, line and the nearest
 }
 
 TEST_CASE("the dashboard for accounts needs identity, and its brand has to be readable") {
-  CHECK(refusal_of_arguments({"--http-dashboard"}).find("needs auth = keys") != std::string::npos);
+  CHECK(refusal_of_arguments({"--http-dashboard"}).find("requires auth = keys") != std::string::npos);
   CHECK(refusal_of_arguments({"--http-dashboard", "--auth", "keys"}).empty());
-  CHECK(refusal_of_arguments({"--dashboard-bodies=false"}).find("needs auth = keys") != std::string::npos);
+  CHECK(refusal_of_arguments({"--dashboard-bodies=false"}).find("requires auth = keys") != std::string::npos);
   CHECK(refusal_of_arguments({"--dashboard-bodies=false", "--auth", "keys"}).empty());
   for (const auto* good : {"0b6e4f", "#8A3B12", "000000"})
     CHECK(refusal_of_arguments({"--dashboard-accent", good}).empty());
   for (const auto* bad : {"green", "0b6e4", "0b6e4g", "##b6e4f"})
-    CHECK(refusal_of_arguments({"--dashboard-accent", bad}).find("a colour is six digits") != std::string::npos);
-  CHECK(refusal_of_arguments({"--dashboard-accent", "ffcc00"}).find("too pale to be read") != std::string::npos);
+    CHECK(refusal_of_arguments({"--dashboard-accent", bad}).find("six hexadecimal digits") != std::string::npos);
+  CHECK(refusal_of_arguments({"--dashboard-accent", "ffcc00"}).find("is too pale") != std::string::npos);
   CHECK(read_accent("000000")->dark == "#8e8e8e");
   for (const auto* bad : {"Wiki", "Wiki=", "=https://a", "Wiki=javascript:alert(1)", "Wiki=https://", "A=https://a,,"})
     CHECK(refusal_of_arguments({"--dashboard-links", bad}).find("NAME=https://ADDRESS") != std::string::npos);

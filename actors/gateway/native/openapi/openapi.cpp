@@ -17,27 +17,31 @@ struct named_bit {
 };
 
 constexpr named_bit parameter_rows[] = {
-  {with_ttl, "ttl", R"({"type": "integer", "minimum": 0, "maximum": 315360000})",
-   "Seconds until the message is removed; 0 = never"},
-  {with_hide, "hide", R"({"type": "integer", "minimum": 0, "maximum": 1209600})",
-   "Seconds until the message is visible; 0 = at once"},
-  {with_limit, "limit", R"({"type": "integer", "minimum": 1})", "At most so many; an answer with items holds 1000"},
-  {with_marker, "marker", R"({"type": "string"})", "Only what comes after this id; an unknown one is ignored"},
-  {with_match_hidden, "match_hidden", R"({"type": "string"})", "`true`, in any case: hidden messages match too"},
-  {with_wait, "wait", R"({"type": "integer", "minimum": 0})",
-   "Seconds that a request which matches nothing is held, at most 120"},
-  {with_persistent, "persistent", R"({"type": "boolean"})", "false asks for the durability `memory`"},
-  {with_order, "order", R"({"type": "string", "enum": ["fifo", "lifo"]})", "Direction of listing or taking"},
-  {with_priority, "priority", R"({"type": "integer", "minimum": 0, "maximum": 9})", "9 is taken first"},
-  {with_cursor, "cursor", R"({"type": "string"})", "Goes on where the answer with this Burrow-Cursor ended"},
-  {with_on_empty, "on_empty", R"({"type": "string", "enum": ["404", "200"]})", "The status if nothing matches"},
-  {with_receipt, "receipt", R"({"type": "string"})", "Act only if this receipt is good"},
-  {with_prefix, "prefix", R"({"type": "string"})", "Only ids that begin with these bytes"},
-  {with_include_empty, "include_empty", R"({"type": "boolean"})", "Queues that have only settings too"},
-  {with_match_meta, "match_meta", R"({"type": "array", "items": {"type": "string", "pattern": "^[^:]+:"}})",
-   "`name:value`, repeatable: only messages with all of these in their meta"},
+    {with_ttl, "ttl", R"({"type": "integer", "minimum": 0, "maximum": 315360000})",
+     "Seconds until the message expires; 0 means never"},
+    {with_hide, "hide", R"({"type": "integer", "minimum": 0, "maximum": 1209600})",
+     "Seconds until the message becomes visible; 0 means immediately"},
+    {with_limit, "limit", R"({"type": "integer", "minimum": 1})",
+     "Maximum number of items; a response lists at most 1000"},
+    {with_marker, "marker", R"({"type": "string"})", "Match only items after this id; an unknown id is ignored"},
+    {with_match_hidden, "match_hidden", R"({"type": "string"})",
+     "`true` (case-insensitive) also matches hidden messages"},
+    {with_wait, "wait", R"({"type": "integer", "minimum": 0})", "Seconds to wait if nothing matches, at most 120"},
+    {with_persistent, "persistent", R"({"type": "boolean"})", "false requests the durability `memory`"},
+    {with_order, "order", R"({"type": "string", "enum": ["fifo", "lifo"]})",
+     "Order in which messages are listed or taken"},
+    {with_priority, "priority", R"({"type": "integer", "minimum": 0, "maximum": 9})",
+     "Priority of the message; 9 is taken first"},
+    {with_cursor, "cursor", R"({"type": "string"})", "Continue after the response that returned this Burrow-Cursor"},
+    {with_on_empty, "on_empty", R"({"type": "string", "enum": ["404", "200"]})", "Status to return if nothing matches"},
+    {with_receipt, "receipt", R"({"type": "string"})", "Proceed only if this receipt is valid"},
+    {with_prefix, "prefix", R"({"type": "string"})", "Match only ids that start with these bytes"},
+    {with_include_empty, "include_empty", R"({"type": "boolean"})",
+     "Include queues that have settings but no messages"},
+    {with_match_meta, "match_meta", R"({"type": "array", "items": {"type": "string", "pattern": "^[^:]+:"}})",
+     "`name:value`, repeatable: match only messages whose meta has all of these pairs"},
 };
-constexpr std::string_view detail_meaning = "What is shown of each item";
+constexpr std::string_view detail_meaning = "Level of detail for each item";
 constexpr std::string_view detail_schema =
   R"({"type": "string", "enum": ["none", "id", "attributes", "body", "all", "full"]})";
 constexpr std::string_view names_detail = R"({"type": "string", "enum": ["none", "id", "attributes", "all", "full"]})";
@@ -45,44 +49,46 @@ constexpr std::string_view settings_detail = R"({"type": "string", "enum": ["all
 
 constexpr std::string_view text_schema = R"({"type": "string"})";
 constexpr named_bit field_rows[] = {
-    {in_prefer, "Prefer", text_schema, "`handling=strict`: unknown parameters are 400 on reads, too"},
-    {in_if_match, "If-Match", text_schema, "Act only if the ETag is one of these"},
-    {in_if_none_match, "If-None-Match", text_schema, "304 if the ETag is one of these"},
-    {in_none_match, "If-None-Match", text_schema, "412 if the ETag is one of these, or with `*` if it is there at all"},
-    {in_receipt, "Burrow-Receipt", text_schema, "As the parameter `receipt`"},
+    {in_prefer, "Prefer", text_schema, "With `handling=strict`, unknown parameters also cause 400 on reads"},
+    {in_if_match, "If-Match", text_schema, "Proceed only if the ETag is one of these"},
+    {in_if_none_match, "If-None-Match", text_schema, "Return 304 if the ETag is one of these"},
+    {in_none_match, "If-None-Match", text_schema,
+     "Return 412 if the ETag is one of these or, with `*`, if the resource exists"},
+    {in_receipt, "Burrow-Receipt", text_schema, "Same as the `receipt` parameter"},
     {in_group, "Burrow-Group", R"({"type": "string", "maxLength": 255})",
-     "Messages of a group stay in order, or groups take turns: setting groups"},
+     "Group of the message. The `groups` setting keeps each group in order or serves groups in turn"},
     {in_meta, "Burrow-Meta-*", text_schema,
-     "Any number up to 16 of fields whose name ends in [a-z0-9-]{1,64}: the meta of the message"},
-    {in_trace, "traceparent", text_schema, "W3C trace context, kept with the message; an invalid one is ignored"},
-    {in_trace, "tracestate", text_schema, "Kept with a valid traceparent, up to 512 bytes"},
-    {in_last_event, "Last-Event-ID", text_schema, "A stream goes on behind the event with this id"},
+     "Metadata of the message: up to 16 headers, each with a suffix matching [a-z0-9-]{1,64}"},
+    {in_trace, "traceparent", text_schema, "W3C trace context, stored with the message; ignored if invalid"},
+    {in_trace, "tracestate", text_schema, "Stored if traceparent is valid; at most 512 bytes"},
+    {in_last_event, "Last-Event-ID", text_schema, "Resume a stream after the event with this id"},
     {in_key, "Idempotency-Key", R"({"type": "string", "minLength": 1, "maxLength": 255})",
-     "A repeat of the same request gets the first answer again and has no effect"},
+     "A retry with the same key returns the original response and has no effect"},
     {in_producer, "Burrow-Producer", R"({"type": "string", "pattern": "^[A-Za-z0-9._-]{1,64}$"})",
-     "Whose sequence it is; only with Burrow-Sequence"},
+     "Name of the producer; requires Burrow-Sequence"},
     {in_producer, "Burrow-Sequence", R"({"type": "integer", "minimum": 1})",
-     "A sequence that is not above the producer's highest is dropped as a duplicate"},
+     "The message is dropped as a duplicate unless this exceeds the producer's highest sequence number"},
 };
 
 constexpr named_bit answer_rows[] = {
-    {out_count, "Burrow-Count", R"({"type": "integer", "minimum": 0})", "Messages that matched"},
-    {out_cursor, "Burrow-Cursor", text_schema, "Goes on behind the last item, as `cursor`"},
-    {out_link, "Link", text_schema, "`rel=next`: there may be more"},
-    {out_etag, "ETag", text_schema, "Strong; of a list of messages weak"},
-    {out_ttl, "Burrow-Ttl", R"({"type": "integer", "minimum": 0})", "The ttl in force"},
-    {out_location, "Location", text_schema, "Where the message is"},
+    {out_count, "Burrow-Count", R"({"type": "integer", "minimum": 0})", "Number of matching messages"},
+    {out_cursor, "Burrow-Cursor", text_schema, "Pass this as `cursor` to continue after the last item"},
+    {out_link, "Link", text_schema, "`rel=next` points to the next page, if there may be one"},
+    {out_etag, "ETag", text_schema, "Weak for a list of messages, otherwise strong"},
+    {out_ttl, "Burrow-Ttl", R"({"type": "integer", "minimum": 0})", "The ttl in effect"},
+    {out_location, "Location", text_schema, "URL of the message"},
     {out_durability, "Burrow-Durability", R"({"type": "string", "enum": ["memory", "local", "quorum"]})",
-     "The level that the answer waited for"},
+     "Durability level reached before the response was sent"},
     {out_trace, "Burrow-Message-Traceparent", text_schema, "The traceparent of the message, with detail=body"},
     {out_no_store, "Cache-Control", text_schema, "no-store"},
     {out_replayed, "Idempotency-Replayed", R"({"type": "string", "const": "true"})",
-     "The first answer to a request with this key"},
+     "This is the stored response to the first request with this key"},
     {out_rate, "RateLimit-Policy", text_schema,
-     "Which rate the account has: `\"requests\";q=1000;w=1`, so many a second"},
-    {out_rate, "RateLimit", text_schema, "How many more would be taken at once, and for how many seconds that holds"},
+     "The account's rate limit; `\"requests\";q=1000;w=1` means 1000 requests per second"},
+    {out_rate, "RateLimit", text_schema,
+     "Number of further requests that would be accepted immediately, and for how many seconds that applies"},
     {out_duplicate, "Burrow-Duplicate", R"({"type": "string", "const": "true"})",
-     "The producer's sequence was known: nothing was stored"},
+     "The producer's sequence number was already seen, so nothing was stored"},
 };
 
 /// Appends members of objects: `"name": ` with the comma before it if need be.
@@ -171,7 +177,7 @@ void write_parameters(json_out& out, const native_route& route, const native_met
   for (const auto& row : field_rows) {
     if ((method.fields & row.bit) != 0) parameter(out, "header", row.name, row.schema, row.meaning);
   }
-  parameter(out, "header", "X-Request-Id", text_schema, "Given back; else the server makes one");
+  parameter(out, "header", "X-Request-Id", text_schema, "Echoed in the response; generated by the server if absent");
   out.close(']');
 }
 
@@ -251,8 +257,8 @@ void components(json_out& out, bool with_identity) {
   out.key("components").open('{').key("schemas").open('{');
   for (const auto& schema : openapi_schemas()) out.key(schema.name).raw(schema.text);
   out.close('}').key("headers").open('{');
-  header(out, "X-Request-Id", text_schema, "Of the request, or made by the server");
-  header(out, "Burrow-Zone", text_schema, "The zone that served it");
+  header(out, "X-Request-Id", text_schema, "Copied from the request, or generated by the server");
+  header(out, "Burrow-Zone", text_schema, "The zone that served the request");
   for (const auto& row : answer_rows) header(out, row.name, row.schema, row.meaning);
   out.close('}');
   if (with_identity)
@@ -273,9 +279,9 @@ std::string openapi_document(const openapi_options& options) {
   json_out out;
   out.open('{').key("openapi").string("3.1.0");
   out.key("info").open('{').key("title").string("Burrow native HTTP API").key("version").string("1.0");
-  std::string text = "Message queues for many tenants. Parameters that no path has are ignored";
-  if (!options.unknown_parameters) text += " by GET, and refused by all that changes something";
-  text += "; errors: RFC 9457. Browsers show answers, but run and load nothing of them.";
+  std::string text = "Multi-tenant message queues. Unknown parameters are ignored";
+  if (!options.unknown_parameters) text += " by GET and rejected by requests that change data";
+  text += ". Errors follow RFC 9457. Browsers display responses, but do not run scripts or load resources from them.";
   out.key("description").string(text);
   out.close('}').key("paths").open('{');
   for (const auto& route : native_routes()) {

@@ -72,7 +72,7 @@ result<std::vector<damaged_table>> rocks_store::contain_damage() {
     const auto where = static_cast<family>(at - self.families.begin());
     self.uncompacted.insert(where);
     const auto status = self.db->SetOptions(*at, {{"disable_auto_compactions", "true"}});
-    if (!status.ok()) return rocks_error(errc::io_failed, "stop compactions", status);
+    if (!status.ok()) return rocks_error(errc::io_failed, "cannot stop compactions", status);
     out.push_back({why, find_unreadable(table->db_path + table->name, where)});
     for (auto& range : out.back().ranges) {
       if (range.after.empty()) range.after = table->smallestkey;

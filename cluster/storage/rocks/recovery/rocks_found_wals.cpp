@@ -63,8 +63,8 @@ result<void> compare_with_disk(const std::string& path) {
     const auto wanted = std::min(piece_bytes, size - at);
     if (static_cast<std::size_t>(got) < wanted || std::memcmp(disk.get(), cache.data(), wanted) != 0)
       return error{errc::sync_failed, path +
-                                          " is not on its disk as the page cache shows it: an earlier sync failed. " +
-                                          "Look at the disk, and restart the machine before the node"};
+                                          " differs between the disk and the page cache, so an earlier sync failed. " +
+                                          "Check the disk, and reboot the machine before starting the node"};
   }
   return {};
 }
@@ -82,7 +82,7 @@ result<void> settle_found_wals(rocksdb::FileSystem& disk, const std::string& dir
     // After kill -9 the tail may be in the page cache only. RocksDB (7.8) syncs no log that it found, at its start or
     // with a later SyncWAL.
     if (const auto synced = wal->Fsync(plain, nullptr); !synced.ok())
-      return rocks_error(errc::sync_failed, "sync what was found of the store", synced);
+      return rocks_error(errc::sync_failed, "cannot sync the store's existing files", synced);
     // After a sync that failed the kernel calls the pages clean that it could not write, and this one good.
     wal->InvalidateCache(0, 0).PermitUncheckedError();
     status = wal->Close(plain, nullptr);
@@ -90,9 +90,9 @@ result<void> settle_found_wals(rocksdb::FileSystem& disk, const std::string& dir
   }
   std::unique_ptr<rocksdb::FSDirectory> entries;
   if (status.ok()) status = disk.NewDirectory(directory, plain, &entries, nullptr);
-  if (!status.ok()) return rocks_error(errc::io_failed, "open the store", status);
+  if (!status.ok()) return rocks_error(errc::io_failed, "cannot open the store", status);
   if (const auto synced = entries->Fsync(plain, nullptr); !synced.ok())
-    return rocks_error(errc::sync_failed, "sync the store's directory", synced);
+    return rocks_error(errc::sync_failed, "cannot sync the store's directory", synced);
   return {};
 }
 

@@ -145,16 +145,16 @@ result<std::vector<std::string>> mend_tables(const std::string& database, const 
     if (at->path().extension() != ".sst") continue;
     if (auto why = why_not_open(at->path().string()); !why.empty()) closed.emplace_back(at->path().string(), why);
   }
-  if (failed) return error{errc::io_failed, "list " + database + ": " + failed.message()};
+  if (failed) return error{errc::io_failed, "cannot list " + database + ": " + failed.message()};
   if (closed.size() > tables_max) return done;
   for (const auto& [path, why] : closed) {
     const auto wrong = find_wrong_bit(path, why, scratch);
     std::error_code unseen;
     fs::remove(scratch, unseen);
     if (!wrong) continue;
-    if (!turn(path, *wrong)) return error{errc::io_failed, "write " + path};
-    done.push_back(path + " did not open (" + why + "): bit " + std::to_string(wrong->bit) + " of byte " +
-                   std::to_string(wrong->offset) + " was wrong, and is right again");
+    if (!turn(path, *wrong)) return error{errc::io_failed, "cannot write " + path};
+    done.push_back(path + " could not be opened (" + why + "): bit " + std::to_string(wrong->bit) + " of byte " +
+                   std::to_string(wrong->offset) + " was flipped and has been corrected");
   }
   return done;
 }

@@ -64,23 +64,23 @@ error open_refusal(const rocksdb::Status& status, const std::string& directory, 
   switch (code) {
   case errc::config_invalid:
     return {code, "data: a later version of burrow wrote the store in " + directory +
-                      ", and this one cannot read it (" + text + "). Nothing was changed: start that version again"};
+                      ", and this version cannot read it (" + text +
+                      "). Nothing was changed; start the later version again"};
   case errc::lost_writes:
-    return {code, "the store does not open (" + text + "); " + std::to_string(synced) +
-                      " sequence numbers were synced, and what is left of them is unknown"};
-  case errc::corrupt:
-    return {code, "the store does not open, and nobody knows whether it has lost anything (" + text + ")"};
-  default: return {code, "open the store: " + text};
+    return {code, "cannot open the store (" + text + "); " + std::to_string(synced) +
+                      " sequence numbers were synced, and it is unknown how many remain"};
+  case errc::corrupt: return {code, "cannot open the store, and cannot determine whether data was lost (" + text + ")"};
+  default: return {code, "cannot open the store: " + text};
   }
 }
 
 error replay_refusal(const std::string& directory, std::uint64_t replayed, std::uint64_t synced) {
   const auto has = std::to_string(replayed), wanted = std::to_string(synced);
   if (is_replayable(directory, replayed, synced))
-    return {errc::io_failed, "the WAL in " + directory + " is whole, but was replayed to " + has + " of " + wanted +
-                                 " only: the disk did not let it be read, or a later version wrote it"};
+    return {errc::io_failed, "the WAL in " + directory + " is intact, but was replayed only to " + has + " of " +
+                                 wanted + ": either a disk read failed, or a later version wrote it"};
   return {errc::lost_writes, std::to_string(synced - replayed) + " sequence numbers of synced data are gone: " +
-                                 "the store has " + has + ", SYNCED says " + wanted};
+                                 "the store has " + has + ", but SYNCED records " + wanted};
 }
 
 } // namespace burrow

@@ -185,7 +185,7 @@ std::vector<unreadable_range> find_unreadable(const std::string& table, family w
 result<void> check_tables(rocks_store& from) {
   const auto status = from.internals().db->VerifyChecksum(rocks_whole_read());
   if (status.ok()) return {};
-  return rocks_error(rocks_unreadable(status) ? errc::corrupt : errc::io_failed, "check tables", status);
+  return rocks_error(rocks_unreadable(status) ? errc::corrupt : errc::io_failed, "cannot check tables", status);
 }
 
 result<std::vector<unreadable_range>> rescue_tables(rocks_store& from, const rocks_options& to,
@@ -195,7 +195,7 @@ result<std::vector<unreadable_range>> rescue_tables(rocks_store& from, const roc
   // So that all is in tables (copy_around). Then no compactions: they would meet the same blocks again and again.
   if (auto flushed = from.flush_idle(); !flushed) return flushed.error();
   if (const auto paused = from.internals().db->PauseBackgroundWork(); !paused.ok())
-    return rocks_error(errc::io_failed, "stop compactions", paused);
+    return rocks_error(errc::io_failed, "cannot stop compactions", paused);
   std::vector<unreadable_range> gaps;
   for (std::size_t f = 0; f < family_count; ++f) {
     const auto where = static_cast<family>(f);
@@ -208,7 +208,7 @@ result<std::vector<unreadable_range>> rescue_tables(rocks_store& from, const roc
       if (const auto there = in.holds(rocks_whole_read(), where, key); there && !*there) continue;
       if (auto done = to_new.put(std::move(key), std::move(value)); !done) return done.error();
     }
-    if (pairs.failed()) return error{errc::io_failed, "the store cannot be read"};
+    if (pairs.failed()) return error{errc::io_failed, "cannot read the store"};
     for (auto gap = known; gap < gaps.size(); ++gap)
       if (auto done = copy_around(in, gaps[gap], may_be_old, to_new); !done) return done.error();
     if (auto done = to_new.flush(); !done) return done.error();
@@ -222,7 +222,7 @@ result<void> exchange_databases(const std::string& to, const std::string& from) 
   if (auto made = synced_marker::create(to, 0); !made) return made.error();
   const auto one = to + "/rocks", other = from + "/rocks";
   if (::renameat2(AT_FDCWD, one.c_str(), AT_FDCWD, other.c_str(), RENAME_EXCHANGE) == 0) return {};
-  return error{errc::io_failed, "exchange " + one + " and " + other + ": " + std::strerror(errno)};
+  return error{errc::io_failed, "cannot exchange " + one + " and " + other + ": " + std::strerror(errno)};
 }
 
 } // namespace burrow

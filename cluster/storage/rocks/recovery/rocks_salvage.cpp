@@ -125,7 +125,7 @@ result<std::vector<fs::path>> wals_of(const std::string& database) {
   fs::directory_iterator at(database, failed);
   for (const fs::directory_iterator end; !failed && at != end; at.increment(failed))
     if (at->path().extension() == ".log") paths.push_back(at->path());
-  if (failed) return error{errc::io_failed, "list " + database + ": " + failed.message()};
+  if (failed) return error{errc::io_failed, "cannot list " + database + ": " + failed.message()};
   std::ranges::sort(paths);
   return paths;
 }
@@ -136,7 +136,7 @@ result<std::string> read_all(const std::filesystem::path& path) {
   std::string bytes(failed ? 0 : size, '\0'); // an iterator would throw at a bad sector
   std::ifstream file(path, std::ios::binary);
   if (!failed && file.read(bytes.data(), static_cast<std::streamsize>(bytes.size()))) return bytes;
-  return error{errc::io_failed, "read " + path.string()};
+  return error{errc::io_failed, "cannot read " + path.string()};
 }
 
 } // namespace
@@ -212,11 +212,11 @@ result<void> salvage_wals(const std::string& database, const std::string& kept) 
     if (bytes->starts_with(readable) && bytes->find_first_not_of('\0', readable.size()) == bytes->npos) continue;
     fs::create_directories(kept, failed);
     if (!failed) fs::copy_file(path, fs::path(kept) / path.filename(), fs::copy_options::skip_existing, failed);
-    if (failed) return error{errc::io_failed, "keep " + path.string() + ": " + failed.message()};
+    if (failed) return error{errc::io_failed, "cannot preserve " + path.string() + ": " + failed.message()};
     std::ofstream file(path, std::ios::binary | std::ios::trunc);
     file.write(readable.data(), static_cast<std::streamsize>(readable.size()));
     file.close();
-    if (!file) return error{errc::io_failed, "write " + path.string()};
+    if (!file) return error{errc::io_failed, "cannot write " + path.string()};
   }
   return {};
 }

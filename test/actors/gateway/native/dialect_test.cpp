@@ -81,14 +81,20 @@ TEST_CASE("unknown names are ignored by reads, unless the client asks for strict
 
 TEST_CASE("what may change something refuses a name that no request has, and says which was meant") {
   const std::tuple<const char*, const char*, const char*> all[] = {
-    {"DELETE", "/v1.0/a/q?limt=1", "limit"}, {"POST", "/v1.0/a/q?limit=1&hid=60", "hide"},
-    {"DELETE", "/v1.0/a?Limit=1", "limit"}, {"DELETE", "/v1.0?lmit=1", "limit"}, {"PUT", "/v1.0/a/q/m?tll=9", "ttl"},
-    {"DELETE", "/v1.0/a/q/m?reciept=x", "receipt"}, {"POST", "/v1.0/a/q/~messages?hid=9", "hide"},
-    // The nearest one that is read there, not the nearest of all.
-    {"DELETE", "/v1.0/a/q?hid=60", "there are limit, "}, {"PUT", "/v1.0/a/q/m?colour=red", "there are ttl, "},
-    {"PUT", "/v1.0/a/q/~settings?detial=full", "there are none."},
-    {"DELETE", "/v1.0/a/q/~tasks/t-1?x", "there are none."}, {"POST", "/v1.0/a/q/~ack?hid=0", "there are none."},
-    {"POST", "/v1.0/a/q/~redrive?limt=1", "there are none."},
+      {"DELETE", "/v1.0/a/q?limt=1", "limit"},
+      {"POST", "/v1.0/a/q?limit=1&hid=60", "hide"},
+      {"DELETE", "/v1.0/a?Limit=1", "limit"},
+      {"DELETE", "/v1.0?lmit=1", "limit"},
+      {"PUT", "/v1.0/a/q/m?tll=9", "ttl"},
+      {"DELETE", "/v1.0/a/q/m?reciept=x", "receipt"},
+      {"POST", "/v1.0/a/q/~messages?hid=9", "hide"},
+      // The nearest one that is read there, not the nearest of all.
+      {"DELETE", "/v1.0/a/q?hid=60", "valid parameters are limit, "},
+      {"PUT", "/v1.0/a/q/m?colour=red", "valid parameters are ttl, "},
+      {"PUT", "/v1.0/a/q/~settings?detial=full", "takes no parameters."},
+      {"DELETE", "/v1.0/a/q/~tasks/t-1?x", "takes no parameters."},
+      {"POST", "/v1.0/a/q/~ack?hid=0", "takes no parameters."},
+      {"POST", "/v1.0/a/q/~redrive?limt=1", "takes no parameters."},
   };
   native n;
   auto options = native::options(true);
@@ -103,7 +109,7 @@ TEST_CASE("what may change something refuses a name that no request has, and say
     CHECK(plan.answer->body.find("/problems/invalid-parameter") != std::string::npos);
     CHECK(plan.answer->body.find(expected) != std::string::npos);
     const auto old = of_2011.begin(n.request(method, target, {}, "{\"to\": null}"));
-    CHECK((!old.answer || old.answer->body.find("is not known here") == std::string::npos));
+    CHECK((!old.answer || old.answer->body.find("is unknown") == std::string::npos));
     CHECK(of_2011.begin(n.request(method, target, {{"Prefer", "handling=strict"}})).answer->status == 400);
   }
 }

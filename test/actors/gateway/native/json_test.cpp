@@ -156,7 +156,7 @@ TEST_CASE("an entry with a misspelt member is refused, and told which was meant;
   const char* text = R"({"messages": [{"body": "x", "ttll": 60}, {"body": "y", "colour": {"a": [1]}}, {"body": "z"}]})";
   const auto batch = batch_of(text);
   CHECK(batch.entries[0].refused == problem_type::invalid_parameter);
-  CHECK(batch.entries[0].why == "Member ttll is not known here; did you mean ttl?");
+  CHECK(batch.entries[0].why == "Field ttll is unknown; did you mean ttl?");
   CHECK_FALSE(batch.entries[1].refused.has_value());
   CHECK_FALSE(batch.entries[2].refused.has_value());
   const auto old = std::get<message_batch>(read_message_batch(text, unknown_members::ignored));
@@ -165,7 +165,7 @@ TEST_CASE("an entry with a misspelt member is refused, and told which was meant;
 
   text = R"({"messages": [{"id": "a", "receit": "r1.x"}, {"id": "b"}]})";
   const auto receipts = std::get<receipt_batch>(read_receipt_batch(text));
-  CHECK(receipts.entries[0].unknown == "Member receit is not known here; did you mean receipt?");
+  CHECK(receipts.entries[0].unknown == "Field receit is unknown; did you mean receipt?");
   CHECK(receipts.entries[1].unknown.empty());
   CHECK(std::get<receipt_batch>(read_receipt_batch(text, unknown_members::ignored)).entries[0].unknown.empty());
 }
@@ -190,7 +190,7 @@ TEST_CASE("so is an envelope") {
   const char* text = R"({"messages": [{"id": "a"}], "atomc": true})";
   auto read = read_message_batch(text);
   REQUIRE(std::holds_alternative<problem>(read));
-  CHECK(std::get<problem>(read).detail == "Member atomc is not known here; did you mean atomic?");
+  CHECK(std::get<problem>(read).detail == "Field atomc is unknown; did you mean atomic?");
   CHECK(std::holds_alternative<message_batch>(read_message_batch(text, unknown_members::ignored)));
   CHECK(std::holds_alternative<problem>(read_receipt_batch(R"({"messages": [{"id": "a"}], "hid": 60})")));
 }

@@ -94,7 +94,7 @@ TEST_CASE("any key of the state that is missing makes the shard damaged") {
     const auto value = s.value_of(family::queue, key);
     s.erase(family::queue, key);
     CHECK_FALSE(s.world.start());
-    CHECK(s.world.damage.find("not what its hash says") != std::string::npos);
+    CHECK(s.world.damage.find("does not match its hash") != std::string::npos);
     s.put(family::queue, key, value);
     CHECK(s.world.start());
     s.world.crash();
@@ -120,7 +120,7 @@ TEST_CASE("a body that is missing or another makes the shard damaged") {
   CHECK(s.world.damage == "body 0 of entry 3 is missing");
   s.put(family::body, body, "jello");
   CHECK_FALSE(s.world.start());
-  CHECK(s.world.damage == "body 0 of entry 3 is not what was stored");
+  CHECK(s.world.damage == "body 0 of entry 3 is corrupt");
   s.put(family::body, body, "hello");
   CHECK(s.world.start());
 }
