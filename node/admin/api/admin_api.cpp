@@ -188,11 +188,13 @@ void admin_api::handle(const http_request& request, std::function<void(http_resp
 
 void admin_api::redrive(const std::shared_ptr<operation>& what, const std::shared_ptr<partial_redrive>& part,
                         std::function<void(operation_result)> done) {
+  const auto job = [this, what, part, done = std::move(done)](bool runs) {
+    done(runs ? redrives_->carry_out(*what, *part) : operation_result{.what = error{errc::busy}, .bodies = {}});
+  };
+  // Only starting a redrive reads messages. Clients poll the rest, often for many queues at once.
+  if (!std::holds_alternative<queue::redrive>(what->what)) return task_reads_.add(what->queue.tenant, job);
   const auto turn = redrive_turns_.begin(what->queue.tenant);
-  if (turn && for_redrives_.add([this, what, part, done, turn] { done(redrives_->carry_out(*what, *part)); })) return;
-  operation_result refused;
-  refused.what = error{errc::busy};
-  done(std::move(refused));
+  if (!turn || !for_redrives_.add([job, turn] { job(true); })) job(false);
 }
 
 http_response admin_api::answer(const job& what) {

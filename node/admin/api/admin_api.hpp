@@ -14,6 +14,7 @@
 #include "node/admin/tasks/backup_task.hpp"
 #include "node/admin/doctor/doctor.hpp"
 #include "node/admin/identity/identity_events.hpp"
+#include "node/admin/common/account_lines.hpp"
 #include "node/admin/common/node_history.hpp"
 #include "node/admin/common/other_nodes.hpp"
 #include "node/admin/tasks/partial_redrives.hpp"
@@ -178,6 +179,7 @@ private:
   account_turns views_, redrive_turns_;
   background_thread for_accounts_{requests_max}; ///< whatever they ask, operators do not wait for it
   background_thread for_redrives_{requests_max};
+  account_lines task_reads_{for_redrives_};
 };
 
 } // namespace burrow
