@@ -195,7 +195,8 @@ void queue_shell::on_take(key k, reply_effect& m, queue::take_reply& r) {
   takeable_ = r.visible_left && (r.count > 0 || r.replayed);
   if (continue_take(at(k), r)) return propose(k);
   if (at(k).for_arriving && r.count == 0) left_alone_ = claims_again_after;
-  const bool left = takeable_;
+  // A waiter of a deleted queue has used up a wake-up that was meant for a waiter of the new one.
+  const bool left = takeable_ || r.problem == errc::queue_not_found;
   const std::string key_of_it = key_of(*at(k).what);
   if (r.count == 0 && r.problem == errc::ok && !r.replayed && !m.repeated && can_wait(*at(k).what)) {
     empty_handed(k);

@@ -100,7 +100,11 @@ void write(proto::command& out, const queue::change& in) {
 }
 
 void write(proto::command& out, const queue::remove& in) { write_targets(*out.mutable_remove(), in.targets); }
-void write(proto::command& out, const queue::purge& in) { out.mutable_purge()->set_forget_ids(in.forget_ids); }
+void write(proto::command& out, const queue::purge& in) {
+  auto& c = *out.mutable_purge();
+  c.set_forget_ids(in.forget_ids);
+  c.set_unless_configured(in.unless_configured);
+}
 void write(proto::command& out, const queue::unclaim& in) { write(*out.mutable_unclaim(), in); }
 void write(proto::command& out, const queue::clock&) { out.mutable_clock(); }
 void write(proto::command& out, const queue::registry_put& in) {
@@ -118,6 +122,8 @@ void write(proto::command& out, const queue::set_version& in) { out.mutable_set_
 void write(proto::command& out, const queue::configure& in) {
   auto& c = *out.mutable_configure();
   c.set_action(static_cast<std::uint32_t>(in.action));
+  c.set_applies_retention(in.applies_retention);
+  c.set_deletes_queue(in.deletes_queue);
   c.set_named(in.to.named);
   write(*c.mutable_rules(), in.to.values.rules);
   for (const auto& [name, value] : in.to.values.labels) {
@@ -136,6 +142,7 @@ void write(proto::command& out, const queue::redrive& in) {
   auto& c = *out.mutable_redrive();
   if (in.to) c.set_to(*in.to);
   c.set_to_shard(in.to_shard.value);
+  c.set_needs_queue(in.needs_queue);
   for (const auto& id : in.ids) c.add_ids(id);
   c.set_limit(in.limit);
   c.set_max_per_second(in.max_per_second);
@@ -162,6 +169,7 @@ void write(proto::command& out, const queue::left& in) {
   auto& c = *out.mutable_left();
   c.set_target(in.to.value);
   for (const auto& n : in.numbers) write(*c.add_numbers(), n);
+  for (const auto& n : in.refused) write(*c.add_refused(), n);
 }
 void write(proto::command& out, const queue::begin_life& in) { out.mutable_begin_life()->set_life(in.life); }
 
@@ -250,6 +258,11 @@ void write(proto::moved_message& out, const queue::moved_message& in) {
   out.set_revision(m.revision);
   if (m.dead_letter) write(*out.mutable_dead_letter(), *m.dead_letter);
   if (in.ttl) out.set_ttl_ms(ms(*in.ttl));
+  out.set_ttl_from(static_cast<std::uint32_t>(m.ttl_from));
+  out.set_ttl_restarted_ms(m.ttl_restarted.ms);
+  out.set_first_claimed_ms(m.first_claimed.ms);
+  out.set_keeps_ttl_start(in.keeps_ttl_start);
+  out.set_needs_queue(in.needs_queue);
 }
 
 void write(proto::command& out, const queue::command& in) {

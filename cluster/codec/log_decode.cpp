@@ -113,6 +113,8 @@ queue::action read(const proto::registry_put& in) {
 queue::action read(reader& r, const proto::configure& in) {
   queue::configure out;
   out.action = static_cast<queue::configure_action>(r.narrow<std::uint8_t>(in.action()));
+  out.applies_retention = in.applies_retention();
+  out.deletes_queue = in.deletes_queue();
   out.to.named = in.named();
   read(r, in.rules(), out.to.values.rules);
   for (const auto& label : in.labels()) {
@@ -133,6 +135,7 @@ queue::action read(reader& r, const proto::redrive& in) {
   out.ids.assign(in.ids().begin(), in.ids().end());
   out.limit = in.limit();
   out.max_per_second = in.max_per_second();
+  out.needs_queue = in.needs_queue();
   out.fallback = read(r, in.fallback());
   out.idempotency_key = in.idempotency_key();
   out.request_hash = read(in.request_hash());
@@ -155,6 +158,7 @@ queue::action read(reader& r, const proto::arrive& in) {
 queue::action read(reader& r, const proto::left& in) {
   queue::left out{{r.narrow<std::uint16_t>(in.target())}, {}};
   for (const auto& n : in.numbers()) out.numbers.push_back(read(n));
+  for (const auto& n : in.refused()) out.refused.push_back(read(n));
   return out;
 }
 
@@ -164,7 +168,7 @@ queue::action read_action(reader& r, const proto::command& in) {
   case proto::command::kTake: return read(r, in.take());
   case proto::command::kChange: return read(r, in.change());
   case proto::command::kRemove: return queue::remove{read_targets(in.remove())};
-  case proto::command::kPurge: return queue::purge{in.purge().forget_ids()};
+  case proto::command::kPurge: return queue::purge{in.purge().forget_ids(), in.purge().unless_configured()};
   case proto::command::kUnclaim: return read(in.unclaim());
   case proto::command::kClock: return queue::clock{};
   case proto::command::kRegistryPut:
@@ -265,6 +269,11 @@ queue::moved_message read(reader& r, const proto::moved_message& in) {
   m.revision = in.revision();
   if (in.has_dead_letter()) m.dead_letter = read(r, in.dead_letter());
   if (in.has_ttl_ms()) out.ttl = r.time(in.ttl_ms());
+  m.ttl_from = r.one_of(in.ttl_from(), queue::ttl_source::own);
+  m.ttl_restarted = {in.ttl_restarted_ms()};
+  m.first_claimed = {in.first_claimed_ms()};
+  out.keeps_ttl_start = in.keeps_ttl_start();
+  out.needs_queue = in.needs_queue();
   return out;
 }
 

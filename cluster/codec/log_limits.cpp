@@ -9,6 +9,7 @@ namespace {
 constexpr std::size_t revisions_max = limits::batch_entries_max;
 constexpr std::size_t selected_max = limits::meta_scan_messages_max;
 constexpr std::uint8_t priority_max = 9;
+constexpr std::int64_t ttl_start_ms_max = std::int64_t{1} << 62; ///< adding a ttl cannot overflow
 
 bool fits(const std::string& text, std::size_t bytes_max) { return text.size() <= bytes_max; }
 bool fits(const std::optional<duration>& ttl, std::int64_t seconds_max) {
@@ -100,10 +101,13 @@ bool fits(const queue::arrive& c) {
         !fits(i.ttl, limits::ttl_s_max)) {
       return false;
     }
+    if (i.keeps_ttl_start && (i.what.ttl_start().ms < 0 || i.what.ttl_start().ms > ttl_start_ms_max)) return false;
   }
   return c.items.size() <= limits::move_batch_messages_max;
 }
-bool fits(const queue::left& c) { return c.numbers.size() <= limits::move_batch_messages_max; }
+bool fits(const queue::left& c) {
+  return c.numbers.size() <= limits::move_batch_messages_max && c.refused.size() <= c.numbers.size();
+}
 bool fits(const queue::cancel_task&) { return true; }
 bool fits(const queue::begin_life&) { return true; }
 bool fits(const queue::purge&) { return true; }

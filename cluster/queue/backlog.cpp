@@ -1,6 +1,8 @@
 #include "cluster/queue/backlog.hpp"
 
 #include "cluster/base/assert.hpp"
+#include "cluster/queue/expiry/deadlines.hpp"
+#include "cluster/queue/expiry/retention.hpp"
 #include "cluster/queue/takes/groups.hpp"
 #include "cluster/queue/moves/moving.hpp"
 #include "cluster/queue/state/move_records.hpp"
@@ -20,25 +22,6 @@ bool is_fresh(const queue_record& r, const message& m) {
 }
 
 bool is_id_like(const message& m) { return m.name.size() == 26 && message_id::parse26(m.name).has_value(); }
-
-void join_group(work& w, queue_state& q, instant deadline, std::uint64_t group, place at) {
-  const std::string key = key::group(q.record.number, deadline, group);
-  // A group is filled by the command that makes it, so the view cannot have it yet.
-  if (std::string* places = w.state().own(key)) byte_writer(*places).varint(at.value);
-  else w.state().put(key, encode_place(at), std::nullopt);
-  q.record.group_due = earlier(q.record.group_due, deadline);
-}
-
-/// False: it is not in the list.
-bool remove_place(std::string& places, place at) {
-  for (byte_reader in(places); in.left() > 0;) {
-    const std::size_t left = in.left();
-    if (in.varint() != at.value) continue;
-    places.erase(places.size() - left, left - in.left());
-    return true;
-  }
-  return false;
-}
 
 void enter_line(work& w, queue_state& q, const message& m) {
   const queue_number number = q.record.number;
@@ -80,27 +63,6 @@ void leave_hide(work& w, queue_state& q, const stored_message& x) {
   if (mode_of(r, m) == group_mode::none) hide_alone(w, q, m);
 }
 
-void enter_expiry(work& w, queue_state& q, stored_message& x, bool at_end) {
-  queue_record& r = q.record;
-  message& m = x.item;
-  x.ttl_group = 0;
-  m.in_ttl_order = false;
-  if (m.expires == no_instant) return;
-  if (at_end && m.expires >= r.ttl_last) {
-    m.in_ttl_order = true;
-    r.ttl_last = m.expires;
-    if (r.ttl_due == no_instant) r.ttl_due = m.expires;
-    return;
-  }
-  x.ttl_group = w.group();
-  join_group(w, q, m.expires, x.ttl_group, m.place);
-}
-
-void leave_expiry(work& w, queue_state& q, const stored_message& x) {
-  // In order: the queue's one deadline may now be too early, which is found out when it is due.
-  if (x.ttl_group != 0) leave_group(w, q, x.item.expires, x.ttl_group, x.item.place);
-}
-
 // A name may look like the id that the next message without a name would get. Few do; then another number is drawn.
 errc draw_new(work& w, queue_state& q, message& m) {
   for (int tries = 0; tries < 4; ++tries) {
@@ -118,7 +80,7 @@ bool has_own_id(const message& m) { return m.id.low != m.place.value; }
 constexpr std::uint16_t version_delay_ends_fresh = 5;
 
 // Writes a message that has its id and place, and is not in the queue yet. It was made sure that its name is free.
-void enter(work& w, queue_state& q, stored_message& x) {
+void enter(work& w, queue_state& q, stored_message& x, bool at_end) {
   queue_record& r = q.record;
   if (r.rules.grouping() != group_mode::none) x.item.attributes.priority = 0; // groups know none
   const message& item = x.item;
@@ -134,15 +96,15 @@ void enter(work& w, queue_state& q, stored_message& x) {
     r.tail = item.place;
   enter_hide(w, q, x);
   if (mode_of(r, item) != group_mode::none) group_gains(w, q, item);
-  enter_expiry(w, q, x, true);
+  enter_expiry(w, q, x, at_end && !r.retention.is_running()); // that change is rebuilding the ttl order
   q.changed = true;
   w.state().put(key::message(r.number, item.place), encode(x), std::nullopt);
 }
 
-void enter_new(work& w, queue_state& q, message m, held& made) {
+void enter_new(work& w, queue_state& q, message m, held& made, bool at_end = true) {
   made = {};
   made.item() = std::move(m);
-  enter(w, q, made.now);
+  enter(w, q, made.now, at_end);
   const bool alone = mode_of(q.record, made.item()) == group_mode::none; // else it counts when it gets in line
   if (alone && made.item().hidden_until == no_instant)
     ++q.shown;
@@ -186,30 +148,21 @@ void hide_alone(work& w, queue_state& q, const message& m) {
   w.state().erase(key::ready(r.number, m.attributes.priority, m.place), {});
 }
 
-void leave_group(work& w, const queue_state& q, instant deadline, std::uint64_t group, place at) {
-  const std::string key = key::group(q.record.number, deadline, group);
-  std::string* places = w.state().own(key); // messages that were claimed together are mostly acknowledged together
-  if (places == nullptr) {
-    const auto stored = w.state().get(key);
-    std::string rest = stored.value_or("");
-    if (!remove_place(rest, at)) return;
-    return rest.empty() ? w.state().erase(key, *stored) : w.state().put(key, std::move(rest), *stored);
-  }
-  if (remove_place(*places, at) && places->empty()) w.state().erase(key, {});
-}
-
-std::optional<held> hold(place at, std::string stored) {
+std::optional<held> hold(const queue_record& q, place at, std::string stored) {
   std::optional<held> out(std::in_place);
   const bool is_whole = decode_message(at, stored, out->now);
   BURROW_ASSERT(is_whole);
   out->stored = std::move(stored);
+  const instant indexed = out->item().expires;
+  if (q.retention.is_running()) apply_retention(q.retention, out->now);
+  if (out->item().expires != indexed) out->old_expiry = indexed;
   return out;
 }
 
 std::optional<held> read(work& w, const queue_state& q, place at) {
   auto bytes = w.state().get(key::message(q.record.number, at));
   if (!bytes) return std::nullopt;
-  return hold(at, std::move(*bytes));
+  return hold(q.record, at, std::move(*bytes));
 }
 
 std::optional<held> find(work& w, queue_state& q, std::string_view id) {
@@ -257,7 +210,7 @@ errc append(work& w, queue_state& q, message m, held& made) {
 
 void readmit(work& w, queue_state& q, stored_message m) {
   m.ended = false; // that its ttl ran out is found out again
-  enter(w, q, m);
+  enter(w, q, m, true);
 }
 
 void append_moved(work& w, queue_state& q, message m, held& made) {
@@ -286,6 +239,18 @@ void append_moved(work& w, queue_state& q, message m, held& made) {
   if (w.ok()) enter_new(w, q, std::move(m), made);
 }
 
+void put_back(work& w, queue_state& q, message m, held& made) {
+  queue_record& r = q.record;
+  // A message with a group ends the fresh part, and the fresh messages after it have no ready keys.
+  const bool splits_fresh = mode_of(r, m) != group_mode::none && m.place >= r.head && m.place < r.tail &&
+                            r.visible > r.ready + r.groups.behind;
+  if (splits_fresh || !is_free(w, q, m.shown_id())) return append_moved(w, q, std::move(m), made);
+  if (r.number.value == 0) r.number = {w.number()};
+  r.first = std::min(r.first, m.place);
+  q.line_begins = std::min(q.line_begins, m.place.value);
+  enter_new(w, q, std::move(m), made, false);
+}
+
 void end_line(work& w, const queue_state& q) {
   w.state().erase(key::line_of(q.record.number), std::string_view(q.key).substr(1));
   --w.edit_shard().lines;
@@ -296,7 +261,7 @@ void detach(work& w, queue_state& q, const held& h) {
   const message& m = h.item();
   leave_hide(w, q, h.now);
   if (!h.now.lined && mode_of(r, m) != group_mode::none) group_loses(w, q, m);
-  leave_expiry(w, q, h.now);
+  leave_expiry(w, q, h);
   free_name(w, q, h.now);
   if (has_own_id(m)) w.state().erase(key::id(r.number, m.id), encode_place(m.place));
   r.bytes -= m.body.size;
@@ -311,11 +276,15 @@ void line_up(work& w, queue_state& q, held& h, bool ended) {
   leave_hide(w, q, h.now);
   if (!h.now.lined && mode_of(q.record, m) != group_mode::none) group_loses(w, q, m);
   if (ended) {
-    leave_expiry(w, q, h.now);
+    leave_expiry(w, q, h);
+    h.old_expiry.reset();
     free_name(w, q, h.now);
     m.in_ttl_order = false;
     h.now.ttl_group = 0;
     h.now.ended = h.now.unnamed = true;
+  } else if (!m.claimed) { // a claim found it visible: is_doomed() keeps it hidden from now on
+    m.claimed = true;
+    m.claim = {w.number()};
   }
   // It was visible: from now on it is as if delayed.
   if (m.hidden_until == no_instant) m.hidden_until = w.now();
@@ -364,15 +333,8 @@ void set_priority(work& w, queue_state& q, held& h, std::uint8_t priority) {
   q.changed = true;
 }
 
-void set_expiry(work& w, queue_state& q, held& h, instant expires) {
-  if (h.item().expires == expires) return;
-  leave_expiry(w, q, h.now);
-  h.item().expires = expires;
-  enter_expiry(w, q, h.now, false);
-  q.changed = true;
-}
-
 void save(work& w, queue_state& q, held& h) {
+  if (h.old_expiry) reindex_expiry(w, q, h, false);
   w.state().put(key::message(q.record.number, h.item().place), encode(h.now), h.stored);
   q.changed = true;
 }

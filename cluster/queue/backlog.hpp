@@ -12,12 +12,15 @@ namespace burrow::queue {
 struct held {
   stored_message now;
   std::string stored; ///< its bytes in the view; empty = it is new
+  std::optional<instant> old_expiry{}; ///< under which it is still indexed, if a change of retention gave it another
+  [[nodiscard]] instant indexed_expiry() const { return old_expiry.value_or(now.item.expires); }
   [[nodiscard]] message& item() { return now.item; }
   [[nodiscard]] const message& item() const { return now.item; }
 };
 
 /// The message of these bytes of the state. Always one: it is made where callers keep it, since a move costs as much.
-[[nodiscard]] std::optional<held> hold(place at, std::string stored);
+/// It has the expiry that a running change of retention gives it.
+[[nodiscard]] std::optional<held> hold(const queue_record& q, place at, std::string stored);
 /// The message at this place, expired or not. Check w.ok() when there is none.
 [[nodiscard]] std::optional<held> read(work& w, const queue_state& q, place at);
 
@@ -31,6 +34,8 @@ struct held {
 /// The same for one that comes from another queue: it keeps its id. Loses its name if that is not free; if it has none
 /// and its 26 characters are a name here, it gets another id. Never refused.
 void append_moved(work& w, queue_state& q, message m, held& made);
+/// Returns a message that had left to its old place. It goes to the end if its name or that place cannot be restored.
+void put_back(work& w, queue_state& q, message m, held& made);
 /// Whether no live message shows this as its id. One whose ttl has run out loses its name to whoever asks.
 [[nodiscard]] bool is_free(work& w, queue_state& q, std::string_view id);
 
@@ -55,8 +60,6 @@ void end_line(work& w, const queue_state& q);
 void set_hide(work& w, queue_state& q, held& h, instant until, bool by_claim);
 /// Gives it another priority; its place stays.
 void set_priority(work& w, queue_state& q, held& h, std::uint8_t priority);
-/// Gives it another expiry (no_instant = never).
-void set_expiry(work& w, queue_state& q, held& h, instant expires);
 /// Writes it back after changes.
 void save(work& w, queue_state& q, held& h);
 
@@ -64,8 +67,5 @@ void save(work& w, queue_state& q, held& h);
 // groups.cpp; the functions above do it by themselves.
 void show_alone(work& w, queue_state& q, const message& m);
 void hide_alone(work& w, queue_state& q, const message& m);
-
-/// Takes one place out of a group of deadlines. Only for sweeps: the functions above do it by themselves.
-void leave_group(work& w, const queue_state& q, instant deadline, std::uint64_t group, place at);
 
 } // namespace burrow::queue

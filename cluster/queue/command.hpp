@@ -157,7 +157,8 @@ struct remove {
 
 /// Everything that is in the queue now is gone at once (purge mark); swept later by entries of bounded size.
 struct purge {
-  bool forget_ids = false; ///< and those of messages that were to be stored once
+  bool forget_ids = false;        ///< and those of messages that were to be stored once
+  bool unless_configured = false; ///< does nothing if the queue has settings (version_existence)
   bool operator==(const purge&) const = default;
 };
 
@@ -205,6 +206,10 @@ struct configure {
   settings_change to;
   condition guard; ///< if_match: revisions of the settings, 0 = there are none; if_none_match: only if there are none
   defaults fallback;
+  /// The resulting default_ttl also applies to stored messages that have no ttl of their own (version_retention).
+  bool applies_retention = false;
+  /// With `forget`: messages, deduplication ids and tasks are removed with the settings (version_existence).
+  bool deletes_queue = false;
   bool operator==(const configure&) const = default;
 };
 
@@ -224,6 +229,8 @@ struct redrive {
   hash128 request_hash;
   defaults fallback;             ///< its ttl: of the messages where the target has no default_ttl
   dedupe_bounds bounds;
+  /// A message whose destination has no settings stays where it is, and the task fails (version_existence).
+  bool needs_queue = false;
   bool operator==(const redrive&) const = default;
 };
 /// DELETE ~tasks/{task}: no other move begins. Reply: task_reply; task_not_found. One that has ended stays as it is.
@@ -247,10 +254,11 @@ struct arrive {
   std::vector<moved_message> items;
   bool operator==(const arrive&) const = default;
 };
-/// Their target has them: they are gone from here. Names no queue. Reply: done_reply.
+/// Their target has responded: they are gone from here, unless it refused them. Names no queue. Reply: done_reply.
 struct left {
   shard_id to;
   std::vector<move_number> numbers;
+  std::vector<move_number> refused{}; ///< those of `numbers` whose queue does not exist there: they are put back
   bool operator==(const left&) const = default;
 };
 /// Acknowledged data of this shard was lost: moves are numbered in a new life from here on. Names no queue.
@@ -350,7 +358,8 @@ struct task_reply {
   task_view task; ///< now; when replayed: as it was made
   bool replayed = false; ///< answered from the idempotency key
 };
-/// For each item: ok (it is here, now or since an earlier time), or why it has to come again.
+/// For each item: ok (it is here, now or since an earlier time), queue_not_found (it is refused permanently), or why it
+/// has to come again.
 struct arrive_reply {
   std::vector<errc> items;
 };

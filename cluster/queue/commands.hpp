@@ -25,6 +25,9 @@ namespace burrow::queue {
 /// that it has is another's.
 void not_stored(work& w, const insert_item& item);
 
+/// Whether the purge leaves this queue alone because it has settings.
+[[nodiscard]] bool is_spared(work& w, const queue_state& q, const purge& what);
+
 /// All settings of the queue, those that no request on messages needs included.
 [[nodiscard]] settings settings_of(work& w, const queue_state& q);
 
@@ -46,10 +49,5 @@ struct taking_order {
 
 /// The message as a reader sees it: a hide that has run out is none, unless the message waits for its turn to move.
 [[nodiscard]] message as_seen(const queue_record& q, message&& m, instant now);
-
-/// So many messages of a task have arrived.
-void task_left(work& w, queue_state& q, task_id task, std::uint64_t count);
-/// Ended tasks of queues that have nothing else, when their time has come; until the work bound falls to `floor`.
-void forget_tasks(work& w, std::size_t floor);
 
 } // namespace burrow::queue

@@ -3,7 +3,11 @@
 #include "cluster/queue/takes/claims.hpp"
 #include "cluster/queue/commands.hpp"
 #include "cluster/queue/takes/groups.hpp"
+#include "cluster/queue/expiry/retention.hpp"
+#include "cluster/queue/moves/tasks.hpp"
 #include "cluster/queue/quota.hpp"
+#include "cluster/queue/retries/deduplication.hpp"
+#include "cluster/queue/sweep.hpp"
 
 #include <algorithm>
 
@@ -46,6 +50,13 @@ errc check_groups(work& w, const queue_record& q, const queue_rules& next) {
   return q.groups.was != 0 || w.version() < version_groups ? errc::busy : errc::ok;
 }
 
+/// Removes everything that a later queue of this name could inherit.
+void delete_contents(work& w, queue_state& q) {
+  forget_ids(w, q);
+  if (w.ok()) erase_tasks(w, q);
+  if (w.ok()) empty_queue(w, q);
+}
+
 } // namespace
 
 settings settings_of(work& w, const queue_state& q) {
@@ -76,6 +87,8 @@ settings_reply run(work& w, queue_state& q, const configure& what) {
   if (!w.ok()) return out;
   if (out.problem == errc::ok) {
     out.created = !r.has_settings() && what.action != configure_action::forget;
+    const bool knows_existence = w.version() >= version_existence;
+    if (forgets && what.deletes_queue && knows_existence && r.has_settings()) delete_contents(w, q);
     store_more(w, q, next);
     if (!w.ok()) return out;
     // Whoever waits may be served by the new rules: more may be claimed, a pause has ended.
@@ -91,6 +104,9 @@ settings_reply run(work& w, queue_state& q, const configure& what) {
       q.altered = q.altered || r.delayed + r.claimed > 0;
     }
     r.settings_revision = what.action == configure_action::forget ? 0 : w.number();
+    if (knows_existence && (out.created || forgets)) r.incarnation.created = r.settings_revision;
+    if (what.applies_retention && w.version() >= version_retention)
+      begin_retention(w, q, before.rules, what.fallback.ttl);
     out.value = std::move(next);
   } else {
     out.value = before;

@@ -54,7 +54,7 @@ answer_if_idle try_it(work& w, queue_state& q, const take& what) {
   }
   auto made = run(w, q, what);
   // One that has passed so many that it has to go on notes how far it came; a later step is remembered in any case.
-  const bool idle = made.count == 0 && !made.more && !made.replayed && made.problem != errc::busy &&
+  const bool idle = made.count == 0 && !made.more && !q.diverted && !made.replayed && made.problem != errc::busy &&
                     (made.problem != errc::ok || what.step == 0 || what.idempotency_key.empty());
   return idle ? answer_if_idle{std::move(made)} : std::nullopt;
 }
@@ -84,8 +84,9 @@ answer_if_idle try_it(work& w, queue_state& q, const change& what) { return try_
 answer_if_idle try_it(work& w, queue_state& q, const remove& what) { return try_targets(w, q, what); }
 
 answer_if_idle try_it(work& w, queue_state& q, const purge& what) {
+  if (is_spared(w, q, what)) return purge_reply{};
   const bool forgets = what.forget_ids && w.memory(q).ids > 0;
-  return q.exists() || forgets ? std::nullopt : answer_if_idle{purge_reply{}};
+  return q.exists() || forgets || q.record.moves.moving > 0 ? std::nullopt : answer_if_idle{purge_reply{}};
 }
 
 answer_if_idle try_it(work& w, queue_state& q, const configure& what) {
@@ -128,7 +129,7 @@ std::optional<reply> fruitless_within(std::size_t messages_max, const apply_meta
       [&]<class A>(const A& given) -> answer_if_idle {
         if constexpr (requires(queue_state & q) { try_it(w, q, given); }) {
           queue_state& q = w.open(what.queue);
-          const bool runs = w.ok() && accepts_settings(given, q.record.settings_revision);
+          const bool runs = w.ok() && accepts_settings(given, q.record.settings_revision, q.record.incarnation.created);
           auto made = runs ? try_it(w, q, given) : std::nullopt;
           return w.ok() ? std::move(made) : std::nullopt;
         } else {

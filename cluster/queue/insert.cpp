@@ -1,5 +1,7 @@
 #include "cluster/queue/takes/claims.hpp"
 #include "cluster/queue/commands.hpp"
+#include "cluster/queue/expiry/deadlines.hpp"
+#include "cluster/queue/expiry/retention.hpp"
 #include "cluster/queue/quota.hpp"
 #include "cluster/queue/retries/deduplication.hpp"
 #include "cluster/queue/retries/idempotency.hpp"
@@ -13,15 +15,18 @@ namespace burrow::queue {
 namespace {
 
 // Sets all that an insert says of a message; a replaced one keeps id, place and name.
-void fill(message& m, const insert_item& item, const body_ref& body, instant now) {
+void fill(message& m, const insert_item& item, const body_ref& body, work& w) {
   m.body = body;
   const auto priority = m.attributes.priority; // already what the queue makes of it
   m.attributes = item.attributes;
   m.attributes.priority = priority;
-  m.created = now;
+  m.created = w.now();
   m.claim = {};
   m.claims = m.claims_total = 0;
   m.dead_letter.reset();
+  m.ttl_restarted = m.first_claimed = no_instant;
+  const ttl_source source = item.ttl ? ttl_source::own : ttl_source::queue;
+  m.ttl_from = w.version() >= version_retention ? source : ttl_source::unknown;
 }
 
 // A priority that the queue does not have counts as its highest.
@@ -36,7 +41,7 @@ errc replace(work& w, queue_state& q, held& h, const insert_item& item, const bo
   set_priority(w, q, h, priority_in(q, item));
   q.record.bytes += body.size;
   q.record.bytes -= h.item().body.size;
-  fill(h.item(), item, body, w.now());
+  fill(h.item(), item, body, w);
   ++h.item().revision;
   h.now.changed = false;
   set_expiry(w, q, h, expires);
@@ -53,7 +58,7 @@ errc replace_at_end(work& w, queue_state& q, held& h, const insert_item& item, c
   w.body_gone(m.body);
   detach(w, q, h);
   m.attributes.priority = priority_in(q, item);
-  fill(m, item, body, w.now());
+  fill(m, item, body, w);
   m.expires = expires;
   m.hidden_until = hidden_until;
   m.claimed = m.in_ttl_order = false;
@@ -123,10 +128,7 @@ errc admit_by_rules(work& w, queue_state& q, const insert_item& item, const held
 
 // A default that nobody asked for is cut to what the queue allows.
 duration ttl_of(const queue_rules& rules, const insert_item& item, const defaults& fallback) {
-  const auto own = rules.default_ttl_s;
-  const duration otherwise = own ? duration(std::chrono::seconds(*own)) : fallback.ttl;
-  const duration ttl = bounded_ttl(item.ttl, otherwise);
-  return rules.too_long(ttl) ? duration(std::chrono::seconds(*rules.max_ttl_s)) : ttl;
+  return bounded_ttl(item.ttl, retention_of(rules, fallback.ttl));
 }
 duration hide_of(const queue_rules& rules, const insert_item& item, const defaults& fallback) {
   const auto own = rules.default_hide_s;
@@ -168,7 +170,7 @@ errc store_one(work& w, queue_state& q, const insert_item& item, const body_ref&
     message m;
     m.name = item.name;
     m.attributes.priority = priority_in(q, item);
-    fill(m, item, body, w.now());
+    fill(m, item, body, w);
     m.expires = expires;
     m.hidden_until = hidden_until;
     problem = append(w, q, std::move(m), h.emplace());

@@ -122,7 +122,8 @@ reply run(work& w, const command& c) {
           if (!is_name(c.queue.tenant) || !is_name(c.queue.queue)) return refusal{errc::invalid_name, w}(what);
           queue_state& q = w.open(c.queue);
           if (!w.ok()) return {};
-          if (w.version() >= version_settings_guard && !accepts_settings(what, q.record.settings_revision))
+          if (w.version() >= version_settings_guard &&
+              !accepts_settings(what, q.record.settings_revision, q.record.incarnation.created))
             return refusal{errc::queue_not_found, w}(what);
           return run(w, q, what);
         }

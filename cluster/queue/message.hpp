@@ -54,6 +54,14 @@ struct message_attributes {
   return at.value * 0x9E3779B97F4A7C15ULL + revision;
 }
 
+/// Where the ttl of a message came from. Part of the disk format: never renumber.
+enum class ttl_source : std::uint8_t {
+  unknown = 0,  ///< it was stored before version_retention
+  queue = 1,    ///< a default: it follows the retention of the queue that holds it
+  presumed = 2, ///< unknown, but it looks like an SQS message: a retention can only extend it
+  own = 3,      ///< a request set it
+};
+
 struct message {
   message_id id;
   burrow::place place; ///< its position; shard-wide ascending, kept when replaced
@@ -70,10 +78,14 @@ struct message {
   std::uint64_t revision = 1; ///< raised by PUT, POST and claims
   bool in_ttl_order = false;  ///< expires in the order of places, so the queue's one deadline serves it (sweep.hpp)
   std::optional<dead_letter_origin> dead_letter;
+  ttl_source ttl_from = ttl_source::unknown;
+  instant ttl_restarted{}; ///< when a move last restarted its ttl; no_instant = none has
+  instant first_claimed{}; ///< since its insert or redrive; no_instant = never, or before version_first_claim
   bool operator==(const message&) const = default;
 
   [[nodiscard]] bool is_gone(instant now) const { return expires != no_instant && expires <= now; }
   [[nodiscard]] bool is_visible(instant now) const { return !is_gone(now) && hidden_until <= now; }
+  [[nodiscard]] instant ttl_start() const { return ttl_restarted == no_instant ? created : ttl_restarted; }
   [[nodiscard]] std::uint64_t version() const { return version_of(place, revision); }
   /// What this API calls its id: the name, or the 26 characters.
   [[nodiscard]] std::string shown_id() const { return name.empty() ? id.text26() : name; }

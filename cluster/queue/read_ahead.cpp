@@ -77,7 +77,7 @@ void ask_for_messages(work& w, const queue_state& q, std::span<const place> plac
       if (group != 0) static_cast<void>(w.state().get(key::group(q.record.number, when, group)));
     };
     deadline(h->item().hidden_until, h->now.hide_group);
-    deadline(h->item().expires, h->now.ttl_group);
+    deadline(h->indexed_expiry(), h->now.ttl_group);
     if (mode_of(q.record, h->item()) == group_mode::none) continue;
     ++of_group[h->item().attributes.group];
     grouped.push_back(std::move(h->item()));

@@ -1,6 +1,7 @@
 #include "cluster/queue/rebuild.hpp"
 
 #include "cluster/queue/backlog.hpp"
+#include "cluster/queue/expiry/retention.hpp"
 #include "cluster/queue/state/idempotency_records.hpp"
 #include "cluster/queue/state/rehash.hpp"
 #include "cluster/queue/state/retry_records.hpp"
@@ -110,6 +111,7 @@ void rebuilder::take_message(std::string_view key, std::string_view value) {
   if (!has_body_(message->item.body)) return lose(found->second.ref, message->item.shown_id(), "its body is lost");
   const log_index newest{std::max(message->item.body.index.value, at.value >> number_bits)};
   report_.newest = std::max(report_.newest, newest);
+  apply_retention(found->second.record.retention, *message);
   pending_.emplace_back(number, std::move(*message));
 }
 

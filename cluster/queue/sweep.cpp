@@ -2,7 +2,9 @@
 
 #include "cluster/base/assert.hpp"
 #include "cluster/queue/commands.hpp"
+#include "cluster/queue/expiry/retention.hpp"
 #include "cluster/queue/moves/moving.hpp"
+#include "cluster/queue/moves/tasks.hpp"
 #include "cluster/queue/retries/idempotency.hpp"
 #include "cluster/queue/retries/retry_cache.hpp"
 
@@ -33,8 +35,13 @@ void settle(work& w, queue_state& q, const std::string& key, place at) {
   if (!h) return;
   message& m = h->item();
   if (m.is_gone(w.now())) return expire(w, q, *h);
-  BURROW_ASSERT(h->now.hide_group == key::last_number(key) && m.is_visible(w.now()));
-  if (is_doomed(q.record, m)) return static_cast<void>(send_off(w, q, *h, going::dead));
+  const bool is_hide = h->now.hide_group == key::last_number(key) && m.is_visible(w.now());
+  BURROW_ASSERT(is_hide || w.version() >= version_retention);
+  if (!is_hide) { // the deadline of an expiry that a change of retention has postponed
+    if (h->old_expiry) save(w, q, *h);
+    return;
+  }
+  if (leaves_when_released(w, q.record, m)) return static_cast<void>(send_off(w, q, *h, going::dead));
   set_hide(w, q, *h, no_instant, false);
   save(w, q, *h);
 }
@@ -67,9 +74,10 @@ bool work_off_groups(work& w, queue_state& q, share& bound) {
 bool work_off_in_order(work& w, queue_state& q, share& bound) {
   queue_record& r = q.record;
   q.changed = true;
+  const place end = r.retention.is_running() ? r.retention.next : place_end; // of the ttl order
   for (bool complete = false; !complete;) {
     auto page = w.state().scan({.from = key::message(r.number, r.ttl_from),
-                                .to = key::message(r.number, place_end),
+                                .to = key::message(r.number, end),
                                 .order = direction::ascending,
                                 .items_max = sweep_keys});
     if (!w.ok()) return false;
@@ -92,7 +100,7 @@ bool work_off_in_order(work& w, queue_state& q, share& bound) {
     complete = page.complete;
   }
   r.ttl_due = r.ttl_last = no_instant;
-  r.ttl_from = w.next_place();
+  r.ttl_from = std::min(end, w.next_place());
   return true;
 }
 
@@ -122,7 +130,7 @@ void work_off_queues(work& w, std::size_t floor) {
       queue_state& q = w.open(key::queue_of(std::string(1, key::queue_family) + name));
       if (!w.ok()) return;
       BURROW_ASSERT(q.record.number.value == key::last_number(key));
-      const bool done = work_off(w, q, w.budget() - std::min(w.budget(), floor));
+      const bool done = work_off(w, q, w.budget() - std::min(w.budget(), floor)) && continue_retention(w, q, floor);
       if (!w.ok()) return;
       w.register_due(q);
       if (!done) return;
@@ -144,6 +152,10 @@ void work_off_shard(work& w, std::size_t messages_max) {
 }
 
 std::uint64_t empty_queue(work& w, queue_state& q) {
+  if (q.record.moves.moving > 0 && w.version() >= version_existence) {
+    q.record.incarnation.purged = w.next_place();
+    q.changed = true;
+  }
   if (!q.exists()) return 0;
   const std::uint64_t count = q.record.messages();
   w.groups().store(); // or they would come back when they are swept

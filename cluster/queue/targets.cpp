@@ -65,7 +65,12 @@ targets_reply run(work& w, queue_state& q, const remove& what) {
   return each(w, q, what.targets, errc::ok, [&](held& h, targets_reply&) { drop(w, q, h, going::deleted); });
 }
 
+bool is_spared(work& w, const queue_state& q, const purge& what) {
+  return what.unless_configured && q.record.has_settings() && w.version() >= version_existence;
+}
+
 purge_reply run(work& w, queue_state& q, const purge& what) {
+  if (is_spared(w, q, what)) return {};
   if (what.forget_ids) forget_ids(w, q);
   // So that what is only logically gone is not counted, within bounds.
   if (q.exists()) work_off(w, q, w.budget() / 2);

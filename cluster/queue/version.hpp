@@ -16,6 +16,12 @@ inline constexpr std::uint16_t version_repeats_refused = 2, version_passes_hidde
 inline constexpr std::uint16_t version_groups = 3;
 /// The record of a group names the messages that come next, so that a take need not search for them.
 inline constexpr std::uint16_t version_groups_ahead = 4;
+/// A message records where its ttl came from, so that it can follow the retention of its queue (expiry/retention.hpp).
+inline constexpr std::uint16_t version_retention = 5;
+/// A message records when it was first claimed.
+inline constexpr std::uint16_t version_first_claim = 5;
+/// A command can depend on whether a queue exists, which means that it has settings. A queue is deleted in one step.
+inline constexpr std::uint16_t version_existence = 5;
 /// The highest that this binary can apply. The shard's record says which one is in force.
 inline constexpr std::uint16_t version_supported = 5;
 

@@ -51,9 +51,10 @@ queue::configure set_groups(random& chance) {
   return what;
 }
 
-queue::configure forget_settings() {
+queue::configure forget_settings(bool deletes_queue = false) {
   queue::configure what;
   what.action = queue::configure_action::forget;
+  what.deletes_queue = deletes_queue;
   return what;
 }
 
@@ -86,6 +87,7 @@ queue::configure clients::draw_changing_settings(const queue_ref& queue, random&
     if (rules.overflow) rules.overflow = queue::overflow_rule::reject;
     return what;
   }
+  what.applies_retention = rules.default_ttl_s.has_value();
   if (chance.chance(400)) what.to.named |= bit_of(setting::dead_letter);
   if (chance.chance(200)) return what;
   const shard_id to{static_cast<std::uint16_t>(chance.between(1, plan_.shards))};
@@ -133,7 +135,7 @@ void clients::draw_changing(operation& op, shard_memory& s, random& chance) {
   } else if (what < 86) {
     op.command = queue::command{queue, {}, queue::purge{chance.chance(500)}};
   } else if (what < 89) { // deletes the queue
-    op.command = queue::command{queue, {}, forget_settings()};
+    op.command = queue::command{queue, {}, forget_settings(tenant == lossy_tenant)};
     s.planned.push_back({queue, {}, queue::purge{true}});
   } else if (what < 90) { // deletes a queue while another one is being regrouped
     draw_changing_insert(op, queue, true, chance);

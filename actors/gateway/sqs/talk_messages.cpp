@@ -48,7 +48,7 @@ class message_conversation : public queue_conversation {
 
   /// A change of settings that were read during this request is concurrent with it: only a deletion matters then.
   [[nodiscard]] hash128 guard() const {
-    return queue::settings_guard(is_current_ ? queue::any_settings : known.revision);
+    return is_current_ ? queue::incarnation_guard(known.revision) : queue::settings_guard(known.revision);
   }
   [[nodiscard]] bool is_current() const { return is_current_; }
 
@@ -210,14 +210,17 @@ class receive_messages final : public message_conversation {
     auto out = on_queue(std::move(take));
     out->want_bodies = true;
     if (is_current()) out->wait = wait; // a long poll waits only on a queue that is known to exist
+    waits_ = out->wait > duration{0};
     out->client = std::make_shared<client_presence>();
     return out;
   }
 
   operation_ptr go_on(operation_result& last) override {
     const auto& came = std::get<queue::take_reply>(last.what);
-    if (came.problem == errc::queue_not_found) return settings_differ();
-    if (came.problem != errc::ok) return refuse(refusal_of(error{came.problem}));
+    // A poll whose queue is deleted while it waits ends empty. An error would stop workers of a queue created since.
+    const bool deleted = came.problem == errc::queue_not_found;
+    if (deleted && !waits_) return settings_differ();
+    if (!deleted && came.problem != errc::ok) return refuse(refusal_of(error{came.problem}));
     // A poll that finds nothing is not logged, so its guard was not checked.
     found_nothing_ = came.items.empty();
     return found_nothing_ && !is_current() ? read_current() : nullptr;
@@ -289,7 +292,7 @@ class receive_messages final : public message_conversation {
     add("SentTimestamp", std::to_string(m.created.ms));
     // A dead letter goes on counting where its queue left off.
     add("ApproximateReceiveCount", std::to_string(m.dead_letter ? m.claims_total : m.claims));
-    add("ApproximateFirstReceiveTimestamp", std::to_string(now.ms));
+    add("ApproximateFirstReceiveTimestamp", std::to_string((m.first_claimed == no_instant ? now : m.first_claimed).ms));
     add("AWSTraceHeader", trace);
     add("MessageGroupId", m.attributes.group);
     if (is_fifo(queue_)) {
@@ -300,7 +303,7 @@ class receive_messages final : public message_conversation {
     return out;
   }
 
-  bool found_nothing_ = false;
+  bool found_nothing_ = false, waits_ = false;
 };
 
 } // namespace

@@ -72,6 +72,7 @@ class change_queue final : public conversation {
     else
       change_.guard.if_none_match = true;
     change_.fallback = with_.defaults;
+    change_.applies_retention = there && (change_.to.named & bit_of(queue::setting::default_ttl)) != 0;
     const auto& rule = change_.to.values.rules.dead_letter;
     if (!rule) return carry_out();
     if (rule->queue == queue_) return refuse(fault::invalid_parameter, "A queue cannot be its own dead-letter queue.");
@@ -184,8 +185,9 @@ class read_queue final : public queue_conversation {
   std::vector<std::string_view> wanted_;
 };
 
-/// PurgeQueue and DeleteQueue. A queue that ends is emptied before, so that what breaks off can be asked for again, and
-/// after, since others may have sent until then.
+/// PurgeQueue and DeleteQueue. From machine version 5, one command deletes the settings and the messages. Earlier
+/// versions need a purge before it, so that an interrupted request can be retried, and one after it for messages sent
+/// meanwhile.
 class end_queue final : public queue_conversation {
  public:
   end_queue(const tools& with, const caller& by, input& given)
@@ -196,10 +198,11 @@ class end_queue final : public queue_conversation {
     if (in_.what == action::purge_queue || forgotten_) return nullptr;
     if (std::holds_alternative<queue::settings_reply>(last.what)) {
       forgotten_ = true;
-      return on_queue(queue::purge{is_fifo(queue_)});
+      return on_queue(queue::purge{.forget_ids = is_fifo(queue_), .unless_configured = true});
     }
     queue::configure change;
     change.action = queue::configure_action::forget;
+    change.deletes_queue = true;
     change.fallback = with_.defaults;
     return on_queue(std::move(change));
   }

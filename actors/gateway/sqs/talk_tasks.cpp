@@ -114,6 +114,7 @@ class move_tasks final : public conversation {
     }
     what.max_per_second = static_cast<std::uint32_t>(in_.per_second_max.value_or(limits::redrive_rate_max));
     what.fallback = with_.defaults;
+    what.needs_queue = true;
     return on_queue(std::move(what));
   }
 
@@ -125,7 +126,10 @@ class move_tasks final : public conversation {
     if (task.max_per_second > 0 && task.max_per_second <= rate_max)
       to.number("MaxNumberOfMessagesPerSecond", task.max_per_second);
     to.number("ApproximateNumberOfMessagesMoved", static_cast<std::int64_t>(task.moved));
-    to.number("ApproximateNumberOfMessagesToMove", static_cast<std::int64_t>(task.moved + task.remaining));
+    to.number("ApproximateNumberOfMessagesToMove",
+              static_cast<std::int64_t>(task.moved + task.failed + task.remaining));
+    if (task.state == queue::task_state::failed && task.failed > 0)
+      to.text("FailureReason", names_of(fault::queue_missing).code);
     to.number("StartedTimestamp", task.started.ms);
   }
 

@@ -43,6 +43,9 @@ void write(proto::message_view& out, const queue::message& in) {
   out.set_claims_total(in.claims_total);
   out.set_revision(in.revision);
   out.set_in_ttl_order(in.in_ttl_order);
+  out.set_ttl_from(static_cast<std::uint32_t>(in.ttl_from));
+  out.set_ttl_restarted_ms(in.ttl_restarted.ms);
+  out.set_first_claimed_ms(in.first_claimed.ms);
   if (in.dead_letter) write(*out.mutable_dead_letter(), *in.dead_letter);
 }
 queue::message read(reader& r, const proto::message_view& in) {
@@ -61,6 +64,9 @@ queue::message read(reader& r, const proto::message_view& in) {
   out.claims_total = in.claims_total();
   out.revision = in.revision();
   out.in_ttl_order = in.in_ttl_order();
+  out.ttl_from = r.one_of(in.ttl_from(), queue::ttl_source::own);
+  out.ttl_restarted = {in.ttl_restarted_ms()};
+  out.first_claimed = {in.first_claimed_ms()};
   if (in.has_dead_letter()) out.dead_letter = read(r, in.dead_letter());
   if (!within_limits(out)) r.ok = false;
   return out;

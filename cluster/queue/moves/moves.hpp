@@ -25,6 +25,9 @@ struct dead_letter_rule {
   /// The ttl that stands in where the target sets none: the default_ttl of server and dialect when the rule was made.
   std::int64_t fallback_ttl_s = 0; ///< 0 = never
   bool operator==(const dead_letter_rule&) const = default;
+
+  /// Only a RedrivePolicy keeps the ttl. That identifies the rules that earlier versions stored, too.
+  [[nodiscard]] bool is_sqs() const { return !resets_ttl; }
 };
 
 /// Names a move of one pair of shards. `life` is that of the source (raised when it lost acknowledged data): what it
@@ -48,6 +51,8 @@ struct moved_message {
   queue_ref to;
   message what;                ///< body.n: index into the bodies that come along
   std::optional<duration> ttl; ///< its ttl begins anew: the target's default_ttl or, if it has none, this (0 = never)
+  bool keeps_ttl_start = false; ///< that ttl counts from what.ttl_start() and not from the arrival
+  bool needs_queue = false;     ///< the target refuses it unless `to` has settings
   bool operator==(const moved_message&) const = default;
 };
 

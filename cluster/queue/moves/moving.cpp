@@ -3,6 +3,8 @@
 #include "cluster/base/assert.hpp"
 #include "cluster/queue/takes/claims.hpp"
 #include "cluster/queue/commands.hpp"
+#include "cluster/queue/expiry/retention.hpp"
+#include "cluster/queue/moves/tasks.hpp"
 
 #include <algorithm>
 #include <map>
@@ -12,25 +14,83 @@ namespace burrow::queue {
 namespace {
 
 constexpr std::size_t page_keys = 64;
+/// Under an SQS rule, the next claim dead-letters a message, and only into a queue that exists (README.md).
+constexpr std::uint16_t version_sqs_rules = 5;
 
 bool may_go_on(const message& m) { return !m.dead_letter || m.dead_letter->hops < limits::dead_letter_hops_max; }
 bool moves_when_expired(const queue_record& q, const message& m) {
   return q.rules.dead_letter && q.rules.dead_letter->expired && may_go_on(m);
 }
 
+bool has_sqs_rule(work& w, const queue_record& q) {
+  return q.rules.dead_letter && q.rules.dead_letter->is_sqs() && w.version() >= version_sqs_rules;
+}
+
+/// Whether the rule needs a queue that does not exist on this shard. Another shard decides that on arrival.
+bool lacks_target(work& w, const queue_state& q) {
+  const auto& rule = q.record.rules.dead_letter;
+  return has_sqs_rule(w, q.record) && rule->shard == w.shard() &&
+         !w.open({q.ref.tenant, rule->queue}).record.has_settings();
+}
+
+ttl_source source_under_rule(const queue_rules& rules, const dead_letter_rule& rule, const message& m) {
+  return source_of_ttl(m, retention_of(rules, std::chrono::seconds(rule.fallback_ttl_s)));
+}
+
+/// Why an expired message moves; nothing if it is dropped. One that only waited for the next claim is not lost.
+std::optional<going> reason_to_move(work& w, const queue_state& q, const held& h) {
+  const message& m = h.item();
+  const auto& rule = q.record.rules.dead_letter;
+  const bool timed_out = h.now.ended || m.hidden_until <= m.expires;
+  if (rule && timed_out && follows_retention(source_under_rule(q.record.rules, *rule, m)) && is_spent(w, q, h))
+    return going::dead;
+  return moves_when_expired(q.record, m) ? std::optional{going::expired} : std::nullopt;
+}
+
+void move_or_drop(work& w, queue_state& q, held& h) {
+  const auto why = reason_to_move(w, q, h);
+  if (!w.ok()) return;
+  if (why)
+    static_cast<void>(send_off(w, q, h, *why));
+  else
+    drop(w, q, h, going::expired);
+}
+
 // As the message arrives, whatever is yet to become of its name, its ttl and its place.
-moved_message as_dead_letter(const work& w, const queue_state& q, const dead_letter_rule& rule, const message& m,
-                             going why) {
+moved_message as_dead_letter(work& w, const queue_state& q, const dead_letter_rule& rule, const message& m, going why) {
   moved_message out;
   out.to = {q.ref.tenant, rule.queue};
   out.what = m;
   // One whose ttl ran out would be gone on arrival.
-  if (rule.resets_ttl || why == going::expired) out.ttl = std::chrono::seconds(rule.fallback_ttl_s);
+  if (rule.resets_ttl || why == going::expired) {
+    restart_ttl(out, std::chrono::seconds(rule.fallback_ttl_s));
+  } else if (has_sqs_rule(w, q.record)) {
+    out.needs_queue = true;
+    out.what.ttl_from = source_under_rule(q.record.rules, rule, m);
+    if (follows_retention(out.what.ttl_from)) out.ttl = std::chrono::seconds(rule.fallback_ttl_s);
+    out.keeps_ttl_start = q.record.rules.grouping() != group_mode::fifo;
+  }
   if (rule.resets_claims) out.what.claims = 0;
   const auto hops = static_cast<std::uint8_t>((m.dead_letter ? m.dead_letter->hops : 0) + 1);
   out.what.dead_letter = {q.ref.queue, w.shard(), m.shown_id(), why == going::expired ? "expired" : "max_claims",
                           m.claims, w.now(), hops};
   return out;
+}
+
+/// A message does not enter a queue expired, because expiring it could start another move, and so on.
+instant not_yet_due(instant expires, instant now) {
+  return expires == no_instant ? no_instant : std::max(expires, now + duration{1});
+}
+
+void retain_on_arrival(work& w, const queue_rules& rules, moved_message& in) {
+  if (!in.ttl) return;
+  message& m = in.what;
+  if (!in.keeps_ttl_start) m.ttl_restarted = w.now();
+  m.expires = not_yet_due(expiry_under(m, retention_of(rules, *in.ttl)), w.now());
+  if (w.version() < version_retention)
+    m.ttl_restarted = no_instant;
+  else if (m.ttl_from != ttl_source::presumed)
+    m.ttl_from = ttl_source::queue;
 }
 
 // Puts a message that has come from elsewhere at the end of the queue.
@@ -42,12 +102,7 @@ void take_in(work& w, queue_state& q, moved_message in, const body_ref& body) {
   m.claim = {};
   m.claimed = m.in_ttl_order = false;
   ++m.revision;
-  if (in.ttl) {
-    const queue_rules& rules = q.record.rules;
-    duration ttl = rules.default_ttl_s ? duration(std::chrono::seconds(*rules.default_ttl_s)) : *in.ttl;
-    if (rules.too_long(ttl)) ttl = std::chrono::seconds(*rules.max_ttl_s);
-    m.expires = ttl.count() == 0 ? no_instant : w.now() + ttl;
-  }
+  retain_on_arrival(w, q.record.rules, in);
   held made;
   append_moved(w, q, std::move(m), made);
   ++q.did.inserted;
@@ -69,9 +124,70 @@ move_key leave(work& w, queue_state& q, const held& h, moved_message m, shard_id
   m.what.hidden_until = no_instant;
   m.what.claim = {};
   m.what.claimed = m.what.in_ttl_order = false;
-  w.state().put(key::leaving(to, m.number), encode(leaving_message{std::move(m), q.ref, task.value}), std::nullopt);
+  leaving_message leaving{std::move(m), q.ref, task.value};
+  if (leaving.moved.needs_queue) {
+    leaving.original = h.item();
+    leaving.original.attributes = {};
+  }
+  w.state().put(key::leaving(to, key.number), encode(leaving), std::nullopt);
   w.note_leaving(to);
   return key;
+}
+
+/// Returns a message that its target refused to its queue, visible.
+void take_back(work& w, queue_state& q, leaving_message refused) {
+  message& m = refused.original;
+  m.attributes = std::move(refused.moved.what.attributes);
+  m.hidden_until = no_instant;
+  m.claimed = false;
+  // The retention may have been raised while it was away.
+  if (follows_retention(m.ttl_from) && m.expires != no_instant && q.record.rules.default_ttl_s) {
+    const instant retained = expiry_under(m, retention_of(q.record.rules, {}));
+    if (retained == no_instant || retained > m.expires) m.expires = retained;
+  }
+  m.expires = not_yet_due(m.expires, w.now());
+  held made;
+  put_back(w, q, std::move(m), made);
+  if (!w.ok() || refused.task != 0) return;
+  made.now.reprieved = true;
+  save(w, q, made);
+}
+
+/// Ends a move to another shard in the queue that it started from.
+void end_move(work& w, queue_state& q, const leaving_message& m, bool refused) {
+  queue_record& r = q.record;
+  const body_ref& body = m.moved.what.body;
+  --r.moves.moving;
+  r.moves.moving_bytes -= body.size;
+  r.bytes -= body.size;
+  q.changed = true;
+  if (refused && m.original.place >= r.incarnation.purged)
+    take_back(w, q, m);
+  else
+    w.body_gone(body);
+  if (r.moves.moving == 0) r.incarnation.purged = {};
+}
+
+/// One item of an `arrive`. A refusal is remembered like an arrival: a late copy must not enter a queue created since.
+errc arrive_one(work& w, shard_id from, const moved_message& item, bool is_settled) {
+  const body_ref body{w.index(), item.what.body.n, item.what.body.size, item.what.body.hash};
+  const auto discard = [&](errc problem) {
+    w.body_gone(body);
+    return problem;
+  };
+  const std::string known = key::arrived(from, item.number);
+  const auto earlier_result = is_settled ? std::optional<std::string>("") : w.state().get(known);
+  if (!w.ok()) return errc::not_here;
+  if (!is_name(item.to.tenant) || !is_name(item.to.queue)) return discard(errc::invalid_name);
+  if (earlier_result) return discard(*earlier_result == arrival_refused ? errc::queue_not_found : errc::ok);
+  if (!w.spend()) return discard(errc::busy);
+  queue_state& q = w.open(item.to);
+  if (!w.ok()) return errc::not_here;
+  const bool refused = item.needs_queue && !q.record.has_settings();
+  w.state().put(known, std::string(refused ? arrival_refused : ""), std::nullopt);
+  if (refused) return discard(errc::queue_not_found);
+  take_in(w, q, item, body);
+  return errc::ok;
 }
 
 // Where a queue's line goes on: true if all of it was gone through, or nothing there may move now.
@@ -91,10 +207,10 @@ bool advance_line(work& w, queue_state& q, std::size_t floor) {
       auto h = read(w, q, at);
       if (!w.ok()) return false;
       BURROW_ASSERT(h && h->now.lined);
-      const bool gone = h->item().is_gone(w.now());
-      if (gone && moves_when_expired(q.record, h->item())) static_cast<void>(send_off(w, q, *h, going::expired));
-      else if (gone) drop(w, q, *h, going::expired);
-      else if (is_doomed(q.record, h->item())) static_cast<void>(send_off(w, q, *h, going::dead));
+      if (h->item().is_gone(w.now()))
+        move_or_drop(w, q, *h);
+      else if (is_doomed(q.record, h->item()) && !lacks_target(w, q))
+        static_cast<void>(send_off(w, q, *h, going::dead));
       else {
         set_hide(w, q, *h, no_instant, false);
         save(w, q, *h);
@@ -111,6 +227,21 @@ bool advance_line(work& w, queue_state& q, std::size_t floor) {
 bool is_doomed(const queue_record& q, const message& m) {
   const auto& rule = q.rules.dead_letter;
   return rule && m.claimed && m.claims >= rule->max_claims && may_go_on(m);
+}
+
+bool leaves_when_released(work& w, const queue_record& q, const message& m) {
+  return is_doomed(q, m) && !has_sqs_rule(w, q);
+}
+
+bool is_spent(work& w, const queue_state& q, const held& h) {
+  const auto& rule = q.record.rules.dead_letter;
+  return rule && h.item().claims >= rule->max_claims && may_go_on(h.item()) && !h.now.reprieved &&
+         has_sqs_rule(w, q.record) && !lacks_target(w, q);
+}
+
+void restart_ttl(moved_message& m, duration fallback) {
+  m.ttl = fallback;
+  m.what.ttl_from = ttl_source::unknown; // the target sets it
 }
 
 bool shows(const queue_record& q, const message& m, instant now) {
@@ -139,7 +270,7 @@ std::optional<move_key> send_off(work& w, queue_state& q, held& h, going why) {
   // Where messages are in order, one that goes does not overtake those that wait to.
   const bool waits = q.record.rules.grouping() == group_mode::fifo && q.record.moves.lined > 0 && !h.now.lined;
   if (rule.shard != w.shard() && (waits || !has_room(w, rule.shard))) {
-    if (w.ok()) line_up(w, q, h, why == going::expired);
+    if (w.ok()) line_up(w, q, h, h.item().is_gone(w.now()));
     return move_key{rule.shard, {}};
   }
   if (!w.ok()) return std::nullopt;
@@ -148,9 +279,7 @@ std::optional<move_key> send_off(work& w, queue_state& q, held& h, going why) {
 }
 
 void expire(work& w, queue_state& q, held& h) {
-  if (h.now.ended) return;
-  if (moves_when_expired(q.record, h.item())) static_cast<void>(send_off(w, q, h, going::expired));
-  else drop(w, q, h, going::expired);
+  if (!h.now.ended) move_or_drop(w, q, h);
 }
 
 void advance_lines(work& w, std::size_t messages_max) {
@@ -201,23 +330,9 @@ arrive_reply run(work& w, const arrive& what) {
   // More than ever comes with one entry, so that no number below is kept for long.
   const auto old = w.state().scan({.from = key::arrived(what.from, {}), .to = key::arrived(what.from, below),
                                    .order = direction::ascending, .items_max = 2 * limits::move_batch_messages_max});
-  for (const auto& [gone, none] : old.items) w.state().erase(gone, {});
+  for (const auto& [gone, value] : old.items) w.state().erase(gone, value);
   for (const auto& item : what.items) {
-    errc& problem = out.items.emplace_back();
-    const message& m = item.what;
-    const body_ref body{w.index(), m.body.n, m.body.size, m.body.hash};
-    const std::string known = key::arrived(what.from, item.number);
-    const bool repeated = item.number < below || w.state().get(known);
-    if (!w.ok()) return out;
-    if (!is_name(item.to.tenant) || !is_name(item.to.queue)) problem = errc::invalid_name;
-    else if (!repeated && !w.spend()) problem = errc::busy;
-    if (repeated || problem != errc::ok) {
-      w.body_gone(body);
-      continue;
-    }
-    w.state().put(known, {}, std::nullopt);
-    queue_state& q = w.open(item.to);
-    if (w.ok()) take_in(w, q, item, body);
+    out.items.push_back(arrive_one(w, what.from, item, item.number < below));
     if (!w.ok()) return out;
   }
   return out;
@@ -227,7 +342,7 @@ done_reply run(work& w, const left& what) {
   done_reply out;
   pair_record& pair = w.pair(what.to);
   if (!w.ok()) return out;
-  std::map<std::pair<queue_ref, std::uint64_t>, std::uint64_t> of_tasks;
+  std::map<std::pair<queue_ref, std::uint64_t>, settled_moves> of_tasks;
   bool lowest_left = false;
   for (const auto& number : what.numbers) {
     const std::string key = key::leaving(what.to, number);
@@ -238,18 +353,18 @@ done_reply run(work& w, const left& what) {
     BURROW_ASSERT(m && pair.open > 0);
     queue_state& q = w.open(m->from);
     if (!w.ok()) return out;
-    const body_ref& body = m->moved.what.body;
     w.state().erase(key, *stored);
-    w.body_gone(body);
     --pair.open;
     --w.edit_shard().moving;
-    --q.record.moves.moving;
-    q.record.moves.moving_bytes -= body.size;
-    q.record.bytes -= body.size;
-    q.changed = true;
+    const bool refused = m->moved.needs_queue && std::ranges::find(what.refused, number) != what.refused.end();
+    end_move(w, q, *m, refused);
+    if (!w.ok()) return out;
     lowest_left = lowest_left || number == pair.lowest;
-    if (m->task != 0) ++of_tasks[{m->from, m->task}];
     out.changed = true;
+    if (m->task == 0) continue;
+    settled_moves& of_task = of_tasks[{m->from, m->task}];
+    ++of_task.count;
+    of_task.refused += refused ? 1 : 0;
   }
   if (lowest_left && pair.open > 0) {
     const auto first = w.state().scan({.from = key::leaving(what.to, {0, 0}),
@@ -259,7 +374,7 @@ done_reply run(work& w, const left& what) {
     BURROW_ASSERT(!first.items.empty());
     pair.lowest = key::move_of(first.items.front().first);
   }
-  for (const auto& [task, count] : of_tasks) task_left(w, w.open(task.first), {task.second}, count);
+  for (const auto& [task, moves] : of_tasks) task_left(w, w.open(task.first), {task.second}, moves);
   if (w.ok() && out.changed && w.shard_state().lines > 0) {
     w.edit_shard().line_moves = true;
     advance_lines(w, w.budget());

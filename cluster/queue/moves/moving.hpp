@@ -9,8 +9,12 @@
 
 namespace burrow::queue {
 
-/// Whether the queue's rule sends this message away when its claim ends.
+/// Whether this message is under the last claim that the queue's rule allows.
 [[nodiscard]] bool is_doomed(const queue_record& q, const message& m);
+/// Whether it is dead-lettered as soon as that claim ends. Under an SQS rule it becomes visible instead.
+[[nodiscard]] bool leaves_when_released(work& w, const queue_record& q, const message& m);
+/// Whether an SQS rule makes the next claim dead-letter it. Check w.ok().
+[[nodiscard]] bool is_spent(work& w, const queue_state& q, const held& h);
 /// Whether takes and lists see it: its hide is over, and it does not wait for its turn to move.
 [[nodiscard]] bool shows(const queue_record& q, const message& m, instant now);
 
@@ -19,6 +23,9 @@ namespace burrow::queue {
 std::optional<move_key> send_off(work& w, queue_state& q, held& h, going why);
 /// Its ttl has run out, and it was met: it goes, or moves if the rule says so.
 void expire(work& w, queue_state& q, held& h);
+
+/// The message gets the target's retention, or else `fallback`, counted from its arrival.
+void restart_ttl(moved_message& m, duration fallback);
 
 /// Whether one more message may leave for that shard.
 [[nodiscard]] bool has_room(work& w, shard_id to);

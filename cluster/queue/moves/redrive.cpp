@@ -43,66 +43,6 @@ instant next_step(const task_record& t) {
   return {static_cast<std::int64_t>((t.paced_us + us_for(t, batch) + 999) / 1000)};
 }
 
-// A task and its bytes in the state.
-struct kept_task {
-  task_record record;
-  std::string stored;
-};
-std::optional<kept_task> load(work& w, const queue_ref& of, task_id id) {
-  auto bytes = w.state().get(key::task(of, id));
-  if (!bytes) return std::nullopt;
-  auto read = decode_task(id, *bytes);
-  BURROW_ASSERT(read);
-  return kept_task{std::move(*read), std::move(*bytes)};
-}
-void store(work& w, const queue_ref& of, const kept_task& t) {
-  w.state().put(key::task(of, t.record.view.id), encode(t.record),
-                t.stored.empty() ? std::nullopt : std::optional<std::string_view>(t.stored));
-}
-
-void set_step(work& w, const queue_state& q, task_record& t, instant due) {
-  const std::string_view name = std::string_view(q.key).substr(1);
-  if (due == t.due) return;
-  auto& steps = w.edit_shard().steps;
-  steps += std::uint64_t{due != no_instant} - std::uint64_t{t.due != no_instant};
-  if (t.due != no_instant) w.state().erase(key::step(t.due, t.view.id), name);
-  t.due = due;
-  if (due != no_instant) w.state().put(key::step(due, t.view.id), std::string(name), std::nullopt);
-}
-void forget_at(work& w, const queue_state& q, task_record& t, instant at) {
-  t.due = at;
-  w.state().put(key::forget(at, t.view.id), q.key.substr(1), std::nullopt);
-  auto& shard = w.edit_shard();
-  ++shard.ended;
-  shard.due = earlier(shard.due, at);
-}
-
-// Nothing is left to look at, or nobody wants it to be.
-void end_walk(work& w, queue_state& q, task_record& t) {
-  set_step(w, q, t, no_instant);
-  if (t.has_ids) {
-    const std::string key = key::task_ids(q.ref, t.view.id);
-    if (const auto ids = w.state().get(key)) w.state().erase(key, *ids);
-  }
-  t.has_ids = false;
-  t.walked = true;
-}
-void end(work& w, queue_state& q, task_record& t, task_state how) {
-  t.view.state = how;
-  t.view.finished = w.now();
-  q.record.moves.task = 0;
-  q.changed = true;
-  forget_at(w, q, t, w.now() + limits::task_kept_max);
-}
-
-void erase_task(work& w, queue_state& q, const kept_task& t) {
-  w.state().erase(key::task(q.ref, t.record.view.id), t.stored);
-  w.state().erase(key::forget(t.record.due, t.record.view.id), std::string_view(q.key).substr(1));
-  --w.edit_shard().ended;
-  --q.record.moves.tasks;
-  q.changed = true;
-}
-
 // What there is against a new task. Errors: as of the command.
 errc check(work& w, queue_state& q, const redrive& what) {
   if (q.record.moves.task != 0) return errc::task_running;
@@ -201,13 +141,20 @@ bool step_one(work& w, queue_state& q, task_record& t, const held& h, const std:
     ++t.view.skipped;
     return true;
   }
+  if (t.needs_queue && !far && !w.open(v.to).record.has_settings()) {
+    ++t.view.failed;
+    t.lacks_queue = true;
+    return w.ok();
+  }
   if (far && !has_room(w, v.shard)) return false;
   moved_message moved;
   moved.to = v.to;
   moved.what = m;
   moved.what.claims = 0;
   moved.what.dead_letter.reset();
-  moved.ttl = duration{t.fallback_ttl_ms};
+  moved.what.first_claimed = no_instant;
+  moved.needs_queue = t.needs_queue;
+  restart_ttl(moved, duration{t.fallback_ttl_ms});
   if (move_on(w, q, h, std::move(moved), v.shard, t.view.id)) ++t.open;
   ++t.view.moved;
   return w.ok();
@@ -234,13 +181,13 @@ void step(work& w, queue_state& q, task_record& t, const redrive_step& what) {
       break;
     }
     t.next = next->at + 1;
-    at_end = at_limit();
+    at_end = at_limit() || (t.lacks_queue && t.view.to);
   }
   if (!w.ok()) return;
   t.paced_us += us_for(t, t.view.moved - moved_before);
   if (!at_end) return set_step(w, q, t, no_room ? w.now() + room_pause : next_step(t));
   end_walk(w, q, t);
-  if (w.ok() && t.open == 0) end(w, q, t, task_state::done);
+  end_if_finished(w, q, t);
 }
 
 } // namespace
@@ -272,6 +219,7 @@ task_reply start_task(work& w, queue_state& q, const redrive& what) {
   t.view.remaining = what.ids.empty() ? q.record.messages() : what.ids.size();
   if (what.limit > 0) t.view.remaining = std::min(t.view.remaining, what.limit);
   t.to_shard = what.to_shard;
+  t.needs_queue = what.needs_queue && w.version() >= version_existence;
   t.fallback_ttl_ms = bounded_ttl(std::nullopt, what.fallback.ttl).count();
   t.has_ids = !what.ids.empty();
   // What comes in from now on, and perhaps for the second time, is not for this task.
@@ -279,7 +227,7 @@ task_reply start_task(work& w, queue_state& q, const redrive& what) {
   t.paced_us = us(w.now()) - us_for(t, 1);
   if (t.has_ids) w.state().put(key::task_ids(q.ref, t.view.id), encode(what.ids), std::nullopt);
   set_step(w, q, t, w.now());
-  store(w, q.ref, made);
+  store_task(w, q.ref, made);
   ++q.record.moves.tasks;
   q.record.moves.task = t.view.id.value;
   q.changed = true;
@@ -310,70 +258,30 @@ task_reply run(work& w, queue_state& q, const redrive& what) {
 }
 
 task_reply run(work& w, queue_state& q, const cancel_task& what) {
-  auto t = load(w, q.ref, what.task);
+  auto t = load_task(w, q.ref, what.task);
   if (!t) return {.problem = errc::task_not_found, .task = {}};
   if (t->record.view.state == task_state::running) {
-    if (!t->record.walked) end_walk(w, q, t->record);
-    end(w, q, t->record, task_state::cancelled);
-    store(w, q.ref, *t);
+    cancel(w, q, t->record);
+    store_task(w, q.ref, *t);
   }
   return {.problem = errc::ok, .task = shown(t->record)};
 }
 
 task_reply run(work& w, queue_state& q, const redrive_step& what) {
-  auto t = load(w, q.ref, what.task);
+  auto t = load_task(w, q.ref, what.task);
   if (!t) return {.problem = errc::task_not_found, .task = {}};
   if (t->record.view.state == task_state::running && !t->record.walked) {
     step(w, q, t->record, what);
-    if (w.ok()) store(w, q.ref, *t);
+    if (w.ok()) store_task(w, q.ref, *t);
   }
   return {.problem = errc::ok, .task = shown(t->record)};
-}
-
-void task_left(work& w, queue_state& q, task_id task, std::uint64_t count) {
-  if (!w.ok()) return;
-  auto t = load(w, q.ref, task);
-  if (!t) return; // cancelled, and many others since
-  BURROW_ASSERT(t->record.open >= count);
-  t->record.open -= count;
-  const bool last = t->record.walked && t->record.open == 0;
-  if (last && t->record.view.state == task_state::running) end(w, q, t->record, task_state::done);
-  store(w, q.ref, *t);
-}
-
-void forget_tasks(work& w, std::size_t floor) {
-  if (w.shard_state().ended == 0) return;
-  for (bool complete = false; !complete;) {
-    const auto page = w.state().scan({.from = std::string(1, key::forget_family),
-                                      .to = key::forget({w.now().ms + 1}, {}),
-                                      .order = direction::ascending, .items_max = ids_a_page});
-    for (const auto& [key, name] : page.items) {
-      if (!w.ok() || w.budget() <= floor || !w.spend()) return;
-      queue_state& q = w.open(key::queue_of(std::string(1, key::queue_family) + name));
-      const task_id id{key::last_number(key)};
-      auto t = load(w, q.ref, id);
-      if (!w.ok()) return;
-      BURROW_ASSERT(t);
-      const auto& r = q.record;
-      if (r.messages() == 0 && !r.has_settings() && r.moves.moving == 0) {
-        erase_task(w, q, *t);
-        continue;
-      }
-      w.state().erase(key, name);
-      --w.edit_shard().ended;
-      forget_at(w, q, t->record, w.now() + limits::task_kept_max);
-      store(w, q.ref, *t);
-    }
-    if (!w.ok()) return;
-    complete = page.complete;
-  }
 }
 
 // ---- reads ----------------------------------------------------------------------------------------------------------
 
 look_ahead_answer look_ahead_of(work& w, queue_state& q, task_id id) {
   look_ahead_answer out;
-  const auto t = load(w, q.ref, id);
+  const auto t = load_task(w, q.ref, id);
   if (!t || t->record.view.state != task_state::running || t->record.walked) return out;
   out.runs = true;
   task_walk messages(w, q, t->record, ~std::uint64_t{0});

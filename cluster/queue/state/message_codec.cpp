@@ -1,5 +1,6 @@
 // The value of a message key: two words of flags say what is there, so that a plain message costs few bytes.
 #include "cluster/queue/state/records.hpp"
+#include "cluster/queue/state/times.hpp"
 
 namespace burrow::queue {
 
@@ -9,7 +10,7 @@ namespace {
 enum flag : std::uint32_t {
   own_number = 1U << 0, // id.low is not the place (it came from another shard)
   named = 1U << 1,
-  replaced = 1U << 2,   // created later than the id says
+  replaced = 1U << 2, // created later than the id says
   expires = 1U << 3,
   hidden = 1U << 4,
   claim = 1U << 5,
@@ -31,7 +32,12 @@ enum flag : std::uint32_t {
   lined = 1U << 21,
   ended = 1U << 22,
   unnamed = 1U << 23,
+  ttl_from = 3U << 24, // a ttl_source; no field follows
+  first_claimed = 1U << 26,
+  ttl_restarted = 1U << 27,
+  reprieved = 1U << 28,
 };
+constexpr unsigned ttl_from_shift = 24;
 
 std::int64_t made_ms(const message_id& id) { return static_cast<std::int64_t>(id.high >> 16); }
 
@@ -49,7 +55,10 @@ std::uint32_t flags_of(const stored_message& x) {
          (m.claims == 0 && m.claims_total == 0 ? 0U : claims) | (x.changed ? changed : 0U) |
          (m.claimed ? claimed : 0U) | (m.in_ttl_order ? in_ttl_order : 0U) | (x.ttl_group == 0 ? 0U : ttl_group) |
          attribute_flags(m.attributes) | (m.dead_letter ? dead_letter : 0U) | (x.lined ? lined : 0U) |
-         (x.ended ? ended : 0U) | (x.unnamed ? unnamed : 0U);
+         (x.ended ? ended : 0U) | (x.unnamed ? unnamed : 0U) |
+         (static_cast<std::uint32_t>(m.ttl_from) << ttl_from_shift) |
+         (m.first_claimed == no_instant ? 0U : first_claimed) | (m.ttl_restarted == no_instant ? 0U : ttl_restarted) |
+         (x.reprieved ? reprieved : 0U);
 }
 
 void write_attributes(byte_writer& out, const message_attributes& a, std::uint32_t flags) {
@@ -141,6 +150,8 @@ std::string encode(const stored_message& x) {
   if (flags & ttl_group) out.varint(x.ttl_group);
   write_attributes(out, m.attributes, flags);
   if (flags & dead_letter) write_origin(out, *m.dead_letter);
+  if (flags & first_claimed) out.varint(ms(m.first_claimed));
+  if (flags & ttl_restarted) out.varint(ms(m.ttl_restarted));
   return bytes;
 }
 
@@ -183,6 +194,10 @@ bool decode_message(place at, std::string_view bytes, stored_message& x) {
   if (flags & ttl_group) x.ttl_group = in.varint();
   read_attributes(in, m.attributes, flags);
   if (flags & dead_letter) m.dead_letter = read_origin(in);
+  m.ttl_from = static_cast<ttl_source>((flags & ttl_from) >> ttl_from_shift);
+  if (flags & first_claimed) m.first_claimed = read_instant(in);
+  if (flags & ttl_restarted) m.ttl_restarted = read_instant(in);
+  x.reprieved = (flags & reprieved) != 0;
   return in.done();
 }
 

@@ -33,6 +33,31 @@ std::string timed(char family, instant at, task_id task) {
   return key;
 }
 
+// A leaving message with fields of version 5 starts with a zero byte, which is the length of no tenant's name.
+enum leaving_flag : std::uint8_t { keeps_ttl_start = 1, needs_queue = 2 };
+
+void write_leaving_prefix(byte_writer& out, const leaving_message& x) {
+  if (!x.moved.keeps_ttl_start && !x.moved.needs_queue) return;
+  out.u8(0);
+  out.u8(static_cast<std::uint8_t>((x.moved.keeps_ttl_start ? keeps_ttl_start : 0) |
+                                   (x.moved.needs_queue ? needs_queue : 0)));
+  if (!x.moved.needs_queue) return;
+  out.varint(x.original.place.value);
+  out.sized(encode(stored_message{.item = x.original}));
+}
+bool read_leaving_prefix(byte_reader& in, leaving_message& x) {
+  static_cast<void>(in.u8());
+  const auto flags = in.u8();
+  x.moved.keeps_ttl_start = (flags & keeps_ttl_start) != 0;
+  x.moved.needs_queue = (flags & needs_queue) != 0;
+  if (flags == 0 || flags > (keeps_ttl_start | needs_queue)) return false;
+  if (!x.moved.needs_queue) return true;
+  const place at{in.varint()};
+  auto original = decode_message(at, in.sized());
+  if (original) x.original = std::move(original->item);
+  return original.has_value();
+}
+
 } // namespace
 
 namespace key {
@@ -97,6 +122,7 @@ std::optional<move_number> decode_move(std::string_view bytes) {
 std::string encode(const leaving_message& x) {
   std::string bytes;
   byte_writer out(bytes);
+  write_leaving_prefix(out, x);
   out.sized(x.from.tenant);
   out.sized(x.from.queue);
   out.sized(x.moved.to.queue); // of the same tenant
@@ -112,6 +138,7 @@ std::optional<leaving_message> decode_leaving(const move_number& number, std::st
   byte_reader in(bytes);
   leaving_message x;
   x.moved.number = number;
+  if (bytes.starts_with('\0') && !read_leaving_prefix(in, x)) return std::nullopt;
   x.from.tenant = in.sized();
   x.from.queue = in.sized();
   x.moved.to = {x.from.tenant, std::string(in.sized())};
@@ -128,7 +155,8 @@ std::string encode(const task_record& x) {
   byte_writer out(bytes);
   const task_view& v = x.view;
   out.u8(static_cast<std::uint8_t>(v.state));
-  out.u8(static_cast<std::uint8_t>((v.to ? 1 : 0) | (x.has_ids ? 2 : 0) | (x.walked ? 4 : 0)));
+  out.u8(static_cast<std::uint8_t>((v.to ? 1 : 0) | (x.has_ids ? 2 : 0) | (x.walked ? 4 : 0) | (x.needs_queue ? 8 : 0) |
+                                   (x.lacks_queue ? 16 : 0)));
   if (v.to) out.sized(*v.to);
   for (const std::uint64_t n :
        {v.moved, v.skipped, v.failed, v.remaining, ms(v.started), ms(v.finished), v.limit,
@@ -147,6 +175,8 @@ std::optional<task_record> decode_task(task_id id, std::string_view bytes) {
   if (flags & 1) v.to = std::string(in.sized());
   x.has_ids = (flags & 2) != 0;
   x.walked = (flags & 4) != 0;
+  x.needs_queue = (flags & 8) != 0;
+  x.lacks_queue = (flags & 16) != 0;
   for (auto* n : {&v.moved, &v.skipped, &v.failed, &v.remaining}) *n = in.varint();
   v.started = read_instant(in);
   v.finished = read_instant(in);
@@ -156,7 +186,7 @@ std::optional<task_record> decode_task(task_id id, std::string_view bytes) {
   x.fallback_ttl_ms = static_cast<std::int64_t>(in.varint());
   for (auto* n : {&x.next, &x.until, &x.open, &x.paced_us}) *n = in.varint();
   x.due = read_instant(in);
-  if (!in.done() || v.state > task_state::failed || flags > 7) return std::nullopt;
+  if (!in.done() || v.state > task_state::failed || flags > 31) return std::nullopt;
   return x;
 }
 

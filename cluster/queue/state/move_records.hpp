@@ -4,7 +4,7 @@
 //   0x32 to:2 life:8 number:8                a message that leaves for it
 //   0x33 number:8                            a queue with messages in line; value: its queue key's rest
 //   0x34 from:2                              moves from that shard: everything below is done with
-//   0x35 from:2 life:8 number:8              came from there and may come again; value empty
+//   0x35 from:2 life:8 number:8              came from there and may come again; value empty, or `arrival_refused`
 //   0x36 tenant 0x00 queue 0x00 task:8       a task of that queue
 //   0x37 due:8 task:8                        the next step of a running task; value: its queue key's rest
 //   0x38 tenant 0x00 queue 0x00 task:8       the ids that a running task was given
@@ -14,6 +14,8 @@
 #include "cluster/queue/state/records.hpp"
 
 namespace burrow::queue {
+
+inline constexpr std::string_view arrival_refused = "r";
 
 /// Moves to one shard.
 struct pair_record {
@@ -28,6 +30,8 @@ struct leaving_message {
   moved_message moved;
   queue_ref from;
   std::uint64_t task = 0; ///< of `from`; 0 = none
+  /// With moved.needs_queue: as it is put back if the target refuses it. Its attributes are stored only in `moved`.
+  message original{};
   bool operator==(const leaving_message&) const = default;
 };
 
@@ -42,6 +46,8 @@ struct task_record {
   std::uint64_t open = 0;  ///< its messages that have not arrived yet
   std::uint64_t paced_us = 0; ///< up to this moment the rate is used up; microseconds of shard time
   instant due;             ///< its entry under 0x37 or, when it has ended, under 0x39
+  bool needs_queue = false; ///< as in the command
+  bool lacks_queue = false; ///< a destination did not exist, so the task ends as failed
   bool operator==(const task_record&) const = default;
 };
 

@@ -232,6 +232,27 @@ bool read_rules(byte_reader& in, queue_rules& x) {
   return fine && (there & ~known) == 0;
 }
 
+bool has_version_5_fields(const queue_record& x) {
+  return x.retention != retention_change{} || x.incarnation != queue_incarnation{};
+}
+void write_version_5_fields(byte_writer& out, const queue_record& x) {
+  for (const std::uint64_t n : {x.incarnation.created, x.incarnation.purged.value, x.retention.end.value})
+    out.varint(n);
+  if (!x.retention.is_running()) return;
+  out.varint(x.retention.next.value);
+  out.varint(x.retention.ttl_s);
+  out.varint(x.retention.previous_s);
+}
+bool read_version_5_fields(byte_reader& in, queue_record& x) {
+  for (auto* n : {&x.incarnation.created, &x.incarnation.purged.value, &x.retention.end.value}) *n = in.varint();
+  if (!x.retention.is_running()) return has_version_5_fields(x);
+  x.retention.next = {in.varint()};
+  const auto ttl = in.varint(), previous = in.varint();
+  x.retention.ttl_s = static_cast<std::uint32_t>(ttl);
+  x.retention.previous_s = static_cast<std::uint32_t>(previous);
+  return ttl <= limits::ttl_s_max && previous <= limits::ttl_s_max;
+}
+
 } // namespace
 
 std::string encode(const queue_record& x) {
@@ -245,7 +266,8 @@ std::string encode(const queue_record& x) {
   // What few queues have is not there for the others.
   const queue_moves& m = x.moves;
   const queue_groups& g = x.groups;
-  const bool has_groups = g != queue_groups{}, has_moves = m != queue_moves{} || has_groups;
+  const bool has_more = has_version_5_fields(x);
+  const bool has_groups = g != queue_groups{} || has_more, has_moves = m != queue_moves{} || has_groups;
   if (x.raised == 0 && !x.has_settings() && !has_moves) return bytes;
   for (const std::uint64_t n : {x.raised, x.raised_ready, x.settings_revision}) out.varint(n);
   if (x.has_settings()) write_rules(out, x.rules);
@@ -253,6 +275,7 @@ std::string encode(const queue_record& x) {
     for (const std::uint64_t n : {m.moving, m.moving_bytes, m.lined, m.lettered, m.tasks, m.task}) out.varint(n);
   if (has_groups)
     for (const std::uint64_t n : {g.behind, g.sorted.value, std::uint64_t{g.was}}) out.varint(n);
+  if (has_more) write_version_5_fields(out, x);
   return bytes;
 }
 std::optional<queue_record> decode_queue(std::string_view bytes) {
@@ -283,7 +306,9 @@ std::optional<queue_record> decode_queue(std::string_view bytes) {
       if (was > static_cast<std::uint64_t>(group_mode::fifo) + 1) return std::nullopt;
       x.groups.was = static_cast<std::uint8_t>(was);
     }
-    if (has_groups == (x.groups == queue_groups{})) return std::nullopt;
+    const bool has_more = in.ok() && in.left() > 0;
+    if (has_more && !read_version_5_fields(in, x)) return std::nullopt;
+    if (!has_more && has_groups == (x.groups == queue_groups{})) return std::nullopt;
     if (!has_groups && has_moves == (m == queue_moves{})) return std::nullopt;
     if (x.raised == 0 && !x.has_settings() && !has_moves) return std::nullopt;
   }

@@ -79,6 +79,22 @@ struct queue_groups {
   bool operator==(const queue_groups&) const = default;
 };
 
+/// A change of retention that has not reached all stored messages yet (expiry/retention.hpp).
+struct retention_change {
+  place next, end;              ///< messages in [next, end) are still stored with their old expiry
+  std::uint32_t ttl_s = 0;      ///< the new retention; 0 = never
+  std::uint32_t previous_s = 0; ///< the retention under which those messages were stored
+  bool operator==(const retention_change&) const = default;
+  [[nodiscard]] bool is_running() const { return end != place{}; }
+};
+
+/// What distinguishes a queue and its contents from earlier ones of the same name.
+struct queue_incarnation {
+  std::uint64_t created = 0; ///< first revision of the settings; 0 = none, or older than version_existence
+  place purged;              ///< while messages are moving: those below this place were purged, and must not return
+  bool operator==(const queue_incarnation&) const = default;
+};
+
 /// One queue that holds messages or has settings, or tasks, or of which something is moving. Messages of the lowest
 /// priority in [head, tail) are fresh: a visible one has no ready key there, and has one everywhere else, as every
 /// visible one of a higher priority has.
@@ -103,6 +119,8 @@ struct queue_record {
   queue_rules rules;          ///< what of the settings requests on messages go by
   queue_moves moves;
   queue_groups groups;
+  retention_change retention;
+  queue_incarnation incarnation;
   bool operator==(const queue_record&) const = default;
   [[nodiscard]] std::uint64_t messages() const { return visible + delayed + claimed; }
   [[nodiscard]] bool has_settings() const { return settings_revision != 0; }
@@ -125,6 +143,7 @@ struct queue_record {
     queue_record r;
     r.settings_revision = settings_revision;
     r.rules = rules;
+    r.incarnation = incarnation;
     r.bytes = moves.moving_bytes;
     r.moves = moves;
     r.moves.lined = r.moves.lettered = 0;
@@ -147,6 +166,7 @@ struct stored_message {
   bool lined = false;           ///< in line to move: its hide has no group
   bool ended = false;           ///< in line since its ttl ran out: it has no deadline any more
   bool unnamed = false;         ///< its ttl has run out, and the queue has given its name to others
+  bool reprieved = false;       ///< its dead-letter queue did not exist, so the next claim gets it
   bool operator==(const stored_message&) const = default;
 };
 

@@ -119,7 +119,9 @@ tenant_record work::usage(const tenant_id& tenant) {
 
 void work::register_due(queue_state& q) {
   queue_record& r = q.record;
-  const instant want = q.exists() ? earlier(r.ttl_due, r.group_due) : no_instant;
+  // A change of retention is always due. Registering it at the current time lets other queues take their turns.
+  const instant deadline = r.retention.is_running() ? now() : earlier(r.ttl_due, r.group_due);
+  const instant want = q.exists() ? deadline : no_instant;
   if (want == r.registered) return;
   // A registration that is too early does no harm: once it is due the truth is looked up. Moving it with every
   // acknowledgement would write two keys each time.

@@ -37,6 +37,7 @@ struct queue_state {
   bool passed = false;     ///< only where its fresh part lies is another: nothing that a reader could see
   std::uint64_t shown = 0; ///< messages that became visible in this entry
   bool altered = false;    ///< some came in hidden or are others now: who asks for just that may match
+  bool diverted = false;   ///< a claim dead-lettered a message in this entry
   activity did;            ///< by this entry
   std::uint64_t line_from = ~std::uint64_t{0}; ///< the first number at which a group got in line, for takes
   std::uint64_t line_begins = 0;               ///< takes of this entry have left nobody in line before it

@@ -1,5 +1,6 @@
 #include "cluster/queue/takes/claims.hpp"
 
+#include "cluster/queue/expiry/deadlines.hpp"
 #include "cluster/queue/moves/moving.hpp"
 
 #include <algorithm>
@@ -52,14 +53,21 @@ errc check(const condition& guard, const message* m) {
   return errc::ok;
 }
 
+void set_own_ttl(work& w, queue_state& q, held& h, duration ttl) {
+  const duration left = bounded_ttl(ttl, {});
+  set_expiry(w, q, h, left.count() == 0 ? no_instant : w.now() + left);
+  if (w.version() >= version_retention) h.item().ttl_from = ttl_source::own;
+}
+
 void grant(work& w, queue_state& q, held& h, claim_id claim, duration hide) {
   message& m = h.item();
   m.claim = claim;
+  if (m.first_claimed == no_instant && w.version() >= version_first_claim) m.first_claimed = w.now();
   ++m.claims;
   ++m.claims_total;
   ++q.did.claimed;
   ++m.revision;
-  h.now.changed = false;
+  h.now.changed = h.now.reprieved = false;
   set_hide(w, q, h, w.now() + hide, true);
 }
 
@@ -67,13 +75,10 @@ std::optional<move_key> change_attributes(work& w, queue_state& q, held& h, cons
                                           std::optional<duration> hide) {
   if (!ttl && !hide) return std::nullopt;
   message& m = h.item();
-  if (ttl) {
-    const duration left = bounded_ttl(ttl, {});
-    set_expiry(w, q, h, left.count() == 0 ? no_instant : w.now() + left);
-  }
+  if (ttl) set_own_ttl(w, q, h, *ttl);
   if (hide) {
     const duration left = bounded_hide(hide, {});
-    if (left.count() == 0 && is_doomed(q.record, m)) return release_away(w, q, h);
+    if (left.count() == 0 && leaves_when_released(w, q.record, m)) return release_away(w, q, h);
     if (left.count() == 0) m.claim = {};
     set_hide(w, q, h, left.count() == 0 ? no_instant : w.now() + left, m.claim.value != 0);
   }
@@ -91,6 +96,7 @@ void undo(work& w, queue_state& q, claim_id claim, place at) {
   m.claim = {};
   --m.claims;
   --m.claims_total;
+  if (m.claims == 0 && !m.dead_letter) m.first_claimed = no_instant;
   ++m.revision;
   set_hide(w, q, *h, no_instant, false);
   save(w, q, *h);

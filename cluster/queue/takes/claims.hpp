@@ -20,6 +20,8 @@ namespace burrow::queue {
 /// already_exists, message_not_found.
 [[nodiscard]] errc check(const condition& guard, const message* m);
 
+/// Gives it a ttl of its own, counted from now (0 = never). The caller saves it.
+void set_own_ttl(work& w, queue_state& q, held& h, duration ttl);
 /// Hides it for a claim. The caller has made sure that it may be claimed.
 void grant(work& w, queue_state& q, held& h, claim_id claim, duration hide);
 /// Sets what is given. hide 0 releases it, its receipt is stale then; another hide extends the claim that it has had

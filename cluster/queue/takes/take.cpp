@@ -72,8 +72,9 @@ void take_in_order(taking& t, walk_request range) {
     if (!range.match_hidden && !t.has_room(nullptr)) break;
     auto h = messages.next();
     if (!t.w.ok()) return;
-    if (!h) {
-      finished = !messages.stopped();
+    if (!h || t.discard(*h)) {
+      if (!t.w.ok()) return;
+      finished = !h && !messages.stopped();
       covered = messages.last_lowest();
       last = messages.last();
       last_priority = messages.last_priority();
@@ -113,9 +114,10 @@ void take_only(taking& t, const walk_request& range) {
     }
     auto h = t.q.exists() ? read(t.w, t.q, at) : std::nullopt;
     if (!t.w.ok()) return;
-    const bool matches = h && covers(range, h->item()) && !h->item().is_gone(t.w.now()) &&
-                         (t.what.match_hidden || shows(t.q.record, h->item(), t.w.now())) && t.has_room(&h->item()) &&
-                         (!t.is_from_line() || may_be_taken(t.w, t.q, h->item()));
+    bool matches = h && covers(range, h->item()) && !h->item().is_gone(t.w.now()) &&
+                   (t.what.match_hidden || shows(t.q.record, h->item(), t.w.now())) && t.has_room(&h->item()) &&
+                   (!t.is_from_line() || may_be_taken(t.w, t.q, h->item()));
+    if (matches && t.discard(*h)) matches = false;
     if (!t.w.ok()) return;
     if (matches && !t.fits(h->item())) {
       t.out.more = true;
@@ -169,6 +171,15 @@ taking_order order_of(const queue_record& q, take_action what, take_order asked,
 
 namespace {
 
+// The reply waits for the moves that it lists. A claim that delivers something must not wait. One that does not is
+// repeated afterwards, so it gets the messages that their dead-letter queue has refused.
+void settle_diverted(take_reply& out) {
+  if (out.count > 0) out.moves.clear();
+  if (out.moves.empty()) return;
+  out.more = true;
+  out.last = {};
+}
+
 take_reply take_now(work& w, queue_state& q, const take& what) {
   take_reply out;
   out.now = w.now();
@@ -213,6 +224,7 @@ take_reply take_now(work& w, queue_state& q, const take& what) {
     out.more = true;
     out.last = {};
   }
+  if (t.claims) settle_diverted(out);
   out.queue_exists = q.exists();
   out.visible_left = q.record.takeable() > 0;
   return out;

@@ -105,7 +105,7 @@ class line_front {
     }
     stopped_ = !w_.spend();
     if (stopped_) return;
-    held h = *hold({number}, std::move(value));
+    held h = *hold(q_.record, {number}, std::move(value));
     const bool gone = h.item().is_gone(w_.now());
     if (!gone && h.item().hidden_until == no_instant) {
       front_.emplace(standing{number, {}, std::move(h)});
@@ -169,7 +169,7 @@ class line_taker {
   bool hand_out(held& h) {
     const place at = h.item().place;
     if (at >= t_.what.below.value_or(place_end)) return false;
-    if (!t_.fits(h.item())) {
+    if (!t_.fits(h.item()) || t_.awaits_move) {
       t_.out.more = true;
       return false;
     }
@@ -183,8 +183,7 @@ class line_taker {
     auto h = first.fresh ? std::move(first.fresh) : read(t_.w, t_.q, at);
     if (!t_.w.ok()) return true;
     BURROW_ASSERT(h);
-    if (h->item().is_gone(t_.w.now())) {
-      expire(t_.w, t_.q, *h);
+    if (t_.discard(*h)) {
       front_.pop();
       return true;
     }
@@ -208,8 +207,8 @@ class line_taker {
     if (!t_.w.ok()) return true;
     BURROW_ASSERT(h);
     const bool gone = h->item().is_gone(t_.w.now());
-    if (gone)
-      expire(t_.w, t_.q, *h);
+    if (t_.discard(*h))
+      r.left += gone ? 0 : 1; // the next message takes the place of a dead letter
     else if (h->item().hidden_until != no_instant)
       return true; // it holds back what follows
     else if (!hand_out(*h))
@@ -240,8 +239,7 @@ class line_taker {
     auto h = read(t_.w, t_.q, *at);
     if (!t_.w.ok()) return true;
     BURROW_ASSERT(h);
-    if (h->item().is_gone(t_.w.now())) {
-      expire(t_.w, t_.q, *h);
+    if (t_.discard(*h)) {
       t_.q.line_from = std::min(t_.q.line_from, first.number); // the group may still stand there
       return true;
     }

@@ -4,7 +4,9 @@
 
 #include "cluster/queue/takes/claims.hpp"
 #include "cluster/queue/commands.hpp"
+#include "cluster/queue/moves/moving.hpp"
 #include "cluster/queue/quota.hpp"
+#include "cluster/queue/takes/groups.hpp"
 #include "cluster/queue/takes/walk.hpp"
 
 namespace burrow::queue {
@@ -17,6 +19,7 @@ struct taking {
   bool claims = false; ///< hides what it matches, with receipts
   claim_id claim{};
   std::uint64_t bytes = 0;
+  bool awaits_move = false; ///< the first message of a fifo group has left for another shard, and may come back
 
   bool has_room(const message* m) const {
     // A claim that takes over a claimed message needs no more room than that one had.
@@ -33,15 +36,27 @@ struct taking {
   }
   /// A call that removes all that there was when it began goes on by place, or what comes in would keep it busy.
   bool is_rest() const { return what.action == take_action::remove && what.below.has_value(); }
+  /// Removes a message that has expired, or that this claim has to dead-letter. False: it is still in the queue.
+  bool discard(held& h) {
+    if (h.item().is_gone(w.now())) {
+      expire(w, q, h);
+      return true;
+    }
+    if (!claims || h.item().hidden_until != no_instant || !is_spent(w, q, h)) return !w.ok();
+    const bool in_order = mode_of(q.record, h.item()) == group_mode::fifo;
+    const auto move = send_off(w, q, h, going::dead);
+    q.diverted = true;
+    if (!move || move->number.number == 0) return true;
+    out.moves.push_back(*move);
+    awaits_move = awaits_move || in_order;
+    return true;
+  }
   void act(held& h) {
     if (what.action == take_action::remove) {
       drop(w, q, h, going::deleted);
     } else if (claims) {
       if (claim.value == 0) claim = {w.number()};
-      if (what.ttl) {
-        const duration ttl = bounded_ttl(what.ttl, {});
-        set_expiry(w, q, h, ttl.count() == 0 ? no_instant : w.now() + ttl);
-      }
+      if (what.ttl) set_own_ttl(w, q, h, *what.ttl);
       grant(w, q, h, claim, bounded_hide(what.hide, {}));
       save(w, q, h);
     } else if (const auto move = change_attributes(w, q, h, what.ttl, what.hide)) {

@@ -135,7 +135,9 @@ walk::stream* walk::ahead() {
 std::optional<held> walk::load(const segment& s, draft::pair& pair) {
   const place at{key::last_number(pair.first)};
   const bool is_record = s.what == kind::records;
-  auto h = is_record ? hold(at, std::move(pair.second)) : at < request_.below ? read(w_, q_, at) : std::nullopt;
+  auto h = is_record             ? hold(q_.record, at, std::move(pair.second))
+           : at < request_.below ? read(w_, q_, at)
+                                 : std::nullopt;
   BURROW_ASSERT(h || !w_.ok() || at >= request_.below);
   if (is_record && s.priority != any && h->item().attributes.priority != s.priority) h.reset();
   return h;

@@ -1,6 +1,7 @@
 // What becomes an entry: what is refused at once, and what the shard adds by itself.
 #include "cluster/queue/version.hpp"
 #include "cluster/replica/admission/flight_limit.hpp"
+#include "cluster/replica/admission/optional_fields.hpp"
 #include "cluster/replica/impl.hpp"
 
 #include <algorithm>
@@ -80,6 +81,12 @@ void replica::impl::propose(proposal what) {
     if (version.known < queue::version_groups)
       return refuse({errc::unavailable, "groups need every node of the cluster to run this version"});
     version.is_needed = true;
+  }
+  if (version.in_force < version_optional_fields && has_optional_fields(command)) {
+    if (version.known >= version_optional_fields)
+      version.is_needed = true;
+    else if (version.in_force == 0 || !clear_optional_fields(what.what.what))
+      return refuse(errc::not_leader);
   }
   active = now.steady;
   const auto most = options.flights ? options.flights->of(what.what.queue.tenant, now.steady) : std::nullopt;

@@ -87,10 +87,12 @@ bool mover::answered(correlation_id number, const result<queue::reply>& outcome,
   const auto* const reply = outcome ? std::get_if<queue::arrive_reply>(&outcome.value()) : nullptr;
   bool all = reply != nullptr && reply->items.size() == numbers.size();
   for (std::size_t i = 0; all && i < numbers.size(); ++i) {
-    if (reply->items[i] != errc::ok) {
+    const bool refused = reply->items[i] == errc::queue_not_found;
+    if (reply->items[i] != errc::ok && !refused) {
       all = false;
     } else if (t.answered.insert(numbers[i]).second) {
       t.settled.push_back(numbers[i]);
+      if (refused) t.refused.insert(numbers[i]);
     }
   }
   if (all) t.failures = 0;
@@ -112,6 +114,8 @@ std::optional<mover::settled> mover::take_settled() {
     const auto end = t.settled.begin() + static_cast<std::ptrdiff_t>(count);
     settled out{to, {t.settled.begin(), end}};
     t.settled.erase(t.settled.begin(), end);
+    for (const auto& n : out.numbers)
+      if (t.refused.erase(n) > 0) out.refused.push_back(n);
     return out;
   }
   return std::nullopt;

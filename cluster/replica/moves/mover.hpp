@@ -46,6 +46,7 @@ public:
   struct settled {
     shard_id to;
     std::vector<queue::move_number> numbers;
+    std::vector<queue::move_number> refused{}; ///< of these, those whose queue does not exist
   };
   /// What targets have said that they have, and nobody has logged yet: at most a batch.
   [[nodiscard]] std::optional<settled> take_settled();
@@ -67,6 +68,7 @@ private:
     queue::move_number read_up_to{0, 0}, sent_up_to{0, 0};
     std::set<queue::move_number> answered; ///< the target has them, and they have not left yet
     std::vector<queue::move_number> settled; ///< of these, those that nobody has logged
+    std::set<queue::move_number> refused;    ///< of `settled`, those whose queue does not exist
     std::size_t open = 0;                  ///< calls
     unsigned failures = 0;
     bool in_order = false; ///< what was read last has groups: it goes alone, or it might be overtaken

@@ -70,7 +70,7 @@ bool replica::impl::drive_moves() {
   while (proposals.has_room() && proposals.is_open()) {
     auto done = moves.take_settled();
     if (!done) break;
-    proposals.propose_own({{}, {}, queue::left{done->to, std::move(done->numbers)}});
+    proposals.propose_own({{}, {}, queue::left{done->to, std::move(done->numbers), std::move(done->refused)}});
   }
   return reads_more;
 }

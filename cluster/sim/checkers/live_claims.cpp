@@ -18,7 +18,9 @@ void check_take(const state_hashes::told& t, const queue::take& c, const queue::
     const auto* const ours = book.find(t.command.queue, m.place);
     if (ours == nullptr && t.command.queue.tenant == lossy_tenant) continue; // a dead letter
     if (ours == nullptr) return found.add("claims", name_of(t, m.place) + " is taken after it was removed");
-    if (ours->expires != no_instant && ours->expires <= t.at) {
+    // There a change of retention, or the return of a dead letter, extends the ttl without any reply saying so.
+    const instant expires = t.command.queue.tenant == lossy_tenant ? m.expires : ours->expires;
+    if (expires != no_instant && expires <= t.at) {
       return found.add("claims", name_of(t, m.place) + " is taken after it expired");
     }
     if (!c.match_hidden && ours->until > t.at) found.add("claims", name_of(t, m.place) + " is in two live claims");

@@ -108,18 +108,34 @@ void moves::take_commands(shard_id shard, const entry_command& entry, const outc
   seen_.insert(c.fresh.begin(), c.fresh.end());
 }
 
+/// A refused message comes back to its source, and must never have arrived.
+void moves::take_refusals(shard_id shard, const queue::left& what, changed& c, findings& found) {
+  auto& leaving = shards_[shard].leaving;
+  for (const auto& number : what.refused) {
+    const move_key move{what.to, number};
+    if (std::erase(c.ended, move) == 0) continue;
+    const hash128 body = leaving.extract(move).mapped();
+    if (arrived_.contains({shard, move})) found.add("moves", name_of(body) + " arrived and came back" + on(shard));
+    c.fresh.insert(body);
+    ++returned;
+  }
+}
+
 void moves::applied(shard_id shard, const entry_command& entry, const outcome& out, findings& found) {
   auto& s = shards_[shard];
   changed c;
   for (const auto& d : out.changes.changes) {
     if (d.key[0] == key::queue_family) take_queue(s, c, d);
-    if (d.key[0] == key::arrived_family && d.value) c.taken_in.insert({key::shard_of(d.key), key::move_of(d.key)});
+    if (d.key[0] == key::arrived_family && d.value && *d.value != arrival_refused)
+      c.taken_in.insert({key::shard_of(d.key), key::move_of(d.key)});
   }
   for (const auto& d : out.changes.changes) {
     if (key::is_leaving(d.key)) take_leaving(s, c, d);
     else if (key::is_message(d.key)) take_message(s, c, d);
   }
   take_commands(shard, entry, out, c);
+  for (const auto& command : entry.commands)
+    if (const auto* const done = std::get_if<queue::left>(&command.what)) take_refusals(shard, *done, c, found);
   for (const auto& body : c.fresh) c.before.try_emplace(body, std::string()); // some come and go within one entry
   compare(shard, c, found);
 }

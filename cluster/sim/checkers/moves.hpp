@@ -34,7 +34,7 @@ class moves {
   void read_all(shard_id shard, const std::string& queue, const std::vector<queue::message>& all,
                 findings& found) const;
 
-  std::uint64_t left = 0, arrived = 0, repeated = 0, local = 0, removed = 0;
+  std::uint64_t left = 0, arrived = 0, repeated = 0, local = 0, removed = 0, returned = 0;
 
  private:
   struct queue_seen {
@@ -70,6 +70,7 @@ class moves {
   static void take_message(shard_state& s, changed& c, const queue::delta::change& d);
   void take_leaving(shard_state& s, changed& c, const queue::delta::change& d) const;
   void take_commands(shard_id shard, const queue::entry_command& entry, const queue::outcome& out, changed& c);
+  void take_refusals(shard_id shard, const queue::left& what, changed& c, findings& found);
   void compare(shard_id shard, const changed& c, findings& found);
   void compare_one(shard_id shard, const changed& c, const hash128& body, const std::string& before, findings& found);
 

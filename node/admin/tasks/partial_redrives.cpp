@@ -74,6 +74,7 @@ struct partial_redrives::task {
   std::uint64_t total = 0, moved = 0, skipped = 0, failed = 0; ///< without the step under way
   place at;
   bool walked = false;
+  bool step_failed = false; ///< the destination of a step did not exist
   redrive_selection selected;
   redrive_batch batch; ///< of the next step
   std::optional<queue::task_view> step;
@@ -295,7 +296,7 @@ void partial_redrives::advance(task& one) {
     if (one.selected.empty() && !one.walked) pick(one);
     one.batch = one.selected.take_batch(one.order, one.part, one.moved);
   }
-  if (enough || (one.batch.ids.empty() && one.walked)) return note(one, done);
+  if (enough || (one.batch.ids.empty() && one.walked)) return note(one, one.step_failed ? failed : done);
   if (!one.batch.ids.empty()) begin_step(one);
 }
 
@@ -317,6 +318,7 @@ bool partial_redrives::follow_step(task& one) {
     one.failed += one.step->failed;
     // Somebody ended the step: he means all of it.
     if (one.step->state == queue::task_state::cancelled) one.cancelled = true;
+    if (one.step->state == queue::task_state::failed) one.step_failed = true;
     one.step.reset();
     one.batch = {};
   }

@@ -92,6 +92,8 @@ queue::configure any_configure(dice& r) {
   }
   out.guard = any_condition(r);
   out.fallback = any_defaults(r);
+  out.applies_retention = r.chance(500);
+  out.deletes_queue = r.chance(500);
   return out;
 }
 
@@ -117,6 +119,11 @@ queue::moved_message any_moved(dice& r, std::vector<raft::body_part>& bodies) {
   m.revision = r.next();
   if (r.chance(500)) m.dead_letter = {text(r, 9), {7}, text(r, 9), "max_claims", 5, {1'700'000'000'000}, 3};
   out.ttl = maybe_time(r);
+  m.ttl_from = static_cast<queue::ttl_source>(r.below(4));
+  m.ttl_restarted = {static_cast<std::int64_t>(r.below(1ULL << 50))};
+  m.first_claimed = {static_cast<std::int64_t>(r.below(1ULL << 50))};
+  out.keeps_ttl_start = r.chance(500);
+  out.needs_queue = r.chance(500);
   return out;
 }
 
@@ -131,6 +138,7 @@ queue::action any_move(dice& r, std::vector<raft::body_part>& bodies) {
     }
     out.max_per_second = static_cast<std::uint32_t>(r.between(1, 5000));
     if (r.chance(500)) out.to = text(r, 9);
+    out.needs_queue = r.chance(500);
     for (auto n = r.below(4); n > 0; --n) out.ids.push_back(text(r, 9));
     return out;
   }
@@ -141,7 +149,7 @@ queue::action any_move(dice& r, std::vector<raft::body_part>& bodies) {
     for (auto n = r.below(4); n > 0; --n) out.items.push_back(any_moved(r, bodies));
     return out;
   }
-  case 4: return queue::left{{64}, {any_number(r), any_number(r)}};
+  case 4: return queue::left{{64}, {any_number(r), any_number(r)}, {any_number(r)}};
   default: return queue::begin_life{r.next()};
   }
 }
@@ -181,7 +189,7 @@ queue::action any_action(dice& r, std::vector<raft::body_part>& bodies) {
   }
   case 2: return queue::change{any_targets(r), maybe_time(r), maybe_time(r)};
   case 3: return queue::remove{any_targets(r)};
-  case 4: return queue::purge{};
+  case 4: return queue::purge{r.chance(500), r.chance(500)};
   case 5:
     return queue::unclaim{{r.next()}, {{r.next()}, {r.next()}}, text(r, 9), static_cast<std::uint32_t>(r.below(3))};
   case 6: return queue::clock{};

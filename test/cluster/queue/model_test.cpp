@@ -42,12 +42,14 @@ public:
    if (cold) view_.is_cold = [this] { return chance_.chance(200); };
  }
 
-  std::string run(std::size_t entries) {
-    for (std::size_t n = 0; n < entries; ++n) {
-      if (const auto wrong = step(); !wrong.empty()) return "entry " + std::to_string(n) + ": " + wrong;
-    }
-    return {};
-  }
+ void with_sqs(std::uint64_t seed) { draw_.with_sqs(seed + 2); }
+
+ std::string run(std::size_t entries) {
+   for (std::size_t n = 0; n < entries; ++n) {
+     if (const auto wrong = step(); !wrong.empty()) return "entry " + std::to_string(n) + ": " + wrong;
+   }
+   return {};
+ }
 
   /// What a repair would make of this state, of which nothing is lost, is whole.
   std::string rebuilt() {
@@ -296,9 +298,10 @@ private:
   std::optional<test::map_view> stage_;
 };
 
-void run_lives(std::uint64_t first, std::uint64_t count, bool cold, bool groups = false) {
+void run_lives(std::uint64_t first, std::uint64_t count, bool cold, bool groups = false, bool sqs = false) {
   for (const auto seed : burrow::test::seeds(count, first)) {
     life one(seed, cold, groups);
+    if (sqs) one.with_sqs(seed);
     auto wrong = one.run(150);
     if (wrong.empty()) wrong = one.rebuilt();
     CHECK_MESSAGE(wrong.empty(), "BURROW_SEED=" << seed << " burrow_unit -tc='*reference model*': " << wrong);
@@ -316,6 +319,12 @@ TEST_CASE("messages of groups come out as the reference model says") { run_lives
 
 TEST_CASE("with reads that are not here messages of groups come out as the reference model says") {
   run_lives(2000, 30, true, true);
+}
+
+TEST_CASE("retention, deleted queues and SQS rules work as the reference model says") {
+  run_lives(3000, 30, false, false, true);
+  run_lives(4000, 20, false, true, true);
+  run_lives(5000, 10, true, true, true);
 }
 
 TEST_CASE("lives that once went wrong go right") {

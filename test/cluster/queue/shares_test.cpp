@@ -104,22 +104,22 @@ TEST_CASE_FIXTURE(shares_fixture, "one take finds the messages on both sides of 
 }
 
 TEST_CASE_FIXTURE(shares_fixture, "a guarded insert or take needs the settings that it names") {
-  const auto results = [&](std::uint64_t revision) {
+  const auto results = [&](const hash128& guard) {
     auto put_one = items(1);
     auto take_one = claim_of(1);
-    put_one.request_hash = take_one.request_hash = settings_guard(revision);
+    put_one.request_hash = take_one.request_hash = guard;
     const errc problem = put(put_one).problem;
     CHECK(run_one<take_reply>(take_one).problem == problem);
     return problem;
   };
   switch_to(version_settings_guard - 1);
-  CHECK(results(any_settings) == errc::ok); // as a node of 0.1.0 applies it
+  CHECK(results(incarnation_guard(1)) == errc::ok); // as a node of 0.1.0 applies it
   switch_to(version_settings_guard);
-  CHECK(results(any_settings) == errc::queue_not_found);
+  CHECK(results(incarnation_guard(1)) == errc::queue_not_found);
   const auto old = set_rules({}, 0), current = set_rules({}, 0);
-  CHECK(results(old) == errc::queue_not_found);
-  CHECK(results(current) == errc::ok);
-  CHECK(results(any_settings) == errc::ok);
+  CHECK(results(settings_guard(old)) == errc::queue_not_found);
+  CHECK(results(settings_guard(current)) == errc::ok);
+  CHECK(results(incarnation_guard(old)) == errc::ok);
   CHECK(stats().claimed == 3);
   CHECK(check() == "");
 }

@@ -2,6 +2,7 @@
 // repeated and out of order. A failure prints the seed that replays it:
 //   BURROW_SEED=4711 burrow_unit -tc='moves*'
 // BURROW_MOVES_LIVES=500 runs that many seeds from there on.
+#include "cluster/queue/version.hpp"
 #include "test/support/queue/moves_world.hpp"
 #include "test/support/seeds.hpp"
 
@@ -25,17 +26,22 @@ struct layout {
 
 class workload {
 public:
-  workload(moves_world& world, layout where) : world_(world), where_(where) {}
+ /// `sqs`: rules and redrives need their queues, of which two keep losing their settings.
+ workload(moves_world& world, layout where, bool sqs)
+     : world_(world)
+     , where_(where)
+     , sqs_(sqs) {}
 
-  void set_up() {
-    rule("jobs", "dead", 2, true);
-    rule("dead", "third", 3, false);
-    rule("local", "jobs", 1, false);
-    world_.run(300ms);
-  }
+ void set_up() {
+   rule("jobs", "dead", sqs_ ? 1 : 2, !sqs_);
+   rule("dead", "third", 3, false);
+   rule("local", "jobs", 1, false);
+   world_.run(300ms);
+ }
   void step() {
     auto& chance = world_.chance();
     const std::string queue = any_queue();
+    if (sqs_ && chance.chance(100)) toggle(chance.chance(500) ? "dead" : "third");
     switch (chance.below(9)) {
       case 0: case 1: case 2: insert(chance.chance(700) ? "jobs" : "local"); break;
       case 3: case 4: case 5: claim(queue); break;
@@ -77,7 +83,12 @@ private:
   void rule(const std::string& queue, const std::string& to, std::uint16_t claims, bool expired) {
     queue::configure what;
     what.to.named = bit_of(queue::setting::dead_letter);
-    what.to.values.rules.dead_letter = {to, where_.of(to), claims, expired, true, true, 0};
+    what.to.values.rules.dead_letter = {to, where_.of(to), claims, expired, true, !sqs_, 0};
+    send(queue, what);
+  }
+  void toggle(const std::string& queue) {
+    queue::configure what;
+    if (world_.chance().chance(500)) what.action = queue::configure_action::forget;
     send(queue, what);
   }
   void insert(const std::string& queue) {
@@ -126,6 +137,7 @@ private:
     queue::redrive what;
     if (world_.chance().chance(400)) what.to = "local";
     what.to_shard = where_.of("local");
+    what.needs_queue = sqs_;
     what.max_per_second = static_cast<std::uint32_t>(world_.chance().between(20, 2000));
     if (world_.chance().chance(300)) what.limit = world_.chance().between(1, 5);
     send(queue, what);
@@ -133,15 +145,16 @@ private:
 
   moves_world& world_;
   layout where_;
+  bool sqs_;
   std::uint64_t bodies_made_ = 0;
   std::vector<std::pair<std::pair<shard_id, correlation_id>, std::vector<hash128>>> inserts_;
 };
 
 struct totals {
-  std::uint64_t crashes = 0, left = 0, arrived = 0, repeated = 0, local = 0, removed = 0;
+  std::uint64_t crashes = 0, left = 0, arrived = 0, repeated = 0, local = 0, removed = 0, returned = 0;
 };
 
-std::string life(std::uint64_t seed, totals& sum) {
+std::string life(std::uint64_t seed, totals& sum, bool sqs = false) {
   burrow::random draw(seed);
   moves_options options;
   options.seed = seed;
@@ -151,8 +164,9 @@ std::string life(std::uint64_t seed, totals& sum) {
   options.repeated_per_mille = draw.below(300);
   options.network_max = duration{static_cast<std::int64_t>(draw.between(1, 300))};
   options.aimed_per_mille = draw.below(150);
+  if (sqs) options.version = queue::version_existence;
   moves_world world(options);
-  workload work(world, {options.shards});
+  workload work(world, {options.shards}, sqs);
   work.set_up();
   for (int n = 0; n < 150 && world.wrong().empty(); ++n) {
     work.step();
@@ -168,6 +182,7 @@ std::string life(std::uint64_t seed, totals& sum) {
   sum.repeated += check.repeated;
   sum.local += check.local;
   sum.removed += check.removed;
+  sum.returned += check.returned;
   return work.verdict();
 }
 
@@ -189,4 +204,16 @@ TEST_CASE("moves lose no message and double none, whatever crashes between their
   CHECK(sum.left > 500);
   CHECK(sum.repeated > 100);
   CHECK(sum.local > 100);
+}
+
+TEST_CASE("moves into queues that come and go lose no message and double none") {
+  const auto seeds = burrow::test::seeds(20);
+  totals sum;
+  for (const auto seed : seeds) {
+    const auto wrong = life(seed, sum, true);
+    REQUIRE_MESSAGE(wrong.empty(), "BURROW_SEED=" << seed << " burrow_unit -tc='moves*': " << wrong);
+  }
+  if (seeds.size() < 20) return;
+  CHECK(sum.arrived > 100);
+  CHECK(sum.returned > 100);
 }

@@ -1,6 +1,7 @@
 // A group goes over to a later version of the queue machine: once, at one index, and only if it is let.
 #include "cluster/codec/log_codec.hpp"
 #include "cluster/queue/version.hpp"
+#include "cluster/replica/admission/optional_fields.hpp"
 #include "cluster/storage/keys.hpp"
 #include "test/support/cluster/replica_group.hpp"
 
@@ -88,4 +89,29 @@ TEST_CASE("what an older machine would skip is refused until all nodes know it, 
   REQUIRE(set.ok());
   CHECK(std::get<queue::settings_reply>(set.value()).problem == errc::ok);
   expect_all(g, queue::version_supported);
+}
+
+TEST_CASE("a command that 0.1.0 also serves is logged without the fields of version 5 until all nodes know them") {
+  replica_group g(3, 3);
+  REQUIRE(g.put("one", "body") != nullptr);
+  const auto n = g.leader();
+  const auto run = [&](queue::action what) {
+    const auto from = g.propose(n, {{"acme", "jobs"}, {}, std::move(what)});
+    for (int i = 0; i < 50 && g.at(n).replies.count(from) == 0; ++i) g.run(100ms);
+    return g.at(n).replies.at(from).outcome;
+  };
+  const queue::purge careful{.unless_configured = true};
+  queue::action cleared = careful;
+  REQUIRE(clear_optional_fields(cleared));
+  CHECK(cleared == queue::action{queue::purge{}});
+  queue::arrive arrival{{9}, {}, {}};
+  arrival.items.emplace_back().needs_queue = true;
+  arrival.items[0].what.body.size = 1;
+  const auto arriving = g.propose(n, {{}, {}, arrival}, {shared_bytes(std::string("x"))});
+  REQUIRE(run(queue::configure{}).ok());
+  CHECK(g.at(n).replies.at(arriving).outcome.code() == errc::not_leader);
+  CHECK(std::get<queue::purge_reply>(run(careful).value()).count == 1);
+  REQUIRE(g.put("two", "body") != nullptr);
+  for (std::uint64_t one = 1; one <= 3; ++one) g.subject(one).know_version(queue::version_supported);
+  CHECK(std::get<queue::purge_reply>(run(careful).value()).count == 0);
 }

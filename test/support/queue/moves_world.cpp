@@ -61,7 +61,8 @@ replica_status moves_world::status(shard_id shard) const {
 }
 
 void moves_world::start(host& h) {
-  const replica_options options{h.shard, node_id{77}, false, nullptr};
+  replica_options options{h.shard, node_id{77}, false, nullptr};
+  options.version_known = options_.version;
   auto stored = load_replica(h.disk, options);
   BURROW_ASSERT(stored.ok());
   follow(h); // what survived unsynced is in the log from now on

@@ -20,6 +20,7 @@ namespace burrow::test {
 struct moves_options {
   std::uint64_t seed = 1;
   std::uint16_t shards = 2;
+  std::uint16_t version = 1; ///< of the queue machine
   std::uint64_t not_here_per_mille = 0;
   std::uint64_t lost_per_mille = 100, repeated_per_mille = 100;
   duration network_max{50}, sync_max{15}, read_max{5};

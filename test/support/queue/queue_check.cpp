@@ -141,13 +141,14 @@ struct checker {
     }
     expect(!m.claimed || m.claim.value != 0, name + "claimed by nobody");
     if (has_mode(r, m) && !x->lined) grouped.push_back(m);
-    if (m.in_ttl_order) {
+    const bool is_unordered = at >= r.retention.next && at < r.retention.end; // until that change reaches it
+    if (m.in_ttl_order && !is_unordered) {
       expect(m.expires != no_instant && x->ttl_group == 0, name + "in order without expiry");
       expect(m.expires >= last_in_order, name + "not in ttl order");
       expect(at >= r.ttl_from, name + "in order below ttl_from");
       if (first_in_order == no_instant) first_in_order = m.expires;
       last_in_order = m.expires;
-    } else if (m.expires != no_instant && !x->ended) {
+    } else if (!m.in_ttl_order && m.expires != no_instant && !x->ended) {
       places[key::group(r.number, m.expires, x->ttl_group)].insert(at.value);
     }
   }
@@ -347,10 +348,7 @@ struct checker {
     expect(state.pairs.contains(ids_key) == t->has_ids, "ids of a task");
   }
 
-  template <class F>
-  void family(char f, F visit) {
-    each(std::string(1, f), key::family_end(f), visit);
-  }
+  void family(char f, auto visit) { each(std::string(1, f), key::family_end(f), visit); }
 
   void more_settings() {
     const std::string from(1, key::settings_family);

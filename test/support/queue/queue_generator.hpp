@@ -20,6 +20,8 @@ public:
 
   /// Messages have groups from now on, and queues such settings. Whoever does not ask draws the same as ever.
   void with_groups(std::uint64_t seed);
+  /// Commands use what version 5 adds for SQS. That is drawn from a sequence of its own.
+  void with_sqs(std::uint64_t seed);
   void begin_entry();
   [[nodiscard]] queue::command next();
   /// What may be undone later.

@@ -123,6 +123,8 @@ errc queue_model::store_one(turn& t, const insert_item& item, const queue::inser
   m.claimed = false;
   m.claims = m.claims_total = 0;
   m.dead_letter.reset();
+  m.first_claimed = m.ttl_restarted = no_instant;
+  if (version >= 5) m.ttl_from = item.ttl ? ttl_source::own : ttl_source::queue;
   if (found) {
     ++m.revision;
     if (was_hidden != no_instant && m.hidden_until == no_instant) ++shown[t.ref];
@@ -183,8 +185,8 @@ insert_reply queue_model::insert(turn& t, const queue::insert& what, const inser
 
 bool queue_model::change(turn& t, entry& e, const ttl_choice& ttl, const std::optional<duration>& hide) {
   if (!ttl && !hide) return false;
-  if (ttl) e.m.expires = until(t.now(), *ttl);
-  if (hide && hide->count() == 0 && is_doomed(t.ref, e.m)) {
+  if (ttl) sqs_rules{*this}.set_ttl(e.m, t.now(), *ttl);
+  if (hide && hide->count() == 0 && is_doomed(t.ref, e.m) && !sqs_rules{*this}.has_sqs_rule(t.ref)) {
     ++e.m.revision;
     const entry away = e;
     e.m.claim = {};
@@ -203,118 +205,6 @@ bool queue_model::change(turn& t, entry& e, const ttl_choice& ttl, const std::op
   ++e.m.revision;
   e.changed = true;
   return false;
-}
-
-void queue_model::grant(turn& t, entry& e, const queue::take& what, claim_id claim) {
-  if (what.ttl) e.m.expires = until(t.now(), *what.ttl);
-  e.m.hidden_until = t.now() + *what.hide;
-  e.m.claimed = true;
-  e.m.claim = claim;
-  ++e.m.claims;
-  ++e.m.claims_total;
-  ++e.m.revision;
-  e.changed = false;
-}
-
-namespace {
-
-/// Whether the queue has as many claimed messages as it may.
-bool is_full(const queue_model::messages& list, const queue_rules& rules, const queue::take& what) {
-  const auto held = std::count_if(list.begin(), list.end(), [](const auto& e) { return e.m.claimed; });
-  const auto most = rules.max_claimed.value_or(what.fallback.claimed_max);
-  return most > 0 && static_cast<std::uint64_t>(held) >= most;
-}
-
-queue::take without_cursor(queue::take what) {
-  what.from = {};
-  return what;
-}
-
-errc refused(const queue_rules& rules, const queue::take& what, bool lifo, bool priorities) {
-  if (what.action != take_action::change && rules.pause_take == true) return errc::queue_paused;
-  const auto& from = what.from;
-  if (from.after && from.lifo && (*from.lifo != lifo || from.priority.has_value() != priorities))
-    return errc::invalid_cursor;
-  return what.ttl && rules.too_long(*what.ttl) ? errc::ttl_too_long : errc::ok;
-}
-
-} // namespace
-
-std::function<bool(const message&)> queue_model::range_of(turn& t, const queue::take& what, bool lifo,
-                                                           bool priorities) {
-  std::optional<place> start = what.from.after;
-  int from_priority = what.from.priority.value_or(0);
-  if (const auto at = t.find(what.from.marker); !start && at != t.list.end()) {
-    start = at->m.place;
-    from_priority = at->m.attributes.priority;
-  }
-  return [=, below = what.below](const message& m) {
-    const bool level = !priorities || m.attributes.priority == from_priority;
-    if (start && priorities && m.attributes.priority > from_priority) return false;
-    if (start && level && (lifo ? m.place >= *start : m.place <= *start)) return false;
-    return !below || m.place < *below;
-  };
-}
-
-take_reply queue_model::take(turn& t, const queue::take& what, const take_reply& real) {
-  take_reply out;
-  out.now = t.now();
-  const auto rules = rules_of(t.ref);
-  out.lifo = what.order == take_order::lifo || (what.order == take_order::queue_default && rules.lifo == true);
-  const bool priorities = by_priority(rules, t.list);
-  out.queue_exists = !t.list.empty();
-  out.problem = refused(rules, what, out.lifo, priorities);
-  if (out.problem != errc::ok) return out;
-  const bool claims = what.action == take_action::claim && what.hide && what.hide->count() > 0;
-  claim_id claim;
-  if (claims && !real.items.empty()) {
-    claim = real.items.front().claim;
-    if (claim.value <= highest_) wrong += "claim id is not new\n";
-    highest_ = claim.value;
-  }
-  const auto [problem, from_line, by_place] = rules_for(t.ref, what, out.lifo);
-  out.problem = problem;
-  if (problem != errc::ok) return out;
-  const auto in_range =
-      from_line ? range_of(t, without_cursor(what), out.lifo, false) : range_of(t, what, out.lifo, priorities);
-  const auto room = [&](const message* m) { return !claims || (m && m->claimed) || !is_full(t.list, rules, what); };
-  const auto act = [&](entry& e) {
-    if (claims) return grant(t, e, what, claim), false;
-    return what.action == take_action::remove || change(t, e, what.ttl, what.hide);
-  };
-  std::uint64_t bytes = 0;
-  bool beyond = false; // the limit was reached and something that matches lies ahead
-  for (const place p : order_for(t.ref, t.list, what, real, out.lifo, wrong)) {
-    const auto at = t.at(p);
-    const bool live = at != t.list.end() && in_range(at->m) && (what.match_hidden || at->m.hidden_until == no_instant);
-    if (out.count == what.limit) {
-      beyond = beyond || live || !what.only.empty();
-      continue;
-    }
-    if (!live) continue;
-    if (from_line && !what.only.empty() && !may_take(t.ref, t.list, at->m)) continue;
-    if (!room(&at->m)) {
-      if (!what.only.empty()) continue;
-      break;
-    }
-    if (what.bytes_max > 0 && out.count > 0 && bytes + at->m.body.size > what.bytes_max) {
-      out.more = true;
-      break;
-    }
-    bytes += at->m.body.size;
-    ++out.count;
-    const bool goes = act(*at);
-    out.items.push_back(at->m);
-    if (goes) t.list.erase(at);
-  }
-  if (!by_place && what.only.empty()) beyond = out.count == what.limit && can_take(t.ref);
-  // Only the machine knows whose turn it is, and so whether that one is too large for this answer.
-  const bool turns = from_line && !by_place && rules.grouping() == group_mode::fair;
-  const bool may_not_fit = turns && what.bytes_max > 0 && out.count > 0 && can_take(t.ref);
-  out.more = out.more || beyond || (real.more && (out.count == what.limit || may_not_fit)); // "more" may be wrong
-  out.queue_exists = !t.list.empty();
-  out.visible_left = !takeable(t.ref, t.list, true).empty();
-  return out;
 }
 
 reply queue_model::targets(turn& t, const std::vector<target>& list, const queue::change* what) {
@@ -359,6 +249,7 @@ reply queue_model::unclaim(turn& t, const queue::unclaim& what) {
     at->m.claim = {};
     --at->m.claims;
     --at->m.claims_total;
+    if (at->m.claims == 0 && !at->m.dead_letter) at->m.first_claimed = no_instant;
     ++at->m.revision;
   }
   return out;
@@ -368,7 +259,12 @@ reply queue_model::run_anew(const command& c, const apply_meta& meta, const repl
   turn t{.ref = c.queue, .meta = meta, .list = queues[c.queue], .memory = memories[c.queue]};
   reply out = done_reply{};
   floor_ = highest_;
-  if (const auto moved = run_move(c, meta, t, real)) out = *moved;
+  if (sqs_rules{*this}.is_outdated(c)) {
+    auto& refused = out.emplace<take_reply>();
+    refused.problem = errc::queue_not_found;
+    refused.now = meta.now;
+  } else if (const auto moved = run_move(c, meta, t, real))
+    out = *moved;
   else if (const auto* i = std::get_if<queue::insert>(&c.what)) out = keyed_insert(t, *i, std::get<insert_reply>(real));
   else if (const auto* k = std::get_if<queue::take>(&c.what)) out = keyed_take(t, *k, std::get<take_reply>(real));
   else if (const auto* x = std::get_if<queue::change>(&c.what)) out = targets(t, x->targets, x);
@@ -376,13 +272,9 @@ reply queue_model::run_anew(const command& c, const apply_meta& meta, const repl
   else if (const auto* u = std::get_if<queue::unclaim>(&c.what)) out = unclaim(t, *u);
   else if (const auto* s = std::get_if<queue::configure>(&c.what))
     out = configure(t, *s, std::get<settings_reply>(real));
-  else if (std::holds_alternative<purge>(c.what)) {
-    if (std::get<purge>(c.what).forget_ids) t.memory.ids.clear();
-    if (!t.list.empty()) regrouping.erase(t.ref);
-    out = purge_reply{t.list.size()};
-    if (!t.list.empty()) shown.erase(t.ref);
-    t.list.clear();
-  } else {
+  else if (const auto* p = std::get_if<queue::purge>(&c.what))
+    out = sqs_rules{*this}.purge(t, *p);
+  else {
     out = real; // of the whole shard: nothing to see here
     if (std::holds_alternative<clock>(c.what)) end_regrouping();
   }

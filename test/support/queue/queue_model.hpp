@@ -17,6 +17,7 @@ struct queue_model_state {
   struct entry {
     queue::message m;
     bool changed = false;
+    bool reprieved = false; ///< its dead-letter queue refused it
   };
   using messages = std::vector<entry>; ///< by place
 
@@ -29,6 +30,7 @@ struct queue_model_state {
   struct kept_settings {
     queue::settings value;
     std::uint64_t revision = 0;
+    std::uint64_t created = 0; ///< the first revision, from version 5
   };
   /// What is remembered of requests. It counts until the entry that removes it, which comes with its ten seconds.
   struct kept_key {
@@ -52,16 +54,18 @@ struct queue_model_state {
   struct leaving_one {
     queue_ref from;
     std::uint64_t size = 0, task = 0;
+    std::optional<entry> original{}; ///< if its target may refuse it
+    bool purged = false;
   };
   struct source {
     queue::move_number below{0, 0};
-    std::set<queue::move_number> known;
+    std::map<queue::move_number, errc> known;
   };
   struct model_task {
     queue::task_view view;
     queue::redrive what;
     std::uint64_t next = 0, until = 0, open = 0, matched = 0;
-    bool walked = false;
+    bool walked = false, lacks_queue = false;
     instant looked_at = no_instant; ///< when it was kept on, though it might have been forgotten
   };
 
@@ -142,12 +146,21 @@ class queue_model : public queue_model_state {
 
 private:
   struct turn;
+  struct sqs_rules;
   queue::reply run_anew(const queue::command& c, const queue::apply_meta& meta, const queue::reply& real);
   queue::reply tell_again(const queue::command& c, const queue::apply_meta& meta, const queue::reply& first);
   [[nodiscard]] bool is_doomed(const queue_ref& ref, const queue::message& m) const;
-  void deliver(const queue_ref& to, entry e, std::optional<duration> ttl, instant now);
-  void move(const queue_ref& from, const queue_ref& to, shard_id shard, entry e, std::optional<duration> ttl,
-            instant now, std::uint64_t task);
+  /// What a move does to the ttl of a message, and what comes back if it is refused.
+  struct move_terms {
+    std::optional<duration> ttl;
+    bool keeps_start = false;
+    std::optional<entry> original{};
+  };
+  void deliver(const queue_ref& to, entry e, const move_terms& terms, instant now);
+  void move(const queue_ref& from, const queue_ref& to, shard_id shard, entry e, const move_terms& terms, instant now,
+            std::uint64_t task);
+  void take_matches(turn& t, const queue::take& what, const queue::take_reply& real,
+                    const std::function<bool(const queue::message&)>& in_range, queue::take_reply& out);
   void send_off(const queue_ref& ref, entry e, instant now, bool expired);
   void settle_queue(const queue_ref& ref, instant now);
   void forget_tasks(instant now);
@@ -157,7 +170,6 @@ private:
   queue::reply step(turn& t, const queue::redrive_step& what);
   queue::reply cancel(turn& t, const queue::cancel_task& what);
   void redrive_one(turn& t, model_task& task, messages::iterator at, const std::vector<place>& taken);
-  static void end_if_done(model_task& t, instant now);
   std::optional<queue::reply> run_move(const queue::command& c, const queue::apply_meta& meta, turn& t,
                                        const queue::reply& real);
   std::set<std::pair<queue_ref, std::string>> ids_before_; ///< shown when the entry began

@@ -11,6 +11,13 @@ namespace {
 
 bool may_go_on(const message& m) { return !m.dead_letter || m.dead_letter->hops < 8; }
 
+void end_if_done(queue_model::model_task& t, instant now) {
+  if (t.lacks_queue && t.view.to) t.walked = true;
+  if (t.view.state != task_state::running || !t.walked || t.open > 0) return;
+  t.view.state = t.lacks_queue ? task_state::failed : task_state::done;
+  t.view.finished = now;
+}
+
 } // namespace
 
 bool queue_model::is_doomed(const queue_ref& ref, const message& m) const {
@@ -18,8 +25,8 @@ bool queue_model::is_doomed(const queue_ref& ref, const message& m) const {
   return rule && m.claimed && m.claims >= rule->max_claims && may_go_on(m);
 }
 
-/// The message is not in `from` any more. `ttl`: begins anew.
-void queue_model::deliver(const queue_ref& to, entry e, std::optional<duration> ttl, instant now) {
+/// The message is not in `from` any more.
+void queue_model::deliver(const queue_ref& to, entry e, const move_terms& terms, instant now) {
   const auto rules = rules_of(to);
   auto& list = queues[to];
   message& m = e.m;
@@ -27,13 +34,9 @@ void queue_model::deliver(const queue_ref& to, entry e, std::optional<duration> 
   m.claimed = false;
   m.claim = {};
   ++m.revision;
-  e.changed = false;
+  e.changed = e.reprieved = false;
   if (rules.grouping() != group_mode::none) m.attributes.priority = 0;
-  if (ttl) {
-    duration left = rules.default_ttl_s ? duration(std::chrono::seconds(*rules.default_ttl_s)) : *ttl;
-    if (rules.too_long(left)) left = std::chrono::seconds(*rules.max_ttl_s);
-    m.expires = until(now, left);
-  }
+  sqs_rules{*this}.retain(to, m, terms, now);
   if (learns) {
     const auto real = learn ? learn(to, m.body) : std::nullopt;
     if (!real) {
@@ -57,10 +60,10 @@ void queue_model::deliver(const queue_ref& to, entry e, std::optional<duration> 
   ++shown[to];
 }
 
-void queue_model::move(const queue_ref& from, const queue_ref& to, shard_id shard, entry e,
-                       std::optional<duration> ttl, instant now, std::uint64_t task) {
-  if (shard == own_shard) return deliver(to, std::move(e), ttl, now);
-  leaving_one gone{from, e.m.body.size, task};
+void queue_model::move(const queue_ref& from, const queue_ref& to, shard_id shard, entry e, const move_terms& terms,
+                       instant now, std::uint64_t task) {
+  if (shard == own_shard) return deliver(to, std::move(e), terms, now);
+  leaving_one gone{from, e.m.body.size, task, terms.original};
   if (!learns) {
     leaving[{shard, {1, 1'000'000 + leaving.size()}}] = gone;
     return;
@@ -73,14 +76,19 @@ void queue_model::move(const queue_ref& from, const queue_ref& to, shard_id shar
 void queue_model::send_off(const queue_ref& ref, entry e, instant now, bool expired) {
   const auto rule = *rules_of(ref).dead_letter;
   message& m = e.m;
+  move_terms terms;
+  if (rule.resets_ttl || expired) {
+    terms.ttl = std::chrono::seconds(rule.fallback_ttl_s);
+    m.ttl_from = ttl_source::unknown;
+  } else if (sqs_rules{*this}.has_sqs_rule(ref)) {
+    terms = sqs_rules{*this}.sqs_terms(ref, e);
+  }
   const int hops = (m.dead_letter ? m.dead_letter->hops : 0) + 1;
   dead_letter_origin origin{ref.queue, own_shard, m.shown_id(), expired ? "expired" : "max_claims", m.claims, now,
                             static_cast<std::uint8_t>(hops)};
   m.dead_letter = origin;
   if (rule.resets_claims) m.claims = 0;
-  const bool anew = rule.resets_ttl || expired;
-  move(ref, {ref.tenant, rule.queue}, rule.shard, std::move(e),
-       anew ? std::optional<duration>(std::chrono::seconds(rule.fallback_ttl_s)) : std::nullopt, now, 0);
+  move(ref, {ref.tenant, rule.queue}, rule.shard, std::move(e), terms, now, 0);
 }
 
 /// Ended tasks of a queue that has nothing else; of another one they are looked at again as much later.
@@ -105,7 +113,8 @@ void queue_model::settle_queue(const queue_ref& ref, instant now) {
   for (auto at = list.begin(); at != list.end();) {
     entry& e = *at;
     const bool gone = e.m.is_gone(now), due = e.m.hidden_until != no_instant && e.m.hidden_until <= now;
-    const bool moves = gone ? rule && rule->expired && may_go_on(e.m) : due && is_doomed(ref, e.m);
+    const bool moves = gone ? sqs_rules{*this}.outlives_expiry(ref, e) || (rule && rule->expired && may_go_on(e.m))
+                            : due && is_doomed(ref, e.m) && !sqs_rules{*this}.has_sqs_rule(ref);
     if (moves) away.push_back(e);
     if (gone || moves) {
       at = list.erase(at);
@@ -119,7 +128,7 @@ void queue_model::settle_queue(const queue_ref& ref, instant now) {
     ++at;
   }
   for (auto& e : away) {
-    const bool expired = e.m.is_gone(now);
+    const bool expired = e.m.is_gone(now) && !sqs_rules{*this}.outlives_expiry(ref, e);
     send_off(ref, std::move(e), now, expired);
   }
 }
@@ -139,12 +148,16 @@ reply queue_model::arrive(const queue::arrive& what, const apply_meta& meta) {
   auto& from = sources[what.from];
   from.below = std::max(from.below, what.done_below);
   for (const auto& item : what.items) {
-    out.items.push_back(errc::ok);
-    if (item.number < from.below || !from.known.insert(item.number).second) continue;
+    errc& result = out.items.emplace_back(errc::ok);
+    if (item.number < from.below) continue;
+    const bool refused = item.needs_queue && !settings.contains(item.to);
+    const auto [known, is_new] = from.known.emplace(item.number, refused ? errc::queue_not_found : errc::ok);
+    result = known->second;
+    if (!is_new || refused) continue;
     entry e{item.what, false};
     e.m.body.index = meta.index;
     e.m.in_ttl_order = false;
-    deliver(item.to, std::move(e), item.ttl, meta.now);
+    deliver(item.to, std::move(e), {item.ttl, item.keeps_ttl_start}, meta.now);
   }
   return out;
 }
@@ -155,20 +168,19 @@ reply queue_model::left(const queue::left& what, const apply_meta& meta) {
     const auto at = leaving.find({what.to, number});
     if (at == leaving.end()) continue;
     out.changed = true;
+    const bool refused = at->second.original && std::ranges::count(what.refused, number) > 0;
+    if (refused && !at->second.purged) sqs_rules{*this}.put_back(at->second, meta.now);
     for (auto& t : tasks[at->second.from]) {
       if (t.view.id.value != at->second.task) continue;
       --t.open;
+      t.view.moved -= refused ? 1 : 0;
+      t.view.failed += refused ? 1 : 0;
+      t.lacks_queue = t.lacks_queue || refused;
       end_if_done(t, meta.now);
     }
     leaving.erase(at);
   }
   return out;
-}
-
-void queue_model::end_if_done(model_task& t, instant now) {
-  if (t.view.state != task_state::running || !t.walked || t.open > 0) return;
-  t.view.state = task_state::done;
-  t.view.finished = now;
 }
 
 queue_model::model_task* queue_model::running(const queue_ref& ref) {
@@ -195,6 +207,7 @@ task_reply queue_model::redrive(turn& t, const queue::redrive& what, const task_
   if (out.problem != errc::ok) return out;
   auto& made = tasks[t.ref].emplace_back();
   made.what = what;
+  made.what.needs_queue = what.needs_queue && version >= 5;
   made.matched = what.ids.empty() ? list.size() : what.ids.size();
   if (what.limit > 0) made.matched = std::min(made.matched, what.limit);
   made.view.id = real.task.id;
@@ -242,13 +255,21 @@ void queue_model::redrive_one(turn& t, model_task& task, messages::iterator at, 
     ++task.view.skipped;
     return;
   }
+  if (task.what.needs_queue && shard == own_shard && !settings.contains(*to)) {
+    ++task.view.failed;
+    task.lacks_queue = true;
+    return;
+  }
   entry e = *at;
+  const move_terms terms{task.what.fallback.ttl, false, task.what.needs_queue ? std::optional(e) : std::nullopt};
   t.list.erase(at);
+  e.m.first_claimed = no_instant;
+  e.m.ttl_from = ttl_source::unknown;
   e.m.claims = 0;
   e.m.dead_letter.reset();
   if (shard != own_shard) ++task.open;
   ++task.view.moved;
-  move(t.ref, *to, shard, std::move(e), task.what.fallback.ttl, t.now(), task.view.id.value);
+  move(t.ref, *to, shard, std::move(e), terms, t.now(), task.view.id.value);
 }
 
 reply queue_model::step(turn& t, const queue::redrive_step& what) {
@@ -259,7 +280,7 @@ reply queue_model::step(turn& t, const queue::redrive_step& what) {
   const auto end = std::min(what.upto, task.until);
   while (task.view.state == task_state::running && !task.walked) {
     auto at = t.list.end();
-    if (full()) {
+    if (full() || (task.lacks_queue && task.view.to)) {
       task.walked = true;
     } else if (!task.what.ids.empty() && task.next < end) {
       at = t.find(task.what.ids[task.next++]);

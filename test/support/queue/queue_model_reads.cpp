@@ -198,6 +198,12 @@ reply queue_model::configure(turn& t, const queue::configure& what, const settin
            queue_count(t.ref.tenant) >= what.fallback.tenant_queues_max)
     out.problem = errc::quota_exceeded;
   if (out.problem != errc::ok) return out;
+  if (forget && had && what.deletes_queue && version >= 5) {
+    static_cast<void>(sqs_rules{*this}.purge(t, {.forget_ids = true}));
+    tasks.erase(t.ref);
+  }
+  const queue_rules before = out.value.rules;
+  const std::uint64_t created = had ? kept->second.created : version >= 5 ? real.revision : 0;
   static_cast<void>(regroup(t.ref, out.value.rules, next.rules, true));
   if (next.rules != out.value.rules)
     for (const auto& e : t.list) shown[t.ref] += e.m.hidden_until == no_instant ? 1U : 0U;
@@ -207,7 +213,9 @@ reply queue_model::configure(turn& t, const queue::configure& what, const settin
   if (!forget && real.revision <= highest_) wrong += "revision of settings is not new\n";
   highest_ = std::max(highest_, out.revision);
   if (forget) settings.erase(t.ref);
-  else settings[t.ref] = {next, out.revision};
+  else
+    settings[t.ref] = {next, out.revision, created};
+  if (what.applies_retention && version >= 5) sqs_rules{*this}.apply_retention(t, before, what.fallback.ttl);
   return out;
 }
 

@@ -30,6 +30,24 @@ struct queue_model::turn {
   }
 };
 
+/// What version 5 adds for SQS (queue_model_sqs.cpp).
+struct queue_model::sqs_rules {
+  queue_model& model;
+
+  [[nodiscard]] bool has_sqs_rule(const queue_ref& ref) const;
+  [[nodiscard]] bool is_spent(const queue_ref& ref, const entry& e) const;
+  [[nodiscard]] bool outlives_expiry(const queue_ref& ref, const entry& e) const;
+  [[nodiscard]] move_terms sqs_terms(const queue_ref& ref, entry& e) const;
+  void retain(const queue_ref& to, queue::message& m, const move_terms& terms, instant now) const;
+  void apply_retention(turn& t, const queue::queue_rules& before, duration fallback) const;
+  void put_back(const leaving_one& refused, instant now) const;
+  queue::reply purge(turn& t, const queue::purge& what) const;
+  [[nodiscard]] bool is_outdated(const queue::command& c) const;
+  /// Dead-letters what the machine's claim has. True if any of that left for another shard.
+  bool divert(turn& t) const;
+  void set_ttl(queue::message& m, instant now, duration ttl) const;
+};
+
 inline std::string key_of(const std::string& key, std::uint32_t step) {
   return step == 0 ? key : key + ':' + std::to_string(step);
 }

@@ -153,6 +153,7 @@ std::string to_text(const message& m, instant now) {
       << left(m.expires, now) << " hide " << left(m.hidden_until, now) << (m.claimed ? " claimed" : "") << " claims "
       << m.claims << '/' << m.claims_total << " revision " << m.revision << " size " << m.body.size;
   if (m.attributes.priority > 0) out << " priority " << int{m.attributes.priority};
+  if (m.first_claimed != no_instant) out << " first claimed " << left(m.first_claimed, now);
   if (const auto& d = m.dead_letter)
     out << " from " << d->queue << '@' << d->shard.value << '/' << d->id << ' ' << d->reason << ' ' << d->claims
         << " hops " << int{d->hops};

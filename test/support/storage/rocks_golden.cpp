@@ -96,7 +96,7 @@ std::string rewritten(shard_id shard, std::string_view relative, std::string_vie
     case queue::key::leaving_family:
       return encode(queue::decode_leaving(queue::key::move_of(relative), value).value());
     case queue::key::source_family: return encode(queue::decode_move(value).value());
-    case queue::key::arrived_family: return {};
+    case queue::key::arrived_family: return std::string(value.empty() ? "" : queue::arrival_refused);
     case queue::key::task_family:
       return encode(queue::decode_task({queue::key::last_number(relative)}, value).value());
     case queue::key::ids_family: return queue::encode(queue::decode_ids(value).value());

@@ -149,7 +149,7 @@ TEST_CASE("a send whose cached settings are outdated starts again with the same 
                                {settings_of_queue({}, 5), came(outdated), settings_of_queue({}, 6), came(stored(1))});
   CHECK(has(sent, "5d41402abc4b2a76b9719d911017c592"));
   CHECK(client.asked<queue::insert>(1).request_hash == queue::settings_guard(5));
-  CHECK(client.asked<queue::insert>(3).request_hash == queue::settings_guard(queue::any_settings));
+  CHECK(client.asked<queue::insert>(3).request_hash == queue::incarnation_guard(6));
   CHECK(client.operations[3]->bodies.at(0).view() == "hello");
   CHECK(has(client.ask(client.json("SendMessage", body), {settings_of_queue(), came(outdated), no_queue()}),
             missing_type));
