@@ -82,7 +82,7 @@ def boto3_batches_and_dead_letters(sqs):
         got.update({m['Body']: m['ReceiptHandle'] for m in more['Messages']})
     handles = [{'Id': body, 'ReceiptHandle': handle} for body, handle in got.items() if body != 'm3']
     eq(len(client.delete_message_batch(QueueUrl=url, Entries=handles)['Successful']), 9)
-    lost, = client.receive_message(QueueUrl=dead, WaitTimeSeconds=10)['Messages']
+    lost, = sqs.dead_letter(url, dead)
     eq(lost['Body'], 'm3')
     pages = client.get_paginator('list_queues').paginate(QueueNamePrefix=sqs.name, PaginationConfig={'PageSize': 1})
     eq([u for page in pages for u in page.get('QueueUrls', [])], [url, dead])
@@ -145,6 +145,7 @@ def the_command_line_delays_retries_and_dead_letters(sqs):
         eq((got['Body'], got['Attributes']['ApproximateReceiveCount']), ('from a shell', count))
         aws('change-message-visibility', '--queue-url', url, '--receipt-handle', got['ReceiptHandle'],
             '--visibility-timeout', '0')
+    eq(sqs.receive(url), [], 'the receive that moves it')
     lost, = aws('receive-message', '--queue-url', dead, '--wait-time-seconds', '20')['Messages']
     eq(lost['MessageId'], got['MessageId'])
     aws('delete-message', '--queue-url', dead, '--receipt-handle', lost['ReceiptHandle'])
@@ -167,7 +168,7 @@ def kombu(sqs):
                           capture_output=True, text=True, timeout=60)
     eq(done.returncode, 0, done.stderr[-1000:])
     eq(done.stdout.split(), ['good', 'bad', 'bad'])
-    lost, = sqs.receive(dead, WaitTimeSeconds=20)
+    lost, = sqs.dead_letter(sqs.name, dead)
     that('bad' in base64.b64decode(json.loads(base64.b64decode(lost['Body']))['body']).decode(), lost)
     eq(sqs.counts(sqs.name), (0, 0, 0))
 

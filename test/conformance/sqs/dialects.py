@@ -70,13 +70,13 @@ def dead_letters_by_either(sqs):
     sent = sqs.send('poison', MessageAttributes={'size': value('Number', '5')})
     sqs.receive(VisibilityTimeout=1)
     eq(len(native(sqs, 'POST', f'{sqs.name}?hide=1&wait=20&detail=full')), 1, 'the second receive')
-    got, = sqs.receive(dead, WaitTimeSeconds=20, AttributeNames=['All'], MessageAttributeNames=['All'],
-                       VisibilityTimeout=1)
+    got, = sqs.dead_letter(sqs.name, dead, AttributeNames=['All'], MessageAttributeNames=['All'],
+                           VisibilityTimeout=1)
     eq((got['MessageId'], got['MessageAttributes']), (sent['MessageId'], {'size': value('Number', '5')}))
     eq((got['Attributes']['ApproximateReceiveCount'], got['Attributes']['DeadLetterQueueSourceArn']),
        ('3', sqs.arn(sqs.name)))
     that(abs(int(got['Attributes']['SentTimestamp']) / 1000 - time.time()) < 30, got)
-    again, = sqs.receive(last, WaitTimeSeconds=20, AttributeNames=['All'])
+    again, = sqs.dead_letter(dead, last, AttributeNames=['All'])
     eq((again['MessageId'], again['Attributes']['ApproximateReceiveCount']), (sent['MessageId'], '4'))
     shown, = native(sqs, 'GET', f'{sqs.name}-last?detail=full&match_hidden=true&include_hidden=true')
     eq((shown['claims'], shown['claims_total'], shown['dead_letter']['queue']), (1, 4, sqs.name + '-dead'))

@@ -33,6 +33,7 @@ for (const count of ['1', '2']) {
   assert.deepEqual([...got.MessageAttributes.raw.BinaryValue], [0, 1, 255]);
   await call('ChangeMessageVisibility', { QueueUrl, ReceiptHandle: got.ReceiptHandle, VisibilityTimeout: 0 });
 }
+await call('ReceiveMessage', { QueueUrl, WaitTimeSeconds: 1 }); // moves it
 const lost = await receive(dead);
 assert.equal(lost.MessageId, sent.MessageId);
 await call('DeleteMessage', { QueueUrl: dead, ReceiptHandle: lost.ReceiptHandle });

@@ -209,8 +209,8 @@ def dead_letters_and_their_way_back(sqs):
     sent = sqs.send('poison', MessageAttributes={'a': {'DataType': 'String', 'StringValue': 'x'}})
     for _ in range(2):
         one, = sqs.receive(VisibilityTimeout=1, WaitTimeSeconds=5)
-    got, = sqs.receive(dead, WaitTimeSeconds=5, AttributeNames=['All'], MessageAttributeNames=['All'],
-                       VisibilityTimeout=1)
+    got, = sqs.dead_letter(sqs.queue, dead, AttributeNames=['All'], MessageAttributeNames=['All'],
+                           VisibilityTimeout=1)
     eq((got['Body'], got['MessageId'], list(got['MessageAttributes'])), ('poison', sent['MessageId'], ['a']))
     eq((got['Attributes']['ApproximateReceiveCount'], got['Attributes']['DeadLetterQueueSourceArn']),
        ('3', sqs.arn(sqs.name)))

@@ -147,6 +147,17 @@ class Sqs:
         got = self.json('GetQueueAttributes', QueueUrl=url or self.queue, AttributeNames=names)['Attributes']
         return tuple(int(got[n]) for n in names)
 
+    def dead_letter(self, source, dead, **more):
+        """Receives from the source, which moves what has failed too often, until `dead` delivers something."""
+        got = []
+
+        def arrived():
+            eq(self.receive(source), [], 'the source')
+            got.extend(self.receive(dead, **more))
+            return got
+        self.until(arrived, 30, 'a dead letter')
+        return got
+
     def until(self, ready, seconds, what):
         begin = time.monotonic()
         while not ready():
