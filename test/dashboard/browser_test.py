@@ -339,7 +339,7 @@ def tenant(b, node, token):
     b.picture('tenant-account')
     check('the console is silent', not (said := b.complaints()), repr(said))
     b.open('#queue/shop/orders/settings')
-    check('who may not do something is told which role may', b.shows('This needs a key with the role owner'), b.text('main'))
+    check('who may not do something is told which role may', b.shows('requires a key with the role owner'), b.text('main'))
     b.open('#queue/bank/vault')
     check('the address of another account shows nothing', b.shows('Access denied') and
           set(b.js('return [...document.querySelectorAll(".tile b")].map(b => b.textContent)')) == {'–'}, b.text('main'))

@@ -102,7 +102,7 @@ def roles(c, at):
     got = [ask(m, at, 'till-7', method, path, body=body)[0] for m in c.members
            for method, path, body in (('GET', ORDERS + '?on_empty=200', None), ('PUT', ORDERS + '/1', b'x'))]
     checks.check('it may what its role says, on every node', got == [200, 403] * 3, got)
-    for name, wanted in ((None, (401, 'No good key')), ('nobody', (401, 'belongs to no key')),
+    for name, wanted in ((None, (401, 'no valid key')), ('nobody', (401, 'not registered as a key')),
                          ('other/till-7', ('refused', 'UNKNOWN_CA')), ('old', ('refused', 'EXPIRED')),
                          ('http', ('refused', 'CERTIFICATE'))):
         got = ask(c[1], at, name)

@@ -292,7 +292,7 @@ def told_nowhere(place):
                     for fields in (forms[0], {}):
                         got = Client(port).call('GET', path, headers=fields)
                         answers += told(got)
-                        exposed.append((got.status, b'Make a new one' in got.body))
+                        exposed.append((got.status, b'Create a new key' in got.body))
                 Client(port).call('GET', '/v1.0/shop/orders', headers={**forms[0], 'X-Request-Id': token[:60]})
                 Client(port).call(token, '/v1.0/shop/orders')
         checks.check('a secret in a path or query is refused with advice', set(exposed) == {(400, True)}, exposed)

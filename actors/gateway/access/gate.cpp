@@ -257,9 +257,9 @@ std::string_view roles_with(identity::right what) {
 }
 
 std::string why_forbidden(const identity::verdict& why, identity::right need) {
-  if (!why.who) return "The key may not do this.";
-  if (identity::may(why.who->role, need)) return "The key is for another account, or for other queues.";
-  return "This needs a key with the role " + std::string(roles_with(need)) + "; the one that came has the role " +
+  if (!why.who) return "The key does not allow this request.";
+  if (identity::may(why.who->role, need)) return "The key does not have access to this account or queue.";
+  return "This request requires a key with the role " + std::string(roles_with(need)) + ". The key has the role " +
          std::string(to_string(why.who->role)) + ".";
 }
 
@@ -270,34 +270,33 @@ problem problem_of(const identity::verdict& why, identity::right need) {
   case identity::refusal::none:
   case identity::refusal::missing:
   case identity::refusal::malformed:
-  case identity::refusal::unknown: return {problem_type::unauthorized, "No good key came with the request.", {}};
+  case identity::refusal::unknown: return {problem_type::unauthorized, "The request has no valid key.", {}};
   case identity::refusal::certificate:
-    return {problem_type::unauthorized, "The client certificate belongs to no key, or has expired.", {}};
+    return {problem_type::unauthorized, "The client certificate has expired or is not registered as a key.", {}};
   case identity::refusal::disabled: return {problem_type::unauthorized, "The key is disabled.", {}};
   case identity::refusal::restored:
     return {problem_type::unauthorized,
-            "The key came back with a backup, and is off until an operator enables such keys.",
+            "The key was restored from a backup. It is disabled until an operator enables restored keys.",
             {}};
   case identity::refusal::expired:
     return {problem_type::unauthorized, "The key expired on " + day_of(why.who->expires) + ".", {}};
   case identity::refusal::suspended: return {problem_type::forbidden, "The account is suspended.", {}};
   case identity::refusal::ownerless:
-    return {problem_type::forbidden, "No tenant has this account: burrow tenant create makes one.", {}};
+    return {problem_type::forbidden, "This account has no tenant. Create one with burrow tenant create.", {}};
   case identity::refusal::forbidden: return {problem_type::forbidden, why_forbidden(why, need), {}};
   case identity::refusal::bodies:
-    return {
-        problem_type::forbidden,
-        "Operators are kept from the bodies of messages here (dashboard.bodies): keys of the account read them, and "
-        "detail=attributes shows the rest.",
-        {}};
+    return {problem_type::forbidden,
+            "Message bodies are hidden from operators (dashboard.bodies). Use a key of the account, or request "
+            "detail=attributes to omit the bodies.",
+            {}};
   case identity::refusal::stale:
     return {problem_type::unavailable,
-            "This node is cut off from the others, and cannot know which keys are still good.",
+            "This node has lost contact with the cluster and cannot verify keys. Retry, or use another node.",
             {}};
   case identity::refusal::exposed:
     return {problem_type::bad_request,
-            "A key stands in the path or query, where many may have read it by now. Make a new one, delete this one, "
-            "and send keys in Authorization.",
+            "The URL contains a key, so proxies and logs may have recorded it. Create a new key, delete this one, "
+            "and send keys in the Authorization header.",
             {}};
   }
   return {};

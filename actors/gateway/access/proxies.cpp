@@ -47,8 +47,8 @@ result<trusted_proxies> trusted_proxies::of(std::string_view list) {
     const auto [end, wrong] = std::from_chars(width.data(), width.data() + width.size(), made.bits);
     const bool whole = slash == one.size() || (wrong == std::errc{} && end == width.data() + width.size());
     if (!read(address, made.begin) || !whole || made.bits > v6_bits - least)
-      return error{errc::config_invalid,
-                   "addresses and networks like 10.0.0.0/8, not \"" + std::string(one.substr(0, 60)) + "\""};
+      return error{errc::config_invalid, "expected IP addresses or networks such as 10.0.0.0/8, got \"" +
+                                             std::string(one.substr(0, 60)) + "\""};
     made.bits += least;
     out.all_.push_back(made);
   }

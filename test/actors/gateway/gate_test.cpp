@@ -271,7 +271,7 @@ TEST_CASE("a secret in the address is refused, whoever would have answered") {
       CAPTURE(path);
       const auto got = w.ask("GET " + path, "", admin);
       CHECK(got.status == 400);
-      CHECK(got.body.find("Make a new one") != std::string::npos);
+      CHECK(got.body.find("Create a new key") != std::string::npos);
       CHECK(got.body.find(secret) == std::string::npos);
     }
 }
