@@ -253,7 +253,6 @@ result<void> running_node::start_gateway(std::vector<seal_key> keys) {
   options.dedupe = {std::chrono::seconds(limits::dedupe_window_default_s), s.idempotency_keys, s.producers};
   options.public_metrics = s.http_metrics;
   options.content_length_on_204 = s.content_length_on_204;
-  options.unknown_parameters = s.unknown_parameters;
   options.admin = [this](const http_request& request, std::function<void(http_response)> done) {
     admin_->handle(request, std::move(done));
   };
@@ -278,7 +277,10 @@ result<void> running_node::start_gateway(std::vector<seal_key> keys) {
   const auto ports = gateway_->ports();
   for (std::size_t i = 0; i < shown->size() && i < ports.size(); ++i) {
     const auto& one = (*shown)[i];
-    (one.admin ? facts_.admin : one.sqs ? facts_.sqs : facts_.http).push_back(fmt::format("{}:{}", one.url, ports[i]));
+    auto& urls = one.setting == "admin"  ? facts_.admin
+                 : one.setting == "http" ? facts_.http
+                                         : facts_.dialects[one.setting];
+    urls.push_back(fmt::format("{}:{}", one.url, ports[i]));
   }
   // Whoever waits for the node to be ready finds the key there.
   if (auto written = write_operator_key(with_.values.data, facts_.admin, operator_); !written) return written;

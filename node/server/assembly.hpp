@@ -4,6 +4,7 @@
 
 #include "node/base/settings/settings.hpp"
 
+#include <map>
 #include <memory>
 
 namespace burrow {
@@ -17,7 +18,8 @@ public:
 
   /// What to tell people: the addresses actually bound, whether the cluster is new.
   struct facts {
-    std::vector<std::string> http, admin, sqs; ///< URLs
+    std::vector<std::string> http, admin;                          ///< URLs
+    std::map<std::string_view, std::vector<std::string>> dialects; ///< URLs of the other dialects, by name
     bool new_cluster = false;
     double seconds = 0; ///< that the start took
   };

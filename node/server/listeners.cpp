@@ -1,6 +1,7 @@
 #include "node/server/listeners.hpp"
 
 #include "node/dashboard/dashboard_files.hpp"
+#include "node/server/dialects.hpp"
 
 #include <spdlog/spdlog.h>
 
@@ -14,22 +15,31 @@ void tell_certificate(const result<bool>& read) {
     spdlog::error("https listeners: the changed certificate is not used, the one before is: {}", read.error().context);
 }
 
+result<void> add_listeners(const std::string& addresses, const dialect_description& dialect, bool admin,
+                           gateway_options& out, std::vector<shown_listener>& shown) {
+  const auto endpoints = parse_endpoints(addresses);
+  if (!endpoints) return endpoints.error();
+  for (const auto& e : *endpoints) {
+    out.listeners.push_back({e.host, e.port, admin, e.tls, &dialect});
+    const bool v6 = e.host.find(':') != std::string::npos;
+    shown.push_back({(e.tls ? "https://" : "http://") + (v6 ? "[" + e.host + "]" : e.host),
+                     admin ? std::string_view{"admin"} : dialect.name});
+  }
+  return {};
+}
+
 } // namespace
 
 result<std::vector<shown_listener>> set_listeners(const settings& s, gateway_options& out) {
   std::vector<shown_listener> shown;
-  for (const auto* const text : {&s.http, &s.admin, &s.sqs}) {
-    if (text == &s.sqs && text->empty()) continue;
-    const bool admin = text == &s.admin, sqs = text == &s.sqs;
-    const auto endpoints = parse_endpoints(*text);
-    if (!endpoints) return endpoints.error();
-    for (const auto& e : *endpoints) {
-      out.listeners.push_back({e.host, e.port, admin, e.tls, sqs});
-      const bool v6 = e.host.find(':') != std::string::npos;
-      shown.push_back({(e.tls ? "https://" : "http://") + (v6 ? "[" + e.host + "]" : e.host), admin, sqs});
-    }
+  for (const auto& one : configured_dialects(s)) {
+    const bool is_default = out.dialects.empty();
+    out.dialects.push_back(one.description);
+    if (!is_default && one.addresses.empty()) continue;
+    auto added = add_listeners(one.addresses, *one.description, false, out, shown);
+    if (added && is_default) added = add_listeners(s.admin, *one.description, true, out, shown);
+    if (!added) return added.error();
   }
-  out.sqs = {!s.sqs.empty(), s.sqs_account, s.sqs_region, s.sqs_url};
   auto called = parse_host_names(s.http_names);
   if (!called) return called.error();
   out.names = std::move(*called);

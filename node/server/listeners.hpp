@@ -12,9 +12,9 @@ namespace burrow {
 /// Its URL as far as the port, which the system may choose.
 struct shown_listener {
   std::string url;
-  bool admin = false, sqs = false;
+  std::string_view setting; ///< that names its address: "admin", or the name of its dialect
 };
-/// Puts them into `out`; in the same order returns how each is shown. Errors: config_invalid.
+/// Puts the dialects and listeners into `out`, and returns how each listener is shown. Errors: config_invalid.
 [[nodiscard]] result<std::vector<shown_listener>> set_listeners(const settings& s, gateway_options& out);
 /// The same without effect, before anything else of a node starts: a certificate that cannot be used is told then, and
 /// not when the node has become a member of a cluster.

@@ -16,7 +16,7 @@ constexpr std::chrono::seconds member_start_quiet{1}, single_start_quiet{5};
 
 result<void> resolve_listeners(gateway_options& options) {
   for (auto& one : options.listeners) {
-    auto address = await_listen_address(one.admin ? "admin" : one.sqs ? "sqs" : "http", one.address);
+    auto address = await_listen_address(one.admin ? "admin" : one.dialect->name, one.address);
     if (!address) return address.error();
     if (*address != one.address) options.names.push_back(one.address);
     one.address = std::move(*address);

@@ -80,7 +80,7 @@ class gate {
   }
   /// Nothing: it is no view for an account's own people, or not asked for on a public listener.
   [[nodiscard]] std::optional<identity::right> account_right(const http_request& head) const {
-    return o_.account_right && !head.admin && !head.sqs ? o_.account_right(head) : std::nullopt;
+    return o_.account_right && !head.admin && head.serves_dashboard ? o_.account_right(head) : std::nullopt;
   }
   [[nodiscard]] std::shared_ptr<const identity::tenant> tenant_of(const identity::credential& who) const;
   /// For dialects whose requests are signed.

@@ -61,18 +61,13 @@ std::optional<problem> refused_page(const http_request& request, bool may_change
     const auto name = origin_authority(request.host).name;
     if (!is_local(name) && !is_among(names, name))
       return problem{problem_type::misdirected_request,
-                     "On a loopback address Host is an address, localhost or one of the setting http.names, not " +
-                         name.substr(0, 255) + ".",
+                     "The host " + name.substr(0, 255) +
+                         " is not allowed on a loopback listener. Use an IP address or localhost, or add the name to "
+                         "http.names.",
                      {}};
   }
   if (!may_change || !is_of_other_page(request, names)) return std::nullopt;
-  return problem{problem_type::cross_origin, "A page of another origin may not change anything here.", {}};
-}
-
-bool is_listener(const listener_options& where, std::span<const listener_options> listeners) {
-  return std::any_of(listeners.begin(), listeners.end(), [&](const listener_options& one) {
-    return one.admin == where.admin && one.address == where.address && (one.port == 0 || one.port == where.port);
-  });
+  return problem{problem_type::cross_origin, "Cross-origin requests that change data are not allowed.", {}};
 }
 
 } // namespace burrow

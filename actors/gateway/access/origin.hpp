@@ -3,7 +3,6 @@
 // Origin nor Sec-Fetch-Site, and notice nothing.
 #pragma once
 
-#include "actors/gateway/server/gateway_actor.hpp"
 #include "actors/gateway/api/problem.hpp"
 
 #include <optional>
@@ -19,8 +18,5 @@ namespace burrow {
 /// of another origin.
 [[nodiscard]] std::optional<problem> refused_page(const http_request& request, bool may_change,
                                                   std::span<const std::string> names);
-
-/// Whether one of the listeners stands on this very address, and not on all that the machine has.
-[[nodiscard]] bool is_listener(const listener_options& where, std::span<const listener_options> listeners);
 
 } // namespace burrow

@@ -1,6 +1,5 @@
 #include "actors/gateway/access/queue_rights.hpp"
 
-#include "actors/gateway/sqs/queue_attributes.hpp"
 #include "cluster/base/limits.hpp"
 
 #include <algorithm>
@@ -14,21 +13,30 @@ using pattern_list = std::vector<std::string>;
 /// Shown in settings in place of a name. No queue can have it, so a client cannot write such a rule back by mistake.
 constexpr std::string_view hidden_queue = "~hidden";
 
-void hide_in(const pattern_list& patterns, queue::message& what) { hide_origin(patterns, what); }
+/// The queues that a key may see, and the dialects that may have stored the names of others.
+struct queue_visibility {
+  const pattern_list& patterns;
+  const dialect_list& dialects;
+};
 
-void hide_in(const pattern_list& patterns, queue::task_view& task) {
-  if (task.to && !identity::matches(patterns, *task.to)) task.to = std::string{hidden_queue};
+void hide_in(const queue_visibility& visible, queue::message& what) { hide_origin(visible.patterns, what); }
+
+void hide_in(const queue_visibility& visible, queue::task_view& task) {
+  if (task.to && !identity::matches(visible.patterns, *task.to)) task.to = std::string{hidden_queue};
 }
 
-void hide_in(const pattern_list& patterns, queue::settings& value) {
+void hide_in(const queue_visibility& visible, queue::settings& value) {
   auto& rule = value.rules.dead_letter;
-  if (rule && !identity::matches(patterns, rule->queue)) rule->queue = hidden_queue;
-  sqs::rename_allowed_sources(
-      value, [&](std::string_view name) { return identity::matches(patterns, name) ? name : hidden_queue; });
+  if (rule && !identity::matches(visible.patterns, rule->queue)) rule->queue = hidden_queue;
+  const queue_renamer shown = [&](std::string_view name) {
+    return identity::matches(visible.patterns, name) ? name : hidden_queue;
+  };
+  for (const auto& one : visible.dialects)
+    if (one->rename_queues != nullptr) one->rename_queues(value, shown);
 }
 
-void hide_in(const pattern_list& /*patterns*/, error& why) {
-  if (why == errc::dead_letter_loop) why.context = "Messages would return to this queue, or pass too many queues.";
+void hide_in(const queue_visibility& /*visible*/, error& why) {
+  if (why == errc::dead_letter_loop) why.context = "The dead-letter rules would form a loop or too long a chain.";
 }
 
 /// Types that name no other queue.
@@ -40,17 +48,17 @@ constexpr bool names_no_other_queue =
 
 /// A reply or answer: looks into the field that holds its messages, settings or tasks.
 template <class Result>
-void hide_in([[maybe_unused]] const pattern_list& patterns, [[maybe_unused]] Result& found) {
+void hide_in([[maybe_unused]] const queue_visibility& visible, [[maybe_unused]] Result& found) {
   if constexpr (names_no_other_queue<Result>) {
     return;
   } else if constexpr (requires { found.items; }) {
-    for (auto& one : found.items) hide_in(patterns, one);
+    for (auto& one : found.items) hide_in(visible, one);
   } else if constexpr (requires { found.item; }) {
-    if (found.item) hide_in(patterns, *found.item);
+    if (found.item) hide_in(visible, *found.item);
   } else if constexpr (requires { found.task; }) {
-    hide_in(patterns, found.task);
+    hide_in(visible, found.task);
   } else {
-    hide_in(patterns, found.value);
+    hide_in(visible, found.value);
   }
 }
 
@@ -161,7 +169,7 @@ bool confine_to_patterns(const std::vector<std::string>& patterns, plan& made, b
   // A request may read a second queue on its way, such as the destination of a move task.
   if (!covers(made.what->queue.queue)) return false;
   if (const auto* const set = std::get_if<queue::configure>(&made.what->what)) {
-    if (made.rule_kept != 0) made.patterns = patterns;
+    if (made.options.rule_kept != 0) made.options.patterns = patterns;
     const auto& rule = set->to.values.rules.dead_letter;
     return !rule || covers(rule->queue);
   }
@@ -190,8 +198,10 @@ void hide_origin(const std::vector<std::string>& patterns, queue::message& what)
   if (what.dead_letter && !identity::matches(patterns, what.dead_letter->queue)) what.dead_letter.reset();
 }
 
-void hide_other_queues(const std::vector<std::string>& patterns, operation_result& outcome) {
-  std::visit([&](auto& found) { hide_in(patterns, found); }, outcome.what);
+void hide_other_queues(const std::vector<std::string>& patterns, const dialect_list& dialects,
+                       operation_result& outcome) {
+  const queue_visibility visible{patterns, dialects};
+  std::visit([&](auto& found) { hide_in(visible, found); }, outcome.what);
 }
 
 bool reads_whole_account(const operation& what) {
@@ -201,7 +211,7 @@ bool reads_whole_account(const operation& what) {
 std::unique_ptr<ranged_read> read_in_ranges(const std::vector<std::string>& patterns, const plan& made) {
   if (std::holds_alternative<read_limits>(made.what->what))
     return std::make_unique<ranged_usage>(patterns, made.what->queue.tenant);
-  return std::make_unique<ranged_list>(patterns, *made.what, made.after_is_marker);
+  return std::make_unique<ranged_list>(patterns, *made.what, made.options.after_is_marker);
 }
 
 } // namespace burrow

@@ -2,7 +2,7 @@
 // show, and the tenant's own bounds.
 #pragma once
 
-#include "actors/gateway/api/dialect.hpp"
+#include "actors/gateway/api/dialect_description.hpp"
 #include "cluster/identity/credential.hpp"
 
 #include <memory>
@@ -19,7 +19,8 @@ void apply_bounds(const identity::tenant& owner, operation& what);
 /// A dead letter from a queue outside the patterns looks like a message that was put into its queue.
 void hide_origin(const std::vector<std::string>& patterns, queue::message& what);
 /// Removes the names of queues outside the patterns from messages, settings, tasks and errors.
-void hide_other_queues(const std::vector<std::string>& patterns, operation_result& outcome);
+void hide_other_queues(const std::vector<std::string>& patterns, const dialect_list& dialects,
+                       operation_result& outcome);
 
 /// A read of a whole account, answered from the queues that patterns cover: lists of each range of names, combined.
 class ranged_read {

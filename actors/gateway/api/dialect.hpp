@@ -5,6 +5,7 @@
 
 #include "actors/common/operation.hpp"
 #include "actors/gateway/api/http.hpp"
+#include "actors/gateway/api/operation_options.hpp"
 #include "actors/gateway/api/problem.hpp"
 #include "actors/gateway/api/partial_redrive.hpp"
 #include "cluster/identity/access.hpp"
@@ -22,34 +23,17 @@ struct dialect_context {
   virtual ~dialect_context() = default;
 };
 
-/// Members of a dead-letter rule, as bits.
-enum rule_member : std::uint8_t { rule_queue = 1, rule_max_claims = 2, rule_expired = 4 };
-
 /// What a request means: an answer, or an operation to carry out.
 struct plan {
   std::optional<http_response> answer;
   std::shared_ptr<operation> what;
   std::unique_ptr<dialect_context> context;
-  /// list_queues, list_tenants and their deletions: `after` names an item that must be there, else from the start.
-  bool after_is_marker = false;
-  /// take: only messages with all of these; they are looked for before anything is taken.
-  std::vector<std::pair<std::string, std::string>> match_meta;
-  /// configure: members of its dead-letter rule (rule_member) that it leaves as the queue has them. If the queue has no
-  /// rule to take them from the outcome is errc::invalid_settings.
-  std::uint8_t rule_kept = 0;
-  /// With `rule_kept`: the key's queue patterns. A rule whose target is outside them counts as absent.
-  std::vector<std::string> patterns{};
-  /// What is to be changed must be at none of these versions (messages) or revisions (queues, settings), or with
-  /// `unless_there` must not be there; the dispatcher looks first. It need not look again: none of them ever comes
-  /// back.
-  std::vector<std::uint64_t> unless;
-  bool unless_there = false;
+  operation_options options{};
   std::shared_ptr<partial_redrive> part{}; ///< then the node carries it out, not the queue
-  bool recent_will_do = false;             ///< get_settings: those of the last second (recent_settings.hpp)
   /// Of a request that is signed as a whole: what `what` needs of its signer.
   std::optional<identity::demand> needs{};
-  std::string_view route = "none"; ///< for metrics: one of a small fixed set (gateway_metrics.hpp)
-  bool streams = false; ///< the answer goes on: after finish(), events() of one outcome after the other
+  std::string_view route = "none"; ///< for metrics: one of dialect_description::routes
+  bool streams = false;            ///< the answer goes on: after finish(), events() of one outcome after the other
 };
 
 /// A piece of an answer that goes on.
@@ -86,21 +70,29 @@ class request_signature {
 };
 
 class dialect {
-public:
+ public:
   virtual ~dialect() = default;
+  /// Whether a request on a listener of the default dialect is meant for this one. Only the headers are known.
+  [[nodiscard]] virtual bool recognizes(const http_request&) const { return false; }
+  /// The account that the request names, or the dialect's anonymous account; empty if there is neither. Buffers are
+  /// charged to it. It is not authenticated, and must stay valid as long as the request.
+  [[nodiscard]] virtual std::string_view account_of(const http_request& head) const = 0;
   /// Whether a GET may change something: what is to be done stands in the query.
   [[nodiscard]] virtual bool acts_on_get() const { return false; }
-  /// Requests are signed as a whole: who sends one is known when all of it is there, and each plan says what it needs.
-  [[nodiscard]] virtual bool is_signed() const { return false; }
-  /// Of a dialect that is signed; never null there.
+  /// How the request authenticates. False: with a token, cookie or certificate, which is checked against demand_of().
+  /// True: with a signature. The sender is then known only after the body, and each plan says what it needs.
+  [[nodiscard]] virtual bool is_signed(const http_request&) const { return false; }
+  /// Called only if is_signed(), and then never null.
   [[nodiscard]] virtual std::unique_ptr<request_signature> signature_of(const http_request&) const { return nullptr; }
   /// What the request needs of who sends it. Known as soon as the head is read, as the next is.
   [[nodiscard]] virtual identity::demand demand_of(const http_request& head) const = 0;
   [[nodiscard]] virtual body_rule body_limit(const http_request& head) const = 0;
   /// What to ask when a body is over `bytes_max` and not over `asked_max`. Without an operation: it is too large.
-  [[nodiscard]] virtual plan ask_body_limit(const http_request& head) const = 0;
+  [[nodiscard]] virtual plan ask_body_limit(const http_request&) const { return {}; }
   /// The bound that the answer names. Errors: why there was none.
-  [[nodiscard]] virtual result<std::size_t> body_limit_by(const operation_result& answer) const = 0;
+  [[nodiscard]] virtual result<std::size_t> body_limit_by(const operation_result&) const {
+    return errc::body_too_large;
+  }
   /// May move the body out of the request; the views in it stay good until finish() returns.
   [[nodiscard]] virtual plan begin(http_request& request) const = 0;
   [[nodiscard]] virtual http_response finish(const http_request& request, const plan& made,
@@ -111,8 +103,8 @@ public:
   [[nodiscard]] virtual http_response refuse(const http_request& request, const problem& why) const {
     return problem_response(request, why);
   }
-  /// What an outcome adds to a stream. Puts the operation that follows into `made`, without a wait.
-  [[nodiscard]] virtual event_page events(const http_request& request, plan& made, operation_result& outcome) const = 0;
+  /// What an outcome adds to a stream. Puts the operation that follows into the plan, without a wait.
+  [[nodiscard]] virtual event_page events(const http_request&, plan&, operation_result&) const { return {}; }
 };
 
 } // namespace burrow

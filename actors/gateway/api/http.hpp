@@ -50,8 +50,8 @@ struct http_request {
   std::string_view host;   ///< whom it is for, with a port if one is named: from the target, else from Host
   std::vector<std::pair<std::string_view, std::string_view>> fields; ///< names as sent, in order
   std::string body;
-  bool admin = false; ///< came in on the admin listener
-  bool sqs = false;   ///< came in on a listener of the SQS dialect
+  bool admin = false;           ///< came in on the admin listener
+  bool serves_dashboard = true; ///< the listener serves the dashboard and the views of accounts
   bool tls = false;
   instant received;                                ///< by the wall clock
   bool loopback = false;                           ///< came in on a listener that only this machine reaches

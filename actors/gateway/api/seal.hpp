@@ -3,16 +3,23 @@
 // Not thread-safe: it keeps a MAC context per key, which costs a quarter of a new one. One per Asio thread.
 #pragma once
 
-#include "actors/gateway/server/gateway_actor.hpp"
 #include "cluster/base/ids.hpp"
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace burrow {
+
+/// Seals receipts and cursors (native.md section 7.7). The last one seals; all of them open.
+struct seal_key {
+  std::uint32_t number = 0;
+  std::string bytes; ///< 32
+};
 
 struct receipt {
   claim_id claim;

@@ -69,6 +69,28 @@ native_dialect::native_dialect(native_options options)
     , settings_tag_(settings_tag(options_.defaults))
     , sealer_(options_.seal_keys, options_.account_life) {}
 
+std::shared_ptr<const dialect_description> describe_native(native_settings own) {
+  auto out = std::make_shared<dialect_description>();
+  out->name = "http";
+  out->create = [own](const dialect_environment& node) {
+    return std::make_unique<native_dialect>(native_options{.zone = node.zone,
+                                                           .seal_keys = node.seal_keys,
+                                                           .defaults = node.defaults,
+                                                           .public_metrics = node.public_metrics,
+                                                           .dedupe = node.dedupe,
+                                                           .unknown_parameters = own.unknown_parameters,
+                                                           .identity = node.keys,
+                                                           .account_life = node.account_life,
+                                                           .rates = node.rates,
+                                                           .waiters_max = node.waiters_max,
+                                                           .partial_redrives = node.partial_redrives});
+  };
+  for (const auto& route : native_routes()) out->routes.push_back(route.metric);
+  out->reserved_paths = {"/v1.0", "/problems", "/openapi.json"};
+  out->serves_dashboard = true;
+  return out;
+}
+
 bool is_json(std::string_view content_type) {
   content_type = content_type.substr(0, content_type.find(';'));
   while (content_type.ends_with(' ') || content_type.ends_with('\t')) content_type.remove_suffix(1);
@@ -223,7 +245,7 @@ plan native_dialect::list_names(const http_request& request, const target_path& 
   std::uint64_t most = context->detail != detail_level::none ? limits::list_items_max : deletes ? UINT32_MAX : 1;
   const auto limit = static_cast<std::uint32_t>(std::min(given.limit.value_or(most), most));
   plan out;
-  out.after_is_marker = given.marker.has_value();
+  out.options.after_is_marker = given.marker.has_value();
   out.what = std::make_shared<operation>();
   out.what->queue.tenant = at.queue.tenant;
   if (tenants) {

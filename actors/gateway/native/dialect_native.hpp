@@ -1,17 +1,24 @@
 // The native API (native.md sections 2 to 12 and 14 to 17): routes, parameters and status codes.
 #pragma once
 
-#include "actors/gateway/api/dialect.hpp"
-#include "actors/gateway/server/gateway_actor.hpp"
+#include "actors/gateway/api/dialect_description.hpp"
 #include "actors/gateway/native/native_routes.hpp"
 #include "actors/gateway/native/parameters.hpp"
 #include "actors/gateway/api/seal.hpp"
+#include "cluster/base/limits.hpp"
 
 #include <array>
 
 namespace burrow {
 
-/// What of gateway_options the dialect goes by.
+struct native_settings {
+  bool unknown_parameters = false; ///< compat.unknown_parameters
+};
+
+/// The entry for the list of dialects.
+[[nodiscard]] std::shared_ptr<const dialect_description> describe_native(native_settings own);
+
+/// Its own settings, and what it uses of the dialect_environment.
 struct native_options {
   std::string zone;
   std::vector<seal_key> seal_keys;
@@ -54,6 +61,7 @@ struct native_context : dialect_context {
 class native_dialect final : public dialect {
 public:
   explicit native_dialect(native_options options);
+  [[nodiscard]] std::string_view account_of(const http_request& head) const override;
   [[nodiscard]] identity::demand demand_of(const http_request& head) const override;
   [[nodiscard]] body_rule body_limit(const http_request& head) const override;
   [[nodiscard]] plan ask_body_limit(const http_request& head) const override;
@@ -109,7 +117,6 @@ private:
                                              const operation_result& outcome) const;
   [[nodiscard]] http_response redriven(const http_request& request, const plan& made,
                                        const queue::task_reply& reply) const;
-  void change_fields(http_response& out) const;
 
   native_options options_;
   std::string settings_tag_; ///< part of every ETag of settings: what the server's own defaults are
@@ -119,6 +126,9 @@ private:
   };
   mutable std::array<document, 2> documents_; ///< /openapi.json without and with /metrics; empty until asked for
 };
+
+/// Adds the headers of a successful change.
+void change_fields(http_response& out);
 
 /// Whether a Content-Type says application/json, with or without parameters.
 [[nodiscard]] bool is_json(std::string_view content_type);

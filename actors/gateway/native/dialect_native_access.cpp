@@ -3,6 +3,12 @@
 
 namespace burrow {
 
+std::string_view native_dialect::account_of(const http_request& head) const {
+  const auto from = head.path.find('/', 1);
+  if (from == std::string_view::npos) return {};
+  return head.path.substr(from + 1, head.path.find('/', from + 1) - from - 1);
+}
+
 identity::demand native_dialect::demand_of(const http_request& head) const {
   auto at = target_path::of(head.path);
   identity::demand out;

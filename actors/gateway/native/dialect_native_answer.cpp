@@ -147,7 +147,7 @@ http_response stats_response(const queue::stats_answer& answer, std::uint64_t wa
 
 } // namespace
 
-void native_dialect::change_fields(http_response& out) const {
+void change_fields(http_response& out) {
   if (out.status < 300) out.fields.emplace_back("Burrow-Durability", "quorum");
 }
 
@@ -156,9 +156,9 @@ http_response native_dialect::finish(const http_request& request, const plan& ma
   const auto& context = context_of(made);
   const auto& zone = outcome.zone.empty() ? options_.zone : outcome.zone; // of the leader
   if (const auto* failed = outcome.failed()) {
-    out = problem_response(request, failed->code == errc::invalid_settings && made.rule_kept != 0
-                                      ? incomplete_rule(made.rule_kept)
-                                      : problem{problem_of(failed->code), failed->context, {}});
+    out = problem_response(request, failed->code == errc::invalid_settings && made.options.rule_kept != 0
+                                        ? incomplete_rule(made.options.rule_kept)
+                                        : problem{problem_of(failed->code), failed->context, {}});
   } else if (made.streams) {
     out.fields = {{"Content-Type", "text/event-stream"}, {"Cache-Control", "no-store"}};
   } else if (const auto* reply = std::get_if<queue::task_reply>(&outcome.what)) {
@@ -194,9 +194,9 @@ http_response native_dialect::listed(const http_request& request, const plan& ma
   const auto& context = context_of(made);
   auto list = item_list::of(outcome, context);
   if (list.problem != errc::ok) return problem_response(request, {problem_of(list.problem), {}, {}});
-  const bool meta = !made.match_meta.empty() ||
-                    (std::holds_alternative<queue::list_messages>(made.what->what) &&
-                     !std::get<queue::list_messages>(made.what->what).match_meta.empty());
+  const bool meta =
+      !made.options.match_meta.empty() || (std::holds_alternative<queue::list_messages>(made.what->what) &&
+                                           !std::get<queue::list_messages>(made.what->what).match_meta.empty());
   http_response out;
   const bool silent = context.detail == detail_level::none;
   const bool reads = request.method == http_method::get || request.method == http_method::head;

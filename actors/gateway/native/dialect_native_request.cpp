@@ -43,8 +43,8 @@ std::vector<std::uint64_t> unwanted(const http_request& request) {
 
 /// If-None-Match of a change to a queue.
 void ask_version_first(const http_request& request, plan& out) {
-  out.unless = unwanted(request);
-  out.unless_there = named_tags(request, "if-none-match").any;
+  out.options.unless = unwanted(request);
+  out.options.unless_there = named_tags(request, "if-none-match").any;
 }
 
 } // namespace
@@ -117,7 +117,7 @@ plan native_dialect::on_queue(const http_request& request, const queue_ref& queu
         return at_once(request, *p);
       if (!take->idempotency_key.empty()) take->bounds = options_.dedupe;
     }
-    out.match_meta = std::move(given.match_meta);
+    out.options.match_meta = std::move(given.match_meta);
     ask_version_first(request, out);
     context->is_change = true;
     out.context = std::move(context);
@@ -196,7 +196,7 @@ plan native_dialect::on_message(http_request& request, const queue_ref& queue, s
     what->what = queue::get_message{std::move(target.id)};
   }
   plan out = of_operation(std::move(what), std::move(context));
-  if (!reads) out.unless = unwanted(request);
+  if (!reads) out.options.unless = unwanted(request);
   return out;
 }
 
@@ -247,7 +247,7 @@ plan native_dialect::put(http_request& request, const queue_ref& queue, std::str
   insert.fallback = options_.defaults;
   what->what = std::move(insert);
   plan out = of_operation(std::move(what), std::move(context));
-  if (request.method == http_method::put) out.unless = unwanted(request);
+  if (request.method == http_method::put) out.options.unless = unwanted(request);
   return out;
 }
 

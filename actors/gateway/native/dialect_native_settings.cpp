@@ -84,7 +84,7 @@ plan native_dialect::settings(const http_request& request, const queue_ref& queu
   change.fallback = options_.defaults;
   change.guard = settings_guard(request);
   for (const auto tag : named_tags(request, "if-none-match").tags) {
-    if (const auto revision = revision_in(opaque_part(tag), settings_tag_)) out.unless.push_back(*revision);
+    if (const auto revision = revision_in(opaque_part(tag), settings_tag_)) out.options.unless.push_back(*revision);
   }
   const bool patch = request.method == http_method::patch;
   if (request.method == http_method::delete_) {
@@ -96,7 +96,7 @@ plan native_dialect::settings(const http_request& request, const queue_ref& queu
     if (auto* p = std::get_if<problem>(&read)) return at_once(request, *p);
     change.action = patch ? queue::configure_action::merge : queue::configure_action::replace;
     change.to = std::move(std::get<settings_read>(read).change);
-    out.rule_kept = std::get<settings_read>(read).rule_kept;
+    out.options.rule_kept = std::get<settings_read>(read).rule_kept;
     if (auto& rule = change.to.values.rules.dead_letter) {
       const auto ttl = std::chrono::duration_cast<std::chrono::seconds>(options_.defaults.ttl);
       rule->fallback_ttl_s = static_cast<std::int64_t>(ttl.count());

@@ -96,7 +96,7 @@ struct native_method {
 struct native_route {
   place_kind kind = place_kind::nowhere;
   std::string_view path;   ///< with {account}, {queue}, {message}, {task}, {slug}
-  std::string_view metric; ///< the label `route`, one of gateway_metrics::routes
+  std::string_view metric; ///< the label `route`
   std::span<const native_method> methods;
 
   [[nodiscard]] const native_method* find(http_method method) const;

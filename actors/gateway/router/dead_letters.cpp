@@ -26,7 +26,8 @@ public:
     change_ = with_rule(*what);
     what_ = std::move(what);
     chain_.clear();
-    if (owner_->made.rule_kept != 0) read(dispatcher, what_->queue.queue, step::own);
+    if (owner_->made.options.rule_kept != 0)
+      read(dispatcher, what_->queue.queue, step::own);
     else follow(dispatcher, rule().queue);
   }
 
@@ -59,9 +60,9 @@ private:
   /// Takes from the rule that the queue has what the new one leaves out, and sees to it that it is still that rule when
   /// it is replaced.
   void complete(dispatcher_state& dispatcher, const queue::settings_answer& own) {
-    const auto kept = owner_->made.rule_kept;
+    const auto kept = owner_->made.options.rule_kept;
     auto old = own.value.rules.dead_letter;
-    if (old && !identity::matches(owner_->made.patterns, old->queue)) old.reset();
+    if (old && !identity::matches(owner_->made.options.patterns, old->queue)) old.reset();
     if (!old && (kept & (rule_queue | rule_max_claims)) != 0) return fail(dispatcher, errc::invalid_settings);
     if (old && (kept & rule_queue) != 0) rule().queue = old->queue;
     if (old && (kept & rule_max_claims) != 0) rule().max_claims = old->max_claims;

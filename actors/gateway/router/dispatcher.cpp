@@ -83,7 +83,7 @@ void dispatcher_state::begin(const call_ptr& what) {
     return start_scatter_gather(*this, what);
   }
   if (std::holds_alternative<read_limits>(body)) return start_read_limits(*this, what);
-  if (!what->made.match_meta.empty()) return start_take_by_meta(*this, what);
+  if (!what->made.options.match_meta.empty()) return start_take_by_meta(*this, what);
   if (start_set_rule(*this, what)) return;
   place_target(*what->made.what, options_.routing);
   start(what->made.what, what, nullptr);

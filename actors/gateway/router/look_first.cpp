@@ -50,7 +50,8 @@ class look_first final : public dispatcher_job {
     const bool gone = made.what->client && made.what->client->gone;
     if (gone || outcome->failed() != nullptr) return dispatcher.finish(owner_, std::move(outcome));
     const auto version = version_in(*outcome);
-    const bool named = made.unless_there || (version && std::ranges::find(made.unless, *version) != made.unless.end());
+    const bool named = made.options.unless_there ||
+                       (version && std::ranges::find(made.options.unless, *version) != made.options.unless.end());
     if (!version || !named) return dispatcher.begin(owner_);
     dispatcher.finish(owner_, failed_result({errc::already_exists, "It is what If-None-Match names."}));
   }
@@ -62,7 +63,7 @@ class look_first final : public dispatcher_job {
 } // namespace
 
 bool start_look_first(dispatcher_state& dispatcher, const call_ptr& what) {
-  if (what->made.unless.empty() && !what->made.unless_there) return false;
+  if (what->made.options.unless.empty() && !what->made.options.unless_there) return false;
   std::make_shared<look_first>(what)->begin(dispatcher);
   return true;
 }

@@ -259,7 +259,7 @@ public:
     list.taking = take.action;
     list.order = take.order;
     list.from = take.from;
-    list.match_meta = owner_->made.match_meta;
+    list.match_meta = owner_->made.options.match_meta;
     list.examine_max = limits::meta_scan_messages_max;
     list.idempotency_key = take.idempotency_key;
     auto what = std::make_shared<operation>();
@@ -327,7 +327,7 @@ void start_read_limits(dispatcher_state& dispatcher, call_ptr what) {
 
 void start_scatter_gather(dispatcher_state& dispatcher, call_ptr what) {
   auto scope = scope_of(*what->made.what);
-  scope.after_is_marker = what->made.after_is_marker;
+  scope.after_is_marker = what->made.options.after_is_marker;
   std::make_shared<scatter_gather>(std::move(scope), [what](dispatcher_state& b,
                                                             std::shared_ptr<operation_result> outcome) {
     b.finish(what, std::move(outcome));

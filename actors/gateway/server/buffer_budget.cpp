@@ -2,12 +2,6 @@
 
 namespace burrow {
 
-std::string_view account_of(std::string_view path) {
-  const auto from = path.find('/', 1);
-  if (from == path.npos) return {};
-  return path.substr(from + 1, path.find('/', from + 1) - from - 1);
-}
-
 std::size_t buffer_budget::held_by(std::string_view account) const {
   const auto at = held_.find(account);
   return at == held_.end() ? 0 : at->second;

@@ -13,9 +13,6 @@
 
 namespace burrow {
 
-/// The account that a path names, as it is written there; empty if it names none.
-[[nodiscard]] std::string_view account_of(std::string_view path);
-
 /// An account may hold as many bytes as are free, so a greedy one ends at half of all, two at a third each, and there
 /// is always room left for the next. What one has beyond half, since it could not be refused, is no other's loss. Any
 /// thread.

@@ -96,11 +96,47 @@ private:
   bool drained_ = false;
 };
 
+result<void> check_dialects(const gateway_options& options) {
+  if (options.dialects.empty()) return error{errc::config_invalid, "the list of dialects is empty"};
+  for (const auto& where : options.listeners) {
+    if (std::ranges::none_of(options.dialects, [&](const auto& one) { return one.get() == where.dialect; }))
+      return error{errc::config_invalid, where.address + ":" + std::to_string(where.port) +
+                                             ": the listener's dialect is not in the list of dialects"};
+  }
+  return {};
+}
+
 } // namespace
+
+bool is_listener(const listener_options& where, std::span<const listener_options> listeners) {
+  return std::any_of(listeners.begin(), listeners.end(), [&](const listener_options& one) {
+    return one.admin == where.admin && one.address == where.address && (one.port == 0 || one.port == where.port);
+  });
+}
+
+dialect_set create_dialects(const gateway_options& options) {
+  const dialect_environment environment{.zone = options.zone,
+                                        .seal_keys = options.seal_keys,
+                                        .account_life = account_lives(options.gate),
+                                        .defaults = options.defaults,
+                                        .dedupe = options.dedupe,
+                                        .waiters_max = options.waiters_max,
+                                        .public_metrics = options.public_metrics,
+                                        .keys = options.gate.keys,
+                                        .rates = options.gate.rates != nullptr,
+                                        .partial_redrives = options.redrive_part != nullptr};
+  dialect_set out;
+  for (const auto& one : options.dialects) {
+    const auto uses_it = [&](const listener_options& where) { return where.dialect == one.get(); };
+    if (one == options.dialects.front() || std::ranges::any_of(options.listeners, uses_it)) out.add(*one, environment);
+  }
+  return out;
+}
 
 result<std::unique_ptr<gateway>> gateway::start(caf::actor_system& system, const caf::actor& supervisor,
                                                 gateway_options options) {
-  if (options.seal_keys.empty()) return error{errc::config_invalid, "no key to seal receipts with"};
+  if (options.seal_keys.empty()) return error{errc::config_invalid, "no key is available to sign receipts"};
+  if (const auto checked = check_dialects(options); !checked) return checked.error();
   auto made = std::make_unique<gateway_impl>(system, supervisor, std::move(options));
   if (auto opened = made->open(); !opened) return opened.error();
   return std::unique_ptr<gateway>{std::move(made)};

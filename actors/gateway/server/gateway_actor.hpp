@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/gateway/access/gate.hpp"
+#include "actors/gateway/api/dialect_set.hpp"
 #include "actors/gateway/api/http.hpp"
 #include "actors/gateway/server/pages.hpp"
 #include "actors/gateway/api/partial_redrive.hpp"
@@ -10,7 +11,6 @@
 #include "actors/gateway/access/recent_refusals.hpp"
 #include "actors/gateway/server/recent_takers.hpp"
 #include "actors/gateway/router/forwarding.hpp"
-#include "actors/gateway/sqs/options.hpp"
 #include "actors/gateway/server/tls.hpp"
 #include "cluster/base/limits.hpp"
 #include "cluster/base/result.hpp"
@@ -22,6 +22,7 @@
 
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -31,19 +32,16 @@ class Registry;
 
 namespace burrow {
 
-/// Seals receipts and cursors (native.md section 7.7). The last one seals; all of them open.
-struct seal_key {
-  std::uint32_t number = 0;
-  std::string bytes; ///< 32
-};
-
 struct listener_options {
   std::string address = "127.0.0.1";
   std::uint16_t port = 8080; ///< 0 = any free one
   bool admin = false;        ///< serves the admin routes and /metrics beside the dialects
   bool tls = false;          ///< with gateway_options::tls
-  bool sqs = false;          ///< its own dialect is SQS
+  const dialect_description* dialect = nullptr; ///< one of gateway_options::dialects
 };
+
+/// Whether one of the listeners is bound to exactly this address, and not to all addresses of the machine.
+[[nodiscard]] bool is_listener(const listener_options& where, std::span<const listener_options> listeners);
 
 /// Answers requests that are no dialect's: /admin/v1, the metrics. `done` is called exactly once, from any thread.
 using admin_handler = std::function<void(const http_request&, std::function<void(http_response)> done)>;
@@ -67,6 +65,7 @@ using refused_sink =
 using read_sink = std::function<void(const queue_ref& of, const std::string& who, std::string_view client)>;
 
 struct gateway_options {
+  dialect_list dialects; ///< the default, and each one that has a listener, is served
   std::vector<listener_options> listeners;
   std::shared_ptr<tls_identity> tls; ///< null: no listener has TLS
   /// Whether changed files of it are in use, or why not. On a thread of the gateway's.
@@ -85,11 +84,8 @@ struct gateway_options {
   std::size_t waiters_max = limits::waiters_per_tenant_max; ///< likewise; kept where the queues are
   bool public_metrics = false;   ///< http.metrics
   bool content_length_on_204 = false;
-  bool unknown_parameters = false; ///< compat.unknown_parameters
   std::vector<std::string> names;  ///< http.names: what this node is called by clients that do not use its address
   trusted_proxies proxies;         ///< proxy.trusted
-  bool single_node = true;         ///< /v1.0 itself is on (native.md section 5.1)
-  sqs::options sqs;                ///< off unless it says otherwise
   gate_options gate;               ///< who may do what
   std::vector<page_file> pages;    ///< the dashboard, on admin listeners; none: there is none
   std::vector<page_file> account_pages; ///< likewise on public ones, for the people of accounts
@@ -104,6 +100,9 @@ struct gateway_options {
   std::vector<std::string> not_ready{};           ///< why not, until set_not_ready() is called
   std::shared_ptr<prometheus::Registry> registry; ///< /metrics shows it; the gateway's own figures join it
 };
+
+/// Creates the dialects for one thread. `options` must outlive the result.
+[[nodiscard]] dialect_set create_dialects(const gateway_options& options);
 
 class gateway {
 public:

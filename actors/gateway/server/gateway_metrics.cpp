@@ -27,15 +27,29 @@ prometheus::Counter& reload_failure_counter(prometheus::Registry& registry) {
       .Add({});
 }
 
+/// Each route once. "none" is first, and the dialects' routes precede the server's because they are looked up most.
+std::vector<std::string_view> all_routes(std::span<const std::string_view> dialect_routes) {
+  std::vector<std::string_view> out{"none"};
+  const auto add = [&](std::string_view route) {
+    if (std::ranges::find(out, route) == out.end()) out.push_back(route);
+  };
+  for (const auto route : dialect_routes) add(route);
+  for (const auto* route : {"document", "stream", "health", "metrics", "admin", "malformed"}) add(route);
+  return out;
+}
+
 } // namespace
 
-gateway_metrics::gateway_metrics(std::shared_ptr<prometheus::Registry> registry)
-  : registry_(registry ? std::move(registry) : std::make_shared<prometheus::Registry>()) {
+gateway_metrics::gateway_metrics(std::shared_ptr<prometheus::Registry> registry,
+                                 std::span<const std::string_view> dialect_routes)
+    : registry_(registry ? std::move(registry) : std::make_shared<prometheus::Registry>())
+    , routes_(all_routes(dialect_routes))
+    , requests_(routes_.size()) {
   auto& requests = prometheus::BuildCounter().Name("burrow_http_requests_total")
                      .Help("Requests answered, by route and class of status.").Register(*registry_);
-  for (std::size_t r = 0; r < routes.size(); ++r) {
+  for (std::size_t r = 0; r < routes_.size(); ++r) {
     for (std::size_t c = 0; c < requests_[r].size(); ++c) {
-      requests_[r][c] = &requests.Add({{"route", std::string{routes[r]}}, {"status", std::to_string(c + 1) + "xx"}});
+      requests_[r][c] = &requests.Add({{"route", std::string{routes_[r]}}, {"status", std::to_string(c + 1) + "xx"}});
     }
   }
   auto& refused = prometheus::BuildCounter().Name("burrow_http_refused_total")
@@ -89,8 +103,8 @@ gateway_metrics::gateway_metrics(std::shared_ptr<prometheus::Registry> registry)
 
 void gateway_metrics::answered(std::string_view route, int status, double seconds, std::size_t bytes_in,
                                std::size_t bytes_out) {
-  const auto at = std::find(routes.begin(), routes.end(), route);
-  const auto r = at == routes.end() ? 0 : static_cast<std::size_t>(at - routes.begin());
+  const auto at = std::find(routes_.begin(), routes_.end(), route);
+  const auto r = at == routes_.end() ? 0 : static_cast<std::size_t>(at - routes_.begin());
   requests_[r][static_cast<std::size_t>(std::clamp(status / 100, 1, 5) - 1)]->Increment();
   seconds_->Observe(seconds);
   bytes_in_->Increment(static_cast<double>(bytes_in));

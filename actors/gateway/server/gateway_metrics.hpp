@@ -7,8 +7,10 @@
 #include <array>
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace prometheus {
 class Counter;
@@ -20,9 +22,11 @@ class Registry;
 namespace burrow {
 
 class gateway_metrics {
-public:
-  /// A registry of its own if none is given.
-  explicit gateway_metrics(std::shared_ptr<prometheus::Registry> registry);
+ public:
+  /// Creates a registry if none is given. `dialect_routes` are the routes beside the server's own; they may repeat, and
+  /// must refer to static text.
+  explicit gateway_metrics(std::shared_ptr<prometheus::Registry> registry,
+                           std::span<const std::string_view> dialect_routes = {});
 
   /// One answered request. An unknown route counts as "none".
   void answered(std::string_view route, int status, double seconds, std::size_t bytes_in, std::size_t bytes_out);
@@ -50,14 +54,10 @@ public:
   /// The whole registry as Prometheus text. Slow: not on an Asio thread.
   [[nodiscard]] std::string page() const;
 
-  static constexpr std::array<std::string_view, 26> routes = {
-      "none",  "root",      "accounts", "account",  "queue",       "message",    "messages",   "ack",    "extend",
-      "stats", "settings",  "redrive",  "tasks",    "task",        "document",   "stream",     "health", "metrics",
-      "admin", "malformed", "sqs",      "sqs_send", "sqs_receive", "sqs_delete", "sqs_change", "limits"};
-
  private:
   std::shared_ptr<prometheus::Registry> registry_;
-  std::array<std::array<prometheus::Counter*, 5>, routes.size()> requests_{};
+  std::vector<std::string_view> routes_;
+  std::vector<std::array<prometheus::Counter*, 5>> requests_; ///< by route and class of status
   std::array<prometheus::Counter*, 6> refused_{};
   std::array<prometheus::Counter*, identity::refusals> turned_away_{}, would_turn_away_{};
   std::array<prometheus::Counter*, identity::rate_kinds> rate_limited_{};

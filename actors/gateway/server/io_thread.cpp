@@ -22,24 +22,9 @@ constexpr std::size_t idle_looked_at_max = 64;
 /// In one turn of the loop. With less, batches are so small that their syncs cost more than is won.
 constexpr auto answers_for = std::chrono::microseconds{400};
 
-native_options native_of(const gateway_options& options) {
-  return {options.zone,
-          options.seal_keys,
-          options.defaults,
-          options.single_node,
-          options.public_metrics,
-          options.dedupe,
-          options.unknown_parameters,
-          options.gate.keys,
-          account_lives(options.gate),
-          options.gate.rates != nullptr,
-          options.waiters_max,
-          options.redrive_part != nullptr};
-}
-
-sqs::options sqs_options_of(const gateway_options& options) {
-  auto out = options.sqs;
-  out.partial_redrives = options.redrive_part != nullptr;
+std::vector<std::string_view> routes_of_dialects(const dialect_list& dialects) {
+  std::vector<std::string_view> out;
+  for (const auto& one : dialects) out.insert(out.end(), one->routes.begin(), one->routes.end());
   return out;
 }
 
@@ -47,7 +32,7 @@ sqs::options sqs_options_of(const gateway_options& options) {
 
 gateway_shared::gateway_shared(gateway_options given)
     : options(std::move(given))
-    , metrics(options.registry)
+    , metrics(options.registry, routes_of_dialects(options.dialects))
     , bound(options.connections_max)
     , buffers(options.buffered_bytes_max)
     , keep_alive("\r\nConnection: keep-alive\r\nKeep-Alive: timeout=" +
@@ -59,17 +44,15 @@ gateway_shared::gateway_shared(gateway_options given)
 std::string gateway_shared::where_admin_is(const http_request& request) const {
   const bool near =
       request.client.starts_with("127.") || request.client == "::1" || request.client.starts_with("::ffff:127.");
-  if (!near || admin_ports.empty()) return "Administration has a port of its own.";
-  return "Administration is on port " + admin_ports + " of this node.";
+  if (!near || admin_ports.empty()) return "The admin API is served on a separate port.";
+  return "The admin API is on port " + admin_ports + " of this node.";
 }
 
 io_thread::io_thread(gateway_shared& shared, caf::actor_system& system, caf::actor supervisor)
     : shared_(shared)
     , system_(system)
     , supervisor_(std::move(supervisor))
-    , native_(native_of(shared.options))
-    , sqs_(sqs_options_of(shared.options), shared.options.seal_keys, shared.options.defaults,
-           account_lives(shared.options.gate))
+    , dialects_(create_dialects(shared.options))
     , gate_(shared.options.gate) {
   std::random_device chance;
   id_prefix_ = std::uint64_t{chance()} << 32 | chance();

@@ -1,4 +1,4 @@
-// One Asio thread of the gateway: its connections, its dispatcher, its dialect, and the one timer that sweeps
+// One Asio thread of the gateway: its connections, its dispatcher, its dialects, and the one timer that sweeps
 // deadlines. Everything here but submit-side hand-over is touched by that thread alone.
 #pragma once
 
@@ -9,10 +9,8 @@
 #include "actors/gateway/server/connection_bound.hpp"
 #include "actors/gateway/server/gateway_actor.hpp"
 #include "actors/gateway/server/gateway_metrics.hpp"
-#include "actors/gateway/native/dialect_native.hpp"
 #include "actors/gateway/server/recent_settings.hpp"
 #include "actors/gateway/access/refusal_pace.hpp"
-#include "actors/gateway/sqs/dialect_sqs.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
@@ -72,10 +70,7 @@ public:
   void run() { io_.run(); }
   [[nodiscard]] net::io_context& io() { return io_; }
   [[nodiscard]] gateway_shared& shared() { return shared_; }
-  /// The one that the request is in.
-  [[nodiscard]] const burrow::dialect& dialect(const http_request& head) const {
-    return sqs_.speaks(head) ? static_cast<const burrow::dialect&>(sqs_) : native_;
-  }
+  [[nodiscard]] const dialect_set& dialects() const { return dialects_; }
   [[nodiscard]] const burrow::gate& gate() const { return gate_; }
   [[nodiscard]] refusal_pace& refusals() { return refusals_; }
 
@@ -125,8 +120,7 @@ private:
   loop_unit* actors_ = nullptr; ///< those that run on this thread; null: all are with CAF's workers
   net::executor_work_guard<io_executor> work_{io_.get_executor()};
   steady_timer timer_{io_};
-  native_dialect native_;
-  sqs::dialect_sqs sqs_;
+  const dialect_set dialects_;
   burrow::gate gate_;
   refusal_pace refusals_;
   caf::actor dispatcher_;

@@ -1,7 +1,6 @@
 #include "actors/gateway/server/startup_exchange.hpp"
 
 #include "actors/gateway/access/origin.hpp"
-#include "actors/gateway/sqs/dialect_sqs.hpp"
 
 #include <boost/asio/post.hpp>
 #include <boost/beast/http/status.hpp>
@@ -52,7 +51,7 @@ void startup_exchange::start() {
   boost::system::error_code ec;
   request_.request_id = "none";
   request_.admin = where_.admin;
-  request_.sqs = where_.sqs;
+  request_.serves_dashboard = where_.dialect->serves_dashboard;
   request_.loopback = boost::asio::ip::make_address(where_.address, ec).is_loopback();
   socket_.non_blocking(true, ec);
   if (ec) return;
@@ -143,9 +142,8 @@ http_response startup_exchange::response() const {
   if (reads && request_.path == "/metrics") return metrics_response();
   const problem starting{problem_type::unavailable, "This node is starting. Its log says what it is waiting for.",
                          R"(, "reasons": ["it is starting"])"};
-  // An SQS client retries only an error that it can parse. This dialect issues no receipts, so any key will do.
-  const sqs::dialect_sqs sqs_errors(options_.sqs, {seal_key{}}, options_.defaults);
-  return sqs_errors.speaks(request_) ? sqs_errors.refuse(request_, starting) : problem_response(request_, starting);
+  // A client retries only an error that it can parse.
+  return create_dialects(options_).select(*where_.dialect, request_).refuse(request_, starting);
 }
 
 http_response startup_exchange::metrics_response() const {

@@ -17,6 +17,7 @@ class startup_server::loop {
  public:
   loop(gateway_options options, duration delay)
       : options_(std::move(options)) {
+    options_.seal_keys = {seal_key{}}; // dialects need a key, but seal nothing here
     opening_.expires_after(delay);
     opening_.async_wait([this](boost::system::error_code) {
       if (released_) return;
@@ -99,7 +100,7 @@ class startup_server::loop {
     exchange->start();
   }
 
-  const gateway_options options_;
+  gateway_options options_;
   boost::asio::io_context io_{1};
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_{io_.get_executor()};
   boost::asio::steady_timer opening_{io_};

@@ -96,17 +96,25 @@ class sigv4_signature final : public request_signature {
 
 } // namespace
 
+std::shared_ptr<const dialect_description> describe(const options& own) {
+  auto out = std::make_shared<dialect_description>();
+  out->name = "sqs";
+  out->create = [own](const dialect_environment& node) {
+    auto with = own;
+    with.partial_redrives = node.partial_redrives;
+    return std::make_unique<dialect_sqs>(std::move(with), node.seal_keys, node.defaults, node.account_life);
+  };
+  out->routes = {"sqs", "sqs_send", "sqs_receive", "sqs_delete", "sqs_change"};
+  out->rename_queues = rename_allowed_sources;
+  return out;
+}
+
 dialect_sqs::dialect_sqs(options with, const std::vector<seal_key>& keys, const queue::defaults& server,
                          sealer::life_of lives)
     : options_(std::move(with))
     , tools_{defaults_of(server), sealer{keys, std::move(lives)}, {}} {}
 
-bool dialect_sqs::speaks(const http_request& head) const {
-  if (!options_.is_on || head.admin) return false;
-  const auto first = head.path.substr(0, std::min(head.path.find('/', 1), head.path.size()));
-  for (const auto* other : {"/v1.0", "/admin", "/healthz", "/metrics", "/problems", "/openapi.json"})
-    if (first == other) return false;
-  if (head.sqs) return true;
+bool dialect_sqs::recognizes(const http_request& head) const {
   const bool asks = head.query.starts_with("Action=") || head.query.find("&Action=") != head.query.npos;
   return asks || !head.field("x-amz-target").empty() || (head.method == http_method::post && is_form(head));
 }
@@ -116,8 +124,6 @@ identity::demand dialect_sqs::demand_of(const http_request&) const { return {}; 
 body_rule dialect_sqs::body_limit(const http_request&) const {
   return {limits::http_json_bytes_max, problem_type::request_too_large};
 }
-plan dialect_sqs::ask_body_limit(const http_request&) const { return {}; }
-result<std::size_t> dialect_sqs::body_limit_by(const operation_result&) const { return errc::body_too_large; }
 
 caller dialect_sqs::caller_of(const http_request& request) const {
   caller out;
@@ -165,8 +171,8 @@ plan dialect_sqs::begin(http_request& request) const {
   const auto* const cancel = out.what ? std::get_if<queue::cancel_task>(&out.what->what) : nullptr;
   if (cancel != nullptr && is_partial(cancel->task) && options_.partial_redrives)
     out.part = std::make_shared<partial_redrive>();
-  out.recent_will_do = given_what == action::send_message || given_what == action::send_message_batch ||
-                       given_what == action::receive_message;
+  out.options.allow_cached_settings = given_what == action::send_message || given_what == action::send_message_batch ||
+                                      given_what == action::receive_message;
   if (talk->refused) out.answer = refused(*talk->refused, !json, request.request_id);
   out.context = std::move(talk);
   return out;
@@ -188,7 +194,7 @@ bool dialect_sqs::goes_on(const http_request&, plan& made, operation_result& out
   auto next = talk.next(&outcome);
   if (!next) return false;
   made.what = std::move(next);
-  made.recent_will_do = false; // settings are read a second time only if the cached ones are in doubt
+  made.options.allow_cached_settings = false; // settings are read a second time only if the cached ones are in doubt
   made.needs = talk.needs();
   return true;
 }
@@ -211,7 +217,5 @@ http_response dialect_sqs::refuse(const http_request& request, const problem& wh
 std::unique_ptr<request_signature> dialect_sqs::signature_of(const http_request& head) const {
   return std::make_unique<sigv4_signature>(head, signatures_);
 }
-
-event_page dialect_sqs::events(const http_request&, plan&, operation_result&) const { return {}; }
 
 } // namespace burrow::sqs

@@ -6,7 +6,6 @@
 namespace burrow::sqs {
 
 struct options {
-  bool is_on = false;
   std::string account = "default"; ///< sqs.account: whose queues these are where nobody is asked who they are
   std::string region = "us-east-1";
   std::string url;               ///< sqs.url: what stands in QueueUrl in place of the address by which a request came

@@ -13,6 +13,7 @@
 #include "node/base/output.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
+#include "node/server/dialects.hpp"
 
 #include <fmt/format.h>
 
@@ -145,9 +146,12 @@ result<loaded_settings> settings_of_stopped(const cli_context& context, bool& kn
 
 std::vector<endpoint> ports_of(const settings& s) {
   std::vector<endpoint> out;
-  for (const auto* text : {&s.http, &s.admin, &s.sqs}) {
-    if (text->empty()) continue;
-    const auto some = parse_endpoints(*text); // they have been read before
+  std::vector<std::string> addresses;
+  for (const auto& one : configured_dialects(s)) addresses.push_back(one.addresses);
+  addresses.insert(addresses.begin() + 1, s.admin);
+  for (const auto& text : addresses) {
+    if (text.empty()) continue;
+    const auto some = parse_endpoints(text); // they have been read before
     out.insert(out.end(), some->begin(), some->end());
   }
   if (!in_cluster(s)) return out;

@@ -9,6 +9,7 @@
 #include "node/base/text.hpp"
 #include "node/cli/cli.hpp"
 #include "node/server/assembly.hpp"
+#include "node/server/dialects.hpp"
 #include "node/version.hpp"
 
 #include <fmt/format.h>
@@ -46,9 +47,9 @@ void print_banner(const loaded_settings& with, const node::facts& about) {
                                 : "loopback, or TLS");
   fmt::print("native http  {}     admin, metrics  {}\n", fmt::join(about.http, " "), fmt::join(about.admin, " "));
   if (!about.admin.empty()) fmt::print("dashboard    {}/ui\n", about.admin.front());
-  if (!about.sqs.empty())
-    fmt::print("sqs          {}     account {}, region {}\n", fmt::join(about.sqs, " "),
-               s.auth == "keys" ? "of the key" : s.sqs_account, s.sqs_region);
+  for (const auto& one : configured_dialects(s))
+    if (const auto urls = about.dialects.find(one.description->name); urls != about.dialects.end())
+      fmt::print("{:<12} {}     {}\n", urls->first, fmt::join(urls->second, " "), one.summary);
   if (s.auth != "none")
     fmt::print("the CLI on this machine uses the operator key in {}/{}; for other clients run burrow tenant create and "
                "burrow key create\n",

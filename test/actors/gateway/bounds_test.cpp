@@ -1,6 +1,7 @@
 // How many connections there may be, how long they live, and what clients that read slowly or not at all cost others.
 #include "actors/gateway/server/buffer_budget.hpp"
 #include "test/support/gateway/gateway_client.hpp"
+#include "test/support/gateway/gateway_dialect.hpp"
 
 #include <doctest/doctest.h>
 
@@ -62,6 +63,8 @@ TEST_CASE("of answers that cannot be refused each may bring less than the one be
 }
 
 TEST_CASE("the account of a path is its second segment") {
+  native n;
+  const auto account_of = [&](const char* path) { return n.made.account_of(n.request("GET", path)); };
   CHECK(account_of("/v1.0/a/q/m") == "a");
   CHECK(account_of("/v1.0/a") == "a");
   CHECK(account_of("/v1.0/a/") == "a");

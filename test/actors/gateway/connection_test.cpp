@@ -118,7 +118,7 @@ TEST_CASE("a body that is too large is refused before it is sent") {
                               "Expect: 100-continue\r\nContent-Length: 9000000\r\n\r\n");
   CHECK(got.status == 413);
   CHECK(got.body.find("/problems/body-too-large") != std::string::npos);
-  CHECK(got.body.find(" bytes are taken here.") != std::string::npos);
+  CHECK(got.body.find("exceeds the limit of ") != std::string::npos);
   const auto json = world.ask("POST /v1.0/a/q/~messages HTTP/1.1\r\n" + host +
                               "Content-Type: application/json\r\nContent-Length: 8388609\r\n\r\n");
   CHECK(json.status == 413);

@@ -1,5 +1,7 @@
 #include "test/support/gateway/gateway_client.hpp"
 
+#include "actors/gateway/native/dialect_native.hpp"
+
 #include <doctest/doctest.h>
 
 #include <caf/send.hpp>
@@ -82,7 +84,9 @@ std::string raw_client::until_closed() {
 
 gateway_options options_for_tests() {
   gateway_options out;
+  out.dialects = {describe_native({})};
   listener_options admin;
+  admin.dialect = out.dialects.front().get();
   admin.port = 0;
   admin.admin = true;
   listener_options open = admin;

@@ -11,7 +11,7 @@
 namespace burrow::sqs {
 
 struct sqs_client {
-  explicit sqs_client(options with = {true, "default", "us-east-1", {}})
+  explicit sqs_client(options with = {})
       : made(std::move(with), {{1, std::string(32, 'k')}}, server()) {}
 
   static queue::defaults server() {
@@ -36,7 +36,6 @@ struct sqs_client {
     r.method = http_method::post;
     r.target = r.path = "/";
     r.host = "queues:9324";
-    r.sqs = true;
     r.received = instant{1'700'000'000'000};
     r.fields.emplace_back("Content-Type", kept.type);
     if (!kept.action.empty()) r.fields.emplace_back("X-Amz-Target", kept.action);

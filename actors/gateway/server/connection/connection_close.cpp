@@ -1,8 +1,6 @@
 // How a connection ends: by its deadlines, for want of room, or after its last answer; and whether that answer arrived.
 #include "actors/gateway/server/connection/connection.hpp"
 
-#include "actors/gateway/router/dispatcher.hpp"
-#include "actors/gateway/access/session.hpp"
 #include "cluster/base/limits.hpp"
 
 #include <boost/asio/redirect_error.hpp>
@@ -12,8 +10,6 @@
 #include <netinet/tcp.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
-
-#include <ctime>
 
 namespace burrow {
 namespace {
@@ -41,12 +37,10 @@ void connection::set_deadline(phase now, duration from_now) {
 }
 
 void connection::check(steady_time now) {
-  if (streaming_ && !closed_ && is_revoked()) return close();
+  if (!closed_ && exchange_.is_revoked_stream()) return close();
   if (phase_ == phase::busy) {
-    if (data_ahead_ && call_ && call_->resume && tcp_state() != TCP_ESTABLISHED) client_gone();
-    // Who may no longer have what comes is not held until it does.
-    const bool held = call_ && call_->resume && call_->made.what && call_->made.what->wait.count() > 0;
-    if (held && is_revoked()) close();
+    if (data_ahead_ && exchange_.is_waiting() && !is_established()) exchange_.client_gone();
+    if (exchange_.is_revoked_long_poll()) close();
     return;
   }
   if (closed_) return;
@@ -59,31 +53,18 @@ void connection::check(steady_time now) {
   if (phase_ == phase::idle && has_input()) return;
   // What reads goes on: with a 408, or, where no request had begun, with the end of the connection.
   if (phase_ == phase::idle)
-    keep_ = false;
+    exchange_.end_keep_alive();
   else
     timed_out_ = true;
   error_code ec;
   socket_.cancel(ec);
 }
 
-bool connection::is_revoked() const {
-  if (!admitted_.who) return false;
-  const auto* const certificate = request_.certificate;
-  if (certificate != nullptr && certificate->id == admitted_.who->id && std::time(nullptr) >= certificate->until_s)
-    return true;
-  // A session may be signed out or expire while its key stays valid.
-  if (!signature_ && !session_cookie(request_).empty() &&
-      home_.gate().admit(request_, {identity::right::known, {}, {}, false}).why != identity::refusal::none)
-    return true;
-  return !home_.gate().is_still_good(*admitted_.who);
-}
-
 bool connection::has_input() {
   char byte = 0;
   // What has been read and waits for its turn in the loop is no longer in the socket, but begins where read_some() put
   // a zero. Without this a request that is just coming in would look like an idle connection.
-  const bool was_read = to_ < buffer_.size() && buffer_[to_] != '\0';
-  return was_read || from_ < to_ || (tls_ && tls_->has_input()) ||
+  return input_.has_uncommitted_bytes() || !input_.unread().empty() || (tls_ && tls_->has_input()) ||
          ::recv(socket_.native_handle(), &byte, 1, MSG_PEEK | MSG_DONTWAIT) > 0;
 }
 
@@ -102,22 +83,16 @@ bool connection::keeps_taking(steady_time now) {
   if (!is_taking()) claim_.reset();
   if (more || !is_taking()) return true;
   // An account that holds more than its share has less time.
-  const auto less = held_.is_over() ? std::max(duration{0}, options.unread_max - unread_over_max) : duration{0};
+  const auto less =
+      exchange_.is_over_share() ? std::max(duration{0}, options.unread_max - unread_over_max) : duration{0};
   return now < taking_until_ - less;
 }
 
-bool connection::abandon_long_poll() {
-  const bool long_poll = call_ && is_claim(*call_->made.what) && call_->made.what->wait.count() > 0;
-  if (!long_poll || tcp_state() == TCP_ESTABLISHED) return false;
-  home_.unclaim(std::exchange(call_, nullptr));
-  return true;
-}
-
-void connection::track_claim(bool written) {
+void connection::track_claim(call_ptr claim, bool written) {
   if (!written)
-    home_.unclaim(std::move(call_));
+    home_.unclaim(std::move(claim));
   else if (!closed_) // after a close the kernel goes on sending, and nobody can tell how far it gets
-    claim_ = std::move(call_);
+    claim_ = std::move(claim);
 }
 
 /// A missing acknowledgement proves nothing: a client may read a response and reset the connection before its kernel
@@ -133,12 +108,12 @@ void connection::end() {
   closed_ = true;
   enter(phase::busy); // nobody else need close it
   socket_.close(ec);
-  if (call_ && call_->resume) client_gone();
+  if (exchange_.is_waiting()) exchange_.client_gone();
 }
 
 void connection::close() {
   // The kernel may hold megabytes of events, which a revoked key must not get.
-  if (streaming_ && !closed_ && is_revoked() && has_unsent_bytes()) return cut();
+  if (!closed_ && exchange_.is_revoked_stream() && has_unsent_bytes()) return cut();
   claim_.reset(); // the kernel still delivers what it has
   end();
 }
@@ -153,7 +128,7 @@ void connection::cut() {
 }
 
 void connection::close_if_idle() {
-  keep_ = false;
+  exchange_.end_keep_alive();
   if ((phase_ == phase::idle || phase_ == phase::leaving) && !has_input()) close();
 }
 
@@ -167,7 +142,7 @@ void connection::close_for_room() {
 
 /// A close with input that was not read is a reset, which throws away what of the answer is still on its way, and looks
 /// like a crash to a client that sends its next request at this very moment. So our side ends first.
-connection::task<void> connection::leave() {
+io_task<void> connection::leave() {
   error_code ec;
   steady_timer pause{home_.io()};
   if (!closed_ && !broken_) {
@@ -175,15 +150,16 @@ connection::task<void> connection::leave() {
     socket_.shutdown(tcp_socket::shutdown_send, ec);
     finished_ = !ec;
     set_deadline(phase::leaving, dropped_time_max);
-    for (std::size_t dropped = 0; !ended_ && dropped < dropped_bytes_max; dropped += to_) {
+    for (std::size_t dropped = 0; !ended_ && dropped < dropped_bytes_max; dropped += input_.unread().size()) {
       // To read what strangers send costs more than to refuse it, so each piece has its turn as well.
-      const auto wait = is_refused() ? home_.refusals().next(std::chrono::steady_clock::now()) : refusal_pace::span{};
+      const auto wait =
+          exchange_.is_refused() ? home_.refusals().next(std::chrono::steady_clock::now()) : refusal_pace::span{};
       if (wait.count() > 0) {
         pause.expires_after(wait);
-        co_await pause.async_wait(net::redirect_error(use, ec));
+        co_await pause.async_wait(net::redirect_error(use_io_task, ec));
         if (closed_) break;
       }
-      from_ = to_ = 0;
+      input_.clear();
       const bool more = co_await read_some();
       if (!more) break;
     }
@@ -195,7 +171,7 @@ connection::task<void> connection::leave() {
       break;
     }
     pause.expires_after(taken_looked_every);
-    co_await pause.async_wait(net::redirect_error(use, ec));
+    co_await pause.async_wait(net::redirect_error(use_io_task, ec));
   }
   if (!closed_) socket_.close(ec);
 }

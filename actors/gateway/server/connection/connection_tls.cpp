@@ -9,20 +9,20 @@ namespace burrow {
 
 using waits = tls_session::waits;
 
-connection::task<void> connection::wait_for(waits what, error_code& ec) {
+io_task<void> connection::wait_for(waits what, error_code& ec) {
   if (what == waits::ended) {
     ec = net::error::eof;
   } else if (what == waits::broken) {
     ec = net::error::connection_reset;
   } else {
     const auto side = what == waits::input ? tcp_socket::wait_read : tcp_socket::wait_write;
-    co_await socket_.async_wait(side, net::redirect_error(use, ec));
+    co_await socket_.async_wait(side, net::redirect_error(use_io_task, ec));
     if (closed_) ec = net::error::operation_aborted; // the session's descriptor may be another connection's by now
   }
 }
 
 /// Within the time for the head of a request, which nobody can send before.
-connection::task<bool> connection::shake_hands() {
+io_task<bool> connection::shake_hands() {
   set_deadline(phase::head, limits::http_head_time_max);
   for (;;) {
     const auto now = tls_->shake_hands();
@@ -41,7 +41,7 @@ connection::task<bool> connection::shake_hands() {
   }
 }
 
-connection::task<std::size_t> connection::read_tls(net::mutable_buffer into, error_code& ec) {
+io_task<std::size_t> connection::read_tls(net::mutable_buffer into, error_code& ec) {
   for (;;) {
     const auto now = tls_->read(into.data(), into.size());
     if (now.for_what == waits::nothing) co_return now.bytes;
@@ -50,7 +50,7 @@ connection::task<std::size_t> connection::read_tls(net::mutable_buffer into, err
   }
 }
 
-connection::task<std::size_t> connection::write_tls(net::const_buffer from, error_code& ec) {
+io_task<std::size_t> connection::write_tls(net::const_buffer from, error_code& ec) {
   for (;;) {
     const auto now = tls_->write(from.data(), from.size());
     if (now.for_what == waits::nothing) co_return now.bytes;

@@ -244,10 +244,10 @@ TEST_CASE("If-None-Match on a change names versions that it must not meet, stron
     const std::string text = request;
     const auto space = text.find(' ');
     const auto plan = n.begin(text.substr(0, space), text.substr(space + 1), fields);
-    CHECK(plan.unless == std::vector<std::uint64_t>{7, 8});
-    CHECK_FALSE(plan.unless_there);
+    CHECK(plan.options.unless == std::vector<std::uint64_t>{7, 8});
+    CHECK_FALSE(plan.options.unless_there);
   }
-  CHECK(n.begin("DELETE", "/v1.0/a/q", {{"If-None-Match", "\"7\""}, {"If-None-Match", "*"}}).unless_there);
+  CHECK(n.begin("DELETE", "/v1.0/a/q", {{"If-None-Match", "\"7\""}, {"If-None-Match", "*"}}).options.unless_there);
   const auto put = n.begin("PUT", "/v1.0/a/q/m", {{"If-None-Match", "\"7\""}, {"If-None-Match", "*"}});
   CHECK(std::get<queue::insert>(put.what->what).items.at(0).guard.if_none_match);
 }

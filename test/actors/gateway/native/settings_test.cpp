@@ -132,7 +132,7 @@ TEST_CASE("a rule in part for a queue that has none is refused with what is miss
   CHECK(answer.body.find("/dead_letter/max_claims") != std::string::npos);
   CHECK(answer.body.find("/dead_letter/queue") == std::string::npos);
   const auto made = n.begin("PATCH", "/v1.0/a/q/~settings", {}, R"({"dead_letter": {"queue": "x"}})");
-  CHECK(made.rule_kept == (rule_max_claims | rule_expired));
+  CHECK(made.options.rule_kept == (rule_max_claims | rule_expired));
   CHECK(std::get<queue::configure>(made.what->what).to.values.rules.dead_letter->fallback_ttl_s == 345600);
   const auto loop = n.answer("PUT", "/v1.0/a/q/~settings", {error{errc::dead_letter_loop, "q -> x -> q"}, {}, 0}, {},
                              R"({"dead_letter": {"queue": "x", "max_claims": 1}})");
@@ -193,7 +193,7 @@ TEST_CASE("requests on settings become operations, and their answers JSON with a
   CHECK(change.guard.if_match == std::vector<std::uint64_t>{77});
   const auto unknown = n.begin("PATCH", "/v1.0/a/q/~settings", {{"If-Match", "\"5\""}}, "{}");
   CHECK(std::get<queue::configure>(unknown.what->what).guard.if_match == std::vector<std::uint64_t>{~std::uint64_t{0}});
-  CHECK(n.begin("PUT", "/v1.0/a/q/~settings", {{"If-None-Match", "\"5\", W/" + etag}}, "{}").unless ==
+  CHECK(n.begin("PUT", "/v1.0/a/q/~settings", {{"If-None-Match", "\"5\", W/" + etag}}, "{}").options.unless ==
         std::vector<std::uint64_t>{77});
   CHECK(std::get<queue::configure>(n.begin("PUT", "/v1.0/a/q/~settings", {{"If-Match", "*"}}, "{}").what->what)
           .guard.if_match.empty());

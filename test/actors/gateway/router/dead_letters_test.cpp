@@ -94,7 +94,7 @@ struct rule_world {
     one->made.what = std::make_shared<operation>();
     one->made.what->queue = std::move(at);
     one->made.what->what = std::move(what);
-    one->made.rule_kept = kept;
+    one->made.options.rule_kept = kept;
     looked.clear();
     changed.clear();
     caf::anon_send(dispatcher, dispatcher_work{{one}, {}, {}});

@@ -46,28 +46,6 @@ std::list<operation_result> settings_twice() { return {settings_of_queue(), sett
 
 bool has(const http_response& r, std::string_view text) { return r.body.find(text) != std::string::npos; }
 
-TEST_CASE("which requests are of this dialect") {
-  sqs_client client;
-  const auto speaks = [&](const char* path, bool own, const char* query = "", const char* target = "") {
-    auto& r = client.request("text/plain", target, "");
-    r.path = path;
-    r.query = query;
-    r.sqs = own;
-    return client.made.speaks(r);
-  };
-  CHECK(speaks("/", true));
-  CHECK(speaks("/000000000000/q", true));
-  for (const auto* other : {"/v1.0", "/v1.0/a/q", "/healthz/live", "/metrics", "/admin/v1/status", "/openapi.json"})
-    CHECK_FALSE(speaks(other, true));
-  CHECK_FALSE(speaks("/", false));
-  CHECK(speaks("/", false, "Action=ListQueues"));
-  CHECK(speaks("/", false, "Version=1&Action=ListQueues"));
-  CHECK(speaks("/", false, "", "AmazonSQS.ListQueues"));
-  CHECK_FALSE(speaks("/v1.0/a/q", false, "Action=x", "AmazonSQS.ListQueues"));
-  sqs_client off{options{}};
-  CHECK_FALSE(off.made.speaks(client.json("ListQueues", "")));
-}
-
 TEST_CASE("a queue that is not there is told by both names in both protocols") {
   sqs_client client;
   for (const auto* action : {"SendMessage", "ReceiveMessage", "GetQueueAttributes", "PurgeQueue", "DeleteQueue",

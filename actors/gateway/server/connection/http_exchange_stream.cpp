@@ -1,4 +1,4 @@
-// The part of a connection that sends a stream of events. A page of a queue is read when the one before it is written,
+// The part of an exchange that sends a stream of events. A page of a queue is read when the one before it is written,
 // so a client that reads slowly makes the node keep one page, and one that does not read is closed like any other.
 #include "actors/gateway/server/connection/connection.hpp"
 
@@ -29,7 +29,7 @@ constexpr std::chrono::milliseconds stream_rate_pause{100};
 
 } // namespace
 
-connection::task<void> connection::stream() {
+io_task<void> http_exchange::stream() {
   auto& shared = home_.shared();
   const open_stream counted{shared.metrics};
   keep_ = false;
@@ -37,12 +37,12 @@ connection::task<void> connection::stream() {
   write_head(out_, false, framing::stream);
   const auto seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - began_).count();
   shared.metrics.answered("stream", answer_.status, seconds, arena_.text.size() + body_read_, out_.size());
-  const bool begun = co_await write_all({net::buffer(out_), net::const_buffer{}});
+  const bool begun = co_await connection_.write_all({net::buffer(out_), net::const_buffer{}});
   if (!begun) co_return;
   // A comment at once, for those who wait for a first byte.
   auto written_at = std::chrono::steady_clock::now() - limits::stream_comment_every;
   for (;;) {
-    auto page = dialect().events(request_, call_->made, *call_->outcome);
+    auto page = dialect_->events(request_, call_->made, *call_->outcome);
     const auto silent = std::chrono::steady_clock::now() - written_at;
     if (page.text.empty() && silent >= limits::stream_comment_every) page.text = comment;
     if (!page.text.empty()) written_at = std::chrono::steady_clock::now();
@@ -60,7 +60,7 @@ connection::task<void> connection::stream() {
   }
 }
 
-connection::task<bool> connection::write_events(std::string text, bool last) {
+io_task<bool> http_exchange::write_events(std::string text, bool last) {
   const bool chunked = !parser_->is_http_1_0();
   out_.clear();
   if (chunked && !text.empty()) {
@@ -72,36 +72,31 @@ connection::task<bool> connection::write_events(std::string text, bool last) {
   }
   if (chunked && last) text += "0\r\n\r\n";
   uncharge();
-  if (text.size() > limits::http_uncharged_bytes) held_.take_anyway(payer(), text.size());
+  if (text.size() > limits::http_uncharged_bytes) held_.take_anyway(access_.payer(*dialect_), text.size());
   const bool written = co_await write_paced({net::buffer(out_), net::buffer(text)});
   uncharge();
   co_return written;
 }
 
-connection::task<bool> connection::write_paced(std::array<net::const_buffer, 2> parts) {
-  const auto& gate = home_.gate();
+io_task<bool> http_exchange::write_paced(std::array<net::const_buffer, 2> parts) {
   for (;;) {
-    if (closed_) co_return false;
-    if (is_revoked()) {
-      close();
+    if (connection_.is_closed()) co_return false;
+    if (access_.is_revoked()) {
+      connection_.close();
       co_return false;
     }
     const auto wanted = parts[0].size() + parts[1].size();
-    std::size_t allowed = wanted;
-    if (gate.rates() != nullptr) { // the account's rate may change while the stream is open
-      const auto owner = admitted_.who ? gate.tenant_of(*admitted_.who) : nullptr;
-      allowed = rate_.take_up_to(wanted, gate.rates_of(owner.get()));
-    }
+    const auto allowed = access_.take_stream_bytes(wanted);
     const std::array<net::const_buffer, 2> slice{net::buffer(parts[0], allowed),
                                                  net::buffer(parts[1], allowed - std::min(allowed, parts[0].size()))};
-    const bool written = co_await write_all(slice);
+    const bool written = co_await connection_.write_all(slice);
     if (!written || allowed == wanted) co_return written;
     if (home_.shared().draining) co_return false; // the client resumes after its last complete event
     parts[0] += slice[0].size();
     parts[1] += slice[1].size();
-    error_code ec;
+    boost::system::error_code ec;
     steady_timer pause{home_.io(), stream_rate_pause};
-    co_await pause.async_wait(net::redirect_error(use, ec));
+    co_await pause.async_wait(net::redirect_error(use_io_task, ec));
   }
 }
 

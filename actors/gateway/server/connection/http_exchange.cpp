@@ -1,0 +1,254 @@
+// The request loop: reads a request, and decides who responds to it.
+#include "actors/gateway/server/connection/http_exchange.hpp"
+
+#include "actors/gateway/access/origin.hpp"
+#include "actors/gateway/router/dispatcher.hpp"
+#include "actors/gateway/server/connection/connection.hpp"
+#include "actors/gateway/server/connection/health.hpp"
+#include "cluster/base/limits.hpp"
+
+#include <boost/asio/redirect_error.hpp>
+
+namespace burrow {
+namespace {
+
+bool is_visible_ascii(std::string_view text) {
+  return std::all_of(text.begin(), text.end(), [](char c) { return c > 0x20 && c < 0x7F; });
+}
+
+void take_request_id(http_request& request, io_thread& home) {
+  const auto sent = request.field("x-request-id");
+  const bool good = !sent.empty() && sent.size() <= 128 && is_visible_ascii(sent);
+  request.request_id = good ? std::string{sent} : home.new_request_id();
+}
+
+/// Whether to read and discard the body of a refused request. A small one costs less than a new connection.
+bool drops_body(const http_request& head, const http_parser& parser) {
+  const auto size = body_bytes_of(head);
+  return size > 0 && size <= limits::http_uncharged_bytes && !parser.wants_continue() && !parser.wants_limit();
+}
+
+void free_if_large(std::string& text) {
+  if (text.capacity() > input_buffer::bytes_max) std::string{}.swap(text); // an assignment would keep the memory
+}
+
+} // namespace
+
+http_exchange::http_exchange(io_thread& home, connection& owner, const connection_peer& peer)
+    : home_(home)
+    , connection_(owner)
+    , listener_(peer.listener)
+    , access_(home, peer, request_)
+    , held_(home.shared().buffers) {}
+
+io_task<void> http_exchange::serve() {
+  while (keep_ && !connection_.is_closed()) {
+    const bool read = co_await read_request();
+    if (!read) break;
+    began_ = std::chrono::steady_clock::now();
+    connection_.end_request();
+    if (!parser_->keeps_alive()) keep_ = false;
+    take_request_id(request_, home_);
+    access_.take_origin();
+    const bool there = co_await answer();
+    if (!there) break;
+    if (is_refused()) co_await await_turn();
+    if (call_ && call_->made.streams && answer_.status == 200) {
+      co_await stream();
+      break;
+    }
+    if (abandon_long_poll()) break;
+    hold_answer();
+    if (answer_.close || home_.shared().draining) keep_ = false;
+    const bool whole = co_await write_answer();
+    if (call_ && is_claim(*call_->made.what)) connection_.track_claim(std::move(call_), whole);
+    call_.reset();
+    uncharge();
+    if (!whole) break;
+  }
+}
+
+// ---- reading ----------------------------------------------------------------------------------------------------
+
+void http_exchange::select_dialect() { dialect_ = &home_.dialects().select(*listener_.dialect, request_); }
+
+body_rule http_exchange::body_limit(const http_request& head) {
+  access_.take_origin();
+  select_dialect();
+  return dialect_->body_limit(head);
+}
+
+bool http_exchange::charge(std::size_t bytes) {
+  body_read_ += bytes;
+  // A small body passes whatever others hold back, or a few large ones would shut everybody out.
+  return body_read_ <= limits::http_uncharged_bytes || held_.take(access_.payer(*dialect_), bytes);
+}
+
+void http_exchange::uncharge() {
+  held_.release();
+  body_read_ = 0;
+}
+
+io_task<bool> http_exchange::read_request() {
+  auto& input = connection_.input();
+  parser_.emplace(static_cast<parser_host&>(*this), arena_, request_);
+  access_.rate().clear();
+  bool continued = false;
+  if (input.unread().empty()) {
+    input.shrink();
+    for (auto* text : {&out_, &answer_.body, &request_.body}) free_if_large(*text);
+  }
+  connection_.await_request();
+  for (;;) {
+    const bool in_head = !parser_->head_done();
+    input.consume(parser_->feed(input.unread()));
+    // Empty lines begin no request, so a client that sent some after its last one has its idle time all the same. Half
+    // of one does: it would be input for ever.
+    if (parser_->begun() || !input.unread().empty()) connection_.begin_headers();
+    if (const auto why = parser_->refused()) {
+      co_await refuse(*why);
+      co_return false;
+    }
+    const bool head_arrived = in_head && parser_->head_done();
+    if (head_arrived && !access_.admit(*dialect_, arena_.text.size()) && !parser_->done() &&
+        !drops_body(request_, *parser_)) {
+      keep_ = false; // the body of a refused request is not read, but discarded with the connection
+      co_return true;
+    }
+    if (parser_->done() && !in_head) access_.admit_again(*dialect_);
+    if (parser_->done()) co_return true;
+    if (head_arrived) connection_.begin_body();
+    if (parser_->wants_limit()) {
+      const bool allowed = co_await ask_limit();
+      if (!allowed) co_return false;
+      continue;
+    }
+    if (parser_->wants_continue() && !continued) {
+      continued = true;
+      static constexpr std::string_view interim = "HTTP/1.1 100 Continue\r\n\r\n";
+      const bool sent =
+          co_await connection_.write_all({net::buffer(interim.data(), interim.size()), net::const_buffer{}});
+      if (!sent) co_return false;
+      connection_.set_deadline(connection::phase::body, limits::http_body_pause_max);
+    }
+    if (input.is_full()) { // no line of a head or chunk is so long
+      co_await refuse(problem_type::headers_too_large);
+      co_return false;
+    }
+    const bool more = co_await connection_.read_some();
+    if (more) continue;
+    if (connection_.has_timed_out()) co_await refuse(problem_type::request_timeout);
+    co_return false;
+  }
+}
+
+// ---- refusing ---------------------------------------------------------------------------------------------------
+
+io_task<void> http_exchange::refuse(problem_type type) {
+  using reason = gateway_metrics::reason;
+  home_.shared().metrics.refused(type == problem_type::request_timeout ? reason::too_slow
+                                 : type == problem_type::overloaded    ? reason::buffers
+                                 : type == problem_type::bad_request   ? reason::malformed
+                                                                       : reason::too_large);
+  if (!parser_->head_done()) request_.fields.clear();
+  access_.take_origin(); // a proxy's last request was perhaps another client's
+  select_dialect();
+  take_request_id(request_, home_);
+  route_ = "malformed";
+  began_ = std::chrono::steady_clock::now();
+  problem why{type, {}, {}};
+  const bool large = type == problem_type::body_too_large || type == problem_type::request_too_large;
+  if (large && parser_->refused())
+    why.detail = "The request body exceeds the limit of " + std::to_string(parser_->body_bytes_max()) + " bytes.";
+  answer_ = dialect_->refuse(request_, why);
+  keep_ = false;
+  co_await write_answer();
+}
+
+void http_exchange::refuse_sender() {
+  route_ = "none";
+  if (access_.exposes_secret()) { // neither the logs nor the response may repeat the URL, or depend on it
+    request_.path = request_.query = request_.target = {};
+    select_dialect();
+  }
+  answer_ = access_.refuse_sender(*dialect_);
+  call_.reset();
+}
+
+io_task<void> http_exchange::await_turn() {
+  // A wrong signature shows only after the body has been read, so a large body takes more turns.
+  const auto turns = 1 + static_cast<unsigned>(body_read_ / (64 * limits::kib));
+  const auto wait = home_.refusals().next(std::chrono::steady_clock::now(), turns);
+  if (wait.count() <= 0) co_return;
+  home_.shared().metrics.refusal_delayed();
+  // It counts as idle, so it can be closed if there are too many connections.
+  connection_.set_deadline(connection::phase::idle, home_.shared().options.idle_max);
+  boost::system::error_code ec;
+  steady_timer turn{home_.io(), wait};
+  co_await turn.async_wait(net::redirect_error(use_io_task, ec));
+  connection_.enter(connection::phase::busy);
+  began_ += wait; // the delay is not part of the request's duration
+}
+
+// ---- routing ----------------------------------------------------------------------------------------------------
+
+io_task<bool> http_exchange::answer() {
+  if (is_refused()) {
+    refuse_sender();
+    co_return true;
+  }
+  const bool may_change = !is_safe(request_.method) || dialect_->acts_on_get();
+  if (const auto why = refused_page(request_, may_change, home_.shared().options.names)) {
+    route_ = "none";
+    answer_ = dialect_->refuse(request_, *why);
+    co_return true;
+  }
+  if (asks_for_page(request_, access_.pages())) {
+    route_ = "document";
+    answer_ = page_response(request_, access_.pages());
+    co_return true;
+  }
+  if (asks_for_health(request_)) {
+    route_ = "health";
+    answer_ = health_response(request_, home_.shared(), home_.gate());
+    co_return true;
+  }
+  if (is_of_admin(request_.path) || request_.path == "/metrics") {
+    co_await ask_elsewhere();
+    co_return true;
+  }
+  co_return co_await ask_dialect();
+}
+
+io_task<void> http_exchange::ask_elsewhere() {
+  auto& shared = home_.shared();
+  const bool metrics = request_.path == "/metrics";
+  route_ = metrics ? "metrics" : "admin";
+  const bool served =
+      listener_.admin || (metrics ? shared.options.public_metrics : home_.gate().account_right(request_).has_value());
+  if (!served || (!metrics && !shared.options.admin)) {
+    answer_ = problem_response(request_, {problem_type::not_found, metrics ? "" : shared.where_admin_is(request_), {}});
+    co_return;
+  }
+  if (metrics && request_.method != http_method::get && request_.method != http_method::head) {
+    answer_ = problem_response(request_, {problem_type::method_not_allowed, {}, {}});
+    answer_.fields.emplace_back("Allow", "GET, HEAD");
+    co_return;
+  }
+  if (!metrics) access_.take_viewer();
+  co_await suspend([this, metrics, &shared](std::unique_ptr<resumer> resume) {
+    const std::shared_ptr<resumer> kept{std::move(resume)};
+    auto hand_back = [this, self = connection_.shared_from_this(), kept](http_response r) {
+      net::post(home_.io(), [this, self, kept, made = std::move(r)]() mutable {
+        answer_ = std::move(made);
+        kept->go();
+      });
+    };
+    if (!metrics) return shared.options.admin(request_, std::move(hand_back));
+    net::post(shared.background, [hand_back = std::move(hand_back), &shared] {
+      hand_back({200, {{"Content-Type", "text/plain; version=0.0.4; charset=utf-8"}}, shared.metrics.page(), false});
+    });
+  });
+}
+
+} // namespace burrow

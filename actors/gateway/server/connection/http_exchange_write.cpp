@@ -1,0 +1,124 @@
+// The part of an exchange that writes a response, and records it in metrics and logs.
+#include "actors/gateway/server/connection/connection.hpp"
+
+#include "actors/gateway/router/dispatcher.hpp"
+#include "cluster/base/limits.hpp"
+
+#include <boost/beast/http/status.hpp>
+
+namespace burrow {
+namespace {
+
+namespace http = boost::beast::http;
+/// A message is whatever somebody has put: shown by a browser it may not run, load or be taken for anything else.
+constexpr std::string_view inert = "\r\nX-Content-Type-Options: nosniff\r\n"
+                                   "Content-Security-Policy: sandbox; default-src 'none'";
+/// An answer up to this size is one piece with its head.
+constexpr std::size_t joined_max = 16 * limits::kib;
+
+} // namespace
+
+void http_exchange::write_head(std::string& out, bool keep, framing how) {
+  const int status = answer_.status;
+  out.clear();
+  out += "HTTP/1.1 ";
+  out += std::to_string(status);
+  out += ' ';
+  const auto text = http::obsolete_reason(http::int_to_status(static_cast<unsigned>(status)));
+  out.append(text.data(), text.size());
+  out += "\r\nDate: ";
+  out += home_.date();
+  for (const auto& [name, value] : answer_.fields) {
+    out += "\r\n";
+    out += name;
+    out += ": ";
+    out += value;
+  }
+  if (!answer_.has_policy && (!answer_.body.empty() || how == framing::stream)) out += inert;
+  access_.rate().write_fields(out);
+  out += "\r\nX-Request-Id: ";
+  out += request_.request_id;
+  if (how == framing::stream) {
+    if (!parser_->is_http_1_0()) out += "\r\nTransfer-Encoding: chunked";
+    out += "\r\nX-Accel-Buffering: no"; // by default nginx holds events back until its buffer is full
+  } else if (status == 204 ? home_.shared().options.content_length_on_204 : status != 304) {
+    out += "\r\nContent-Length: ";
+    out += std::to_string(answer_.body.size());
+  }
+  if (keep)
+    out += home_.shared().keep_alive;
+  else
+    out += "\r\nConnection: close";
+  out += "\r\n\r\n";
+}
+
+void http_exchange::tell_answered(double seconds, std::size_t bytes_out) const {
+  const auto& to = home_.shared().options;
+  const bool administrative = listener_.admin && to.administrative;
+  if (!to.access && !administrative) return;
+  // A head that was refused may not have been read whole: then there is no path to speak of.
+  const bool known = route_ != "malformed";
+  const std::string_view query = known ? request_.query : std::string_view{};
+  const answered_request told{request_.client,
+                              known ? request_.method_text : "-",
+                              known ? request_.path : "-",
+                              route_,
+                              request_.request_id,
+                              query.find("limit=") != query.npos,
+                              answer_.status,
+                              seconds,
+                              arena_.text.size() + body_read_,
+                              bytes_out,
+                              request_.who};
+  if (to.access) to.access(told);
+  if (administrative) to.administrative(told);
+}
+
+bool http_exchange::abandon_long_poll() {
+  const bool long_poll = call_ && is_claim(*call_->made.what) && call_->made.what->wait.count() > 0;
+  if (!long_poll || connection_.is_established()) return false;
+  home_.unclaim(std::exchange(call_, nullptr));
+  return true;
+}
+
+/// An answer that its account has no room for is refused if that loses nothing.
+void http_exchange::hold_answer() {
+  const auto size = answer_.body.size();
+  const auto account = access_.payer(*dialect_);
+  if (size <= limits::http_uncharged_bytes || held_.take(account, size)) return;
+  if (!give_up_answer()) held_.take_anyway(account, size);
+}
+
+bool http_exchange::give_up_answer() {
+  const bool claims = call_ && is_claim(*call_->made.what);
+  if (!claims && !(call_ && is_read(*call_->made.what))) return false;
+  if (claims) home_.unclaim(std::exchange(call_, nullptr));
+  refuse_for_room();
+  return true;
+}
+
+void http_exchange::refuse_for_room() {
+  home_.shared().metrics.refused(gateway_metrics::reason::buffers);
+  answer_ = dialect_->refuse(
+      request_, {problem_type::overloaded, "This account has too many unread responses. Read them, then retry.", {}});
+}
+
+io_task<bool> http_exchange::write_answer() {
+  write_head(out_, keep_);
+  const bool body = request_.method != http_method::head && answer_.status != 204 && answer_.status != 304;
+  const std::size_t size = body ? answer_.body.size() : 0;
+  const auto seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - began_).count();
+  home_.shared().metrics.answered(route_, answer_.status, seconds, arena_.text.size() + body_read_, out_.size() + size);
+  tell_answered(seconds, out_.size() + size);
+  access_.note_refusal(*dialect_, answer_.status);
+  access_.rate().took(arena_.text.size() + body_read_ + out_.size() + size);
+  std::array<net::const_buffer, 2> parts;
+  if (size <= joined_max)
+    out_.append(answer_.body, 0, size);
+  else
+    parts[1] = net::buffer(answer_.body);
+  parts[0] = net::buffer(out_);
+  co_return co_await connection_.write_all(parts);
+}
+
+} // namespace burrow

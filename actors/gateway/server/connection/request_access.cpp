@@ -1,0 +1,280 @@
+#include "actors/gateway/server/connection/request_access.hpp"
+
+#include "actors/gateway/access/forwarded.hpp"
+#include "actors/gateway/access/queue_rights.hpp"
+#include "actors/gateway/access/session.hpp"
+#include "actors/gateway/api/names.hpp"
+
+#include <charconv>
+#include <ctime>
+#include <utility>
+
+namespace burrow {
+namespace {
+
+/// The secret of the key that a signature names. The signature is refused if there is none.
+signing_secret secret_for(const gate& by, request_signature& signature) {
+  if (signature.why != identity::refusal::none) return {};
+  auto out = by.secret_of(signature.key);
+  if (out.is == signing_secret::state::unknown) {
+    const auto why = by.knows_all() ? identity::refusal::unknown : identity::refusal::stale;
+    signature.refuse(why, why == identity::refusal::stale ? problem_of({why, nullptr}).detail : "");
+  }
+  if (out.is == signing_secret::state::locked)
+    signature.refuse(identity::refusal::stale,
+                     "This node cannot verify the signature, because it lacks the file that decrypts stored keys.");
+  return out;
+}
+
+/// What a request needs of its sender, unless it is signed.
+identity::demand demand_of_unsigned(const http_request& head, const gate& by, const dialect& spoken) {
+  if (!is_of_admin(head.path)) return spoken.demand_of(head);
+  identity::demand out;
+  out.need = by.account_right(head).value_or(by.admin_right(head));
+  return out;
+}
+
+} // namespace
+
+std::uint64_t body_bytes_of(const http_request& head) {
+  const auto text = head.field("content-length");
+  std::uint64_t out = 0;
+  std::from_chars(text.data(), text.data() + text.size(), out);
+  return out;
+}
+
+void request_access::take_origin() {
+  request_.admin = peer_.listener.admin;
+  request_.serves_dashboard = peer_.listener.dialect->serves_dashboard;
+  request_.tls = peer_.listener.tls;
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  request_.received = {std::chrono::duration_cast<duration>(now).count()};
+  request_.loopback = peer_.loopback;
+  request_.near = peer_.near;
+  request_.tenant.clear();
+  request_.viewer.reset();
+  request_.account.clear();
+  if (peer_.is_proxy) {
+    forwarded_client_ = home_.shared().options.proxies.client_of(request_, peer_.address);
+    request_.forwarded = forwarded_url_of(request_);
+  }
+  request_.client = peer_.is_proxy ? forwarded_client_ : peer_.address;
+  request_.certificate = peer_.certificate;
+}
+
+std::span<const page_file> request_access::pages() const {
+  const auto& all = home_.shared().options;
+  if (peer_.listener.admin) return all.pages;
+  return peer_.listener.dialect->serves_dashboard ? all.account_pages : std::span<const page_file>{};
+}
+
+bool request_access::admit(const dialect& spoken, std::size_t head_bytes) {
+  const auto& gate = home_.gate();
+  head_bytes_ = head_bytes;
+  admitted_ = {};
+  signature_.reset();
+  request_.who.clear();
+  take_origin();
+  // Whatever would answer it, and whoever asks.
+  if (gate.asks(request_) && shows_secret(request_)) {
+    admitted_.why = identity::refusal::exposed;
+    return false;
+  }
+  if (asks_for_page(request_, pages())) return true;
+  // The command on the admin listener goes on with a key of its own (operator.key); whether a signature is good shows
+  // only with the body.
+  if (!request_.admin && gate.rehearses() && !spoken.is_signed(request_))
+    home_.shared().metrics.would_turn_away(gate.rehearse(request_, spoken.demand_of(request_)));
+  if (!gate.asks(request_)) return true;
+  identity::demand what;
+  if (is_of_admin(request_.path) || !spoken.is_signed(request_))
+    what = demand_of_unsigned(request_, gate, spoken);
+  else if (!gate.is_on())
+    what.account = spoken.account_of(request_);
+  else
+    return may_be_signed(spoken); // who is a stranger all the same shows when the body is there
+  check_credential(what);
+  return admitted_.why == identity::refusal::none && take_of_rates(what);
+}
+
+void request_access::check_credential(const identity::demand& what) {
+  const auto& gate = home_.gate();
+  const bool of_account = is_of_admin(request_.path) && gate.account_right(request_).has_value();
+  needed_ = what.need;
+  admitted_ = gate.admit(request_, what);
+  // The listener of operators serves nobody else, but for what monitors look at.
+  if (request_.admin && admitted_.why == identity::refusal::none && admitted_.who &&
+      what.need < identity::right::watch && !may(admitted_.who->role, identity::right::operate)) {
+    admitted_.why = identity::refusal::forbidden;
+    needed_ = identity::right::operate;
+  }
+  if ((request_.admin || of_account) && admitted_.who) request_.who = identity::shown_name(*admitted_.who);
+  // Views of an account are for its own people: operators belong to none, and have a listener of their own.
+  if (of_account && admitted_.why == identity::refusal::none && admitted_.who && !gate.tenant_of(*admitted_.who))
+    admitted_.why = identity::refusal::forbidden;
+}
+
+void request_access::admit_again(const dialect& spoken) {
+  // A signed request has no credential yet: verify_signature() checks it.
+  if (!admitted_.who || is_refused()) return;
+  check_credential(demand_of_unsigned(request_, home_.gate(), spoken));
+}
+
+void request_access::take_viewer() {
+  if (!admitted_.who || home_.gate().is_local(*admitted_.who)) return;
+  request_.viewer = admitted_.who;
+  // The handler refuses a request on a public listener that has no tenant.
+  if (const auto owner = home_.gate().tenant_of(*admitted_.who)) request_.tenant = owner->name;
+}
+
+/// Only who has a good key comes so far: strangers cannot use up what is an account's. Operators belong to none.
+bool request_access::take_of_rates(const identity::demand& what) {
+  auto* const rates = home_.gate().rates();
+  if (rates == nullptr) return true;
+  std::shared_ptr<const identity::tenant> owner;
+  if (admitted_.who) owner = home_.gate().tenant_of(*admitted_.who);
+  auto account = owner ? owner->name : admitted_.who ? std::string{} : what.account;
+  return account.empty() || rate_.begin(*rates, std::move(account), home_.gate().rates_of(owner.get()),
+                                        head_bytes_ + body_bytes_of(request_));
+}
+
+void request_access::tell_limits(operation& what) const {
+  auto& shown = std::get<read_limits>(what.what);
+  const auto& gate = home_.gate();
+  const auto owner = gate.is_on() ? gate.tenant_named(what.queue.tenant) : nullptr;
+  if (owner) apply_bounds(*owner, what);
+  if (gate.rates() == nullptr) return;
+  shown.rates = gate.rates_of(owner.get());
+  shown.used = gate.rates()->used(what.queue.tenant, shown.rates);
+}
+
+http_response request_access::refuse_sender(const dialect& spoken) {
+  auto& shared = home_.shared();
+  if (rate_.is_refused()) {
+    shared.metrics.rate_limited(rate_.over());
+    auto out = spoken.refuse(request_, rate_.refusal());
+    rate_.set_wait(out);
+    return out;
+  }
+  shared.metrics.turned_away(admitted_.why);
+  if (const auto& tell = shared.options.refused) tell(admitted_.why, request_.client, admitted_.who.get());
+  // A path that this listener does not serve is 404 with any key, and without one.
+  if (!request_.admin && is_of_admin(request_.path) && !home_.gate().account_right(request_))
+    return problem_response(request_, {problem_type::not_found, shared.where_admin_is(request_), {}});
+  const bool by_signature = signature_ && signature_->why != identity::refusal::none;
+  auto out = by_signature ? signature_->answer(request_) : spoken.refuse(request_, problem_of(admitted_, needed_));
+  if (out.status == 401) out.fields.emplace_back("WWW-Authenticate", "Bearer realm=\"burrow\"");
+  return out;
+}
+
+/// With authentication on, a refusal counts for an account only if the request had one of its keys.
+void request_access::note_refusal(const dialect& spoken, int status) const {
+  const auto& to = home_.shared().options.refusals;
+  const bool by_rights = admitted_.why != identity::refusal::none && status < 500;
+  if (!to || (!by_rights && status != 429)) return;
+  const auto& gate = home_.gate();
+  const auto owner = admitted_.who ? gate.tenant_of(*admitted_.who) : nullptr;
+  const auto account = owner ? owner->name : gate.is_on() ? std::string{} : percent_decoded(payer(spoken)).value_or("");
+  if (account.empty()) return;
+  to->note(account,
+           rate_.is_refused() ? refused_for::rate
+           : by_rights        ? refused_for::rights
+                              : refused_for::limit,
+           request_.received);
+}
+
+bool request_access::may_be_signed(const dialect& spoken) {
+  signature_ = spoken.signature_of(request_);
+  secret_ = secret_for(home_.gate(), *signature_);
+  admitted_.why = signature_->why;
+  return admitted_.why == identity::refusal::none;
+}
+
+bool request_access::verify_signature() {
+  using identity::refusal;
+  if (!signature_) return true;
+  const auto secret = std::exchange(secret_, {});
+  signature_->check(request_, secret.text, secret.who);
+  admitted_.why = signature_->why;
+  if (admitted_.why == refusal::none) {
+    admitted_ = home_.gate().admit_signer(secret.who, {});
+    const auto said = problem_of(admitted_);
+    if (admitted_.why != refusal::none && said.type == problem_type::unauthorized)
+      signature_->refuse(admitted_.why, said.detail);
+  }
+  const auto owner = admitted_.why == refusal::none ? home_.gate().tenant_of(*admitted_.who) : nullptr;
+  if (!owner && admitted_.why == refusal::none) admitted_.why = refusal::forbidden;
+  if (owner) {
+    request_.tenant = owner->name;
+    request_.account = std::to_string(owner->number);
+  }
+  return owner && take_of_rates({});
+}
+
+void request_access::rehearse_signer(const dialect& spoken, const identity::demand& needs) const {
+  const auto signature = spoken.signature_of(request_);
+  const auto secret = secret_for(home_.gate(), *signature);
+  if (signature->why == identity::refusal::none) signature->check(request_, secret.text, secret.who);
+  const auto why = signature->why;
+  const auto who = why == identity::refusal::none ? secret.who : nullptr;
+  home_.shared().metrics.would_turn_away(home_.gate().rehearse_signer(why, who, needs));
+}
+
+bool request_access::authorize(plan& next) {
+  auto& what = *next.what;
+  if (std::holds_alternative<read_limits>(what.what)) tell_limits(what);
+  if (!admitted_.who) return true;
+  if (const auto& needs = next.needs) {
+    needed_ = needs->need;
+    admitted_ = home_.gate().admit_signer(admitted_.who, *needs);
+    if (admitted_.why != identity::refusal::none) return false;
+  }
+  const auto& who = *admitted_.who;
+  // The operation decides, not the method, so that nothing is claimed or deleted unseen.
+  if (what.want_bodies && !home_.gate().shows_bodies_to(who)) {
+    admitted_.why = identity::refusal::bodies;
+    return false;
+  }
+  if (const auto& tell = home_.shared().options.bodies_read;
+      tell && what.want_bodies && who.role == identity::role::operator_)
+    tell(what.queue, identity::shown_name(who), request_.client);
+  if (!confine_to_patterns(who.queues, next, home_.shared().options.redrive_part != nullptr)) {
+    admitted_.why = identity::refusal::forbidden;
+    return false;
+  }
+  if (const auto owner = home_.gate().tenant_of(who)) apply_bounds(*owner, what);
+  return true;
+}
+
+void request_access::filter_outcome(operation_result& outcome) const {
+  if (admitted_.who && !admitted_.who->queues.empty())
+    hide_other_queues(admitted_.who->queues, home_.shared().options.dialects, outcome);
+}
+
+bool request_access::is_revoked() const {
+  if (!admitted_.who) return false;
+  const auto* const certificate = request_.certificate;
+  if (certificate != nullptr && certificate->id == admitted_.who->id && std::time(nullptr) >= certificate->until_s)
+    return true;
+  // A session may be signed out or expire while its key stays valid.
+  if (!signature_ && !session_cookie(request_).empty() &&
+      home_.gate().admit(request_, {identity::right::known, {}, {}, false}).why != identity::refusal::none)
+    return true;
+  return !home_.gate().is_still_good(*admitted_.who);
+}
+
+std::string_view request_access::payer(const dialect& spoken) const {
+  if (!home_.gate().is_on() || !spoken.is_signed(request_)) return spoken.account_of(request_);
+  // The signer is not known until the whole body has arrived. Until then the client's address is charged.
+  return request_.tenant.empty() ? request_.client : std::string_view{request_.tenant};
+}
+
+std::size_t request_access::take_stream_bytes(std::size_t wanted) {
+  const auto& gate = home_.gate();
+  if (gate.rates() == nullptr) return wanted;
+  // The account's rate may change while the stream is open.
+  const auto owner = admitted_.who ? gate.tenant_of(*admitted_.who) : nullptr;
+  return rate_.take_up_to(wanted, gate.rates_of(owner.get()));
+}
+
+} // namespace burrow
