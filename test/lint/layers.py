@@ -32,11 +32,18 @@ FOLDERS = {
                'gateway'],
     'node': ['base', 'offline', 'admin', 'dashboard', 'server', 'cli'],
 }
+# Subfolders, from the lowest to the highest: each may include those before it. PLUGINS stands for every subfolder that
+# its row does not name. Only the plug-in itself, its list in PLUGIN_LISTS and tests may include a plug-in's headers.
+PLUGINS = '*'
+SUBFOLDERS = {
+    'actors/gateway': ['text', 'api', 'access', PLUGINS, 'router', 'server'],
+}
+PLUGIN_LISTS = {'actors/gateway': 'node/server/dialects.cpp'}
 ROCKS = re.compile(r'(cluster/storage/rocks|test/(cluster/storage|support/storage|bench))/')
 PROTO = re.compile(r'(cluster/codec|actors|test)/')
 CAF = re.compile(r'(actors|node|test)/')
 # The dialect contract is pure: text to operation, result to text.
-DIALECT = re.compile(r'actors/gateway/(api/(dialect|http)|(native|sqs)/[\w/]+)\.[ch]pp$')
+DIALECT_CONTRACT = re.compile(r'actors/gateway/api/(dialect\w*|http)\.[ch]pp$')
 THREADS = re.compile(r'<(thread|mutex|shared_mutex|condition_variable|future|stop_token|semaphore|barrier|latch)>')
 # <chrono> is for durations; a clock in cluster/ is tidy.py's finding.
 SYSTEM = re.compile(r'<(sys/\w+|netinet/.*|arpa/.*|fcntl|unistd|fstream|filesystem|iostream|random|ctime)(\.h)?>')
@@ -50,6 +57,33 @@ INCLUDE = re.compile(r'\s*#\s*include\s*([<"])([^">]+)[">]')
 def room_of(path):
     parts = path.split('/')
     return parts[1] if parts[0] == 'cluster' and len(parts) > 2 else None
+
+
+def subfolder_of(path):
+    """(folder, subfolder, rank) by SUBFOLDERS. The rank is None for a file that the table gives no place."""
+    for folder, order in SUBFOLDERS.items():
+        if path.startswith(folder + '/'):
+            name, slash, _ = path[len(folder) + 1:].partition('/')
+            listed = name if name in order else PLUGINS
+            return folder, name, order.index(listed) if slash and listed in order else None
+    return None, None, None
+
+
+def is_plugin(path):
+    folder, _, rank = subfolder_of(path)
+    return rank is not None and SUBFOLDERS[folder][rank] == PLUGINS
+
+
+def subfolder_include(path, target):
+    """Findings for an include of a file that SUBFOLDERS covers."""
+    (own_folder, own, own_rank), (folder, other, rank) = subfolder_of(path), subfolder_of(target)
+    if rank is None or (own_folder, own) == (folder, other):
+        return
+    if is_plugin(target):
+        if path != PLUGIN_LISTS[folder] and not path.startswith('test/'):
+            yield f'{folder}/{other} is a plug-in: only {PLUGIN_LISTS[folder]} may include it'
+    elif own_folder == folder and own_rank is not None and rank > own_rank:
+        yield f'{folder}/{own} is below {folder}/{other} and may not include it'
 
 
 def own_include(path, target, root):
@@ -71,6 +105,7 @@ def own_include(path, target, root):
     own, other = path.split('/')[1], (target.split('/') + [''])[1]
     if order and other in order and own in order and order.index(other) > order.index(own):
         yield f'{layer}/{own} is below {layer}/{other} and may not include it'
+    yield from subfolder_include(path, target)
     if path.startswith('test/cluster/') and to in ('actors', 'node'):
         yield f'this unit test may not include {to}/'
 
@@ -84,7 +119,8 @@ def library_include(path, target):
         yield f'{text}: protobuf is for cluster/codec and actors/ only'
     if target.startswith('caf/') and (not CAF.match(path) or path.startswith('test/cluster/')):
         yield f'{text}: CAF is for actors/ and node/ only'
-    if DIALECT.match(path) and target.startswith(('caf/', 'boost/')):
+    is_dialect = DIALECT_CONTRACT.match(path) or (path.startswith('actors/gateway/') and is_plugin(path))
+    if is_dialect and target.startswith(('caf/', 'boost/')):
         yield f'{text}: a dialect knows neither actors nor sockets'
     if path.startswith('cluster/'):
         if target.startswith(('boost/', 'prometheus/', 'spdlog/', 'openssl/')):
@@ -112,6 +148,9 @@ def main():
             found.append(f'{path}:1: unknown folder; say in test/lint/layers.py what is below it')
         if not path.endswith(('.cpp', '.hpp')):
             continue
+        parent, _, rank = subfolder_of(path)
+        if parent and rank is None:
+            found.append(f'{path}:1: not in a subfolder that test/lint/layers.py lists for {parent}')
         with open(os.path.join(root, path), errors='replace') as f:
             for number, line in enumerate(f, 1):
                 m = INCLUDE.match(line)

@@ -10,6 +10,8 @@ OK = '#pragma once\n'
 IMAGE = 'FROM scratch\nUSER 1\nVOLUME /data\nHEALTHCHECK CMD ["/b"]\nENTRYPOINT ["/b"]\n'
 COMPOSE = '---\nservices:\n  n1:\n    image: burrow\n    networks: [a]\nnetworks:\n  a:\n'
 UNIT = '[Service]\nExecStart=/usr/local/bin/burrow serve\n'
+GATEWAY = [f'actors/gateway/{folder}/y.hpp' for folder in ('api', 'sqs', 'server')]
+API, SQS, SERVER = (f'#include "{header}"\n' for header in GATEWAY)
 CASES = [  # lint, file, content, what must be printed (None: nothing may be)
     ('layers', 'cluster/queue/a.cpp', '#include "actors/common/x.hpp"\n', 'a.cpp:1: cluster/ may not include actors/'),
     ('layers', 'cluster/queue/a.cpp', '\n#include "cluster/raft/x.hpp"\n', 'a.cpp:2: cluster/queue may not include cluster/raft'),
@@ -22,6 +24,21 @@ CASES = [  # lint, file, content, what must be printed (None: nothing may be)
     ('layers', 'cluster/queue/a.cpp', '#include <thread>\n', 'no threads in cluster/'),
     ('layers', 'actors/common/a.cpp', '#include "gone.hpp"\n', 'is not a file'),
     ('layers', 'actors/replica/a.cpp', '#include "actors/gateway/x.hpp"\n', 'actors/replica is below actors/gateway'),
+    ('layers', 'actors/gateway/text/a.cpp', API, 'actors/gateway/text is below actors/gateway/api'),
+    ('layers', 'actors/gateway/access/a.cpp', SERVER, 'actors/gateway/access is below actors/gateway/server'),
+    ('layers', 'actors/gateway/router/a.cpp', SERVER, 'actors/gateway/router is below actors/gateway/server'),
+    ('layers', 'actors/gateway/new/a.cpp', SERVER, 'actors/gateway/new is below actors/gateway/server'),
+    ('layers', 'actors/gateway/new/a.cpp', API, None),
+    ('layers', 'actors/gateway/new/a.cpp', '#include <boost/asio.hpp>\n', 'a dialect knows neither'),
+    ('layers', 'actors/gateway/server/connection/a.cpp', API + SERVER, None),
+    ('layers', 'actors/gateway/native/a.cpp', SQS, 'actors/gateway/sqs is a plug-in'),
+    ('layers', 'actors/gateway/access/a.cpp', SQS, 'actors/gateway/sqs is a plug-in'),
+    ('layers', 'actors/gateway/server/a.cpp', SQS, 'actors/gateway/sqs is a plug-in'),
+    ('layers', 'node/server/a.cpp', SQS, 'only node/server/dialects.cpp may include it'),
+    ('layers', 'node/server/dialects.cpp', SQS, None),
+    ('layers', 'actors/gateway/sqs/inner/a.cpp', SQS, None),
+    ('layers', 'test/actors/a.cpp', SQS, None),
+    ('layers', 'actors/gateway/a.cpp', '', 'a.cpp:1: not in a subfolder'),
     ('layers', 'node/new/a.cpp', '', 'unknown folder'),
     ('layers', 'docs/a.md', '', 'docs:1: not one of the agreed entries'),
     ('layers', 'cluster/new/a.cpp', '', 'unknown room'),
@@ -88,7 +105,8 @@ CASES = [  # lint, file, content, what must be printed (None: nothing may be)
 
 def run(lint, path, content):
     with tempfile.TemporaryDirectory() as root:
-        for p, text in [('actors/common/x.hpp', OK), ('cluster/raft/x.hpp', OK), ('cluster/queue/x.hpp', OK), (path, content)]:
+        headers = ['actors/common/x.hpp', 'cluster/raft/x.hpp', 'cluster/queue/x.hpp'] + GATEWAY
+        for p, text in [(header, OK) for header in headers] + [(path, content)]:
             os.makedirs(os.path.dirname(os.path.join(root, p)), exist_ok=True)
             with open(os.path.join(root, p), 'w') as f:
                 f.write(text)
