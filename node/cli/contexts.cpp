@@ -1,6 +1,7 @@
 #include "node/cli/contexts.hpp"
 
 #include "actors/gateway/text/json_document.hpp"
+#include "actors/gateway/text/json_syntax.hpp"
 #include "node/base/settings/plain_text.hpp"
 #include "node/base/files/private_file.hpp"
 
@@ -45,6 +46,7 @@ result<contexts> contexts::load() {
   if (!text) return error{errc::config_invalid, text.error().context};
   const auto read = parse_json(*text);
   const error wrong{errc::config_invalid, fmt::format("cannot parse {}; delete it and add the contexts again", path())};
+  if (read.is_discarded()) return error{errc::config_invalid, with_syntax_error(wrong.context + ".", *text)};
   if (!read.is_object() || !read.contains("contexts") || !read["contexts"].is_object()) return wrong;
   for (const auto& [name, one] : read["contexts"].items()) {
     if (!is_context_name(name) || !one.is_object() || !one.contains("endpoint") || !one["endpoint"].is_string())

@@ -2,6 +2,7 @@
 
 #include "actors/common/whole_file.hpp"
 #include "actors/gateway/text/json_document.hpp"
+#include "actors/gateway/text/json_syntax.hpp"
 #include "node/base/text.hpp"
 
 #include <fmt/chrono.h>
@@ -116,9 +117,11 @@ result<backup_manifest> read_manifest(const std::string& directory) {
     return error{errc::config_invalid,
                  fmt::format("{} holds no backup: there is no {}", directory, backup_manifest::file_name)};
   if (!bytes) return error{errc::io_failed, fmt::format("{}: cannot be read: {}", path, bytes.error().context)};
-  const auto& text = *bytes;
+  const auto text = without_bom(*bytes);
   auto all = parse_json(text);
   const error damaged{errc::corrupt, path + " is damaged"};
+  if (const auto where = all.is_discarded() ? json_syntax_error(text) : ""; !where.empty())
+    return error{errc::corrupt, damaged.context + ". " + where};
   if (!all.is_object()) return damaged;
   if (all.value("burrow_backup", json()) != backup_manifest::format)
     return error{errc::config_invalid, fmt::format("{} has another format than {}, which is what this program reads",

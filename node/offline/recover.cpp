@@ -2,6 +2,7 @@
 
 #include "actors/common/whole_file.hpp"
 #include "actors/gateway/text/json_document.hpp"
+#include "actors/gateway/text/json_syntax.hpp"
 #include "cluster/storage/rocks/apply_marker.hpp"
 #include "cluster/storage/format.hpp"
 #include "cluster/storage/keys.hpp"
@@ -9,6 +10,7 @@
 #include "node/base/files/audit.hpp"
 #include "node/base/files/data_directory.hpp"
 #include "node/base/files/durable_file.hpp"
+#include "node/base/settings/plain_text.hpp"
 #include "node/offline/backup_manifest.hpp"
 #include "node/offline/survivor_text.hpp"
 
@@ -38,7 +40,9 @@ result<std::vector<placement::survivor>> read_survivors(const std::string& path)
   if (!text && errno == ENOENT)
     return wrong(fmt::format("{}: there is no data directory and no file of that name", path));
   if (!text) return wrong(fmt::format("{}: cannot be read: {}", path, text.error().context));
-  const auto all = parse_json(*text);
+  const auto utf8_text = plain_text(*text);
+  const auto all = parse_json(utf8_text);
+  if (all.is_discarded()) return wrong(with_syntax_error(path + " cannot be parsed.", utf8_text));
   std::vector<placement::survivor> out;
   const auto list = all.is_object() && all.contains("survivors") ? all["survivors"] : json::array({all});
   for (const auto& one : list) {

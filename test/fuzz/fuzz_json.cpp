@@ -1,6 +1,7 @@
 // The recogniser of JSON against nlohmann's. Both must agree on everything but what is known: nlohmann skips a BOM,
 // stops at NUL, has no bound on depth, and takes numbers that are too large for it as errors.
 #include "actors/gateway/text/json_scan.hpp"
+#include "actors/gateway/text/json_syntax.hpp"
 #include "actors/gateway/text/json_write.hpp"
 #include "cluster/base/assert.hpp"
 
@@ -49,6 +50,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
                        depth_of(text) > burrow::limits::json_depth_max;
   if (ours) BURROW_ASSERT(accepted || theirs.out_of_range);
   else BURROW_ASSERT(!accepted || excused);
+  const auto syntax_error = burrow::json_syntax_error(text);
+  BURROW_ASSERT(burrow::utf8_is_valid(syntax_error) && (syntax_error.empty() == ours || excused));
   if (ours && accepted) {
     // Taking the white space away changes nothing of what it says.
     const auto compact = burrow::json_compact(text);

@@ -78,10 +78,9 @@ bool json_scan::members(std::size_t depth, char close, bool keyed) {
     if (!value(depth + 1)) return false;
     space();
     const char c = peek();
-    if (at_ == end_) return false;
+    if (c != close && c != ',') return false;
     ++at_;
     if (c == close) return true;
-    if (c != ',') return false;
     space();
   }
 }
@@ -92,17 +91,19 @@ bool json_scan::string() {
   for (;;) {
     at_ = skip_json_plain(at_, end_);
     if (at_ == end_) return false;
-    const auto c = static_cast<unsigned char>(*at_++);
-    if (c == '"') return true;
+    const auto c = static_cast<unsigned char>(*at_);
     if (c < 0x20) return false;
+    ++at_;
+    if (c == '"') return true;
     if (c == '\\' && !escape()) return false;
   }
 }
 
 bool json_scan::escape() {
-  if (at_ == end_) return false;
-  const char c = *at_++;
-  if (c != 'u') return c != '\0' && std::strchr("\"\\/bfnrt", c) != nullptr;
+  const char c = peek();
+  if (c == '\0' || std::strchr("\"\\/bfnrtu", c) == nullptr) return false;
+  ++at_;
+  if (c != 'u') return true;
   unsigned first = 0, second = 0;
   if (!hex4(first)) return false;
   if (first < 0xD800 || first > 0xDFFF) return true;

@@ -12,7 +12,7 @@ namespace burrow {
 
 [[nodiscard]] bool utf8_is_valid(std::string_view text);
 
-/// A cursor over a text. Every function leaves it behind what it read, and is false at the first offence.
+/// A cursor over a text. Every function leaves it behind what it read, or at the first error and returns false.
 class json_scan {
 public:
   explicit json_scan(std::string_view text) : at_(text.data()), end_(text.data() + text.size()) {}

@@ -2,6 +2,7 @@
 
 #include "actors/gateway/access/forwarded.hpp"
 #include "actors/gateway/text/json_document.hpp"
+#include "actors/gateway/text/json_syntax.hpp"
 #include "cluster/base/assert.hpp"
 #include "node/admin/common/admin_json.hpp"
 #include "node/admin/api/admin_routes.hpp"
@@ -313,7 +314,8 @@ http_response admin_api::backup_create(const job& what) {
                    "A backup of a whole cluster is not there yet.");
   const auto body = parse_json(what.body, json_request_limits);
   if (!body.is_object() || body.size() != 1 || !body.contains("directory") || !body["directory"].is_string())
-    return trouble(what, problem_type::invalid_directory, "{\"directory\": \"/absolute/path\"} is what it takes.");
+    return trouble(what, problem_type::invalid_directory,
+                   with_syntax_error("The body must be {\"directory\": \"/absolute/path\"}.", what.body));
   const std::string directory = body["directory"];
   if (directory.find('\0') != std::string::npos || directory.size() > 4000)
     return trouble(what, problem_type::invalid_directory, "No such path can be.");

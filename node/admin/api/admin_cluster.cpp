@@ -1,6 +1,7 @@
 // /admin/v1/members, shards, events and cluster: the cluster as this node, or the planner, sees it. Decided in
 // cluster/placement; here are questions, names and JSON.
 #include "actors/gateway/text/json_document.hpp"
+#include "actors/gateway/text/json_syntax.hpp"
 #include "node/admin/api/admin_api.hpp"
 #include "node/admin/common/admin_json.hpp"
 #include "node/admin/common/cluster_names.hpp"
@@ -201,7 +202,7 @@ http_response admin_api::order(const job& what) {
   const auto bad = [&](const std::string& why) {
     return trouble(what, problem_type::malformed, why);
   };
-  if (!body.is_object()) return bad("The body must be a JSON object.");
+  if (!body.is_object()) return bad(with_syntax_error("The body must be a JSON object.", what.body));
   static const std::vector<std::string> members{"action", "node", "from", "to", "shard", "dry_run", "force", "reason"};
   for (const auto& [name, value] : body.items())
     if (auto refused = misspelt(what, name, members)) return *refused;

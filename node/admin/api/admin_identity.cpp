@@ -1,5 +1,6 @@
 // /admin/v1/keys, tenants and auth as requests; what they do is in identity_api.
 #include "actors/gateway/text/json_document.hpp"
+#include "actors/gateway/text/json_syntax.hpp"
 #include "node/admin/api/admin_api.hpp"
 #include "node/admin/common/admin_json.hpp"
 #include "node/admin/identity/identity_api.hpp"
@@ -16,7 +17,8 @@ http_response admin_api::identities(const job& what) {
   } else {
     if (!says_json(what.content_type)) return not_json(what);
     const auto body = parse_json(what.body, json_request_limits);
-    if (!body.is_object()) return trouble(what, problem_type::malformed, "The body must be a JSON object.");
+    if (!body.is_object())
+      return trouble(what, problem_type::malformed, with_syntax_error("The body must be a JSON object.", what.body));
     const auto& members = of_keys ? key_order::members : of_tenants ? tenant_order::members : of_auth;
     for (const auto& [name, value] : body.items())
       if (auto refused = misspelt(what, name, members)) return *refused;

@@ -1,5 +1,6 @@
 // What people look at, as requests: queues and their messages (queue_api), who ordered what (audit_lines), who asks.
 #include "actors/gateway/text/json_document.hpp"
+#include "actors/gateway/text/json_syntax.hpp"
 #include "node/admin/queues/account_views.hpp"
 #include "node/admin/api/admin_api.hpp"
 #include "node/admin/common/admin_json.hpp"
@@ -102,7 +103,8 @@ http_response admin_api::views(const job& what) {
     out = queues_->ask(operation, what.query, what.of);
   } else {
     const auto body = parse_json(what.body, json_request_limits);
-    if (!body.is_object()) return trouble(what, problem_type::malformed, "The body must be a JSON object.");
+    if (!body.is_object())
+      return trouble(what, problem_type::malformed, with_syntax_error("The body must be a JSON object.", what.body));
     for (const auto& [name, value] : body.items())
       if (auto refused = misspelt(what, name, queue_api::purge_members)) return *refused;
     out = queues_->purge({body, what.client, what.request_id, what.of});
