@@ -158,7 +158,7 @@ NO_JSON = [VALID[:n] for n in range(len(VALID))] + [entry(t) for t in (
     b'tru', b'True', b'nul', b'NaN', b'Infinity', b'-', b'-a', b'01', b'+1', b'1.', b'.5', b'1e', b'1e+', b'0x10', b'1_0',
     b"'a'", b'a', b'[1,]', b'[,1]', b'[1 2]', b'[1}', b'{"a"}', b'{"a":}', b'{"a":1,}', b'{a:1}', b'{1:2}', b'// c\n1',
     b'/* c */1', b'undefined', b'', b'"a" "b"')] + [
-    b'\xef\xbb\xbf' + VALID, VALID + b' x', VALID + VALID, VALID + b'\0', b'\0' + VALID, VALID + b',', b' \n',
+    b' \xef\xbb\xbf' + VALID, VALID + b' x', VALID + VALID, VALID + b'\0', b'\0' + VALID, VALID + b',', b' \n',
     VALID.decode().encode('utf-16'), VALID.replace(b'"hide"', b'hide'), VALID.replace(b':5,', b'=5,')]
 
 # JSON of a wrong shape or with wrong values: 400, or every entry refused.

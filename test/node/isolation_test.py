@@ -44,7 +44,7 @@ def allowed(method, path, of_account=False):
     if path == '/v1.0' or path.startswith('/admin/'):
         return {'operator'}
     rest = path.removeprefix('/v1.0/{account}').removeprefix('/{queue}')
-    if rest in ('/~messages',) or (rest, method) == ('/{message}', 'put'):
+    if rest in ('/~messages', '/~raw') or (rest, method) == ('/{message}', 'put'):
         return INSERT
     if rest in ('/~ack', '/~extend') or (method in ('post', 'delete') and path.endswith(('{queue}', '{message}'))):
         return TAKE

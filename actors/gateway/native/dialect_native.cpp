@@ -13,7 +13,13 @@ namespace {
 bool may_match(const http_request& request, place_kind kind) {
   if (is_safe(request.method) || kind == place_kind::message || kind == place_kind::settings) return true;
   const named_tags wanted(request, "if-match");
-  return !wanted.given || (wanted.any && kind != place_kind::messages);
+  return !wanted.given || (wanted.any && kind != place_kind::messages && kind != place_kind::raw);
+}
+
+/// Whether the body is a JSON document that the dialect parses. Any other body is a message and keeps its bytes.
+bool has_json_document(const http_request& request, const native_method& method) {
+  if (method.body_form == media::batch) return is_json(request.field("content-type"));
+  return method.body_form == media::json || method.body_form == media::merge_patch;
 }
 
 } // namespace
@@ -78,7 +84,7 @@ bool is_json(std::string_view content_type) {
 body_rule native_dialect::body_limit(const http_request& head) const {
   if (head.path.ends_with("/~settings")) return {limits::settings_bytes_max, problem_type::request_too_large};
   const bool raw = head.path.ends_with("/~messages") ? !is_json(head.field("content-type"))
-                                                     : head.method == http_method::put;
+                                                     : head.method == http_method::put || head.path.ends_with("/~raw");
   if (!raw) return {limits::http_json_bytes_max, problem_type::request_too_large};
   // What a queue's settings say counts only for a body that is larger than what any queue takes: so only such a one is
   // held up to ask. One that is over a lower bound of its queue is refused when it is put.
@@ -88,7 +94,7 @@ body_rule native_dialect::body_limit(const http_request& head) const {
 plan native_dialect::ask_body_limit(const http_request& head) const {
   const auto at = target_path::of(head.path);
   plan out;
-  if (at.kind != place_kind::message && at.kind != place_kind::messages) return out;
+  if (at.kind != place_kind::message && at.kind != place_kind::messages && at.kind != place_kind::raw) return out;
   out.what = std::make_shared<operation>();
   out.what->queue = at.queue;
   out.what->what = queue::get_settings{};
@@ -120,6 +126,8 @@ plan native_dialect::begin_anywhere(http_request& request) const {
     out.answer->fields.emplace_back("Allow", route.allowed());
     return out;
   }
+  if (request.body.starts_with(utf8_bom) && has_json_document(request, *route.find(request.method)))
+    request.body.erase(0, utf8_bom.size());
   plan out = begin_at(request, at);
   const bool refused = out.answer && out.answer->status >= 300;
   if (!refused && !may_match(request, at.kind)) {
@@ -145,6 +153,7 @@ plan native_dialect::begin_at(http_request& request, const target_path& at) cons
     case place_kind::queue: return on_queue(request, at.queue);
     case place_kind::message: return on_message(request, at.queue, at.message);
     case place_kind::messages: return messages(request, at.queue);
+    case place_kind::raw: return put(request, at.queue, {});
     case place_kind::ack: return by_receipts(request, at.queue, false);
     case place_kind::extend: return by_receipts(request, at.queue, true);
     case place_kind::stats: return stats(request, at.queue);

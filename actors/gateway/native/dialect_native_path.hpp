@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/gateway/text/json_scan.hpp"
+#include "actors/gateway/text/json_syntax.hpp"
 #include "actors/gateway/native/dialect_native.hpp"
 #include "actors/gateway/api/names.hpp"
 #include "actors/gateway/native/native_routes.hpp"
@@ -19,6 +20,7 @@ struct native_dialect::target_path {
 
 /// Refused without asking anybody.
 [[nodiscard]] inline plan at_once(const http_request& request, problem what) {
+  if (what.type == problem_type::invalid_json) what.detail = with_syntax_error(std::move(what.detail), request.body);
   plan out;
   out.answer = problem_response(request, what);
   return out;

@@ -59,6 +59,13 @@ constexpr native_answer of_batch[] = {
    out_etag | out_ttl | out_location | out_durability | out_replayed},
   {204, "A duplicate of its producer", media::none, {},
    out_etag | out_ttl | out_durability | out_replayed | out_duplicate}};
+constexpr native_answer of_raw[] = {{201, "The message was stored", media::json, "Inserted",
+                                     out_etag | out_ttl | out_location | out_durability | out_replayed},
+                                    {204,
+                                     "The producer has already sent this sequence number",
+                                     media::none,
+                                     {},
+                                     out_etag | out_ttl | out_durability | out_replayed | out_duplicate}};
 constexpr native_answer of_receipts[] = {
   {200, "One result an entry, in order", media::json, "Results", out_durability}};
 constexpr native_answer of_stats[] = {{200, "Counts, ages and rates", media::json, "Stats"}};
@@ -258,6 +265,16 @@ constexpr native_method at_messages[] = {
     {post, right::insert, "insertMessages", "Insert up to 100 messages, or one without a name", inserting,
      in_prefer | in_if_match | in_none_match | in_receipt | in_group | in_meta | in_trace | in_key | in_producer,
      media::batch, "Batch", of_batch, for_messages}};
+constexpr native_method at_raw[] = {{post,
+                                     right::insert,
+                                     "insertRawMessage",
+                                     "Store the request body as one message, whatever its content type",
+                                     inserting,
+                                     in_prefer | in_group | in_meta | in_trace | in_key | in_producer,
+                                     media::bytes,
+                                     {},
+                                     of_raw,
+                                     for_put}};
 constexpr native_method at_ack[] = {{post, right::take, "acknowledgeMessages", "Remove up to 100 messages by receipt",
                                      0, in_prefer, media::json, "Acknowledge", of_receipts, for_receipts}};
 constexpr native_method at_extend[] = {{post, right::take, "extendMessages",
@@ -369,6 +386,7 @@ constexpr native_route routes[] = {
     {place_kind::queue, "/v1.0/{account}/{queue}", "queue", at_queue},
     {place_kind::message, "/v1.0/{account}/{queue}/{message}", "message", at_message},
     {place_kind::messages, "/v1.0/{account}/{queue}/~messages", "messages", at_messages},
+    {place_kind::raw, "/v1.0/{account}/{queue}/~raw", "raw", at_raw},
     {place_kind::ack, "/v1.0/{account}/{queue}/~ack", "ack", at_ack},
     {place_kind::extend, "/v1.0/{account}/{queue}/~extend", "extend", at_extend},
     {place_kind::stats, "/v1.0/{account}/{queue}/~stats", "stats", at_stats},

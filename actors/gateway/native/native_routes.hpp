@@ -23,6 +23,7 @@ enum class place_kind : std::uint8_t {
   queue,
   message,
   messages,
+  raw,
   ack,
   extend,
   stats,

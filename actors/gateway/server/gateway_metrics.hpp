@@ -50,10 +50,10 @@ public:
   /// The whole registry as Prometheus text. Slow: not on an Asio thread.
   [[nodiscard]] std::string page() const;
 
-  static constexpr std::array<std::string_view, 26> routes = {
+  static constexpr std::array<std::string_view, 27> routes = {
       "none",  "root",      "accounts", "account",  "queue",       "message",    "messages",   "ack",    "extend",
       "stats", "settings",  "redrive",  "tasks",    "task",        "document",   "stream",     "health", "metrics",
-      "admin", "malformed", "sqs",      "sqs_send", "sqs_receive", "sqs_delete", "sqs_change", "limits"};
+      "admin", "malformed", "sqs",      "sqs_send", "sqs_receive", "sqs_delete", "sqs_change", "limits", "raw"};
 
  private:
   std::shared_ptr<prometheus::Registry> registry_;

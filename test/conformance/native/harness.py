@@ -130,7 +130,7 @@ def changes_something(method, path, answer):
         return False
     if target.endswith(('~messages', '~ack', '~extend')):
         return answer.status in (201, 204) or any(r['status'] < 300 for r in answer.json()['results'])
-    return method != 'POST' or re.search(r'(^|&)(hide|ttl)=', query) is not None
+    return method != 'POST' or target.endswith('~raw') or re.search(r'(^|&)(hide|ttl)=', query) is not None
 
 
 def rules(method, path, headers, answer):

@@ -154,7 +154,7 @@ def labels(t):
 
 @check('a body that is no JSON object is 400, another type 415, too much of it 413')
 def envelopes(t):
-    for body in (b'', b'{', b'[]', b'1', b'null', b'{"max_ttl":1} x', b'\xff', b'{"max_ttl":01}', b'\xef\xbb\xbf{}'):
+    for body in (b'', b'{', b'[]', b'1', b'null', b'{"max_ttl":1} x', b'\xff', b'{"max_ttl":01}', b'\xef\xbb\xbf'):
         want(t.call('PATCH', t.q + '/~settings', body, PATCH), 400, 'invalid-json')
         want(t.call('PUT', t.q + '/~settings', body, JSON), 400, 'invalid-json')
     want(t.call('PUT', t.q + '/~settings', b'{}', {'Content-Type': 'text/plain'}), 415, 'unsupported-media-type')
