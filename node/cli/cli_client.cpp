@@ -69,6 +69,18 @@ std::optional<http_reply> cli_client::call(std::string_view method, const std::s
   return std::nullopt;
 }
 
+std::optional<http_reply> cli_client::send_json(std::string_view method, const std::string& target,
+                                                const cli_json& body, const http_client::fields& fields) {
+  std::string text;
+  try {
+    text = body.dump();
+  } catch (const cli_json::type_error&) {
+    code_ = cli_error(exit_usage, "an argument or input is not UTF-8; if it is Windows-1252 or Latin-1, convert it");
+    return std::nullopt;
+  }
+  return call(method, target, text, fields);
+}
+
 std::optional<std::string> queue_path(const std::string& name) {
   const auto slash = name.find('/');
   if (slash == std::string::npos || slash == 0 || slash + 1 == name.size() ||

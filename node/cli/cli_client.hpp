@@ -21,6 +21,9 @@ public:
   /// The answer if its status is below 400 or in `also`; else the error is printed and code is set.
   std::optional<http_reply> call(std::string_view method, const std::string& target, std::string_view body = {},
                                  const http_client::fields& fields = {}, double extra_s = 0);
+  /// call() with a JSON body. Text that is not UTF-8 is a usage error, because JSON cannot carry it unchanged.
+  std::optional<http_reply> send_json(std::string_view method, const std::string& target, const cli_json& body,
+                                      const http_client::fields& fields = {{"Content-Type", "application/json"}});
   /// 404 is no error here: it means that nothing is there.
   void allow_404() { allow_404_ = true; }
   [[nodiscard]] int code() const { return code_; }

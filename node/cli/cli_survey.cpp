@@ -102,7 +102,7 @@ int audit_lines(const cli_context& context) {
 }
 
 std::optional<cli_json> order_purge(cli_client& client, const cli_json& what) {
-  const auto reply = client.call("POST", "/admin/v1/purge", what.dump(), {{"Content-Type", "application/json"}});
+  const auto reply = client.send_json("POST", "/admin/v1/purge", what);
   return reply ? parse_answer(*reply) : std::nullopt;
 }
 

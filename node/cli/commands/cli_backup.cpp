@@ -67,9 +67,7 @@ int create(const cli_context& context) {
   auto client = cli_client::make(context, code);
   if (!client) return code;
   const cli_json order{{"directory", directory}};
-  const auto begun = client->call("POST", "/admin/v1/backup",
-                                  order.dump(-1, ' ', false, cli_json::error_handler_t::replace),
-                                  {{"Content-Type", "application/json"}});
+  const auto begun = client->send_json("POST", "/admin/v1/backup", order);
   if (!begun) return client->code();
   if (context.has("no-wait")) {
     const auto state = parse_answer(*begun);

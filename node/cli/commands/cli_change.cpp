@@ -19,7 +19,7 @@ namespace {
 /// Sends an order; the plan that came back, or nothing after an error.
 std::optional<cli_json> order(cli_client& client, const cli_json& what) {
   // 409 carries a plan with the refusal in it.
-  const auto reply = client.call("POST", "/admin/v1/cluster", what.dump(), {{"Content-Type", "application/json"}});
+  const auto reply = client.send_json("POST", "/admin/v1/cluster", what);
   return reply ? parse_answer(*reply) : std::nullopt;
 }
 

@@ -1,7 +1,9 @@
 // `burrow key` and `burrow auth`: who may do what. Secrets come from standard input and are shown once.
+#include "actors/common/whole_file.hpp"
 #include "cluster/identity/token.hpp"
 #include "node/base/files/operator_key.hpp"
 #include "node/base/files/private_file.hpp"
+#include "node/base/settings/plain_text.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
 #include "node/cli/keys.hpp"
@@ -36,7 +38,7 @@ bool add_seconds(const cli_context& context, const char* flag, cli_json& order, 
 std::optional<cli_json> send_order(const cli_context& context, const char* path, const cli_json& what, int& code) {
   auto client = cli_client::make(context, code);
   if (!client) return std::nullopt;
-  const auto reply = client->call("POST", path, what.dump(), {{"Content-Type", "application/json"}});
+  const auto reply = client->send_json("POST", path, what);
   if (!reply) return code = client->code(), std::nullopt;
   auto done = parse_answer(*reply);
   if (!done) return code = exit_failed, std::nullopt;
@@ -90,18 +92,28 @@ int create_key(const cli_context& context) {
   return made ? show_new(context, *made, code) : code;
 }
 
+/// One line from a terminal, or else all of standard input, which may be a file that was saved on Windows.
+result<std::string> read_secret_input() {
+  if (::isatty(STDIN_FILENO) == 0) {
+    const auto bytes = read_to_end(STDIN_FILENO);
+    if (!bytes) return bytes.error();
+    return plain_text(*bytes);
+  }
+  fmt::print(stderr, "Enter the secret: ");
+  std::string line;
+  std::getline(std::cin, line);
+  return plain_text(line);
+}
+
 int import_key(const cli_context& context) {
   cli_json what{{"action", "import"}, {"id", context.option("id")}};
   int code = exit_usage;
   if (!describe(context, what)) return code;
-  if (::isatty(STDIN_FILENO) != 0) fmt::print(stderr, "Enter the secret: ");
-  std::string secret, more;
-  std::getline(std::cin, secret);
-  while (::isatty(STDIN_FILENO) == 0 && more.find_first_not_of(" \r") == more.npos && std::getline(std::cin, more)) {
-  }
-  if (more.find_first_not_of(" \r") != more.npos)
+  const auto input = read_secret_input();
+  if (!input) return cli_error(exit_usage, fmt::format("cannot read the secret: {}", input.error().context));
+  const auto secret = input->substr(0, input->find_last_not_of(" \n") + 1);
+  if (secret.find('\n') != secret.npos)
     return cli_error(exit_usage, "standard input has more than one line; the secret must be a single line");
-  while (secret.ends_with('\r') || secret.ends_with(' ')) secret.pop_back();
   what["secret"] = secret;
   const auto made = send_order(context, "/admin/v1/keys", what, code);
   if (made && !print_json_list(context, *made)) fmt::print("id       {}\n", text_of(*made, "id"));

@@ -1,6 +1,9 @@
 // `burrow queue put, take, peek, show, purge`: the native API by hand. Bodies go to standard output as they are
 // only when they are asked for alone; in tables they are cut and made harmless.
 #include "actors/common/whole_file.hpp"
+#include "actors/gateway/api/http.hpp"
+#include "actors/gateway/text/base64.hpp"
+#include "node/base/settings/plain_text.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
 #include "node/cli/cli_survey.hpp"
@@ -66,16 +69,24 @@ std::optional<http_reply> send_put(const cli_context& context, cli_client& clien
   const auto query = parameters({{"ttl", seconds_option(context, "ttl")}, {"hide", seconds_option(context, "hide")}});
   fields.emplace_back("Content-Type", type);
   if (!id.empty()) return client.call("PUT", path + "/" + url_segment(id) + query, body, fields);
-  if (!type.starts_with("application/json")) return client.call("POST", path + "/~messages" + query, body, fields);
-  // As JSON, ~messages would read it as a batch: so it is sent as a batch of one.
-  cli_json entry{{"body", body}, {"content_type", type}};
+  const auto media_type = std::string_view{type}.substr(std::min(type.find_first_not_of(" \t"), type.size()));
+  if (!begins_ignoring_case(media_type, "application/json"))
+    return client.call("POST", path + "/~messages" + query, body, fields);
+  // ~messages would read a JSON body as a batch, and nodes of version 0.1.0 have no ~raw. Send a batch of one.
+  cli_json entry{{"content_type", type}};
+  if (is_utf8(body)) {
+    entry["body"] = body;
+  } else {
+    std::string encoded;
+    base64_append(encoded, body);
+    entry["body_base64"] = std::move(encoded);
+  }
   if (const auto sequence = parse_number(context.option("sequence"))) {
     entry["producer"] = context.option("producer");
     entry["sequence"] = *sequence;
   }
   const cli_json batch{{"messages", cli_json::array({entry})}};
-  return client.call("POST", path + "/~messages" + query,
-                     batch.dump(-1, ' ', false, cli_json::error_handler_t::replace), fields);
+  return client.send_json("POST", path + "/~messages" + query, batch, fields);
 }
 
 int put(const cli_context& context) {

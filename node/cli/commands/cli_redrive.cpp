@@ -78,12 +78,12 @@ int redrive(const cli_context& context) {
   int code = exit_done;
   const auto path = queue_path(context.words[0]);
   if (!path) return exit_usage;
-  const auto body = request_of(context).dump(-1, ' ', false, cli_json::error_handler_t::replace);
+  const auto body = request_of(context);
   auto client = cli_client::make(context, code);
   if (!client) return code;
   http_client::fields fields{{"Content-Type", "application/json"}};
   if (const auto key = context.option("idempotency-key"); !key.empty()) fields.emplace_back("Idempotency-Key", key);
-  const auto begun = client->call("POST", *path + "/~redrive", body, fields);
+  const auto begun = client->send_json("POST", *path + "/~redrive", body, fields);
   if (!begun) return client->code();
   auto task = parse_answer(*begun);
   if (!task || !task->is_object()) return exit_failed;

@@ -68,8 +68,7 @@ int show_settings(const cli_context& context, cli_client& client, const std::str
 }
 
 int change(const cli_context& context, cli_client& client, const std::string& path, const cli_json& patch) {
-  const auto body = patch.dump(-1, ' ', false, cli_json::error_handler_t::replace);
-  const auto done = client.call("PATCH", path + "/~settings", body, patch_fields);
+  const auto done = client.send_json("PATCH", path + "/~settings", patch, patch_fields);
   if (!done) return client.code();
   return context.quiet ? exit_done : show_settings(context, client, path);
 }

@@ -82,7 +82,7 @@ int order_tenant(const cli_context& context, const char* action) {
   int code = exit_done;
   auto client = cli_client::make(context, code);
   if (!client) return code;
-  const auto reply = client->call("POST", "/admin/v1/tenants", what.dump(), {{"Content-Type", "application/json"}});
+  const auto reply = client->send_json("POST", "/admin/v1/tenants", what);
   if (!reply) return client->code();
   const auto done = parse_answer(*reply);
   if (!done) return exit_failed;
@@ -131,7 +131,7 @@ int remove_tenant(const cli_context& context) {
                                     human_size(number("bytes")), more ? "over " : "", count);
   if (!cli_confirm_name(context, question, tenant)) return exit_refused;
   const cli_json order{{"action", "delete"}, {"tenant", tenant}};
-  const auto reply = client->call("POST", "/admin/v1/tenants", order.dump(), {{"Content-Type", "application/json"}});
+  const auto reply = client->send_json("POST", "/admin/v1/tenants", order);
   if (reply && reply->status == 404) return cli_error(exit_not_found, fmt::format("no tenant {}", shown));
   const auto done = reply ? parse_answer(*reply) : std::nullopt;
   if (!done) return client->code() != exit_done ? client->code() : exit_failed;

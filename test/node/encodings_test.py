@@ -1,0 +1,87 @@
+#!/usr/bin/env python3
+"""Text that was saved on Windows, given to the CLI and the admin API: it is kept, understood or refused, never altered.
+
+usage: encodings_test.py
+"""
+import json
+import os
+import subprocess
+import sys
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
+from burrow_node import BINARY, Checks, Client, Node  # noqa: E402
+
+checks = Checks()
+DOCUMENT = '{"city": "Zürich"}\r\n'
+JSON = {'Content-Type': 'application/json'}
+
+
+def burrow(node, *arguments, stdin=b''):
+    env = {k: v for k, v in os.environ.items() if not k.startswith(('BURROW_', 'XDG_'))}
+    env.update(HOME=os.path.dirname(node.data), BURROW_DATA=node.data)
+    return subprocess.run([BINARY, *arguments, '--endpoint', f'http://127.0.0.1:{node.admin}'], input=stdin, env=env,
+                          capture_output=True, timeout=60)
+
+
+def bodies(node):
+    cases = [(encoding, 'application/json') for encoding in ('utf-8', 'utf-8-sig', 'cp1252', 'utf-16', 'utf-16-be')]
+    for encoding, content_type in [*cases, ('utf-8', 'Application/JSON')]:
+        body = DOCUMENT.encode(encoding)
+        done = burrow(node, 'queue', 'put', 'demo/jobs', '--type', content_type, stdin=body)
+        stored = node.client().call('GET', f'/v1.0/demo/jobs/{done.stdout.decode().strip() or "none"}?detail=body').body
+        checks.check(f'queue put stores {content_type} in {encoding} unchanged', stored == body, (done, stored))
+    node.client().call('POST', '/v1.0/demo/jobs/~raw', DOCUMENT.encode('cp1252'), JSON)
+    lines = Client(node.admin).call('GET', '/metrics').body.decode().splitlines()
+    counts = [float(line.split()[-1]) for line in lines if 'route="raw"' in line]
+    checks.check('~raw has its own route in the metrics', sum(counts) == 1, counts)
+
+
+def arguments(node):
+    city = 'Zürich'.encode('cp1252')
+    for words in (('queue', 'settings', 'demo/jobs', b'labels.city=' + city), ('tenant', 'create', 'x', '--label', city)):
+        done = burrow(node, *words)
+        checks.check(f'{words[0]} {words[1]} refuses an argument in Windows-1252',
+                     done.returncode == 2 and b'Windows-1252' in done.stderr, done)
+
+
+def secrets(node):
+    burrow(node, 'tenant', 'create', 'shop')
+    secret = 'a0secret0of0forty0characters000000000000'
+    for n, encoding in enumerate(('utf-8-sig', 'utf-16')):
+        key_id = f'imported000000000{n}'
+        done = burrow(node, 'key', 'import', 'shop', '--id', key_id, stdin=(secret + '\r\n').encode(encoding))
+        session = node.client().call('GET', '/admin/v1/session', None, {'Authorization': f'Bearer brw_{key_id}_{secret}'})
+        checks.check(f'key import reads a secret in {encoding}', (done.returncode, session.status) == (0, 200),
+                     (done, session.body))
+
+
+def documents(node):
+    with open(os.path.join(node.data, 'operator.key'), encoding='utf-8') as file:
+        token = next(word for word in file.read().split() if word.startswith('brw_'))
+
+    def post(path, body):
+        return Client(node.admin).call('POST', '/admin/v1/' + path, body, {**JSON, 'Authorization': 'Bearer ' + token})
+    created = post('tenants', json.dumps({'action': 'create', 'tenant': 'marked'}).encode('utf-8-sig'))
+    checks.check('the admin API accepts a byte-order mark', created.status == 200, created.body)
+    for path in 'tenants', 'keys', 'cluster', 'purge', 'backup':
+        refused = post(path, b'{\n"a": 1,}')
+        checks.check(f'{path} names the position of a syntax error', b'line 2, column 8' in refused.body, refused.body)
+    path = os.path.join(os.path.dirname(node.data), '.config/burrow/contexts.json')
+    os.makedirs(os.path.dirname(path))
+    with open(path, 'w', encoding='utf-8-sig') as file:
+        file.write('{\n"contexts": {,}}')
+    done = burrow(node, 'context', 'list')
+    checks.check('so does the file of contexts', b'line 2, column 14' in done.stderr, done)
+
+
+def main():
+    with Node() as node:
+        node.start()
+        for part in bodies, arguments, secrets, documents:
+            part(node)
+    return checks.finish()
+
+
+if __name__ == '__main__':
+    sys.exit(main())
