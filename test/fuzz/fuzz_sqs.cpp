@@ -1,6 +1,8 @@
 // Requests to the SQS dialect: whatever is taken keeps its form, and both readers stay within what they were given.
 #include "actors/gateway/text/json_scan.hpp"
 #include "actors/gateway/sqs/message_attributes.hpp"
+#include "actors/gateway/sqs/queue_attributes.hpp"
+#include "actors/gateway/sqs/sigv4.hpp"
 #include "cluster/base/assert.hpp"
 
 #include <algorithm>
@@ -23,6 +25,27 @@ void check(sqs::input& in) {
   }
 }
 
+void check_as_name_policy_and_date(const std::string& text) {
+  const sqs::naming names{"default", "000000000000", "us-east-1", 0, true};
+  const auto queue = names.queue_at(text);
+  BURROW_ASSERT(!queue || sqs::is_queue_name(*queue));
+
+  sqs::input permission;
+  permission.what = sqs::action::add_permission;
+  permission.label = "a";
+  permission.account_ids = {"1"};
+  permission.actions = {"*"};
+  const auto policy = sqs::policy_after(permission, text, names.arn_of("q"));
+  if (const auto* written = std::get_if<std::string>(&policy)) BURROW_ASSERT(json_is_valid(*written));
+
+  http_request request;
+  request.fields = {{"Authorization", "AWS4-HMAC-SHA256 Credential=A/20150830/r/sqs/aws4_request, SignedHeaders=host"},
+                    {"Date", text}};
+  request.received = instant{1'440'938'160'000};
+  const auto signature = sqs::read_signature(request);
+  if (const auto* accepted = std::get_if<sqs::signature>(&signature)) BURROW_ASSERT(accepted->date.size() == 16);
+}
+
 } // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -32,6 +55,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   for (auto read : {sqs::read_form(first, rest), sqs::read_json("AmazonSQS." + first, rest)}) {
     if (auto* in = std::get_if<sqs::input>(&read)) check(*in);
   }
+  check_as_name_policy_and_date(text);
   queue::message_attributes any;
   any.meta["sqs-attributes"] = text;
   static_cast<void>(sqs::attributes_of(any));

@@ -16,7 +16,8 @@ from signed import ROLES, World  # noqa: E402
 checks = Checks()
 READ, TAKE, INSERT, MANAGE = {'reader', 'consumer', 'owner'}, {'consumer', 'owner'}, {'producer', 'owner'}, {'owner'}
 ACTIONS = {
-    'GetQueueUrl': set(ROLES), 'GetQueueAttributes': READ, 'ListDeadLetterSourceQueues': READ, 'ListQueues': READ,
+    'GetQueueUrl': set(ROLES), 'GetQueueAttributes': set(ROLES), 'ListQueues': set(ROLES),
+    'ListDeadLetterSourceQueues': READ, 'AddPermission': MANAGE, 'RemovePermission': MANAGE,
     'ListMessageMoveTasks': READ, 'ListQueueTags': READ, 'SendMessage': INSERT, 'SendMessageBatch': INSERT,
     'ReceiveMessage': TAKE, 'ChangeMessageVisibility': TAKE, 'ChangeMessageVisibilityBatch': TAKE,
     'DeleteMessage': TAKE, 'DeleteMessageBatch': TAKE, 'SetQueueAttributes': MANAGE, 'TagQueue': MANAGE,
@@ -41,6 +42,7 @@ def members_of(action, w, url):
     entry = {'Id': 'a', 'MessageBody': 'x', 'ReceiptHandle': w.receipt, 'VisibilityTimeout': 1}
     return {'QueueUrl': url, 'QueueName': url.rpartition('/')[2], 'MessageBody': 'x', 'ReceiptHandle': w.receipt,
             'VisibilityTimeout': 1, 'Attributes': {'DelaySeconds': '0'} if action == 'SetQueueAttributes' else {},
+            'Label': 'a', 'AWSAccountIds': ['1'], 'Actions': ['*'],
             'Tags': {'a': 'b'}, 'TagKeys': ['a'], 'SourceArn': w.dead, 'DestinationArn': w.arn, 'TaskHandle': w.task, 'Entries': [entry]}
 
 

@@ -13,7 +13,53 @@ constexpr std::size_t batch_max = 10;
 
 bool is_entry_id(std::string_view id) { return is_plain_name(id); } // the same characters, as many of them
 
+/// Removes the last part of `text` and the separator before it, and returns that part.
+std::string_view pop_last_part(std::string_view& text, char separator) {
+  const auto at = text.rfind(separator);
+  const auto part = text.substr(at + 1);
+  text = text.substr(0, at == text.npos ? 0 : at);
+  return part;
+}
+
+std::string_view pop_path_segment(std::string_view& path) {
+  path = path.substr(0, path.find_last_not_of('/') + 1);
+  return pop_last_part(path, '/');
+}
+
 } // namespace
+
+bool is_account_number(std::string_view text) {
+  return !text.empty() && text.find_first_not_of("0123456789") == text.npos;
+}
+
+bool naming::is_own(std::string_view owner) const {
+  if (owner == account || owner == tenant) return true;
+  // ElasticMQ writes `queue` in place of the account. Any other word may be meant as the name of a native account.
+  return is_anonymous && (owner == "queue" || is_account_number(owner));
+}
+
+std::optional<std::string> naming::queue_in(std::string_view arn) const {
+  const auto name = pop_last_part(arn, ':');
+  const auto owner = pop_last_part(arn, ':');
+  pop_last_part(arn, ':'); // the region
+  const auto service = pop_last_part(arn, ':');
+  pop_last_part(arn, ':'); // the partition
+  if (arn != "arn" || service != "sqs" || !is_own(owner) || !is_queue_name(name)) return std::nullopt;
+  return std::string{name};
+}
+
+std::optional<std::string> naming::queue_at(std::string_view url) const {
+  if (url.starts_with("arn:")) return queue_in(url);
+  if (const auto scheme = url.find("://"); scheme != url.npos)
+    url.remove_prefix(std::min(url.find('/', scheme + 3), url.size()));
+  const bool ends_in_slash = url.ends_with('/');
+  const auto name = pop_path_segment(url);
+  const auto owner = pop_path_segment(url);
+  // `/ACCOUNT/` lacks its queue name.
+  const bool is_ours = owner.empty() ? !(ends_in_slash && is_own(name)) : is_own(owner);
+  if (!is_ours || !is_queue_name(name)) return std::nullopt;
+  return std::string{name};
+}
 
 conversation::operation_ptr conversation::on(std::string queue, operation_body what) const {
   auto out = std::make_shared<operation>();
@@ -31,16 +77,12 @@ std::string conversation::url_of(std::string_view queue) const {
 }
 
 bool conversation::find_queue() {
-  // Whatever host the URL names, the queue is here; another account's is told as one that there is not.
   std::string_view url = in_.queue_url;
   if (url.empty()) url = by_.path_queue;
   if (url.empty()) return refuse(fault::missing_parameter, "The request must contain the parameter QueueUrl."), false;
-  const auto name = url.substr(url.rfind('/') + 1);
-  const auto account = name.size() == url.size() ? std::string_view{} : url.substr(0, url.size() - name.size() - 1);
-  const auto owner = account.substr(account.rfind('/') + 1);
-  const bool ours = name.size() == url.size() || owner == by_.names.account || owner == by_.names.tenant;
-  if (!ours || !is_queue_name(name)) return refuse_missing_queue(), false;
-  queue_ = name;
+  auto name = by_.names.queue_at(url);
+  if (!name) return refuse_missing_queue(), false; // also for another account's queue, whether or not it exists
+  queue_ = std::move(*name);
   return true;
 }
 
@@ -59,7 +101,7 @@ conversation::operation_ptr queue_conversation::next(operation_result* last) {
 conversation::operation_ptr queue_conversation::read_again() {
   is_known_ = false;
   if (++tries_ < rounds_max) return on_queue(queue::get_settings{});
-  return refuse(fault::unavailable, "The queue's settings are changed by others all the time.");
+  return refuse(fault::unavailable, "Concurrent requests keep changing the queue's attributes. Try again.");
 }
 
 std::optional<refusal> check_batch(const input& given) {

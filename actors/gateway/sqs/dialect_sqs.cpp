@@ -1,6 +1,7 @@
 #include "actors/gateway/sqs/dialect_sqs.hpp"
 
 #include "actors/gateway/sqs/body_hasher.hpp"
+#include "cluster/base/assert.hpp"
 
 #include <algorithm>
 
@@ -125,6 +126,7 @@ caller dialect_sqs::caller_of(const http_request& request) const {
   if (request.tenant.empty()) { // nobody was asked
     out.names.tenant = options_.account;
     out.names.account = nobodys_number;
+    out.names.is_anonymous = true;
   }
   out.base_url = options_.url;
   if (out.base_url.empty()) {
@@ -155,11 +157,7 @@ plan dialect_sqs::begin(http_request& request) const {
   conversation_ptr talk;
   for (const auto make : {talk_of_messages, talk_of_receipts, talk_of_queues, talk_of_lists, talk_of_tasks})
     if (!talk) talk = make(tools_, by, given);
-  if (!talk) {
-    out.answer = refused({fault::unsupported, "Queues have no permissions of their own here: keys have roles."}, !json,
-                         request.request_id);
-    return out;
-  }
+  BURROW_ASSERT(talk != nullptr);
   out.what = talk->next(nullptr);
   out.needs = talk->needs();
   const auto* const cancel = out.what ? std::get_if<queue::cancel_task>(&out.what->what) : nullptr;

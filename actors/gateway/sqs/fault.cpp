@@ -13,7 +13,6 @@ constexpr std::array<fault_names, static_cast<std::size_t>(fault::unavailable) +
     {"com.amazonaws.sqs#BatchEntryIdsNotDistinct", "AWS.SimpleQueueService.BatchEntryIdsNotDistinct", 400},
     {"com.amazonaws.sqs#InvalidBatchEntryId", "AWS.SimpleQueueService.InvalidBatchEntryId", 400},
     {"com.amazonaws.sqs#BatchRequestTooLong", "AWS.SimpleQueueService.BatchRequestTooLong", 400},
-    {"com.amazonaws.sqs#UnsupportedOperation", "AWS.SimpleQueueService.UnsupportedOperation", 400},
     {"com.amazonaws.sqs#ReceiptHandleIsInvalid", "ReceiptHandleIsInvalid", 404},
     {"com.amazonaws.sqs#InvalidAttributeName", "InvalidAttributeName", 400},
     {"com.amazonaws.sqs#InvalidAttributeValue", "InvalidAttributeValue", 400},
@@ -50,19 +49,19 @@ refusal refusal_of(const error& why) {
   case errc::too_large:
     return {fault::invalid_parameter, "One or more parameters are invalid. Reason: Message must be shorter than what "
                                       "the queue's MaximumMessageSize allows."};
-  case errc::quota_exceeded: return {fault::over_limit, "The account stores as much as it may."};
-  case errc::queue_full: return {fault::over_limit, "The queue holds as much as it may."};
+  case errc::quota_exceeded: return {fault::over_limit, "The account has reached its limit of stored bytes or queues."};
+  case errc::queue_full: return {fault::over_limit, "The queue has reached its size limit."};
   case errc::dead_letter_loop:
   case errc::invalid_parameter:
-  case errc::ttl_too_long: return {fault::invalid_parameter, text_of(why, "A value is not allowed here.")};
+  case errc::ttl_too_long: return {fault::invalid_parameter, text_of(why, "A parameter has an invalid value.")};
   case errc::task_running: return {fault::invalid_parameter, "There is already a task running for this queue."};
   case errc::task_not_found: return {fault::not_found, "The resource that you specified for the task does not exist."};
   case errc::queue_paused: return {fault::unavailable, "The queue is paused."};
-  case errc::too_many_waiters: return {fault::unavailable, "The account has too many requests that wait."};
+  case errc::too_many_waiters: return {fault::unavailable, "The account has too many open long polls. Try again."};
   case errc::corrupt:
   case errc::io_failed:
   case errc::lost_writes:
-  case errc::sync_failed: return {fault::internal, "The node has failed."};
+  case errc::sync_failed: return {fault::internal, "The node's storage has failed. Try another node."};
   default: return {fault::unavailable, text_of(why, "The queue cannot be reached now. Try again.")};
   }
 }

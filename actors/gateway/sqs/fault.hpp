@@ -19,7 +19,6 @@ enum class fault : std::uint8_t {
   ids_not_distinct,
   invalid_id,
   batch_too_long,
-  unsupported,
   receipt_invalid,
   invalid_attribute_name,
   invalid_attribute_value,

@@ -65,6 +65,7 @@ std::string flag_in(const queue::settings& of, std::string_view attribute) {
 
 std::optional<refusal> set_fifo_attribute(std::string_view name, std::string_view text, std::string_view queue,
                                           queue::settings_change& out) {
+  if (!is_fifo(queue) && name == "FifoQueue" && equal_ignoring_case(text, "false")) return std::nullopt;
   if (!is_fifo(queue)) return refusal{fault::invalid_attribute_name, "Unknown Attribute " + std::string{name} + "."};
   const auto& values = std::ranges::find(fifo_rows, name, &fifo_row::name)->values;
   const auto value =
@@ -85,7 +86,7 @@ std::optional<refusal> check_throughput(const queue::settings& now, const queue:
   const auto next = after_change(now, by);
   const bool per_group = flag_in(next, "FifoThroughputLimit") == "perMessageGroupId";
   if (!per_group || flag_in(next, "DeduplicationScope") == "messageGroup") return std::nullopt;
-  return wrong_value("FifoThroughputLimit", "perMessageGroupId needs DeduplicationScope messageGroup.");
+  return wrong_value("FifoThroughputLimit", "perMessageGroupId requires the DeduplicationScope messageGroup.");
 }
 
 bool is_fifo_id(std::string_view text) {

@@ -8,7 +8,8 @@ namespace {
 
 using identity::right;
 
-/// In the order of `action`.
+/// In the order of `action`. Clients such as kombu and Spring list queues and read their attributes before they send,
+/// so every role may do that.
 constexpr std::array<action_facts, static_cast<std::size_t>(action::untag_queue) + 1> all_actions = {{
     {"AddPermission", "sqs", right::manage},
     {"CancelMessageMoveTask", "sqs", right::manage},
@@ -18,12 +19,12 @@ constexpr std::array<action_facts, static_cast<std::size_t>(action::untag_queue)
     {"DeleteMessage", "sqs_delete", right::take},
     {"DeleteMessageBatch", "sqs_delete", right::take, true},
     {"DeleteQueue", "sqs", right::manage},
-    {"GetQueueAttributes", "sqs", right::read},
+    {"GetQueueAttributes", "sqs", right::known},
     {"GetQueueUrl", "sqs", right::known},
     {"ListDeadLetterSourceQueues", "sqs", right::read},
     {"ListMessageMoveTasks", "sqs", right::read},
     {"ListQueueTags", "sqs", right::read},
-    {"ListQueues", "sqs", right::read},
+    {"ListQueues", "sqs", right::known},
     {"PurgeQueue", "sqs", right::manage},
     {"ReceiveMessage", "sqs_receive", right::take},
     {"RemovePermission", "sqs", right::manage},
@@ -51,6 +52,7 @@ constexpr std::array input_texts = {
     member_row<input, std::string>{"DestinationArn", &input::destination_arn},
     member_row<input, std::string>{"TaskHandle", &input::task_handle},
     member_row<input, std::string>{"ReceiveRequestAttemptId", &input::attempt},
+    member_row<input, std::string>{"Label", &input::label},
 };
 using integer = std::optional<std::int64_t>;
 constexpr std::array input_numbers = {

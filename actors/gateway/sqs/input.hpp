@@ -74,7 +74,9 @@ struct input {
   std::optional<std::int64_t> results_max, messages_max, wait, per_second_max;
   pairs attributes, tags;
   std::vector<std::string> attribute_names, message_attribute_names, tag_keys;
-  std::vector<entry> entries; ///< one if the action is no batch
+  std::string label;                             ///< of a permission
+  std::vector<std::string> account_ids, actions; ///< of a permission
+  std::vector<entry> entries;                    ///< one if the action is no batch
 };
 
 /// `target` is what X-Amz-Target says.

@@ -33,25 +33,28 @@ bool is_name(std::string_view name) {
 /// A decimal number, which may have a sign, a fraction and an exponent.
 bool is_number(std::string_view text) {
   const auto digits = [&] {
-    const auto count = std::min(text.find_first_not_of("0123456789"), text.size());
-    text.remove_prefix(count);
-    return count;
+    const auto run = text.substr(0, text.find_first_not_of("0123456789"));
+    text.remove_prefix(run.size());
+    return run;
   };
   const auto sign = [&] {
     if (text.starts_with('-') || text.starts_with('+')) text.remove_prefix(1);
   };
   sign();
-  auto count = digits();
+  std::string mantissa{digits()};
   if (text.starts_with('.')) {
     text.remove_prefix(1);
-    count += digits();
+    mantissa += digits();
   }
-  if (count == 0 || count > digits_max) return false;
+  if (mantissa.empty()) return false;
+  // Leading and trailing zeros do not count towards the precision.
+  const auto first = mantissa.find_first_not_of('0');
+  if (first != mantissa.npos && mantissa.find_last_not_of('0') - first >= digits_max) return false;
   if (text.empty()) return true;
   if (text.front() != 'e' && text.front() != 'E') return false;
   text.remove_prefix(1);
   sign();
-  const auto power = digits();
+  const auto power = digits().size();
   return power > 0 && power <= 3 && text.empty();
 }
 
@@ -67,9 +70,10 @@ std::string fault_of(const typed_value& x) {
     return said + "has an invalid message attribute type, the set of supported type prefixes is Binary, Number, and "
                   "String.";
   if (x.has_text == x.has_bytes || x.has_bytes != (kind == "Binary") || x.value.empty())
-    return said + "must contain a non-empty value of the kind that its type says.";
+    return said + "must have a non-empty value that matches its data type.";
   if (x.has_text && !is_text(x.value)) return said + "contains characters that are not allowed.";
-  if (kind == "Number" && !is_number(x.value)) return said + "is no number.";
+  if (kind == "Number" && !is_number(x.value))
+    return said + "must be a decimal number with at most 38 significant digits.";
   return {};
 }
 
@@ -192,14 +196,14 @@ std::string put_in_order(std::vector<typed_value>& attributes) {
     if (auto why = fault_of(x); !why.empty()) return why;
   std::ranges::sort(attributes, {}, &typed_value::name);
   const auto twice = std::ranges::adjacent_find(attributes, {}, &typed_value::name);
-  return twice == attributes.end() ? std::string{} : "Message attribute '" + twice->name + "' is given twice.";
+  return twice == attributes.end() ? std::string{} : "Message attribute '" + twice->name + "' occurs more than once.";
 }
 
 std::string check_system(const std::vector<typed_value>& attributes) {
   const bool fine = std::ranges::all_of(attributes, [](const typed_value& x) {
     return x.name == "AWSTraceHeader" && x.type == "String" && x.has_text && !x.value.empty() && is_text(x.value);
   });
-  return fine && attributes.size() <= 1 ? "" : "AWSTraceHeader, a String, is the only message system attribute.";
+  return fine && attributes.size() <= 1 ? "" : "The only message system attribute is AWSTraceHeader, of type String.";
 }
 
 std::size_t size_of(const std::vector<typed_value>& attributes) {

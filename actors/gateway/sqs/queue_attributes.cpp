@@ -1,6 +1,7 @@
 #include "actors/gateway/sqs/queue_attributes.hpp"
 
 #include "actors/gateway/text/json_members.hpp"
+#include "actors/gateway/text/json_syntax.hpp"
 #include "actors/gateway/text/json_write.hpp"
 #include "actors/gateway/sqs/fifo.hpp"
 
@@ -17,6 +18,7 @@ constexpr std::string_view label_prefix = "sqs.", times_label = "sqs.times";
 constexpr std::string_view visibility = "VisibilityTimeout", wait = "ReceiveMessageWaitTimeSeconds";
 constexpr std::size_t text_bytes_max = 2048; ///< of a policy: it takes nine labels
 constexpr std::size_t source_arns_max = 10;
+constexpr std::int64_t default_receive_count = 10;
 
 /// An attribute that is a number: a setting of the native API, or else a label.
 struct number_row {
@@ -103,7 +105,7 @@ std::optional<refusal> set_redrive(std::string_view text, const naming& names, q
   out.values.rules.dead_letter.reset();
   if (text.empty()) return std::nullopt;
   std::string target;
-  std::optional<std::int64_t> claims;
+  std::optional<std::int64_t> claims = default_receive_count;
   json_scan scan{text};
   scan.space();
   const bool shaped = json_object(scan,
@@ -114,7 +116,7 @@ std::optional<refusal> set_redrive(std::string_view text, const naming& names, q
                                     return true;
                                   }) &&
                       scan.done();
-  if (!shaped) return bad_policy(text, name, "Redrive policy is not a valid JSON map.");
+  if (!shaped) return bad_policy(text, name, with_syntax_error("Redrive policy is not a valid JSON map.", text));
   if (target.empty())
     return bad_policy(text, name,
                       "Redrive policy does not contain mandatory attribute: "
@@ -122,7 +124,7 @@ std::optional<refusal> set_redrive(std::string_view text, const naming& names, q
   if (!claims || *claims < 1 || *claims > limits::dead_letter_claims_max)
     return bad_policy(text, name, "Invalid value for maxReceiveCount: must be an integer between 1 and 1000.");
   auto queue = names.queue_in(target);
-  if (!queue) return bad_policy(text, name, "Dead letter target is no ARN of a queue of this account.");
+  if (!queue) return bad_policy(text, name, "deadLetterTargetArn must be the ARN of a queue in this account.");
   queue::dead_letter_rule rule;
   rule.queue = std::move(*queue);
   rule.max_claims = static_cast<std::uint16_t>(*claims);
@@ -168,14 +170,15 @@ std::optional<refusal> set_text(std::string_view name, std::string_view text, co
   if (text.size() > text_bytes_max) return bad_value(name, "At most 2048 bytes are kept.");
   const bool json = name == "Policy" || name == "RedriveAllowPolicy";
   if (json && !text.empty() && (!json_is_valid(text) || text.find('{') == text.npos))
-    return bad_value(name, "It is no JSON object.");
+    return bad_value(name, with_syntax_error("Must be a JSON object.", text));
   if (name == "RedriveAllowPolicy" && !text.empty() && !read_allow(text))
-    return bad_policy(text, name, "redrivePermission is allowAll, denyAll or, with 1 to 10 sourceQueueArns, byQueue.");
+    return bad_policy(text, name,
+                      "redrivePermission must be allowAll, denyAll, or byQueue with 1 to 10 sourceQueueArns.");
   put_text(name, text, now, out);
   return std::nullopt;
 }
 
-std::optional<refusal> set_attribute(std::string_view name, const std::string& value, std::string_view queue,
+std::optional<refusal> set_attribute(std::string_view name, std::string_view value, std::string_view queue,
                                      const queue::settings& now, const naming& names, queue::settings_change& out) {
   if (is_fifo_attribute(name)) return set_fifo_attribute(name, value, queue, out);
   if (const auto* number = number_named(name)) return set_number(*number, value, out);
@@ -213,13 +216,6 @@ std::string naming::arn_of(std::string_view queue) const {
   return "arn:aws:sqs:" + region + ":" + account + ":" + std::string{queue};
 }
 
-std::optional<std::string> naming::queue_in(std::string_view arn) const {
-  const auto last = arn.rfind(':');
-  if (!arn.starts_with("arn:") || last == arn.npos) return std::nullopt;
-  const auto name = arn.substr(last + 1);
-  return arn == arn_of(name) && is_queue_name(name) ? std::optional{std::string{name}} : std::nullopt;
-}
-
 bool is_queue_name(std::string_view name) {
   return name.size() <= 80 && is_plain_name(is_fifo(name) ? name.substr(0, name.size() - fifo_suffix.size()) : name);
 }
@@ -238,9 +234,10 @@ std::optional<refusal> check_new_name(std::string_view name, const pairs& attrib
   const bool wants = type != attributes.end() && equal_ignoring_case(type->second, "true");
   if (is_queue_name(name) && wants == is_fifo(name)) return std::nullopt;
   if (is_queue_name(name))
-    return refusal{fault::invalid_parameter, "The name of a FIFO queue can only include alphanumeric characters, "
-                                             "hyphens, or underscores, must end with .fifo suffix and be 1 to 80 in "
-                                             "length. It has the attribute FifoQueue=true."};
+    return refusal{fault::invalid_parameter,
+                   "The name of a FIFO queue can only include alphanumeric characters, "
+                   "hyphens, or underscores, must end with .fifo suffix and be 1 to 80 in "
+                   "length. The suffix and the attribute FifoQueue=true must be used together."};
   return refusal{fault::invalid_parameter, "Can only include alphanumeric characters, hyphens, or underscores. 1 to 80 "
                                            "in length"};
 }
@@ -307,7 +304,7 @@ std::optional<std::string> value_of(std::string_view attribute, const queue::set
 std::optional<refusal> change_attributes(const pairs& given, std::string_view queue, const queue::settings& now,
                                          const naming& names, queue::settings_change& out) {
   for (const auto& [name, value] : given)
-    if (auto why = set_attribute(name, value, queue, now, names, out)) return why;
+    if (auto why = set_attribute(name, without_bom(value), queue, now, names, out)) return why;
   if (is_fifo(queue))
     if (auto why = check_throughput(now, out)) return why;
   const auto managed = out.values.labels.find(label_of("SqsManagedSseEnabled"));
@@ -348,10 +345,10 @@ refusal too_many_labels() {
   return {fault::invalid_parameter, "A queue has room for 32 tags, policies and other attributes together."};
 }
 
-bool allows_source(const queue::settings& target, std::string_view source_arn) {
+bool allows_source(const queue::settings& target, std::string_view source, const naming& names) {
   const auto policy = read_allow(text_in(target, "RedriveAllowPolicy"));
   if (!policy || policy->permission == "allowAll") return true;
-  return policy->permission == "byQueue" && std::ranges::find(policy->sources, source_arn) != policy->sources.end();
+  return std::ranges::any_of(policy->sources, [&](const std::string& arn) { return names.queue_in(arn) == source; });
 }
 
 void rename_allowed_sources(queue::settings& of, const std::function<std::string_view(std::string_view)>& shown) {

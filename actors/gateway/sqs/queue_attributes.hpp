@@ -18,12 +18,18 @@ struct naming {
   std::string account; ///< 12 digits
   std::string region;
   std::uint32_t body_bytes_max = 0; ///< where nobody has set MaximumMessageSize
+  bool is_anonymous = false;        ///< auth = none: all clients share one account
 
   [[nodiscard]] std::string arn_of(std::string_view queue) const;
-  /// Nothing if it is no ARN, or that of another account.
+  /// Whether the account part of a URL or ARN refers to this account.
+  [[nodiscard]] bool is_own(std::string_view owner) const;
+  /// The queue of an ARN with any partition and region. Nothing if the ARN is malformed or names another account.
   [[nodiscard]] std::optional<std::string> queue_in(std::string_view arn) const;
+  /// The queue of a URL, path, ARN or bare name. Nothing if it is malformed or names another account.
+  [[nodiscard]] std::optional<std::string> queue_at(std::string_view url) const;
 };
 
+[[nodiscard]] bool is_account_number(std::string_view text);
 /// 1 to 80 letters, digits, hyphens and underscores.
 [[nodiscard]] bool is_plain_name(std::string_view name);
 /// The same, but a FIFO queue's ends with `.fifo`, which counts.
@@ -53,7 +59,11 @@ void note_times(const queue::settings& now, instant at, queue::settings_change& 
 [[nodiscard]] refusal too_many_labels();
 
 /// Whether the RedriveAllowPolicy of a dead-letter queue lets this one send to it.
-[[nodiscard]] bool allows_source(const queue::settings& target, std::string_view source_arn);
+[[nodiscard]] bool allows_source(const queue::settings& target, std::string_view source, const naming& names);
+
+/// The attribute Policy after an AddPermission or RemovePermission request. Empty if no statement is left.
+[[nodiscard]] std::variant<std::string, refusal> policy_after(const input& request, std::string_view current,
+                                                              const std::string& queue_arn);
 
 /// Replaces the queue name in each source of the RedriveAllowPolicy with what `shown` returns for it.
 void rename_allowed_sources(queue::settings& of, const std::function<std::string_view(std::string_view)>& shown);

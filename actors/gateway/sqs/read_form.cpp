@@ -64,8 +64,9 @@ class form_reader {
       const auto equals = static_cast<std::size_t>(std::ranges::find(one, '=') - one.begin());
       const auto name = percent_decoded(one.substr(0, equals), true);
       auto value = percent_decoded(one.substr(std::min(equals + 1, one.size())), true);
-      if (!name || !value || !utf8_is_valid(*name) || !utf8_is_valid(*value) || ++count_ > parameters_max)
-        return refuse(fault::malformed, "The parameters are not encoded as a form should be.");
+      if (!name || !value || !utf8_is_valid(*name) || !utf8_is_valid(*value))
+        return refuse(fault::malformed, "The parameters must be percent-encoded UTF-8.");
+      if (++count_ > parameters_max) return refuse(fault::malformed, "The request has more than 2000 parameters.");
       if (!parameter(*name, std::move(*value))) return false;
     }
     return true;
@@ -95,7 +96,7 @@ class form_reader {
     std::int64_t x = 0;
     const auto [end, code] = std::from_chars(text.data(), text.data() + text.size(), x);
     if (text.empty() || code != std::errc{} || end != text.data() + text.size())
-      return refuse(fault::invalid_parameter, "Value for parameter " + std::string{name} + " is no whole number.");
+      return refuse(fault::invalid_parameter, "Value for parameter " + std::string{name} + " must be an integer.");
     out = x;
     return true;
   }
@@ -109,6 +110,8 @@ class form_reader {
     if (head == "Attribute") return pair_part(attributes_, rest, std::move(value));
     if (head == "Tag") return pair_part(tags_, rest, std::move(value));
     if (head == "TagKey") return in_.tag_keys.push_back(std::move(value)), true;
+    if (head == "AWSAccountId") return in_.account_ids.push_back(std::move(value)), true;
+    if (head == "ActionName") return in_.actions.push_back(std::move(value)), true;
     if (head == "AttributeName" || head == "MessageSystemAttributeName" || head == "MessageSystemAttributeNames")
       return in_.attribute_names.push_back(std::move(value)), true;
     if (head == "MessageAttributeName" || head == "MessageAttributeNames")
@@ -141,7 +144,7 @@ class form_reader {
     if (name == "Value.StringValue") return into.value = std::move(value), into.has_text = true;
     if (name != "Value.BinaryValue") return true;
     auto bytes = base64_decoded(value);
-    if (!bytes) return refuse(fault::invalid_parameter, "The value of a binary attribute is no Base64.");
+    if (!bytes) return refuse(fault::invalid_parameter, "The value of a binary attribute is not valid Base64.");
     into.value = std::move(*bytes);
     return into.has_bytes = true;
   }
@@ -162,7 +165,7 @@ std::variant<input, refusal> read_form(std::string_view query, std::string_view 
   if (!reader.read(query) || !reader.read(body)) return reader.wrong;
   if (reader.action.empty()) return refusal{fault::missing_action, "The request must contain the parameter Action."};
   const auto what = action_named(reader.action);
-  if (!what) return refusal{fault::unknown_action, "There is no action of the name that Action gives."};
+  if (!what) return refusal{fault::unknown_action, "The parameter Action does not name an SQS action."};
   out.what = *what;
   reader.finish();
   return out;

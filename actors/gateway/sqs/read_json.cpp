@@ -2,6 +2,7 @@
 #include "actors/gateway/text/base64.hpp"
 #include "actors/gateway/text/json_limits.hpp"
 #include "actors/gateway/text/json_members.hpp"
+#include "actors/gateway/text/json_syntax.hpp"
 #include "actors/gateway/sqs/input.hpp"
 
 #include <charconv>
@@ -99,6 +100,8 @@ bool read_member(input& into, std::string_view name, std::string_view raw) {
   if (name == "Attributes") return read_pairs(raw, into.attributes);
   if (name == "Tags" || name == "tags") return read_pairs(raw, into.tags);
   if (name == "TagKeys") return read_texts(raw, into.tag_keys);
+  if (name == "AWSAccountIds") return read_texts(raw, into.account_ids);
+  if (name == "Actions") return read_texts(raw, into.actions);
   if (name == "AttributeNames" || name == "MessageSystemAttributeNames") return read_texts(raw, into.attribute_names);
   if (name == "MessageAttributeNames") return read_texts(raw, into.message_attribute_names);
   if (!facts_of(into.what).is_batch) return read_entry_member(into.entries.front(), name, raw);
@@ -116,22 +119,23 @@ bool read_member(input& into, std::string_view name, std::string_view raw) {
 std::variant<input, refusal> read_json(std::string_view target, std::string_view body) {
   constexpr std::string_view service = "AmazonSQS.";
   const auto what = target.starts_with(service) ? action_named(target.substr(service.size())) : std::nullopt;
-  if (!what) return refusal{fault::unknown_action, "There is no such action in X-Amz-Target."};
+  if (!what) return refusal{fault::unknown_action, "X-Amz-Target does not name an SQS action."};
   if (find_json_excess(body, sqs_json_limits) == json_excess::too_large)
     return refusal{facts_of(*what).is_batch ? fault::too_many_entries : fault::malformed,
                    "The request has more than 10000 JSON values."};
   input out;
   out.what = *what;
   if (!facts_of(*what).is_batch) out.entries.emplace_back();
-  json_scan scan{body};
+  json_scan scan{without_bom(body)};
   scan.space();
   if (scan.done()) return out;
   const bool shaped =
       utf8_is_valid(body) &&
       json_object(scan, [&](std::string_view name, std::string_view raw) { return read_member(out, name, raw); }) &&
       scan.done();
-  if (!shaped) return refusal{fault::malformed, "The body is no JSON object of this action's members."};
-  return out;
+  if (shaped) return out;
+  return refusal{fault::malformed,
+                 with_syntax_error("The body must be a JSON object whose fields have the types of this action.", body)};
 }
 
 } // namespace burrow::sqs

@@ -97,7 +97,7 @@ std::optional<std::vector<parameter>> parameters_of(std::string_view query) {
 
 std::optional<refusal> read_query(const http_request& request, signature& out) {
   const auto all = parameters_of(request.query);
-  if (!all) return incomplete("The query is not encoded as it should be.");
+  if (!all) return incomplete("The query string has invalid percent-encoding or too many parameters.");
   bool scoped = false, known = false;
   for (const auto& [name, encoded] : *all) {
     const auto value = percent_decoded(encoded).value_or(std::string{});
@@ -108,8 +108,9 @@ std::optional<refusal> read_query(const http_request& request, signature& out) {
     if (name == "X-Amz-Signature") out.digits = value;
     if (name == "X-Amz-Expires") std::from_chars(value.data(), value.data() + value.size(), out.expires_s);
   }
-  if (!known || !scoped) return incomplete("The query has no whole signature of AWS4-HMAC-SHA256.");
-  if (out.expires_s < 1 || out.expires_s > expires_max) return incomplete("X-Amz-Expires is 1 to 604800 seconds.");
+  if (!known || !scoped)
+    return incomplete("The query string requires X-Amz-Algorithm=AWS4-HMAC-SHA256 and X-Amz-Credential.");
+  if (out.expires_s < 1 || out.expires_s > expires_max) return incomplete("X-Amz-Expires must be 1 to 604800 seconds.");
   return std::nullopt;
 }
 
@@ -130,17 +131,36 @@ std::optional<std::int64_t> seconds_of(std::string_view date) {
          second;
 }
 
+/// Converts `Sun, 30 Aug 2015 12:36:00 GMT` to the form that is signed. Other text is returned unchanged, because Date
+/// may already have that form. seconds_of() validates the result.
+std::string timestamp_of_date_header(std::string_view header) {
+  constexpr std::array<std::string_view, 12> months = {"Jan", "Feb", "Mar", "Apr", "May", "Jun",
+                                                       "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
+  auto rest = header;
+  next_part(rest, ' '); // the day of the week
+  const auto day = next_part(rest, ' ');
+  const auto month = std::ranges::find(months, next_part(rest, ' ')) - months.begin() + 1;
+  const auto year = next_part(rest, ' ');
+  std::string time{next_part(rest, ' ')};
+  const bool is_utc = rest == "GMT" || rest == "UTC" || rest == "+0000" || rest == "-0000"; // botocore writes -0000
+  if (!is_utc || month > std::ssize(months)) return std::string{header};
+  std::erase(time, ':');
+  const auto two_digits = [](const std::string& number) { return number.size() == 1 ? "0" + number : number; };
+  return std::string{year} + two_digits(std::to_string(month)) + two_digits(std::string{day}) + "T" + time + "Z";
+}
+
 std::optional<refusal> check_time(const signature& with, instant now) {
   const auto at = seconds_of(with.date);
-  if (!at) return incomplete("There is no X-Amz-Date of the form yyyymmddThhmmssZ.");
+  if (!at) return incomplete("The request requires X-Amz-Date in the form yyyymmddThhmmssZ, or a Date header in GMT.");
   const auto wrong = [](std::string why) { return refusal{fault::wrong_signature, std::move(why)}; };
-  if (!with.date.starts_with(with.day)) return wrong("Date in Credential scope does not match X-Amz-Date.");
+  if (!with.date.starts_with(with.day)) return wrong("Date in Credential scope does not match X-Amz-Date or Date.");
   const auto now_s = now.ms / 1000;
-  if (*at > now_s + skew_s) return wrong("Signature not yet current: " + with.date + " is over 15 minutes ahead.");
+  if (*at > now_s + skew_s)
+    return wrong("Signature not yet current: " + with.date + " is more than 15 minutes in the future.");
   if (with.expires_s > 0 && *at + with.expires_s < now_s)
     return refusal{fault::request_expired, "Request has expired."};
   if (with.expires_s == 0 && *at < now_s - skew_s)
-    return wrong("Signature expired: " + with.date + " is over 15 minutes ago.");
+    return wrong("Signature expired: " + with.date + " is more than 15 minutes old.");
   return std::nullopt;
 }
 
@@ -234,12 +254,12 @@ std::variant<signature, refusal> read_signature(const http_request& head) {
   const auto field = head.field("authorization");
   const bool in_query = head.query.find("X-Amz-Signature=") != head.query.npos;
   if (field.empty() && !in_query) return refusal{fault::missing_token, "Request is missing Authentication Token"};
-  if (!field.empty() && in_query) return incomplete("There are signatures in Authorization and in the query.");
+  if (!field.empty() && in_query) return incomplete("Sign either the Authorization header or the query, not both.");
   // What decides may not come twice, or one could be signed and the other be obeyed.
   for (const auto* name : {"authorization", "x-amz-date", "x-amz-target", "content-type", "host"}) {
     std::size_t lines = 0;
     head.each_line(name, [&](std::string_view) { ++lines; });
-    if (lines > 1) return incomplete(std::string{name} + " is there twice.");
+    if (lines > 1) return incomplete("The header " + std::string{name} + " occurs more than once.");
   }
   signature out;
   if (in_query) {
@@ -249,10 +269,11 @@ std::variant<signature, refusal> read_signature(const http_request& head) {
                       "AWS4-HMAC-SHA256.");
   } else {
     out.date = trimmed(head.field("x-amz-date"));
+    if (out.date.empty()) out.date = timestamp_of_date_header(trimmed(head.field("date")));
   }
   // A name may be repeated, and its header is hashed each time.
   if (static_cast<std::size_t>(std::ranges::count(out.headers, ';')) >= limits::http_fields_max)
-    return incomplete("'SignedHeaders' names more headers than a request may have.");
+    return incomplete("'SignedHeaders' lists too many headers.");
   if (!has_header(out.headers, "host")) return incomplete("'Host' must be a 'SignedHeader' in the AWS Authorization.");
   if (!head.field("x-amz-target").empty() && !has_header(out.headers, "x-amz-target"))
     return incomplete("'X-Amz-Target' must be a 'SignedHeader' in the AWS Authorization.");
@@ -260,7 +281,7 @@ std::variant<signature, refusal> read_signature(const http_request& head) {
   const auto payload = head.field("x-amz-content-sha256");
   if (!payload.empty() && payload.size() != std::tuple_size_v<sum> * 2)
     return refusal{fault::wrong_signature,
-                   "X-Amz-Content-Sha256 must be the hash of the body, which has to be signed."};
+                   "X-Amz-Content-Sha256 must be the SHA-256 of the body. Unsigned payloads are not accepted."};
   if (auto why = check_time(out, head.received)) return *why;
   return out;
 }
@@ -347,7 +368,7 @@ std::optional<refusal> signature_checker::check(const http_request& request, con
   const auto wrong = [&] {
     return refusal{fault::wrong_signature,
                    "The request signature we calculated does not match the signature you provided. Check your "
-                   "secret, and whether a proxy has changed Host, which came as " +
+                   "secret, and whether a proxy has changed the Host header. The server received the host " +
                        std::string{request.field("host").substr(0, 255)} + "."};
   };
   std::optional<hmac_sha256> fresh;

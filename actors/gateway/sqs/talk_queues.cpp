@@ -13,8 +13,8 @@ void take_turns(queue::settings_change& out) {
   out.values.rules.groups = queue::group_mode::fair;
 }
 
-/// CreateQueue, SetQueueAttributes, TagQueue and UntagQueue read the settings, and change what they have read. A queue
-/// that is to be the dead-letter target is looked at in between.
+/// CreateQueue and the actions that change attributes, tags or permissions read the settings and then change them. The
+/// settings of a new dead-letter target are read in between.
 class change_queue final : public conversation {
  public:
   change_queue(const tools& with, const caller& by, input& given)
@@ -42,6 +42,9 @@ class change_queue final : public conversation {
   static constexpr unsigned tries_max = 8;
 
   [[nodiscard]] bool creates() const { return in_.what == action::create_queue; }
+  [[nodiscard]] bool edits_policy() const {
+    return in_.what == action::add_permission || in_.what == action::remove_permission;
+  }
 
   operation_ptr start() {
     if (!creates()) {
@@ -65,7 +68,8 @@ class change_queue final : public conversation {
     if (auto why = read_change()) return refuse(std::move(*why));
     if (there && creates()) return compare();
     if (creates() && !is_fifo(queue_)) take_turns(change_.to);
-    if (creates() || in_.what == action::set_queue_attributes) note_times(now_.value, by_.now, change_.to);
+    if (creates() || in_.what == action::set_queue_attributes || edits_policy())
+      note_times(now_.value, by_.now, change_.to);
     change_.action = queue::configure_action::merge;
     if (there)
       change_.guard.if_match = {now_.revision};
@@ -76,8 +80,8 @@ class change_queue final : public conversation {
     if (!rule) return carry_out();
     if (rule->queue == queue_) return refuse(fault::invalid_parameter, "A queue cannot be its own dead-letter queue.");
     if (is_fifo(rule->queue) != is_fifo(queue_))
-      return refuse(fault::invalid_parameter, "The dead-letter queue of a FIFO queue is a FIFO queue, that of a "
-                                              "standard queue a standard queue.");
+      return refuse(fault::invalid_parameter,
+                    "A queue and its dead-letter queue must both be FIFO queues or both be standard queues.");
     step_ = step::target;
     return on(rule->queue, queue::get_settings{});
   }
@@ -89,10 +93,18 @@ class change_queue final : public conversation {
       std::ranges::copy_if(in_.tag_keys, std::back_inserter(to.labels_erased), is_tag);
       return std::nullopt;
     }
+    if (edits_policy()) return change_policy();
     if (in_.what == action::tag_queue && in_.tags.empty()) return missing("Tags");
     if (in_.what == action::set_queue_attributes && in_.attributes.empty()) return missing("Attributes");
     if (auto why = add_tags(in_.tags, to)) return why;
     return change_attributes(in_.attributes, queue_, now_.value, by_.names, to);
+  }
+
+  std::optional<refusal> change_policy() {
+    const auto current = value_of("Policy", now_.value, by_.names).value_or("");
+    const auto policy = policy_after(in_, current, by_.names.arn_of(queue_));
+    if (const auto* why = std::get_if<refusal>(&policy)) return *why;
+    return change_attributes({{"Policy", std::get<std::string>(policy)}}, queue_, now_.value, by_.names, change_.to);
   }
 
   static refusal missing(std::string_view parameter) {
@@ -112,7 +124,7 @@ class change_queue final : public conversation {
 
   operation_ptr judge_target(const queue::settings_answer& target) {
     if (target.revision == 0) return refuse(fault::queue_missing, "The dead-letter target queue does not exist.");
-    if (!allows_source(target.value, by_.names.arn_of(queue_)))
+    if (!allows_source(target.value, queue_, by_.names))
       return refuse(fault::invalid_parameter, "The dead-letter queue does not allow this queue as a source.");
     return carry_out();
   }
@@ -215,6 +227,8 @@ conversation_ptr talk_of_queues(const tools& with, const caller& by, input& give
   switch (given.what) {
   case action::create_queue:
   case action::set_queue_attributes:
+  case action::add_permission:
+  case action::remove_permission:
   case action::tag_queue:
   case action::untag_queue: return std::make_unique<change_queue>(with, by, given);
   case action::get_queue_url:

@@ -87,13 +87,13 @@ class by_handles final : public conversation {
       fail(i, fault::missing_parameter, std::string{"The request must contain the parameter "} + name + ".");
     };
     if (one.handle.empty()) return missing("ReceiptHandle");
-    if (!deletes_ && !one.visibility) return missing("VisibilityTimeout");
+    if (!deletes_ && !batch_ && !one.visibility) return missing("VisibilityTimeout");
     const auto handle = read_handle(with_.seals, queue_called(queue_), one.handle);
     if (!handle)
       return fail(i, fault::receipt_invalid,
                   "The input receipt handle \"" + one.handle.substr(0, 1024) + "\" is not a valid receipt handle.");
     if (deletes_) return targets_.push_back({i, handle->what});
-    const auto value = *one.visibility;
+    const auto value = one.visibility.value_or(0); // some versions of the Go SDK omit a 0 from a batch entry
     const auto said = "Value " + std::to_string(value) + " for parameter VisibilityTimeout is invalid. Reason: ";
     if (value < 0 || value > hidden_max)
       return fail(i, fault::invalid_parameter, said + "Must be between 0 and 43200, if provided.");

@@ -89,7 +89,9 @@ class move_tasks final : public conversation {
     const auto most = in_.what == action::list_message_move_tasks ? tasks_shown_max : rate_max;
     const auto given = in_.what == action::list_message_move_tasks ? in_.results_max : in_.per_second_max;
     if (given && (*given < 1 || *given > most))
-      return refuse(fault::invalid_parameter, "A number is out of its range, 1 to " + std::to_string(most) + ".");
+      return refuse(fault::invalid_parameter,
+                    std::string{most == rate_max ? "MaxNumberOfMessagesPerSecond" : "MaxResults"} +
+                        " must be between 1 and " + std::to_string(most) + ".");
     const auto source = by_.names.queue_in(in_.source_arn);
     if (!source) return refuse_missing();
     queue_ = *source;
@@ -109,7 +111,8 @@ class move_tasks final : public conversation {
       what.to = by_.names.queue_in(in_.destination_arn);
       if (!what.to) return refuse_missing();
       if (is_fifo(*what.to) != is_fifo(queue_))
-        return refuse(fault::invalid_parameter, "Source and destination are both FIFO queues, or neither is one.");
+        return refuse(fault::invalid_parameter,
+                      "The source and the destination must both be FIFO queues or both be standard queues.");
       if (!std::exchange(looked_at_target_, true)) return on(*what.to, queue::get_settings{});
     }
     what.max_per_second = static_cast<std::uint32_t>(in_.per_second_max.value_or(limits::redrive_rate_max));

@@ -34,7 +34,7 @@ def delete(sqs, handle):
 def fifo_names_and_attributes(sqs):
     for name, attributes in (('a.fifo', {}), ('a', ON), ('.fifo', ON), ('a.fifo.fifo', ON), ('x' * 76 + '.fifo', ON)):
         sqs.refused('CreateQueue', 400, 'InvalidParameterValue', QueueName=name, Attributes=attributes)
-    sqs.refused('CreateQueue', 400, 'InvalidAttributeName', QueueName=sqs.name, Attributes={'FifoQueue': 'false'})
+    sqs.json('CreateQueue', QueueName=sqs.name, Attributes={'FifoQueue': 'false'})
     sqs.refused('SetQueueAttributes', 400, 'InvalidAttributeName', QueueUrl=sqs.queue,
                 Attributes={'ContentBasedDeduplication': 'true'})
     names = ['FifoQueue', 'ContentBasedDeduplication', 'DeduplicationScope', 'FifoThroughputLimit']

@@ -7,11 +7,12 @@ import time
 import urllib.parse
 
 from burrow_node import BINARY
+from clients import HERE, PYTHON
 from matrix import Client, Node, connect, direct, http_connection
 
 ROLES = 'reader', 'producer', 'consumer', 'owner'
 ACTIONS = {  # what each role may do
-    'GetQueueAttributes': {'reader', 'consumer', 'owner'}, 'SendMessage': {'producer', 'owner'},
+    'GetQueueAttributes': set(ROLES), 'ListQueues': set(ROLES), 'SendMessage': {'producer', 'owner'},
     'ReceiveMessage': {'consumer', 'owner'}, 'PurgeQueue': {'owner'}, 'TagQueue': {'owner'},
     'GetQueueUrl': set(ROLES), 'CreateQueue': set(ROLES)}
 
@@ -35,7 +36,7 @@ class World:
             raise RuntimeError(f'{words}: {done.stderr}')
         return json.loads(done.stdout or '{}')
 
-    def signed(self, key, action, members, secret=None, unsigned=(), ahead=0):
+    def signed(self, key, action, members, secret=None, unsigned=(), ahead=0, date_header=False):
         """Header fields and body of a JSON request, by a clock that is so many seconds `ahead`."""
         from botocore.auth import SigV4Auth
         from botocore.awsrequest import AWSRequest
@@ -48,6 +49,8 @@ class World:
         body = json.dumps(members)
         headers = {'Content-Type': 'application/x-amz-json-1.0', 'X-Amz-Target': 'AmazonSQS.' + action,
                    'Host': self.host}
+        if date_header:  # botocore then fills it in, and sends no X-Amz-Date
+            headers['Date'] = ''
         request = AWSRequest('POST', f'http://{self.host}/', data=body,
                              headers={k: v for k, v in headers.items() if k not in unsigned})
         Signer(Credentials(key['id'], secret or key['secret']), 'sqs', 'us-east-1').add_auth(request)
@@ -96,6 +99,8 @@ def who_signs(checks, w):
         got = w.send(*w.signed(owner, 'GetQueueAttributes', {'QueueUrl': 'orders'}, ahead=60 * minutes))
         wanted = (403, 'SignatureDoesNotMatch') if abs(minutes) > 15 else (200, {})
         cases[f'a clock {minutes} minutes off'] = got, wanted
+        dated = w.signed(owner, 'GetQueueAttributes', {'QueueUrl': 'orders'}, ahead=60 * minutes, date_header=True)
+        cases[f'with Date, {minutes} minutes off'] = ('X-Amz-Date' in dated[0], w.send(*dated)), (False, wanted)
     cases['as it was signed'] = w.send(headers, body), (200, {})
     for size in (32768, 32769, 65536, 1000000):  # hashed in slices of 32 KiB
         members = {'QueueUrl': 'orders', 'Padding': ''}
@@ -161,6 +166,26 @@ def roles(checks, w):
     checks.check('another account\'s queue is none', got == (400, 'AWS.SimpleQueueService.NonExistentQueue'), got)
 
 
+def least_rights(checks, w):
+    """Real clients work with the smallest role, limited to their queue."""
+    keys = {role: w.burrow('key', 'create', 'shop', '--role', role, '--queue', 'tasks*')
+            for role in ('producer', 'consumer')}
+    w.ask(w.keys['owner'], 'CreateQueue', QueueName='tasks')
+    for role, verb in ('producer', 'put'), ('consumer', 'get'):
+        url = f'sqs://{keys[role]["id"]}:{urllib.parse.quote(keys[role]["secret"], safe="")}@{w.host}'
+        done = subprocess.run([PYTHON, HERE + '/kombu_role.py', url, 'tasks', verb], capture_output=True, text=True,
+                              timeout=60)
+        checks.check(f'kombu with a {role} key', (done.returncode, done.stdout) == (0, 'hello\n'), done.stderr[-500:])
+    producer = keys['producer']
+    url = w.ask(producer, 'GetQueueUrl', QueueName='tasks')[1]['QueueUrl']
+    got = [w.ask(producer, 'GetQueueAttributes', QueueUrl=url, AttributeNames=['QueueArn', 'ContentBasedDeduplication']),
+           w.ask(producer, 'SendMessage', QueueUrl=url, MessageBody='x')]
+    checks.check("the requests of Spring's SqsTemplate with a producer key", [s for s, _ in got] == [200, 200], got)
+    got = w.ask(producer, 'ListQueues'), w.ask(producer, 'GetQueueAttributes', QueueUrl='orders')
+    checks.check('a producer sees only the queues of its patterns',
+                 got == ((200, {'QueueUrls': [url]}), (403, 'AccessDenied')), got)
+
+
 def presigned_urls(checks, w):
     url = w.presigned(w.keys['owner'], 60, Action='GetQueueUrl', QueueName='orders')
     got = w.send({}, None, 'GET', url)
@@ -189,6 +214,7 @@ def run(checks):
         heads(checks, w)
         held_bodies(checks, w)
         roles(checks, w)
+        least_rights(checks, w)
         presigned_urls(checks, w)
         w.burrow('key', 'disable', w.keys['owner']['id'])
         ended = w.ask(w.keys['owner'], 'ListQueues')

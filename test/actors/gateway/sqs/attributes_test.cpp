@@ -176,7 +176,6 @@ TEST_CASE("attributes of a queue that are refused") {
                            "All", "ContentBasedDeduplication"})
     CHECK_MESSAGE(why(name, "5") == fault::invalid_attribute_name, name);
   CHECK(why("FifoQueue", "true") == fault::invalid_attribute_name); // the type never changes
-  CHECK(why("FifoQueue", "false") == fault::invalid_attribute_name);
   for (const auto& value : {std::string{"x"}, policy("", "5"), policy(bills, "0"), policy(bills, "1001"),
                             policy("arn:aws:sqs:us-east-1:111111111111:bills", "5"), policy("bills", "5"),
                             std::string{R"({"maxReceiveCount":5})"}})
@@ -201,13 +200,13 @@ TEST_CASE("one kind of encryption at a time") {
 
 TEST_CASE("a dead-letter queue says whom it lets send there") {
   queue::settings q;
-  CHECK(allows_source(q, bills));
+  CHECK(allows_source(q, "bills", names));
   CHECK_FALSE(set(q, {{"RedriveAllowPolicy", R"({"redrivePermission":"denyAll"})"}}));
-  CHECK_FALSE(allows_source(q, bills));
+  CHECK_FALSE(allows_source(q, "bills", names));
   const auto some = R"({"redrivePermission":"byQueue","sourceQueueArns":[")" + std::string{bills} + "\"]}";
   CHECK_FALSE(set(q, {{"RedriveAllowPolicy", some}}));
-  CHECK(allows_source(q, bills));
-  CHECK_FALSE(allows_source(q, names.arn_of("other")));
+  CHECK(allows_source(q, "bills", names));
+  CHECK_FALSE(allows_source(q, "other", names));
   for (const auto* bad : {R"({"redrivePermission":"byQueue"})", R"({"redrivePermission":"some"})", "{}"})
     CHECK_MESSAGE(set(q, {{"RedriveAllowPolicy", bad}})->why == fault::invalid_parameter, bad);
 }

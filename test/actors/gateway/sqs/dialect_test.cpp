@@ -98,7 +98,7 @@ TEST_CASE("a queue's URL counts without its host, and another account's is none"
   CHECK(queue_of("https://elsewhere:1/000000000000/q") == "default/q");
   CHECK(queue_of("http://h/default/q") == "default/q");
   CHECK(queue_of("", "/000000000000/q") == "default/q");
-  for (const auto* url : {"http://h/111111111111/q", "http://h/000000000000/", "http://h/000000000000/a%2520b", "a.b"})
+  for (const auto* url : {"http://h/shop/q", "http://h/000000000000/", "http://h/000000000000/a%2520b", "a.b"})
     CHECK(client.ask(client.form("Action=ListQueueTags&QueueUrl=" + std::string{url})).status == 400);
   CHECK(has(client.ask(client.form("Action=ListQueueTags")), "MissingParameter"));
 }
@@ -325,7 +325,6 @@ TEST_CASE("what the actors or the connection refuse") {
   const auto large = client.made.refuse(client.form(""), {problem_type::request_too_large, "Too large.", {}});
   CHECK(large.status == 400);
   CHECK(has(large, "<Message>Too large.</Message>"));
-  CHECK(client.ask(client.json("AddPermission", "{}")).status == 400);
 }
 
 } // namespace
