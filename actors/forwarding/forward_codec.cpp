@@ -3,6 +3,7 @@
 #include "cluster/base/limits.hpp"
 #include "cluster/codec/forward/forward_parts.hpp"
 #include "cluster/codec/log_codec.hpp"
+#include "cluster/queue/schema/version_needed.hpp"
 
 #include <google/protobuf/arena.h>
 
@@ -89,7 +90,9 @@ void write(proto::forward_operation& out, const operation& in) {
   std::visit(
     [&]<class T>(const T& what) {
       if constexpr (std::is_constructible_v<queue::action, const T&>) {
-        codec::write(*out.mutable_command(), queue::command{in.queue, in.retry_id, what});
+        const queue::command command{in.queue, in.retry_id, what};
+        codec::write(queue::version_needed(command.what) >= 5 ? *out.mutable_command_v5() : *out.mutable_command(),
+                     command);
       } else if constexpr (is_account_wide<T>) {
         BURROW_ASSERT(false); // the dispatcher asks shards for these, one by one
       } else {
@@ -121,8 +124,8 @@ std::shared_ptr<operation> read_operation(proto::forward_operation& in) {
   codec::reader r{none};
   out->bodies = read(r, *in.mutable_bodies());
   bool fine = r.ok;
-  if (in.has_command()) {
-    auto command = read_command(in.command(), out->bodies);
+  if (in.has_command() || in.has_command_v5()) {
+    auto command = read_command(in.has_command() ? in.command() : in.command_v5(), out->bodies);
     if (!command) return nullptr;
     out->queue = std::move(command->queue);
     out->retry_id = command->request;

@@ -3,6 +3,7 @@
 #include "cluster/base/limits.hpp"
 #include "cluster/codec/commands.hpp"
 #include "cluster/codec/hashes.hpp"
+#include "cluster/queue/schema/settings_table.hpp"
 
 #include <array>
 #include <utility>
@@ -125,6 +126,11 @@ void write(proto::command& out, const queue::configure& in) {
     label.set_name(name);
     label.set_value(value);
   }
+  for (const auto& [name, value] : in.to.values.properties) {
+    auto& property = *c.add_properties();
+    property.set_name(name);
+    property.set_value(value);
+  }
   for (const auto& name : in.to.labels_erased) c.add_labels_erased(name);
   if (in.to.values.zone) c.set_zone(*in.to.values.zone);
   if (const auto& rule = in.to.values.rules.dead_letter) write(*c.mutable_dead_letter(), *rule);
@@ -182,6 +188,7 @@ void write(proto::attributes& out, const queue::message_attributes& in) {
   if (!in.traceparent.empty()) out.set_traceparent(in.traceparent);
   if (!in.tracestate.empty()) out.set_tracestate(in.tracestate);
   if (in.persistent) out.set_persistent(*in.persistent);
+  out.set_trailer_bytes(in.trailer_bytes);
 }
 
 void write(proto::position& out, const queue::position& in) {

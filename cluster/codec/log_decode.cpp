@@ -3,6 +3,7 @@
 #include "cluster/codec/commands.hpp"
 #include "cluster/codec/hashes.hpp"
 #include "cluster/codec/log_codec.hpp"
+#include "cluster/queue/schema/settings_table.hpp"
 #include "cluster/queue/version.hpp"
 
 #include <google/protobuf/arena.h>
@@ -118,6 +119,9 @@ queue::action read(reader& r, const proto::configure& in) {
   for (const auto& label : in.labels()) {
     if (!out.to.values.labels.emplace(label.name(), label.value()).second) r.ok = false;
   }
+  for (const auto& property : in.properties()) {
+    if (!out.to.values.properties.emplace(property.name(), property.value()).second) r.ok = false;
+  }
   out.to.labels_erased.assign(in.labels_erased().begin(), in.labels_erased().end());
   if (in.has_zone()) out.to.values.zone = in.zone();
   if (in.has_dead_letter()) out.to.values.rules.dead_letter = read(r, in.dead_letter());
@@ -201,6 +205,7 @@ queue::message_attributes read(reader& r, const proto::attributes& in) {
   out.traceparent = in.traceparent();
   out.tracestate = in.tracestate();
   if (in.has_persistent()) out.persistent = in.persistent();
+  out.trailer_bytes = in.trailer_bytes();
   return out;
 }
 

@@ -39,7 +39,7 @@ bool fits(const queue::insert& c) {
   for (const auto& i : c.items) {
     if (!fits(i.name, limits::name_bytes_max) || i.body_size > limits::body_bytes_max || !fits(i.guard) ||
         !fits(i.ttl, limits::ttl_s_max) || !fits(i.hide, limits::hide_s_max) || !fits(i.attributes) ||
-        i.sequence > limits::sequence_max) {
+        i.sequence > limits::sequence_max || (i.refused == errc::ok && i.attributes.trailer_bytes > i.body_size)) {
       return false;
     }
   }
@@ -74,10 +74,10 @@ bool fits(const queue::registry_put& c) {
 }
 bool fits(const queue::configure& c) {
   for (const auto& name : c.to.labels_erased) {
-    if (!fits(name, limits::label_name_bytes_max)) return false;
+    if (!fits(name, queue::property_name_bytes_max)) return false;
   }
   return c.action <= queue::configure_action::forget && queue::is_valid(c.to.values) &&
-         c.to.labels_erased.size() <= limits::labels_max && fits(c.guard) && fits(c.fallback);
+         c.to.labels_erased.size() <= limits::labels_max + queue::properties_max && fits(c.guard) && fits(c.fallback);
 }
 bool fits(const queue::redrive& c) {
   for (const auto& id : c.ids) {
@@ -91,6 +91,7 @@ bool fits(const queue::redrive_step& c) { return c.taken.size() <= limits::entry
 bool fits(const queue::message& m) {
   const auto& from = m.dead_letter;
   return fits(m.name, limits::name_bytes_max) && m.body.size <= limits::body_bytes_max && fits(m.attributes) &&
+         m.attributes.trailer_bytes <= m.body.size &&
          (!from || (fits(from->queue, limits::name_bytes_max) && fits(from->id, limits::name_bytes_max) &&
                     fits(from->reason, limits::name_bytes_max)));
 }

@@ -63,8 +63,10 @@ settings_reply run(work& w, queue_state& q, const configure& what) {
   if (!w.ok()) return out;
   settings next;
   // The change is merged here and not by the gateway, so concurrent merges lose no update.
-  if (what.action != configure_action::forget)
-    next = after_change(what.action == configure_action::merge ? before : settings{}, what.to);
+  if (what.action == configure_action::merge) next = before;
+  // A client that reads the settings and writes them back does not see properties, and must not lose them.
+  if (what.action == configure_action::replace) next.properties = before.properties;
+  if (what.action != configure_action::forget) next = after_change(std::move(next), what.to);
   out.problem = guarded(what.guard, r);
   if (out.problem == errc::ok && !is_valid(next)) out.problem = errc::invalid_settings;
   if (out.problem == errc::ok) out.problem = check_groups(w, r, next.rules);

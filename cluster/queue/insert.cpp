@@ -139,7 +139,7 @@ errc store_one(work& w, queue_state& q, const insert_item& item, const body_ref&
   if (item.refused != errc::ok) return item.refused;
   if (!item.name.empty() && !is_name(item.name)) return errc::invalid_name;
   const std::uint32_t body_max = q.record.rules.max_body.value_or(fallback.body_bytes_max);
-  if (body_max > 0 && item.body_size > body_max) return errc::body_too_large;
+  if (body_max > 0 && item.body_size - item.attributes.trailer_bytes > body_max) return errc::body_too_large;
   if (!w.spend()) return errc::busy;
   auto h = item.name.empty() ? std::nullopt : find(w, q, item.name);
   if (!w.ok()) return errc::not_here;

@@ -9,6 +9,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace burrow::queue {
@@ -44,6 +45,9 @@ struct message_attributes {
   std::string producer;      ///< dedupe identity; empty = none
   std::string traceparent, tracestate;
   std::optional<bool> persistent; ///< what the insert asked for
+  /// This many bytes at the end of the stored body belong to the dialect that inserted it, and are not part of the
+  /// client's body. A dialect keeps large attributes there, so that they are read only when the body is.
+  std::uint32_t trailer_bytes = 0;
   bool operator==(const message_attributes&) const = default;
 };
 
@@ -75,6 +79,10 @@ struct message {
   [[nodiscard]] bool is_gone(instant now) const { return expires != no_instant && expires <= now; }
   [[nodiscard]] bool is_visible(instant now) const { return !is_gone(now) && hidden_until <= now; }
   [[nodiscard]] std::uint64_t version() const { return version_of(place, revision); }
+  /// The body as the client sent it: the stored bytes, which `body` describes, without the trailer.
+  [[nodiscard]] std::string_view client_body(std::string_view stored) const {
+    return attributes.trailer_bytes == 0 ? stored : stored.substr(0, body.size - attributes.trailer_bytes);
+  }
   /// What this API calls its id: the name, or the 26 characters.
   [[nodiscard]] std::string shown_id() const { return name.empty() ? id.text26() : name; }
 };

@@ -1,37 +1,24 @@
 #include "cluster/queue/settings.hpp"
 
 #include "cluster/base/limits.hpp"
+#include "cluster/queue/schema/settings_table.hpp"
 
 #include <algorithm>
 
 namespace burrow::queue {
 
-setting_range range_of(setting rule) {
-  constexpr std::uint64_t any = 999'999'999'999'999'999; // 18 digits, as the JSON of requests may have them
-  switch (rule) {
-    case setting::default_ttl:
-    case setting::max_ttl: return {0, limits::ttl_s_max};
-    case setting::default_hide: return {0, limits::hide_s_max};
-    case setting::max_body: return {1, limits::body_bytes_max};
-    case setting::max_messages:
-    case setting::max_bytes:
-    case setting::max_claimed: return {0, any};
-    case setting::overflow: return {0, 1};
-    case setting::durability:
-    case setting::groups: return {0, 2};
-    case setting::max_group_claimed: return {0, 999'999'999};
-    case setting::priorities: return {1, limits::priorities_max};
-    case setting::dedupe_window: return {0, limits::dedupe_window_s_max};
-    case setting::order:
-    case setting::require_receipt:
-    case setting::pause_insert:
-    case setting::pause_take: return {0, 1};
-    case setting::zone:
-    case setting::labels:
-    case setting::dead_letter: break;
+namespace {
+
+bool properties_fit(const settings& x) {
+  std::size_t bytes = 0;
+  for (const auto& [name, value] : x.properties) {
+    if (name.empty() || name.size() > property_name_bytes_max || x.labels.contains(name)) return false;
+    bytes += name.size() + value.size();
   }
-  return {};
+  return x.properties.size() <= properties_max && bytes <= properties_bytes_max;
 }
+
+} // namespace
 
 bool is_valid(const dead_letter_rule& x) {
   const bool named = !x.queue.empty() && x.queue.size() <= limits::name_bytes_max &&
@@ -41,7 +28,7 @@ bool is_valid(const dead_letter_rule& x) {
 }
 
 bool is_valid(const settings& x) {
-  bool fine = !x.rules.dead_letter || is_valid(*x.rules.dead_letter);
+  bool fine = properties_fit(x) && (!x.rules.dead_letter || is_valid(*x.rules.dead_letter));
   each_rule([&](setting which, auto member) {
     const auto& value = x.rules.*member;
     if (!value) return;
@@ -61,9 +48,22 @@ settings after_change(settings from, const settings_change& by) {
   });
   if ((by.named & bit_of(setting::dead_letter)) != 0) from.rules.dead_letter = by.values.rules.dead_letter;
   if ((by.named & bit_of(setting::zone)) != 0) from.zone = by.values.zone;
-  if ((by.named & bit_of(setting::labels)) != 0) from.labels.clear();
-  for (const auto& name : by.labels_erased) from.labels.erase(name);
-  for (const auto& [name, value] : by.values.labels) from.labels.insert_or_assign(name, value);
+  if ((by.named & bit_of(setting::labels)) != 0) {
+    from.labels.clear();
+    from.properties.clear();
+  }
+  for (const auto& name : by.labels_erased) {
+    from.labels.erase(name);
+    from.properties.erase(name);
+  }
+  for (const auto& [name, value] : by.values.labels) {
+    from.properties.erase(name);
+    from.labels.insert_or_assign(name, value);
+  }
+  for (const auto& [name, value] : by.values.properties) {
+    from.labels.erase(name);
+    from.properties.insert_or_assign(name, value);
+  }
   return from;
 }
 

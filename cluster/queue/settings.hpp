@@ -1,6 +1,6 @@
 // What a queue's owner may set (native.md section 11): the values, each either set or not, and how a change of them is
 // put together. Whoever asks for a value that nobody set takes the default of the dialect that inserts, so no default
-// stands here.
+// stands here. schema/settings_table.hpp has the name, type and range of each setting.
 #pragma once
 
 #include "cluster/queue/moves/moves.hpp"
@@ -76,50 +76,28 @@ struct queue_rules {
   }
 };
 
+/// Limits of `settings::properties`. The total counts names and values.
+inline constexpr std::size_t properties_max = 128, property_name_bytes_max = 1024, properties_bytes_max = 131'072;
+
 struct settings {
   queue_rules rules;
   std::map<std::string, std::string> labels;
   std::optional<std::string> zone;
+  /// Values of a dialect that do not fit into labels. The machine does not interpret them, and the native API does not
+  /// show them. A name is either a label or a property: setting one erases the other.
+  std::map<std::string, std::string> properties{};
   bool operator==(const settings&) const = default;
 };
 
-/// Calls visit(setting, member of queue_rules) for each rule that is a number, in the order of their numbers.
-template <class Visit>
-void each_rule(Visit visit) {
-  using r = queue_rules;
-  visit(setting::default_ttl, &r::default_ttl_s);
-  visit(setting::default_hide, &r::default_hide_s);
-  visit(setting::max_ttl, &r::max_ttl_s);
-  visit(setting::max_body, &r::max_body);
-  visit(setting::max_messages, &r::max_messages);
-  visit(setting::max_bytes, &r::max_bytes);
-  visit(setting::max_claimed, &r::max_claimed);
-  visit(setting::overflow, &r::overflow);
-  visit(setting::durability, &r::durability);
-  visit(setting::order, &r::lifo);
-  visit(setting::priorities, &r::priorities);
-  visit(setting::require_receipt, &r::require_receipt);
-  visit(setting::dedupe_window, &r::dedupe_window_s);
-  visit(setting::pause_insert, &r::pause_insert);
-  visit(setting::pause_take, &r::pause_take);
-  visit(setting::groups, &r::groups);
-  visit(setting::max_group_claimed, &r::max_group_claimed);
-}
-
-/// The range of a rule as a number (of a choice: of its values); both ends are allowed.
-struct setting_range {
-  std::uint64_t low = 0, high = 0;
-};
-[[nodiscard]] setting_range range_of(setting rule);
 [[nodiscard]] bool is_valid(const dead_letter_rule& x);
-/// Whether every value is in its range, and labels and zone within their bounds.
+/// Whether every value is in its range, and labels, properties and zone within their limits.
 [[nodiscard]] bool is_valid(const settings& x);
 
 /// What is to become of a queue's settings.
 struct settings_change {
   std::uint32_t named = 0; ///< bits of members that it speaks of; one that has no value in `values` becomes unset
-  settings values;         ///< its labels are added to those there are, unless `named` has the bit of labels
-  std::vector<std::string> labels_erased;
+  settings values;         ///< its labels and properties are added, unless `named` has the bit of labels
+  std::vector<std::string> labels_erased; ///< names of labels or properties
   bool operator==(const settings_change&) const = default;
 };
 /// The settings after the change. The result may have too many labels: is_valid() says so.

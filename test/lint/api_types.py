@@ -12,6 +12,8 @@ import sys
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 SOURCES = {'admin': ('node/admin/api/admin_schemas.cpp', 'node/admin/api/queue_schemas.cpp'),
            'native': ('actors/gateway/native/openapi/openapi_schemas.cpp',)}
+# Schemas that the program generates. fresh_settings.sh keeps these copies up to date.
+GENERATED = {'native': {'SettingsValues': 'node/dashboard/src/queue_settings.json'}}
 TARGET = 'node/dashboard/src/api.ts'
 SCHEMA = re.compile(r'\{"(\w+)",\s*R"\((.*?)\)"\}', re.S)
 HEAD = '// Types of the answers of /admin/v1 and of the native API. Generated: test/lint/fresh_types.sh --write.\n'
@@ -54,6 +56,9 @@ def types():
             with open(os.path.join(ROOT, path), encoding='utf-8') as f:
                 for name, text in SCHEMA.findall(f.read()):
                     out += f'  export type {name} = {type_of(json.loads(text))};\n'
+        for name, path in GENERATED.get(space, {}).items():
+            with open(os.path.join(ROOT, path), encoding='utf-8') as f:
+                out += f'  export type {name} = {type_of(json.load(f))};\n'
         out += '}\n'
     return out
 

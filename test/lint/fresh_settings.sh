@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Checks that deploy/burrow.conf.example and the generated pages of deploy/manual/reference match the program.
+# Checks that deploy/burrow.conf.example, the generated pages of deploy/manual/reference and the dashboard's list of
+# queue settings match the program.
 # usage: fresh_settings.sh [--write]
 # Needs build/release/burrow, or the program that BURROW_BINARY names.
 set -euo pipefail
@@ -33,4 +34,5 @@ fresh $reference/metrics.md page Metrics "$burrow" config metrics --markdown
 fresh $reference/cli.md page Commands test/lint/reference_pages.py cli
 fresh $reference/queue-settings.md page 'Queue settings' test/lint/reference_pages.py queue-settings
 fresh $reference/admin-api.md page 'Admin API' test/lint/reference_pages.py admin-api
+fresh node/dashboard/src/queue_settings.json test/lint/reference_pages.py queue-settings-schema
 exit $failed

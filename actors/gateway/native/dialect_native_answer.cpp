@@ -352,7 +352,7 @@ http_response native_dialect::shown(const http_request& request, const plan& mad
     if (!item->attributes.traceparent.empty()) {
       out.fields.emplace_back("Burrow-Message-Traceparent", item->attributes.traceparent);
     }
-    out.body = body;
+    out.body = item->client_body(body);
   } else {
     out.fields.emplace_back("Content-Type", "application/json");
     message_json(out.body, {&made.what->queue, &sealer_, now, false, false, false}, context.detail, *item, body);

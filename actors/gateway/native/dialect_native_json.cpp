@@ -133,6 +133,7 @@ std::string_view content_type_of(const queue::message& what) {
 void message_json(std::string& out, const message_view& how, detail_level detail, const queue::message& what,
                   std::string_view body) {
   if (detail == detail_level::id) return json_string(out, what.shown_id());
+  body = what.client_body(body);
   if (detail == detail_level::body) {
     const auto at = out.size();
     if (!body_string(out, body)) return;

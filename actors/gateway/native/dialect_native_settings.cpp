@@ -32,9 +32,9 @@ std::optional<std::uint64_t> revision_in(std::string_view etag, std::string_view
 }
 
 std::string_view why(errc code) {
-  if (code == errc::etag_mismatch) return "The settings were changed by another.";
-  if (code == errc::already_exists) return "The queue has settings already.";
-  if (code == errc::busy) return "Messages are still put in the order of the last change of groups.";
+  if (code == errc::etag_mismatch) return "The settings have changed since you read them. Read them again and retry.";
+  if (code == errc::already_exists) return "The queue already has settings.";
+  if (code == errc::busy) return "The queue is still reordering its messages after a change of groups. Retry later.";
   return {};
 }
 

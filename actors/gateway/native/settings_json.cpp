@@ -6,47 +6,14 @@
 #include "actors/gateway/api/names.hpp"
 #include "cluster/base/bytes.hpp"
 #include "cluster/base/nearest.hpp"
-
-#include <array>
+#include "cluster/queue/schema/settings_table.hpp"
 
 namespace burrow {
 namespace {
 
 using queue::setting;
-
-/// How a member is written.
-enum class form : std::uint8_t { number, choice, boolean };
-constexpr std::array<std::string_view, 3> overflow_words = {"reject", "drop_oldest", ""};
-constexpr std::array<std::string_view, 3> durability_words = {"memory", "local", "quorum"};
-constexpr std::array<std::string_view, 3> order_words = {"fifo", "lifo", ""};
-constexpr std::array<std::string_view, 3> group_words = {"none", "fair", "fifo"};
-
-/// The members that are one value, in the order of the contract's table. `paused`, `partitions`, `dead_letter`, `zone`
-/// and `labels` have shapes of their own.
-struct row {
-  std::string_view name;
-  setting which;
-  form shape;
-  std::uint64_t shipped;
-  std::array<std::string_view, 3> words{};
-};
-constexpr std::array rows = {
-    row{"default_ttl", setting::default_ttl, form::number, limits::default_ttl_s},
-    row{"default_hide", setting::default_hide, form::number, 0},
-    row{"max_ttl", setting::max_ttl, form::number, 0},
-    row{"max_body", setting::max_body, form::number, limits::body_default_max},
-    row{"max_messages", setting::max_messages, form::number, 0},
-    row{"max_bytes", setting::max_bytes, form::number, 0},
-    row{"max_claimed", setting::max_claimed, form::number, limits::claimed_default_max},
-    row{"overflow", setting::overflow, form::choice, 0, overflow_words},
-    row{"durability", setting::durability, form::choice, 2, durability_words},
-    row{"order", setting::order, form::choice, 0, order_words},
-    row{"priorities", setting::priorities, form::number, 1},
-    row{"require_receipt", setting::require_receipt, form::boolean, 0},
-    row{"dedupe_window", setting::dedupe_window, form::number, limits::dedupe_window_default_s},
-    row{"groups", setting::groups, form::choice, 0, group_words},
-    row{"max_group_claimed", setting::max_group_claimed, form::number, 0},
-};
+using queue::setting_row;
+using queue::setting_type;
 
 // ---- reading ------------------------------------------------------------------------------------------------------
 
@@ -57,16 +24,50 @@ void set(queue::queue_rules& rules, setting which, std::optional<std::uint64_t> 
   });
 }
 
-constexpr std::string_view rule_queue_wanted = "Must be the name of a queue.";
-constexpr std::string_view rule_claims_wanted = "Must be a whole number from 1 to 1000.";
-static_assert(limits::dead_letter_claims_max == 1000);
+constexpr std::string_view rule_queue_wanted = "Must be a valid queue name.";
+constexpr std::string_view rule_claims_wanted = "Must be an integer from 1 to 1000.";
+constexpr std::string_view labels_wanted = "A queue can have at most 32 labels.";
+constexpr std::string_view label_wanted =
+    "A label must have a name of 1 to 64 bytes and a string value of at most 255 bytes.";
+static_assert(limits::dead_letter_claims_max == 1000 && limits::labels_max == 32);
+static_assert(limits::label_name_bytes_max == 64 && limits::label_bytes_max == 255);
 
-/// A name that there is not, and the one that was most likely meant.
+/// The error for an unknown name, with the closest known one.
 std::string no_such(std::string_view name) {
-  std::vector<std::string> all{"paused", "labels", "zone", "partitions", "dead_letter"};
-  for (const auto& r : rows) all.emplace_back(r.name);
+  std::vector<std::string> all;
+  for (const auto& row : queue::setting_rows)
+    if (!row.is_nested()) all.emplace_back(row.name);
   const auto near = nearest(name, all);
   return near ? "There is no such setting; did you mean " + *near + "?" : "There is no such setting.";
+}
+
+/// Nothing if the JSON value is not allowed for this row.
+std::optional<std::uint64_t> parse_scalar(const setting_row& row, std::string_view value) {
+  if (row.type == setting_type::boolean) {
+    if (value != "true" && value != "false") return std::nullopt;
+    return value == "true" ? 1 : 0;
+  }
+  const auto allowed = row.values();
+  if (row.type == setting_type::choice) {
+    const auto word = value.starts_with('"') ? json_unquoted(value) : std::string{};
+    for (std::uint64_t i = 0; i <= allowed.high; ++i)
+      if (row.choices[i] == word) return i;
+    return std::nullopt;
+  }
+  const auto natural = json_natural(value);
+  if (!natural) return std::nullopt;
+  const auto number = static_cast<std::uint64_t>(*natural);
+  return number >= allowed.low && number <= allowed.high ? std::optional{number} : std::nullopt;
+}
+
+std::string scalar_wanted(const setting_row& row) {
+  if (row.type == setting_type::boolean) return "Must be true or false.";
+  const auto allowed = row.values();
+  if (row.type != setting_type::choice)
+    return "Must be an integer from " + std::to_string(allowed.low) + " to " + std::to_string(allowed.high) + ".";
+  std::string text = "Must be one of ";
+  for (std::uint64_t i = 0; i <= allowed.high; ++i) text.append(i == 0 ? "" : ", ").append(row.choices[i]);
+  return text + ".";
 }
 
 void add_error(std::string& errors, std::string_view at, std::string_view why) {
@@ -89,22 +90,8 @@ public:
   std::uint8_t rule_kept = 0;
 
   bool member(std::string_view name, std::string_view value) {
-    const bool null = value == "null";
-    if (name == "paused") return paused(value);
-    if (name == "labels") return labels(value);
-    if (name == "zone") return zone(value);
-    if (name == "partitions") {
-      if (!null && value != "1") fault("/partitions", "This version has 1 partition a queue.");
-      return true;
-    }
-    if (name == "dead_letter") return dead_letter(value);
-    for (const auto& r : rows) {
-      if (r.name != name) continue;
-      out.named |= bit_of(r.which);
-      set(out.values.rules, r.which, std::nullopt); // of a name given twice the last counts
-      if (!null) scalar(r, value);
-      return true;
-    }
+    for (const auto& row : queue::setting_rows)
+      if (row.name == name && !row.is_nested()) return read_row(row, value);
     fault(pointer(name), no_such(name));
     return true;
   }
@@ -115,51 +102,54 @@ public:
   }
 
 private:
-  void scalar(const row& r, std::string_view value) {
-    std::optional<std::uint64_t> n;
-    if (r.shape == form::boolean) {
-      if (value == "true" || value == "false") n = value == "true" ? 1 : 0;
-      if (!n) return fault(pointer(r.name), "Must be true or false.");
-    } else if (r.shape == form::choice) {
-      const auto word = value.starts_with('"') ? json_unquoted(value) : std::string{};
-      for (std::size_t i = 0; i < r.words.size(); ++i)
-        if (!word.empty() && r.words[i] == word) n = i;
-      if (!n) return fault(pointer(r.name), choices(r));
-    } else {
-      const auto [low, high] = queue::range_of(r.which);
-      const auto natural = json_natural(value);
-      if (natural && static_cast<std::uint64_t>(*natural) >= low && static_cast<std::uint64_t>(*natural) <= high)
-        n = static_cast<std::uint64_t>(*natural);
-      if (!n)
-        return fault(pointer(r.name), "Must be a whole number from " + std::to_string(low) + " to " +
-                                        std::to_string(high) + ".");
-    }
-    set(out.values.rules, r.which, *n);
-  }
-  static std::string choices(const row& r) {
-    std::string text = "Must be one of";
-    for (const auto word : r.words)
-      if (!word.empty()) text.append(text.back() == 'f' ? " " : ", ").append(word);
-    return text + ".";
-  }
+ bool read_row(const setting_row& row, std::string_view value) {
+   switch (row.type) {
+   case setting_type::flags: return flags(row, value);
+   case setting_type::dead_letter: return dead_letter(value);
+   case setting_type::zone: return zone(value);
+   case setting_type::labels: return labels(value);
+   case setting_type::reserved:
+     if (const auto only = std::to_string(row.default_value); value != "null" && value != only)
+       fault(pointer(row.name), "This setting is reserved and must be " + only + ".");
+     return true;
+   default: scalar(row, pointer(row.name), value); return true;
+   }
+ }
 
-  bool paused(std::string_view value) {
-    constexpr auto both = bit_of(setting::pause_insert) | bit_of(setting::pause_take);
-    for (const auto which : {setting::pause_insert, setting::pause_take}) set(out.values.rules, which, std::nullopt);
-    if (value == "null") return out.named |= both, true;
-    json_scan scan{value};
-    const bool shaped = value.starts_with('{') && json_object(scan, [&](std::string_view name, std::string_view one) {
-      const bool insert = name == "insert";
-      if (!insert && name != "take") return fault("/paused" + pointer(name), "There is no such setting."), true;
-      const auto which = insert ? setting::pause_insert : setting::pause_take;
-      out.named |= bit_of(which);
-      if (one == "true" || one == "false") set(out.values.rules, which, one == "true" ? 1 : 0);
-      else if (one != "null") fault("/paused" + pointer(name), "Must be true or false.");
-      return true;
-    });
-    if (!shaped) fault("/paused", "Must be an object with \"insert\" and \"take\".");
-    return true;
-  }
+ /// null unsets it. If a name is repeated, the last value counts.
+ void scalar(const setting_row& row, std::string_view at, std::string_view value) {
+   out.named |= bit_of(*row.number);
+   const auto number = parse_scalar(row, value);
+   set(out.values.rules, *row.number, number);
+   if (!number && value != "null") fault(at, scalar_wanted(row));
+ }
+
+ bool flags(const setting_row& parent, std::string_view value) {
+   const auto at = pointer(parent.name);
+   std::string names;
+   for (const auto& row : queue::setting_rows) {
+     if (row.name_in(parent).empty()) continue;
+     names.append(names.empty() ? "" : ", ").append(row.name_in(parent));
+     set(out.values.rules, *row.number, std::nullopt);
+     if (value == "null") out.named |= bit_of(*row.number);
+   }
+   if (value == "null") return true;
+   json_scan scan{value};
+   const bool shaped = value.starts_with('{') && json_object(scan, [&](std::string_view name, std::string_view one) {
+                         for (const auto& row : queue::setting_rows) {
+                           if (name.empty() || row.name_in(parent) != name) continue;
+                           // Unlike at the top level, null does not undo an earlier value of the same object.
+                           if (one == "null")
+                             out.named |= bit_of(*row.number);
+                           else
+                             scalar(row, at + pointer(name), one);
+                           return true;
+                         }
+                         return fault(at + pointer(name), "There is no such setting."), true;
+                       });
+   if (!shaped) fault(at, "Must be null or an object with the boolean fields " + names + ".");
+   return true;
+ }
 
   bool dead_letter(std::string_view value) {
     out.named |= bit_of(setting::dead_letter);
@@ -205,9 +195,9 @@ private:
       const bool null = one == "null";
       const std::string text = one.starts_with('"') ? json_unquoted(one) : std::string{};
       if (++count > limits::labels_max) {
-        if (count == limits::labels_max + 1) fault("/labels", "There may be at most 32.");
+        if (count == limits::labels_max + 1) fault("/labels", labels_wanted);
       } else if (!named || text.size() > limits::label_bytes_max || (!null && !one.starts_with('"'))) {
-        fault("/labels" + pointer(name), "A label is a string of at most 255 bytes under a name of 1 to 64.");
+        fault("/labels" + pointer(name), label_wanted);
       } else if (null) {
         out.labels_erased.emplace_back(name);
       } else {
@@ -215,7 +205,7 @@ private:
       }
       return true;
     });
-    if (!shaped) fault("/labels", "Must be an object of strings.");
+    if (!shaped) fault("/labels", "Must be null or an object whose values are strings.");
     return true;
   }
 
@@ -224,7 +214,8 @@ private:
     out.values.zone.reset();
     if (value == "null") return true;
     auto text = value.starts_with('"') ? json_unquoted(value) : std::string{};
-    if (!name_problem(text).empty()) fault("/zone", "Must be null or the name of a zone.");
+    if (!name_problem(text).empty())
+      fault("/zone", "Must be null or a valid zone name.");
     else out.values.zone = std::move(text);
     return true;
   }
@@ -259,50 +250,33 @@ std::optional<std::uint64_t> own_value(const queue::queue_rules& rules, setting 
   return out;
 }
 
-std::uint64_t server_value(const row& r, const queue::defaults& server) {
+std::uint64_t server_value(const setting_row& row, const queue::defaults& server) {
   const auto seconds = [](duration d) {
     return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::seconds>(d).count());
   };
-  switch (r.which) {
-    case setting::default_ttl: return seconds(server.ttl);
-    case setting::default_hide: return seconds(server.hide);
-    case setting::max_body: return server.body_bytes_max;
-    case setting::max_claimed: return server.claimed_max;
-    default: return r.shipped;
+  switch (*row.number) {
+  case setting::default_ttl: return seconds(server.ttl);
+  case setting::default_hide: return seconds(server.hide);
+  case setting::max_body: return server.body_bytes_max;
+  case setting::max_claimed: return server.claimed_max;
+  default: return row.default_value;
   }
 }
 
-class writer {
-public:
-  writer(std::string& out, bool with_sources) : out_(out), with_sources_(with_sources) {}
-
-  /// `value` appends it.
-  template <class Value>
-  void member(std::string_view name, std::string_view from, Value value) {
-    out_ += out_.ends_with('{') ? "\"" : ", \"";
-    out_ += name;
-    out_ += with_sources_ ? "\": {\"value\": " : "\": ";
-    value(out_);
-    if (!with_sources_) return;
-    out_ += ", \"from\": \"";
-    out_ += from;
-    out_ += "\"}";
-  }
-
-private:
-  std::string& out_;
-  bool with_sources_;
-};
-
-std::string_view source(bool own) { return own ? "queue" : "shipped"; }
-
-void append_value(std::string& to, const row& r, std::uint64_t value) {
-  if (r.shape == form::number) return append_number(to, value);
-  if (r.shape == form::boolean) {
+void append_scalar(std::string& to, const setting_row& row, std::uint64_t value) {
+  if (row.type == setting_type::boolean)
     to += value != 0 ? "true" : "false";
-    return;
-  }
-  json_string(to, r.words[value]);
+  else if (row.type == setting_type::choice)
+    json_string(to, row.choices[value]);
+  else
+    append_number(to, value);
+}
+
+/// Starts the next field of the object that `to` ends with.
+void append_field_name(std::string& to, std::string_view name) {
+  if (!to.ends_with('{')) to += ", ";
+  json_string(to, name);
+  to += ": ";
 }
 
 void append_rule(std::string& to, const std::optional<queue::dead_letter_rule>& rule) {
@@ -317,6 +291,44 @@ void append_rule(std::string& to, const std::optional<queue::dead_letter_rule>& 
   to += rule->expired ? ", \"expired\": true}" : ", \"expired\": false}";
 }
 
+/// Returns whether the queue sets any of them.
+bool append_flags(std::string& to, const setting_row& parent, const queue::queue_rules& rules) {
+  bool is_set = false;
+  to += "{";
+  for (const auto& row : queue::setting_rows) {
+    if (row.name_in(parent).empty()) continue;
+    const auto value = own_value(rules, *row.number);
+    is_set = is_set || value.has_value();
+    append_field_name(to, row.name_in(parent));
+    append_scalar(to, row, value.value_or(row.default_value));
+  }
+  to += "}";
+  return is_set;
+}
+
+void append_labels(std::string& to, const std::map<std::string, std::string>& labels) {
+  to += "{";
+  for (const auto& [name, value] : labels) {
+    append_field_name(to, name);
+    json_string(to, value);
+  }
+  to += "}";
+}
+
+/// Appends the queue's value, or else the default; for a scalar that is `fallback`. Returns whether the queue sets it.
+bool append_setting(std::string& to, const setting_row& row, const queue::settings& own, std::uint64_t fallback) {
+  switch (row.type) {
+  case setting_type::flags: return append_flags(to, row, own.rules);
+  case setting_type::dead_letter: append_rule(to, own.rules.dead_letter); return own.rules.dead_letter.has_value();
+  case setting_type::zone: json_string_or_null(to, own.zone.value_or("")); return own.zone.has_value();
+  case setting_type::labels: append_labels(to, own.labels); return !own.labels.empty();
+  default: break;
+  }
+  const auto value = row.is_scalar() ? own_value(own.rules, *row.number) : std::nullopt;
+  append_scalar(to, row, value.value_or(fallback));
+  return value.has_value();
+}
+
 } // namespace
 
 std::variant<settings_read, problem> read_settings(std::string_view text, bool patch) {
@@ -328,20 +340,20 @@ std::variant<settings_read, problem> read_settings(std::string_view text, bool p
     shaped = json_object(scan, [&](std::string_view name, std::string_view value) { return in.member(name, value); }) &&
              scan.done();
   }
-  if (!shaped) return problem{problem_type::invalid_json, "The body is not one JSON object of settings.", {}};
+  if (!shaped) return problem{problem_type::invalid_json, "The request body must be a JSON object.", {}};
   if (auto bad = in.faults()) return *bad;
   return settings_read{std::move(in.out), in.rule_kept};
 }
 
 problem too_many_labels() {
   std::string errors;
-  add_error(errors, "/labels", "There may be at most 32.");
+  add_error(errors, "/labels", labels_wanted);
   return faulty(errors);
 }
 
 problem groups_need_one_order() {
   std::string errors;
-  add_error(errors, "/groups", "Groups go with order = fifo and priorities = 1 only.");
+  add_error(errors, "/groups", "Groups require order = fifo and priorities = 1.");
   return faulty(errors);
 }
 
@@ -354,37 +366,21 @@ problem incomplete_rule(std::uint8_t members) {
 
 void settings_json(std::string& out, const queue::settings& own, const queue::defaults& server, bool with_sources) {
   out += "{";
-  writer to(out, with_sources);
-  for (const auto& r : rows) {
-    const auto set_here = own_value(own.rules, r.which);
-    const auto otherwise = server_value(r, server);
-    const auto from = set_here ? "queue" : otherwise != r.shipped ? "server" : "shipped";
-    to.member(r.name, from, [&](std::string& text) { append_value(text, r, set_here.value_or(otherwise)); });
-    if (r.which == setting::priorities)
-      to.member("partitions", "shipped", [](std::string& text) { text += "1"; });
-    if (r.which == setting::require_receipt)
-      to.member("dead_letter", source(own.rules.dead_letter.has_value()),
-                [&](std::string& text) { append_rule(text, own.rules.dead_letter); });
+  for (const auto& row : queue::setting_rows) {
+    if (row.is_nested()) continue;
+    append_field_name(out, row.name);
+    if (with_sources) out += "{\"value\": ";
+    const auto fallback = row.is_scalar() ? server_value(row, server) : row.default_value;
+    const bool is_own = append_setting(out, row, own, fallback);
+    if (!with_sources) continue;
+    out += ", \"from\": ";
+    json_string(out, is_own ? "queue" : fallback != row.default_value ? "server" : "shipped");
+    out += "}";
   }
-  to.member("zone", source(own.zone.has_value()),
-            [&](std::string& text) { json_string_or_null(text, own.zone.value_or("")); });
-  const auto insert = own.rules.pause_insert, take = own.rules.pause_take;
-  to.member("paused", source(insert || take), [&](std::string& text) {
-    text += insert.value_or(false) ? "{\"insert\": true, " : "{\"insert\": false, ";
-    text += take.value_or(false) ? "\"take\": true}" : "\"take\": false}";
-  });
-  to.member("labels", source(!own.labels.empty()), [&](std::string& text) {
-    text += "{";
-    for (const auto& [name, value] : own.labels) {
-      if (!text.ends_with('{')) text += ", ";
-      json_string(text, name);
-      text += ": ";
-      json_string(text, value);
-    }
-    text += "}";
-  });
   out += "}";
 }
+
+void default_setting_json(std::string& out, const setting_row& row) { append_setting(out, row, {}, row.default_value); }
 
 std::string settings_tag(const queue::defaults& server) {
   std::string text;

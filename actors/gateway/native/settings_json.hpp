@@ -1,5 +1,5 @@
 // ~settings as JSON (native.md section 11): a change read from a request, and the values in force written, if wanted
-// with where each comes from. One table in settings_json.cpp has a row for each member.
+// with where each comes from. The settings are the rows of cluster/queue/schema/settings_table.hpp.
 #pragma once
 
 #include "actors/gateway/api/dialect.hpp"
@@ -10,6 +10,9 @@
 #include <variant>
 
 namespace burrow {
+namespace queue {
+struct setting_row;
+}
 
 struct settings_read {
   queue::settings_change change; ///< its dead-letter rule is not placed yet, and lacks its fallback
@@ -29,6 +32,9 @@ struct settings_read {
 /// All members in force: the queue's own, else the server's, else as shipped. `with_sources`: each as
 /// {"value", "from"}.
 void settings_json(std::string& out, const queue::settings& own, const queue::defaults& server, bool with_sources);
+
+/// The value of a setting that neither the queue nor the server sets.
+void default_setting_json(std::string& out, const queue::setting_row& row);
 
 /// Stands for the server's defaults in ETags of settings.
 [[nodiscard]] std::string settings_tag(const queue::defaults& server);

@@ -69,7 +69,8 @@ private:
     auto& guard = change_->guard.if_match;
     own_guard_ = guard.empty();
     if (!own_guard_ && std::find(guard.begin(), guard.end(), own.revision) == guard.end())
-      return fail(dispatcher, {errc::etag_mismatch, "The settings were changed by another."});
+      return fail(dispatcher,
+                  {errc::etag_mismatch, "The settings have changed since you read them. Read them again and retry."});
     guard = {own.revision};
     follow(dispatcher, rule().queue);
   }

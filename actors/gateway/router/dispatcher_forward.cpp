@@ -1,6 +1,7 @@
 // The half of the dispatcher that looks for the leader of a shard on other nodes. Nothing is repeated whose first
 // outcome nobody knows, but what may_repeat() says; whoever does not lead has done nothing, so that may always go on.
 #include "actors/gateway/router/dispatcher_state.hpp"
+#include "cluster/queue/schema/version_needed.hpp"
 
 #include <algorithm>
 #include <random>
@@ -25,6 +26,19 @@ std::chrono::milliseconds pause_before(unsigned attempt) {
 
 /// Whoever says so has done nothing, and another may.
 bool is_not_here(errc code) { return code == errc::not_leader || code == errc::transferring; }
+
+/// A node that is too old for a command cannot parse it (proto/forward.proto).
+error explain_malformed(const operation& what, const error& why) {
+  const auto needed = std::visit(
+      []<class T>(const T& body) -> std::uint16_t {
+        if constexpr (std::is_constructible_v<queue::action, const T&>)
+          return queue::version_needed(queue::action{body});
+        else
+          return 0;
+      },
+      what.what);
+  return needed >= queue::version_trailers ? queue::upgrade_required(needed) : why;
+}
 
 } // namespace
 
@@ -147,6 +161,8 @@ void dispatcher_state::on_told(const forward_in& m) {
   auto* const told = std::get_if<std::shared_ptr<operation_result>>(&got->what.what);
   if (told == nullptr) return outcome_lost(got->id, found->second);
   auto& outcome = *told;
+  if (const auto* const failed = outcome->failed(); failed != nullptr && failed->code == errc::malformed)
+    outcome->what = explain_malformed(*found->second.what, *failed);
   const auto* const why = outcome->failed();
   // A node that ends has done nothing of it, either, and hands its shards over.
   if (why != nullptr && why->code == errc::draining) outcome = failed_result(errc::not_leader);

@@ -10,7 +10,9 @@ std::shared_ptr<const queue::settings_answer> recent_settings::find(const queue_
 
 void recent_settings::keep(const queue_ref& queue, const queue::settings_answer& what, time now) {
   if (what.revision == 0) return forget(queue);
-  auto made = std::make_shared<const queue::settings_answer>(what);
+  auto made = std::make_shared<queue::settings_answer>(what);
+  std::erase_if(made->value.properties,
+                [](const auto& one) { return one.first.size() + one.second.size() > property_bytes_max; });
   const std::lock_guard lock{mutex_};
   if (all_.size() >= queues_max) {
     std::erase_if(all_, [&](const auto& one) { return one.second.until <= now; });

@@ -17,6 +17,8 @@ class recent_settings {
   using time = std::chrono::steady_clock::time_point;
   static constexpr std::chrono::seconds kept{1};
   static constexpr std::size_t queues_max = 10'000;
+  /// Longer properties are left out. Sends and receives need only numbers and flags, and each copies the settings.
+  static constexpr std::size_t property_bytes_max = 64;
 
   /// Null: nothing is known, or it is too old.
   [[nodiscard]] std::shared_ptr<const queue::settings_answer> find(const queue_ref& queue, time now) const;

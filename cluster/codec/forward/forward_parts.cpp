@@ -73,6 +73,11 @@ void write(proto::settings_view& out, const queue::settings& in) {
     label.set_name(name);
     label.set_value(value);
   }
+  for (const auto& [name, value] : in.properties) {
+    auto& property = *out.add_properties();
+    property.set_name(name);
+    property.set_value(value);
+  }
   if (in.zone) out.set_zone(*in.zone);
   if (in.rules.dead_letter) write(*out.mutable_dead_letter(), *in.rules.dead_letter);
 }
@@ -81,6 +86,8 @@ queue::settings read(reader& r, const proto::settings_view& in) {
   read(r, in.rules(), out.rules);
   for (const auto& label : in.labels())
     if (!out.labels.emplace(label.name(), label.value()).second) r.ok = false;
+  for (const auto& property : in.properties())
+    if (!out.properties.emplace(property.name(), property.value()).second) r.ok = false;
   if (in.has_zone()) out.zone = in.zone();
   if (in.has_dead_letter()) out.rules.dead_letter = read(r, in.dead_letter());
   if (!queue::is_valid(out)) r.ok = false;

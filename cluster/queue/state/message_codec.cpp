@@ -9,7 +9,7 @@ namespace {
 enum flag : std::uint32_t {
   own_number = 1U << 0, // id.low is not the place (it came from another shard)
   named = 1U << 1,
-  replaced = 1U << 2,   // created later than the id says
+  replaced = 1U << 2, // created later than the id says
   expires = 1U << 3,
   hidden = 1U << 4,
   claim = 1U << 5,
@@ -31,6 +31,7 @@ enum flag : std::uint32_t {
   lined = 1U << 21,
   ended = 1U << 22,
   unnamed = 1U << 23,
+  trailer = 1U << 27,
 };
 
 std::int64_t made_ms(const message_id& id) { return static_cast<std::int64_t>(id.high >> 16); }
@@ -39,7 +40,8 @@ std::uint32_t attribute_flags(const message_attributes& a) {
   return (a.content_type.empty() ? 0U : content_type) | (a.meta.empty() ? 0U : meta) |
          (a.priority == 0 ? 0U : priority) | (a.group.empty() ? 0U : group) | (a.sender.empty() ? 0U : sender) |
          (a.producer.empty() ? 0U : producer) | (a.traceparent.empty() && a.tracestate.empty() ? 0U : trace) |
-         (a.persistent ? persistent_set : 0U) | (a.persistent.value_or(false) ? persistent : 0U);
+         (a.persistent ? persistent_set : 0U) | (a.persistent.value_or(false) ? persistent : 0U) |
+         (a.trailer_bytes == 0 ? 0U : trailer);
 }
 std::uint32_t flags_of(const stored_message& x) {
   const message& m = x.item;
@@ -69,6 +71,7 @@ void write_attributes(byte_writer& out, const message_attributes& a, std::uint32
     out.sized(a.traceparent);
     out.sized(a.tracestate);
   }
+  if (flags & trailer) out.varint(a.trailer_bytes);
 }
 void read_attributes(byte_reader& in, message_attributes& a, std::uint32_t flags) {
   if (flags & content_type) a.content_type = in.sized();
@@ -87,6 +90,7 @@ void read_attributes(byte_reader& in, message_attributes& a, std::uint32_t flags
     a.tracestate = in.sized();
   }
   if (flags & persistent_set) a.persistent = (flags & persistent) != 0;
+  if (flags & trailer) a.trailer_bytes = static_cast<std::uint32_t>(in.varint());
 }
 
 void write_origin(byte_writer& out, const dead_letter_origin& o) {
@@ -183,7 +187,7 @@ bool decode_message(place at, std::string_view bytes, stored_message& x) {
   if (flags & ttl_group) x.ttl_group = in.varint();
   read_attributes(in, m.attributes, flags);
   if (flags & dead_letter) m.dead_letter = read_origin(in);
-  return in.done();
+  return in.done() && m.attributes.trailer_bytes <= m.body.size;
 }
 
 } // namespace burrow::queue

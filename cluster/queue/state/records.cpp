@@ -2,6 +2,7 @@
 
 #include "cluster/base/assert.hpp"
 #include "cluster/base/limits.hpp"
+#include "cluster/queue/schema/settings_table.hpp"
 #include "cluster/queue/state/times.hpp"
 
 namespace burrow::queue {
@@ -309,23 +310,32 @@ std::optional<tenant_record> decode_tenant(std::string_view bytes) {
   return x;
 }
 
+// Properties follow the labels in the same list, after a pair with an empty name, which no label has.
 std::string encode_more(const settings& x) {
   std::string bytes;
-  if (x.labels.empty() && !x.zone) return bytes;
+  if (x.labels.empty() && x.properties.empty() && !x.zone) return bytes;
   byte_writer out(bytes);
-  out.varint(x.labels.size());
-  for (const auto& [name, value] : x.labels) {
+  const auto write_pair = [&](std::string_view name, std::string_view value) {
     out.sized(name);
     out.sized(value);
-  }
+  };
+  out.varint(x.labels.size() + (x.properties.empty() ? 0 : 1 + x.properties.size()));
+  for (const auto& [name, value] : x.labels) write_pair(name, value);
+  if (!x.properties.empty()) write_pair({}, {});
+  for (const auto& [name, value] : x.properties) write_pair(name, value);
   if (x.zone) out.sized(*x.zone);
   return bytes;
 }
 bool decode_more(std::string_view bytes, settings& to) {
   byte_reader in(bytes);
+  auto* pairs = &to.labels;
   for (auto n = in.varint(); n > 0 && in.ok(); --n) {
-    std::string name(in.sized());
-    to.labels.insert_or_assign(std::move(name), std::string(in.sized()));
+    const auto name = in.sized();
+    const auto value = in.sized();
+    if (name.empty())
+      pairs = &to.properties;
+    else
+      pairs->insert_or_assign(std::string(name), std::string(value));
   }
   if (in.ok() && in.left() > 0) to.zone = std::string(in.sized());
   return in.done();

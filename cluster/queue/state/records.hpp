@@ -218,7 +218,7 @@ inline constexpr std::size_t kind_bytes = 10; ///< of a series: all that begin l
 [[nodiscard]] std::optional<stored_message> decode_message(place at, std::string_view bytes);
 /// The same into a new `x`.
 [[nodiscard]] bool decode_message(place at, std::string_view bytes, stored_message& x);
-/// Adds labels and zone to `to`; false if these are not bytes that encode_more() could have made.
+/// Adds labels, properties and zone to `to`; false if the bytes are malformed.
 [[nodiscard]] bool decode_more(std::string_view bytes, settings& to);
 /// Places one after another, as names (one) and groups (several) keep them.
 [[nodiscard]] std::vector<place> decode_places(std::string_view bytes);

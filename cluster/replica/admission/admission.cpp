@@ -11,6 +11,11 @@ constexpr std::size_t command_overhead_bytes = 256;
 std::size_t size_of(const proposal& p) {
   std::size_t total = command_overhead_bytes;
   for (const auto& b : p.bodies) total += b.size();
+  // These can be so large that a full entry of them would exceed its limit.
+  if (const auto* const configure = std::get_if<queue::configure>(&p.what.what)) {
+    for (const auto& [name, value] : configure->to.values.properties) total += name.size() + value.size();
+    for (const auto& name : configure->to.labels_erased) total += name.size();
+  }
   return total;
 }
 

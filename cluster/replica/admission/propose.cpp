@@ -1,9 +1,9 @@
 // What becomes an entry: what is refused at once, and what the shard adds by itself.
+#include "cluster/queue/schema/version_needed.hpp"
 #include "cluster/queue/version.hpp"
 #include "cluster/replica/admission/flight_limit.hpp"
 #include "cluster/replica/impl.hpp"
 
-#include <algorithm>
 #include <variant>
 
 namespace burrow {
@@ -37,29 +37,6 @@ result<void> check(const proposal& p) {
   return {};
 }
 
-/// An older program skips what it does not know of such commands, and would go on in another way than others.
-struct needs_groups {
-  bool operator()(const queue::configure& what) const {
-    return (what.to.named & (bit_of(queue::setting::groups) | bit_of(queue::setting::max_group_claimed))) != 0;
-  }
-  bool operator()(const queue::insert& what) const {
-    return std::ranges::any_of(what.items, [](const auto& item) { return item.once != queue::once_in::always; });
-  }
-  bool operator()(const queue::take& what) const { return what.attempt; }
-  bool operator()(const queue::change& what) const { return any_held(what.targets); }
-  bool operator()(const queue::remove& what) const { return any_held(what.targets); }
-  bool operator()(const queue::purge& what) const { return what.forget_ids; }
-  template <class Other>
-  bool operator()(const Other&) const {
-    return false;
-  }
-
- private:
-  static bool any_held(const std::vector<queue::target>& targets) {
-    return std::ranges::any_of(targets, [](const queue::target& t) { return t.guard.held; });
-  }
-};
-
 } // namespace
 
 void replica::impl::propose(proposal what) {
@@ -74,11 +51,10 @@ void replica::impl::propose(proposal what) {
   // Deletions go on from the reserve; what would fill a majority's disks is refused.
   if (grows && (disk_is_low || reports.most_are_low())) return refuse(errc::no_space);
   if (auto fine = check(what); !fine) return refuse(fine.error());
-  if (version.in_force < queue::version_groups && std::visit(needs_groups{}, command)) {
+  if (const auto needed = queue::version_needed(command); needed > queue::version_first && version.in_force < needed) {
     // Which one is in force is found out in a moment, and then whoever was refused has tried again.
-    if (version.known < queue::version_groups && version.in_force == 0) return refuse(errc::not_leader);
-    if (version.known < queue::version_groups)
-      return refuse({errc::unavailable, "groups need every node of the cluster to run this version"});
+    if (version.known < needed && version.in_force == 0) return refuse(errc::not_leader);
+    if (version.known < needed) return refuse(queue::upgrade_required(needed));
     version.is_needed = true;
   }
   active = now.steady;

@@ -114,7 +114,8 @@ void message_views::add_previews(std::vector<std::pair<queue_ref, json*>>& list,
   // One that went meanwhile stays without.
   ask_all(system_, shards_, ask, [&](std::size_t i, answer_effect& a) {
     const auto* const found = std::get_if<queue::message_answer>(&*a.outcome);
-    if (found != nullptr && found->item && !a.bodies.empty()) put_preview(*into[i], a.bodies.front().view());
+    if (found != nullptr && found->item && !a.bodies.empty())
+      put_preview(*into[i], found->item->client_body(a.bodies.front().view()));
   });
 }
 

@@ -2,6 +2,7 @@
 
 #include "cluster/base/limits.hpp"
 #include "cluster/base/random.hpp"
+#include "cluster/queue/schema/settings_table.hpp"
 #include "cluster/queue/version.hpp"
 
 #include <doctest/doctest.h>
@@ -266,6 +267,21 @@ TEST_CASE("a log entry under another key is refused") {
   const auto bytes = codec::encode_entry({3}, e);
   CHECK(codec::decode_entry({4}, e.index, bytes).code() == errc::corrupt);
   CHECK(codec::decode_entry({3}, {e.index.value + 1}, bytes).code() == errc::corrupt);
+}
+
+TEST_CASE("a logged trailer must fit into its body, unless the item was refused and has none") {
+  const auto decodes = [](std::uint32_t trailer_bytes, errc refused) {
+    queue::insert send;
+    auto& item = send.items.emplace_back();
+    item.attributes.trailer_bytes = trailer_bytes;
+    item.refused = refused;
+    const auto bytes = codec::encode_command({{5}, {{{{"t", "q"}, {}, send}}}});
+    const auto back = codec::decode_command(bytes, {raft::body_part{{}, 10, {}}});
+    return back.ok() && std::get<queue::insert>(back->what.commands[0].what).items[0].attributes == item.attributes;
+  };
+  CHECK(decodes(10, errc::ok));
+  CHECK_FALSE(decodes(11, errc::ok));
+  CHECK(decodes(11, errc::quota_exceeded));
 }
 
 TEST_CASE("an insert that names a body the entry does not have is refused") {

@@ -89,3 +89,25 @@ TEST_CASE("what an older machine would skip is refused until all nodes know it, 
   CHECK(std::get<queue::settings_reply>(set.value()).problem == errc::ok);
   expect_all(g, queue::version_supported);
 }
+
+TEST_CASE("properties are refused with the reason until all nodes know version 5") {
+  replica_group g(3, 3);
+  for (std::uint64_t one = 1; one <= 3; ++one) g.subject(one).know_version(4);
+  REQUIRE(g.put("one", "body") != nullptr);
+  const auto n = g.leader();
+  queue::configure command;
+  command.to.values.properties["name"] = "value";
+  const auto outcome = [&] {
+    const auto from = g.propose(n, {{"acme", "jobs"}, {}, command});
+    for (int i = 0; i < 50 && g.at(n).replies.count(from) == 0; ++i) g.run(100ms);
+    return g.at(n).replies.at(from).outcome;
+  };
+  const auto refused = outcome();
+  REQUIRE(refused.code() == errc::unavailable);
+  CHECK(refused.error().context.find("version 5") != std::string::npos);
+  for (std::uint64_t one = 1; one <= 3; ++one) g.subject(one).know_version(5);
+  const auto accepted = outcome();
+  REQUIRE(accepted.ok());
+  CHECK(std::get<queue::settings_reply>(accepted.value()).value == command.to.values);
+  expect_all(g, 5);
+}

@@ -250,6 +250,7 @@ void header(json_out& out, std::string_view name, std::string_view schema, std::
 void components(json_out& out, bool with_identity) {
   out.key("components").open('{').key("schemas").open('{');
   for (const auto& schema : openapi_schemas()) out.key(schema.name).raw(schema.text);
+  out.key("SettingsValues").raw(settings_schema());
   out.close('}').key("headers").open('{');
   header(out, "X-Request-Id", text_schema, "Of the request, or made by the server");
   header(out, "Burrow-Zone", text_schema, "The zone that served it");

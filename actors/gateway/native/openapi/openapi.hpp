@@ -24,5 +24,7 @@ struct openapi_schema {
   std::string_view name, text;
 };
 [[nodiscard]] std::span<const openapi_schema> openapi_schemas();
+/// The schema SettingsValues.
+[[nodiscard]] std::string settings_schema();
 
 } // namespace burrow

@@ -3,33 +3,22 @@ import type { native } from "../api";
 import { confirm } from "../dialog";
 import { h, Rows, say } from "../dom";
 import { burrow, command, Part, type Place } from "../place";
+import { properties } from "../queue_settings.json";
 import { age, count, size } from "../text";
 
 type Row = { name: string; value: unknown; from: string };
 const shown = (value: unknown) => (typeof value === "string" ? value : JSON.stringify(value));
-/** What a setting is for, and what its figure means: nobody counts 345600 seconds. */
-const about: Record<string, [string, ((n: number) => string)?]> = {
-  default_ttl: ["Default time until a message expires", n => (n ? age(n, true) : "never expires")],
-  default_hide: ["Default delay of a new message", n => (n ? age(n, true) : "no delay")],
-  max_ttl: ["Maximum time until a message expires", n => (n ? age(n, true) : "no limit")],
-  max_body: ["Maximum size of a message body", size],
-  max_messages: ["Maximum number of messages", n => (n ? count(n) : "no limit")],
-  max_bytes: ["Maximum total size of all messages", n => (n ? size(n) : "no limit")],
-  max_claimed: ["Maximum number of claimed messages", n => (n ? count(n) : "no limit")],
-  overflow: ["Action when the queue is full: reject or drop_oldest"],
-  durability: ["When an insert is acknowledged"],
-  order: ["fifo: oldest first; lifo: newest first"],
-  priorities: ["Number of priority levels; the highest is taken first"],
-  partitions: ["Number of partitions (reserved; must be 1)"],
-  require_receipt: ["Only the worker that claimed a message can delete it"],
-  dead_letter: ["Where to move messages that workers fail to process"],
-  groups: ["none: ignore groups; fair: serve groups in turn; fifo: keep each group in order"],
-  max_group_claimed: ["Maximum number of claimed messages per group", n => (n ? count(n) : "no limit")],
-  dedupe_window: ["How long retries are detected as duplicates", n => age(n, true)],
-  zone: ["Preferred zone (stored, but has no effect)"],
-  paused: ["Whether inserts and takes are paused"],
-  labels: ["Free-form labels for your own use"],
-};
+type Schema = { description: string; "x-burrow-unit"?: string; "x-burrow-zero"?: string };
+const schemas: Record<string, Schema | undefined> = properties;
+const units: Record<string, (n: number) => string> = { seconds: n => age(n, true), bytes: size, count };
+
+/** A number in readable form, such as `4 d` for 345600 seconds. */
+function meaning(name: string, value: unknown): string {
+  const schema = schemas[name],
+    unit = schema?.["x-burrow-unit"];
+  if (!unit || typeof value !== "number") return "";
+  return (value === 0 && schema["x-burrow-zero"]) || units[unit](value);
+}
 
 /** As somebody types it: `5`, `true`, `fifo`, `{"queue": "dead", "max_claims": 5}`. */
 function typed(text: string): unknown {
@@ -84,14 +73,13 @@ export function settings(at: Place, account: string, queue: string) {
           <input type="text" name={r.name} aria-label={r.name} spellcheck={false} onInput={look} />
         ) as HTMLInputElement,
         from = <td class="text wide soft" />,
-        means = <td class="text wide soft" />,
-        [what, read] = about[r.name] ?? [""];
+        means = <td class="text wide soft" />;
       return {
         element: (
           <tr>
             <td class="text">
               <span class="mono">{r.name}</span>
-              <small>{what}</small>
+              <small>{schemas[r.name]?.description ?? ""}</small>
             </td>
             <td class="text">{input}</td>
             {means}
@@ -103,7 +91,7 @@ export function settings(at: Place, account: string, queue: string) {
           // What somebody types stays, whatever others save meanwhile; the ETag tells when it is saved.
           if (input.value === (known.get(r.name) ?? "")) input.value = text;
           known.set(r.name, text);
-          say(means, read && typeof now.value === "number" ? read(now.value) : "");
+          say(means, meaning(r.name, now.value));
           say(from, now.from === "queue" ? "this queue" : now.from === "server" ? "node settings" : "default");
         },
       };

@@ -1,5 +1,6 @@
 #include "cluster/queue/state/records.hpp"
 
+#include "cluster/queue/schema/settings_table.hpp"
 #include "cluster/queue/state/group_records.hpp"
 
 #include <doctest/doctest.h>

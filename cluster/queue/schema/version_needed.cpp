@@ -1,0 +1,67 @@
+#include "cluster/queue/schema/version_needed.hpp"
+
+#include "cluster/queue/schema/settings_table.hpp"
+
+#include <algorithm>
+
+namespace burrow::queue {
+namespace {
+
+std::uint16_t version_if(bool used, std::uint16_t version) { return used ? version : version_first; }
+
+struct needed_version {
+  std::uint16_t operator()(const configure& command) const { return version_needed(command.to); }
+  std::uint16_t operator()(const insert& command) const {
+    std::uint16_t version = version_first;
+    for (const auto& item : command.items)
+      version = std::max({version, version_if(item.once != once_in::always, version_groups), of(item.attributes)});
+    return version;
+  }
+  std::uint16_t operator()(const arrive& command) const {
+    std::uint16_t version = version_first;
+    for (const auto& item : command.items) version = std::max(version, of(item.what.attributes));
+    return version;
+  }
+  std::uint16_t operator()(const take& command) const { return version_if(command.attempt, version_groups); }
+  std::uint16_t operator()(const change& command) const { return of(command.targets); }
+  std::uint16_t operator()(const remove& command) const { return of(command.targets); }
+  std::uint16_t operator()(const purge& command) const { return version_if(command.forget_ids, version_groups); }
+  template <class Other>
+  std::uint16_t operator()(const Other&) const {
+    return version_first;
+  }
+
+ private:
+  static std::uint16_t of(const message_attributes& attributes) {
+    return version_if(attributes.trailer_bytes > 0, version_trailers);
+  }
+  static std::uint16_t of(const std::vector<target>& targets) {
+    return version_if(std::ranges::any_of(targets, [](const target& t) { return t.guard.held; }), version_groups);
+  }
+};
+
+/// Whether it sets a property, or erases more or longer names than labels can have.
+bool uses_properties(const settings_change& change) {
+  const auto& erased = change.labels_erased;
+  return !change.values.properties.empty() || erased.size() > limits::labels_max ||
+         std::ranges::any_of(erased, [](const auto& name) { return name.size() > limits::label_name_bytes_max; });
+}
+
+} // namespace
+
+std::uint16_t version_needed(const settings_change& change) {
+  std::uint16_t version = version_if(uses_properties(change), version_properties);
+  for (const auto& row : setting_rows)
+    if (row.number && (change.named & bit_of(*row.number)) != 0) version = std::max(version, row.version);
+  return version;
+}
+
+std::uint16_t version_needed(const action& command) { return std::visit(needed_version{}, command); }
+
+error upgrade_required(std::uint16_t version) {
+  return {errc::unavailable, "This request needs version " + std::to_string(version) +
+                                 " of the queue machine, which not every node of the cluster supports. Upgrade all "
+                                 "nodes, then retry."};
+}
+
+} // namespace burrow::queue

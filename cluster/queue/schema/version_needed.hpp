@@ -1,0 +1,20 @@
+// The machine version that a command needs. An older program would ignore the parts that it does not know, and its
+// replica would diverge, so such a command is not logged until every node supports that version.
+#pragma once
+
+#include "cluster/queue/command.hpp"
+
+#include <cstdint>
+
+namespace burrow::queue {
+
+/// Bodies can have a trailer (message.hpp), and settings can have properties (settings.hpp).
+inline constexpr std::uint16_t version_trailers = 5, version_properties = 5;
+
+[[nodiscard]] std::uint16_t version_needed(const settings_change& change);
+[[nodiscard]] std::uint16_t version_needed(const action& command);
+
+/// The error for a command that needs a version which some node does not support.
+[[nodiscard]] error upgrade_required(std::uint16_t version);
+
+} // namespace burrow::queue
