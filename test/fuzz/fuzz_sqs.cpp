@@ -16,8 +16,8 @@ void check(sqs::input& in) {
     if (!sqs::put_in_order(one.attributes).empty() || !sqs::check_system(one.system).empty()) continue;
     // What may be sent comes back the same.
     queue::message_attributes kept;
-    if (!sqs::keep(one, kept)) continue;
-    const auto back = sqs::attributes_of(kept);
+    const auto stored = one.body + sqs::keep(one, kept);
+    const auto back = sqs::attributes_of(kept, stored);
     BURROW_ASSERT(back.sent == one.attributes);
     BURROW_ASSERT(back.trace_header == (one.system.empty() ? "" : one.system[0].value));
   }
@@ -34,6 +34,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   queue::message_attributes any;
   any.meta["sqs-attributes"] = text;
-  static_cast<void>(sqs::attributes_of(any));
+  any.trailer_bytes = static_cast<std::uint32_t>(rest.size());
+  static_cast<void>(sqs::attributes_of(any, text));
   return 0;
 }

@@ -16,10 +16,15 @@ from burrow_cluster import Cluster, Member  # noqa: E402
 from burrow_node import BINARY, Checks  # noqa: E402
 from ports import free_ports  # noqa: E402
 from cluster_load import Writers, names_stored  # noqa: E402
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '../conformance/sqs'))
+import large_values  # noqa: E402
+from sqs_client import Refused, Sqs  # noqa: E402
 
 ACCOUNTS, QUEUES = 160, 4  # an account has four shards of 64: enough for each to be written to
 ELECTION_SECONDS = 3       # as cluster_test.py asks of a killed leader
 OLD_VERSION, NEW_VERSION = 4, 5  # of the queue machine, in the last release and now
+SQS_QUEUES = [f'sqs{n}' for n in range(12)]  # on all four shards of their account
+SMALL_POLICY, SMALL_TAGS = '{"Id": "' + 'é' * 1000 + '"}', {f'k{n}': 'v' * 255 for n in range(20)}
 checks = Checks()
 
 
@@ -60,10 +65,51 @@ def set_groups(member):
                    for n in range(16)})
 
 
+def set_small_values(member):
+    """What 0.1.0 can store for SQS."""
+    sqs = Sqs(member.http)
+    for name in SQS_QUEUES:
+        sqs.json('CreateQueue', QueueName=name)
+        sqs.json('SetQueueAttributes', QueueUrl=name, Attributes={'Policy': SMALL_POLICY})
+        sqs.json('TagQueue', QueueUrl=name, Tags=SMALL_TAGS)
+        sqs.json('SendMessage', QueueUrl=name, MessageBody='x', MessageAttributes={'a': large_values.binary(2000)})
+
+
+def has_small_values(member):
+    sqs = Sqs(member.http)
+    return all(sqs.json('ListQueueTags', QueueUrl=name)['Tags'] == SMALL_TAGS and
+               large_values.attributes_of(sqs, name, ['Policy']) == {'Policy': SMALL_POLICY} for name in SQS_QUEUES)
+
+
+def set_large_values(member):
+    """The distinct outcomes of SQS requests that need machine version 5."""
+    sqs, outcomes = Sqs(member.http), set()
+    for name in SQS_QUEUES:
+        for action, fields in (('SendMessage', {'MessageBody': 'x', 'MessageAttributes': large_values.LARGE}),
+                               ('SetQueueAttributes', {'Attributes': {'Policy': large_values.policy_of(8192)}})):
+            try:
+                sqs.json(action, QueueUrl=name, **fields)
+                outcomes.add('200')
+            except Refused as why:
+                outcomes.add(f'{why.status} {why.text}')
+    return outcomes
+
+
+def sqs_while_mixed(new, old):
+    checks.check('SQS queues of the old program keep their tags and policies', has_small_values(new))
+    outcomes = set_large_values(new)
+    checks.check('large SQS values get 503 with the reason',
+                 all(one.startswith('503') and 'Upgrade all nodes' in one for one in outcomes), repr(outcomes))
+    set_small_values(new)
+    checks.check('small ones work, and the old program reads them', has_small_values(old))
+
+
 def upgrade(c, writers):
     for m in c.members:
         others = [o for o in c.members if o is not m]
         c.wait(lambda: whole(others[0]), 60, f'all copies, before {m.name} is stopped')
+        if m is not c[0]:
+            sqs_while_mixed(c[0], m)
         if m is c[2]:
             seen = [machines(o) for o in others]
             checks.check('while an old program is there, no shard goes over', all(list(s) == [OLD_VERSION] for s in seen),
@@ -92,6 +138,9 @@ def goes_over(c):
                  repr(seen))
     told = set_groups(c[0])
     checks.check('and take that setting', told == [200], repr(told))
+    checks.check('SQS queues still have their tags and policies', has_small_values(c[1]))
+    outcomes = set_large_values(c[0])
+    checks.check('and accept large values', outcomes == {'200'}, repr(outcomes))
 
 
 def comes_back(c, old_program):
@@ -131,13 +180,14 @@ def lost(c, writers):
 
 
 def main(old_program):
-    with Cluster(3) as c:
+    with Cluster(3, arguments=['--sqs', '127.0.0.1:0']) as c:
         for m in c.members:
             m.program = old_program
         c.form()
         for m in c.members:
             c.wait(m.ready, 60, f'{m.name} of the old program to be ready')
         c.wait(lambda: c.settled(3), 60, 'three voters in every shard')
+        set_small_values(c[0])
         writers = SpreadWriters([m.http for m in c.members], threads=6, pause=0.002)
         c.wait(lambda: writers.count() > 1000, 60, 'load')
         upgrade(c, writers)

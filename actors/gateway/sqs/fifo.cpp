@@ -2,6 +2,7 @@
 
 #include "actors/gateway/text/hex.hpp"
 #include "actors/gateway/api/http.hpp"
+#include "actors/gateway/sqs/queue_values.hpp"
 #include "cluster/base/assert.hpp"
 #include "cluster/base/limits.hpp"
 
@@ -26,7 +27,6 @@ constexpr std::array fifo_rows = {
     fifo_row{"DeduplicationScope", {"queue", "messageGroup"}},
     fifo_row{"FifoThroughputLimit", {"perQueue", "perMessageGroupId"}},
 };
-std::string fifo_label(std::string_view attribute) { return "sqs." + std::string{attribute}; }
 
 refusal wrong_value(std::string_view name, std::string_view why) {
   return {fault::invalid_attribute_value,
@@ -58,8 +58,7 @@ bool is_fifo_attribute(std::string_view name) {
 
 std::string flag_in(const queue::settings& of, std::string_view attribute) {
   if (of.rules.grouping() != queue::group_mode::fifo) return {};
-  const auto at = of.labels.find(fifo_label(attribute));
-  if (at != of.labels.end()) return at->second;
+  if (auto value = stored_value(of, attribute); !value.empty()) return value;
   return std::string{std::ranges::find(fifo_rows, attribute, &fifo_row::name)->values[0]};
 }
 
@@ -73,7 +72,7 @@ std::optional<refusal> set_fifo_attribute(std::string_view name, std::string_vie
     return wrong_value(name, "Must be " + std::string{values[0]} +
                                  (values[0] == values[1] ? "." : " or " + std::string{values[1]} + "."));
   if (name != "FifoQueue") {
-    out.values.labels[fifo_label(name)] = *value;
+    out.values.labels[stored_name(name)] = *value;
     return std::nullopt;
   }
   out.named |= bit_of(queue::setting::groups);

@@ -15,6 +15,8 @@ namespace burrow::sqs {
 namespace {
 
 constexpr std::size_t attributes_max = 10, name_bytes_max = 256, digits_max = 38;
+/// The trace header does not count against the message size, so it needs a limit of its own.
+constexpr std::size_t trace_bytes_max = 32 * limits::kib;
 /// The `meta` that holds what does not fit one of its own: {"Name":["Type","value"]}, or ["Type"] where the value does.
 constexpr std::string_view others_name = "sqs-attributes";
 /// Begins as no name of a client's does.
@@ -123,6 +125,52 @@ void read_others(std::string_view json, kept_attributes& out) {
   }));
 }
 
+/// Fills `meta` with these attributes and the trace header, which is null if it is absent or in the trailer. Returns
+/// whether the result is within the native limit.
+bool fill_meta(const std::vector<const typed_value*>& attributes, const typed_value* trace,
+               std::map<std::string, std::string>& meta) {
+  meta.clear();
+  std::string others;
+  for (const auto* x : attributes) {
+    if (fits_meta(*x)) {
+      meta[x->name] = x->value;
+      if (x->type != "String") add_other(others, x->name, x->type, nullptr);
+      continue;
+    }
+    std::string coded;
+    if (x->has_bytes) base64_append(coded, x->value);
+    add_other(others, x->name, x->type, x->has_bytes ? &coded : &x->value);
+  }
+  if (trace != nullptr) add_other(others, trace_name, trace->type, &trace->value);
+  if (!others.empty()) meta[std::string{others_name}] = others + "}";
+  std::size_t bytes = 0;
+  for (const auto& [name, value] : meta) bytes += name.size() + value.size();
+  return bytes <= limits::meta_bytes_max;
+}
+
+// A trailer is a sequence of attributes, each as name, type and value with their lengths. This is a stored format.
+void append_to_trailer(std::string& trailer, std::string_view name, const typed_value& x) {
+  byte_writer out{trailer};
+  out.sized(name);
+  out.sized(x.type);
+  out.sized(x.value);
+}
+
+void read_trailer(std::string_view trailer, kept_attributes& out) {
+  byte_reader in{trailer};
+  for (std::size_t n = 0; n <= attributes_max && in.left() > 0; ++n) {
+    const auto name = in.sized();
+    const auto type = in.sized();
+    const auto value = in.sized();
+    if (!in.ok()) return;
+    const bool is_binary = kind_of(type) == "Binary";
+    if (name == trace_name)
+      out.trace_header = value;
+    else
+      out.sent.push_back({std::string{name}, std::string{type}, std::string{value}, !is_binary, is_binary});
+  }
+}
+
 } // namespace
 
 struct digester::context {
@@ -199,7 +247,9 @@ std::string check_system(const std::vector<typed_value>& attributes) {
   const bool fine = std::ranges::all_of(attributes, [](const typed_value& x) {
     return x.name == "AWSTraceHeader" && x.type == "String" && x.has_text && !x.value.empty() && is_text(x.value);
   });
-  return fine && attributes.size() <= 1 ? "" : "AWSTraceHeader, a String, is the only message system attribute.";
+  if (!fine || attributes.size() > 1) return "AWSTraceHeader, a String, is the only message system attribute.";
+  const bool too_long = !attributes.empty() && attributes[0].value.size() > trace_bytes_max;
+  return too_long ? "AWSTraceHeader must have at most 32768 bytes." : "";
 }
 
 std::size_t size_of(const std::vector<typed_value>& attributes) {
@@ -208,26 +258,31 @@ std::size_t size_of(const std::vector<typed_value>& attributes) {
   return out;
 }
 
-bool keep(const entry& from, queue::message_attributes& to) {
-  std::string others;
-  for (const auto& x : from.attributes) {
-    if (fits_meta(x)) {
-      to.meta[x.name] = x.value;
-      if (x.type != "String") add_other(others, x.name, x.type, nullptr);
-      continue;
-    }
-    std::string coded;
-    if (x.has_bytes) base64_append(coded, x.value);
-    add_other(others, x.name, x.type, x.has_bytes ? &coded : &x.value);
+std::string keep(const entry& from, queue::message_attributes& to) {
+  std::string trailer;
+  if (from.attributes.empty() && from.system.empty()) return trailer;
+  std::vector<const typed_value*> small;
+  for (const auto& x : from.attributes) small.push_back(&x);
+  const typed_value* trace = from.system.empty() ? nullptr : &from.system.front();
+  const auto size = [](const typed_value* x) { return x->name.size() + x->type.size() + x->value.size(); };
+  // Each round moves one attribute, and an empty set fits.
+  for (;;) {
+    const auto largest = std::ranges::max_element(small, {}, size);
+    const bool moves_trace = trace != nullptr && (small.empty() || size(trace) > size(*largest));
+    const typed_value* next = moves_trace ? trace : small.empty() ? nullptr : *largest;
+    const bool may_fit = next == nullptr || next->value.size() <= limits::meta_bytes_max; // spares encoding a large one
+    if ((may_fit && fill_meta(small, trace, to.meta)) || next == nullptr) break;
+    append_to_trailer(trailer, moves_trace ? trace_name : std::string_view{next->name}, *next);
+    if (moves_trace)
+      trace = nullptr;
+    else
+      small.erase(largest);
   }
-  for (const auto& x : from.system) add_other(others, trace_name, x.type, &x.value);
-  if (!others.empty()) to.meta[std::string{others_name}] = others + "}";
-  std::size_t bytes = 0;
-  for (const auto& [name, value] : to.meta) bytes += name.size() + value.size();
-  return bytes <= limits::meta_bytes_max;
+  to.trailer_bytes = static_cast<std::uint32_t>(trailer.size());
+  return trailer;
 }
 
-kept_attributes attributes_of(const queue::message_attributes& from) {
+kept_attributes attributes_of(const queue::message_attributes& from, std::string_view stored) {
   kept_attributes out;
   const std::string* others = nullptr;
   for (const auto& [name, value] : from.meta) {
@@ -236,8 +291,9 @@ kept_attributes attributes_of(const queue::message_attributes& from) {
     else if (!value.empty())
       out.sent.push_back({name, "String", value, true});
   }
-  if (others == nullptr) return out;
-  read_others(*others, out);
+  if (others == nullptr && from.trailer_bytes == 0) return out;
+  if (others != nullptr) read_others(*others, out);
+  if (from.trailer_bytes <= stored.size()) read_trailer(stored.substr(stored.size() - from.trailer_bytes), out);
   std::ranges::sort(out.sent, {}, &typed_value::name);
   return out;
 }

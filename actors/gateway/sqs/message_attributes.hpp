@@ -40,16 +40,18 @@ class digester {
 /// What they add to the size of a message.
 [[nodiscard]] std::size_t size_of(const std::vector<typed_value>& attributes);
 
-/// Keeps them with the message: as `meta` of their own where name and value fit there, all else in one more. False:
-/// they are larger than what a message has room for beside its body.
-[[nodiscard]] bool keep(const entry& from, queue::message_attributes& to);
+/// Stores the attributes and the trace header in `to.meta`: each under its own name if the native rules allow it, and
+/// the others together under one name. The largest go into a trailer (cluster/queue/message.hpp) until the rest fits.
+/// Returns the trailer, which the caller appends to the body.
+[[nodiscard]] std::string keep(const entry& from, queue::message_attributes& to);
 
 /// What a message was sent with, by whichever API.
 struct kept_attributes {
   std::vector<typed_value> sent; ///< in the order of their names
   std::string trace_header;
 };
-[[nodiscard]] kept_attributes attributes_of(const queue::message_attributes& from);
+/// `stored` is the body with its trailer.
+[[nodiscard]] kept_attributes attributes_of(const queue::message_attributes& from, std::string_view stored);
 /// Those that a receive asks for: names, `All`, `*`, `.*`, `NAME.*`.
 void keep_wanted(std::vector<typed_value>& attributes, const std::vector<std::string>& wanted);
 

@@ -13,9 +13,9 @@ namespace {
 
 using queue::setting;
 
-constexpr std::string_view label_prefix = "sqs.", times_label = "sqs.times";
-constexpr std::string_view visibility = "VisibilityTimeout", wait = "ReceiveMessageWaitTimeSeconds";
-constexpr std::size_t text_bytes_max = 2048; ///< of a policy: it takes nine labels
+constexpr std::string_view times_attribute = "times";
+constexpr std::string_view visibility = "VisibilityTimeout", wait_time = "ReceiveMessageWaitTimeSeconds";
+constexpr std::size_t policy_bytes_max = 8192, key_id_bytes_max = 2048;
 constexpr std::size_t source_arns_max = 10;
 
 /// An attribute that is a number: a setting of the native API, or else a label.
@@ -31,7 +31,7 @@ constexpr std::array number_rows = {
     number_row{"MaximumMessageSize", 1024, 1'048'576, 0, &queue::queue_rules::max_body, setting::max_body},
     number_row{"MessageRetentionPeriod", 60, 1'209'600, 345'600, &queue::queue_rules::default_ttl_s,
                setting::default_ttl},
-    number_row{wait, 0, 20, 0},
+    number_row{wait_time, 0, 20, 0},
     number_row{"KmsDataKeyReusePeriodSeconds", 60, 86'400, 300},
 };
 
@@ -45,33 +45,6 @@ std::optional<std::int64_t> whole_number(std::string_view text) {
   const auto [end, code] = std::from_chars(text.data(), text.data() + text.size(), x);
   if (text.empty() || code != std::errc{} || end != text.data() + text.size()) return std::nullopt;
   return x;
-}
-
-std::string label_of(std::string_view attribute, std::size_t part = 0) {
-  auto out = std::string{label_prefix} + std::string{attribute};
-  return part == 0 ? out : out + "." + std::to_string(part);
-}
-
-/// A text that may take several labels.
-std::string text_in(const queue::settings& of, std::string_view attribute) {
-  std::string out;
-  for (std::size_t part = 0;; ++part) {
-    const auto at = of.labels.find(label_of(attribute, part));
-    if (at == of.labels.end()) return out;
-    out += at->second;
-  }
-}
-
-void put_text(std::string_view attribute, std::string_view text, const queue::settings& now,
-              queue::settings_change& out) {
-  for (std::size_t part = 0; now.labels.contains(label_of(attribute, part)); ++part)
-    out.labels_erased.push_back(label_of(attribute, part));
-  for (std::size_t part = 0; !text.empty(); ++part) {
-    auto size = std::min(text.size(), limits::label_bytes_max);
-    while (size < text.size() && (text[size] & 0xC0) == 0x80) --size; // no character is cut
-    out.values.labels[label_of(attribute, part)] = text.substr(0, size);
-    text.remove_prefix(size);
-  }
 }
 
 refusal bad_value(std::string_view attribute, std::string_view why) {
@@ -92,7 +65,7 @@ std::optional<refusal> set_number(const number_row& row, std::string_view text, 
     out.named |= bit_of(row.which);
     out.values.rules.*row.rule = static_cast<std::uint32_t>(*value);
   } else {
-    out.values.labels[label_of(row.name)] = std::to_string(*value);
+    out.values.labels[stored_name(row.name)] = std::to_string(*value);
   }
   return std::nullopt;
 }
@@ -136,6 +109,7 @@ std::optional<refusal> set_redrive(std::string_view text, const naming& names, q
 struct allow_policy {
   std::string permission;
   std::vector<std::string> sources;
+  bool sources_are_null = false;
 };
 std::optional<allow_policy> read_allow(std::string_view text) {
   allow_policy out;
@@ -146,6 +120,7 @@ std::optional<allow_policy> read_allow(std::string_view text) {
                   [&](std::string_view member, std::string_view raw) {
                     if (member == "redrivePermission" && raw.starts_with('"')) out.permission = json_unquoted(raw);
                     if (member != "sourceQueueArns") return true;
+                    if (raw == "null") return out.sources_are_null = true;
                     json_scan list{raw};
                     if (!list.take('[')) return false;
                     while (list.peek() == '"') {
@@ -165,13 +140,20 @@ std::optional<allow_policy> read_allow(std::string_view text) {
 
 std::optional<refusal> set_text(std::string_view name, std::string_view text, const queue::settings& now,
                                 queue::settings_change& out) {
-  if (text.size() > text_bytes_max) return bad_value(name, "At most 2048 bytes are kept.");
   const bool json = name == "Policy" || name == "RedriveAllowPolicy";
+  const auto bytes_max = json ? policy_bytes_max : key_id_bytes_max;
+  if (text.size() > bytes_max) return bad_value(name, "Must have at most " + std::to_string(bytes_max) + " bytes.");
   if (json && !text.empty() && (!json_is_valid(text) || text.find('{') == text.npos))
-    return bad_value(name, "It is no JSON object.");
-  if (name == "RedriveAllowPolicy" && !text.empty() && !read_allow(text))
-    return bad_policy(text, name, "redrivePermission is allowAll, denyAll or, with 1 to 10 sourceQueueArns, byQueue.");
-  put_text(name, text, now, out);
+    return bad_value(name, "Must be a JSON object.");
+  store_value(name, text, now, out);
+  if (name != "RedriveAllowPolicy" || text.empty()) return std::nullopt;
+  const auto policy = read_allow(text);
+  if (!policy)
+    return bad_policy(text, name,
+                      "redrivePermission must be allowAll, denyAll, or byQueue with 1 to 10 sourceQueueArns.");
+  // A node of 0.1.0 would fail to parse this one and allow every source, so it must not be a label.
+  if (policy->sources_are_null && policy->permission == "denyAll")
+    out.values.properties.insert(out.values.labels.extract(stored_name(name)));
   return std::nullopt;
 }
 
@@ -185,7 +167,7 @@ std::optional<refusal> set_attribute(std::string_view name, const std::string& v
   if (name == "SqsManagedSseEnabled") {
     const bool on = equal_ignoring_case(value, "true");
     if (!on && !equal_ignoring_case(value, "false")) return bad_value(name, "Must be true or false.");
-    out.values.labels[label_of(name)] = on ? "true" : "false";
+    out.values.labels[stored_name(name)] = on ? "true" : "false";
     return std::nullopt;
   }
   return refusal{fault::invalid_attribute_name, "Unknown Attribute " + std::string{name.substr(0, 200)} + "."};
@@ -201,10 +183,10 @@ std::string redrive_text(const queue::dead_letter_rule& rule, const naming& name
 
 /// When the queue was made, and when its attributes were changed: whole seconds since 1970.
 std::pair<std::string, std::string> times_of(const queue::settings& of) {
-  const auto at = of.labels.find(std::string{times_label});
-  if (at == of.labels.end()) return {"0", "0"}; // made by another API
-  const auto space = std::min(at->second.find(' '), at->second.size());
-  return {at->second.substr(0, space), at->second.substr(std::min(space + 1, at->second.size()))};
+  const auto times = stored_value(of, times_attribute);
+  if (times.empty()) return {"0", "0"}; // made by another API
+  const auto space = std::min(times.find(' '), times.size());
+  return {times.substr(0, space), times.substr(std::min(space + 1, times.size()))};
 }
 
 } // namespace
@@ -256,7 +238,7 @@ const std::vector<std::string_view>& attribute_names() {
                                                     "DelaySeconds",
                                                     "MaximumMessageSize",
                                                     "MessageRetentionPeriod",
-                                                    wait,
+                                                    wait_time,
                                                     "Policy",
                                                     "RedrivePolicy",
                                                     "RedriveAllowPolicy",
@@ -274,10 +256,10 @@ bool is_counter(std::string_view attribute) { return attribute.starts_with("Appr
 
 std::optional<std::string> value_of(std::string_view attribute, const queue::settings& of, const naming& names) {
   const auto label = [&] {
-    const auto at = of.labels.find(label_of(attribute));
-    return at == of.labels.end() ? std::nullopt : std::optional{at->second};
+    auto text = stored_value(of, attribute);
+    return text.empty() ? std::nullopt : std::optional{std::move(text)};
   };
-  const bool has_key = !text_in(of, "KmsMasterKeyId").empty();
+  const bool has_key = !stored_value(of, "KmsMasterKeyId").empty();
   if (const auto* row = number_named(attribute)) {
     if (row->rule != nullptr) {
       const std::int64_t otherwise = row->which == setting::max_body ? names.body_bytes_max : row->otherwise;
@@ -300,8 +282,7 @@ std::optional<std::string> value_of(std::string_view attribute, const queue::set
     if (!of.rules.dead_letter) return std::nullopt;
     return redrive_text(*of.rules.dead_letter, names);
   }
-  auto text = text_in(of, attribute);
-  return text.empty() ? std::nullopt : std::optional{std::move(text)};
+  return label();
 }
 
 std::optional<refusal> change_attributes(const pairs& given, std::string_view queue, const queue::settings& now,
@@ -310,53 +291,29 @@ std::optional<refusal> change_attributes(const pairs& given, std::string_view qu
     if (auto why = set_attribute(name, value, queue, now, names, out)) return why;
   if (is_fifo(queue))
     if (auto why = check_throughput(now, out)) return why;
-  const auto managed = out.values.labels.find(label_of("SqsManagedSseEnabled"));
+  const auto managed = out.values.labels.find(stored_name("SqsManagedSseEnabled"));
   if (managed == out.values.labels.end() || managed->second != "true") return std::nullopt;
-  if (out.values.labels.contains(label_of("KmsMasterKeyId")))
+  if (out.values.labels.contains(stored_name("KmsMasterKeyId")))
     return refusal{fault::invalid_attribute_name, "You can use one type of server-side encryption (SSE) at one time."};
-  put_text("KmsMasterKeyId", {}, now, out);
+  store_value("KmsMasterKeyId", {}, now, out);
   return std::nullopt;
-}
-
-bool is_tag(std::string_view label) { return !label.starts_with(label_prefix); }
-
-std::optional<refusal> add_tags(const pairs& given, queue::settings_change& out) {
-  for (const auto& [key, value] : given) {
-    if (key.empty() || key.size() > limits::label_name_bytes_max || value.size() > limits::label_bytes_max ||
-        !is_tag(key))
-      return refusal{fault::invalid_parameter, "A tag's key has 1 to 64 bytes and does not begin with sqs., its value "
-                                               "has at most 255."};
-    out.values.labels.insert_or_assign(key, value);
-  }
-  return std::nullopt;
-}
-
-pairs tags_of(const queue::settings& of) {
-  pairs out;
-  for (const auto& label : of.labels)
-    if (is_tag(label.first)) out.emplace_back(label);
-  return out;
 }
 
 void note_times(const queue::settings& now, instant at, queue::settings_change& out) {
   const auto seconds = std::to_string(at.ms / 1000);
-  const bool is_new = !now.labels.contains(std::string{times_label});
-  out.values.labels[std::string{times_label}] = (is_new ? seconds : times_of(now).first) + " " + seconds;
-}
-
-refusal too_many_labels() {
-  return {fault::invalid_parameter, "A queue has room for 32 tags, policies and other attributes together."};
+  const bool is_new = stored_value(now, times_attribute).empty();
+  out.values.labels[stored_name(times_attribute)] = (is_new ? seconds : times_of(now).first) + " " + seconds;
 }
 
 bool allows_source(const queue::settings& target, std::string_view source_arn) {
-  const auto policy = read_allow(text_in(target, "RedriveAllowPolicy"));
+  const auto policy = read_allow(stored_value(target, "RedriveAllowPolicy"));
   if (!policy || policy->permission == "allowAll") return true;
   return policy->permission == "byQueue" && std::ranges::find(policy->sources, source_arn) != policy->sources.end();
 }
 
 void rename_allowed_sources(queue::settings& of, const std::function<std::string_view(std::string_view)>& shown) {
   constexpr std::string_view attribute = "RedriveAllowPolicy";
-  const auto policy = read_allow(text_in(of, attribute));
+  const auto policy = read_allow(stored_value(of, attribute));
   if (!policy) return;
   std::string sources;
   bool renamed = false;
@@ -368,17 +325,11 @@ void rename_allowed_sources(queue::settings& of, const std::function<std::string
     json_string(sources, std::string{arn.substr(0, start)}.append(name));
   }
   if (!renamed) return;
-  queue::settings_change change;
-  put_text(attribute, R"({"redrivePermission":"byQueue","sourceQueueArns":[)" + sources + "]}", of, change);
-  // Surplus parts stay as empty labels: a later change of the policy erases the parts that it finds here.
-  for (const auto& label : change.labels_erased) of.labels[label].clear();
-  for (auto& [label, text] : change.values.labels) of.labels[label] = std::move(text);
+  show_value(of, attribute, R"({"redrivePermission":"byQueue","sourceQueueArns":[)" + sources + "]}");
 }
 
 std::int64_t seconds_in(const queue::settings& of, std::string_view attribute) {
-  const auto* row = number_named(attribute);
-  const auto at = of.labels.find(label_of(attribute));
-  return at == of.labels.end() ? row->otherwise : whole_number(at->second).value_or(row->otherwise);
+  return whole_number(stored_value(of, attribute)).value_or(number_named(attribute)->otherwise);
 }
 
 } // namespace burrow::sqs

@@ -1,8 +1,9 @@
-// Attributes and tags of queues as settings (proto/api/sqs.md sections 4.2 and 6.1). What the native API has too is
-// kept as its setting; the rest in labels that begin with `sqs.`. All other labels are tags.
+// Queue attributes as settings (proto/api/sqs.md sections 4.2 and 6.1). An attribute that the native API also has is
+// stored as that setting, and the others through queue_values.hpp.
 #pragma once
 
 #include "actors/gateway/sqs/input.hpp"
+#include "actors/gateway/sqs/queue_values.hpp"
 #include "cluster/queue/settings.hpp"
 
 #include <functional>
@@ -42,15 +43,9 @@ struct naming {
 [[nodiscard]] std::optional<refusal> change_attributes(const pairs& given, std::string_view queue,
                                                        const queue::settings& now, const naming& names,
                                                        queue::settings_change& out);
-[[nodiscard]] std::optional<refusal> add_tags(const pairs& given, queue::settings_change& out);
-[[nodiscard]] pairs tags_of(const queue::settings& of);
-[[nodiscard]] bool is_tag(std::string_view label);
 
 /// Notes when the attributes were changed, and the queue was made.
 void note_times(const queue::settings& now, instant at, queue::settings_change& out);
-
-/// The limits of settings in the words of this API, for a change that the queue has refused.
-[[nodiscard]] refusal too_many_labels();
 
 /// Whether the RedriveAllowPolicy of a dead-letter queue lets this one send to it.
 [[nodiscard]] bool allows_source(const queue::settings& target, std::string_view source_arn);

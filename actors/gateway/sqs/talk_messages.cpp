@@ -64,7 +64,8 @@ class send_messages final : public message_conversation {
       , batch_(facts_of(in_.what).is_batch) {}
 
   operation_ptr build() override {
-    for (const auto& earlier : std::exchange(sent_, {})) in_.entries[earlier.entry].body = earlier.body.view();
+    for (const auto& earlier : std::exchange(sent_, {}))
+      in_.entries[earlier.entry].body = earlier.stored.view().substr(0, earlier.body_size);
     failed_.clear();
     if (auto why = check_batch(in_)) return refuse(std::move(*why));
     std::size_t bytes = 0;
@@ -90,7 +91,11 @@ class send_messages final : public message_conversation {
       auto& made = std::get<queue::insert_item>(item);
       made.body = static_cast<std::uint32_t>(out->bodies.size());
       auto digest = with_.digests.of(one.body);
-      sent_.push_back({i, std::move(digest), out->bodies.emplace_back(std::move(one.body))});
+      const auto body_size = one.body.size();
+      one.body += keep(one, made.attributes);
+      made.body_size = static_cast<std::uint32_t>(one.body.size());
+      made.body_hash = hash_of(one.body);
+      sent_.push_back({i, std::move(digest), out->bodies.emplace_back(std::move(one.body)), body_size});
       insert.items.push_back(std::move(made));
     }
     if (insert.items.empty()) return nullptr;
@@ -129,7 +134,8 @@ class send_messages final : public message_conversation {
   struct sent_entry {
     std::size_t entry;
     std::string digest;
-    shared_bytes body;
+    shared_bytes stored; ///< the body and its trailer
+    std::size_t body_size;
   };
 
   [[nodiscard]] std::variant<queue::insert_item, refusal> item_of(entry& from) const {
@@ -151,12 +157,9 @@ class send_messages final : public message_conversation {
     if (!from.deduplication.empty() && !is_fifo(queue_))
       return bad("The request includes a parameter that is not valid for this queue type: MessageDeduplicationId.");
     queue::insert_item out;
-    if (!keep(from, out.attributes)) return bad("Message attributes may have 4096 bytes together on this server.");
     out.attributes.content_type = "text/plain; charset=utf-8";
     out.attributes.group = from.group;
     out.attributes.sender = by_.sender;
-    out.body_size = static_cast<std::uint32_t>(from.body.size());
-    out.body_hash = hash_of(from.body);
     if (from.delay) out.hide = std::chrono::seconds(*from.delay);
     if (is_fifo(queue_))
       if (auto why = set_group_and_id(from, known.value, out)) return *why;
@@ -237,8 +240,9 @@ class receive_messages final : public message_conversation {
   }
 
  private:
-  void answer_one(reply& to, const queue::message& m, std::string_view body, instant now) const {
-    auto kept = attributes_of(m.attributes);
+  void answer_one(reply& to, const queue::message& m, std::string_view stored, instant now) const {
+    auto kept = attributes_of(m.attributes, stored);
+    auto body = m.client_body(stored);
     std::string coded;
     if (!is_text(body)) { // sent natively
       base64_append(coded, body);

@@ -66,6 +66,7 @@ class change_queue final : public conversation {
     if (there && creates()) return compare();
     if (creates() && !is_fifo(queue_)) take_turns(change_.to);
     if (creates() || in_.what == action::set_queue_attributes) note_times(now_.value, by_.now, change_.to);
+    fit_into_labels(now_.value, change_.to);
     change_.action = queue::configure_action::merge;
     if (there)
       change_.guard.if_match = {now_.revision};
@@ -86,12 +87,13 @@ class change_queue final : public conversation {
     auto& to = change_.to;
     if (in_.what == action::untag_queue) {
       if (in_.tag_keys.empty()) return missing("TagKeys");
-      std::ranges::copy_if(in_.tag_keys, std::back_inserter(to.labels_erased), is_tag);
+      remove_tags(in_.tag_keys, to);
       return std::nullopt;
     }
     if (in_.what == action::tag_queue && in_.tags.empty()) return missing("Tags");
     if (in_.what == action::set_queue_attributes && in_.attributes.empty()) return missing("Attributes");
-    if (auto why = add_tags(in_.tags, to)) return why;
+    // CreateQueue never adds its tags to those of an existing queue.
+    if (auto why = add_tags(in_.tags, creates() ? queue::settings{} : now_.value, to)) return why;
     return change_attributes(in_.attributes, queue_, now_.value, by_.names, to);
   }
 
@@ -126,7 +128,8 @@ class change_queue final : public conversation {
   operation_ptr judge(const queue::settings_reply& came) {
     const bool overtaken = came.problem == errc::etag_mismatch || came.problem == errc::already_exists;
     if (overtaken && ++tries_ < tries_max) return read();
-    if (came.problem == errc::invalid_settings) return refuse(too_many_labels());
+    if (came.problem == errc::invalid_settings)
+      return refuse(fault::invalid_parameter, "The attributes conflict with the queue's native settings.");
     return came.problem == errc::ok ? nullptr : refuse(refusal_of(error{came.problem}));
   }
 

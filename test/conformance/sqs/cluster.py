@@ -2,6 +2,7 @@
 import threading
 import time
 
+import large_values
 from clients import boto3_client
 from fifo_cluster import keeps_order
 from matrix import Cluster
@@ -35,6 +36,14 @@ def ends_everywhere(c):
             return why.name.endswith('NonExistentQueue')
         return False
     first.until(ended, 10, 'the queue ends on the other node')
+
+
+def large_through_each(c):
+    """Each queue is written and read through different nodes, so at least one of the two forwards."""
+    clients = [Sqs(m.front) for m in c.members]
+    for n, sqs in enumerate(clients):
+        large_values.store(sqs, f'large{n}')
+        large_values.verify(clients[n - 1], f'large{n}')
 
 
 class Worker(threading.Thread):
@@ -140,6 +149,7 @@ def run(checks):
         c.wait(lambda: all(m.ready() for m in c.members) and c.settled(), 60, 'three voters a shard')
         for name, function in {'a queue is the same through each of three nodes': through_each,
                                'a queue that ends has ended on all': ends_everywhere,
+                               'large attributes, policies and tags are forwarded': large_through_each,
                                'a FIFO queue keeps its order through an election': keeps_order,
                                'no client sees an election': an_election}.items():
             try:

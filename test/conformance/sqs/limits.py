@@ -1,7 +1,8 @@
 """What a client hears at the bounds of its account (proto/api/sqs.md sections 5.5 and 7), on nodes that have low ones."""
+import large_values
 from matrix import Node
 from signed import World
-from sqs_client import Refused, Sqs
+from sqs_client import Failed, Refused, Sqs
 
 TRIES = 200
 
@@ -48,7 +49,29 @@ def over_the_quota(checks):
         checks.check('over the quota: refused, and not stored', got == ((403, 'OverLimit'), (3, 0, 0)), got)
 
 
+def large_values_at_the_quota(checks):
+    with Node(['--limits-stored-bytes', '1MiB'], sqs=True) as node:
+        node.start()
+        sqs = Sqs(node.sqs)
+        large_values.store(sqs, 'kept')
+        entries = [{'Id': str(n), 'MessageBody': 'x', 'MessageAttributes': {'a': large_values.binary(size)}}
+                   for n, size in enumerate((300000, 1))]
+        got = first_refusal(sqs.send, MessageAttributes=entries[0]['MessageAttributes']), sqs.counts()
+        checks.check('large attributes count against the quota', got == ((403, 'OverLimit'), (3, 0, 0)), got)
+        got = sqs.json('SendMessageBatch', QueueUrl=sqs.queue, Entries=entries)
+        checks.check('and only their entry of a batch fails', [e['Id'] for e in got['Failed']] == ['0'], got)
+        node.kill()
+        node.start()
+        try:
+            large_values.verify(Sqs(node.sqs), 'kept')
+            why = ''
+        except (Failed, Refused) as failed:
+            why = str(failed)
+        checks.check('large attributes, policies and tags survive kill -9', not why, why)
+
+
 def run(checks):
     over_the_rate(checks)
     over_the_rate_of_a_key(checks)
     over_the_quota(checks)
+    large_values_at_the_quota(checks)

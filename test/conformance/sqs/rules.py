@@ -67,8 +67,6 @@ def tags(sqs):
     eq([t.findtext('Value') for t in sqs.form('ListQueueTags', QueueUrl=sqs.queue).iter('Tag')], ['blue'])
     sqs.json('UntagQueue', QueueUrl=sqs.queue, TagKeys=['team'])
     eq(sqs.json('ListQueueTags', QueueUrl=sqs.queue), {})
-    sqs.refused('TagQueue', 400, 'InvalidParameterValue', 'room for 32', QueueUrl=sqs.queue,
-                Tags={f'k{n}': 'x' for n in range(33)})
 
 
 @check

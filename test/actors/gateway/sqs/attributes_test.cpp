@@ -59,11 +59,11 @@ TEST_CASE("attributes come back as they were sent, and the native API shows thos
                      text("tabbed", "String", "a\tb")};
   sent.system = {text("AWSTraceHeader", "String", "Root=1-5759e988")};
   queue::message_attributes kept;
-  REQUIRE(keep(sent, kept));
+  CHECK(keep(sent, kept).empty());
   CHECK(kept.meta.at("plain") == "caf\xC3\xA9");
   CHECK(kept.meta.at("n") == "5");
   CHECK(kept.meta.size() == 3);
-  const auto back = attributes_of(kept);
+  const auto back = attributes_of(kept, "body");
   CHECK(back.sent == sent.attributes);
   CHECK(back.trace_header == "Root=1-5759e988");
 }
@@ -74,17 +74,29 @@ TEST_CASE("what somebody else has written among the meta does no harm") {
                            "{\"b\": [\"Binary\", \"?\"]}", "{\"b\": [\"Nothing\", \"x\"]}"}) {
     queue::message_attributes kept;
     kept.meta = {{"sqs-attributes", text}, {"m", "1"}, {"empty", ""}};
-    CHECK_MESSAGE(attributes_of(kept).sent == std::vector{sqs::text("m", "String", "1")}, text);
+    CHECK_MESSAGE(attributes_of(kept, "body").sent == std::vector{sqs::text("m", "String", "1")}, text);
   }
 }
 
-TEST_CASE("there is room for so many bytes of attributes") {
+TEST_CASE("attributes that exceed the meta go into a trailer, largest first") {
   entry sent;
   queue::message_attributes kept;
   sent.attributes = {text("a", "String", std::string(limits::meta_bytes_max - 1, 'x'))};
-  CHECK(keep(sent, kept));
+  CHECK(keep(sent, kept).empty());
   sent.attributes[0].value += 'x';
-  CHECK_FALSE(keep(sent, kept));
+  CHECK(keep(sent, kept) == "\1a\6String\x80\x20" + sent.attributes[0].value); // the stored format
+  CHECK(kept.meta.empty());
+
+  sent.attributes = {text("a", "String", std::string(2000, 'x')), bytes("b", "Binary.gz", std::string(3000, '\0')),
+                     text("c", "Number", "5"), text("d", "String", std::string(2500, 'x'))};
+  sent.system = {text("AWSTraceHeader", "String", std::string(2600, 't'))};
+  const auto trailer = keep(sent, kept);
+  CHECK(kept.trailer_bytes == trailer.size());
+  CHECK(kept.meta == std::map<std::string, std::string>{
+                         {"a", sent.attributes[0].value}, {"c", "5"}, {"sqs-attributes", R"({"c":["Number"]})"}});
+  const auto back = attributes_of(kept, "body" + trailer);
+  CHECK(back.sent == sent.attributes);
+  CHECK(back.trace_header == sent.system[0].value);
 }
 
 TEST_CASE("a receive names the attributes that it wants") {
@@ -122,8 +134,11 @@ std::string policy(std::string_view arn, std::string_view claims) {
 std::optional<refusal> set(queue::settings& on, pairs given) {
   queue::settings_change change;
   auto why = change_attributes(given, "q", on, names, change);
-  if (!why) on = after_change(on, change);
-  return why;
+  if (why) return why;
+  fit_into_labels(on, change);
+  on = after_change(on, change);
+  CHECK(is_valid(on));
+  return std::nullopt;
 }
 
 TEST_CASE("attributes of a queue read back as they were set, and have defaults before") {
@@ -214,14 +229,40 @@ TEST_CASE("a dead-letter queue says whom it lets send there") {
 
 TEST_CASE("tags are the labels of the native API") {
   queue::settings_change change;
-  CHECK_FALSE(add_tags({{"team", "blue"}, {"empty", ""}}, change));
+  CHECK_FALSE(add_tags({{"team", "blue"}, {"empty", ""}}, {}, change));
   note_times({}, instant{1'700'000'000'123}, change);
   const auto q = after_change({}, change);
   CHECK(tags_of(q) == pairs{{"empty", ""}, {"team", "blue"}});
   CHECK(value_of("CreatedTimestamp", q, names) == "1700000000");
-  for (const auto& [key, value] :
-       pairs{{"", "x"}, {std::string(65, 'k'), "x"}, {"sqs.x", "x"}, {"k", std::string(256, 'v')}})
-    CHECK(add_tags({{key, value}}, change)->why == fault::invalid_parameter);
+  for (const auto& [key, value] : pairs{{"", "x"}, {std::string(129, 'k'), "x"}, {"k", std::string(257, 'v')}})
+    CHECK(add_tags({{key, value}}, {}, change)->why == fault::invalid_parameter);
+}
+
+TEST_CASE("a policy moves between labels and a property as its size changes") {
+  queue::settings q;
+  const std::pair<std::size_t, std::size_t> sizes_and_labels[] = {{2048, 9}, {2049, 0}, {256, 2}, {8192, 0}, {10, 1}};
+  for (const auto& [size, labels] : sizes_and_labels) {
+    const auto value = R"({"Id":")" + std::string(size - 9, 'x') + "\"}";
+    CHECK_FALSE(set(q, {{"Policy", value}}));
+    CHECK(value_of("Policy", q, names) == value);
+    CHECK(q.labels.size() == labels);
+    CHECK(q.properties.size() == (labels == 0 ? 1U : 0U));
+  }
+  CHECK_FALSE(set(q, {{"Policy", ""}}));
+  CHECK(q == queue::settings{});
+}
+
+TEST_CASE("attributes become properties when no label is left, and hidden sources stay hidden") {
+  queue::settings q;
+  for (std::size_t n = 0; n < limits::labels_max; ++n) q.labels["k" + std::to_string(n)] = "v";
+  const auto labels = q.labels;
+  const auto allowed = R"({"redrivePermission":"byQueue","sourceQueueArns":[")" + std::string{bills} + "\"]}";
+  CHECK_FALSE(set(q, {{"VisibilityTimeout", "5"}, {"RedriveAllowPolicy", allowed}}));
+  CHECK(q.labels == labels);
+  CHECK(seconds_in(q, "VisibilityTimeout") == 5);
+  CHECK_FALSE(allows_source(q, names.arn_of("other")));
+  rename_allowed_sources(q, [](std::string_view) { return std::string_view{"~hidden"}; });
+  CHECK(value_of("RedriveAllowPolicy", q, names).value_or("bills").find("bills") == std::string::npos);
 }
 
 } // namespace
