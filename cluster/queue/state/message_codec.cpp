@@ -34,8 +34,9 @@ enum flag : std::uint32_t {
   unnamed = 1U << 23,
   ttl_from = 3U << 24, // a ttl_source; no field follows
   first_claimed = 1U << 26,
-  ttl_restarted = 1U << 27,
-  reprieved = 1U << 28,
+  trailer = 1U << 27,
+  ttl_restarted = 1U << 28,
+  reprieved = 1U << 29,
 };
 constexpr unsigned ttl_from_shift = 24;
 
@@ -45,7 +46,8 @@ std::uint32_t attribute_flags(const message_attributes& a) {
   return (a.content_type.empty() ? 0U : content_type) | (a.meta.empty() ? 0U : meta) |
          (a.priority == 0 ? 0U : priority) | (a.group.empty() ? 0U : group) | (a.sender.empty() ? 0U : sender) |
          (a.producer.empty() ? 0U : producer) | (a.traceparent.empty() && a.tracestate.empty() ? 0U : trace) |
-         (a.persistent ? persistent_set : 0U) | (a.persistent.value_or(false) ? persistent : 0U);
+         (a.persistent ? persistent_set : 0U) | (a.persistent.value_or(false) ? persistent : 0U) |
+         (a.trailer_bytes == 0 ? 0U : trailer);
 }
 std::uint32_t flags_of(const stored_message& x) {
   const message& m = x.item;
@@ -78,6 +80,7 @@ void write_attributes(byte_writer& out, const message_attributes& a, std::uint32
     out.sized(a.traceparent);
     out.sized(a.tracestate);
   }
+  if (flags & trailer) out.varint(a.trailer_bytes);
 }
 void read_attributes(byte_reader& in, message_attributes& a, std::uint32_t flags) {
   if (flags & content_type) a.content_type = in.sized();
@@ -96,6 +99,7 @@ void read_attributes(byte_reader& in, message_attributes& a, std::uint32_t flags
     a.tracestate = in.sized();
   }
   if (flags & persistent_set) a.persistent = (flags & persistent) != 0;
+  if (flags & trailer) a.trailer_bytes = static_cast<std::uint32_t>(in.varint());
 }
 
 void write_origin(byte_writer& out, const dead_letter_origin& o) {
@@ -198,7 +202,7 @@ bool decode_message(place at, std::string_view bytes, stored_message& x) {
   if (flags & first_claimed) m.first_claimed = read_instant(in);
   if (flags & ttl_restarted) m.ttl_restarted = read_instant(in);
   x.reprieved = (flags & reprieved) != 0;
-  return in.done();
+  return in.done() && m.attributes.trailer_bytes <= m.body.size;
 }
 
 } // namespace burrow::queue

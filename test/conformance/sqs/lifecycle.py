@@ -1,4 +1,4 @@
-"""Retention, dead letters and deleted queues (proto/api/sqs.md sections 4.1, 4.2 and 6).
+"""Retention, dead letters and deleted queues (proto/api/sqs.md sections 4.1, 4.5 and 6).
 
 Each case runs on a node with one shard, and on a node with many, where most moves cross shards."""
 import concurrent.futures
