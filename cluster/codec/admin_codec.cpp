@@ -70,6 +70,7 @@ void write(proto::placed_map& out, const shard_map& in) {
     }
     for (const auto n : p.leaders) shard.add_leaders(number(n));
     shard.set_pinned(p.pinned);
+    shard.set_preferred(static_cast<std::uint32_t>(p.preferred));
   }
 }
 
@@ -168,6 +169,9 @@ result<shard_place> read(const proto::placed_shard& in, const proto::placed_map&
   }
   for (const auto at : in.leaders()) out.leaders.push_back(node(at));
   out.pinned = in.pinned();
+  // A reason that a later version adds must not make the map unreadable.
+  if (in.preferred() <= static_cast<std::uint32_t>(zone_reason::setting))
+    out.preferred = static_cast<zone_reason>(in.preferred());
   return out;
 }
 

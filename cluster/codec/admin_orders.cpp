@@ -44,6 +44,12 @@ result<shard_seen> read(const proto::seen_shard& in) {
     if (twice || !is_member(out.config, seen.who)) return bad_order("a report of one that is no member");
     out.members.push_back(seen);
   }
+  for (const auto& v : in.votes()) {
+    if (!is_node_name(v.zone()) || find_votes(out.votes, v.zone()) != nullptr)
+      return bad_order("votes for an invalid or repeated zone");
+    if (out.votes.size() == limits::raft_members_max) return bad_order("votes for too many zones");
+    out.votes.push_back({v.zone(), v.votes(), v.wins(), v.below_half(), v.by_setting()});
+  }
   return out;
 }
 
@@ -72,6 +78,14 @@ void write_order(proto::report_order& out, const report_order& in) {
       seen.set_lag(m.lag);
       seen.set_damaged(m.damaged);
       seen.set_installing(m.installing);
+    }
+    for (const auto& v : s.votes) {
+      auto& votes = *shard.add_votes();
+      votes.set_zone(v.zone);
+      votes.set_votes(v.votes);
+      votes.set_wins(v.wins);
+      votes.set_below_half(v.below_half);
+      votes.set_by_setting(v.by_setting);
     }
   }
 }

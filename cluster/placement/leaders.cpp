@@ -23,7 +23,9 @@ class choosing {
     for (std::size_t n = 0; n < first_.size(); ++n) {
       if (first_[n].value == 0) give(n, idlest(may_[n]));
     }
-    while (evened()) {}
+    // Shards without traffic move first: no client notices, and a new leader would have to start the vote again.
+    while (evened(true) || evened(false)) {
+    }
   }
 
   const std::vector<node_id>& first() const { return first_; }
@@ -31,8 +33,10 @@ class choosing {
  private:
   std::vector<node_id> candidates(std::size_t n) const {
     if (seen_.place(n).pinned) return {seen_.place(n).pinned_to()};
+    const auto zone = preferred_zone(seen_.place(n), seen_.view.nodes);
     std::vector<node_id> all, stay;
     for (const auto& v : seen_.place(n).voters) {
+      if (!zone.empty() && seen_.zone(v.node) != zone) continue;
       all.push_back(v.node);
       if (seen_.stays(v.node)) stay.push_back(v.node);
     }
@@ -52,15 +56,20 @@ class choosing {
                              [&](node_id a, node_id b) { return led_.at(a).size() < led_.at(b).size(); });
   }
 
-  bool evened() {
+  bool has_votes(std::size_t n) const {
+    const auto* const r = seen_.report(n);
+    return r != nullptr && std::ranges::any_of(r->votes, [](const zone_votes& zone) { return zone.votes > 0; });
+  }
+
+  bool evened(bool idle_only) {
     std::vector<node_id> busiest;
     for (const auto& [node, shards] : led_) busiest.push_back(node);
     std::stable_sort(busiest.begin(), busiest.end(),
                      [&](node_id a, node_id b) { return led_[a].size() > led_[b].size(); });
-    return std::any_of(busiest.begin(), busiest.end(), [&](node_id from) { return relieved(from); });
+    return std::any_of(busiest.begin(), busiest.end(), [&](node_id from) { return relieved(from, idle_only); });
   }
 
-  bool relieved(node_id from) {
+  bool relieved(node_id from, bool idle_only) {
     struct hop {
       node_id giver;
       std::size_t shard;
@@ -72,6 +81,7 @@ class choosing {
       open.pop_front();
       // Shard 0 changes hands last.
       for (auto s = led_[at].rbegin(); s != led_[at].rend(); ++s) {
+        if (idle_only && has_votes(*s)) continue;
         for (const auto to : may_[*s]) {
           if (to == from || !reached.emplace(to, hop{at, *s}).second) continue;
           if (led_[to].size() + 2 <= led_[from].size()) {

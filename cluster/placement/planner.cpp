@@ -2,6 +2,7 @@
 
 #include "cluster/placement/leaders.hpp"
 #include "cluster/placement/target.hpp"
+#include "cluster/placement/zones/preferred_zone.hpp"
 
 #include <algorithm>
 
@@ -160,6 +161,15 @@ class planning {
     return voters;
   }
 
+  /// The shard's order of leaders and its transfer are left to the next plan, which sees the new zone.
+  bool change_zone(std::size_t n) {
+    const auto change = usable(n) == nullptr ? std::nullopt : zone_change(seen_, n);
+    if (!change) return false;
+    steps_.emplace_back(*change);
+    held_[n] = true;
+    return true;
+  }
+
   void prefer() {
     const auto orders = leader_orders(seen_);
     for (std::size_t n = 0; n < orders.size(); ++n) {
@@ -167,7 +177,8 @@ class planning {
         const auto* const note = std::get_if<note_voters>(&s);
         return note != nullptr && note->shard == id(n);
       });
-      if (!noted && orders[n] != seen_.place(n).leaders) steps_.push_back(set_leaders{id(n), orders[n]});
+      if (noted || change_zone(n)) continue;
+      if (orders[n] != seen_.place(n).leaders) steps_.push_back(set_leaders{id(n), orders[n]});
     }
   }
 

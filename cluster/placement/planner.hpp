@@ -3,7 +3,8 @@
 //
 // Use: steps = plan(view); write applied(view.map, view.nodes, steps) to shard 0 with if_hash; when that is committed
 // publish the map and carry out the orders among the steps (change_members, transfer). Nothing need be remembered but
-// view.transfers: an order that was lost is given again, since the next view still shows what is wrong.
+// view.transfers and view.recent_zone_changes: an order that was lost is given again, since the next view still shows
+// what is wrong.
 #pragma once
 
 #include "cluster/placement/view.hpp"
@@ -48,6 +49,13 @@ struct pin_leader {
   node_id node;
   bool operator==(const pin_leader&) const = default;
 };
+/// Makes a voter's node the preferred leader, and its zone the preferred zone. Node 0 removes the preferred zone.
+struct prefer_zone {
+  shard_id shard;
+  node_id node;
+  zone_reason reason = zone_reason::none;
+  bool operator==(const prefer_zone&) const = default;
+};
 /// An emptied node that was to leave.
 struct mark_gone {
   node_id node;
@@ -70,8 +78,8 @@ struct transfer {
   bool operator==(const transfer&) const = default;
 };
 
-using step =
-    std::variant<add_learner, drop_learner, note_voters, set_leaders, pin_leader, mark_gone, change_members, transfer>;
+using step = std::variant<add_learner, drop_learner, note_voters, set_leaders, pin_leader, prefer_zone, mark_gone,
+                          change_members, transfer>;
 
 /// The same view gives the same steps; a cluster that is as it should be gives none. Shard 0 comes first.
 [[nodiscard]] std::vector<step> plan(const cluster_view& view);

@@ -122,6 +122,11 @@ const node_entry* find_name(const std::vector<node_entry>& entries, std::string_
   return at == entries.end() ? nullptr : &*at;
 }
 
+zone_id preferred_zone(const shard_place& place, const std::vector<node_entry>& entries) {
+  const auto* const leader = place.preferred == zone_reason::none ? nullptr : find(entries, place.leaders.front());
+  return leader == nullptr ? zone_id{} : leader->zone;
+}
+
 std::vector<duty> duties_of(const shard_map& map, node_id node) {
   std::vector<duty> out;
   for (std::size_t n = 0; n < map.shards.size(); ++n) {

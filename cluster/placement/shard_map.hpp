@@ -29,12 +29,21 @@ struct config_mark {
   auto operator<=>(const config_mark&) const = default;
 };
 
+/// Why a shard has a preferred zone. Part of the disk format: never renumber.
+enum class zone_reason : std::uint8_t {
+  none = 0,
+  traffic = 1, ///< most of its requests come from that zone
+  setting = 2, ///< a queue's setting names that zone
+};
+
 struct shard_place {
   std::vector<raft::member> voters; ///< as last noted
   config_mark noted;                ///< what is reported from before that is old
   std::vector<newcomer> newcomers;  ///< wanted as learners
   std::vector<node_id> leaders;     ///< the voters' nodes, the preferred leader first
   bool pinned = false;              ///< an operator chose the preferred leader, so balancing does not change it
+  /// Unless `none`, the preferred leader stays in its zone. So the map stores no zone names, for which it has no room.
+  zone_reason preferred = zone_reason::none;
   /// The node that the leadership is pinned to, or 0.
   [[nodiscard]] node_id pinned_to() const { return pinned ? leaders.front() : node_id{}; }
   bool operator==(const shard_place&) const = default;
@@ -85,6 +94,8 @@ struct node_entry {
 
 [[nodiscard]] const node_entry* find(const std::vector<node_entry>& entries, node_id node);
 [[nodiscard]] const node_entry* find_name(const std::vector<node_entry>& entries, std::string_view name); ///< not gone
+/// Empty if the shard has none.
+[[nodiscard]] zone_id preferred_zone(const shard_place& place, const std::vector<node_entry>& entries);
 
 /// A replica that a node must run. What it runs besides it may delete once the map is of a later epoch than the one
 /// that placed it.

@@ -46,14 +46,35 @@ struct applying {
       if (std::find(order.begin(), order.end(), v.node) == order.end()) order.push_back(v.node);
     }
     p.pinned = p.pinned && order.front() == p.leaders.front();
+    const auto zone = preferred_zone(p, nodes);
     p.leaders = std::move(order);
+    if (p.preferred != zone_reason::none) keep_zone(p, zone);
+  }
+  /// A preferred zone lasts as long as it has a voter.
+  void keep_zone(shard_place& p, const zone_id& zone) const {
+    const auto heir = std::ranges::find_if(p.leaders, [&](node_id node) {
+      const auto* const entry = find(nodes, node);
+      return entry != nullptr && entry->zone == zone;
+    });
+    if (heir == p.leaders.end())
+      p.preferred = zone_reason::none;
+    else
+      std::rotate(p.leaders.begin(), heir, heir + 1);
   }
   void operator()(const set_leaders& s) const { place(s.shard).leaders = s.order; }
   void operator()(const pin_leader& s) const {
     auto& p = place(s.shard);
     const auto chosen = std::ranges::find(p.leaders, s.node);
     p.pinned = chosen != p.leaders.end();
-    if (p.pinned) std::rotate(p.leaders.begin(), chosen, chosen + 1);
+    if (!p.pinned) return;
+    std::rotate(p.leaders.begin(), chosen, chosen + 1);
+    p.preferred = zone_reason::none;
+  }
+  void operator()(const prefer_zone& s) const {
+    auto& p = place(s.shard);
+    const auto chosen = std::ranges::find(p.leaders, s.node);
+    p.preferred = chosen == p.leaders.end() ? zone_reason::none : s.reason;
+    if (chosen != p.leaders.end()) std::rotate(p.leaders.begin(), chosen, chosen + 1);
   }
   void operator()(const mark_gone& s) const {
     for (auto& e : nodes) {
@@ -88,6 +109,12 @@ struct telling {
   std::string operator()(const set_leaders& s) const { return "preferred leaders " + list(s.order); }
   std::string operator()(const pin_leader& s) const {
     return s.node.value == 0 ? "leader unpinned" : "leader pinned to " + name(s.node);
+  }
+  std::string operator()(const prefer_zone& s) const {
+    const auto* const leader = find(nodes, s.node);
+    if (leader == nullptr) return "no preferred zone any more";
+    return "preferred zone " + leader->zone +
+           (s.reason == zone_reason::setting ? ", set by a queue" : ", where most requests come from");
   }
   std::string operator()(const mark_gone& s) const { return name(s.node) + " is empty and gone"; }
   std::string operator()(const change_members& s) const {

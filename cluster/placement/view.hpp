@@ -29,6 +29,22 @@ struct member_seen {
   bool operator==(const member_seen&) const = default;
 };
 
+/// A zone's result in the last window of a shard's vote (zones/votes.hpp).
+struct zone_votes {
+  zone_id zone;
+  std::uint32_t votes = 0;
+  std::uint32_t wins = 0;       ///< consecutive windows in which it had a clear majority
+  std::uint32_t below_half = 0; ///< consecutive windows in which it had no votes, or less than half of them
+  bool by_setting = false;      ///< a queue with the setting `zone` voted for it
+  bool operator==(const zone_votes&) const = default;
+};
+[[nodiscard]] inline const zone_votes* find_votes(const std::vector<zone_votes>& all, const zone_id& zone) {
+  for (const auto& one : all) {
+    if (one.zone == zone) return &one;
+  }
+  return nullptr;
+}
+
 /// What the leader of a shard reports. Of two reports keep the one of the higher term.
 struct shard_seen {
   shard_id shard;
@@ -39,6 +55,7 @@ struct shard_seen {
   bool changing = false; ///< a configuration is not committed or joint, or leadership is being handed over
   std::vector<member_seen> members;
   std::uint64_t bytes = 0;
+  std::vector<zone_votes> votes{}; ///< empty during the leader's first window, and if it runs 0.1.0
   [[nodiscard]] config_mark mark() const { return {term, configured}; }
   bool operator==(const shard_seen&) const = default;
 };
@@ -70,6 +87,7 @@ struct cluster_view {
   std::vector<transfer_seen> transfers;
   instant now;
   planner_options options;
+  std::vector<shard_id> recent_zone_changes{}; ///< their preferred zone must not change again yet (zone_history)
 };
 
 } // namespace burrow::placement

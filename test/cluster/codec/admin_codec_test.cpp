@@ -162,6 +162,7 @@ TEST_CASE("the largest map, in the middle of growing, fits into one value of the
     p.voters.clear();
     p.leaders.clear();
     p.pinned = true;
+    p.preferred = zone_reason::setting;
     p.noted = {{100'000}, {1'000'000'000'000}};
     for (std::uint64_t v = 0; v < 3; ++v) {
       const node_id node{~std::uint64_t{0} - (n * 3 + v) % 60};

@@ -21,6 +21,7 @@ shard_seen seen_shard() {
   m.lag = 8;
   m.damaged = m.installing = true;
   out.members.push_back(m);
+  out.votes = {{"a", 120, 3, 0, true}, {"b", 4, 0, 61, false}};
   return out;
 }
 
@@ -53,6 +54,20 @@ TEST_CASE("reports, orders and pictures survive the wire") {
   const move_order wanted{{1, 2}, {7}, {11}, {12}};
   CHECK(there_and_back(wanted) == wanted);
   for (const auto& pin : {pin_order{{1, 2}, {7}, {12}}, pin_order{{1, 2}, {0}, {0}}}) CHECK(there_and_back(pin) == pin);
+}
+
+TEST_CASE("a report with votes for an invalid or repeated zone, or for too many, is refused") {
+  const auto with_zones = [](const std::vector<zone_id>& zones) {
+    auto shard = seen_shard();
+    for (const auto& zone : zones) shard.votes.push_back({zone});
+    return refused_order(report_order{{1, 2}, 9, {}, {shard}});
+  };
+  CHECK(with_zones({"c"}) == errc::ok);
+  CHECK(with_zones({"a"}) == errc::malformed);
+  CHECK(with_zones({""}) == errc::malformed);
+  std::vector<zone_id> many;
+  for (int n = 0; n < 100; ++n) many.push_back(std::to_string(n));
+  CHECK(with_zones(many) == errc::malformed);
 }
 
 TEST_CASE("what does not agree with itself is refused") {

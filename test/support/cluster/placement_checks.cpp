@@ -66,6 +66,7 @@ void placement_world::check_transfers(const cluster_view& seen, const std::vecto
     if (t == nullptr) continue;
     const auto from = entry(t->from).state, to = entry(t->to).state;
     expect(to == node_state::storage, "leadership for a node that leads nothing");
+    expect(nodes.at(t->to).up && is_caught_up(seen, t->shard, t->to), "leadership for a node that is down or behind");
     const auto r =
         std::find_if(seen.shards.begin(), seen.shards.end(), [&](const auto& x) { return x.shard == t->shard; });
     expect(!r->changing, "a transfer while a change runs");

@@ -139,6 +139,7 @@ void placement_world::act(std::size_t shard) {
 shard_seen placement_world::report(std::size_t shard) const {
   const auto& g = groups[shard];
   shard_seen out{{static_cast<std::uint16_t>(shard)}, g.leader, g.term, g.config, g.configured, g.joint, {}, 1000};
+  if (g.counted_in == g.term) out.votes = g.votes.last_window();
   for (const auto* const set : {&g.config.voters, &g.config.leaving, &g.config.learners}) {
     for (const auto& m : *set) {
       const auto at = g.replicas.find(m.replica);
@@ -159,6 +160,7 @@ cluster_view placement_world::view() const {
   out.nodes = entries;
   out.now = now;
   out.transfers = transfers_;
+  out.recent_zone_changes = zone_history_.recent(now);
   for (const auto& [id, n] : nodes) {
     out.seen.push_back(n.seen);
   }
@@ -170,7 +172,10 @@ cluster_view placement_world::view() const {
 
 void placement_world::turn(duration passes) {
   now = now + passes;
-  for (std::size_t s = 0; s < groups.size(); ++s) act(s);
+  for (std::size_t s = 0; s < groups.size(); ++s) {
+    act(s);
+    count_requests(s, passes);
+  }
   auto seen = view();
   if (with_.faults) {
     for (auto& r : seen.shards) {
@@ -192,6 +197,8 @@ void placement_world::turn(duration passes) {
   check_map();
   check_rate(steps);
   check_noted(seen, steps);
+  check_zone_steps(seen, steps);
+  zone_history_.observe(map, entries, now);
   remember(transfers_, steps, now, seen.options);
   for (const auto& s : steps) {
     if (!with_.faults || !chance_.chance(100)) carry_out(s);

@@ -4,6 +4,7 @@
 
 #include "cluster/base/random.hpp"
 #include "cluster/placement/planner.hpp"
+#include "cluster/placement/zones/preferred_zone.hpp"
 
 #include <functional>
 #include <map>
@@ -12,6 +13,8 @@
 #include <vector>
 
 namespace burrow::test {
+
+using zone_rates = std::map<zone_id, int>; ///< requests per second from each zone
 
 class placement_world {
  public:
@@ -42,6 +45,7 @@ class placement_world {
   [[nodiscard]] placement::cluster_view view() const;
   /// Of replicas and of leaders, over nodes: why they are not even, or "".
   [[nodiscard]] std::string uneven() const;
+  [[nodiscard]] zone_id leader_zone(std::size_t shard) const;
   /// The first thing that must never be; "" if there was none.
   [[nodiscard]] const std::string& broken() const { return broken_; }
 
@@ -64,13 +68,16 @@ class placement_world {
     bool joint = false;
     instant joint_until;
     std::map<replica_id, replica> replicas;
+    std::optional<zone_rates> traffic; ///< no value: its leader reports no votes, like one that runs 0.1.0
+    placement::vote_counter votes;
+    burrow::term counted_in;
   };
   placement::shard_map map;
   std::vector<placement::node_entry> entries;
   std::map<node_id, node> nodes;
   std::vector<group> groups;
   instant now{1'000'000};
-  std::size_t copies = 0, transfers = 0, steps_taken = 0;
+  std::size_t copies = 0, transfers = 0, steps_taken = 0, zone_changes = 0;
 
  private:
   using members = std::vector<raft::member>;
@@ -86,6 +93,9 @@ class placement_world {
   void check_rate(const std::vector<placement::step>& steps);
   void check_noted(const placement::cluster_view& seen, const std::vector<placement::step>& steps);
   void check_map();
+  void count_requests(std::size_t shard, duration passes);
+  void check_zone_steps(const placement::cluster_view& seen, const std::vector<placement::step>& steps);
+  static bool is_caught_up(const placement::cluster_view& seen, shard_id shard, node_id node);
   void carry_out(const placement::step& what);
   void change(const placement::change_members& order);
   const placement::node_entry& entry(node_id node) const;
@@ -100,6 +110,8 @@ class placement_world {
   std::vector<placement::transfer_seen> transfers_;
   std::vector<std::pair<instant, placement::transfer>> ordered_;
   std::map<std::size_t, placement::shard_seen> old_reports_;
+  placement::zone_history zone_history_;
+  std::map<shard_id, instant> zone_changed_;
   std::string broken_;
 };
 
