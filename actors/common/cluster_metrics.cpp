@@ -30,11 +30,17 @@ cluster_metrics::cluster_metrics(std::shared_ptr<prometheus::Registry> registry)
   for (std::size_t i = 0; i < refused_.size(); ++i) refused_[i] = &refusals.Add({{"reason", reasons[i]}});
   dropped_ = &family_of(prometheus::BuildCounter(), "burrow_control_dropped_total", *registry_).Add({});
   links_ = &family_of(prometheus::BuildGauge(), "burrow_control_links", *registry_).Add({});
+  auto& moves = family_of(prometheus::BuildCounter(), "burrow_leader_moves_total", *registry_);
+  for (std::size_t i = 0; i < leader_moves_.size(); ++i)
+    leader_moves_[i] = &moves.Add({{"reason", std::string(placement::leader_reason_names[i])}});
 }
 
 void cluster_metrics::refused(control_refusal why) { refused_.at(static_cast<std::size_t>(why))->Increment(); }
 void cluster_metrics::dropped() { dropped_->Increment(); }
 void cluster_metrics::links(int change) { links_->Increment(change); }
+void cluster_metrics::leader_move(placement::leader_reason reason) {
+  leader_moves_.at(static_cast<std::size_t>(reason))->Increment();
+}
 std::size_t cluster_metrics::refused_now() const {
   double sum = 0;
   for (const auto* r : refused_) sum += r->Value();

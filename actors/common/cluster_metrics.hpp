@@ -1,6 +1,8 @@
 // The cluster's figures, as actor_metrics has those of queues and shards: handles kept by reference.
 #pragma once
 
+#include "cluster/placement/zones/preferred_zone.hpp"
+
 #include <array>
 #include <cstddef>
 #include <memory>
@@ -25,11 +27,13 @@ public:
   /// A message for a peer that is not connected, or for which too much waits.
   void dropped();
   void links(int change);
+  void leader_move(placement::leader_reason reason);
   [[nodiscard]] std::size_t refused_now() const;
 
 private:
   std::shared_ptr<prometheus::Registry> registry_;
   std::array<prometheus::Counter*, 5> refused_{};
+  std::array<prometheus::Counter*, placement::leader_reason_names.size()> leader_moves_{};
   prometheus::Counter* dropped_;
   prometheus::Gauge* links_;
 };

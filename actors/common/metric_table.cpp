@@ -74,6 +74,9 @@ constexpr std::array rows{
         "does not fit or is in use, unreadable bytes, more than was allowed."},
     metric_row{"burrow_control_dropped_total", counter, "", "",
                "Control messages dropped: their peer was not connected, or too much waited for it."},
+    metric_row{"burrow_leader_moves_total", counter, "", "reason",
+               "Leadership transfers that this node ordered as the leader of shard 0. The reason is balance, traffic, "
+               "zone (a queue's setting), pin, or fallback (the preferred leader is drained or down)."},
     metric_row{"burrow_repeats_total", counter, "", "outcome",
                "Commands that a gateway sent once more: answered as before, or too late for that (session_lost)."},
     metric_row{"burrow_restarts_total", counter, "", "kind", "Actors started again after a failure."},

@@ -36,6 +36,8 @@ struct forward_flight {
   std::atomic<std::size_t> count{0}, bytes{0};
 };
 
+class traffic_table;
+
 class forward_net {
 public:
   forward_net(std::shared_ptr<leaders> table, zone_id zone, std::shared_ptr<actor_metrics> metrics);
@@ -44,7 +46,12 @@ public:
   [[nodiscard]] const zone_id& zone() const { return zone_; }
   [[nodiscard]] actor_metrics& metrics() const { return *metrics_; }
 
+  /// Where dispatchers count the operations that this node leads; may be null.
+  [[nodiscard]] const std::shared_ptr<traffic_table>& traffic() const { return traffic_; }
+
   // The node's assembly.
+  /// Call before any dispatcher starts.
+  void count_in(std::shared_ptr<traffic_table> traffic) { traffic_ = std::move(traffic); }
   /// From now on there are peers; null: not any more.
   void attach(std::shared_ptr<peer_transport> transport);
   /// Who takes questions of other nodes (forward_server.hpp).
@@ -72,6 +79,7 @@ private:
   zone_id zone_;
   std::shared_ptr<actor_metrics> metrics_;
   std::function<void(shard_id)> wake_;
+  std::shared_ptr<traffic_table> traffic_;
   std::shared_ptr<peer_transport> transport_; ///< by std::atomic_load and std::atomic_store
   std::mutex mutex_;
   // Guarded by it; taken for each frame that comes in, and never for long.

@@ -40,7 +40,10 @@ group_told told_of(const shard_status& s, const raft::member& self, std::uint64_
 } // namespace
 
 placement_shell::placement_shell(shell<placement_shell>* self, placement_options options)
-  : self_(self), o_(std::move(options)), known_(o_.known) {
+    : self_(self)
+    , o_(std::move(options))
+    , known_(o_.known)
+    , traffic_(o_.traffic) {
   BURROW_ASSERT(o_.transport && o_.table && o_.clock && o_.keep && o_.send);
   seen_[o_.self.node] = {o_.self.node, membership::member_state::alive, now()};
   if (!o_.news.empty()) say(o_.news);
@@ -51,26 +54,27 @@ placement_shell::placement_shell(shell<placement_shell>* self, placement_options
 
 caf::behavior placement_shell::behavior() {
   return {
-    [this](tick_atom) { tick(); },
-    [this](flush_atom) { self_->send(o_.supervisor, get_status{me()}); },
-    [this](const node_status& m) { on_status(m); },
-    [this](const replicas& m) {
-      replicas_ = m.by_shard;
-      tell_version(true); // those that were restarted have forgotten it
-    },
-    [this](const control_order_said& m) { on_order(m); },
-    [this](const members_changed& m) { on_members(m); },
-    [this](join_in& m) { on_join(m); },
-    [this](const shard_results& m) { on_results(m); },
-    [this](const hand_over_leaders& m) {
-      handing_over_to_ = m.from;
-      handing_over_until_ = now() + hand_over_max;
-      self_->send(o_.supervisor, get_status{me()});
-    },
-    [this](const get_cluster& m) { on_groups_reply(m); },
-    [this](const operator_request& m) { on_request(m); },
-    [](const control_link&) {},
-    [this](stop_atom) { self_->quit(); },
+      [this](tick_atom) { tick(); },
+      [this](flush_atom) { self_->send(o_.supervisor, get_status{me()}); },
+      [this](const node_status& m) { on_status(m); },
+      [this](const replicas& m) {
+        replicas_ = m.by_shard;
+        tell_version(true); // those that were restarted have forgotten it
+      },
+      [this](const control_order_said& m) { on_order(m); },
+      [this](const members_changed& m) { on_members(m); },
+      [this](join_in& m) { on_join(m); },
+      [this](const shard_results& m) { on_results(m); },
+      [this](const hand_over_leaders& m) {
+        handing_over_to_ = m.from;
+        handing_over_until_ = now() + hand_over_max;
+        self_->send(o_.supervisor, get_status{me()});
+      },
+      [this](const get_cluster& m) { on_groups_reply(m); },
+      [this](const get_queue_zones& m) { self_->send(m.from, queue_zones{traffic_.queue_zones(known_)}); },
+      [this](const operator_request& m) { on_request(m); },
+      [](const control_link&) {},
+      [this](stop_atom) { self_->quit(); },
   };
 }
 
@@ -104,10 +108,15 @@ void placement_shell::on_status(const node_status& m) {
     if (s.replica.damaged && self) mine.damaged.push_back(self->replica);
     if (!s.running || !s.replica.leads || !self) {
       watch_.forget(s.shard);
+      traffic_.forget(s.shard);
       continue;
     }
     leads_metadata = leads_metadata || s.shard.value == 0;
     mine.shards.push_back(watch_.see(told_of(s, *self, sizes_.of(s.shard, now(), o_.bytes_of)), now()));
+    traffic_.add_votes(mine.shards.back(), known_.nodes, now());
+    auto reads = traffic_.settings_reads(s.shard, last_number_);
+    if (!reads.empty() && s.shard.value < replicas_.size() && replicas_[s.shard.value])
+      self_->send(replicas_[s.shard.value], shard_work{{}, std::move(reads), me(), nullptr, false});
   }
   if (!leads_metadata) {
     lead_.reset();
@@ -222,6 +231,7 @@ void placement_shell::act_by_map() {
     }
   }
   if (o_.introduce) o_.introduce(known_.nodes);
+  step_lines_.add(zones_.observe(known_.map, known_.nodes, now()), known_.nodes, now());
   std::vector<std::optional<replica_id>> own(known_.map.shards.size());
   for (const auto& duty : duties_of(known_.map, o_.self.node)) own[duty.shard.value] = duty.who.replica;
   for (std::size_t i = 0; i < own.size(); ++i) {
@@ -230,6 +240,7 @@ void placement_shell::act_by_map() {
     for (const auto& v : known_.map.shards[i].voters) holders.push_back(v.node);
     for (const auto& n : known_.map.shards[i].newcomers) holders.push_back(n.who.node);
     o_.table->held_by(shard, holders);
+    if (!own[i]) traffic_.forget(shard);
     self_->send(o_.supervisor, host_shard{shard, own[i]});
   }
 }

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "actors/common/cluster_messages.hpp"
+#include "actors/common/cluster_metrics.hpp"
 #include "actors/common/leaders.hpp"
 #include "actors/common/messages.hpp"
 #include "actors/common/peer_transport.hpp"
@@ -13,6 +14,7 @@
 #include "cluster/placement/join.hpp"
 #include "cluster/placement/requests.hpp"
 #include "cluster/placement/safety.hpp"
+#include "cluster/placement/zones/preferred_zone.hpp"
 
 #include <caf/fwd.hpp>
 
@@ -27,6 +29,15 @@ namespace burrow {
 struct cluster_event {
   instant wall;
   std::string text;
+};
+
+class traffic_table;
+
+/// How the shards that this node leads vote on their preferred zone.
+struct traffic_options {
+  std::shared_ptr<traffic_table> table; ///< null: they do not
+  tenant_weight weight;                 ///< null: every account has weight 1
+  bool follow = true;                   ///< the setting leaders.follow
 };
 
 struct placement_options {
@@ -53,6 +64,8 @@ struct placement_options {
   std::string news; ///< what became of this node before the actor ran: its first event; empty: nothing
   std::function<void(const node_status&)> status;  ///< once every `every`; may be null
   std::function<void(node_id)> lost;               ///< a node is suspect, dead or gone; may be null
+  traffic_options traffic;
+  std::shared_ptr<cluster_metrics> metrics; ///< may be null
 };
 
 /// peer transport → placement actor: a stranger asks to be let in; `answer` is called once.
@@ -75,6 +88,21 @@ struct cluster_groups {
   placement::cluster_view view;
   std::vector<membership::member> members;
   std::vector<cluster_event> events; ///< of this node, newest last
+};
+/// Administration → placement actor. Answered by `queue_zones`, without asking another node.
+struct get_queue_zones {
+  caf::actor from;
+};
+/// A recently used queue that this node leads, and that has the setting `zone`.
+struct queue_zone {
+  queue_ref queue;
+  zone_id zone;
+  shard_id shard;
+  placement::zone_obstacle obstacle = placement::zone_obstacle::none;
+  std::vector<placement::zone_votes> votes; ///< of its shard
+};
+struct queue_zones {
+  std::vector<queue_zone> queues;
 };
 /// Administration → placement actor. Answered by `operator_answer`, when it is begun.
 struct operator_request {
@@ -106,5 +134,7 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::hand_over_leaders)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::leaders_handed_over)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::get_cluster)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::cluster_groups)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::get_queue_zones)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::queue_zones)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::operator_request)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::operator_answer)

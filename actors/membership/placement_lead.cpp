@@ -45,6 +45,7 @@ void placement_shell::read_shard0() {
 }
 
 void placement_shell::on_results(const shard_results& m) {
+  for (const auto& a : m.answers) traffic_.on_result(a);
   if (!lead_) return;
   for (const auto& a : m.answers) {
     if (a.to.value != lead_->asked) continue;
@@ -106,7 +107,8 @@ void placement_shell::answer_asking() {
 }
 
 cluster_view placement_shell::view() const {
-  return {lead_->map, lead_->nodes, nodes_in(seen_), lead_->reports.fresh(now()), lead_->transfers, now(), o_.plan};
+  return {lead_->map,       lead_->nodes, nodes_in(seen_), lead_->reports.fresh(now()),
+          lead_->transfers, now(),        o_.plan,         zones_.recent(now())};
 }
 
 void placement_shell::plan() {
@@ -212,6 +214,7 @@ void placement_shell::order(const std::vector<step>& steps) {
     } else if (const auto* const move = std::get_if<placement::transfer>(&one)) {
       out = group_order{o_.cluster, *move};
       to = move->from;
+      if (o_.metrics) o_.metrics->leader_move(reason_to_lead(lead_->map.shards[move->shard.value], move->to));
     }
     if (!out) continue;
     if (to == o_.self.node) carry_out(*out);

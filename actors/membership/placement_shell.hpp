@@ -2,6 +2,7 @@
 // where shard 0 leads.
 #pragma once
 
+#include "actors/membership/led_traffic.hpp"
 #include "actors/membership/pin_requests.hpp"
 #include "actors/membership/placement_actor.hpp"
 #include "cluster/placement/orders.hpp"
@@ -177,6 +178,8 @@ private:
   std::optional<node_status> status_;
   placement::group_watch watch_;
   replica_sizes sizes_;
+  led_traffic traffic_;
+  placement::zone_history zones_;
   std::vector<membership::member> members_;
   std::map<node_id, placement::node_seen> seen_;
   std::optional<placement_leading> lead_;

@@ -1,7 +1,7 @@
 #include "node/server/cluster_services.hpp"
 
-#include "actors/common/cluster_metrics.hpp"
 #include "actors/common/loop_scheduler.hpp"
+#include "actors/common/traffic_table.hpp"
 #include "actors/forwarding/shard_calls.hpp"
 #include "actors/identity/rates_actor.hpp"
 #include "actors/membership/membership_actor.hpp"
@@ -14,6 +14,7 @@
 #include "node/base/logging.hpp"
 #include "node/base/node_process.hpp"
 #include "node/offline/recover.hpp"
+#include "node/server/placement_setup.hpp"
 #include "node/server/transport_targets.hpp"
 
 #include <caf/all.hpp>
@@ -189,6 +190,7 @@ void cluster_services::fill(node_supervisor_options& options) {
   // A table begins with everything led here; in a cluster nothing is until its replica says so.
   for (std::uint16_t i = 0; i <= identity_.shards; ++i) table_->replica_says({i}, {});
   options.led_by = table_;
+  traffic_ = {std::make_shared<traffic_table>(identity_.shards), options.weight, with_.leaders_follow};
   options.hosted = hosted_;
   options.transport = transport_;
   options.leader = [table = table_](shard_id shard, std::optional<node_id> leader) {
@@ -206,25 +208,18 @@ result<void> cluster_services::start(caf::actor_system& system, const caf::actor
   if (auto up = start_membership(system); !up) return up;
   net_ = std::make_shared<forward_net>(table_, with_.zone, std::move(metrics));
   net_->wake_by([supervisor](shard_id shard) { caf::anon_send(supervisor, wake_shard{shard}); });
+  net_->count_in(traffic_.table);
   net_->attach(transport_);
   const placement::routing routing{identity_.shards, identity_.shards_per_tenant};
   forward_server_ = spawn_forward_server(system, {net_, supervisor, routing, read_clocks});
   router_ = spawn_shard_router(system, {net_, supervisor, read_clocks});
   caf::anon_send(supervisor, use_router{router_});
 
-  placement_options o;
-  o.self = own_entry(with_, identity_.node);
-  o.cluster = identity_.cluster;
-  o.shards = identity_.shards;
-  o.shards_per_tenant = identity_.shards_per_tenant;
+  auto o = placement_options_of(with_, identity_);
   if (map_) o.known = *map_;
-  // Copies of small shards are done in a moment; a large one is bounded by its own rate (install_bytes_per_s).
-  o.plan.moves_per_node = 8;
-  o.plan.moves = 16;
   o.supervisor = supervisor;
   o.transport = transport_;
   o.table = table_;
-  o.clock = read_clocks;
   o.keep = [directory = with_.data](const placement::map_order& what) {
     const auto kept = write_cluster_file(directory, what);
     if (!kept) spdlog::error("the map of the cluster could not be kept: {}", kept.error().context);
@@ -241,6 +236,8 @@ result<void> cluster_services::start(caf::actor_system& system, const caf::actor
   o.bytes_of = [store = store_](shard_id shard) { return store->bytes_of(shard); };
   o.event = [](const cluster_event& e) { spdlog::info("cluster: {}", e.text); };
   o.news = news_;
+  o.traffic = traffic_;
+  o.metrics = metrics_;
   o.status = std::move(status);
   o.lost = [net = net_](node_id peer) { net->lost(peer, false); };
   placement_ = spawn_placement_actor(system, std::move(o), true);
@@ -316,7 +313,7 @@ result<void> cluster_services::start_membership(caf::actor_system& system) {
   c.port = at->front().port;
   c.tls = !with_.cluster_certificate.empty();
   c.clock = read_clocks;
-  c.metrics = std::make_shared<cluster_metrics>(registry_);
+  c.metrics = metrics_;
   c.warn = warn;
   auto control = start_control_transport(system, std::move(c));
   if (!control) return error{errc::config_invalid, "cluster: " + control.error().context};

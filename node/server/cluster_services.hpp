@@ -86,6 +86,8 @@ private:
   loop_unit* on_transport_ = nullptr; ///< the actors on its thread
   std::shared_ptr<leaders> table_;
   std::shared_ptr<forward_net> net_;
+  traffic_options traffic_;
+  std::shared_ptr<cluster_metrics> metrics_ = std::make_shared<cluster_metrics>(registry_);
   codec::node_record identity_;
   std::shared_ptr<const rocks_store> store_;
   std::string listen_address_; ///< the host of `cluster`, resolved

@@ -233,6 +233,7 @@ void dispatcher_state::on_completed(const completed& what) {
   for (const auto& [number, outcome] : what.items) {
     if (may_lead_elsewhere() && send_again(number, *outcome, {})) continue;
     auto node = requests_.extract(number);
+    if (!node.empty()) count_vote(node.mapped());
     if (!node.empty()) end(std::move(node.mapped()), outcome);
   }
 }

@@ -113,6 +113,7 @@ private:
   void drop_old_queues();
   void deliver();
   void tick_soon();
+  void count_vote(const request& r) const; ///< dispatcher_votes.cpp
   [[nodiscard]] known_queue& queue_named(const queue_ref& name);
   [[nodiscard]] time_point now() const { return self_->clock().now(); }
 

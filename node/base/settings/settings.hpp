@@ -49,6 +49,7 @@ struct settings {
   bool unknown_parameters = false;
   std::uint64_t actor_threads = 2;
   std::uint64_t passivate = 30;
+  bool leaders_follow = true;
 
   std::uint64_t default_ttl = limits::default_ttl_s;
   std::uint64_t default_hide = 0;

@@ -116,6 +116,9 @@ const setting_row setting_rows[] = {
      "Number of threads that run queue and replica actors."},
     {"actors.passivate", unit::seconds, &own::passivate, 1, 86'400, true,
      "Idle time after which a queue actor stops. The next request starts it again."},
+    {"leaders.follow", unit::flag, &own::leaders_follow, 0, 0, true,
+     "Move a shard's leader to the zone that most of its requests come from. If false, only the queue setting zone "
+     "attracts leaders. Use the same value on every node."},
 
     {"limits.default_ttl", unit::seconds, &own::default_ttl, 0, limits::ttl_s_max, true,
      "Time to live of a message that is inserted without a ttl. 0 means that it never expires. The 2011 service used "
