@@ -34,6 +34,16 @@ def change_leader(b, c, check):
     check('and another node leads the shard', True)
 
 
+def queue_leader(b, c, check):
+    c[0].client().call('PUT', '/v1.0/acme/jobs/~settings', {'zone': 'nowhere'})
+    b.open('#queue/acme/jobs')
+    check('a queue says where its leader is, and why', b.shows('in zone') and b.shows(', because '))
+    check('a queue says that its zone has no node', b.shows('prefers zone nowhere, but that zone has no node'))
+    b.picture('queue-leader')
+    b.open('#cluster')
+    b.until(lambda: 'To other zones' in card(b, 'n2'), 'the bytes between zones')
+
+
 def cluster(b, check, c):
     c.wait(lambda: c.settled(3), 60, 'three voters')
     b.url = f'http://127.0.0.1:{c[2].admin}'
@@ -43,6 +53,7 @@ def cluster(b, check, c):
     c.wait(lambda: is_spread(c[0]), 40, 'leaders on all nodes')
     b.again()
     change_leader(b, c, check)
+    queue_leader(b, c, check)
     b.js('''[...document.querySelectorAll(".node")].find(n => n.querySelector("h3").textContent === "n2")
         .querySelector("button").click()''')
     b.click('Drain n2', 'dialog')

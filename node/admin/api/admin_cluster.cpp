@@ -5,6 +5,7 @@
 #include "node/admin/common/admin_json.hpp"
 #include "node/admin/common/cluster_names.hpp"
 #include "node/admin/common/shard_questions.hpp"
+#include "node/admin/common/zone_views.hpp"
 #include "node/base/text.hpp"
 
 #include <caf/all.hpp>
@@ -63,6 +64,7 @@ json shard_json(const cluster_view& view, std::size_t i) {
     out["bytes"] = seen->bytes;
   }
   out["state"] = !led ? "no leader" : problem ? "warn" : "ok";
+  add_leader_zone(out, view, {static_cast<std::uint16_t>(i)});
   return out;
 }
 
@@ -165,8 +167,13 @@ http_response admin_api::members(const job& what) {
 http_response admin_api::shards(const job& what) {
   const auto seen = picture();
   if (!seen) return no_answer(what);
+  const queue_ref only{query_value(what.query, "account"), query_value(what.query, "queue")};
+  if (only.tenant.empty() != only.queue.empty())
+    return trouble(what, problem_type::malformed, "Give both \"account\" and \"queue\", or neither.");
+  const auto home = shard_of(only, {facts_.identity.shards, facts_.identity.shards_per_tenant});
   json list = json::array();
-  for (std::size_t i = 0; i < seen->view.map.shards.size(); ++i) list.push_back(shard_json(seen->view, i));
+  for (std::size_t i = 0; i < seen->view.map.shards.size(); ++i)
+    if (only.queue.empty() || i == home.value) list.push_back(shard_json(seen->view, i));
   return json_response(200, {{"epoch", seen->view.map.epoch}, {"complete", seen->whole}, {"shards", list}});
 }
 

@@ -5,7 +5,9 @@
 #include "node/admin/doctor/cluster_doctor.hpp"
 #include "node/admin/common/cluster_names.hpp"
 #include "node/admin/identity/identity_api.hpp"
+#include "node/admin/identity/key_secrets.hpp"
 #include "node/admin/doctor/identity_doctor.hpp"
+#include "node/admin/doctor/zone_doctor.hpp"
 #include "node/base/node_process.hpp"
 
 #include <caf/all.hpp>
@@ -80,6 +82,8 @@ std::optional<std::vector<finding>> admin_api::own_findings() {
   }
   auto out = diagnose(facts);
   std::ranges::move(secrets_locked(*facts_.identities), std::back_inserter(out));
+  const auto sent = bytes_to_other_zones(metrics, facts_.with.values.zone);
+  std::ranges::move(diagnose_zones(ask_queue_zones(system_, facts_.placement), sent), std::back_inserter(out));
   const auto now = read_clocks().wall;
   const auto& auth = facts_.with.values.auth;
   std::vector<keyless_accounts::account> keyless;

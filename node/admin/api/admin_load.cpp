@@ -3,6 +3,7 @@
 #include "node/admin/api/admin_api.hpp"
 #include "node/admin/common/admin_json.hpp"
 #include "node/admin/common/cluster_names.hpp"
+#include "node/admin/common/zone_views.hpp"
 #include "node/base/node_process.hpp"
 
 #include "cluster/placement/safety.hpp"
@@ -96,6 +97,7 @@ json counters_of(const admin_facts& of) {
   const auto metrics = of.registry->Collect();
   add_metrics(out, metrics);
   add_messages(out, metrics);
+  out["zone_bytes"] = bytes_to_other_zones(metrics, of.with.values.zone);
   out["cpu_s"] = cpu_seconds();
   out["resident"] = resident_bytes();
   const auto space = of.store->space();

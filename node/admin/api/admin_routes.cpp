@@ -49,6 +49,8 @@ constexpr admin_parameter of_messages[] = {
 constexpr admin_parameter of_why[] = {
     {"account", text, "Needed"}, {"queue", text, "Needed"}, {"id", text, "Needed: of the message"}};
 constexpr admin_parameter of_takers[] = {{"account", text, "Needed"}, {"queue", text, "Needed"}};
+constexpr admin_parameter of_shards[] = {{"account", text, "With queue: only the shard of that queue"},
+                                         {"queue", text, "The queue need not exist"}};
 constexpr admin_parameter of_dead[] = {
     {"account", text, "Only dead letters of this account"},
     {"queue", text, "Only those that lie in this queue"},
@@ -204,10 +206,10 @@ constexpr admin_operation operations[] = {
      "/admin/v1/shards",
      "shards",
      "Every shard: leader, term, voters, members with lag",
-     {},
+     of_shards,
      {},
      says_shards,
-     of_actors},
+     of_filter},
     {get,
      right::operate,
      "/admin/v1/events",

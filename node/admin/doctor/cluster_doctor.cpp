@@ -216,7 +216,9 @@ private:
     }
     // Leaders go home after half a minute of calm; one node with half as many again as its share is worth a look.
     const auto share = static_cast<double>(f.view.map.shards.size()) / static_cast<double>(led.size());
-    const auto pinned = static_cast<double>(std::ranges::count(f.view.map.shards, who, &shard_place::pinned_to));
+    const auto pinned = static_cast<double>(std::ranges::count_if(f.view.map.shards, [&](const shard_place& p) {
+      return (p.pinned || p.preferred != zone_reason::none) && p.leaders.front() == who;
+    }));
     if (f.view.map.shards.size() > 8 && static_cast<double>(most) > std::max(1.5 * share + 2, pinned))
       return say(severity::warn, "leaders", name(who), "it leads more than its share: " + counts,
                  "they spread by themselves when their copies have caught up: burrow rebalance --dry-run");

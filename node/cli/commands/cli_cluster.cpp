@@ -3,6 +3,7 @@
 #include "node/base/output.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
+#include "node/cli/commands/cli_shard_zones.hpp"
 #include "node/cli/keys.hpp"
 
 #include <fmt/format.h>
@@ -59,17 +60,39 @@ std::string size_of(const cli_json& shard) {
   return at != shard.end() && at->is_number() ? human_size(at->get<std::uint64_t>()) : std::string("-");
 }
 
+/// The zones that got votes: `a:120 b:3`.
+std::string votes_of(const cli_json& shard) {
+  const auto votes = shard.value("votes", cli_json::object());
+  std::string out;
+  for (const auto& zone : votes.items()) {
+    const auto count = count_in(votes, zone.key().c_str());
+    if (count > 0) out += fmt::format("{}{}:{}", out.empty() ? "" : " ", zone.key(), count);
+  }
+  return out.empty() ? "-" : out;
+}
+
+/// The query that selects the shard of ACCOUNT/QUEUE.
+std::string shard_query(const std::string& queue) {
+  const auto slash = queue.find('/');
+  return fmt::format("?account={}&queue={}", url_segment(queue.substr(0, slash)), url_segment(queue.substr(slash + 1)));
+}
+
 int shards(const cli_context& context) {
+  if (context.has("zones") && (!context.words.empty() || context.has("problems")))
+    return cli_error(exit_usage, "--zones sums all shards; do not combine it with a shard, a queue or --problems");
+  const bool of_queue = !context.words.empty() && context.words[0].find('/') != std::string::npos;
+  if (of_queue && !queue_path(context.words[0])) return exit_usage;
   int code = exit_done;
   auto client = cli_client::make(context, code);
   if (!client) return code;
-  const auto page = ask_list(*client, "/admin/v1/shards", "shards");
+  const auto page = ask_list(*client, "/admin/v1/shards" + (of_queue ? shard_query(context.words[0]) : ""), "shards");
   if (!page) return client->code() != exit_done ? client->code() : exit_failed;
+  if (context.has("zones")) return print_shard_zones(context, *client, page->at("shards"));
   cli_json list = cli_json::array();
   bool well = true; // of those that were asked for
   for (const auto& s : page->at("shards")) {
     const bool good = text_of(s, "state") == "ok";
-    const bool asked = context.words.empty() || context.words[0] == number_of(s, "shard");
+    const bool asked = context.words.empty() || of_queue || context.words[0] == number_of(s, "shard");
     well = well && (good || !asked);
     if (asked && (!good || !context.has("problems"))) list.push_back(s);
   }
@@ -84,11 +107,14 @@ int shards(const cli_context& context) {
       const auto pinned = text_of(s, "pinned");
       rows.push_back({number_of(s, "shard"), text_of(s, "leader"), replicas_of(s), coming.empty() ? "-" : coming,
                       number_of(s, "term"), size_of(s),
-                      text_of(s, "state") + (pinned == "-" ? "" : ", pinned to " + pinned)});
+                      text_of(s, "state") + (pinned == "-" ? "" : ", pinned to " + pinned), text_of(s, "leader_zone"),
+                      text_of(s, "leader_reason"), votes_of(s)});
     }
+    const std::vector<std::string> heads{"SHARD", "LEADER", "REPLICAS (lag)", "COMING", "TERM",
+                                         "SIZE",  "STATE",  "ZONE",           "REASON", "VOTES"};
     if (rows.empty() && !context.quiet) fmt::print(stderr, "none\n");
-    else fmt::print("{}", table_text({"SHARD", "LEADER", "REPLICAS (lag)", "COMING", "TERM", "SIZE", "STATE"}, rows,
-                                     context.heads));
+    else
+      fmt::print("{}", table_text(heads, rows, context.heads));
   }
   return well ? exit_done : exit_warnings;
 }
@@ -197,7 +223,10 @@ int events(const cli_context& context) {
   return event_reader(context, std::move(*client)).run();
 }
 
-constexpr cli_flag shards_flags[] = {{"problems", "", "List only shards whose state is not ok."}};
+constexpr cli_flag shards_flags[] = {
+    {"problems", "", "List only shards whose state is not ok."},
+    {"zones", "", "List zones instead, with their leaders and the bytes that they sent to other zones."},
+};
 constexpr cli_flag events_flags[] = {
     {"follow", "", "Keep printing new events. The short form is -f."},
     {"since", "TIME", "Start at a time (2026-01-31T12:00:00Z) or a duration ago (10m). Default: no time limit."},
@@ -217,8 +246,9 @@ std::vector<cli_command> cluster_commands() {
        0,
        0,
        members},
-      {"shards", "burrow shards [SHARD] [--problems]", "List shards with their leaders, replicas and replication lag.",
-       "  burrow shards --problems\n  burrow shards 7\n", shards_flags, 0, 1, shards},
+      {"shards", "burrow shards [SHARD|ACCOUNT/QUEUE] [--problems] [--zones]",
+       "List shards with their replicas and replication lag, and show where each is led and why.",
+       "  burrow shards --problems\n  burrow shards 7\n  burrow shards acme/jobs\n", shards_flags, 0, 1, shards},
       {"events", "burrow events [-f|--follow] [--since TIME|10m] [--about WORDS] [--limit N]",
        "Show recent cluster events as seen by this node.",
        "  burrow events -f\n  burrow events --since 10m --about n2 --output jsonl\n", events_flags, 0, 0, events},

@@ -106,6 +106,14 @@ TEST_CASE("each thing that is wrong with a cluster is found, and says what to do
   });
 }
 
+TEST_CASE("a node may lead more than its share if its zone is preferred") {
+  auto f = healthy_cluster();
+  for (auto& s : f.view.shards) s.leader = {1};
+  CHECK(of(f, "leaders").size() == 1);
+  for (auto& place : f.view.map.shards) place.preferred = zone_reason::traffic;
+  CHECK(of(f, "leaders").empty());
+}
+
 TEST_CASE("two copies in one zone are named where there are three zones") {
   auto f = healthy_cluster();
   f.view.nodes.push_back(entry(4, "a"));

@@ -21,6 +21,20 @@ export const words: Record<api.NodeState, [string, string]> = {
   leaving: ["decommissioning", "warn"],
 };
 
+const figures = [
+  "Shards led",
+  "Replicas",
+  "Uptime",
+  "CPU",
+  "Memory",
+  "Disk used",
+  "Inserted",
+  "Taken",
+  "Cross-zone",
+  "To other zones",
+];
+const sentToZones = (load: api.NodeLoad) => Object.values(load.zone_bytes ?? {}).reduce((sum, n) => sum + n, 0);
+
 export function cluster(at: Place) {
   let loads = new Map<string, api.NodeLoad | null>(),
     before = new Map<string, api.NodeLoad>(),
@@ -44,11 +58,7 @@ export function cluster(at: Place) {
     );
 
   function node({ node: name }: Member) {
-    const cells = Object.fromEntries(
-        ["Shards led", "Replicas", "Uptime", "CPU", "Memory", "Disk used", "Inserted", "Taken", "Cross-zone"].map(
-          title => [title, <dd>–</dd>],
-        ),
-      ),
+    const cells = Object.fromEntries(figures.map(title => [title, <dd>–</dd>])),
       state = <span class="state" />;
     let resting = false;
     const drain = (
@@ -138,6 +148,7 @@ export function cluster(at: Place) {
           rate(did("inserted")),
           rate(did("taken")),
           rate(did("crossed_zones")),
+          over > 0 ? `${size(Math.round(Math.max(0, sentToZones(load!) - sentToZones(then!)) / over))}/s` : "–",
         ];
         Object.values(cells).forEach((dd, i) => say(dd, shown[i]));
         const to = m.node === me.node ? null : dashboardOf(m);

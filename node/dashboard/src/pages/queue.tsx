@@ -8,6 +8,7 @@ import { burrow, command, link, Part, type Place } from "../place";
 import { age, count, many, rate, size, when } from "../text";
 import { pause } from "./queues";
 import { messages } from "./messages";
+import { leader } from "./queue_leader";
 import { settings } from "./queue_settings";
 import { purgeDialog, put } from "./queue_dialogs";
 import { why, type Rules } from "./queue_state";
@@ -346,6 +347,7 @@ function overview(at: Place, account: string, queue: string, figures: HTMLElemen
   return (
     <div>
       {figures}
+      {!brand.accounts && leader(at, account, queue)}
       {charts.root}
       {both}
       {moves}

@@ -26,7 +26,7 @@ const about: Record<string, [string, ((n: number) => string)?]> = {
   groups: ["none: ignore groups; fair: serve groups in turn; fifo: keep each group in order"],
   max_group_claimed: ["Maximum number of claimed messages per group", n => (n ? count(n) : "no limit")],
   dedupe_window: ["How long retries are detected as duplicates", n => age(n, true)],
-  zone: ["Preferred zone (stored, but has no effect)"],
+  zone: ["Preferred zone of the leader"],
   paused: ["Whether inserts and takes are paused"],
   labels: ["Free-form labels for your own use"],
 };

@@ -6,6 +6,7 @@ import { Part, type Place } from "../place";
 import { Table } from "../table";
 import { count, many, size } from "../text";
 import { change, type Change } from "./change";
+import { reasons } from "./queue_leader";
 
 type Shard = api.Shards["shards"][0];
 
@@ -48,6 +49,7 @@ function choose(s: Shard, nodes: string[]) {
           <dd>
             {[
               m.node === s.leader ? "leader" : "follower",
+              m.node === s.leader && s.leader_reason && `because ${reasons[s.leader_reason]}`,
               !m.answers && "not responding",
               m.damaged && "damaged",
               m.installing && "being copied",
@@ -102,6 +104,8 @@ export function shards(at: Place, nodes: () => string[]) {
         tone: s => (s.state === "ok" ? "ok" : s.state === "warn" ? "warn" : "bad"),
       },
       { name: "Leader", text: true, show: s => s.leader ?? "none" },
+      { name: "Zone", text: true, show: s => s.leader_zone ?? "–", wide: true },
+      { name: "Reason", text: true, show: s => s.leader_reason ?? "–", wide: true },
       { name: "Replicas", text: true, part: 2, show: s => [...s.voters].sort().join(", "), wide: true },
       { name: "Entries behind", show: s => count(Math.max(0, ...s.members.map(m => m.lag))), wide: true },
       { name: "Size", show: s => size(s.bytes || null), wide: true },
