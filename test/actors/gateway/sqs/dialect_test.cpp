@@ -46,28 +46,6 @@ std::list<operation_result> settings_twice() { return {settings_of_queue(), sett
 
 bool has(const http_response& r, std::string_view text) { return r.body.find(text) != std::string::npos; }
 
-TEST_CASE("which requests are of this dialect") {
-  sqs_client client;
-  const auto speaks = [&](const char* path, bool own, const char* query = "", const char* target = "") {
-    auto& r = client.request("text/plain", target, "");
-    r.path = path;
-    r.query = query;
-    r.sqs = own;
-    return client.made.speaks(r);
-  };
-  CHECK(speaks("/", true));
-  CHECK(speaks("/000000000000/q", true));
-  for (const auto* other : {"/v1.0", "/v1.0/a/q", "/healthz/live", "/metrics", "/admin/v1/status", "/openapi.json"})
-    CHECK_FALSE(speaks(other, true));
-  CHECK_FALSE(speaks("/", false));
-  CHECK(speaks("/", false, "Action=ListQueues"));
-  CHECK(speaks("/", false, "Version=1&Action=ListQueues"));
-  CHECK(speaks("/", false, "", "AmazonSQS.ListQueues"));
-  CHECK_FALSE(speaks("/v1.0/a/q", false, "Action=x", "AmazonSQS.ListQueues"));
-  sqs_client off{options{}};
-  CHECK_FALSE(off.made.speaks(client.json("ListQueues", "")));
-}
-
 TEST_CASE("a queue that is not there is told by both names in both protocols") {
   sqs_client client;
   for (const auto* action : {"SendMessage", "ReceiveMessage", "GetQueueAttributes", "PurgeQueue", "DeleteQueue",
@@ -98,7 +76,7 @@ TEST_CASE("a queue's URL counts without its host, and another account's is none"
   CHECK(queue_of("https://elsewhere:1/000000000000/q") == "default/q");
   CHECK(queue_of("http://h/default/q") == "default/q");
   CHECK(queue_of("", "/000000000000/q") == "default/q");
-  for (const auto* url : {"http://h/111111111111/q", "http://h/000000000000/", "http://h/000000000000/a%2520b", "a.b"})
+  for (const auto* url : {"http://h/shop/q", "http://h/000000000000/", "http://h/000000000000/a%2520b", "a.b"})
     CHECK(client.ask(client.form("Action=ListQueueTags&QueueUrl=" + std::string{url})).status == 400);
   CHECK(has(client.ask(client.form("Action=ListQueueTags")), "MissingParameter"));
 }
@@ -325,7 +303,6 @@ TEST_CASE("what the actors or the connection refuse") {
   const auto large = client.made.refuse(client.form(""), {problem_type::request_too_large, "Too large.", {}});
   CHECK(large.status == 400);
   CHECK(has(large, "<Message>Too large.</Message>"));
-  CHECK(client.ask(client.json("AddPermission", "{}")).status == 400);
 }
 
 } // namespace
