@@ -134,7 +134,7 @@ inline constexpr std::array setting_rows = {
                 .version = version_groups,
                 .description = "Maximum number of claimed messages per group."},
     setting_row{.number = setting::zone, .name = "zone", .type = setting_type::zone,
-                .description = "Preferred zone. It is stored, but has no effect."},
+                .description = "Preferred zone of the leader. Busier queues of the same shard can outvote it."},
     setting_row{.name = "paused", .type = setting_type::flags,
                 .description = "Reject inserts, takes or both. Reads still work."},
     setting_row{.number = setting::pause_insert, .name = "paused.insert", .type = setting_type::boolean,
