@@ -77,6 +77,9 @@ constexpr std::array rows{
                "duplicate identity, malformed data, or a limit exceeded."},
     metric_row{"burrow_control_dropped_total", counter, "", "",
                "Control messages dropped because the peer was not connected or its send queue was full."},
+    metric_row{"burrow_leader_moves_total", counter, "", "reason",
+               "Leadership transfers that this node ordered as the leader of shard 0. The reason is balance, traffic, "
+               "zone (a queue's setting), pin, or fallback (the preferred leader is drained or down)."},
     metric_row{
         "burrow_repeats_total", counter, "", "outcome",
         "Commands retried by a gateway. They got the original result, or arrived too late for that (session_lost)."},

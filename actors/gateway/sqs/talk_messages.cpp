@@ -48,7 +48,7 @@ class message_conversation : public queue_conversation {
 
   /// A change of settings that were read during this request is concurrent with it: only a deletion matters then.
   [[nodiscard]] hash128 guard() const {
-    return queue::settings_guard(is_current_ ? queue::any_settings : known.revision);
+    return is_current_ ? queue::incarnation_guard(known.revision) : queue::settings_guard(known.revision);
   }
   [[nodiscard]] bool is_current() const { return is_current_; }
 
@@ -64,7 +64,8 @@ class send_messages final : public message_conversation {
       , batch_(facts_of(in_.what).is_batch) {}
 
   operation_ptr build() override {
-    for (const auto& earlier : std::exchange(sent_, {})) in_.entries[earlier.entry].body = earlier.body.view();
+    for (const auto& earlier : std::exchange(sent_, {}))
+      in_.entries[earlier.entry].body = earlier.stored.view().substr(0, earlier.body_size);
     failed_.clear();
     if (auto why = check_batch(in_)) return refuse(std::move(*why));
     std::size_t bytes = 0;
@@ -90,7 +91,11 @@ class send_messages final : public message_conversation {
       auto& made = std::get<queue::insert_item>(item);
       made.body = static_cast<std::uint32_t>(out->bodies.size());
       auto digest = with_.digests.of(one.body);
-      sent_.push_back({i, std::move(digest), out->bodies.emplace_back(std::move(one.body))});
+      const auto body_size = one.body.size();
+      one.body += keep(one, made.attributes);
+      made.body_size = static_cast<std::uint32_t>(one.body.size());
+      made.body_hash = hash_of(one.body);
+      sent_.push_back({i, std::move(digest), out->bodies.emplace_back(std::move(one.body)), body_size});
       insert.items.push_back(std::move(made));
     }
     if (insert.items.empty()) return nullptr;
@@ -129,7 +134,8 @@ class send_messages final : public message_conversation {
   struct sent_entry {
     std::size_t entry;
     std::string digest;
-    shared_bytes body;
+    shared_bytes stored; ///< the body and its trailer
+    std::size_t body_size;
   };
 
   [[nodiscard]] std::variant<queue::insert_item, refusal> item_of(entry& from) const {
@@ -147,16 +153,14 @@ class send_messages final : public message_conversation {
       return bad("One or more parameters are invalid. Reason: Message must be shorter than " + std::to_string(most) +
                  " bytes.");
     if (auto why = check_range("DelaySeconds", from.delay, 0, delay_max)) return *why;
-    if (!from.group.empty() && !is_fifo_id(from.group)) return bad("MessageGroupId has 1 to 128 visible characters.");
+    if (!from.group.empty() && !is_fifo_id(from.group))
+      return bad("MessageGroupId must be 1 to 128 letters, digits or ASCII punctuation characters.");
     if (!from.deduplication.empty() && !is_fifo(queue_))
       return bad("The request includes a parameter that is not valid for this queue type: MessageDeduplicationId.");
     queue::insert_item out;
-    if (!keep(from, out.attributes)) return bad("Message attributes may have 4096 bytes together on this server.");
     out.attributes.content_type = "text/plain; charset=utf-8";
     out.attributes.group = from.group;
     out.attributes.sender = by_.sender;
-    out.body_size = static_cast<std::uint32_t>(from.body.size());
-    out.body_hash = hash_of(from.body);
     if (from.delay) out.hide = std::chrono::seconds(*from.delay);
     if (is_fifo(queue_))
       if (auto why = set_group_and_id(from, known.value, out)) return *why;
@@ -210,14 +214,17 @@ class receive_messages final : public message_conversation {
     auto out = on_queue(std::move(take));
     out->want_bodies = true;
     if (is_current()) out->wait = wait; // a long poll waits only on a queue that is known to exist
+    waits_ = out->wait > duration{0};
     out->client = std::make_shared<client_presence>();
     return out;
   }
 
   operation_ptr go_on(operation_result& last) override {
     const auto& came = std::get<queue::take_reply>(last.what);
-    if (came.problem == errc::queue_not_found) return settings_differ();
-    if (came.problem != errc::ok) return refuse(refusal_of(error{came.problem}));
+    // A poll whose queue is deleted while it waits ends empty. An error would stop workers of a queue created since.
+    const bool deleted = came.problem == errc::queue_not_found;
+    if (deleted && !waits_) return settings_differ();
+    if (!deleted && came.problem != errc::ok) return refuse(refusal_of(error{came.problem}));
     // A poll that finds nothing is not logged, so its guard was not checked.
     found_nothing_ = came.items.empty();
     return found_nothing_ && !is_current() ? read_current() : nullptr;
@@ -237,8 +244,9 @@ class receive_messages final : public message_conversation {
   }
 
  private:
-  void answer_one(reply& to, const queue::message& m, std::string_view body, instant now) const {
-    auto kept = attributes_of(m.attributes);
+  void answer_one(reply& to, const queue::message& m, std::string_view stored, instant now) const {
+    auto kept = attributes_of(m.attributes, stored);
+    auto body = m.client_body(stored);
     std::string coded;
     if (!is_text(body)) { // sent natively
       base64_append(coded, body);
@@ -289,7 +297,7 @@ class receive_messages final : public message_conversation {
     add("SentTimestamp", std::to_string(m.created.ms));
     // A dead letter goes on counting where its queue left off.
     add("ApproximateReceiveCount", std::to_string(m.dead_letter ? m.claims_total : m.claims));
-    add("ApproximateFirstReceiveTimestamp", std::to_string(now.ms));
+    add("ApproximateFirstReceiveTimestamp", std::to_string((m.first_claimed == no_instant ? now : m.first_claimed).ms));
     add("AWSTraceHeader", trace);
     add("MessageGroupId", m.attributes.group);
     if (is_fifo(queue_)) {
@@ -300,7 +308,7 @@ class receive_messages final : public message_conversation {
     return out;
   }
 
-  bool found_nothing_ = false;
+  bool found_nothing_ = false, waits_ = false;
 };
 
 } // namespace

@@ -43,6 +43,9 @@ void write(proto::message_view& out, const queue::message& in) {
   out.set_claims_total(in.claims_total);
   out.set_revision(in.revision);
   out.set_in_ttl_order(in.in_ttl_order);
+  out.set_ttl_from(static_cast<std::uint32_t>(in.ttl_from));
+  out.set_ttl_restarted_ms(in.ttl_restarted.ms);
+  out.set_first_claimed_ms(in.first_claimed.ms);
   if (in.dead_letter) write(*out.mutable_dead_letter(), *in.dead_letter);
 }
 queue::message read(reader& r, const proto::message_view& in) {
@@ -61,6 +64,9 @@ queue::message read(reader& r, const proto::message_view& in) {
   out.claims_total = in.claims_total();
   out.revision = in.revision();
   out.in_ttl_order = in.in_ttl_order();
+  out.ttl_from = r.one_of(in.ttl_from(), queue::ttl_source::own);
+  out.ttl_restarted = {in.ttl_restarted_ms()};
+  out.first_claimed = {in.first_claimed_ms()};
   if (in.has_dead_letter()) out.dead_letter = read(r, in.dead_letter());
   if (!within_limits(out)) r.ok = false;
   return out;
@@ -73,6 +79,11 @@ void write(proto::settings_view& out, const queue::settings& in) {
     label.set_name(name);
     label.set_value(value);
   }
+  for (const auto& [name, value] : in.properties) {
+    auto& property = *out.add_properties();
+    property.set_name(name);
+    property.set_value(value);
+  }
   if (in.zone) out.set_zone(*in.zone);
   if (in.rules.dead_letter) write(*out.mutable_dead_letter(), *in.rules.dead_letter);
 }
@@ -81,6 +92,8 @@ queue::settings read(reader& r, const proto::settings_view& in) {
   read(r, in.rules(), out.rules);
   for (const auto& label : in.labels())
     if (!out.labels.emplace(label.name(), label.value()).second) r.ok = false;
+  for (const auto& property : in.properties())
+    if (!out.properties.emplace(property.name(), property.value()).second) r.ok = false;
   if (in.has_zone()) out.zone = in.zone();
   if (in.has_dead_letter()) out.rules.dead_letter = read(r, in.dead_letter());
   if (!queue::is_valid(out)) r.ok = false;

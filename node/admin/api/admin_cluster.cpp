@@ -1,10 +1,12 @@
 // /admin/v1/members, shards, events and cluster: the cluster as this node, or the planner, sees it. Decided in
 // cluster/placement; here are questions, names and JSON.
 #include "actors/gateway/text/json_document.hpp"
+#include "actors/gateway/text/json_syntax.hpp"
 #include "node/admin/api/admin_api.hpp"
 #include "node/admin/common/admin_json.hpp"
 #include "node/admin/common/cluster_names.hpp"
 #include "node/admin/common/shard_questions.hpp"
+#include "node/admin/common/zone_views.hpp"
 #include "node/base/text.hpp"
 
 #include <caf/all.hpp>
@@ -63,6 +65,7 @@ json shard_json(const cluster_view& view, std::size_t i) {
     out["bytes"] = seen->bytes;
   }
   out["state"] = !led ? "no leader" : problem ? "warn" : "ok";
+  add_leader_zone(out, view, {static_cast<std::uint16_t>(i)});
   return out;
 }
 
@@ -165,8 +168,13 @@ http_response admin_api::members(const job& what) {
 http_response admin_api::shards(const job& what) {
   const auto seen = picture();
   if (!seen) return no_answer(what);
+  const queue_ref only{query_value(what.query, "account"), query_value(what.query, "queue")};
+  if (only.tenant.empty() != only.queue.empty())
+    return trouble(what, problem_type::malformed, "Give both \"account\" and \"queue\", or neither.");
+  const auto home = shard_of(only, {facts_.identity.shards, facts_.identity.shards_per_tenant});
   json list = json::array();
-  for (std::size_t i = 0; i < seen->view.map.shards.size(); ++i) list.push_back(shard_json(seen->view, i));
+  for (std::size_t i = 0; i < seen->view.map.shards.size(); ++i)
+    if (only.queue.empty() || i == home.value) list.push_back(shard_json(seen->view, i));
   return json_response(200, {{"epoch", seen->view.map.epoch}, {"complete", seen->whole}, {"shards", list}});
 }
 
@@ -201,7 +209,7 @@ http_response admin_api::order(const job& what) {
   const auto bad = [&](const std::string& why) {
     return trouble(what, problem_type::malformed, why);
   };
-  if (!body.is_object()) return bad("The body must be a JSON object.");
+  if (!body.is_object()) return bad(with_syntax_error("The body must be a JSON object.", what.body));
   static const std::vector<std::string> members{"action", "node", "from", "to", "shard", "dry_run", "force", "reason"};
   for (const auto& [name, value] : body.items())
     if (auto refused = misspelt(what, name, members)) return *refused;
