@@ -95,7 +95,41 @@ def set_large_values(member):
     return outcomes
 
 
+def set_retention(sqs, name, seconds):
+    """Returns the remaining ttl of the queue's messages."""
+    sqs.json('SetQueueAttributes', QueueUrl=name, Attributes={'MessageRetentionPeriod': str(seconds)})
+    return [m['ttl'] for m in sqs.client.call('GET', f'/v1.0/default/{name}?detail=full').json()]
+
+
+def store_backlog(member):
+    sqs = Sqs(member.http)
+    sqs.json('CreateQueue', QueueName='backlog', Attributes={'MessageRetentionPeriod': '3600'})
+    sqs.json('SendMessage', QueueUrl='backlog', MessageBody='x')
+    sqs.client.call('PUT', '/v1.0/default/backlog/own?ttl=3600', 'x')
+
+
+def backlog_is_saved(member):
+    sqs = Sqs(member.http)
+    ttls = set_retention(sqs, 'backlog', 60)
+    checks.check('a lower retention shortens no message of the old program', [t > 60 for t in ttls] == [True, True], ttls)
+    ttls = set_retention(sqs, 'backlog', 1209600)
+    checks.check('a higher one extends what it sent through SQS', [t > 3600 for t in ttls] == [True, False], ttls)
+
+
+def deletes_queues(member):
+    sqs, left = Sqs(member.http), []
+    for name in (f'deleted{n}' for n in range(8)):
+        sqs.json('CreateQueue', QueueName=name)
+        sqs.json('SendMessage', QueueUrl=name, MessageBody='x')
+        set_retention(sqs, name, 600)
+        sqs.json('DeleteQueue', QueueUrl=name)
+        sqs.json('CreateQueue', QueueName=name)
+        left += sqs.receive(name)
+    return not left
+
+
 def sqs_while_mixed(new, old):
+    checks.check('the retention can be set, and queues can be deleted', deletes_queues(new))
     checks.check('SQS queues of the old program keep their tags and policies', has_small_values(new))
     outcomes = set_large_values(new)
     checks.check('large SQS values get 503 with the reason',
@@ -141,6 +175,7 @@ def goes_over(c):
     checks.check('SQS queues still have their tags and policies', has_small_values(c[1]))
     outcomes = set_large_values(c[0])
     checks.check('and accept large values', outcomes == {'200'}, repr(outcomes))
+    backlog_is_saved(c[0])
 
 
 def comes_back(c, old_program):
@@ -188,6 +223,7 @@ def main(old_program):
             c.wait(m.ready, 60, f'{m.name} of the old program to be ready')
         c.wait(lambda: c.settled(3), 60, 'three voters in every shard')
         set_small_values(c[0])
+        store_backlog(c[0])
         writers = SpreadWriters([m.http for m in c.members], threads=6, pause=0.002)
         c.wait(lambda: writers.count() > 1000, 60, 'load')
         upgrade(c, writers)

@@ -100,7 +100,7 @@ def move_tasks(sqs):
     for n in range(4):
         sqs.send(f'm{n}')
     sqs.receive(MaxNumberOfMessages=10, VisibilityTimeout=1)
-    sqs.until(lambda: sqs.counts(dead) == (4, 0, 0), 20, 'four dead letters')
+    sqs.until(lambda: not sqs.receive() and sqs.counts(dead) == (4, 0, 0), 20, 'four dead letters')
     # One a second, so that it can be seen and cancelled.
     task = sqs.json('StartMessageMoveTask', **arn, DestinationArn=sqs.arn(sqs.name), MaxNumberOfMessagesPerSecond=1)
     sqs.refused('StartMessageMoveTask', 400, 'InvalidParameterValue', 'already', **arn)

@@ -109,6 +109,7 @@ def large_attributes_survive_dead_letters_and_redrive(sqs):
     for url in sources:
         sqs.json('SendMessage', QueueUrl=url, MessageBody='poison', MessageAttributes=LARGE)
         expect(sqs, url, 'poison', LARGE, VisibilityTimeout=0)
+        sqs.until(lambda: not sqs.receive(url) and sqs.counts(url) == (0, 0, 0), 20, 'the receive that moves it')
     for got in [expect(sqs, dead, 'poison', LARGE, VisibilityTimeout=600) for _ in sources]:
         sqs.json('ChangeMessageVisibility', QueueUrl=dead, ReceiptHandle=got['ReceiptHandle'], VisibilityTimeout=0)
     sqs.json('StartMessageMoveTask', SourceArn=sqs.arn(sqs.name + '-dead'))
