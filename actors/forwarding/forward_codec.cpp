@@ -3,6 +3,7 @@
 #include "cluster/base/limits.hpp"
 #include "cluster/codec/forward/forward_parts.hpp"
 #include "cluster/codec/log_codec.hpp"
+#include "cluster/queue/schema/version_needed.hpp"
 
 #include <google/protobuf/arena.h>
 
@@ -58,7 +59,9 @@ void write(proto::forward_operation& out, const operation& in) {
   std::visit(
     [&]<class T>(const T& what) {
       if constexpr (std::is_constructible_v<queue::action, const T&>) {
-        codec::write(*out.mutable_command(), queue::command{in.queue, in.retry_id, what});
+        const queue::command command{in.queue, in.retry_id, what};
+        codec::write(queue::version_needed(command.what) >= 5 ? *out.mutable_command_v5() : *out.mutable_command(),
+                     command);
       } else if constexpr (is_account_wide<T>) {
         BURROW_ASSERT(false); // the dispatcher asks shards for these, one by one
       } else {
@@ -91,8 +94,8 @@ std::shared_ptr<operation> read_operation(proto::forward_operation& in) {
   codec::reader r{none};
   out->bodies = codec::read(r, *in.mutable_bodies());
   bool fine = r.ok;
-  if (in.has_command()) {
-    auto command = read_command(in.command(), out->bodies);
+  if (in.has_command() || in.has_command_v5()) {
+    auto command = read_command(in.has_command() ? in.command() : in.command_v5(), out->bodies);
     if (!command) return nullptr;
     out->queue = std::move(command->queue);
     out->retry_id = command->request;
@@ -146,7 +149,7 @@ std::string finished_result(const result_head& head, proto::forward_frame& frame
   if (out.size() <= limits::forward_frame_bytes_max) return out;
   Arena arena;
   auto& refusal = begin_result(arena, head);
-  const error why{errc::too_large, "answer of another node"};
+  const error why{errc::too_large, "response from another node"};
   if (frame.has_result())
     codec::write(*refusal.mutable_result()->mutable_error(), why);
   else if (frame.has_reply())
@@ -267,7 +270,7 @@ result<asked> decode_ask(std::string_view bytes) {
   proto::forward_frame in;
   if (!in.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return error{errc::malformed, "question"};
   const auto head = read_ask_head(in);
-  if (!head) return error{errc::malformed, "head of a question"};
+  if (!head) return error{errc::malformed, "invalid header in a forwarded read"};
   asked out{*head, asked_withdraw{}};
   const std::vector<raft::body_part> none;
   codec::reader r{none};
@@ -292,7 +295,7 @@ result<asked> decode_ask(std::string_view bytes) {
     out.what = body_read{{}, codec::read(r, in.get_bodies())};
     if (!r.ok) return error{errc::malformed, "body references"};
   } else if (!in.has_withdraw()) {
-    return error{errc::malformed, "question of a kind that is not known"};
+    return error{errc::malformed, "unknown type of forwarded read"};
   }
   return out;
 }
@@ -345,7 +348,7 @@ result<told> decode_result(std::string_view bytes) {
   proto::forward_frame in;
   if (!in.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return error{errc::malformed, "outcome"};
   if (in.kind() != kind_tells || in.port() == 0 || in.zone().size() > limits::name_bytes_max)
-    return error{errc::malformed, "head of an outcome"};
+    return error{errc::malformed, "invalid header in a forwarded result"};
   told out{{in.port(), in.number(), {in.leader()}, in.zone()}, {}};
   const std::vector<raft::body_part> none;
   codec::reader r{none};
@@ -363,7 +366,7 @@ result<told> decode_result(std::string_view bytes) {
   } else {
     r.ok = false;
   }
-  if (!r.ok) return error{errc::malformed, "outcome that does not agree with itself"};
+  if (!r.ok) return error{errc::malformed, "inconsistent forwarded result"};
   return out;
 }
 

@@ -3,6 +3,7 @@
 #include "cluster/base/limits.hpp"
 #include "cluster/codec/commands.hpp"
 #include "cluster/codec/hashes.hpp"
+#include "cluster/queue/schema/settings_table.hpp"
 
 #include <array>
 #include <utility>
@@ -100,7 +101,11 @@ void write(proto::command& out, const queue::change& in) {
 }
 
 void write(proto::command& out, const queue::remove& in) { write_targets(*out.mutable_remove(), in.targets); }
-void write(proto::command& out, const queue::purge& in) { out.mutable_purge()->set_forget_ids(in.forget_ids); }
+void write(proto::command& out, const queue::purge& in) {
+  auto& c = *out.mutable_purge();
+  c.set_forget_ids(in.forget_ids);
+  c.set_unless_configured(in.unless_configured);
+}
 void write(proto::command& out, const queue::unclaim& in) { write(*out.mutable_unclaim(), in); }
 void write(proto::command& out, const queue::clock&) { out.mutable_clock(); }
 void write(proto::command& out, const queue::registry_put& in) {
@@ -118,12 +123,19 @@ void write(proto::command& out, const queue::set_version& in) { out.mutable_set_
 void write(proto::command& out, const queue::configure& in) {
   auto& c = *out.mutable_configure();
   c.set_action(static_cast<std::uint32_t>(in.action));
+  c.set_applies_retention(in.applies_retention);
+  c.set_deletes_queue(in.deletes_queue);
   c.set_named(in.to.named);
   write(*c.mutable_rules(), in.to.values.rules);
   for (const auto& [name, value] : in.to.values.labels) {
     auto& label = *c.add_labels();
     label.set_name(name);
     label.set_value(value);
+  }
+  for (const auto& [name, value] : in.to.values.properties) {
+    auto& property = *c.add_properties();
+    property.set_name(name);
+    property.set_value(value);
   }
   for (const auto& name : in.to.labels_erased) c.add_labels_erased(name);
   if (in.to.values.zone) c.set_zone(*in.to.values.zone);
@@ -136,6 +148,7 @@ void write(proto::command& out, const queue::redrive& in) {
   auto& c = *out.mutable_redrive();
   if (in.to) c.set_to(*in.to);
   c.set_to_shard(in.to_shard.value);
+  c.set_needs_queue(in.needs_queue);
   for (const auto& id : in.ids) c.add_ids(id);
   c.set_limit(in.limit);
   c.set_max_per_second(in.max_per_second);
@@ -162,6 +175,7 @@ void write(proto::command& out, const queue::left& in) {
   auto& c = *out.mutable_left();
   c.set_target(in.to.value);
   for (const auto& n : in.numbers) write(*c.add_numbers(), n);
+  for (const auto& n : in.refused) write(*c.add_refused(), n);
 }
 void write(proto::command& out, const queue::begin_life& in) { out.mutable_begin_life()->set_life(in.life); }
 
@@ -182,6 +196,7 @@ void write(proto::attributes& out, const queue::message_attributes& in) {
   if (!in.traceparent.empty()) out.set_traceparent(in.traceparent);
   if (!in.tracestate.empty()) out.set_tracestate(in.tracestate);
   if (in.persistent) out.set_persistent(*in.persistent);
+  out.set_trailer_bytes(in.trailer_bytes);
 }
 
 void write(proto::position& out, const queue::position& in) {
@@ -250,6 +265,11 @@ void write(proto::moved_message& out, const queue::moved_message& in) {
   out.set_revision(m.revision);
   if (m.dead_letter) write(*out.mutable_dead_letter(), *m.dead_letter);
   if (in.ttl) out.set_ttl_ms(ms(*in.ttl));
+  out.set_ttl_from(static_cast<std::uint32_t>(m.ttl_from));
+  out.set_ttl_restarted_ms(m.ttl_restarted.ms);
+  out.set_first_claimed_ms(m.first_claimed.ms);
+  out.set_keeps_ttl_start(in.keeps_ttl_start);
+  out.set_needs_queue(in.needs_queue);
 }
 
 void write(proto::command& out, const queue::command& in) {

@@ -3,6 +3,7 @@
 #include "cluster/codec/commands.hpp"
 #include "cluster/codec/hashes.hpp"
 #include "cluster/codec/log_codec.hpp"
+#include "cluster/queue/schema/settings_table.hpp"
 #include "cluster/queue/version.hpp"
 
 #include <google/protobuf/arena.h>
@@ -113,10 +114,15 @@ queue::action read(const proto::registry_put& in) {
 queue::action read(reader& r, const proto::configure& in) {
   queue::configure out;
   out.action = static_cast<queue::configure_action>(r.narrow<std::uint8_t>(in.action()));
+  out.applies_retention = in.applies_retention();
+  out.deletes_queue = in.deletes_queue();
   out.to.named = in.named();
   read(r, in.rules(), out.to.values.rules);
   for (const auto& label : in.labels()) {
     if (!out.to.values.labels.emplace(label.name(), label.value()).second) r.ok = false;
+  }
+  for (const auto& property : in.properties()) {
+    if (!out.to.values.properties.emplace(property.name(), property.value()).second) r.ok = false;
   }
   out.to.labels_erased.assign(in.labels_erased().begin(), in.labels_erased().end());
   if (in.has_zone()) out.to.values.zone = in.zone();
@@ -133,6 +139,7 @@ queue::action read(reader& r, const proto::redrive& in) {
   out.ids.assign(in.ids().begin(), in.ids().end());
   out.limit = in.limit();
   out.max_per_second = in.max_per_second();
+  out.needs_queue = in.needs_queue();
   out.fallback = read(r, in.fallback());
   out.idempotency_key = in.idempotency_key();
   out.request_hash = read(in.request_hash());
@@ -155,6 +162,7 @@ queue::action read(reader& r, const proto::arrive& in) {
 queue::action read(reader& r, const proto::left& in) {
   queue::left out{{r.narrow<std::uint16_t>(in.target())}, {}};
   for (const auto& n : in.numbers()) out.numbers.push_back(read(n));
+  for (const auto& n : in.refused()) out.refused.push_back(read(n));
   return out;
 }
 
@@ -164,7 +172,7 @@ queue::action read_action(reader& r, const proto::command& in) {
   case proto::command::kTake: return read(r, in.take());
   case proto::command::kChange: return read(r, in.change());
   case proto::command::kRemove: return queue::remove{read_targets(in.remove())};
-  case proto::command::kPurge: return queue::purge{in.purge().forget_ids()};
+  case proto::command::kPurge: return queue::purge{in.purge().forget_ids(), in.purge().unless_configured()};
   case proto::command::kUnclaim: return read(in.unclaim());
   case proto::command::kClock: return queue::clock{};
   case proto::command::kRegistryPut:
@@ -201,6 +209,7 @@ queue::message_attributes read(reader& r, const proto::attributes& in) {
   out.traceparent = in.traceparent();
   out.tracestate = in.tracestate();
   if (in.has_persistent()) out.persistent = in.persistent();
+  out.trailer_bytes = in.trailer_bytes();
   return out;
 }
 
@@ -265,6 +274,11 @@ queue::moved_message read(reader& r, const proto::moved_message& in) {
   m.revision = in.revision();
   if (in.has_dead_letter()) m.dead_letter = read(r, in.dead_letter());
   if (in.has_ttl_ms()) out.ttl = r.time(in.ttl_ms());
+  m.ttl_from = r.one_of(in.ttl_from(), queue::ttl_source::own);
+  m.ttl_restarted = {in.ttl_restarted_ms()};
+  m.first_claimed = {in.first_claimed_ms()};
+  out.keeps_ttl_start = in.keeps_ttl_start();
+  out.needs_queue = in.needs_queue();
   return out;
 }
 

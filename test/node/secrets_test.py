@@ -244,7 +244,7 @@ def used(node):
                  offered[2] == ['keep', 'off'], offered)
     burrow(node, 'key', 'disable', idle['id'])
     seen = burrow(node, 'events', '--about', idle['id']).stdout
-    checks.check('events show changes of keys', 'is new' in seen and 'is disabled' in seen, seen)
+    checks.check('events show changes of keys', 'was created' in seen and 'was disabled' in seen, seen)
     node.kill(signal.SIGTERM)
     with open(os.path.join(node.data, 'audit.log'), encoding='utf-8') as f:
         lines = [json.loads(line) for line in f]
@@ -292,7 +292,7 @@ def told_nowhere(place):
                     for fields in (forms[0], {}):
                         got = Client(port).call('GET', path, headers=fields)
                         answers += told(got)
-                        exposed.append((got.status, b'Make a new one' in got.body))
+                        exposed.append((got.status, b'Create a new key' in got.body))
                 Client(port).call('GET', '/v1.0/shop/orders', headers={**forms[0], 'X-Request-Id': token[:60]})
                 Client(port).call(token, '/v1.0/shop/orders')
         checks.check('a secret in a path or query is refused with advice', set(exposed) == {(400, True)}, exposed)

@@ -43,8 +43,8 @@ std::vector<std::uint64_t> unwanted(const http_request& request) {
 
 /// If-None-Match of a change to a queue.
 void ask_version_first(const http_request& request, plan& out) {
-  out.unless = unwanted(request);
-  out.unless_there = named_tags(request, "if-none-match").any;
+  out.options.unless = unwanted(request);
+  out.options.unless_there = named_tags(request, "if-none-match").any;
 }
 
 } // namespace
@@ -117,7 +117,7 @@ plan native_dialect::on_queue(const http_request& request, const queue_ref& queu
         return at_once(request, *p);
       if (!take->idempotency_key.empty()) take->bounds = options_.dedupe;
     }
-    out.match_meta = std::move(given.match_meta);
+    out.options.match_meta = std::move(given.match_meta);
     ask_version_first(request, out);
     context->is_change = true;
     out.context = std::move(context);
@@ -153,7 +153,7 @@ std::optional<problem> native_dialect::guard_of(const http_request& request, con
   if (given.receipt) sealed = *given.receipt;
   if (!sealed.empty() || given.receipt) {
     const auto r = sealer_.open_receipt(queue, sealed);
-    if (!r) return problem{problem_type::receipt_stale, "The receipt is not one of this queue.", {}};
+    if (!r) return problem{problem_type::receipt_stale, "The receipt was not issued by this queue.", {}};
     out.receipt = r->claim;
     out.receipt_claims = r->claims;
     out.receipt_place = r->place;
@@ -196,7 +196,7 @@ plan native_dialect::on_message(http_request& request, const queue_ref& queue, s
     what->what = queue::get_message{std::move(target.id)};
   }
   plan out = of_operation(std::move(what), std::move(context));
-  if (!reads) out.unless = unwanted(request);
+  if (!reads) out.options.unless = unwanted(request);
   return out;
 }
 
@@ -204,7 +204,7 @@ std::optional<problem> native_dialect::attributes_of(const http_request& request
                                                      queue::message_attributes& out) const {
   const auto bad = [](std::string why) { return problem{problem_type::invalid_parameter, std::move(why), {}}; };
   out.content_type = request.field("content-type");
-  if (!is_content_type(out.content_type)) return bad("Content-Type is longer than 255 bytes or not ASCII.");
+  if (!is_content_type(out.content_type)) return bad("Content-Type must be at most 255 ASCII characters.");
   out.priority = given.priority;
   out.persistent = given.persistent;
   for (const auto& [name, value] : request.fields) {
@@ -212,10 +212,11 @@ std::optional<problem> native_dialect::attributes_of(const http_request& request
     std::string lower{name.substr(12)};
     for (char& c : lower) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c | 32) : c;
     if (!add_meta(out, lower, std::string{value}))
-      return bad("Burrow-Meta-{name}: at most 16, names of [a-z0-9-]{1,64}, 4096 bytes together.");
+      return bad("At most 16 Burrow-Meta-{name} headers are allowed, with names matching [a-z0-9-]{1,64} and 4096 "
+                 "bytes in total.");
   }
   if (const auto group = request.field("burrow-group"); !group.empty()) {
-    if (!name_problem(group).empty()) return bad("Burrow-Group is no name.");
+    if (!name_problem(group).empty()) return bad("Burrow-Group must be a valid name.");
     out.group = group;
   }
   if (!request.field("traceparent").empty()) keep_trace(out, request);
@@ -247,7 +248,7 @@ plan native_dialect::put(http_request& request, const queue_ref& queue, std::str
   insert.fallback = options_.defaults;
   what->what = std::move(insert);
   plan out = of_operation(std::move(what), std::move(context));
-  if (request.method == http_method::put) out.unless = unwanted(request);
+  if (request.method == http_method::put) out.options.unless = unwanted(request);
   return out;
 }
 

@@ -85,7 +85,7 @@ void dispatcher_state::begin(const call_ptr& what) {
     return start_scatter_gather(*this, what);
   }
   if (std::holds_alternative<read_limits>(body)) return start_read_limits(*this, what);
-  if (!what->made.match_meta.empty()) return start_take_by_meta(*this, what);
+  if (!what->made.options.match_meta.empty()) return start_take_by_meta(*this, what);
   if (start_set_rule(*this, what)) return;
   place_target(*what->made.what, options_.routing);
   start(what->made.what, what, nullptr);
@@ -237,6 +237,7 @@ void dispatcher_state::on_completed(const completed& what) {
   for (const auto& [number, outcome] : what.items) {
     if (may_lead_elsewhere() && send_again(number, *outcome, {})) continue;
     auto node = requests_.extract(number);
+    if (!node.empty()) count_vote(node.mapped());
     if (!node.empty()) end(std::move(node.mapped()), outcome);
   }
 }

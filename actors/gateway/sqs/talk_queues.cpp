@@ -13,8 +13,8 @@ void take_turns(queue::settings_change& out) {
   out.values.rules.groups = queue::group_mode::fair;
 }
 
-/// CreateQueue, SetQueueAttributes, TagQueue and UntagQueue read the settings, and change what they have read. A queue
-/// that is to be the dead-letter target is looked at in between.
+/// CreateQueue and the actions that change attributes, tags or permissions read the settings and then change them. The
+/// settings of a new dead-letter target are read in between.
 class change_queue final : public conversation {
  public:
   change_queue(const tools& with, const caller& by, input& given)
@@ -42,6 +42,9 @@ class change_queue final : public conversation {
   static constexpr unsigned tries_max = 8;
 
   [[nodiscard]] bool creates() const { return in_.what == action::create_queue; }
+  [[nodiscard]] bool edits_policy() const {
+    return in_.what == action::add_permission || in_.what == action::remove_permission;
+  }
 
   operation_ptr start() {
     if (!creates()) {
@@ -65,19 +68,22 @@ class change_queue final : public conversation {
     if (auto why = read_change()) return refuse(std::move(*why));
     if (there && creates()) return compare();
     if (creates() && !is_fifo(queue_)) take_turns(change_.to);
-    if (creates() || in_.what == action::set_queue_attributes) note_times(now_.value, by_.now, change_.to);
+    if (creates() || in_.what == action::set_queue_attributes || edits_policy())
+      note_times(now_.value, by_.now, change_.to);
+    fit_into_labels(now_.value, change_.to);
     change_.action = queue::configure_action::merge;
     if (there)
       change_.guard.if_match = {now_.revision};
     else
       change_.guard.if_none_match = true;
     change_.fallback = with_.defaults;
+    change_.applies_retention = there && (change_.to.named & bit_of(queue::setting::default_ttl)) != 0;
     const auto& rule = change_.to.values.rules.dead_letter;
     if (!rule) return carry_out();
     if (rule->queue == queue_) return refuse(fault::invalid_parameter, "A queue cannot be its own dead-letter queue.");
     if (is_fifo(rule->queue) != is_fifo(queue_))
-      return refuse(fault::invalid_parameter, "The dead-letter queue of a FIFO queue is a FIFO queue, that of a "
-                                              "standard queue a standard queue.");
+      return refuse(fault::invalid_parameter,
+                    "A queue and its dead-letter queue must both be FIFO queues or both be standard queues.");
     step_ = step::target;
     return on(rule->queue, queue::get_settings{});
   }
@@ -86,13 +92,22 @@ class change_queue final : public conversation {
     auto& to = change_.to;
     if (in_.what == action::untag_queue) {
       if (in_.tag_keys.empty()) return missing("TagKeys");
-      std::ranges::copy_if(in_.tag_keys, std::back_inserter(to.labels_erased), is_tag);
+      remove_tags(in_.tag_keys, to);
       return std::nullopt;
     }
+    if (edits_policy()) return change_policy();
     if (in_.what == action::tag_queue && in_.tags.empty()) return missing("Tags");
     if (in_.what == action::set_queue_attributes && in_.attributes.empty()) return missing("Attributes");
-    if (auto why = add_tags(in_.tags, to)) return why;
+    // CreateQueue never adds its tags to those of an existing queue.
+    if (auto why = add_tags(in_.tags, creates() ? queue::settings{} : now_.value, to)) return why;
     return change_attributes(in_.attributes, queue_, now_.value, by_.names, to);
+  }
+
+  std::optional<refusal> change_policy() {
+    const auto current = value_of("Policy", now_.value, by_.names).value_or("");
+    const auto policy = policy_after(in_, current, by_.names.arn_of(queue_));
+    if (const auto* why = std::get_if<refusal>(&policy)) return *why;
+    return change_attributes({{"Policy", std::get<std::string>(policy)}}, queue_, now_.value, by_.names, change_.to);
   }
 
   static refusal missing(std::string_view parameter) {
@@ -112,7 +127,7 @@ class change_queue final : public conversation {
 
   operation_ptr judge_target(const queue::settings_answer& target) {
     if (target.revision == 0) return refuse(fault::queue_missing, "The dead-letter target queue does not exist.");
-    if (!allows_source(target.value, by_.names.arn_of(queue_)))
+    if (!allows_source(target.value, queue_, by_.names))
       return refuse(fault::invalid_parameter, "The dead-letter queue does not allow this queue as a source.");
     return carry_out();
   }
@@ -126,7 +141,8 @@ class change_queue final : public conversation {
   operation_ptr judge(const queue::settings_reply& came) {
     const bool overtaken = came.problem == errc::etag_mismatch || came.problem == errc::already_exists;
     if (overtaken && ++tries_ < tries_max) return read();
-    if (came.problem == errc::invalid_settings) return refuse(too_many_labels());
+    if (came.problem == errc::invalid_settings)
+      return refuse(fault::invalid_parameter, "The attributes conflict with the queue's native settings.");
     return came.problem == errc::ok ? nullptr : refuse(refusal_of(error{came.problem}));
   }
 
@@ -184,8 +200,9 @@ class read_queue final : public queue_conversation {
   std::vector<std::string_view> wanted_;
 };
 
-/// PurgeQueue and DeleteQueue. A queue that ends is emptied before, so that what breaks off can be asked for again, and
-/// after, since others may have sent until then.
+/// PurgeQueue and DeleteQueue. From machine version 5, one command deletes the settings and the messages. Earlier
+/// versions need a purge before it, so that an interrupted request can be retried, and one after it for messages sent
+/// meanwhile.
 class end_queue final : public queue_conversation {
  public:
   end_queue(const tools& with, const caller& by, input& given)
@@ -196,10 +213,11 @@ class end_queue final : public queue_conversation {
     if (in_.what == action::purge_queue || forgotten_) return nullptr;
     if (std::holds_alternative<queue::settings_reply>(last.what)) {
       forgotten_ = true;
-      return on_queue(queue::purge{is_fifo(queue_)});
+      return on_queue(queue::purge{.forget_ids = is_fifo(queue_), .unless_configured = true});
     }
     queue::configure change;
     change.action = queue::configure_action::forget;
+    change.deletes_queue = true;
     change.fallback = with_.defaults;
     return on_queue(std::move(change));
   }
@@ -215,6 +233,8 @@ conversation_ptr talk_of_queues(const tools& with, const caller& by, input& give
   switch (given.what) {
   case action::create_queue:
   case action::set_queue_attributes:
+  case action::add_permission:
+  case action::remove_permission:
   case action::tag_queue:
   case action::untag_queue: return std::make_unique<change_queue>(with, by, given);
   case action::get_queue_url:

@@ -56,7 +56,7 @@ std::optional<error> check_body(const queue::body_ref& ref, const shared_bytes& 
   if (std::holds_alternative<bodies_effect>(load.what)) return std::nullopt;
   if (!bytes.present() && load.may_be_gone) return std::nullopt;
   if (bytes.present() && bytes.size() == ref.size && hash_of(bytes.view()) == ref.hash) return std::nullopt;
-  const std::string how = bytes.present() ? "not what was stored" : "missing";
+  const std::string how = bytes.present() ? "corrupt" : "missing";
   return error{errc::corrupt, "a message's body is " + how};
 }
 

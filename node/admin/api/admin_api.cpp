@@ -2,6 +2,7 @@
 
 #include "actors/gateway/access/forwarded.hpp"
 #include "actors/gateway/text/json_document.hpp"
+#include "actors/gateway/text/json_syntax.hpp"
 #include "cluster/base/assert.hpp"
 #include "node/admin/common/admin_json.hpp"
 #include "node/admin/api/admin_routes.hpp"
@@ -188,11 +189,13 @@ void admin_api::handle(const http_request& request, std::function<void(http_resp
 
 void admin_api::redrive(const std::shared_ptr<operation>& what, const std::shared_ptr<partial_redrive>& part,
                         std::function<void(operation_result)> done) {
+  const auto job = [this, what, part, done = std::move(done)](bool runs) {
+    done(runs ? redrives_->carry_out(*what, *part) : operation_result{.what = error{errc::busy}, .bodies = {}});
+  };
+  // Only starting a redrive reads messages. Clients poll the rest, often for many queues at once.
+  if (!std::holds_alternative<queue::redrive>(what->what)) return task_reads_.add(what->queue.tenant, job);
   const auto turn = redrive_turns_.begin(what->queue.tenant);
-  if (turn && for_redrives_.add([this, what, part, done, turn] { done(redrives_->carry_out(*what, *part)); })) return;
-  operation_result refused;
-  refused.what = error{errc::busy};
-  done(std::move(refused));
+  if (!turn || !for_redrives_.add([job, turn] { job(true); })) job(false);
 }
 
 http_response admin_api::answer(const job& what) {
@@ -313,7 +316,8 @@ http_response admin_api::backup_create(const job& what) {
                    "A backup of a whole cluster is not there yet.");
   const auto body = parse_json(what.body, json_request_limits);
   if (!body.is_object() || body.size() != 1 || !body.contains("directory") || !body["directory"].is_string())
-    return trouble(what, problem_type::invalid_directory, "{\"directory\": \"/absolute/path\"} is what it takes.");
+    return trouble(what, problem_type::invalid_directory,
+                   with_syntax_error("The body must be {\"directory\": \"/absolute/path\"}.", what.body));
   const std::string directory = body["directory"];
   if (directory.find('\0') != std::string::npos || directory.size() > 4000)
     return trouble(what, problem_type::invalid_directory, "No such path can be.");
