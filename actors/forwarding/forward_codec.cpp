@@ -4,6 +4,7 @@
 #include "cluster/codec/forward/forward_parts.hpp"
 #include "cluster/codec/log_codec.hpp"
 #include "cluster/queue/schema/version_needed.hpp"
+#include "actors/common/operation_traits.hpp"
 
 #include <google/protobuf/arena.h>
 
@@ -51,9 +52,7 @@ proto::forward_frame& begin_ask(Arena& arena, const ask_head& head) {
 }
 
 template <class T>
-constexpr bool is_account_wide =
-    std::is_same_v<T, queue::list_queues> || std::is_same_v<T, queue::list_tenants> ||
-    std::is_same_v<T, delete_queues> || std::is_same_v<T, delete_tenants> || std::is_same_v<T, read_limits>;
+concept is_account_wide = (queue::traits<T>.scope == queue::operation_scope::on_account);
 
 void write(proto::forward_operation& out, const operation& in) {
   std::visit(
@@ -81,9 +80,11 @@ void write(proto::forward_operation& out, const operation& in) {
 
 template <class T>
 bool adopt(operation& out, T& what) {
-  if constexpr (std::is_constructible_v<operation_body, T&&> && !is_account_wide<T>) {
-    out.what = std::move(what);
-    return true;
+  if constexpr (std::is_constructible_v<operation_body, T&&>) {
+    if constexpr (!is_account_wide<T>) {
+      out.what = std::move(what);
+      return true;
+    }
   }
   return false; // none that clients ask for
 }

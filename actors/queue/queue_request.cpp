@@ -1,6 +1,7 @@
 #include "actors/queue/queue_request.hpp"
 
 #include "cluster/base/limits.hpp"
+#include "actors/common/operation_traits.hpp"
 
 #include <algorithm>
 #include <map>
@@ -32,11 +33,7 @@ queue::take step_of(const queue_request& r, const queue::take& whole) {
 
 } // namespace
 
-int rank_of(const operation& what) {
-  if (is_any<queue::insert, queue::redrive>(what.what)) return 0;
-  if (is_any<queue::change, queue::remove, queue::unclaim>(what.what)) return 2;
-  return 1;
-}
+int rank_of(const operation& what) { return static_cast<int>(queue::kind_of(what.what).rank); }
 
 std::size_t places_for(int rank, std::size_t max) {
   const auto tenth = std::max<std::size_t>(1, max / 10);
@@ -108,14 +105,15 @@ std::optional<queue::command> command_of(const queue_request& r) {
 }
 
 std::optional<queue::query> query_of(const queue_request& r) {
-  const auto& what = r.what->what;
-  if (const auto* list = std::get_if<queue::list_messages>(&what)) return queue::query{r.what->queue, *list};
-  if (const auto* get = std::get_if<queue::get_message>(&what)) return queue::query{r.what->queue, *get};
-  if (std::holds_alternative<queue::get_settings>(what)) return queue::query{r.what->queue, queue::get_settings{}};
-  if (const auto* task = std::get_if<queue::get_task>(&what)) return queue::query{r.what->queue, *task};
-  if (std::holds_alternative<queue::list_tasks>(what)) return queue::query{r.what->queue, queue::list_tasks{}};
-  if (const auto* stats = std::get_if<queue::queue_stats>(&what)) return queue::query{r.what->queue, *stats};
-  return std::nullopt;
+  return std::visit(
+      [&]<class T>(const T& body) -> std::optional<queue::query> {
+        constexpr auto row = queue::traits<T>;
+        if constexpr (row.access == queue::access_mode::reads && row.scope == queue::operation_scope::on_queue)
+          return queue::query{r.what->queue, body};
+        else
+          return std::nullopt;
+      },
+      r.what->what);
 }
 
 const std::string& key_of(const operation& what) {

@@ -13,6 +13,7 @@
 #include "cluster/queue/sweep.hpp"
 #include "cluster/queue/version.hpp"
 #include "cluster/queue/work_bound.hpp"
+#include "cluster/queue/schema/operation_traits.hpp"
 
 #include <algorithm>
 #include <map>
@@ -104,10 +105,8 @@ done_reply run(work& w, const set_version& what) {
   return {.problem = known ? errc::ok : errc::invalid_parameter, .changed = later, .value = {}};
 }
 
-template <class Action, class... Others>
-concept none_of = (!std::is_same_v<Action, Others> && ...);
 template <class Action>
-concept queue_action = none_of<Action, clock, registry_put, set_version, arrive, left, begin_life>;
+concept queue_action = (traits<Action>.scope == operation_scope::on_queue);
 
 bool names_queue(const command& c) {
   return std::visit([]<class A>(const A&) { return queue_action<A>; }, c.what);

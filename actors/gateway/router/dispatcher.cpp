@@ -1,6 +1,7 @@
 #include "actors/gateway/router/dispatcher_state.hpp"
 
 #include "actors/queue/queue_request.hpp"
+#include "actors/common/operation_traits.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/send.hpp>
@@ -80,11 +81,8 @@ void dispatcher_state::on_work(dispatcher_work& work) {
 void dispatcher_state::begin(const call_ptr& what) {
   const auto& body = what->made.what->what;
   if (what->hops > 0) return start(what->made.what, what, nullptr); // its own dispatcher has done the rest
-  if (std::holds_alternative<queue::list_queues>(body) || std::holds_alternative<queue::list_tenants>(body) ||
-      std::holds_alternative<delete_queues>(body) || std::holds_alternative<delete_tenants>(body)) {
-    return start_scatter_gather(*this, what);
-  }
   if (std::holds_alternative<read_limits>(body)) return start_read_limits(*this, what);
+  if (queue::kind_of(body).scope == queue::operation_scope::on_account) return start_scatter_gather(*this, what);
   if (!what->made.options.match_meta.empty()) return start_take_by_meta(*this, what);
   if (start_set_rule(*this, what)) return;
   place_target(*what->made.what, options_.routing);

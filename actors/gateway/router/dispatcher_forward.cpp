@@ -2,6 +2,7 @@
 // outcome nobody knows, but what may_repeat() says; whoever does not lead has done nothing, so that may always go on.
 #include "actors/gateway/router/dispatcher_state.hpp"
 #include "cluster/queue/schema/version_needed.hpp"
+#include "actors/common/operation_traits.hpp"
 
 #include <algorithm>
 #include <random>
@@ -29,24 +30,15 @@ bool is_not_here(errc code) { return code == errc::not_leader || code == errc::t
 
 /// A node that is too old for a command cannot parse it (proto/forward.proto).
 error explain_malformed(const operation& what, const error& why) {
-  const auto needed = std::visit(
-      []<class T>(const T& body) -> std::uint16_t {
-        if constexpr (std::is_constructible_v<queue::action, const T&>)
-          return queue::version_needed(queue::action{body});
-        else
-          return 0;
-      },
-      what.what);
+  const auto needed = std::visit([]<class T>(const T& body) { return queue::traits<T>.version(body); }, what.what);
   return needed >= queue::version_trailers ? queue::upgrade_required(needed) : why;
 }
 
 } // namespace
 
 bool is_read(const operation& what) {
-  const auto& body = what.what;
-  return std::holds_alternative<queue::list_messages>(body) || std::holds_alternative<queue::get_message>(body) ||
-         std::holds_alternative<queue::queue_stats>(body) || std::holds_alternative<queue::get_settings>(body) ||
-         std::holds_alternative<queue::list_tasks>(body) || std::holds_alternative<queue::get_task>(body);
+  const auto kind = queue::kind_of(what.what);
+  return kind.access == queue::access_mode::reads && kind.scope == queue::operation_scope::on_queue;
 }
 
 bool is_claim(const operation& what) {

@@ -6,6 +6,7 @@
 #include "cluster/queue/commands.hpp"
 #include "cluster/queue/quota_refusal.hpp"
 #include "cluster/queue/retries/retry_gateways.hpp"
+#include "cluster/queue/schema/operation_traits.hpp"
 
 #include <algorithm>
 
@@ -161,14 +162,7 @@ reply run_or_repeat(work& w, const command& c, gateway_state& g, const std::func
 } // namespace
 
 bool is_numbered(const command& c) {
-  return c.request.gateway != 0 &&
-         std::visit(
-           []<class A>(const A&) {
-             return std::is_same_v<A, insert> || std::is_same_v<A, take> || std::is_same_v<A, change> ||
-                    std::is_same_v<A, remove> || std::is_same_v<A, purge> || std::is_same_v<A, unclaim> ||
-                    std::is_same_v<A, configure> || std::is_same_v<A, redrive> || std::is_same_v<A, cancel_task>;
-           },
-           c.what);
+  return c.request.gateway != 0 && kind_of(c.what).retry == retry_mode::deduplicated;
 }
 
 reply once(work& w, const command& c, const std::function<reply()>& run, bool& repeated) {

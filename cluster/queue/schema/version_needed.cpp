@@ -1,6 +1,7 @@
 #include "cluster/queue/schema/version_needed.hpp"
 
 #include "cluster/queue/schema/settings_table.hpp"
+#include "cluster/queue/schema/operation_traits.hpp"
 
 #include <algorithm>
 
@@ -9,36 +10,13 @@ namespace {
 
 std::uint16_t version_if(bool used, std::uint16_t version) { return used ? version : version_first; }
 
-struct needed_version {
-  std::uint16_t operator()(const configure& command) const { return version_needed(command.to); }
-  std::uint16_t operator()(const insert& command) const {
-    std::uint16_t version = version_first;
-    for (const auto& item : command.items)
-      version = std::max({version, version_if(item.once != once_in::always, version_groups), of(item.attributes)});
-    return version;
-  }
-  std::uint16_t operator()(const arrive& command) const {
-    std::uint16_t version = version_first;
-    for (const auto& item : command.items) version = std::max(version, of(item.what.attributes));
-    return version;
-  }
-  std::uint16_t operator()(const take& command) const { return version_if(command.attempt, version_groups); }
-  std::uint16_t operator()(const change& command) const { return of(command.targets); }
-  std::uint16_t operator()(const remove& command) const { return of(command.targets); }
-  std::uint16_t operator()(const purge& command) const { return version_if(command.forget_ids, version_groups); }
-  template <class Other>
-  std::uint16_t operator()(const Other&) const {
-    return version_first;
-  }
+std::uint16_t version_for(const message_attributes& attributes) {
+  return version_if(attributes.trailer_bytes > 0, version_trailers);
+}
 
- private:
-  static std::uint16_t of(const message_attributes& attributes) {
-    return version_if(attributes.trailer_bytes > 0, version_trailers);
-  }
-  static std::uint16_t of(const std::vector<target>& targets) {
-    return version_if(std::ranges::any_of(targets, [](const target& t) { return t.guard.held; }), version_groups);
-  }
-};
+std::uint16_t version_for(const std::vector<target>& targets) {
+  return version_if(std::ranges::any_of(targets, [](const target& t) { return t.guard.held; }), version_groups);
+}
 
 /// Whether it sets a property, or erases more or longer names than labels can have.
 bool uses_properties(const settings_change& change) {
@@ -56,7 +34,30 @@ std::uint16_t version_needed(const settings_change& change) {
   return version;
 }
 
-std::uint16_t version_needed(const action& command) { return std::visit(needed_version{}, command); }
+std::uint16_t version_of(const insert& command) {
+  std::uint16_t version = version_first;
+  for (const auto& item : command.items) {
+    version =
+        std::max({version, version_if(item.once != once_in::always, version_groups), version_for(item.attributes)});
+  }
+  return version;
+}
+
+std::uint16_t version_of(const arrive& command) {
+  std::uint16_t version = version_first;
+  for (const auto& item : command.items) version = std::max(version, version_for(item.what.attributes));
+  return version;
+}
+
+std::uint16_t version_of(const configure& command) { return version_needed(command.to); }
+std::uint16_t version_of(const take& command) { return version_if(command.attempt, version_groups); }
+std::uint16_t version_of(const change& command) { return version_for(command.targets); }
+std::uint16_t version_of(const remove& command) { return version_for(command.targets); }
+std::uint16_t version_of(const purge& command) { return version_if(command.forget_ids, version_groups); }
+
+std::uint16_t version_needed(const action& command) {
+  return std::visit([]<class Command>(const Command& one) { return traits<Command>.version(one); }, command);
+}
 
 error upgrade_required(std::uint16_t version) {
   return {errc::unavailable, "This request needs version " + std::to_string(version) +

@@ -14,6 +14,15 @@ inline constexpr std::uint16_t version_trailers = 5, version_properties = 5;
 [[nodiscard]] std::uint16_t version_needed(const settings_change& change);
 [[nodiscard]] std::uint16_t version_needed(const action& command);
 
+/// For the `version` column of operation_traits.hpp.
+[[nodiscard]] std::uint16_t version_of(const insert& command);
+[[nodiscard]] std::uint16_t version_of(const arrive& command);
+[[nodiscard]] std::uint16_t version_of(const configure& command);
+[[nodiscard]] std::uint16_t version_of(const take& command);
+[[nodiscard]] std::uint16_t version_of(const change& command);
+[[nodiscard]] std::uint16_t version_of(const remove& command);
+[[nodiscard]] std::uint16_t version_of(const purge& command);
+
 /// The error for a command that needs a version which some node does not support.
 [[nodiscard]] error upgrade_required(std::uint16_t version);
 

@@ -4,6 +4,7 @@
 #include "cluster/replica/admission/flight_limit.hpp"
 #include "cluster/replica/admission/optional_fields.hpp"
 #include "cluster/replica/impl.hpp"
+#include "cluster/queue/schema/operation_traits.hpp"
 
 #include <variant>
 
@@ -46,9 +47,8 @@ void replica::impl::propose(proposal what) {
   if (draining) return refuse(errc::draining);
   // Alone, it leads as soon as its vote is on disk, so what comes before that waits.
   if (!leads && !is_alone()) return refuse(errc::not_leader);
-  // Both make more of what is on disk: a redrive may bring bodies to another shard.
   const auto& command = what.what.what;
-  const bool grows = std::holds_alternative<queue::insert>(command) || std::holds_alternative<queue::redrive>(command);
+  const bool grows = queue::kind_of(command).store == queue::store_effect::grows;
   // Deletions go on from the reserve; what would fill a majority's disks is refused.
   if (grows && (disk_is_low || reports.most_are_low())) return refuse(errc::no_space);
   if (auto fine = check(what); !fine) return refuse(fine.error());

@@ -1,0 +1,16 @@
+// The traits of the operations that the dispatcher carries out itself. The columns are explained in
+// cluster/queue/schema/operation_traits.hpp.
+#pragma once
+
+#include "actors/common/operation.hpp"
+#include "cluster/queue/schema/operation_traits.hpp"
+
+namespace burrow::queue {
+
+// clang-format off
+BURROW_OPERATION(delete_queues,  writes, on_account, refused_next, runs_again, no_growth, not_logged, any_version);
+BURROW_OPERATION(delete_tenants, writes, on_account, refused_next, runs_again, no_growth, not_logged, any_version);
+BURROW_OPERATION(read_limits,    reads,  on_account, refused_next, runs_again, no_growth, not_logged, any_version);
+// clang-format on
+
+} // namespace burrow::queue
