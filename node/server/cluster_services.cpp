@@ -97,7 +97,7 @@ result<void> cluster_services::start_transport(node_identity self) {
   };
   if (!with_.cluster_certificate.empty())
     o.tls = peer_transport_tls{{with_.cluster_certificate, with_.cluster_key, with_.cluster_ca},
-                           with_.data + "/certificates"};
+                               with_.data + "/certificates"};
   o.registry = registry_;
   o.seed = random_number();
   auto made = start_peer_transport(std::move(o));
@@ -337,8 +337,8 @@ result<void> cluster_services::start_membership(caf::actor_system& system) {
 
 membership::member_facts cluster_services::own_facts(bool draining) const {
   const auto own = own_entry(with_, identity_.node);
-  return {own.name, own.zone, own.cluster, own.http, own.admin, own.version, 0, 0, 0, draining,
-          queue::version_supported};
+  return {
+      own.name, own.zone, own.cluster, own.http, own.admin, own.version, 0, 0, 0, draining, queue::version_supported};
 }
 
 std::optional<caf_network> cluster_services::network() const {
