@@ -93,12 +93,14 @@ burrow_test(raft_world PART suites COMMAND burrow_sim --world raft --from 1 --co
 burrow_test(replica_world PART suites COMMAND burrow_sim --world replicas --from 1 --count 60)
 # Seeds from 1000000000 on also draw queue settings, purges and deletions.
 burrow_test(settings_world PART suites COMMAND burrow_sim --world replicas --from 1000000001 --count 100)
+# Seeds from 3000000000 on also fetch bodies from followers.
+burrow_test(bodies_world PART suites COMMAND burrow_sim --world replicas --from 3000000001 --count 40)
 burrow_test(mutations_apply PART suites COMMAND python3 test/mutations/run.py --dry-run)
 burrow_test(sim_mutations_apply PART suites COMMAND python3 test/sim/mutations/run.py --dry-run)
 
 # Every test/node/NAME_test.py is a quick suite unless it is listed here.
 set(timing_suites fairness rates weights)
-set(other_suites package upgrade)
+set(other_suites package upgrade zone_leaders)
 file(GLOB node_suites CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/node node/*_test.py)
 list(TRANSFORM node_suites REPLACE "_test\\.py$" "")
 list(REMOVE_ITEM node_suites ${timing_suites} ${other_suites})
@@ -158,9 +160,10 @@ burrow_test(dashboard PART timing COST 20 ALONE
   COMMAND test/dashboard/browser_test.py --timing large first_look many_messages)
 
 burrow_test(all PART scenarios COST 900 ALONE COMMAND python3 test/chaos/run.py)
-foreach(suite account_limits addresses pinned_leader queue_work)
+foreach(suite account_limits addresses pinned_leader queue_work zone_bodies)
   burrow_test(${suite} PART scenarios COST 90 COMMAND python3 test/node/${suite}_test.py --full)
 endforeach()
+burrow_test(zone_leaders PART scenarios COST 150 COMMAND python3 test/node/zone_leaders_test.py)
 burrow_test(loop PART crash COST 300 COMMAND python3 test/node/crash_loop.py --rounds 100 --seconds 1200)
 burrow_test(javascript PART clients COST 30 COMMAND test/conformance/sqs/run --only javascript)
 burrow_test(install PART package COST 900 ALONE COMMAND python3 test/node/package_test.py)

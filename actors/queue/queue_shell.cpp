@@ -111,7 +111,7 @@ void queue_shell::look(key k) {
 
 void queue_shell::ask(key k, queue::query what) {
   at(k).stage = request_stage::asking;
-  outgoing_.questions.push_back({{k}, std::move(what), at(k).what->want_bodies});
+  outgoing_.questions.push_back({{k}, std::move(what), at(k).what->want_bodies, at(k).what->by_ref_above});
 }
 
 /// The last moment to see that nobody listens any more: for such a client nothing is claimed or removed.
@@ -132,7 +132,8 @@ void queue_shell::propose(key k) {
   if (const auto* const put = std::get_if<queue::insert>(&r.what->what)) arriving_ += put->items.size();
   ++with_replica_;
   const auto weight = o_.common->weight ? o_.common->weight(r.what->queue.tenant) : 1;
-  outgoing_.proposals.push_back({{k}, std::move(*command), r.what->bodies, r.what->want_bodies, weight});
+  outgoing_.proposals.push_back(
+      {{k}, std::move(*command), r.what->bodies, r.what->want_bodies, weight, r.what->by_ref_above});
 }
 
 void queue_shell::fill_window() {
@@ -177,7 +178,7 @@ void queue_shell::on_reply(reply_effect& m) {
   if (m.repeated && lacks_messages(*at(k).what, reply)) return finish(k, errc::unknown_outcome);
   if (auto* taken = std::get_if<queue::take_reply>(&reply)) return on_take(k, m, *taken);
   bool visible_left = false;
-  if (const auto* put = std::get_if<queue::insert_reply>(&reply)) note_inserted(*put);
+  if (const auto* put = std::get_if<queue::insert_reply>(&reply)) note_inserted(*at(k).what, *put);
   if (const auto* targets = std::get_if<queue::targets_reply>(&reply)) visible_left = targets->visible_left;
   operation_result out;
   std::visit(
@@ -195,7 +196,8 @@ void queue_shell::on_take(key k, reply_effect& m, queue::take_reply& r) {
   takeable_ = r.visible_left && (r.count > 0 || r.replayed);
   if (continue_take(at(k), r)) return propose(k);
   if (at(k).for_arriving && r.count == 0) left_alone_ = claims_again_after;
-  const bool left = takeable_;
+  // A waiter of a deleted queue has used up a wake-up that was meant for a waiter of the new one.
+  const bool left = takeable_ || r.problem == errc::queue_not_found;
   const std::string key_of_it = key_of(*at(k).what);
   if (r.count == 0 && r.problem == errc::ok && !r.replayed && !m.repeated && can_wait(*at(k).what)) {
     empty_handed(k);

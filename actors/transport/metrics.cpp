@@ -23,6 +23,20 @@ auto& made(Builder builder, prometheus::Registry& registry, std::string_view nam
   return builder.Name(std::string{name}).Help(std::string{at->help}).Register(registry).Add(with);
 }
 
+constexpr std::array traffic_kinds{"replication", "forward", "snapshot", "other"};
+
+/// An index into traffic_kinds.
+std::size_t traffic_kind_of(frame_kind kind) {
+  switch (kind) {
+  case frame_kind::replica: return 0;
+  case frame_kind::forward: return 1;
+  case frame_kind::bulk: return 2;
+  case frame_kind::probe:
+  case frame_kind::join: break;
+  }
+  return 3;
+}
+
 } // namespace
 
 metrics::metrics(std::shared_ptr<prometheus::Registry> registry)
@@ -71,6 +85,22 @@ void metrics::sent(std::size_t frames, std::size_t bytes) {
 }
 void metrics::dropped_frames(dropped why, std::size_t frames) {
   if (frames > 0) dropped_[static_cast<std::size_t>(why)]->Increment(static_cast<double>(frames));
+}
+
+void metrics::set_zone(node_id peer, const zone_id& zone) {
+  for (std::size_t i = 0; i < traffic_kinds.size(); ++i) {
+    const labels with{{"zone", zone}, {"kind", traffic_kinds[i]}};
+    zone_bytes_[peer].at(i) = &made(prometheus::BuildCounter(), *registry_, "burrow_zone_bytes_total", with);
+  }
+}
+
+void metrics::sent_to(node_id peer, std::span<const frame> frames) {
+  const auto counters = zone_bytes_.find(peer);
+  if (counters == zone_bytes_.end()) return;
+  std::array<std::size_t, traffic_kinds.size()> bytes{};
+  for (const auto& f : frames) bytes[traffic_kind_of(f.kind)] += header_bytes + f.bytes.size();
+  for (std::size_t i = 0; i < bytes.size(); ++i)
+    if (bytes[i] > 0) counters->second[i]->Increment(static_cast<double>(bytes[i]));
 }
 
 } // namespace burrow::transport

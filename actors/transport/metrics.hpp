@@ -1,11 +1,13 @@
-// The transport's figures; the rows are in actors/common/metric_table.cpp. Every function from any thread.
+// The transport's figures; the rows are in actors/common/metric_table.cpp. Any thread, unless noted.
 #pragma once
 
 #include "actors/transport/outbox.hpp"
 #include "actors/transport/wire.hpp"
 
 #include <array>
+#include <map>
 #include <memory>
+#include <span>
 
 namespace prometheus {
 class Registry;
@@ -32,7 +34,13 @@ public:
   void certificates(std::int64_t expires_s);
   void reload_failed();
 
-private:
+  // Bytes by zone. Only on the transport's thread.
+  void set_zone(node_id peer, const zone_id& zone);
+  void forget_zone(node_id peer) { zone_bytes_.erase(peer); }
+  /// Counts nothing while the peer's zone is unknown.
+  void sent_to(node_id peer, std::span<const frame> frames);
+
+ private:
   std::shared_ptr<prometheus::Registry> registry_;
   std::array<prometheus::Gauge*, 3> connections_{};
   std::array<prometheus::Counter*, refusal_names.size()> refused_{};
@@ -40,6 +48,7 @@ private:
   std::array<prometheus::Counter*, 2> frames_{}, bytes_{}; ///< in, out
   prometheus::Counter *dial_failed_, *stalled_, *reload_failed_;
   prometheus::Gauge* expires_;
+  std::map<node_id, std::array<prometheus::Counter*, 4>> zone_bytes_; ///< of the peer's zone, by kind of traffic
 };
 
 } // namespace burrow::transport

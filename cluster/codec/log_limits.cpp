@@ -9,6 +9,7 @@ namespace {
 constexpr std::size_t revisions_max = limits::batch_entries_max;
 constexpr std::size_t selected_max = limits::meta_scan_messages_max;
 constexpr std::uint8_t priority_max = 9;
+constexpr std::int64_t ttl_start_ms_max = std::int64_t{1} << 62; ///< adding a ttl cannot overflow
 
 bool fits(const std::string& text, std::size_t bytes_max) { return text.size() <= bytes_max; }
 bool fits(const std::optional<duration>& ttl, std::int64_t seconds_max) {
@@ -39,7 +40,7 @@ bool fits(const queue::insert& c) {
   for (const auto& i : c.items) {
     if (!fits(i.name, limits::name_bytes_max) || i.body_size > limits::body_bytes_max || !fits(i.guard) ||
         !fits(i.ttl, limits::ttl_s_max) || !fits(i.hide, limits::hide_s_max) || !fits(i.attributes) ||
-        i.sequence > limits::sequence_max) {
+        i.sequence > limits::sequence_max || (i.refused == errc::ok && i.attributes.trailer_bytes > i.body_size)) {
       return false;
     }
   }
@@ -74,10 +75,10 @@ bool fits(const queue::registry_put& c) {
 }
 bool fits(const queue::configure& c) {
   for (const auto& name : c.to.labels_erased) {
-    if (!fits(name, limits::label_name_bytes_max)) return false;
+    if (!fits(name, queue::property_name_bytes_max)) return false;
   }
   return c.action <= queue::configure_action::forget && queue::is_valid(c.to.values) &&
-         c.to.labels_erased.size() <= limits::labels_max && fits(c.guard) && fits(c.fallback);
+         c.to.labels_erased.size() <= limits::labels_max + queue::properties_max && fits(c.guard) && fits(c.fallback);
 }
 bool fits(const queue::redrive& c) {
   for (const auto& id : c.ids) {
@@ -91,6 +92,7 @@ bool fits(const queue::redrive_step& c) { return c.taken.size() <= limits::entry
 bool fits(const queue::message& m) {
   const auto& from = m.dead_letter;
   return fits(m.name, limits::name_bytes_max) && m.body.size <= limits::body_bytes_max && fits(m.attributes) &&
+         m.attributes.trailer_bytes <= m.body.size &&
          (!from || (fits(from->queue, limits::name_bytes_max) && fits(from->id, limits::name_bytes_max) &&
                     fits(from->reason, limits::name_bytes_max)));
 }
@@ -100,10 +102,13 @@ bool fits(const queue::arrive& c) {
         !fits(i.ttl, limits::ttl_s_max)) {
       return false;
     }
+    if (i.keeps_ttl_start && (i.what.ttl_start().ms < 0 || i.what.ttl_start().ms > ttl_start_ms_max)) return false;
   }
   return c.items.size() <= limits::move_batch_messages_max;
 }
-bool fits(const queue::left& c) { return c.numbers.size() <= limits::move_batch_messages_max; }
+bool fits(const queue::left& c) {
+  return c.numbers.size() <= limits::move_batch_messages_max && c.refused.size() <= c.numbers.size();
+}
 bool fits(const queue::cancel_task&) { return true; }
 bool fits(const queue::begin_life&) { return true; }
 bool fits(const queue::purge&) { return true; }
@@ -116,10 +121,10 @@ bool within_limits(const queue::message& m) { return fits(m); }
 
 result<void> check_limits(const queue::command& command) {
   if (!fits(command.queue.tenant, limits::name_bytes_max) || !fits(command.queue.queue, limits::name_bytes_max)) {
-    return error{errc::too_large, "name of account or queue"};
+    return error{errc::too_large, "account or queue name"};
   }
   if (!std::visit([](const auto& what) { return fits(what); }, command.what)) {
-    return error{errc::invalid_parameter, "a part of the command is over its limit"};
+    return error{errc::invalid_parameter, "part of the command exceeds its limit"};
   }
   return {};
 }

@@ -49,14 +49,15 @@ void replica::impl::fail(error why) {
   catch_up.give_back();
   outbox.drop_all();
   for (const auto& waits : loads.drop_all()) respond_without_bodies(waits);
+  body_reads.refuse_all();
   effects.push_back(damaged_effect{std::move(why)});
 }
 
 // Twice the process ended while it applied this entry: a third time would take all other shards along, again and again.
 void replica::impl::enter_quarantine(log_index entry) {
   quarantined = true;
-  fail({errc::unavailable, "quarantined: the process ended twice while it applied entry " +
-                             std::to_string(entry.value) + " of shard " + std::to_string(options.shard.value)});
+  fail({errc::unavailable, "quarantined: the process crashed twice while applying entry " +
+                               std::to_string(entry.value) + " of shard " + std::to_string(options.shard.value)});
 }
 
 void replica::impl::lose_leadership() {
@@ -205,6 +206,7 @@ std::vector<replica_effect> replica::take_effects() {
     r.drain_core();
     r.apply_committed();
     r.answer_reads();
+    r.serve_body_reads();
     r.check_due();
     // What is read is mostly in memory, and then the next piece can be read at once.
     for (std::size_t n = 0; r.drive_moves() && n < limits::move_batches_max; ++n) r.answer_reads();

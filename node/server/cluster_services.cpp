@@ -1,7 +1,7 @@
 #include "node/server/cluster_services.hpp"
 
-#include "actors/common/cluster_metrics.hpp"
 #include "actors/common/loop_scheduler.hpp"
+#include "actors/common/traffic_table.hpp"
 #include "actors/forwarding/shard_calls.hpp"
 #include "actors/identity/rates_actor.hpp"
 #include "actors/membership/membership_actor.hpp"
@@ -14,6 +14,7 @@
 #include "node/base/logging.hpp"
 #include "node/base/node_process.hpp"
 #include "node/offline/recover.hpp"
+#include "node/server/placement_setup.hpp"
 #include "node/server/transport_targets.hpp"
 
 #include <caf/all.hpp>
@@ -72,7 +73,8 @@ result<void> cluster_services::start_transport(node_identity self) {
   const auto address = await_listen_address("cluster", at->front().host);
   if (!address) return address.error();
   listen_address_ = *address;
-  if (listen_address_ != at->front().host) spdlog::info("cluster: {} is {}", at->front().host, listen_address_);
+  if (listen_address_ != at->front().host)
+    spdlog::info("cluster: {} resolves to {}", at->front().host, listen_address_);
   peer_transport_options o;
   o.address = listen_address_;
   o.seeds = seeds_of(with_);
@@ -95,7 +97,7 @@ result<void> cluster_services::start_transport(node_identity self) {
   };
   if (!with_.cluster_certificate.empty())
     o.tls = peer_transport_tls{{with_.cluster_certificate, with_.cluster_key, with_.cluster_ca},
-                           with_.data + "/certificates"};
+                               with_.data + "/certificates"};
   o.registry = registry_;
   o.seed = random_number();
   auto made = start_peer_transport(std::move(o));
@@ -125,7 +127,7 @@ result<void> cluster_services::know(data_directory& data) {
   identity_ = data.identity;
   store_ = data.store;
   if (!data.set_aside.empty())
-    news_ = with_.node + " had lost synced writes and begins anew; its old store is in " + data.set_aside;
+    news_ = with_.node + " lost synced writes and restarted with an empty store; its old store is in " + data.set_aside;
   if (auto gone = forget_promise(with_.data); !gone) return gone;
   auto life = data.begin_life(read_clocks().wall.ms);
   if (!life) return life.error();
@@ -134,7 +136,7 @@ result<void> cluster_services::know(data_directory& data) {
   if (!map) return map.error();
   map_ = std::move(map).value();
   if (map_ && map_->cluster != identity_.cluster)
-    return error{errc::corrupt, fmt::format("data: {}/{} is of another cluster", with_.data, cluster_file)};
+    return error{errc::corrupt, fmt::format("data: {}/{} belongs to another cluster", with_.data, cluster_file)};
   auto stored = data.stored_replicas();
   if (!stored) return stored.error();
   if (auto fine = check_learners(data); !fine) return fine;
@@ -148,8 +150,8 @@ result<void> cluster_services::know(data_directory& data) {
   const auto outlived = outlived_clusters(with_.data);
   if (!outlived) return outlived.error();
   if (!outlived->empty())
-    news_ = fmt::format("this cluster goes on with what {} held on {}, when the rest was lost: {}", with_.node,
-                        outlived->back().when, outlived->back().reason);
+    news_ = fmt::format("this cluster was recovered from the data of {} on {}, after the other nodes were lost: {}",
+                        with_.node, outlived->back().when, outlived->back().reason);
   if (!transport_) return start_transport(self);
   transport_->become(self);
   return {};
@@ -168,9 +170,8 @@ result<void> cluster_services::check_learners(const data_directory& data) const 
     for (const auto& one : shard.newcomers)
       if (std::ranges::find(record->config.learners, one.who) == record->config.learners.end())
         return error{errc::lost_writes,
-                     fmt::format("shard {} has lost that another node copies it, which may hold more. "
-                                 "Stop all nodes and let the copies decide: burrow recover, with the "
-                                 "data directories of all",
+                     fmt::format("shard {} lost the record of a replica on another node, which may have more data. "
+                                 "Stop all nodes and run burrow recover with all of their data directories",
                                  n)};
   }
   return {};
@@ -189,10 +190,11 @@ void cluster_services::fill(node_supervisor_options& options) {
   // A table begins with everything led here; in a cluster nothing is until its replica says so.
   for (std::uint16_t i = 0; i <= identity_.shards; ++i) table_->replica_says({i}, {});
   options.led_by = table_;
+  traffic_ = {std::make_shared<traffic_table>(identity_.shards), options.weight, with_.leaders_follow};
   options.hosted = hosted_;
   options.transport = transport_;
   options.leader = [table = table_](shard_id shard, std::optional<node_id> leader) {
-    spdlog::debug("shard {} leads on {:016x}", shard.value, leader.value_or(node_id{}).value);
+    spdlog::debug("shard {} is led by {:016x}", shard.value, leader.value_or(node_id{}).value);
     table->replica_says(shard, leader.value_or(node_id{}));
   };
   options.replicas_changed = [t = targets_](const std::vector<caf::actor>& all) { t->replicas(all); };
@@ -206,28 +208,21 @@ result<void> cluster_services::start(caf::actor_system& system, const caf::actor
   if (auto up = start_membership(system); !up) return up;
   net_ = std::make_shared<forward_net>(table_, with_.zone, std::move(metrics));
   net_->wake_by([supervisor](shard_id shard) { caf::anon_send(supervisor, wake_shard{shard}); });
+  net_->count_in(traffic_.table);
   net_->attach(transport_);
   const placement::routing routing{identity_.shards, identity_.shards_per_tenant};
   forward_server_ = spawn_forward_server(system, {net_, supervisor, routing, read_clocks});
   router_ = spawn_shard_router(system, {net_, supervisor, read_clocks});
   caf::anon_send(supervisor, use_router{router_});
 
-  placement_options o;
-  o.self = own_entry(with_, identity_.node);
-  o.cluster = identity_.cluster;
-  o.shards = identity_.shards;
-  o.shards_per_tenant = identity_.shards_per_tenant;
+  auto o = placement_options_of(with_, identity_);
   if (map_) o.known = *map_;
-  // Copies of small shards are done in a moment; a large one is bounded by its own rate (install_bytes_per_s).
-  o.plan.moves_per_node = 8;
-  o.plan.moves = 16;
   o.supervisor = supervisor;
   o.transport = transport_;
   o.table = table_;
-  o.clock = read_clocks;
   o.keep = [directory = with_.data](const placement::map_order& what) {
     const auto kept = write_cluster_file(directory, what);
-    if (!kept) spdlog::error("the map of the cluster could not be kept: {}", kept.error().context);
+    if (!kept) spdlog::error("cannot save the cluster map: {}", kept.error().context);
     return kept.ok();
   };
   o.send = [control = control_](node_id to, std::string order) {
@@ -241,6 +236,8 @@ result<void> cluster_services::start(caf::actor_system& system, const caf::actor
   o.bytes_of = [store = store_](shard_id shard) { return store->bytes_of(shard); };
   o.event = [](const cluster_event& e) { spdlog::info("cluster: {}", e.text); };
   o.news = news_;
+  o.traffic = traffic_;
+  o.metrics = metrics_;
   o.status = std::move(status);
   o.lost = [net = net_](node_id peer) { net->lost(peer, false); };
   placement_ = spawn_placement_actor(system, std::move(o), true);
@@ -300,7 +297,7 @@ void cluster_services::watch(caf::actor_system& system) {
     for (const auto& one : all) self->monitor(one);
     self->set_down_handler([](const caf::down_msg& m) {
       if (m.reason == caf::exit_reason::user_shutdown) return;
-      end_process({errc::unavailable, "an actor of the cluster's side ended: " + caf::to_string(m.reason)});
+      end_process({errc::unavailable, "a cluster actor exited: " + caf::to_string(m.reason)});
     });
     return {[self](stop_atom) { self->quit(); }};
   });
@@ -316,7 +313,7 @@ result<void> cluster_services::start_membership(caf::actor_system& system) {
   c.port = at->front().port;
   c.tls = !with_.cluster_certificate.empty();
   c.clock = read_clocks;
-  c.metrics = std::make_shared<cluster_metrics>(registry_);
+  c.metrics = metrics_;
   c.warn = warn;
   auto control = start_control_transport(system, std::move(c));
   if (!control) return error{errc::config_invalid, "cluster: " + control.error().context};
@@ -329,7 +326,7 @@ result<void> cluster_services::start_membership(caf::actor_system& system) {
   m.transport = transport_;
   m.control = control_;
   m.superseded = [](std::uint64_t) {
-    spdlog::critical("another process runs as this node, and was started later: this one ends");
+    spdlog::critical("a newer process is running as this node; exiting");
     spdlog::default_logger()->flush();
     std::_Exit(1);
   };
@@ -340,8 +337,8 @@ result<void> cluster_services::start_membership(caf::actor_system& system) {
 
 membership::member_facts cluster_services::own_facts(bool draining) const {
   const auto own = own_entry(with_, identity_.node);
-  return {own.name, own.zone, own.cluster, own.http, own.admin, own.version, 0, 0, 0, draining,
-          queue::version_supported};
+  return {
+      own.name, own.zone, own.cluster, own.http, own.admin, own.version, 0, 0, 0, draining, queue::version_supported};
 }
 
 std::optional<caf_network> cluster_services::network() const {

@@ -13,6 +13,8 @@ import sys
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 ADMIN_SCHEMAS = 'node/admin/api/schemas/*.json'
 NATIVE_SCHEMAS = 'actors/gateway/native/openapi/openapi_schemas.cpp'
+# Schemas that the program generates. fresh_settings.sh keeps these copies up to date.
+GENERATED = {'SettingsValues': 'node/dashboard/src/queue_settings.json'}
 TARGET = 'node/dashboard/src/api.ts'
 SCHEMA = re.compile(r'\{"(\w+)",\s*R"\((.*?)\)"\}', re.S)
 HEAD = '// Types of the answers of /admin/v1 and of the native API. Generated: test/lint/fresh_types.sh --write.\n'
@@ -55,7 +57,11 @@ def admin_schemas():
 
 def native_schemas():
     with open(os.path.join(ROOT, NATIVE_SCHEMAS), encoding='utf-8') as f:
-        return [(name, json.loads(text)) for name, text in SCHEMA.findall(f.read())]
+        for name, text in SCHEMA.findall(f.read()):
+            yield name, json.loads(text)
+    for name, path in GENERATED.items():
+        with open(os.path.join(ROOT, path), encoding='utf-8') as f:
+            yield name, json.load(f)
 
 
 def types():

@@ -102,7 +102,7 @@ def roles(c, at):
     got = [ask(m, at, 'till-7', method, path, body=body)[0] for m in c.members
            for method, path, body in (('GET', ORDERS + '?on_empty=200', None), ('PUT', ORDERS + '/1', b'x'))]
     checks.check('it may what its role says, on every node', got == [200, 403] * 3, got)
-    for name, wanted in ((None, (401, 'No good key')), ('nobody', (401, 'belongs to no key')),
+    for name, wanted in ((None, (401, 'no valid key')), ('nobody', (401, 'not registered as a key')),
                          ('other/till-7', ('refused', 'UNKNOWN_CA')), ('old', ('refused', 'EXPIRED')),
                          ('http', ('refused', 'CERTIFICATE'))):
         got = ask(c[1], at, name)
@@ -189,9 +189,10 @@ def one_authority(at):
             with open(f'{at}/{name}.pem', encoding='ascii') as one:
                 f.write(one.read())
     for name, arguments, says in (
-            ('the CA of the nodes signs clients', [*base, *nodes, '--tls-client-ca', at + '/ca.pem'], 'signs nodes'),
-            ('one of two CAs does', [*base, *nodes, '--tls-client-ca', at + '/both.pem'], 'signs nodes'),
-            ('a certificate for a CA', [*base, '--tls-client-ca', at + '/till-7.pem'], 'no authority'),
+            ('the CA of the nodes signs clients', [*base, *nodes, '--tls-client-ca', at + '/ca.pem'],
+             'signs node certificates'),
+            ('one of two CAs does', [*base, *nodes, '--tls-client-ca', at + '/both.pem'], 'signs node certificates'),
+            ('a certificate for a CA', [*base, '--tls-client-ca', at + '/till-7.pem'], 'not a CA certificate'),
             ('a CA that is not there', [*base, '--tls-client-ca', at + '/none.pem'], 'none.pem'),
             ('no address that could ask', [*plain, '--tls-client-ca', at + '/http-ca.pem'], 'tls.certificate')):
         done = subprocess.run([BINARY, *arguments], stdin=subprocess.DEVNULL, capture_output=True, text=True,

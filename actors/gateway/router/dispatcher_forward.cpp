@@ -1,6 +1,8 @@
 // The half of the dispatcher that looks for the leader of a shard on other nodes. Nothing is repeated whose first
 // outcome nobody knows, but what may_repeat() says; whoever does not lead has done nothing, so that may always go on.
 #include "actors/gateway/router/dispatcher_state.hpp"
+#include "cluster/queue/schema/version_needed.hpp"
+#include "actors/common/operation_traits.hpp"
 
 #include <algorithm>
 #include <random>
@@ -26,13 +28,17 @@ std::chrono::milliseconds pause_before(unsigned attempt) {
 /// Whoever says so has done nothing, and another may.
 bool is_not_here(errc code) { return code == errc::not_leader || code == errc::transferring; }
 
+/// A node that is too old for a command cannot parse it (proto/forward.proto).
+error explain_malformed(const operation& what, const error& why) {
+  const auto needed = std::visit([]<class T>(const T& body) { return queue::traits<T>.version(body); }, what.what);
+  return needed >= queue::version_trailers ? queue::upgrade_required(needed) : why;
+}
+
 } // namespace
 
 bool is_read(const operation& what) {
-  const auto& body = what.what;
-  return std::holds_alternative<queue::list_messages>(body) || std::holds_alternative<queue::get_message>(body) ||
-         std::holds_alternative<queue::queue_stats>(body) || std::holds_alternative<queue::get_settings>(body) ||
-         std::holds_alternative<queue::list_tasks>(body) || std::holds_alternative<queue::get_task>(body);
+  const auto kind = queue::kind_of(what.what);
+  return kind.access == queue::access_mode::reads && kind.scope == queue::operation_scope::on_queue;
 }
 
 bool is_claim(const operation& what) {
@@ -84,6 +90,7 @@ bool dispatcher_state::place_elsewhere(std::uint64_t number, request& r) {
   const auto shard = shard_of(*r.queue);
   const auto& table = options_.forward.net->table();
   if (table.leads_here(shard)) {
+    if (r.hops == 0) r.what->by_ref_above = 0; // an earlier attempt may have gone to another zone
     r.sent_at = now();
     return false;
   }
@@ -106,6 +113,7 @@ errc dispatcher_state::send_to(node_id to, std::uint64_t number, request& r) {
   if (to.value == 0 || to == options_.forward.net->table().self() || to == r.asked_by) return errc::unavailable;
   const auto at = now();
   const auto patience = std::chrono::duration_cast<duration>(r.deadline - at);
+  if (r.hops == 0) r.what->by_ref_above = by_ref_above(r, to);
   const auto sent = calls_->ask({number, to, shard_of(*r.queue), r.hops + 1, patience}, *r.what);
   if (sent != errc::ok) return sent;
   r.sent_to = to;
@@ -135,6 +143,7 @@ void dispatcher_state::note_way(shard_id shard, node_id by, errc outcome) {
 void dispatcher_state::on_told(const forward_in& m) {
   auto got = calls_->take(m);
   if (!got) return;
+  if (body_calls::owns(got->id)) return bodies_->received(got->id, std::move(got->what));
   const auto found = requests_.find(got->id);
   if (found == requests_.end()) {
     auto* const told = std::get_if<answer_effect>(&got->what.what);
@@ -147,6 +156,8 @@ void dispatcher_state::on_told(const forward_in& m) {
   auto* const told = std::get_if<std::shared_ptr<operation_result>>(&got->what.what);
   if (told == nullptr) return outcome_lost(got->id, found->second);
   auto& outcome = *told;
+  if (const auto* const failed = outcome->failed(); failed != nullptr && failed->code == errc::malformed)
+    outcome->what = explain_malformed(*found->second.what, *failed);
   const auto* const why = outcome->failed();
   // A node that ends has done nothing of it, either, and hands its shards over.
   if (why != nullptr && why->code == errc::draining) outcome = failed_result(errc::not_leader);
@@ -155,14 +166,15 @@ void dispatcher_state::on_told(const forward_in& m) {
   if (send_again(got->id, *outcome, leader)) return;
   outcome->zone = got->what.head.zone;
   if (outcome->zone != options_.forward.net->zone()) options_.forward.net->metrics().crossed_zones();
-  auto node = requests_.extract(got->id);
-  end(std::move(node.mapped()), std::move(outcome));
+  end_with_bodies(got->id, leader.value != 0 ? leader : got->by, std::move(outcome));
 }
 
 void dispatcher_state::on_lost(const forward_lost& m) {
   for (auto& [shard, way] : ways_round_) way.works = way.works && way.by != m.peer;
   for (const auto id : calls_->lost(m.peer)) {
-    if (const auto r = requests_.find(id); r != requests_.end()) {
+    if (body_calls::owns(id)) {
+      bodies_->lost(id);
+    } else if (const auto r = requests_.find(id); r != requests_.end()) {
       r->second.sent_to = {};
       outcome_lost(id, r->second);
     } else if (const auto q = questions_.find(id); q != questions_.end()) {

@@ -16,6 +16,34 @@ void bounded(reader& r, int count, std::size_t most) {
   if (static_cast<std::size_t>(count) > most) r.ok = false;
 }
 
+void write(body_fields& out, const std::vector<shared_bytes>& in) {
+  out.Reserve(static_cast<int>(in.size()));
+  for (const auto& body : in) {
+    auto& field = *out.Add();
+    if (body.present()) field.set_content(body.view().data(), body.size());
+  }
+}
+std::vector<shared_bytes> read(reader& r, body_fields& in) {
+  std::vector<shared_bytes> out;
+  bounded(r, in.size(), limits::entry_messages_max);
+  out.reserve(static_cast<std::size_t>(in.size()));
+  for (auto& field : in) {
+    if (field.content().size() > limits::body_bytes_max) r.ok = false;
+    out.push_back(field.has_content() ? shared_bytes(std::move(*field.mutable_content())) : shared_bytes());
+  }
+  return out;
+}
+
+void write(proto::forward_error& out, const error& in) {
+  out.set_code(static_cast<std::uint32_t>(in.code));
+  out.set_context(in.context);
+}
+error read(reader& r, const proto::forward_error& in) {
+  const auto code = read_code(r, in.code());
+  if (code == errc::ok) r.ok = false;
+  return {code, in.context()};
+}
+
 void write(proto::body_reference& out, const queue::body_ref& in) {
   out.set_index(in.index.value);
   out.set_n(in.n);
@@ -25,6 +53,18 @@ void write(proto::body_reference& out, const queue::body_ref& in) {
 }
 queue::body_ref read(const proto::body_reference& in) {
   return {{in.index()}, in.n(), in.size(), {in.hash_high(), in.hash_low()}};
+}
+
+void write(proto::forward_get_bodies& out, const std::vector<queue::body_ref>& in) {
+  for (const auto& ref : in) write(*out.add_refs(), ref);
+}
+std::vector<queue::body_ref> read(reader& r, const proto::forward_get_bodies& in) {
+  bounded(r, in.refs_size(), limits::entry_messages_max);
+  std::vector<queue::body_ref> out;
+  std::uint64_t bytes = 0;
+  for (int i = 0; r.ok && i < in.refs_size(); ++i) bytes += out.emplace_back(read(in.refs(i))).size;
+  if (bytes > limits::forward_frame_bytes_max) r.ok = false; // no frame could hold the result
+  return out;
 }
 
 void write(proto::message_view& out, const queue::message& in) {
@@ -43,6 +83,9 @@ void write(proto::message_view& out, const queue::message& in) {
   out.set_claims_total(in.claims_total);
   out.set_revision(in.revision);
   out.set_in_ttl_order(in.in_ttl_order);
+  out.set_ttl_from(static_cast<std::uint32_t>(in.ttl_from));
+  out.set_ttl_restarted_ms(in.ttl_restarted.ms);
+  out.set_first_claimed_ms(in.first_claimed.ms);
   if (in.dead_letter) write(*out.mutable_dead_letter(), *in.dead_letter);
 }
 queue::message read(reader& r, const proto::message_view& in) {
@@ -61,6 +104,9 @@ queue::message read(reader& r, const proto::message_view& in) {
   out.claims_total = in.claims_total();
   out.revision = in.revision();
   out.in_ttl_order = in.in_ttl_order();
+  out.ttl_from = r.one_of(in.ttl_from(), queue::ttl_source::own);
+  out.ttl_restarted = {in.ttl_restarted_ms()};
+  out.first_claimed = {in.first_claimed_ms()};
   if (in.has_dead_letter()) out.dead_letter = read(r, in.dead_letter());
   if (!within_limits(out)) r.ok = false;
   return out;
@@ -73,6 +119,11 @@ void write(proto::settings_view& out, const queue::settings& in) {
     label.set_name(name);
     label.set_value(value);
   }
+  for (const auto& [name, value] : in.properties) {
+    auto& property = *out.add_properties();
+    property.set_name(name);
+    property.set_value(value);
+  }
   if (in.zone) out.set_zone(*in.zone);
   if (in.rules.dead_letter) write(*out.mutable_dead_letter(), *in.rules.dead_letter);
 }
@@ -81,6 +132,8 @@ queue::settings read(reader& r, const proto::settings_view& in) {
   read(r, in.rules(), out.rules);
   for (const auto& label : in.labels())
     if (!out.labels.emplace(label.name(), label.value()).second) r.ok = false;
+  for (const auto& property : in.properties())
+    if (!out.properties.emplace(property.name(), property.value()).second) r.ok = false;
   if (in.has_zone()) out.zone = in.zone();
   if (in.has_dead_letter()) out.rules.dead_letter = read(r, in.dead_letter());
   if (!queue::is_valid(out)) r.ok = false;

@@ -2,6 +2,7 @@
 
 #include "cluster/base/assert.hpp"
 #include "cluster/base/limits.hpp"
+#include "cluster/queue/schema/settings_table.hpp"
 #include "cluster/queue/state/times.hpp"
 
 namespace burrow::queue {
@@ -232,6 +233,27 @@ bool read_rules(byte_reader& in, queue_rules& x) {
   return fine && (there & ~known) == 0;
 }
 
+bool has_version_5_fields(const queue_record& x) {
+  return x.retention != retention_change{} || x.incarnation != queue_incarnation{};
+}
+void write_version_5_fields(byte_writer& out, const queue_record& x) {
+  for (const std::uint64_t n : {x.incarnation.created, x.incarnation.purged.value, x.retention.end.value})
+    out.varint(n);
+  if (!x.retention.is_running()) return;
+  out.varint(x.retention.next.value);
+  out.varint(x.retention.ttl_s);
+  out.varint(x.retention.previous_s);
+}
+bool read_version_5_fields(byte_reader& in, queue_record& x) {
+  for (auto* n : {&x.incarnation.created, &x.incarnation.purged.value, &x.retention.end.value}) *n = in.varint();
+  if (!x.retention.is_running()) return has_version_5_fields(x);
+  x.retention.next = {in.varint()};
+  const auto ttl = in.varint(), previous = in.varint();
+  x.retention.ttl_s = static_cast<std::uint32_t>(ttl);
+  x.retention.previous_s = static_cast<std::uint32_t>(previous);
+  return ttl <= limits::ttl_s_max && previous <= limits::ttl_s_max;
+}
+
 } // namespace
 
 std::string encode(const queue_record& x) {
@@ -245,7 +267,8 @@ std::string encode(const queue_record& x) {
   // What few queues have is not there for the others.
   const queue_moves& m = x.moves;
   const queue_groups& g = x.groups;
-  const bool has_groups = g != queue_groups{}, has_moves = m != queue_moves{} || has_groups;
+  const bool has_more = has_version_5_fields(x);
+  const bool has_groups = g != queue_groups{} || has_more, has_moves = m != queue_moves{} || has_groups;
   if (x.raised == 0 && !x.has_settings() && !has_moves) return bytes;
   for (const std::uint64_t n : {x.raised, x.raised_ready, x.settings_revision}) out.varint(n);
   if (x.has_settings()) write_rules(out, x.rules);
@@ -253,6 +276,7 @@ std::string encode(const queue_record& x) {
     for (const std::uint64_t n : {m.moving, m.moving_bytes, m.lined, m.lettered, m.tasks, m.task}) out.varint(n);
   if (has_groups)
     for (const std::uint64_t n : {g.behind, g.sorted.value, std::uint64_t{g.was}}) out.varint(n);
+  if (has_more) write_version_5_fields(out, x);
   return bytes;
 }
 std::optional<queue_record> decode_queue(std::string_view bytes) {
@@ -283,7 +307,9 @@ std::optional<queue_record> decode_queue(std::string_view bytes) {
       if (was > static_cast<std::uint64_t>(group_mode::fifo) + 1) return std::nullopt;
       x.groups.was = static_cast<std::uint8_t>(was);
     }
-    if (has_groups == (x.groups == queue_groups{})) return std::nullopt;
+    const bool has_more = in.ok() && in.left() > 0;
+    if (has_more && !read_version_5_fields(in, x)) return std::nullopt;
+    if (!has_more && has_groups == (x.groups == queue_groups{})) return std::nullopt;
     if (!has_groups && has_moves == (m == queue_moves{})) return std::nullopt;
     if (x.raised == 0 && !x.has_settings() && !has_moves) return std::nullopt;
   }
@@ -309,23 +335,32 @@ std::optional<tenant_record> decode_tenant(std::string_view bytes) {
   return x;
 }
 
+// Properties follow the labels in the same list, after a pair with an empty name, which no label has.
 std::string encode_more(const settings& x) {
   std::string bytes;
-  if (x.labels.empty() && !x.zone) return bytes;
+  if (x.labels.empty() && x.properties.empty() && !x.zone) return bytes;
   byte_writer out(bytes);
-  out.varint(x.labels.size());
-  for (const auto& [name, value] : x.labels) {
+  const auto write_pair = [&](std::string_view name, std::string_view value) {
     out.sized(name);
     out.sized(value);
-  }
+  };
+  out.varint(x.labels.size() + (x.properties.empty() ? 0 : 1 + x.properties.size()));
+  for (const auto& [name, value] : x.labels) write_pair(name, value);
+  if (!x.properties.empty()) write_pair({}, {});
+  for (const auto& [name, value] : x.properties) write_pair(name, value);
   if (x.zone) out.sized(*x.zone);
   return bytes;
 }
 bool decode_more(std::string_view bytes, settings& to) {
   byte_reader in(bytes);
+  auto* pairs = &to.labels;
   for (auto n = in.varint(); n > 0 && in.ok(); --n) {
-    std::string name(in.sized());
-    to.labels.insert_or_assign(std::move(name), std::string(in.sized()));
+    const auto name = in.sized();
+    const auto value = in.sized();
+    if (name.empty())
+      pairs = &to.properties;
+    else
+      pairs->insert_or_assign(std::string(name), std::string(value));
   }
   if (in.ok() && in.left() > 0) to.zone = std::string(in.sized());
   return in.done();

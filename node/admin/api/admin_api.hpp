@@ -4,6 +4,7 @@
 #pragma once
 
 #include "node/admin/api/admin_context.hpp"
+#include "node/admin/common/account_lines.hpp"
 #include "node/base/background_thread.hpp"
 
 #include <map>
@@ -57,6 +58,7 @@ class admin_api {
   account_turns views_, redrive_turns_;
   background_thread for_accounts_{requests_max}; ///< whatever they ask, operators do not wait for it
   background_thread for_redrives_{requests_max};
+  account_lines task_reads_{for_redrives_};
 };
 
 } // namespace burrow

@@ -1,4 +1,5 @@
 // /admin/v1/backup. tasks/backup_task.hpp does the copying.
+#include "actors/gateway/text/json_syntax.hpp"
 #include "node/admin/api/admin_context.hpp"
 #include "node/admin/api/admin_handlers.hpp"
 #include "node/admin/api/admin_request.hpp"
@@ -37,7 +38,7 @@ http_response serve_backup_create(admin_context& admin, const admin_request& req
   const auto& body = request.body;
   if (!body.is_object() || body.size() != 1 || !body.contains("directory") || !body["directory"].is_string())
     return admin_error(request, problem_type::invalid_directory,
-                       "The body must be {\"directory\": \"/absolute/path\"}.");
+                       with_syntax_error("The body must be {\"directory\": \"/absolute/path\"}.", request.body_text));
   const std::string directory = body["directory"];
   if (directory.find('\0') != std::string::npos || directory.size() > 4000)
     return admin_error(request, problem_type::invalid_directory,

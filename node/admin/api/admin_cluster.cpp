@@ -6,6 +6,7 @@
 #include "node/admin/common/admin_json.hpp"
 #include "node/admin/common/cluster_names.hpp"
 #include "node/admin/common/shard_questions.hpp"
+#include "node/admin/common/zone_views.hpp"
 #include "node/base/text.hpp"
 
 #include <caf/all.hpp>
@@ -63,6 +64,7 @@ json shard_json(const placement::cluster_view& view, std::size_t i) {
     out["bytes"] = seen->bytes;
   }
   out["state"] = !led ? "no leader" : problem ? "warn" : "ok";
+  add_leader_zone(out, view, {static_cast<std::uint16_t>(i)});
   return out;
 }
 
@@ -155,8 +157,13 @@ http_response serve_members(admin_context& admin, const admin_request& request) 
 http_response serve_shards(admin_context& admin, const admin_request& request) {
   const auto seen = admin.cluster();
   if (!seen) return actors_timed_out(request);
+  const queue_ref only{query_value(request.query, "account"), query_value(request.query, "queue")};
+  if (only.tenant.empty() != only.queue.empty())
+    return admin_error(request, problem_type::malformed, "Give both \"account\" and \"queue\", or neither.");
+  const auto home = placement::shard_of(only, {admin.facts.identity.shards, admin.facts.identity.shards_per_tenant});
   json list = json::array();
-  for (std::size_t i = 0; i < seen->view.map.shards.size(); ++i) list.push_back(shard_json(seen->view, i));
+  for (std::size_t i = 0; i < seen->view.map.shards.size(); ++i)
+    if (only.queue.empty() || i == home.value) list.push_back(shard_json(seen->view, i));
   return json_response(200, {{"epoch", seen->view.map.epoch}, {"complete", seen->whole}, {"shards", list}});
 }
 

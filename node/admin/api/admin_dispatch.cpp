@@ -2,6 +2,7 @@
 
 #include "actors/gateway/access/gate.hpp"
 #include "actors/gateway/text/json_document.hpp"
+#include "actors/gateway/text/json_syntax.hpp"
 #include "node/admin/api/admin_context.hpp"
 #include "node/admin/api/admin_openapi.hpp"
 #include "node/admin/common/admin_json.hpp"
@@ -55,7 +56,7 @@ http_response unknown_name_error(const admin_request& request, const std::string
 
 rejection check_body_limits(const admin_call& call) {
   const auto& most = json_request_limits;
-  const auto excess = says_json(call.content_type) ? find_json_excess(call.body, most) : json_excess::none;
+  const auto excess = says_json(call.content_type) ? find_json_excess(call.request.body_text, most) : json_excess::none;
   if (excess == json_excess::none) return std::nullopt;
   if (excess == json_excess::too_deep)
     return admin_error(call.request, problem_type::malformed,
@@ -88,10 +89,11 @@ rejection read_command(const admin_context& admin, admin_call& call) {
   if (call.route->body.empty()) return std::nullopt;
   if (!says_json(call.content_type))
     return admin_error(request, problem_type::unsupported_media_type, "Set Content-Type to application/json.");
-  request.body = parse_json(call.body, json_request_limits);
+  request.body = parse_json(request.body_text, json_request_limits);
   if (!call.route->checks_fields) return std::nullopt;
   if (!request.body.is_object())
-    return admin_error(request, problem_type::malformed, "The body must be a JSON object.");
+    return admin_error(request, problem_type::malformed,
+                       with_syntax_error("The body must be a JSON object.", request.body_text));
   return is_strict ? check_field_names(*call.route, request) : std::nullopt;
 }
 
@@ -101,7 +103,7 @@ admin_call read_admin_call(const admin_context& admin, const http_request& http)
   admin_call call;
   call.route = find_admin_route(http.method, http.path);
   call.content_type = http.field("content-type");
-  call.body = http.body.substr(0, json_request_limits.bytes + 1); // enough to tell that it is too large
+  call.request.body_text = http.body.substr(0, json_request_limits.bytes + 1); // enough to tell that it is too large
   auto& request = call.request;
   request.prefix = http.forwarded.prefix;
   request.path = http.path;

@@ -9,7 +9,7 @@ namespace burrow {
 /// A request that waits for a request thread.
 struct admin_call {
   const admin_route* route = nullptr; ///< null if no route matches
-  std::string content_type, body;
+  std::string content_type;
   admin_request request;
 };
 

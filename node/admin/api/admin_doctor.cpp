@@ -7,7 +7,9 @@
 #include "node/admin/doctor/cluster_doctor.hpp"
 #include "node/admin/common/cluster_names.hpp"
 #include "node/admin/identity/identity_api.hpp"
+#include "node/admin/identity/key_secrets.hpp"
 #include "node/admin/doctor/identity_doctor.hpp"
+#include "node/admin/doctor/zone_doctor.hpp"
 #include "node/base/node_process.hpp"
 
 #include <caf/all.hpp>
@@ -94,6 +96,9 @@ std::optional<std::vector<finding>> own_findings(const admin_context& admin) {
   }
   auto out = diagnose(facts);
   std::ranges::move(secrets_locked(*admin.facts.identities), std::back_inserter(out));
+  const auto sent = bytes_to_other_zones(metrics, admin.facts.with.values.zone);
+  std::ranges::move(diagnose_zones(ask_queue_zones(admin.system, admin.facts.placement), sent),
+                    std::back_inserter(out));
   const auto now = read_clocks().wall;
   const auto& auth = admin.facts.with.values.auth;
   std::vector<keyless_accounts::account> keyless;

@@ -17,7 +17,7 @@ namespace burrow {
 /// Owns its text, because it outlives the connection's buffer.
 struct admin_request {
   std::string prefix; ///< what a proxy removed from the path
-  std::string path, query, request_id;
+  std::string path, query, request_id, body_text;
   nlohmann::ordered_json body;        ///< set if the route has a body; discarded if it is not valid JSON
   std::string who;                    ///< the key's name; empty without authentication
   std::string client;                 ///< the key's name and the address, for the audit log

@@ -95,8 +95,10 @@ const admin_route admin_route_table[] = {
     {.method = get, .path = "/admin/v1/shards", .handler = serve_shards, .id = "shards",
      .need = right::operate,
      .summary = "List shards with their leader, term, voters and the lag of each replica",
+     .parameters = {{"account", any_string, "With `queue`, return only the shard of that queue"},
+                    {"queue", any_string, "The queue need not exist"}},
      .success = {200, "Shards", "Shards, sorted by number; the first is the metadata shard"},
-     .problems = {overloaded}},
+     .problems = {malformed, overloaded}},
 
     {.method = get, .path = "/admin/v1/events", .handler = serve_events, .id = "events",
      .need = right::operate,

@@ -8,9 +8,9 @@ export namespace admin {
   export type BackupOrder = { directory: string; };
   export type Load = { at: Time; complete: boolean; can_lose: string; can_lose_text?: string; hint: string; nodes: ({ node: Name; zone: string; state: NodeState; load: NodeLoad | null; })[]; };
   export type NodeState = "ok" | "suspect" | "dead" | "left" | "unknown" | "draining" | "leaving";
-  export type NodeLoad = { uptime_s: Number; replicas: Count; leads: Count; requests: Count; requests_failed: Count; connections: Count; waiters: Count; queues: Count; inserted?: number; taken?: Count; deleted?: Count; expired?: Count; dead?: number; crossed_zones?: number; cpu_s: Number; resident: Count; disk_free: Count; disk_total: Count; syncs: Count; sync_s: Number; latency: ([number | null, Count])[]; shards: ([Count, Count])[]; };
+  export type NodeLoad = { uptime_s: Number; replicas: Count; leads: Count; requests: Count; requests_failed: Count; connections: Count; waiters: Count; queues: Count; inserted?: number; taken?: Count; deleted?: Count; expired?: Count; dead?: number; crossed_zones?: number; zone_bytes?: Record<string, Count>; cpu_s: Number; resident: Count; disk_free: Count; disk_total: Count; syncs: Count; sync_s: Number; latency: ([number | null, Count])[]; shards: ([Count, Count])[]; };
   export type Members = { complete: boolean; members: ({ node: Name; id: string; zone: string; state: NodeState; answers: "ok" | "suspect" | "dead" | "left" | "unknown"; role: "storage" | "draining" | "leaving"; voters: Count; newcomers: Count; leads: MaybeCount; cluster: string; http: string; admin: string; version: string; })[]; };
-  export type Shards = { epoch: Count; complete: boolean; shards: ({ shard: Count; leader: string | null; pinned?: string | null; term: MaybeCount; voters: (Name)[]; newcomers: (Name)[]; members: ({ node: Name; answers: boolean; lag: Count; caught_up: boolean; damaged: boolean; installing: boolean; })[]; changing?: boolean; bytes?: Count; state: "ok" | "warn" | "no leader"; })[]; };
+  export type Shards = { epoch: Count; complete: boolean; shards: ({ shard: Count; leader: string | null; pinned?: string | null; leader_zone?: string | null; preferred_zone?: string | null; leader_reason?: "balance" | "traffic" | "zone" | "pin" | "fallback" | null; votes?: Record<string, Count>; term: MaybeCount; voters: (Name)[]; newcomers: (Name)[]; members: ({ node: Name; answers: boolean; lag: Count; caught_up: boolean; damaged: boolean; installing: boolean; })[]; changing?: boolean; bytes?: Count; state: "ok" | "warn" | "no leader"; })[]; };
   export type Events = { events: ({ at: Time; text: string; })[]; };
   export type Order = { action: "drain" | "undo" | "decommission" | "move" | "transfer" | "unpin" | "rebalance"; node?: string; from?: string; to?: string; shard?: Count; dry_run?: boolean; force?: boolean; reason?: string; };
   export type Moves = ({ shard: Count; from: string; to: string | null; })[];
@@ -98,11 +98,11 @@ export namespace native {
   export type RedriveForecast = { messages: Count; skipped: number; exact: boolean; };
   export type Task = { task: string; state: "running" | "done" | "cancelled" | "failed"; moved: Count; skipped: Count; failed: Count; remaining: Count; started: Time; finished: Time | null; };
   export type Tasks = (Task)[];
-  export type SettingsValues = { default_ttl: number; default_hide: number; max_ttl: number; max_body: number; max_messages: Count; max_bytes: Count; max_claimed: Count; overflow: "reject" | "drop_oldest"; durability: "memory" | "local" | "quorum"; order: "fifo" | "lifo"; priorities: number; partitions: number; require_receipt: boolean; dead_letter: DeadLetterRule | null; dedupe_window: number; zone: string | null; groups: "none" | "fair" | "fifo"; max_group_claimed: number; paused: { insert: boolean; take: boolean; }; labels: Record<string, string>; };
   export type SettingsSources = Record<string, { value: unknown; from: "queue" | "server" | "shipped"; }>;
   export type Settings = SettingsValues | SettingsSources;
   export type SettingsChange = Record<string, unknown>;
   export type Problem = { type: string; title: string; status: number; detail?: string; instance?: string; request_id: string; retryable: boolean; parameter?: string; policy?: "requests" | "bytes"; limit?: Count; reasons?: (string)[]; errors?: ({ pointer: string; detail: string; })[]; };
   export type ProblemPage = { type: string; title: string; status: number; retryable: boolean; meaning: string; what_to_do: string; };
   export type Document = { openapi: "3.1.0"; };
+  export type SettingsValues = unknown;
 }

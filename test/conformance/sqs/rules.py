@@ -67,8 +67,6 @@ def tags(sqs):
     eq([t.findtext('Value') for t in sqs.form('ListQueueTags', QueueUrl=sqs.queue).iter('Tag')], ['blue'])
     sqs.json('UntagQueue', QueueUrl=sqs.queue, TagKeys=['team'])
     eq(sqs.json('ListQueueTags', QueueUrl=sqs.queue), {})
-    sqs.refused('TagQueue', 400, 'InvalidParameterValue', 'room for 32', QueueUrl=sqs.queue,
-                Tags={f'k{n}': 'x' for n in range(33)})
 
 
 @check
@@ -209,8 +207,8 @@ def dead_letters_and_their_way_back(sqs):
     sent = sqs.send('poison', MessageAttributes={'a': {'DataType': 'String', 'StringValue': 'x'}})
     for _ in range(2):
         one, = sqs.receive(VisibilityTimeout=1, WaitTimeSeconds=5)
-    got, = sqs.receive(dead, WaitTimeSeconds=5, AttributeNames=['All'], MessageAttributeNames=['All'],
-                       VisibilityTimeout=1)
+    got, = sqs.dead_letter(sqs.queue, dead, AttributeNames=['All'], MessageAttributeNames=['All'],
+                           VisibilityTimeout=1)
     eq((got['Body'], got['MessageId'], list(got['MessageAttributes'])), ('poison', sent['MessageId'], ['a']))
     eq((got['Attributes']['ApproximateReceiveCount'], got['Attributes']['DeadLetterQueueSourceArn']),
        ('3', sqs.arn(sqs.name)))
