@@ -26,6 +26,8 @@ QUEUES = {
     'z-dead': ({'RedriveAllowPolicy': '{"redrivePermission": "denyAll", "sourceQueueArns": null}'},
                {f'k{n}': '' for n in range(51)}, True, ['51 tags']),
     'marked': ({'RedrivePolicy': '\ufeff' + rule('z-dead')['RedrivePolicy'], 'Policy': '\ufeff{}'}, {}, True, []),
+    'at-limits': ({'Policy': json.dumps({'Id': 'x' * 8182}), **rule('present', 1000)},
+                  {f'sqs.{n}'.ljust(128, 'é'): 'é' * 256 for n in range(50)}, True, []),
     'outside': (rule('present'), {}, True, []),
     'shut-out': (rule('closed'), {}, False, ['does not allow']),
     'orphan': (rule('absent'), {}, False, ['import it first']),
