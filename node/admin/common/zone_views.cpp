@@ -24,12 +24,12 @@ void add_leader_zone(nlohmann::ordered_json& out, const placement::cluster_view&
   out["leader_reason"] = nullptr;
   out["preferred_zone"] = nullptr;
   out["votes"] = nlohmann::ordered_json::object();
-  const auto& place = view.map.shards[shard.value];
-  if (const auto zone = preferred_zone(place, view.nodes); !zone.empty()) out["preferred_zone"] = zone;
+  const auto& placed = view.map.shards[shard.value];
+  if (const auto zone = preferred_zone(placed, view.nodes); !zone.empty()) out["preferred_zone"] = zone;
   const auto report = std::ranges::find(view.shards, shard, &placement::shard_seen::shard);
   if (report == view.shards.end()) return;
   if (const auto* const leader = placement::find(view.nodes, report->leader)) out["leader_zone"] = leader->zone;
-  out["leader_reason"] = to_string(reason_to_lead(place, report->leader));
+  out["leader_reason"] = to_string(reason_to_lead(placed, report->leader));
   for (const auto& one : report->votes) out["votes"][one.zone] = one.votes;
 }
 
