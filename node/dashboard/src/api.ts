@@ -104,5 +104,5 @@ export namespace native {
   export type Problem = { type: string; title: string; status: number; detail?: string; instance?: string; request_id: string; retryable: boolean; parameter?: string; policy?: "requests" | "bytes"; limit?: Count; reasons?: (string)[]; errors?: ({ pointer: string; detail: string; })[]; };
   export type ProblemPage = { type: string; title: string; status: number; retryable: boolean; meaning: string; what_to_do: string; };
   export type Document = { openapi: "3.1.0"; };
-  export type SettingsValues = unknown;
+  export type SettingsValues = { default_ttl: number; default_hide: number; max_ttl: number; max_body: number; max_messages: number; max_bytes: number; max_claimed: number; overflow: "reject" | "drop_oldest"; durability: "memory" | "local" | "quorum"; order: "fifo" | "lifo"; priorities: number; partitions: number; require_receipt: boolean; dead_letter: DeadLetterRule | null; dedupe_window: number; groups: "none" | "fair" | "fifo"; max_group_claimed: number; zone: string | null; paused: { insert: boolean; take: boolean; }; labels: Record<string, string>; };
 }
