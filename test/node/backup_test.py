@@ -243,7 +243,7 @@ def interrupted(checks):
         done = on(node, 'backup', 'create', directory, '--no-wait')
         checks.check('--no-wait comes back at once', done.returncode == 0 and 'running' in done.stdout, shown(done))
         done = on(node, 'backup', 'create', directory + '2')
-        checks.check('one at a time', done.returncode == 5 and 'under way' in done.stderr, shown(done))
+        checks.check('one at a time', done.returncode == 5 and 'one backup can run at a time' in done.stderr, shown(done))
         done = on(node, 'backup', 'cancel')
         end = time.monotonic() + 20
         while 'running' in on(node, 'backup', 'status').stdout and time.monotonic() < end:
