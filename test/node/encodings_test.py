@@ -51,9 +51,10 @@ def secrets(node):
     for n, encoding in enumerate(('utf-8-sig', 'utf-16')):
         key_id = f'imported000000000{n}'
         done = burrow(node, 'key', 'import', 'shop', '--id', key_id, stdin=(secret + '\r\n').encode(encoding))
-        session = node.client().call('GET', '/admin/v1/session', None, {'Authorization': f'Bearer brw_{key_id}_{secret}'})
-        checks.check(f'key import reads a secret in {encoding}', (done.returncode, session.status) == (0, 200),
-                     (done, session.body))
+        # The right secret is recognised, but its role may not list keys. Any other secret is not recognised.
+        headers = [{'Authorization': f'Bearer brw_{key_id}_{text}'} for text in (secret, secret + 'x')]
+        statuses = [Client(node.admin).call('GET', '/admin/v1/keys', None, one).status for one in headers]
+        checks.check(f'key import reads a secret in {encoding}', statuses == [403, 401], (done, statuses))
 
 
 def documents(node):
