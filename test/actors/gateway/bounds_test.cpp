@@ -133,7 +133,8 @@ TEST_CASE("both IPv4 and IPv6 listen on one port") {
     port = world.port();
   }
   auto options = options_for_tests();
-  options.listeners = {{"127.0.0.1", port, false}, {"::", port, false}};
+  const auto* const native_api = options.dialects.front().get();
+  options.listeners = {{"127.0.0.1", port, false, false, native_api}, {"::", port, false, false, native_api}};
   gateway_world world{std::move(options)};
   CHECK(world.served->ports() == std::vector<std::uint16_t>{port, port});
   CHECK(world.get("/").status == 200);
