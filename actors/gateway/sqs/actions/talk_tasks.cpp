@@ -46,7 +46,7 @@ class move_tasks final : public conversation {
     const auto* task = std::get_if<queue::task_reply>(&last->what);
     if (task == nullptr || task->problem == errc::ok) return nullptr;
     if (task->problem == errc::invalid_parameter)
-      return refuse(fault::invalid_parameter, "No message of the source came from another queue: name a "
+      return refuse(fault::invalid_parameter, "No message in the source queue came from another queue. Specify a "
                                               "DestinationArn.");
     return refuse(refusal_of(error{task->problem}));
   }
