@@ -91,6 +91,7 @@ TEST_CASE_FIXTURE(test::machine_fixture, "schema: properties are kept until they
   settings_change first;
   first.values.labels = {{"label", ""}};
   first.values.properties = {{"a", "1"}, {"b", "2"}, {"c", ""}};
+  first.named = bit_of(setting::zone);
   first.values.zone = "z";
   REQUIRE(apply_change(configure_action::merge, first) == errc::ok);
   CHECK(stored() == first.values);

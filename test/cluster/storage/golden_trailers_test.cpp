@@ -26,6 +26,7 @@ queue::configure set_properties() {
   queue::configure command;
   command.to.values.labels = {{"team", "blue"}};
   command.to.values.properties = {{"empty", ""}, {"sqs.Policy", "{}"}};
+  command.to.named = bit_of(queue::setting::zone);
   command.to.values.zone = "b";
   return command;
 }
