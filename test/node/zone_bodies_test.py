@@ -17,6 +17,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.join(HERE, '../support'), os.path.join(HERE, '../chaos')]
 import net  # noqa: E402
 from burrow_node import BINARY, SHIM, Checks, latency  # noqa: E402
+from ports import free_ports  # noqa: E402
 from zone_cluster import PATIENCE, ZoneCluster, cycle, metric, timed  # noqa: E402
 
 checks = Checks()
@@ -151,6 +152,8 @@ def loopback(full):
     with ZoneCluster() as c:
         for m in c.members if full else ():
             m.environment = {'LD_PRELOAD': SHIM, 'BURROW_SYNC_STALL_FILE': m.data + '.stall'}
+        for m, port in zip(c.members, free_ports(len(c.members))):
+            m.arguments += ['--sqs', f'127.0.0.1:{port}']
         c.start()
         c.pin_leader('a')
         for case in (crossings, other_requests, no_read_round, frozen):
