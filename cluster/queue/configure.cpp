@@ -107,7 +107,7 @@ settings_reply run(work& w, queue_state& q, const configure& what) {
     }
     r.settings_revision = what.action == configure_action::forget ? 0 : w.number();
     if (knows_existence && (out.created || forgets)) r.incarnation.created = r.settings_revision;
-    if (what.applies_retention && w.version() >= version_retention)
+    if (what.applies_retention && !forgets && w.version() >= version_retention)
       begin_retention(w, q, before.rules, what.fallback.ttl);
     out.value = std::move(next);
   } else {

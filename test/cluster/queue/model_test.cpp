@@ -88,6 +88,7 @@ private:
     draw_.begin_entry();
     // Some lives begin with the latest machine, some go over to it, and some never do.
     const bool again = index_ == 60 && model_.version == version_groups;
+    version_before_ = model_.version;
     if (index_ == switch_at_ || again) {
       model_.version = again ? version_supported : switch_to_;
       entry.commands.push_back({{}, {}, set_version{model_.version}});
@@ -162,7 +163,9 @@ private:
   std::string compare(const apply_meta& meta, const entry_command& entry, const outcome& out) {
     model_.begin_entry();
     begin_stage(meta, {});
+    const auto version = std::exchange(model_.version, version_before_); // deadlines come before set_version
     model_.settle(now_);
+    model_.version = version;
     for (std::size_t n = 0; n < entry.commands.size(); ++n) {
       begin_stage(meta, {{entry.commands.begin(), entry.commands.begin() + static_cast<std::ptrdiff_t>(n) + 1}});
       const auto wanted = test::to_text(model_.run(entry.commands[n], meta, out.replies[n]));
@@ -289,7 +292,7 @@ private:
   test::queue_generator draw_;
   std::set<body_name> bodies_;
   std::uint64_t switch_at_ = 0; ///< index of the entry from which on a later machine is in force; 0 = none
-  std::uint16_t switch_to_ = version_supported;
+  std::uint16_t switch_to_ = version_supported, version_before_ = version_first;
   std::uint64_t index_ = 0;
   instant now_;
   decltype(test::map_view::pairs) before_; ///< the state before this entry

@@ -54,7 +54,9 @@ def a_late_delete_prevents_the_dead_letter(sqs):
     create(sqs, 'late-dead')
     create(sqs, 'late', 'late-dead')
     send(sqs, 'late')
-    sqs.json('DeleteMessage', QueueUrl='late', ReceiptHandle=fail_one(sqs, 'late')['ReceiptHandle'])
+    handle = fail_one(sqs, 'late')['ReceiptHandle']
+    eq(sqs.counts('late'), (1, 0, 0), 'after the timeout')
+    sqs.json('DeleteMessage', QueueUrl='late', ReceiptHandle=handle)
     eq((sqs.receive('late'), sqs.counts('late'), sqs.counts('late-dead')), ([], (0, 0, 0), (0, 0, 0)))
 
 

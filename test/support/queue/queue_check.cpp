@@ -96,7 +96,7 @@ struct checker {
     expect(first_in_order == no_instant || (r.ttl_due != no_instant && r.ttl_due <= first_in_order), name + "ttl_due");
     for (const auto& [group, members] : places)
       expect(r.group_due != no_instant && r.group_due <= key::deadline_of(group), name + "group_due");
-    const instant want = earlier(r.ttl_due, r.group_due);
+    const instant want = r.retention.is_running() ? instant{1LL << 62} : earlier(r.ttl_due, r.group_due);
     expect(want == no_instant || (r.registered != no_instant && r.registered <= want), name + "registered");
     if (r.registered != no_instant) due[key::due(r.registered, r.number)] = key.substr(1);
     auto& t = tenants[ref.tenant];

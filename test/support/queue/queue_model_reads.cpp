@@ -215,7 +215,7 @@ reply queue_model::configure(turn& t, const queue::configure& what, const settin
   if (forget) settings.erase(t.ref);
   else
     settings[t.ref] = {next, out.revision, created};
-  if (what.applies_retention && version >= 5) sqs_rules{*this}.apply_retention(t, before, what.fallback.ttl);
+  if (what.applies_retention && !forget && version >= 5) sqs_rules{*this}.apply_retention(t, before, what.fallback.ttl);
   return out;
 }
 
