@@ -133,12 +133,13 @@ candidates queues_like(const cli_context& context, const std::string& begin) {
 candidates words_for(const cli_command& command, const cli_context& context, const std::string& begin) {
   const auto& name = command.name;
   const auto& usage = command.usage;
+  if (name == "shards" && begin.find_first_not_of("0123456789") == std::string::npos)
+    return listed(context, "shards", "shard");
   if (usage.find("ACCOUNT/QUEUE") != std::string::npos || name == "queue dead")
     return context.words.empty() ? queues_like(context, begin) : candidates{};
   if (name.starts_with("context ") && name != "context add") return values_of(name, context, "context");
   if (name.starts_with("node ")) return listed(context, "members", "node");
-  const bool of_shard =
-      name == "shards" || name == "shard move" || name == "shard transfer-leader" || name == "shard unpin";
+  const bool of_shard = name == "shard move" || name == "shard transfer-leader" || name == "shard unpin";
   if (of_shard) return listed(context, "shards", "shard");
   if (name == "completion") return {"bash", "zsh", "fish"};
   if (name == "queue list" || name == "tenant usage") {
