@@ -1,5 +1,6 @@
 // Clients that fetch bodies by reference. Any node can be their zone's replica, also one that is cut off, lags, holds
 // entries of a former leader or installs a snapshot. The history records the leader's response; the fetch follows it.
+#include "cluster/codec/log_codec.hpp"
 #include "cluster/sim/replicas/replica_world.hpp"
 
 #include <algorithm>
@@ -19,6 +20,30 @@ void replica_world::fetch_bodies(const operation& op, const replica_node& leader
   if (std::ranges::all_of(included, &shared_bytes::present)) return bodies_.delivered(op.number, included, found_);
   const body_fetcher::sources from{op.shard, nodes_[chance_.below(nodes_.size())].id, leader.id};
   fetcher_.start(fetcher_time(), op.number, from, std::move(refs), std::move(included));
+  flush_fetcher();
+}
+
+/// Clients almost never find a replica that has another entry at the index of a body. So whenever an entry is committed
+/// while there is such a replica, its bodies are fetched from that one.
+void replica_world::fetch_from_divergent(const replica_slot& applier, log_index index, std::string_view record) {
+  const auto shard = applier.shard.value - 1U;
+  const auto divergent = std::ranges::find_if(nodes_, [&](const replica_node& n) {
+    const auto chain = n.slots[shard].durable.chain_at(index);
+    return n.up && chain != 0 && chain != shards_[shard].chain.at(index.value);
+  });
+  if (divergent == nodes_.end()) return;
+  const auto entry = codec::decode_entry(applier.shard, index, record);
+  std::vector<queue::body_ref> refs;
+  for (std::uint32_t n = 0; n < entry->payload.bodies.size(); ++n) {
+    const auto& body = entry->payload.bodies[n];
+    if (body.size > plan_.by_ref_above) refs.push_back({index, n, body.size, body.hash});
+  }
+  if (refs.empty()) return;
+  const auto number = ++last_operation_;
+  std::vector<shared_bytes> none(refs.size());
+  bodies_.responded(fetcher_time(), number, refs, none, plan_.by_ref_above, found_);
+  const body_fetcher::sources from{applier.shard, divergent->id, applier.self.node};
+  fetcher_.start(fetcher_time(), number, from, std::move(refs), std::move(none));
   flush_fetcher();
 }
 

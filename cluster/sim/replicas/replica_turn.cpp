@@ -96,6 +96,7 @@ void replica_world::commit(replica_slot& s, log_index index) {
     for (const auto& c : out.changes.changes)
       if (c.value && c.key.front() == queue::key::regroup_family) ++met_.long_regroups;
   }, found_);
+  if (plan_.by_ref_above > 0) fetch_from_divergent(s, index, record->second);
   facts.records.erase(record);
 }
 

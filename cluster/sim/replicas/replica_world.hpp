@@ -133,6 +133,7 @@ class replica_world {
   [[nodiscard]] std::uint32_t by_ref_above(const operation& op) const;
   void fetch_bodies(const operation& op, const replica_node& leader, std::span<const queue::message> messages,
                     std::vector<shared_bytes> included);
+  void fetch_from_divergent(const replica_slot& applier, log_index index, std::string_view record);
   void flush_fetcher();
   void deliver_body_read(correlation_id id);
   void tick_fetcher();
