@@ -176,7 +176,7 @@ TEST_CASE_FIXTURE(zoned_nodes, "the outcome is unknown if a claim can be neither
   const auto take = n.take(client, jobs);
   n.settle();
   n.network().cut(actor_nodes::id(client), actor_nodes::id(leader));
-  n.run(3500ms);
+  n.run(9s); // the reads time out, and then the unclaim finds no leader
   CHECK(n.failure(take) == errc::unknown_outcome);
 }
 
