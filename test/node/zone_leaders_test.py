@@ -109,7 +109,7 @@ class Producers(contextlib.ExitStack):
                 return
             client = clients[int(time.monotonic() - self.started) // 7 % len(clients)]
             try:
-                status = client.call('POST', f'/v1.0/{queue}', 'x').status
+                status = client.call('POST', f'/v1.0/{queue}/~messages', 'x').status
             except (OSError, http.client.HTTPException) as error:
                 status = repr(error)
             if status != 201:
@@ -148,6 +148,9 @@ def check_inputs(c):
     zones = json.loads(burrow(c[0], 'shards', '--zones', '--output', 'json').stdout)
     check_equal('burrow shards --zones', ([z['zone'] for z in zones], sum(z['leads'] for z in zones)),
                 (list(ZONES), len(shards(c))))
+    check_equal('it shows bytes to both other zones',
+                [''.join(to for to, sent in z['zone_bytes'].items() if sent and to in ZONES) for z in zones],
+                ['bc', 'ac', 'ab'])
 
 
 def check_planner_killed(c, cases):
@@ -201,7 +204,7 @@ def six_nodes():
                 check_equal(f'{name}: no move', (case.moves(), now['preferred_zone']), (0, None))
             unknown.set_zone(None)
             c.wait(lambda: not zone_findings(c, unknown), PATIENCE, 'doctor to see the changed setting')
-        check_equal('no request failed', load.failures, [])
+        check_equal('no request failed', load.failures[:5], [])
         check_planner_killed(c, [traffic, setting])
 
 
@@ -239,7 +242,7 @@ def mixed(released):
         with Producers(c) as load:
             load.add(case.queue, old.zone)
             case.await_leader('the clients of the old node')
-        check_equal('mixed: no request failed', load.failures, [])
+        check_equal('mixed: no request failed', load.failures[:5], [])
         old.kill()
         old.start()
         await_rest(c)
