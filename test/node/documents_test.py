@@ -68,7 +68,8 @@ def api_tables(node, checks, _):
     problems = set(re.findall(r'/problems/([a-z-]+)', client.call('GET', '/openapi.json').body.decode()))
     checks.check('http-api.md lists every problem', len(problems) > 40 and problems <= named, sorted(problems - named))
     settings = set(client.call('GET', '/v1.0/shop/orders/~settings').json())
-    checks.check('http-api.md lists every queue setting', len(settings) > 10 and settings <= named, sorted(settings - named))
+    named = set(re.findall(r'`(\w+)', read(f'{ROOT}/deploy/manual/reference/queue-settings.md')))
+    checks.check('the reference lists every queue setting', len(settings) > 10 and settings <= named, sorted(settings - named))
 
 
 def api_worker(node, checks, scratch):
