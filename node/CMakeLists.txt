@@ -1,10 +1,10 @@
-# version.hpp carries the commit. It is written anew only when its content changes, so a commit recompiles the one
-# source that includes it and relinks one program.
 set(generated ${PROJECT_BINARY_DIR}/generated)
 add_custom_target(burrow_version
-  COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DOUTPUT=${generated}/node/version.hpp
+  COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DOUTPUT=${generated}/node
     -DVERSION=${PROJECT_VERSION} -P ${CMAKE_CURRENT_SOURCE_DIR}/version.cmake
-  BYPRODUCTS ${generated}/node/version.hpp VERBATIM)
+  BYPRODUCTS ${generated}/node/version.hpp ${generated}/node/version.cpp VERBATIM)
+set_source_files_properties(${generated}/node/version.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
+  SKIP_PRECOMPILE_HEADERS ON)
 add_dependencies(burrow_generated burrow_version)
 
 # The dashboard is bundled by Debian's esbuild, and part of every build.
@@ -34,6 +34,7 @@ set_source_files_properties(${embedded_schemas} PROPERTIES SKIP_UNITY_BUILD_INCL
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cpp)
 list(APPEND sources ${embedded_schemas})
 list(FILTER sources EXCLUDE REGEX "/(main|simulator)\\.cpp$")
+list(APPEND sources ${generated}/node/version.cpp)
 burrow_library(burrow_node SOURCES ${sources} LINK burrow_gateway burrow_transport burrow_actors burrow_rocks
   Boost::program_options nlohmann_json::nlohmann_json prometheus-cpp::core spdlog::spdlog fmt::fmt)
 burrow_precompile(burrow_node <utility> <fmt/format.h> <nlohmann/json.hpp> <algorithm> <chrono> <cstdint> <functional>
