@@ -61,6 +61,11 @@ class choosing {
     return r != nullptr && std::ranges::any_of(r->votes, [](const zone_votes& zone) { return zone.votes > 0; });
   }
 
+  bool has_wins(std::size_t n) const {
+    const auto* const r = seen_.report(n);
+    return r != nullptr && std::ranges::any_of(r->votes, [](const zone_votes& zone) { return zone.wins > 0; });
+  }
+
   bool evened(bool idle_only) {
     std::vector<node_id> busiest;
     for (const auto& [node, shards] : led_) busiest.push_back(node);
@@ -81,7 +86,8 @@ class choosing {
       open.pop_front();
       // Shard 0 changes hands last.
       for (auto s = led_[at].rbegin(); s != led_[at].rend(); ++s) {
-        if (idle_only && has_votes(*s)) continue;
+        // A shard whose vote a zone is winning is about to get its leader that way.
+        if (has_wins(*s) || (idle_only && has_votes(*s))) continue;
         for (const auto to : may_[*s]) {
           if (to == from || !reached.emplace(to, hop{at, *s}).second) continue;
           if (led_[to].size() + 2 <= led_[from].size()) {

@@ -49,6 +49,21 @@ TEST_CASE_FIXTURE(zone_fixture, "preferred zone: three won windows move the lead
   CHECK(uneven() == "");
 }
 
+TEST_CASE_FIXTURE(zone_fixture, "preferred zone: the first winners do not push away shards that are still voting") {
+  std::vector<std::uint64_t> terms;
+  for (const auto& group : groups) terms.push_back(group.term.value);
+  for (std::size_t first : {0U, 1U}) {
+    for (std::size_t n = first; n < groups.size(); n += 2) groups[n].traffic = {{"b", 12}};
+    run(10s);
+  }
+  run(40s);
+  for (std::size_t n = 0; n < groups.size(); ++n) {
+    CAPTURE(n);
+    CHECK(leader_zone(n) == "b");
+    CHECK(groups[n].term.value <= terms[n] + 1);
+  }
+}
+
 TEST_CASE_FIXTURE(zone_fixture, "preferred zone: shifting and evenly split traffic moves nothing") {
   const auto before = transfers;
   for (int n = 0; n < 60; ++n) {
