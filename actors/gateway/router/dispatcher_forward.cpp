@@ -166,7 +166,10 @@ void dispatcher_state::on_told(const forward_in& m) {
   if (send_again(got->id, *outcome, leader)) return;
   outcome->zone = got->what.head.zone;
   if (outcome->zone != options_.forward.net->zone()) options_.forward.net->metrics().crossed_zones();
-  end_with_bodies(got->id, leader.value != 0 ? leader : got->by, std::move(outcome));
+  // A relay is used because this node cannot reach the leader, so the fallback for bodies must be the relay too.
+  const auto way = ways_round_.find(got->shard);
+  const bool relayed = way != ways_round_.end() && way->second.by == got->by;
+  end_with_bodies(got->id, leader.value != 0 && !relayed ? leader : got->by, std::move(outcome));
 }
 
 void dispatcher_state::on_lost(const forward_lost& m) {

@@ -5,7 +5,9 @@
 namespace burrow {
 
 bool allows_bodies_by_ref(const queue::take& what) {
-  return what.action == queue::take_action::claim && what.hide.value_or(duration{0}) > duration{0};
+  // A shorter claim could lapse, and its message move to a dead-letter queue, before the bodies are read.
+  constexpr duration hide_min{1'000};
+  return what.action == queue::take_action::claim && what.hide.value_or(duration{0}) >= hide_min;
 }
 
 std::vector<queue::body_ref> body_refs_of(std::span<const queue::message> messages) {
@@ -79,7 +81,9 @@ void body_fetcher::received(duration now, bodies_effect result) {
   auto& f = at->second;
   if (!std::ranges::all_of(f.result.bodies, &shared_bytes::present)) {
     if (!f.leader_asked) return send(now, f, true);
-    if (!done.to_leader) return; // the leader's result is still to come
+    // Only the leader can tell that a body is gone. After any other failure, the other read may still succeed.
+    const bool is_gone = done.to_leader && result.problem == errc::ok;
+    if (!is_gone && std::ranges::any_of(reads_, [&](const auto& r) { return r.second.fetch == done.fetch; })) return;
     f.result = {done.fetch, {}};
   }
   output_.fetches.push_back(std::move(f.result));

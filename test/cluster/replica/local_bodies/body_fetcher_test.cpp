@@ -158,3 +158,27 @@ TEST_CASE_FIXTURE(fetching, "a body read times out, and its late result is ignor
   pass(body_fetcher::avoid_for);
   CHECK(zone_is_usable());
 }
+
+TEST_CASE_FIXTURE(fetching, "body fetcher: a slow replica still completes a fetch whose leader is lost") {
+  const auto from_zone = start();
+  pass(body_fetcher::zone_patience);
+  fetcher.received(now, {only_read().what.from, errc::unknown_outcome});
+  check_no_output();
+  SUBCASE("with the bodies") {
+    respond(from_zone, {"bb", "ccc"});
+    check_delivered(2, 0);
+  }
+  SUBCASE("without them") {
+    respond(from_zone, {nullptr, nullptr});
+    CHECK(only_fetch().bodies.empty());
+  }
+}
+
+TEST_CASE("body fetcher: a claim that may lapse before its bodies are read brings them along") {
+  queue::take claim;
+  claim.action = queue::take_action::claim;
+  claim.hide = 1ms;
+  CHECK_FALSE(allows_bodies_by_ref(claim));
+  claim.hide = 1s;
+  CHECK(allows_bodies_by_ref(claim));
+}
