@@ -118,24 +118,28 @@ bool work_off(work& w, queue_state& q, std::size_t messages_max) {
 namespace {
 
 void work_off_queues(work& w, std::size_t floor) {
+  // A change of retention can last thousands of entries, so it leaves half of the work to everything else.
+  const std::size_t retention_floor = floor + (w.budget() - floor) / 2;
   for (bool complete = false; !complete;) {
     const auto page = w.state().scan({.from = key::due(no_instant, {}),
                                       .to = key::due(just_after(w.now()), {}),
                                       .order = direction::ascending,
                                       .items_max = sweep_keys});
     if (!w.ok()) return;
+    bool is_last_page = page.complete; // an unfinished queue stays due, and would be found again
     for (const auto& [key, name] : page.items) {
       // A queue costs one, even if its deadline turns out to be an old one: a million stale ones must be bounded too.
       if (w.budget() <= floor || !w.spend()) return;
       queue_state& q = w.open(key::queue_of(std::string(1, key::queue_family) + name));
       if (!w.ok()) return;
       BURROW_ASSERT(q.record.number.value == key::last_number(key));
-      const bool done = work_off(w, q, w.budget() - std::min(w.budget(), floor)) && continue_retention(w, q, floor);
+      const bool done = work_off(w, q, w.budget() - std::min(w.budget(), floor));
+      if (done && !continue_retention(w, q, retention_floor)) is_last_page = true;
       if (!w.ok()) return;
       w.register_due(q);
       if (!done) return;
     }
-    complete = page.complete;
+    complete = is_last_page;
   }
 }
 

@@ -37,12 +37,18 @@ ttl_source source_under_rule(const queue_rules& rules, const dead_letter_rule& r
   return source_of_ttl(m, retention_of(rules, std::chrono::seconds(rule.fallback_ttl_s)));
 }
 
+bool is_over_limit(work& w, const queue_state& q, const message& m) {
+  const auto& rule = q.record.rules.dead_letter;
+  return rule && m.claims >= rule->max_claims && may_go_on(m) && has_sqs_rule(w, q.record) && !lacks_target(w, q);
+}
+
 /// Why an expired message moves; nothing if it is dropped. One that only waited for the next claim is not lost.
 std::optional<going> reason_to_move(work& w, const queue_state& q, const held& h) {
   const message& m = h.item();
   const auto& rule = q.record.rules.dead_letter;
   const bool timed_out = h.now.ended || m.hidden_until <= m.expires;
-  if (rule && timed_out && follows_retention(source_under_rule(q.record.rules, *rule, m)) && is_spent(w, q, h))
+  // Even if its dead-letter queue refused it earlier: that queue may exist by now.
+  if (rule && timed_out && follows_retention(source_under_rule(q.record.rules, *rule, m)) && is_over_limit(w, q, m))
     return going::dead;
   return moves_when_expired(q.record, m) ? std::optional{going::expired} : std::nullopt;
 }
@@ -134,7 +140,7 @@ move_key leave(work& w, queue_state& q, const held& h, moved_message m, shard_id
   return key;
 }
 
-/// Returns a message that its target refused to its queue, visible.
+/// Returns a message that its target refused to its queue, visible. A dead letter that has expired is dropped.
 void take_back(work& w, queue_state& q, leaving_message refused) {
   message& m = refused.original;
   m.attributes = std::move(refused.moved.what.attributes);
@@ -144,6 +150,11 @@ void take_back(work& w, queue_state& q, leaving_message refused) {
   if (follows_retention(m.ttl_from) && m.expires != no_instant && q.record.rules.default_ttl_s) {
     const instant retained = expiry_under(m, retention_of(q.record.rules, {}));
     if (retained == no_instant || retained > m.expires) m.expires = retained;
+  }
+  // Otherwise its expiry would send it to the same queue again.
+  if (refused.task == 0 && m.is_gone(w.now())) {
+    ++q.did.expired;
+    return w.body_gone(m.body);
   }
   m.expires = not_yet_due(m.expires, w.now());
   held made;
@@ -234,9 +245,7 @@ bool leaves_when_released(work& w, const queue_record& q, const message& m) {
 }
 
 bool is_spent(work& w, const queue_state& q, const held& h) {
-  const auto& rule = q.record.rules.dead_letter;
-  return rule && h.item().claims >= rule->max_claims && may_go_on(h.item()) && !h.now.reprieved &&
-         has_sqs_rule(w, q.record) && !lacks_target(w, q);
+  return !h.now.reprieved && is_over_limit(w, q, h.item());
 }
 
 void restart_ttl(moved_message& m, duration fallback) {

@@ -171,11 +171,11 @@ taking_order order_of(const queue_record& q, take_action what, take_order asked,
 
 namespace {
 
-// The reply waits for the moves that it lists. A claim that delivers something must not wait. One that does not is
-// repeated afterwards, so it gets the messages that their dead-letter queue has refused.
-void settle_diverted(take_reply& out) {
-  if (out.count > 0) out.moves.clear();
-  if (out.moves.empty()) return;
+// The reply waits for the moves that it lists. A claim that delivers something waits only to keep a fifo group in order
+// for its next claim. One that does not is repeated afterwards, so it gets what a dead-letter queue has refused.
+void settle_diverted(take_reply& out, bool keeps_order) {
+  if (out.count > 0 && !keeps_order) out.moves.clear();
+  if (out.count > 0 || out.moves.empty()) return;
   out.more = true;
   out.last = {};
 }
@@ -224,7 +224,7 @@ take_reply take_now(work& w, queue_state& q, const take& what) {
     out.more = true;
     out.last = {};
   }
-  if (t.claims) settle_diverted(out);
+  if (t.claims) settle_diverted(out, t.awaits_move);
   out.queue_exists = q.exists();
   out.visible_left = q.record.takeable() > 0;
   return out;

@@ -306,7 +306,10 @@ bool partial_redrives::follow_step(task& one) {
     return false;
   }
   one.tries = 0;
-  if (found->item) one.step = *found->item;
+  if (found->item)
+    one.step = *found->item;
+  else
+    one.cancelled = true; // the queue was deleted with its tasks
   const bool runs = found->item && found->item->state == queue::task_state::running;
   if (!runs) {
     one.moved += one.step->moved;

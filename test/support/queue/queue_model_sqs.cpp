@@ -54,7 +54,8 @@ bool queue_model::sqs_rules::is_spent(const queue_ref& ref, const entry& e) cons
 
 bool queue_model::sqs_rules::outlives_expiry(const queue_ref& ref, const entry& e) const {
   entry copy = e;
-  return is_spent(ref, e) && e.m.hidden_until <= e.m.expires && sqs_terms(ref, copy).ttl;
+  copy.reprieved = false;
+  return is_spent(ref, copy) && e.m.hidden_until <= e.m.expires && sqs_terms(ref, copy).ttl;
 }
 
 queue_model::move_terms queue_model::sqs_rules::sqs_terms(const queue_ref& ref, entry& e) const {
@@ -92,7 +93,9 @@ void queue_model::sqs_rules::put_back(const leaving_one& refused, instant now) c
   const instant before = m.expires;
   if (rules.default_ttl_s && (m.ttl_from == ttl_source::queue || m.ttl_from == ttl_source::presumed))
     follow(m, model_retention(rules, {}));
-  m.expires = later_expiry(later_expiry(before, m.expires), now + duration{1});
+  m.expires = later_expiry(before, m.expires);
+  if (refused.task == 0 && m.is_gone(now)) return;
+  m.expires = later_expiry(m.expires, now + duration{1});
   const auto real = model.learn(refused.from, m.body);
   if (!real) {
     model.wrong += "a refused message is not back in " + refused.from.queue + '\n';

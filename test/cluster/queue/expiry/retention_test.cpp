@@ -93,6 +93,23 @@ TEST_CASE_FIXTURE(retention_fixture, "a change of retention does not hold up the
   CHECK_FALSE(state.pairs.contains(key::queue(dead)));
 }
 
+TEST_CASE_FIXTURE(retention_fixture, "a change of retention leaves work for the purge of another queue") {
+  upgrade();
+  set_retention(ref, 60s);
+  for (int n = 0; n < 6; ++n) send(500);
+  run({{dead, {}, items(20)}});
+  run({{dead, {}, purge{}}});
+  set_retention(ref, 600s);
+  const auto count_messages = [&] {
+    const char family = key::message({}, {}).front();
+    return std::ranges::count_if(state.pairs, [&](const auto& pair) { return pair.first.front() == family; });
+  };
+  REQUIRE(count_messages() == 3020);
+  run({{{}, {}, clock{}}});
+  REQUIRE(record().retention.is_running());
+  CHECK(count_messages() == 3000);
+}
+
 TEST_CASE_FIXTURE(retention_fixture, "a rebuild completes a change of retention") {
   upgrade();
   set_retention(ref, 60s);

@@ -97,6 +97,39 @@ TEST_CASE_FIXTURE(existence_fixture, "a dead letter that another shard refuses i
   }
 }
 
+TEST_CASE_FIXTURE(existence_fixture, "a claim that delivers another group also waits for a fifo dead letter") {
+  create(ref, group_mode::fifo);
+  set_policy(test::far);
+  auto delayed = items(1);
+  delayed.items[0].attributes.group = "b";
+  delayed.items[0].hide = 500ms;
+  put(delayed);
+  send(2, "a");
+  REQUIRE(fail_one().attributes.group == "a");
+  const auto other = claim(10, 1s);
+  REQUIRE(other.count == 1);
+  CHECK(other.items[0].attributes.group == "b");
+  CHECK(other.moves.size() == 1);
+}
+
+TEST_CASE_FIXTURE(existence_fixture, "a refused dead letter is offered once more when it expires") {
+  set_retention(ref, 60s);
+  set_policy(test::far);
+  send();
+  fail_one();
+  claim(1, 1s);
+  refuse_all();
+  pass(65s);
+  tick();
+  REQUIRE(leaving().items.size() == 1);
+  refuse_all();
+  pass(1s);
+  tick();
+  CHECK(leaving().items.empty());
+  CHECK(places().empty());
+  CHECK(check() == "");
+}
+
 TEST_CASE_FIXTURE(existence_fixture, "a refused dead letter does not return to a queue that was purged or deleted") {
   for (const bool deletes : {false, true}) {
     set_policy(test::far);
