@@ -126,7 +126,10 @@ task<bool> connection::secure() {
   co_await tls_->async_handshake(side, net::redirect_error(use, ec));
   if (ec && !closed_) {
     const auto problem = verify_problem(*tls_);
-    home_.refused(*this, refusal::tls, problem.empty() ? ec.message() : problem);
+    // A node that stops, or a port check, hangs up without having shown a certificate.
+    const bool hung_up = !dialed_ && (ec == net::ssl::error::stream_truncated || ec == net::error::eof ||
+                                      ec == net::error::connection_reset || ec == net::error::broken_pipe);
+    if (!hung_up || !problem.empty()) home_.refused(*this, refusal::tls, problem.empty() ? ec.message() : problem);
     close("TLS: " + ec.message());
   }
   co_return !ec && !closed_;

@@ -188,3 +188,15 @@ TEST_CASE("new files are taken up without a restart, and broken ones change noth
   d.know(a);
   CHECK(a.told("TLS with a certificate from the cluster's CA is required"));
 }
+
+TEST_CASE("a caller that hangs up during the handshake is not reported as refused") {
+  temporary_directory at;
+  test_authority ca;
+  transport_node a(1, "a", with(ca.make(at.path, "a"), at / "data-a"));
+  REQUIRE(a.started());
+  { const raw_peer hangs_up(a.transport().port()); }
+  transport_node b(2, "b", with(ca.make(at.path, "b"), at / "data-b"));
+  b.know(a);
+  REQUIRE(a.linked(b));
+  for (const auto& line : a.lines_now()) CHECK_MESSAGE(line.find("refused") == std::string::npos, line);
+}
