@@ -284,7 +284,7 @@ def queues_are_imported(sqs):
             done = subprocess.run(
                 [PYTHON, ROOT + '/deploy/sqs-import', '--from', sqs.endpoint,
                  '--to', other.endpoint, '--prefix', sqs.name], capture_output=True, text=True, timeout=60)
-            eq((done.returncode, done.stdout.splitlines()[-1:]), (0, ['3 of 3 queues are there']), done.stderr)
+            eq((done.returncode, done.stdout.splitlines()[-1:]), (0, ['imported 3 of 3 queues']), done.stderr)
         for name in sqs.name, sqs.name + '-dead', sqs.name + '.fifo':
             wanted = json.dumps(look(sqs, name)).replace(f':us-east-1:{sqs.account}:', f':here:{other.account}:')
             eq(json.dumps(look(other, name)), wanted)

@@ -122,6 +122,8 @@ def rights_and_quota(checks, source):
             done = sqs_import(source, node.sqs, '--prefix', 'outside', '--account', 'shop', '--dry-run',
                               env={**env, 'AWS_SHARED_CREDENTIALS_FILE': path})
             checks.check(f'import: a dry run reports "{error}"', done.returncode == 1 and error in done.stderr, done.stderr)
+        done = sqs_import(source, node.sqs, '--prefix', 'outside', '--dry-run', env={**env, 'AWS_SHARED_CREDENTIALS_FILE': path})
+        checks.check('import: a dry run for the wrong account fails', done.returncode == 1 and '--account' in done.stderr, done.stderr)
 
 
 def run(checks):
