@@ -177,7 +177,7 @@ void placement_shell::on_members(const members_changed& m) {
     const bool known = seen.node == one.id;
     if (known && seen.state == one.state) continue;
     if (known || one.state != membership::member_state::alive) {
-      static constexpr std::string_view words[] = {"is alive", "is suspect", "is dead", "has left"};
+      static constexpr std::string_view words[] = {"is alive", "is suspect", "is dead", "has stopped"};
       say((one.facts.name.empty() ? "a node" : one.facts.name) + " " +
           std::string(words[static_cast<std::size_t>(one.state)]));
     }

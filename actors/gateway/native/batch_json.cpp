@@ -279,7 +279,8 @@ std::variant<message_batch, problem> read_message_batch(std::string_view text, u
   if (scan.is_over_limit()) return too_many_fields();
   if (!ok) return bad_json("The body must be valid JSON of the form {\"messages\": [{...}, ...]}.");
   if (strict && !unknown.empty()) return bad_json(std::move(unknown));
-  if (out.entries.empty()) return bad_json("A batch must have at least one entry.");
+  if (out.entries.empty())
+    return bad_json("A batch must have at least one entry. To store a JSON document as one message, use ~raw.");
   return out;
 }
 

@@ -81,8 +81,7 @@ private:
     for (const auto* n : nodes_) {
       const auto up = state_of(n->node);
       if (up == member_state::dead)
-        say(severity::bad, "members", n->name,
-            "the node is down: it has been silent for a long time, and other nodes confirm this",
+        say(severity::bad, "members", n->name, "the node is down: it does not respond, and other nodes confirm this",
             fmt::format("start it or check the network; if it is permanently lost, run burrow node decommission {}",
                         n->name));
       else if (up == member_state::left)
@@ -121,6 +120,7 @@ private:
         fmt::format("{} is connected to {}", name(f.asked),
                     others == 0   ? "no other node: it is the only one up"
                     : others == 1 ? "the other node"
+                    : others == 2 ? "both other nodes"
                                   : fmt::format("all {} other nodes", others)));
   }
 
@@ -235,7 +235,7 @@ private:
     }));
     if (f.view.map.shards.size() > 8 && static_cast<double>(most) > std::max(1.5 * share + 2, pinned))
       return say(severity::warn, "leaders", name(who), "the node leads more than its share of shards: " + counts,
-                 "wait: leaders are rebalanced automatically once the replicas have caught up; see burrow rebalance "
+                 "no action is needed: leaders are rebalanced once the replicas have caught up; see burrow rebalance "
                  "--dry-run");
     say(severity::ok, "leaders", "all", "shards led per node: " + counts);
   }
