@@ -14,7 +14,8 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../
 from cluster_load import AnyNode, Writers, stored  # noqa: E402
 import http.client  # noqa: E402
 
-PADDING = ' ' + 'x' * 200
+# Bodies of over 512 bytes are read from the replica in the worker's zone.
+PADDING = ' ' + 'x' * 600
 # 500 is a defect and no answer that a client could rely on.
 NO, UNKNOWN = (409, 429, 503, 'refused'), (500, 504, 'broken')
 
@@ -120,8 +121,10 @@ class Workers:
                 break
             time.sleep(0.02)
         found = answer.json() if outcome == 'done' and answer.body else []
+        self.odd += [f'{key}: wrong body {m["body"][:40]!r}' for m in found if m['body'] != m['body'].split(' ')[0] + PADDING]
         event = {'op': 'claim', 'queue': self.queue, 'who': key, 'begin': begin, 'end': end, 'hide': self.hide,
                  'status': status, 'outcome': 'done' if outcome == 'done' else last,
+                 'cut_short': outcome == 'done' and not found and end - begin < 0.9,
                  'messages': [{'body': m['body'].split(' ')[0], 'id': m['id'], 'claims': m['claims']} for m in found]}
         self.claimed += len(found)
         return self.history.add(**event), found

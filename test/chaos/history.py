@@ -178,7 +178,8 @@ def overtaken(history, moved):
     """Messages whose first delivery began after a later one of the same writer had been delivered."""
     first, lost_claims, wrong = {}, collections.defaultdict(list), []
     for e in sorted(history.of('claim'), key=lambda e: e['begin']):
-        if e['outcome'] == 'unknown':
+        # A node that stops ends its long polls early with no messages, and undoes what the leader had claimed for them.
+        if e['outcome'] == 'unknown' or e.get('cut_short'):
             lost_claims[e['queue']].append(e)
         for m in e['messages']:
             # claims > 1: somebody had it before, whose answer was lost.

@@ -104,6 +104,10 @@ def checkers():
               kept('w-0', 'w-1')]
     checks.check('a claim whose answer was lost may hold the first one', not history.first_in_first_out(
         history.History(hidden)), 'overtaken')
+    for cut_short in (True, False):
+        hidden[2] = {**claim(1.5), 'cut_short': cut_short}
+        checks.check(f'an empty long poll explains the order only if it was cut short: {cut_short}',
+                     cut_short != bool(history.first_in_first_out(history.History(hidden))))
     checks.check('gaps are those between acknowledged inserts', abs(history.gaps(history.History(
         [put('w-0', 0), put('w-1', 3, 'no'), put('w-2', 7)])) - 7) < 0.01)
 

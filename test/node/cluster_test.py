@@ -187,7 +187,7 @@ def forgets_nothing(c):
     c[1].kill(signal.SIGTERM)
     base = [BINARY, 'serve', '--node', 'n2', '--zone', 'b', '--data', c[1].data, '--http', '127.0.0.1:0',
             '--admin', '127.0.0.1:0']
-    for name, more, word in (('accept-loss', ['--cluster', c[1].address, '--accept-loss', 'why not'], 'forgotten'),
+    for name, more, word in (('accept-loss', ['--cluster', c[1].address, '--accept-loss', 'why not'], 'could vote'),
                              ('starting alone', [], '--cluster')):
         run = subprocess.run(base + more, capture_output=True, text=True, timeout=20)
         checks.check(f'{name} is refused to a member', run.returncode == 2 and word in run.stderr, run.stderr[-300:])
