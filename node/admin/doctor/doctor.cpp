@@ -196,9 +196,9 @@ private:
     if (!s.accept_loss.empty())
       say(severity::warn, "config", "accept_loss", "still set: the next lost write would be accepted silently",
           "remove it from the configuration");
-    if (s.disk_low < s.disk_stop + s.wal + 2 * 256 * limits::mib)
+    if (s.disk_low < s.disk_stop + s.wal + 2 * (256 * limits::mib))
       say(severity::warn, "config", "disk.low", "the log and two compactions do not fit between disk.stop and disk.low",
-          fmt::format("set it to at least {}", human_size(s.disk_stop + s.wal + 2 * 256 * limits::mib)));
+          fmt::format("set it to at least {}", human_size(s.disk_stop + s.wal + 2 * (256 * limits::mib))));
     if (s.http_metrics)
       say(severity::warn, "config", "http.metrics", "the public listeners expose the traffic metrics of all tenants",
           "read the metrics from the admin listener");
