@@ -38,7 +38,7 @@ TEST_CASE("a member that joined in the meantime is found at a seed, and a node o
   });
   seeker.transport().know({9}, "lost", "127.0.0.1", foreign.transport().port());
   CHECK(seeker.linked(member));
-  CHECK(foreign.told("different cluster"));
+  CHECK(foreign.told("another cluster"));
   CHECK(foreign.links_now().empty());
 }
 

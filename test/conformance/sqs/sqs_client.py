@@ -104,6 +104,8 @@ class Sqs:
         out = answer.json()
         if answer.status == 200:
             that('null' not in answer.body.decode() or 'null' in str(members), f'{action}: a member is null')
+            if any(one.get('VisibilityTimeout') == 0 for one in [members, *members.get('Entries', [])] if isinstance(one, dict)):
+                time.sleep(0.002)  # a timeout of 0 lasts one millisecond (proto/api/sqs.md section 5.2)
             return out
         code, _, side = answer.headers['x-amzn-query-error'].partition(';')
         eq(side, 'Receiver' if answer.status >= 500 else 'Sender', action)

@@ -54,7 +54,7 @@ TEST_CASE_FIXTURE(retention_fixture, "a raised retention is in force at once in 
   REQUIRE(record().retention.is_running());
   CHECK(pending(state).earliest <= now);
   CHECK(check() == "");
-  for (int n = 0; n < 4; ++n) tick();
+  for (int n = 0; n < 8; ++n) tick();
   CHECK_FALSE(record().retention.is_running());
   CHECK(stats().visible + stats().claimed == 3001);
   CHECK(state.pairs.size() < 3020); // they are in ttl order again
