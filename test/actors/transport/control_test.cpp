@@ -5,6 +5,7 @@
 #include "actors/transport/control/control_transport.hpp"
 #include "cluster/base/limits.hpp"
 #include "cluster/codec/control_codec.hpp"
+#include "test/support/transport/reusable_port.hpp"
 
 #include <caf/all.hpp>
 #include <caf/io/all.hpp>
@@ -143,8 +144,8 @@ TEST_CASE("nothing is connected before the peer transport has") {
 
 TEST_CASE("a link survives that its peer is killed and comes back at the same port") {
   node a(1);
-  auto b = std::make_unique<node>(2);
-  const auto port = b->transport.port;
+  const auto port = test::reusable_port();
+  auto b = std::make_unique<node>(2, 1, port);
   a.knows(*b);
   REQUIRE(a.linked(true));
   b.reset();
@@ -160,8 +161,8 @@ TEST_CASE("a link survives that its peer is killed and comes back at the same po
 
 TEST_CASE("a link that was lost is made anew, also when its first attempt had failed") {
   node a(1);
-  auto b = std::make_unique<node>(2);
-  const auto port = b->transport.port;
+  const auto port = test::reusable_port();
+  auto b = std::make_unique<node>(2, 1, port);
   // Nobody listens there: the next attempt is put off, and meanwhile the right address comes.
   caf::anon_send(a.transport.actor, control_know{{2}, "n2", "127.0.0.1", 1});
   caf::anon_send(a.transport.actor, peer_link{{2}, true, 1});

@@ -1,6 +1,7 @@
 // A node of no cluster asks one it was pointed to; that is all it may do.
 #include "actors/transport/bounds.hpp"
 #include "test/support/transport/transport_node.hpp"
+#include "test/support/transport/reusable_port.hpp"
 
 #include <doctest/doctest.h>
 
@@ -52,11 +53,7 @@ TEST_CASE("a question is answered, from another thread and of the full size") {
 
 TEST_CASE("whoever does not answer is given up, and says so once") {
   transport_node b(2, "b", outsider);
-  SUBCASE("nobody there") {
-    std::uint16_t port = 0;
-    { port = transport_node(9, "gone").transport().port(); }
-    CHECK(ask(b, port, "q").code() == errc::unavailable);
-  }
+  SUBCASE("nobody there") { CHECK(ask(b, test::reusable_port(), "q").code() == errc::unavailable); }
   SUBCASE("somebody who never answers") {
     std::function<void(std::string)> kept;
     transport_node a(1, "a", [&](peer_transport_options& o) {

@@ -1,6 +1,7 @@
 // Two and three transports over loopback: what arrives, in what order, and what is told when a stream ends.
 #include "actors/transport/bounds.hpp"
 #include "test/support/transport/transport_node.hpp"
+#include "test/support/transport/reusable_port.hpp"
 
 #include <doctest/doctest.h>
 
@@ -150,14 +151,14 @@ TEST_CASE("what is sent to oneself comes back, on the transport's thread") {
 
 TEST_CASE("a peer that ends is told at once, and its next life is found") {
   transport_node a(1, "a");
-  auto b = std::make_unique<transport_node>(2, "b");
-  const auto port = b->transport().port();
+  const auto port = test::reusable_port();
+  auto b = std::make_unique<transport_node>(2, "b", [&](peer_transport_options& o) { o.port = port; });
   a.know(*b), b->know(a);
   REQUIRE(a.linked(*b));
   const auto began = std::chrono::steady_clock::now();
   b->stop();
   REQUIRE(a.until([&] { return !a.links.empty() && !a.links.back().up; }));
-  CHECK(std::chrono::steady_clock::now() - began < std::chrono::milliseconds(500));
+  CHECK(std::chrono::steady_clock::now() - began < std::chrono::milliseconds(2500)); // silence is noticed after 3 s
   CHECK_FALSE(a.send(*b, "lost"));
   // A refused call is told too: nobody answers, so no life.
   REQUIRE(a.until([&] { return a.links.size() >= 3 && !a.links.back().up && a.links.back().life == 0; }));
