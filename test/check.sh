@@ -14,7 +14,10 @@ logs=$PWD/build/check
 cores=$(nproc)
 
 full=
-if [ "${1:-}" = --full ]; then full=1 && shift; fi
+case ${1:-} in
+  --full) full=1 && shift ;;
+  -h | --help) sed -n '2,/^set /s/^# //p' test/check.sh && exit ;;
+esac
 [ $# -gt 0 ] || set -- "${quick[@]}" ${full:+"${long[@]}"}
 for part; do
   if [[ " ${quick[*]} ${long[*]} tsan " != *" $part "* ]]; then

@@ -12,7 +12,7 @@ import sys
 import xml.etree.ElementTree as ElementTree
 
 TOTALS = re.compile(r'^(?:\[doctest\] test cases:.*?(\d+) passed \|\s*(\d+) failed|(\d+) passed, (\d+) failed)', re.M)
-FAILURE = re.compile(r'^(?:FAIL |MISSED |TEST CASE: |SUMMARY: |\S+: (?:error|ERROR|FATAL ERROR): ).*', re.M)
+FAILURE = re.compile(r'^(?:FAIL |MISSED |TEST CASE: |SUMMARY: |\S+: (?:error|ERROR|FATAL ERROR): |[\w./-]+:\d+:).*', re.M)
 
 
 def count(case):
@@ -28,6 +28,12 @@ def count(case):
 def failed_cases(case):
     """The lines that name a suite's first failures. CI keeps the end of the output, but may cut the middle."""
     return [line[:300] for line in FAILURE.findall(case.findtext('system-out') or '')[:10]]
+
+
+def how_to_repeat(name):
+    part = name.partition('/')[0]
+    tree = {'asan': 'asan', 'fuzz': 'asan', 'tsan': 'tsan'}.get(part, 'release')
+    return f"log: build/check/{part}.log; repeat: ctest --test-dir build/{tree}/test --output-on-failure -R '^{name}$'"
 
 
 def main():
@@ -48,7 +54,7 @@ def main():
             bad += len(skipped)
         passed, failed = passed + good, failed + bad
         if bad:
-            failures.append('\n  '.join([case.get('name'), *failed_cases(case)]))
+            failures.append('\n  '.join([case.get('name'), *failed_cases(case), how_to_repeat(case.get('name'))]))
     for name in failures:
         print(f'failed: {name}')
     print(f'{passed} passed, {failed} failed')
