@@ -92,7 +92,6 @@ void core::sweep() {
     if (const auto news = certificates_.look(now)) {
       if (*news) {
         say(level::info, "certificates reloaded");
-        if (options_.sinks.certificates) options_.sinks.certificates();
       } else {
         say(level::error,
             fmt::format("cannot reload the certificates, keeping the previous ones: {}", news->error().context));

@@ -20,8 +20,6 @@ struct peer_transport_sinks {
   std::function<void(peer_link)> link;
   /// A stranger asks to be admitted; `answer` is called once, by any thread. Empty: such questions are refused.
   std::function<void(std::string question, std::string from_address, std::function<void(std::string)> answer)> join;
-  /// A new set of certificates is in use; `current` leads to it (certificates.hpp).
-  std::function<void()> certificates;
   /// One line for the operator. Refusals are limited to one line for each reason in five seconds.
   enum class level : std::uint8_t { info, warning, error };
   std::function<void(level, std::string)> log;
