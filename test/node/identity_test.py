@@ -62,8 +62,7 @@ def everywhere(cluster, *request):
 def first_steps(c):
     """All three began at once, on empty directories."""
     for m in c.members:
-        done = burrow(m, 'status', '--output', 'json')
-        # The exit code is 1 while a shard of the new cluster is changing its leader.
+        done = burrow(m, 'status', '--output', 'json')  # exits with 1 while a shard is changing its leader
         shown = done.returncode in (0, 1) and done.stdout and json.loads(done.stdout).get('node')
         checks.check(f'{m.name}: burrow is operator at once', shown == m.name, done.stdout + done.stderr)
         mode = os.stat(os.path.join(m.data, 'operator.key')).st_mode & 0o777
