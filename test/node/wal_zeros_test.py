@@ -5,6 +5,7 @@
 import glob
 import os
 import shutil
+import struct
 import subprocess
 import sys
 import tempfile
@@ -16,7 +17,7 @@ from burrow_cluster import Cluster  # noqa: E402
 from burrow_node import BINARY, Checks, Node  # noqa: E402
 
 ONE_SHARD = ['--shards', '1']
-COUNT, BLOCK = 200, 32 * 1024
+COUNT, BLOCK, DAMAGE = 200, 32 * 1024, 4096
 
 
 def body(n):
@@ -27,7 +28,7 @@ def fill(node):
     """Returns when the node has recorded that all messages are synced."""
     client = node.client()
     for n in range(COUNT):
-        response = client.call('PUT', f'/v1.0/acme/q/m{n}?ttl=0', body(n))
+        response = client.call('PUT', f'/v1.0/acme/q/m{n:03}?ttl=0', body(n))
         assert response.status == 201, response.body
     last = time.time()
     while os.stat(os.path.join(node.data, 'SYNCED')).st_mtime <= last:
@@ -35,20 +36,39 @@ def fill(node):
         time.sleep(0.05)
 
 
+def records(wal):
+    """(first block, last block, contents) of each record in RocksDB's log format."""
+    for block in range(len(wal) // BLOCK):
+        at = block * BLOCK
+        while at + 7 <= (block + 1) * BLOCK:
+            size, kind = struct.unpack_from('<HB', wal, at + 4)
+            if kind in (1, 2):  # a whole record, or its first fragment
+                first, contents = block, b''
+            contents += wal[at + 7:at + 7 + size]
+            if kind in (1, 4):  # a whole record, or its last fragment
+                yield first, block, contents
+            at += 7 + size
+
+
 def overwrite(data, offset, filler):
+    """Damages the WAL, and returns the messages that the damaged blocks mention. Their number depends on the speed of
+    the disk, because one record holds the state of all messages from the previous 50 ms."""
     with open(max(glob.glob(os.path.join(data, 'rocks', '*.log')), key=os.path.getsize), 'r+b') as wal:
+        damaged = b''.join(contents for first, last, contents in records(wal.read())
+                           if first * BLOCK < offset + DAMAGE and offset < (last + 1) * BLOCK)
         wal.seek(offset)
-        wal.write(filler * 4096)
+        wal.write(filler * DAMAGE)
+    return {n for n in range(COUNT) if f'm{n:03}'.encode() in damaged}
 
 
 def read_all(node):
     """The status for each message, or 'wrong' for a wrong body."""
     client = node.client()
-    responses = [client.call('GET', f'/v1.0/acme/q/m{n}?detail=body') for n in range(COUNT)]
+    responses = [client.call('GET', f'/v1.0/acme/q/m{n:03}?detail=body') for n in range(COUNT)]
     return ['wrong' if r.status == 200 and r.body != body(n) else r.status for n, r in enumerate(responses)]
 
 
-def recover(checks, name, data):
+def recover(checks, name, data, damaged):
     with Node(data, ONE_SHARD) as node:
         try:
             node.start()
@@ -66,8 +86,9 @@ def recover(checks, name, data):
         with Node(data, ONE_SHARD) as node:
             node.start(60)
             statuses = read_all(node)
-    checks.check(f'{name}: only messages of one block are lost',
-                 set(statuses) <= {200, 404} and statuses.count(200) >= COUNT - 25, statuses)
+    lost = {n for n, status in enumerate(statuses) if status != 200}
+    checks.check(f'{name}: only messages of the damaged blocks are lost',
+                 set(statuses) <= {200, 404} and lost <= damaged and len(lost) < COUNT / 2, (sorted(damaged), statuses))
 
 
 def single_node(checks):
@@ -78,8 +99,8 @@ def single_node(checks):
         for offset, filler in ((5 * BLOCK, b'\xff'), (5 * BLOCK, b'\0'), (8 * BLOCK, b'\0'), (9 * BLOCK - 2048, b'\0')):
             with tempfile.TemporaryDirectory(prefix='burrow-test-') as scratch:
                 data = shutil.copytree(original.data, os.path.join(scratch, 'data'))
-                overwrite(data, offset, filler)
-                recover(checks, f'0x{filler.hex()} at {offset}', data)
+                damaged = overwrite(data, offset, filler)
+                recover(checks, f'0x{filler.hex()} at {offset}', data, damaged)
 
 
 def cluster_member(checks):
