@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/gateway/access/gate.hpp"
+#include "actors/gateway/api/audited_operation.hpp"
 #include "actors/gateway/api/dialect_set.hpp"
 #include "actors/gateway/api/http.hpp"
 #include "actors/gateway/server/pages.hpp"
@@ -93,12 +94,15 @@ struct gateway_options {
   partial_redriver redrive_part{};      ///< null: only whole queues are moved, and messages by their ids
   answered_sink access;          ///< of every request; null: no access log
   answered_sink administrative;  ///< of those on admin listeners; null: nobody listens
+  operation_sink audited{};      ///< purges and settings changes on all listeners; may be null
   refused_sink refused;          ///< null: they are only counted
   std::shared_ptr<recent_takers> takers;          ///< null: nobody asks who takes
   std::shared_ptr<recent_refusals> refusals{};    ///< null: nobody asks who is refused
   read_sink bodies_read;                          ///< null: nobody listens
   std::vector<std::string> not_ready{};           ///< why not, until set_not_ready() is called
   std::shared_ptr<prometheus::Registry> registry; ///< /metrics shows it; the gateway's own figures join it
+  /// Returns more metrics for /metrics, as Prometheus text. May block briefly; may be null.
+  std::function<std::string()> more_metrics{};
 };
 
 /// Creates the dialects for one thread. `options` must outlive the result.

@@ -180,6 +180,8 @@ io_task<bool> http_exchange::carry_out() {
     home_.submit(call_);
   });
   connection_.stop_watching();
+  report_operation(home_.shared().options.audited, request_, access_.credential(), *call_->made.what,
+                   gone_ ? nullptr : call_->outcome.get());
   if (gone_) co_return false;
   // The sweep may not have noticed yet that a waiter's key was revoked. What a DELETE removed cannot be put back, so
   // it is still delivered.
