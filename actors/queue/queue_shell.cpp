@@ -97,7 +97,11 @@ void queue_shell::begin(key k) {
   r.notices_seen = notices_;
   if (replica_lost_) return retry_later(k);
   if (auto query = query_of(r)) return ask(k, std::move(*query));
-  if (may_look_first(r) && !takeable_) return look(k);
+  // Behind an acknowledgement a take joins its entry for free, and a look would cost a second sync. It must not
+  // overtake takers that are waiting.
+  const bool joins_entry = takers_.empty() && !outgoing_.proposals.empty() &&
+                           std::holds_alternative<queue::remove>(outgoing_.proposals.back().what.what);
+  if (may_look_first(r) && !takeable_ && !joins_entry) return look(k);
   propose(k);
 }
 

@@ -30,6 +30,10 @@ struct plan {
   std::unique_ptr<dialect_context> context;
   operation_options options{};
   std::shared_ptr<partial_redrive> part{}; ///< then the node carries it out, not the queue
+  /// An operation on the same queue that is submitted just before `what`, so that both share a sync. It needs no right
+  /// beyond those of `what`. If it fails, `what` is undone and finish() gets this failure as the outcome.
+  std::shared_ptr<operation> preceding{};
+  std::shared_ptr<operation_result> preceding_outcome{}; ///< for finish()
   /// Of a request that is signed as a whole: what `what` needs of its signer.
   std::optional<identity::demand> needs{};
   std::string_view route = "none"; ///< for metrics: one of dialect_description::routes

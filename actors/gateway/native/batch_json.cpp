@@ -284,7 +284,8 @@ std::variant<message_batch, problem> read_message_batch(std::string_view text, u
   return out;
 }
 
-std::variant<receipt_batch, problem> read_receipt_batch(std::string_view text, unknown_members others) {
+std::variant<receipt_batch, problem> read_receipt_batch(std::string_view text, unknown_members others,
+                                                        bool may_be_empty) {
   const bool strict = others == unknown_members::refused;
   receipt_batch out;
   std::string unknown;
@@ -327,7 +328,7 @@ std::variant<receipt_batch, problem> read_receipt_batch(std::string_view text, u
   if (scan.is_over_limit()) return too_many_fields();
   if (!ok) return bad_json("The body must be valid JSON of the form {\"messages\": [{\"id\", \"receipt\"}, ...]}.");
   if (strict && !unknown.empty()) return bad_json(std::move(unknown));
-  if (out.entries.empty()) return bad_json("A batch must have at least one entry.");
+  if (out.entries.empty() && !may_be_empty) return bad_json("A batch must have at least one entry.");
   return out;
 }
 

@@ -46,7 +46,7 @@ struct receipt_batch {
   std::optional<std::int64_t> hide;
 };
 [[nodiscard]] std::variant<receipt_batch, problem>
-read_receipt_batch(std::string_view text, unknown_members others = unknown_members::refused);
+read_receipt_batch(std::string_view text, unknown_members others = unknown_members::refused, bool may_be_empty = false);
 
 /// Whether a content type may be stored and given back in a header field.
 [[nodiscard]] bool is_content_type(std::string_view text);

@@ -157,6 +157,7 @@ plan native_dialect::begin_anywhere(http_request& request) const {
     out = at_once(request, {problem_type::etag_mismatch, std::string{why}, {}});
   }
   out.route = route.metric;
+  out.options.mergeable = true;
   return out;
 }
 
@@ -176,8 +177,8 @@ plan native_dialect::begin_at(http_request& request, const target_path& at) cons
     case place_kind::message: return on_message(request, at.queue, at.message);
     case place_kind::messages: return messages(request, at.queue);
     case place_kind::raw: return put(request, at.queue, {});
-    case place_kind::ack: return by_receipts(request, at.queue, false);
-    case place_kind::extend: return by_receipts(request, at.queue, true);
+    case place_kind::ack: return acknowledge(request, at.queue);
+    case place_kind::extend: return extend(request, at.queue);
     case place_kind::stats: return stats(request, at.queue);
     case place_kind::limits: return account_limits(request, at.queue.tenant);
     case place_kind::settings: return settings(request, at.queue);
@@ -216,8 +217,9 @@ http_response native_dialect::service_document(const http_request& request, cons
   return out;
 }
 
-std::optional<problem> native_dialect::read_query(const http_request& request, place_kind kind, parameters& out) const {
-  parameter_rule rule{parameters_at(kind, request.method)};
+std::optional<problem> native_dialect::read_query(const http_request& request, place_kind kind, parameters& out,
+                                                  std::uint32_t mask) const {
+  parameter_rule rule{parameters_at(kind, request.method) & mask};
   // A misspelt bound that is ignored makes a change one of everything.
   rule.strict = is_strict(request) || !(is_safe(request.method) || options_.unknown_parameters);
   return read_parameters(request.query, rule, out);

@@ -45,6 +45,7 @@ struct native_context : dialect_context {
   detail_level detail = detail_level::none;
   bool is_list = false;      ///< the answer is an array; else one message
   bool is_batch = false;     ///< ~messages as JSON, ~ack, ~extend
+  bool acknowledges = false; ///< a claim of ~ack?take=true; the fields of a batch describe the acknowledgement
   bool is_claim = false;     ///< receipts are shown
   bool is_change = false;    ///< Burrow-Durability, Burrow-Count
   bool empty_is_ok = false;
@@ -77,11 +78,13 @@ private:
 
   [[nodiscard]] plan begin_anywhere(http_request& request) const;
   [[nodiscard]] plan begin_at(http_request& request, const target_path& at) const;
-  /// The query, by the row of the route table.
-  [[nodiscard]] std::optional<problem> read_query(const http_request& request, place_kind kind, parameters& out) const;
+  /// The query, by the row of the route table. Parameters outside `mask` are ignored.
+  [[nodiscard]] std::optional<problem> read_query(const http_request& request, place_kind kind, parameters& out,
+                                                  std::uint32_t mask = ~std::uint32_t{0}) const;
   [[nodiscard]] plan list_names(const http_request& request, const target_path& at) const;
   [[nodiscard]] plan stream(const http_request& request, const queue_ref& queue) const;
   [[nodiscard]] plan on_queue(const http_request& request, const queue_ref& queue) const;
+  [[nodiscard]] plan list_or_take(const http_request& request, const queue_ref& queue, parameters given) const;
   /// `lifo`: the direction that is asked for; nothing = the queue knows, and compares.
   [[nodiscard]] std::optional<problem> start_from(const queue_ref& queue, const parameters& given,
                                                   std::optional<bool> lifo, queue::position& from) const;
@@ -92,7 +95,11 @@ private:
   [[nodiscard]] std::optional<problem> attributes_of(const http_request& request, const parameters& given,
                                                      queue::message_attributes& out) const;
   [[nodiscard]] plan messages(http_request& request, const queue_ref& queue) const;
-  [[nodiscard]] plan by_receipts(const http_request& request, const queue_ref& queue, bool extend) const;
+  [[nodiscard]] plan acknowledge(const http_request& request, const queue_ref& queue) const;
+  [[nodiscard]] plan extend(const http_request& request, const queue_ref& queue) const;
+  /// The plan has no operation if no entry is valid; it has no context if the request is refused.
+  [[nodiscard]] plan by_receipts(const http_request& request, const queue_ref& queue, bool extends,
+                                 bool may_be_empty = false) const;
   [[nodiscard]] http_response service_document(const http_request& request, const target_path& at) const;
   [[nodiscard]] plan stats(const http_request& request, const queue_ref& queue) const;
   [[nodiscard]] plan account_limits(const http_request& request, const tenant_id& tenant) const;
@@ -113,6 +120,8 @@ private:
   [[nodiscard]] http_response inserted(const http_request& request, const plan& made,
                                        const queue::insert_reply& reply) const;
   [[nodiscard]] http_response acknowledged(const plan& made, const queue::targets_reply& reply) const;
+  [[nodiscard]] http_response acknowledged_and_taken(const http_request& request, const plan& made,
+                                                     operation_result& outcome) const;
   [[nodiscard]] http_response settings_shown(const http_request& request, const plan& made,
                                              const operation_result& outcome) const;
   [[nodiscard]] http_response redriven(const http_request& request, const plan& made,

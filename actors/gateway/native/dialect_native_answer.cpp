@@ -155,7 +155,10 @@ http_response native_dialect::finish(const http_request& request, const plan& ma
   http_response out;
   const auto& context = context_of(made);
   const auto& zone = outcome.zone.empty() ? options_.zone : outcome.zone; // of the leader
-  if (const auto* failed = outcome.failed()) {
+  const bool ack_failed = made.preceding_outcome && made.preceding_outcome->failed() != nullptr;
+  if (context.acknowledges && !ack_failed) {
+    out = acknowledged_and_taken(request, made, outcome);
+  } else if (const auto* failed = outcome.failed()) {
     out = problem_response(request, failed->code == errc::invalid_settings && made.options.rule_kept != 0
                                         ? incomplete_rule(made.options.rule_kept)
                                         : problem{problem_of(failed->code), failed->context, {}});

@@ -137,13 +137,47 @@ plan native_dialect::messages(http_request& request, const queue_ref& queue) con
   return out;
 }
 
-plan native_dialect::by_receipts(const http_request& request, const queue_ref& queue, bool extend) const {
+plan native_dialect::extend(const http_request& request, const queue_ref& queue) const {
+  parameters none;
+  if (auto p = read_query(request, place_kind::extend, none)) return at_once(request, *p);
+  return by_receipts(request, queue, true);
+}
+
+plan native_dialect::acknowledge(const http_request& request, const queue_ref& queue) const {
   parameters given;
-  if (auto p = read_query(request, extend ? place_kind::extend : place_kind::ack, given)) return at_once(request, *p);
-  auto read = read_receipt_batch(request.body, unknown_of(options_));
+  // Without take=true the parameters of a claim are ignored, whatever their values.
+  auto invalid = read_parameters(request.query, {with_take}, given);
+  if (!invalid) invalid = read_query(request, place_kind::ack, given, given.take ? ~std::uint32_t{0} : with_take);
+  if (invalid) return at_once(request, *invalid);
+  if (!given.take) return by_receipts(request, queue, false);
+  if (given.hide.value_or(0) == 0)
+    return at_once(request, {problem_type::invalid_parameter, "take=true requires `hide` of at least 1 second.", {}});
+  if (given.detail == detail_level::none)
+    return at_once(request, {problem_type::invalid_parameter, "take=true cannot be combined with detail=none.", {}});
+  plan ack = by_receipts(request, queue, false, true);
+  if (!ack.context) return ack;
+  // By default the messages have receipts, and the next request can acknowledge all of them.
+  given.detail = given.detail.value_or(detail_level::full);
+  given.limit = given.limit.value_or(limits::batch_entries_max);
+  given.empty_is_ok = true;
+  plan claim = list_or_take(request, queue, std::move(given));
+  if (claim.answer) return claim;
+  auto& context = context_of(claim);
+  context.acknowledges = true;
+  context.entries = context_of(ack).entries;
+  context.refused = std::move(context_of(ack).refused);
+  context.ids = std::move(context_of(ack).ids);
+  claim.preceding = std::move(ack.what);
+  return claim;
+}
+
+plan native_dialect::by_receipts(const http_request& request, const queue_ref& queue, bool extends,
+                                 bool may_be_empty) const {
+  auto read = read_receipt_batch(request.body, unknown_of(options_), may_be_empty);
   if (auto* p = std::get_if<problem>(&read)) return at_once(request, *p);
   auto& batch = std::get<receipt_batch>(read);
-  if (extend && !batch.hide) return at_once(request, {problem_type::invalid_parameter, "~extend requires `hide`.", {}});
+  if (extends && !batch.hide)
+    return at_once(request, {problem_type::invalid_parameter, "~extend requires `hide`.", {}});
   auto context = std::make_unique<native_context>();
   context->is_batch = context->is_change = true;
   context->entries = batch.entries.size();
@@ -177,7 +211,8 @@ plan native_dialect::by_receipts(const http_request& request, const queue_ref& q
   }
   out.what = std::make_shared<operation>();
   out.what->queue = queue;
-  if (extend) out.what->what = queue::change{std::move(targets), {}, seconds_of(*batch.hide)};
+  if (extends)
+    out.what->what = queue::change{std::move(targets), {}, seconds_of(*batch.hide)};
   else out.what->what = queue::remove{std::move(targets)};
   return out;
 }
@@ -251,6 +286,31 @@ http_response native_dialect::acknowledged(const plan& made, const queue::target
   }
   http_response out = batch_response(failed, results);
   change_fields(out);
+  return out;
+}
+
+http_response native_dialect::acknowledged_and_taken(const http_request& request, const plan& made,
+                                                     operation_result& outcome) const {
+  const queue::targets_reply none;
+  const auto* const removed =
+      made.preceding_outcome ? std::get_if<queue::targets_reply>(&made.preceding_outcome->what) : nullptr;
+  http_response results = acknowledged(made, removed != nullptr ? *removed : none);
+  results.body.pop_back(); // reopens the object
+  results.body += ", \"messages\": ";
+  const auto* const taken = std::get_if<queue::take_reply>(&outcome.what);
+  const auto* const failed = outcome.failed();
+  if (failed != nullptr || (taken != nullptr && taken->problem != errc::ok)) {
+    const error why = failed != nullptr ? *failed : error{taken->problem};
+    results.body += "[], \"take_error\": ";
+    entry_json(results.body, {}, problem_of(why.code), why.context);
+    results.body += '}';
+    return results;
+  }
+  http_response out = listed(request, made, outcome);
+  out.body.insert(0, results.body);
+  out.body += '}';
+  // A link to the next page would lead back to ~ack.
+  std::erase_if(out.fields, [](const auto& field) { return field.first == "Link"; });
   return out;
 }
 

@@ -93,11 +93,15 @@ std::shared_ptr<operation> native_dialect::take_of(const http_request& request, 
 }
 
 plan native_dialect::on_queue(const http_request& request, const queue_ref& queue) const {
-  const bool reads = request.method == http_method::get || request.method == http_method::head;
-  const bool posts = request.method == http_method::post;
   if (request.method == http_method::get && takes_events(request.field("accept"))) return stream(request, queue);
   parameters given;
   if (auto p = read_query(request, place_kind::queue, given)) return at_once(request, *p);
+  return list_or_take(request, queue, std::move(given));
+}
+
+plan native_dialect::list_or_take(const http_request& request, const queue_ref& queue, parameters given) const {
+  const bool reads = request.method == http_method::get || request.method == http_method::head;
+  const bool posts = request.method == http_method::post;
   auto context = std::make_unique<native_context>();
   context->is_list = true;
   context->detail = given.detail.value_or(reads ? detail_level::all : detail_level::none);

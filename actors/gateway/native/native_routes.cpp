@@ -76,6 +76,8 @@ constexpr native_answer of_raw[] = {{201, "The message was stored", media::json,
                                      out_etag | out_ttl | out_durability | out_replayed | out_duplicate}};
 constexpr native_answer of_receipts[] = {
     {200, "One result per entry, in request order", media::json, "Results", out_durability}};
+constexpr native_answer of_ack[] = {{200, "One result per entry, in request order; with take=true also the claim",
+                                     media::json, "Acknowledged", changed | out_cursor | out_no_store | out_replayed}};
 constexpr native_answer of_stats[] = {{200, "Counts, ages and rates", media::json, "Stats"}};
 constexpr native_answer of_limits[] = {
     {200, "Each limit in effect and its current usage", media::json, "Limits", out_no_store}};
@@ -142,6 +144,7 @@ constexpr problem_type for_messages[] = {invalid_name,
                                          idempotency_key_reused,
                                          dedupe_full};
 constexpr problem_type for_receipts[] = {invalid_name, invalid_parameter, invalid_json, batch_too_large};
+constexpr problem_type for_ack[] = {invalid_name, invalid_parameter, invalid_cursor, invalid_json, batch_too_large};
 constexpr problem_type for_queue[] = {invalid_name, invalid_parameter};
 constexpr problem_type for_limits[] = {invalid_name, invalid_parameter};
 constexpr problem_type for_settings_read[] = {invalid_name, invalid_parameter, etag_mismatch};
@@ -306,8 +309,10 @@ constexpr native_method at_raw[] = {{post,
                                      {},
                                      of_raw,
                                      for_put}};
-constexpr native_method at_ack[] = {{post, right::take, "acknowledgeMessages", "Delete up to 100 messages by receipt",
-                                     0, in_prefer, media::json, "Acknowledge", of_receipts, for_receipts}};
+constexpr native_method at_ack[] = {{post, right::take, "acknowledgeMessages",
+                                     "Delete up to 100 messages by receipt; with take=true also claim the next ones",
+                                     with_take | with_ttl | with_hide | (list & ~std::uint32_t{with_on_empty}),
+                                     in_prefer | in_key, media::json, "Acknowledge", of_ack, for_ack}};
 constexpr native_method at_extend[] = {{post, right::take, "extendMessages",
                                         "Set hide of up to 100 messages by receipt; 0 releases them", 0, in_prefer,
                                         media::json, "Extend", of_receipts, for_receipts}};

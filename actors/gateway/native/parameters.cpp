@@ -17,12 +17,23 @@ struct name_bit {
   std::uint32_t bit;
 };
 constexpr std::array known_names = {
-  name_bit{"ttl", with_ttl}, name_bit{"hide", with_hide}, name_bit{"limit", with_limit},
-  name_bit{"marker", with_marker}, name_bit{"match_hidden", with_match_hidden}, name_bit{"detail", with_detail},
-  name_bit{"wait", with_wait}, name_bit{"persistent", with_persistent}, name_bit{"order", with_order},
-  name_bit{"priority", with_priority}, name_bit{"cursor", with_cursor}, name_bit{"on_empty", with_on_empty},
-  name_bit{"receipt", with_receipt}, name_bit{"prefix", with_prefix}, name_bit{"include_empty", with_include_empty},
-  name_bit{"match_meta", with_match_meta},
+    name_bit{"ttl", with_ttl},
+    name_bit{"hide", with_hide},
+    name_bit{"limit", with_limit},
+    name_bit{"marker", with_marker},
+    name_bit{"match_hidden", with_match_hidden},
+    name_bit{"detail", with_detail},
+    name_bit{"wait", with_wait},
+    name_bit{"persistent", with_persistent},
+    name_bit{"order", with_order},
+    name_bit{"priority", with_priority},
+    name_bit{"cursor", with_cursor},
+    name_bit{"on_empty", with_on_empty},
+    name_bit{"receipt", with_receipt},
+    name_bit{"prefix", with_prefix},
+    name_bit{"include_empty", with_include_empty},
+    name_bit{"match_meta", with_match_meta},
+    name_bit{"take", with_take},
 };
 
 /// Its place in `known_names`; their size: there is none.
@@ -102,6 +113,7 @@ bool set(std::uint32_t bit, std::string& value, std::uint32_t known, parameters&
     case with_receipt: out.receipt = std::move(value); return true;
     case with_prefix: out.prefix = std::move(value); return true;
     case with_include_empty: return set_bool(value, out.include_empty);
+    case with_take: return set_bool(value, out.take);
     default: return false;
   }
 }
@@ -127,6 +139,7 @@ std::string allowed(std::uint32_t bit, std::uint32_t known) {
   case with_limit: return "must be an integer of at least 1.";
   case with_priority: return "must be an integer from 0 to 9.";
   case with_persistent:
+  case with_take:
   case with_include_empty: return "must be true or false.";
   case with_order: return "must be fifo or lifo.";
   case with_on_empty: return "must be 404 or 200.";

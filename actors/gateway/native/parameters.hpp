@@ -17,13 +17,27 @@ enum class detail_level : std::uint8_t { none, id, attributes, body, all, full }
 
 /// Parameters that an operation knows. Bits of a set.
 enum parameter_name : std::uint32_t {
-  with_ttl = 1, with_hide = 2, with_limit = 4, with_marker = 8, with_match_hidden = 16, with_detail = 32,
-  with_wait = 64, with_persistent = 128, with_order = 256, with_priority = 512, with_cursor = 1024,
-  with_on_empty = 2048, with_receipt = 4096, with_prefix = 8192, with_include_empty = 16384, with_match_meta = 32768,
+  with_ttl = 1,
+  with_hide = 2,
+  with_limit = 4,
+  with_marker = 8,
+  with_match_hidden = 16,
+  with_detail = 32,
+  with_wait = 64,
+  with_persistent = 128,
+  with_order = 256,
+  with_priority = 512,
+  with_cursor = 1024,
+  with_on_empty = 2048,
+  with_receipt = 4096,
+  with_prefix = 8192,
+  with_include_empty = 16384,
+  with_match_meta = 32768,
   /// `detail` is that of accounts and queues: `body` is none of theirs.
   names_only = 65536,
   /// `detail` is that of settings: `all` or `full`.
   settings_only = 131072,
+  with_take = 262144,
 };
 
 struct parameters {
@@ -39,6 +53,7 @@ struct parameters {
   std::uint8_t priority = 0;
   bool empty_is_ok = false; ///< on_empty=200
   bool include_empty = false;
+  bool take = false;
   std::vector<std::pair<std::string, std::string>> match_meta;
 };
 

@@ -60,6 +60,11 @@ gateway_metrics::gateway_metrics(std::shared_ptr<prometheus::Registry> registry,
   add_refusals(*registry_, "burrow_auth_refused_total", "Requests refused for who sent them, by reason.", turned_away_);
   add_refusals(*registry_, "burrow_auth_would_refuse_total",
                "Requests that auth = none lets pass and auth = keys would refuse, by reason.", would_turn_away_);
+  pipelined_ = &prometheus::BuildCounter()
+                    .Name("burrow_http_pipelined_requests_total")
+                    .Help("Pipelined requests that shared the operation and sync of an earlier request.")
+                    .Register(*registry_)
+                    .Add({});
   refusals_delayed_ = &prometheus::BuildCounter()
                            .Name("burrow_http_refusals_delayed_total")
                            .Help("Refusals for a key or a rate that had to wait, as too many came at once.")
@@ -131,6 +136,7 @@ void gateway_metrics::rate_limited(identity::rate_kind kind) {
 void gateway_metrics::would_turn_away(identity::refusal why) {
   if (why != identity::refusal::none) would_turn_away_[static_cast<std::size_t>(why)]->Increment();
 }
+void gateway_metrics::pipelined(std::size_t requests) { pipelined_->Increment(static_cast<double>(requests)); }
 void gateway_metrics::refusal_delayed() { refusals_delayed_->Increment(); }
 void gateway_metrics::refused(reason why) { refused_[static_cast<std::size_t>(why)]->Increment(); }
 

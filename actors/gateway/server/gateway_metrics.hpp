@@ -49,6 +49,8 @@ class gateway_metrics {
   void rate_limited(identity::rate_kind kind);
   /// One of these had to wait for its turn.
   void refusal_delayed();
+  /// Pipelined requests that were merged into the operation of an earlier one.
+  void pipelined(std::size_t requests);
   /// One that is served, since auth = none, and would be refused with keys.
   void would_turn_away(identity::refusal why);
   /// The whole registry as Prometheus text. Slow: not on an Asio thread.
@@ -64,6 +66,7 @@ class gateway_metrics {
   prometheus::Histogram* seconds_ = nullptr;
   prometheus::Counter *bytes_in_ = nullptr, *bytes_out_ = nullptr, *accepted_ = nullptr, *events_ = nullptr,
                       *closed_for_room_ = nullptr, *refusals_delayed_ = nullptr, *reload_failures_ = nullptr;
+  prometheus::Counter* pipelined_ = nullptr;
   prometheus::Gauge *connections_ = nullptr, *connections_max_ = nullptr, *streams_ = nullptr, *expires_ = nullptr;
 };
 

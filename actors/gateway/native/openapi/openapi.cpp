@@ -17,6 +17,8 @@ struct named_bit {
 };
 
 constexpr named_bit parameter_rows[] = {
+    {with_take, "take", R"({"type": "boolean"})",
+     "Also claim messages; requires `hide`. Without it, the other parameters are ignored"},
     {with_ttl, "ttl", R"({"type": "integer", "minimum": 0, "maximum": 315360000})",
      "Seconds until the message expires; 0 means never"},
     {with_hide, "hide", R"({"type": "integer", "minimum": 0, "maximum": 1209600})",

@@ -84,8 +84,8 @@ constexpr openapi_schema schemas[] = {
     {"Receipt", R"({"type": "object", "required": ["id"], "properties": {"id": {"type": "string"},
     "receipt": {"type": ["string", "null"]}}})"},
     {"Acknowledge", R"({"type": "object", "required": ["messages"], "additionalProperties": false,
-    "properties": {"hide": {"type": ["integer", "null"]}, "messages": {"type": "array", "minItems": 1,
-      "maxItems": 100, "items": {"$ref": "#/components/schemas/Receipt"}}}})"},
+    "properties": {"hide": {"type": ["integer", "null"]}, "messages": {"type": "array", "maxItems": 100,
+      "description": "May be empty only with take=true", "items": {"$ref": "#/components/schemas/Receipt"}}}})"},
     {"Extend", R"({"type": "object", "required": ["messages", "hide"], "additionalProperties": false, "properties": {
     "hide": {"type": "integer", "minimum": 0, "maximum": 1209600}, "messages": {"type": "array",
     "minItems": 1, "maxItems": 100, "items": {"$ref": "#/components/schemas/Receipt"}}}})"},
@@ -97,6 +97,10 @@ constexpr openapi_schema schemas[] = {
     {"Results", R"({"type": "object", "required": ["failed", "results"], "additionalProperties": false,
     "properties": {"failed": {"$ref": "#/components/schemas/Count"}, "results": {"type": "array", "minItems": 1,
       "maxItems": 100, "items": {"$ref": "#/components/schemas/Result"}}}})"},
+    {"Acknowledged", R"({"type": "object", "required": ["failed", "results"], "additionalProperties": false,
+    "properties": {"failed": {"$ref": "#/components/schemas/Count"},
+      "results": {"type": "array", "maxItems": 100, "items": {"$ref": "#/components/schemas/Result"}},
+      "messages": {"$ref": "#/components/schemas/Messages"}, "take_error": {"$ref": "#/components/schemas/Result"}}})"},
     {"Inserted", R"({"type": "object", "required": ["id"], "additionalProperties": false,
     "properties": {"id": {"type": "string", "pattern": "^[0-9a-z]{26}$"}}})"},
 

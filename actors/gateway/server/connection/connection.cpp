@@ -13,7 +13,7 @@ connection::connection(io_thread& home, tcp_socket socket, const listener_option
     : home_(home)
     , socket_(std::move(socket))
     , peer_{from}
-    , exchange_(home, *this, peer_) {
+    , pipeline_(home, *this, peer_) {
   if (tls) tls_.emplace(tls, socket_.native_handle());
   set_deadline(phase::idle, home_.shared().options.idle_max); // a sweep may come before the first read
 }
@@ -47,9 +47,9 @@ io_task<void> connection::run() {
     if (safe)
       peer_.certificate = tls_->client();
     else
-      exchange_.end_keep_alive();
+      exchange().end_keep_alive();
   }
-  co_await exchange_.serve();
+  co_await pipeline_.serve();
   co_await leave();
 }
 
@@ -87,8 +87,20 @@ io_task<bool> connection::read_some() {
     co_return false;
   }
   input_.commit(n);
+  if (!tls_) more_to_read_ = n == space.size();
   if (phase_ == phase::body) set_deadline(phase::body, limits::http_body_pause_max);
   co_return true;
+}
+
+std::size_t connection::read_available() {
+  const auto space = input_.make_room(more_to_read_);
+  if (closed_ || space.empty()) return 0;
+  error_code ec;
+  const auto n = tls_ ? tls_->read(space.data(), space.size()).bytes
+                      : socket_.read_some(net::buffer(space.data(), space.size()), ec);
+  input_.commit(n);
+  more_to_read_ = tls_ ? n > 0 : n == space.size();
+  return n;
 }
 
 io_task<bool> connection::write_all(std::array<net::const_buffer, 2> parts) {
@@ -149,14 +161,14 @@ void connection::inspect_input(const call_ptr& waiting) {
     input_.commit(step.bytes);
     if (step.for_what == tls_session::waits::input) return watch_client(waiting);
     if (step.for_what == tls_session::waits::ended || step.for_what == tls_session::waits::broken)
-      return exchange_.client_gone();
+      return exchange().client_gone();
     data_ahead_ = true;
     return;
   }
   char byte = 0;
   const auto n = ::recv(socket_.native_handle(), &byte, 1, MSG_PEEK | MSG_DONTWAIT);
   if (n < 0 && errno == EAGAIN) return watch_client(waiting);
-  if (n <= 0) return exchange_.client_gone();
+  if (n <= 0) return exchange().client_gone();
   data_ahead_ = true;
 }
 

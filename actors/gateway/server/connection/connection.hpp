@@ -1,8 +1,8 @@
 // One client connection: its socket, TLS and deadlines, and whether a response reached the client. It moves bytes for
-// its http_exchange, which knows what they mean.
+// its http_pipeline, which knows what they mean.
 #pragma once
 
-#include "actors/gateway/server/connection/http_exchange.hpp"
+#include "actors/gateway/server/connection/http_pipeline.hpp"
 #include "actors/gateway/server/connection/input_buffer.hpp"
 #include "actors/gateway/server/tls.hpp"
 
@@ -32,7 +32,7 @@ class connection final : public std::enable_shared_from_this<connection> {
   /// The client has not taken all of its answers.
   [[nodiscard]] bool is_taking() const { return taken_ < sent_; }
   /// The dispatcher ended: what it had under way is unknown.
-  void dispatcher_lost() { exchange_.dispatcher_lost(); }
+  void dispatcher_lost() { exchange().dispatcher_lost(); }
 
   // For the exchange.
   enum class phase : std::uint8_t { idle, head, body, busy, writing, leaving };
@@ -48,6 +48,11 @@ class connection final : public std::enable_shared_from_this<connection> {
   [[nodiscard]] input_buffer& input() { return input_; }
   /// Appends to input(). False: the connection has ended, or has_timed_out().
   io_task<bool> read_some();
+  /// Appends to input() what can be read without waiting, and returns its size. Errors are left for read_some().
+  [[nodiscard]] std::size_t read_available();
+  /// Whether more than the current request has probably arrived. Costs no system call.
+  [[nodiscard]] bool is_client_ahead() const { return !input_.unread().empty() || more_to_read_; }
+  [[nodiscard]] http_pipeline& pipeline() { return pipeline_; }
   /// False if not all could be written.
   io_task<bool> write_all(std::array<net::const_buffer, 2> parts);
   [[nodiscard]] bool has_timed_out() const { return timed_out_; }
@@ -67,6 +72,7 @@ class connection final : public std::enable_shared_from_this<connection> {
   static constexpr duration idle_grace{2000};
 
   io_task<void> run();
+  [[nodiscard]] http_exchange& exchange() const { return pipeline_.current(); }
   // With TLS (connection_tls.cpp).
   io_task<bool> shake_hands();
   io_task<std::size_t> read_tls(net::mutable_buffer into, error_code& ec);
@@ -100,9 +106,10 @@ class connection final : public std::enable_shared_from_this<connection> {
   phase phase_ = phase::busy;
   bool timed_out_ = false, watching_ = false, data_ahead_ = false, closed_ = false;
   bool counted_ = true;
+  bool more_to_read_ = false;           ///< the last read filled its buffer or, with TLS, did not have to wait
   bool finished_ = false;               ///< our side: nothing more will be sent
   bool ended_ = false, broken_ = false; ///< the client's side; the connection
-  http_exchange exchange_;              ///< last, because it refers to the members above
+  http_pipeline pipeline_;              ///< last, because it refers to the members above
 };
 
 } // namespace burrow

@@ -42,9 +42,11 @@ io_task<bool> connection::shake_hands() {
 }
 
 io_task<std::size_t> connection::read_tls(net::mutable_buffer into, error_code& ec) {
+  more_to_read_ = true; // a read returns one record, however many have arrived
   for (;;) {
     const auto now = tls_->read(into.data(), into.size());
     if (now.for_what == waits::nothing) co_return now.bytes;
+    more_to_read_ = false;
     co_await wait_for(now.for_what, ec);
     if (ec) co_return 0;
   }

@@ -1,4 +1,4 @@
-// The request loop: reads a request, and decides who responds to it.
+// Reads a request, and decides who responds to it.
 #include "actors/gateway/server/connection/http_exchange.hpp"
 
 #include "actors/gateway/access/origin.hpp"
@@ -8,6 +8,9 @@
 #include "cluster/base/limits.hpp"
 
 #include <boost/asio/redirect_error.hpp>
+
+#include <tuple>
+#include <utility>
 
 namespace burrow {
 namespace {
@@ -41,31 +44,26 @@ http_exchange::http_exchange(io_thread& home, connection& owner, const connectio
     , access_(home, peer, request_)
     , held_(home.shared().buffers) {}
 
-io_task<void> http_exchange::serve() {
-  while (keep_ && !connection_.is_closed()) {
-    const bool read = co_await read_request();
-    if (!read) break;
-    began_ = std::chrono::steady_clock::now();
-    connection_.end_request();
-    if (!parser_->keeps_alive()) keep_ = false;
-    take_request_id(request_, home_);
-    access_.take_origin();
-    const bool there = co_await answer();
-    if (!there) break;
-    if (is_refused()) co_await await_turn();
-    if (call_ && call_->made.streams && answer_.status == 200) {
-      co_await stream();
-      break;
-    }
-    if (abandon_long_poll()) break;
-    hold_answer();
-    if (answer_.close || home_.shared().draining) keep_ = false;
-    const bool whole = co_await write_answer();
-    if (call_ && is_claim(*call_->made.what)) connection_.track_claim(std::move(call_), whole);
-    call_.reset();
-    uncharge();
-    if (!whole) break;
+io_task<bool> http_exchange::serve() {
+  const bool read = co_await read_request();
+  if (!read) co_return false;
+  connection_.end_request();
+  if (!call_) accept_request(); // else merge_ahead() did, and the plan may contain the request id
+  const bool there = co_await answer();
+  if (!there) co_return false;
+  if (is_refused()) co_await await_turn();
+  if (call_ && call_->made.streams && answer_.status == 200) {
+    co_await stream();
+    co_return false;
   }
+  if (abandon_long_poll()) co_return false;
+  hold_answer();
+  if (answer_.close || home_.shared().draining) keep_ = false;
+  const bool whole = co_await write_answer();
+  if (call_ && is_claim(*call_->made.what)) connection_.track_claim(std::move(call_), whole);
+  call_.reset();
+  uncharge();
+  co_return whole;
 }
 
 // ---- reading ----------------------------------------------------------------------------------------------------
@@ -89,19 +87,51 @@ void http_exchange::uncharge() {
   body_read_ = 0;
 }
 
-io_task<bool> http_exchange::read_request() {
-  auto& input = connection_.input();
+void http_exchange::begin_request() {
   parser_.emplace(static_cast<parser_host&>(*this), arena_, request_);
   access_.rate().clear();
-  bool continued = false;
-  if (input.unread().empty()) {
+  headers_checked_ = false;
+}
+
+void http_exchange::parse_input() {
+  if (parser_->done() || parser_->refused() || parser_->wants_limit()) return;
+  auto& input = connection_.input();
+  input.consume(parser_->feed(input.unread()));
+}
+
+bool http_exchange::check_headers() {
+  if (!parser_->head_done() || std::exchange(headers_checked_, true)) return false;
+  std::ignore = access_.admit(*dialect_, arena_.text.size()); // callers ask is_refused(), perhaps much later
+  return true;
+}
+
+void http_exchange::accept_request() {
+  began_ = std::chrono::steady_clock::now();
+  if (!parser_->keeps_alive()) keep_ = false;
+  take_request_id(request_, home_);
+  access_.take_origin();
+}
+
+http_exchange::ahead http_exchange::read_ahead() {
+  if (!std::exchange(is_ahead_, true)) begin_request();
+  parse_input();
+  if (parser_->refused()) return ahead::deferred;
+  check_headers();
+  if (is_refused() || parser_->wants_limit() || parser_->wants_continue()) return ahead::deferred;
+  return parser_->done() ? ahead::complete : ahead::incomplete;
+}
+
+io_task<bool> http_exchange::read_request() {
+  auto& input = connection_.input();
+  if (!std::exchange(is_ahead_, false)) begin_request();
+  bool continued = false, has_headers = false;
+  if (input.unread().empty() && !parser_->begun()) {
     input.shrink();
     for (auto* text : {&out_, &answer_.body, &request_.body}) free_if_large(*text);
   }
   connection_.await_request();
   for (;;) {
-    const bool in_head = !parser_->head_done();
-    input.consume(parser_->feed(input.unread()));
+    parse_input();
     // Empty lines begin no request, so a client that sent some after its last one has its idle time all the same. Half
     // of one does: it would be input for ever.
     if (parser_->begun() || !input.unread().empty()) connection_.begin_headers();
@@ -109,13 +139,13 @@ io_task<bool> http_exchange::read_request() {
       co_await refuse(*why);
       co_return false;
     }
-    const bool head_arrived = in_head && parser_->head_done();
-    if (head_arrived && !access_.admit(*dialect_, arena_.text.size()) && !parser_->done() &&
-        !drops_body(request_, *parser_)) {
+    const bool just_checked = check_headers();
+    const bool head_arrived = parser_->head_done() && !std::exchange(has_headers, true);
+    if (head_arrived && is_refused() && !parser_->done() && !drops_body(request_, *parser_)) {
       keep_ = false; // the body of a refused request is not read, but discarded with the connection
       co_return true;
     }
-    if (parser_->done() && !in_head) access_.admit_again(*dialect_);
+    if (parser_->done() && !just_checked) access_.admit_again(*dialect_);
     if (parser_->done()) co_return true;
     if (head_arrived) connection_.begin_body();
     if (parser_->wants_limit()) {
@@ -192,32 +222,34 @@ io_task<void> http_exchange::await_turn() {
 
 // ---- routing ----------------------------------------------------------------------------------------------------
 
+std::optional<problem> http_exchange::foreign_page_problem() const {
+  const bool may_change = !is_safe(request_.method) || dialect_->acts_on_get();
+  return refused_page(request_, may_change, home_.shared().options.names);
+}
+
+bool http_exchange::is_for_dialect() const {
+  return !asks_for_page(request_, access_.pages()) && !asks_for_health(request_) && !is_of_admin(request_.path) &&
+         request_.path != "/metrics";
+}
+
 io_task<bool> http_exchange::answer() {
   if (is_refused()) {
     refuse_sender();
-    co_return true;
-  }
-  const bool may_change = !is_safe(request_.method) || dialect_->acts_on_get();
-  if (const auto why = refused_page(request_, may_change, home_.shared().options.names)) {
+  } else if (const auto why = foreign_page_problem()) {
     route_ = "none";
     answer_ = dialect_->refuse(request_, *why);
-    co_return true;
-  }
-  if (asks_for_page(request_, access_.pages())) {
+  } else if (is_for_dialect()) {
+    co_return co_await ask_dialect();
+  } else if (asks_for_page(request_, access_.pages())) {
     route_ = "document";
     answer_ = page_response(request_, access_.pages());
-    co_return true;
-  }
-  if (asks_for_health(request_)) {
+  } else if (asks_for_health(request_)) {
     route_ = "health";
     answer_ = health_response(request_, home_.shared(), home_.gate());
-    co_return true;
-  }
-  if (is_of_admin(request_.path) || request_.path == "/metrics") {
+  } else {
     co_await ask_elsewhere();
-    co_return true;
   }
-  co_return co_await ask_dialect();
+  co_return true;
 }
 
 io_task<void> http_exchange::ask_elsewhere() {

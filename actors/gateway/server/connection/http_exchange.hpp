@@ -1,5 +1,5 @@
-// The requests of one connection, one at a time: parses each, has it checked (request_access), runs the operations that
-// its dialect plans, and writes the response. The connection owns it and outlives its coroutines.
+// One request at a time: parses it, has it checked (request_access), runs the operations that its dialect plans, and
+// writes the response. The connection's http_pipeline owns it, reuses it, and outlives its coroutines.
 #pragma once
 
 #include "actors/gateway/server/connection/request_access.hpp"
@@ -16,8 +16,9 @@ class http_exchange final : private parser_host {
  public:
   http_exchange(io_thread& home, connection& owner, const connection_peer& peer);
 
-  /// Returns after the last response, or when the connection has ended.
-  io_task<void> serve();
+  /// Serves one request, or continues the one that was read ahead. False: the connection cannot be used any more.
+  io_task<bool> serve();
+  [[nodiscard]] bool keeps_alive() const { return keep_; }
   /// No request is read after the current one.
   void end_keep_alive() { keep_ = false; }
   /// Withdraws the call that is_waiting().
@@ -26,12 +27,26 @@ class http_exchange final : private parser_host {
   void dispatcher_lost();
 
   /// Whether a call is waiting for its outcome.
-  [[nodiscard]] bool is_waiting() const { return call_ && call_->resume; }
+  [[nodiscard]] bool is_waiting() const { return preceding_ || (call_ && call_->resume); }
   [[nodiscard]] bool is_revoked_long_poll() const;
   [[nodiscard]] bool is_revoked_stream() const { return streaming_ && access_.is_revoked(); }
   [[nodiscard]] bool is_refused() const { return access_.is_refused(); }
   /// Whether it holds buffers of an account that is over its share.
   [[nodiscard]] bool is_over_share() const { return held_.is_over(); }
+
+  // For a request that has arrived behind the one being served. None of these waits or writes to the socket.
+  enum class ahead : std::uint8_t {
+    incomplete,
+    complete, ///< and admitted
+    deferred, ///< only serve() can continue: it is refused, or has to wait for something other than input
+  };
+  /// Parses as much of the request as the connection's input holds.
+  [[nodiscard]] ahead read_ahead();
+  /// Adds the items of a complete request to `first`, and returns their number. 0: it has to wait for serve().
+  [[nodiscard]] std::size_t merge_ahead(operation& first);
+  void finish_merged(operation_result outcome);
+  /// Appends the whole response, and records it in metrics and logs.
+  void append_response(std::string& out, bool keep);
 
  private:
   // Reading and routing (http_exchange.cpp). A coroutine that returns false leaves no client to respond to.
@@ -39,12 +54,22 @@ class http_exchange final : private parser_host {
   bool charge(std::size_t bytes) override;
   void uncharge();
   void select_dialect();
+  void begin_request();
+  void parse_input();
+  /// Admits or refuses the request once its headers are complete. True: this call did so.
+  bool check_headers();
   io_task<bool> read_request();
+  /// Notes what the response needs to know about a complete request.
+  void accept_request();
   /// Responds to a request that could not be read.
   io_task<void> refuse(problem_type type);
   void refuse_sender();
   /// Waits for the refusal's turn (refusal_pace.hpp).
   io_task<void> await_turn();
+  /// Why the request is refused as one from a foreign web page, if it is.
+  [[nodiscard]] std::optional<problem> foreign_page_problem() const;
+  /// False for the pages and paths that the node serves itself.
+  [[nodiscard]] bool is_for_dialect() const;
   io_task<bool> answer();
   /// For /metrics and the paths below /admin/.
   io_task<void> ask_elsewhere();
@@ -53,6 +78,15 @@ class http_exchange final : private parser_host {
   /// Asks how large the body may be. Also false if the request is refused.
   io_task<bool> ask_limit();
   io_task<bool> ask_dialect();
+  /// Asks the dialect what the request means, unless that was done ahead.
+  void plan_call();
+  /// Runs the authorized plan, and creates the response.
+  io_task<bool> run_plan();
+  /// Submits plan::preceding, and the call right behind it if `has_room`. Waits for the first of them only. False: the
+  /// call does not run, and there is a response unless the client is gone.
+  io_task<bool> run_preceding(bool has_room);
+  /// Withdraws the submitted call, or undoes its claim if the outcome has arrived. Returns what waited for it.
+  std::unique_ptr<resumer> withdraw_call();
   /// Runs the operations that follow from the outcome of the first. Leaves no call if one of them is refused.
   io_task<bool> go_on();
   /// As carry_out(), but lists names in ranges if the key has queue patterns.
@@ -67,10 +101,12 @@ class http_exchange final : private parser_host {
   void hold_answer();
   /// Refuses the call after it was carried out, if that loses nothing: a read, or a claim, which is undone.
   [[nodiscard]] bool give_up_answer();
-  void refuse_for_room();
+  void refuse_for_room(const plan& refused);
   /// False if it could not be written whole.
   io_task<bool> write_answer();
   enum class framing : std::uint8_t { length, stream };
+  /// Appends the headers, and records the response in metrics and logs. Returns the size of the body to send.
+  [[nodiscard]] std::size_t begin_response(std::string& out, bool keep);
   void write_head(std::string& out, bool keep, framing how = framing::length);
   void tell_answered(double seconds, std::size_t bytes_out) const;
 
@@ -90,6 +126,7 @@ class http_exchange final : private parser_host {
   const dialect* dialect_ = nullptr; ///< of the current request, once its headers are read or refused
   request_access access_;
   call_ptr call_;
+  call_ptr preceding_; ///< while run_preceding() waits for it
   http_response answer_;
   std::string_view route_ = "none";
   std::string out_;
@@ -97,6 +134,9 @@ class http_exchange final : private parser_host {
   std::size_t body_read_ = 0;
   buffer_share held_;
   bool keep_ = true;
+  bool is_ahead_ = false; ///< read_ahead() has begun the request
+  bool headers_checked_ = false;
+  bool submitted_ = false; ///< run_preceding() has submitted the call, so carry_out() only waits
   bool gone_ = false;      ///< the client has disconnected
   bool streaming_ = false; ///< the response is an event stream, and the last on this connection
 };

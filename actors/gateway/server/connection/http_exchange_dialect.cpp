@@ -3,6 +3,7 @@
 
 #include "actors/gateway/access/queue_rights.hpp"
 #include "actors/gateway/router/dispatcher.hpp"
+#include "actors/gateway/server/connection/merged_operation.hpp"
 #include "cluster/base/limits.hpp"
 
 #include <utility>
@@ -55,7 +56,35 @@ void submit_to_node(io_thread& home, const std::shared_ptr<connection>& owner, c
   home.shared().options.redrive_part(waiting->made.what, waiting->made.part, done);
 }
 
+/// Marks a call as wanted while the coroutine waits for another one. Without it, its claim would be undone.
+struct keep_outcome final : resumer {
+  void go() override {}
+};
+
 } // namespace
+
+void http_exchange::plan_call() {
+  if (call_) return;
+  call_ = std::make_shared<call>();
+  call_->made = dialect_->begin(request_);
+  route_ = call_->made.route;
+}
+
+std::size_t http_exchange::merge_ahead(operation& first) {
+  if (dialect_->is_signed(request_) || foreign_page_problem() || !is_for_dialect()) return 0;
+  accept_request();
+  plan_call();
+  auto& made = call_->made;
+  if (!is_mergeable(made) || !can_merge(first, *made.what) || !access_.authorize(made)) return 0;
+  const auto items = item_count(*made.what);
+  merge_into(first, *made.what);
+  return items;
+}
+
+void http_exchange::finish_merged(operation_result outcome) {
+  answer_ = dialect_->finish(request_, call_->made, outcome);
+  hold_answer();
+}
 
 io_task<bool> http_exchange::ask_limit() {
   call_ = std::make_shared<call>();
@@ -89,9 +118,7 @@ io_task<bool> http_exchange::ask_dialect() {
     refuse_sender();
     co_return true;
   }
-  call_ = std::make_shared<call>();
-  call_->made = dialect_->begin(request_);
-  route_ = call_->made.route;
+  plan_call();
   if (call_->made.answer) {
     answer_ = std::move(*call_->made.answer);
     call_.reset();
@@ -102,14 +129,23 @@ io_task<bool> http_exchange::ask_dialect() {
     refuse_sender();
     co_return true;
   }
+  co_return co_await run_plan();
+}
+
+io_task<bool> http_exchange::run_plan() {
   auto& buffers = home_.shared().buffers;
   const auto account = access_.payer(*dialect_);
   auto& what = *call_->made.what;
   // Nothing is taken for a client that lets its account's answers lie.
-  if (what.want_bodies && buffers.is_full(account)) {
-    refuse_for_room();
+  const bool has_room = !what.want_bodies || !buffers.is_full(account);
+  bool runs = has_room;
+  if (call_->made.preceding)
+    runs = co_await run_preceding(has_room);
+  else if (!has_room)
+    refuse_for_room(call_->made);
+  if (!runs) {
     call_.reset();
-    co_return true;
+    co_return !gone_;
   }
   std::optional<removal_share> removal;
   if (auto* take = std::get_if<queue::take>(&what.what);
@@ -118,7 +154,9 @@ io_task<bool> http_exchange::ask_dialect() {
     const auto most = removal->bytes_max();
     take->bytes_max = take->bytes_max == 0 ? most : std::min<std::uint64_t>(take->bytes_max, most);
   }
+  if (is_mergeable(call_->made)) connection_.pipeline().gather(what);
   bool there = co_await carry_out_all();
+  if (there) connection_.pipeline().distribute(*call_->outcome);
   if (there) there = co_await go_on();
   if (!there) co_return false; // the outcome may be under way: it is not ours to look at
   if (!call_) co_return true;
@@ -127,6 +165,31 @@ io_task<bool> http_exchange::ask_dialect() {
   answer_ = dialect_->finish(request_, call_->made, *call_->outcome);
   if (!call_->made.streams) std::vector<shared_bytes>{}.swap(call_->outcome->bodies); // they are in the answer
   co_return true;
+}
+
+io_task<bool> http_exchange::run_preceding(bool has_room) {
+  preceding_ = std::make_shared<call>();
+  preceding_->made.what = std::move(call_->made.preceding);
+  connection_.enter(connection::phase::busy);
+  // Both go to the dispatcher in one message, and from there into one log entry.
+  co_await suspend([this, has_room](std::unique_ptr<resumer> resume) {
+    preceding_->resume = std::move(resume);
+    home_.submit(preceding_);
+    if (!has_room) return;
+    call_->resume = std::make_unique<keep_outcome>();
+    home_.submit(call_);
+  });
+  const auto done = std::exchange(preceding_, nullptr);
+  if (gone_) co_return false;
+  call_->made.preceding_outcome = done->outcome;
+  if (done->outcome->failed() != nullptr) {
+    withdraw_call();
+    answer_ = dialect_->finish(request_, call_->made, *done->outcome);
+    co_return false;
+  }
+  if (!has_room) refuse_for_room(call_->made);
+  submitted_ = has_room;
+  co_return has_room;
 }
 
 io_task<bool> http_exchange::go_on() {
@@ -173,12 +236,15 @@ io_task<bool> http_exchange::list_in_ranges() {
 io_task<bool> http_exchange::carry_out() {
   if (serve_cached_settings(home_.shared().known_settings, *call_)) co_return true;
   connection_.enter(connection::phase::busy);
-  co_await suspend([this](std::unique_ptr<resumer> resume) {
-    call_->resume = std::move(resume);
-    if (call_->made.part) return submit_to_node(home_, connection_.shared_from_this(), call_);
-    if (call_->made.what->wait.count() > 0) connection_.watch_client(call_);
-    home_.submit(call_);
-  });
+  const bool submitted = std::exchange(submitted_, false);
+  if (!submitted || is_waiting()) {
+    co_await suspend([this, submitted](std::unique_ptr<resumer> resume) {
+      call_->resume = std::move(resume);
+      if (call_->made.part) return submit_to_node(home_, connection_.shared_from_this(), call_);
+      if (call_->made.what->wait.count() > 0) connection_.watch_client(call_);
+      if (!submitted) home_.submit(call_);
+    });
+  }
   connection_.stop_watching();
   report_operation(home_.shared().options.audited, request_, access_.credential(), *call_->made.what,
                    gone_ ? nullptr : call_->outcome.get());
@@ -203,19 +269,28 @@ bool http_exchange::is_revoked_long_poll() const {
   return is_waiting() && call_->made.what && call_->made.what->wait.count() > 0 && access_.is_revoked();
 }
 
+std::unique_ptr<resumer> http_exchange::withdraw_call() {
+  if (call_->made.what->client) call_->made.what->client->gone = true;
+  if (call_->resume)
+    home_.withdraw(call_);
+  else
+    home_.unclaim(call_);
+  return std::move(call_->resume);
+}
+
 void http_exchange::client_gone() {
-  const auto held = call_;
   keep_ = false;
   gone_ = true;
-  if (held->made.what->client) held->made.what->client->gone = true;
-  home_.withdraw(held);
-  std::exchange(held->resume, nullptr)->go();
+  auto waiting = withdraw_call();
+  if (preceding_) waiting = std::move(preceding_->resume); // that operation is not withdrawn
+  waiting->go();
 }
 
 void http_exchange::dispatcher_lost() {
   if (!is_waiting()) return;
-  call_->outcome = std::make_shared<operation_result>();
-  std::exchange(call_->resume, nullptr)->go();
+  const auto lost = preceding_ ? preceding_ : call_;
+  lost->outcome = std::make_shared<operation_result>();
+  std::exchange(lost->resume, nullptr)->go();
 }
 
 } // namespace burrow

@@ -34,6 +34,7 @@ io_task<void> http_exchange::stream() {
   const open_stream counted{shared.metrics};
   keep_ = false;
   streaming_ = true;
+  out_.clear();
   write_head(out_, false, framing::stream);
   const auto seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - began_).count();
   shared.metrics.answered("stream", answer_.status, seconds, arena_.text.size() + body_read_, out_.size());

@@ -20,7 +20,6 @@ constexpr std::size_t joined_max = 16 * limits::kib;
 
 void http_exchange::write_head(std::string& out, bool keep, framing how) {
   const int status = answer_.status;
-  out.clear();
   out += "HTTP/1.1 ";
   out += std::to_string(status);
   out += ' ';
@@ -92,31 +91,54 @@ void http_exchange::hold_answer() {
 bool http_exchange::give_up_answer() {
   const bool claims = call_ && is_claim(*call_->made.what);
   if (!claims && !(call_ && is_read(*call_->made.what))) return false;
+  refuse_for_room(call_->made);
   if (claims) home_.unclaim(std::exchange(call_, nullptr));
-  refuse_for_room();
   return true;
 }
 
-void http_exchange::refuse_for_room() {
+void http_exchange::refuse_for_room(const plan& refused) {
+  constexpr const char* detail = "This account has too many unread responses. Read them, then retry.";
   home_.shared().metrics.refused(gateway_metrics::reason::buffers);
-  answer_ = dialect_->refuse(
-      request_, {problem_type::overloaded, "This account has too many unread responses. Read them, then retry.", {}});
+  if (!refused.preceding_outcome) {
+    answer_ = dialect_->refuse(request_, {problem_type::overloaded, detail, {}});
+    return;
+  }
+  // The client must still learn what the preceding operation did.
+  operation_result outcome;
+  outcome.what = error{errc::busy, detail};
+  answer_ = dialect_->finish(request_, refused, outcome);
+}
+
+std::size_t http_exchange::begin_response(std::string& out, bool keep) {
+  const auto start = out.size();
+  write_head(out, keep);
+  const bool body = request_.method != http_method::head && answer_.status != 204 && answer_.status != 304;
+  const std::size_t size = body ? answer_.body.size() : 0;
+  const auto bytes_in = arena_.text.size() + body_read_, bytes_out = out.size() - start + size;
+  const auto seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - began_).count();
+  home_.shared().metrics.answered(route_, answer_.status, seconds, bytes_in, bytes_out);
+  tell_answered(seconds, bytes_out);
+  access_.note_refusal(*dialect_, answer_.status);
+  access_.rate().took(bytes_in + bytes_out);
+  return size;
+}
+
+void http_exchange::append_response(std::string& out, bool keep) {
+  const auto size = begin_response(out, keep);
+  out.append(answer_.body, 0, size);
 }
 
 io_task<bool> http_exchange::write_answer() {
-  write_head(out_, keep_);
-  const bool body = request_.method != http_method::head && answer_.status != 204 && answer_.status != 304;
-  const std::size_t size = body ? answer_.body.size() : 0;
-  const auto seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - began_).count();
-  home_.shared().metrics.answered(route_, answer_.status, seconds, arena_.text.size() + body_read_, out_.size() + size);
-  tell_answered(seconds, out_.size() + size);
-  access_.note_refusal(*dialect_, answer_.status);
-  access_.rate().took(arena_.text.size() + body_read_ + out_.size() + size);
   std::array<net::const_buffer, 2> parts;
-  if (size <= joined_max)
+  out_.clear();
+  if (auto& pipeline = connection_.pipeline(); pipeline.has_merged()) {
+    append_response(out_, true);
+    keep_ = pipeline.append_responses(out_, keep_);
+  } else if (const auto size = begin_response(out_, keep_); size <= joined_max) {
     out_.append(answer_.body, 0, size);
-  else
+  } else {
     parts[1] = net::buffer(answer_.body);
+  }
   parts[0] = net::buffer(out_);
   co_return co_await connection_.write_all(parts);
 }

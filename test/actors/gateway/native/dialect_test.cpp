@@ -93,7 +93,7 @@ TEST_CASE("what may change something refuses a name that no request has, and say
       {"PUT", "/v1.0/a/q/m?colour=red", "valid parameters are ttl, "},
       {"PUT", "/v1.0/a/q/~settings?detial=full", "takes no parameters."},
       {"DELETE", "/v1.0/a/q/~tasks/t-1?x", "takes no parameters."},
-      {"POST", "/v1.0/a/q/~ack?hid=0", "takes no parameters."},
+      {"POST", "/v1.0/a/q/~extend?hid=0", "takes no parameters."},
       {"POST", "/v1.0/a/q/~redrive?limt=1", "takes no parameters."},
   };
   native n;
