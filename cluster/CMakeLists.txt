@@ -1,5 +1,5 @@
 # One library a room. RocksDB is linked by burrow_rocks alone, protobuf by burrow_codec alone.
-foreach(room base queue raft sim replica membership placement identity codec storage)
+foreach(room base queue raft sim replica membership placement identity codec storage backup)
   file(GLOB_RECURSE ${room}_sources CONFIGURE_DEPENDS ${room}/*.cpp)
 endforeach()
 file(GLOB checker_sources CONFIGURE_DEPENDS sim/checkers/*.cpp sim/history.cpp)
@@ -21,9 +21,11 @@ burrow_library(burrow_storage SOURCES ${storage_sources} LINK burrow_base)
 burrow_library(burrow_codec SOURCES ${codec_sources} LINK burrow_base burrow_queue burrow_raft burrow_membership
   burrow_placement burrow_identity burrow_proto)
 burrow_library(burrow_replica SOURCES ${replica_sources} LINK burrow_raft burrow_queue burrow_storage burrow_codec)
+burrow_library(burrow_backup SOURCES ${backup_sources} LINK burrow_replica burrow_placement nlohmann_json::nlohmann_json)
+target_compile_options(burrow_backup PRIVATE -O1)
 # What must hold in the simulation, other tests want, too; the worlds they do not.
 burrow_library(burrow_checkers SOURCES ${checker_sources} LINK burrow_raft burrow_replica)
-burrow_library(burrow_sim_world SOURCES ${sim_sources} LINK burrow_checkers burrow_raft burrow_replica)
+burrow_library(burrow_sim_world SOURCES ${sim_sources} LINK burrow_checkers burrow_backup burrow_raft burrow_replica)
 burrow_library(burrow_rocks SOURCES ${rocks_sources} LINK burrow_storage rocksdb::rocksdb xxhash::xxhash)
 
 # A fuzzer learns the bytes of a format from comparisons, at the price of a call for each. These get what is decoded
@@ -37,4 +39,4 @@ endif()
 add_library(burrow_cluster INTERFACE)
 target_link_libraries(burrow_cluster INTERFACE
   burrow_replica burrow_codec burrow_raft burrow_queue burrow_storage burrow_placement burrow_membership burrow_identity
-  burrow_base)
+  burrow_backup burrow_base)

@@ -35,7 +35,7 @@ file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cpp)
 list(APPEND sources ${embedded_schemas})
 list(FILTER sources EXCLUDE REGEX "/(main|simulator)\\.cpp$")
 list(APPEND sources ${generated}/node/version.cpp)
-burrow_library(burrow_node SOURCES ${sources} LINK burrow_gateway burrow_transport burrow_actors burrow_rocks
+burrow_library(burrow_node SOURCES ${sources} LINK burrow_gateway burrow_transport burrow_actors burrow_rocks burrow_backup
   Boost::program_options nlohmann_json::nlohmann_json prometheus-cpp::core spdlog::spdlog fmt::fmt)
 burrow_precompile(burrow_node <utility> <fmt/format.h> <nlohmann/json.hpp> <algorithm> <chrono> <cstdint> <functional>
   <map> <memory> <optional> <string> <string_view> <variant> <vector>)

@@ -178,6 +178,9 @@ void write(proto::command& out, const queue::left& in) {
   for (const auto& n : in.refused) write(*c.add_refused(), n);
 }
 void write(proto::command& out, const queue::begin_life& in) { out.mutable_begin_life()->set_life(in.life); }
+void write(proto::command& out, const queue::hold_arrivals& in) {
+  out.mutable_hold_arrivals()->set_length_ms(ms(in.length));
+}
 
 } // namespace
 
@@ -270,6 +273,7 @@ void write(proto::moved_message& out, const queue::moved_message& in) {
   out.set_first_claimed_ms(m.first_claimed.ms);
   out.set_keeps_ttl_start(in.keeps_ttl_start);
   out.set_needs_queue(in.needs_queue);
+  out.set_delayed_until_ms(in.delayed_until.ms);
 }
 
 void write(proto::command& out, const queue::command& in) {

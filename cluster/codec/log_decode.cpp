@@ -188,6 +188,7 @@ queue::action read_action(reader& r, const proto::command& in) {
   case proto::command::kArrive: return read(r, in.arrive());
   case proto::command::kLeft: return read(r, in.left());
   case proto::command::kBeginLife: return queue::begin_life{in.begin_life().life()};
+  case proto::command::kHoldArrivals: return queue::hold_arrivals{r.time(in.hold_arrivals().length_ms())};
   case proto::command::WHAT_NOT_SET: break;
   }
   r.ok = false; // a command of a later version: this one cannot apply it, and must not skip it
@@ -278,6 +279,7 @@ queue::moved_message read(reader& r, const proto::moved_message& in) {
   m.ttl_restarted = {in.ttl_restarted_ms()};
   m.first_claimed = {in.first_claimed_ms()};
   out.keeps_ttl_start = in.keeps_ttl_start();
+  out.delayed_until = {in.delayed_until_ms()};
   out.needs_queue = in.needs_queue();
   return out;
 }

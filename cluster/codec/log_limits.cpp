@@ -102,6 +102,7 @@ bool fits(const queue::arrive& c) {
         !fits(i.ttl, limits::ttl_s_max)) {
       return false;
     }
+    if (i.delayed_until.ms < 0 || i.delayed_until.ms > ttl_start_ms_max) return false;
     if (i.keeps_ttl_start && (i.what.ttl_start().ms < 0 || i.what.ttl_start().ms > ttl_start_ms_max)) return false;
   }
   return c.items.size() <= limits::move_batch_messages_max;
@@ -111,6 +112,7 @@ bool fits(const queue::left& c) {
 }
 bool fits(const queue::cancel_task&) { return true; }
 bool fits(const queue::begin_life&) { return true; }
+bool fits(const queue::hold_arrivals& c) { return c.length >= duration{0} && c.length <= std::chrono::minutes{1}; }
 bool fits(const queue::purge&) { return true; }
 bool fits(const queue::clock&) { return true; }
 bool fits(const queue::set_version&) { return true; }

@@ -12,7 +12,8 @@
 
 namespace burrow::codec {
 
-inline constexpr std::size_t status_what_max = 64;
+/// A node of 0.1.0 accepts only 64 bytes. Only backups send more, and they need a later version on every node.
+inline constexpr std::size_t status_what_max = 16 * limits::kib;
 /// Leaves room in an order for what is around the text.
 inline constexpr std::size_t status_text_max = limits::control_order_bytes_max - limits::kib;
 

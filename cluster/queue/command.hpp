@@ -266,9 +266,14 @@ struct begin_life {
   std::uint64_t life = 1;
   bool operator==(const begin_life&) const = default;
 };
+/// Pauses arrivals from other shards for a backup (moves/hold.hpp). Names no queue. Reply: done_reply.
+struct hold_arrivals {
+  duration length{0}; ///< of shard time, from now; 0 ends the hold
+  bool operator==(const hold_arrivals&) const = default;
+};
 
 using action = std::variant<insert, take, change, remove, purge, unclaim, clock, registry_put, set_version, configure,
-                            redrive, cancel_task, redrive_step, arrive, left, begin_life>;
+                            redrive, cancel_task, redrive_step, arrive, left, begin_life, hold_arrivals>;
 
 struct command {
   queue_ref queue; ///< both empty for commands of the whole shard

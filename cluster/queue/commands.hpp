@@ -20,6 +20,7 @@ namespace burrow::queue {
 [[nodiscard]] arrive_reply run(work& w, const arrive& what);
 [[nodiscard]] done_reply run(work& w, const left& what);
 [[nodiscard]] done_reply run(work& w, const begin_life& what);
+[[nodiscard]] done_reply run(work& w, const hold_arrivals& what);
 
 /// Nothing refers to the body that came with this item. One that was refused beforehand came with none, and the number
 /// that it has is another's.

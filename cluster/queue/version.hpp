@@ -18,6 +18,8 @@ inline constexpr std::uint16_t version_groups = 3;
 inline constexpr std::uint16_t version_groups_ahead = 4;
 /// A message records where its ttl came from, so that it can follow the retention of its queue (expiry/retention.hpp).
 inline constexpr std::uint16_t version_retention = 5;
+/// Arrivals can be held while a backup is cut, and a restored message arrives with the rest of its delay.
+inline constexpr std::uint16_t version_backups = 5;
 /// A message records when it was first claimed.
 inline constexpr std::uint16_t version_first_claim = 5;
 /// A command can depend on whether a queue exists, which means that it has settings. A queue is deleted in one step.

@@ -22,7 +22,8 @@ ROOMS = {
     'storage': set(),
     # Who may do what; knows nothing of queues but their names.
     'identity': set(),
-    'sim': {'raft', 'replica', 'queue', 'storage', 'codec'},
+    'sim': {'raft', 'replica', 'queue', 'storage', 'codec', 'backup'},
+    'backup': {'queue', 'raft', 'replica', 'storage', 'codec', 'placement'},
     'codec': {'queue', 'raft', 'membership', 'placement', 'storage', 'identity'},
     'replica': {'queue', 'raft', 'storage', 'codec', 'placement'},
 }
@@ -37,7 +38,7 @@ FOLDERS = {
 PLUGINS = '*'
 SUBFOLDERS = {
     'actors/gateway': ['text', 'api', 'access', PLUGINS, 'router', 'server'],
-    'node/admin': ['common', 'doctor', 'tasks', 'queues', 'identity', 'api'],
+    'node/admin': ['common', 'doctor', 'tasks', 'backup', 'queues', 'identity', 'api'],
 }
 PLUGIN_LISTS = {'actors/gateway': 'node/server/dialects.cpp'}
 ROCKS = re.compile(r'(cluster/storage/rocks|test/(cluster/storage|support/storage|bench))/')

@@ -1,5 +1,7 @@
 #include "cluster/queue/moves/moves.hpp"
 
+#include "cluster/queue/commands.hpp"
+
 #include <charconv>
 
 namespace burrow::queue {
@@ -28,6 +30,12 @@ std::string_view to_string(task_state s) {
     case task_state::failed: break;
   }
   return "failed";
+}
+
+done_reply run(work& w, const begin_life& what) {
+  const bool later = what.life > w.shard_state().life;
+  if (w.ok() && later) w.edit_shard().life = what.life;
+  return {.problem = errc::ok, .changed = later, .value = {}};
 }
 
 } // namespace burrow::queue

@@ -4,6 +4,7 @@
 #include "cluster/queue/takes/claims.hpp"
 #include "cluster/queue/commands.hpp"
 #include "cluster/queue/expiry/retention.hpp"
+#include "cluster/queue/moves/hold.hpp"
 #include "cluster/queue/moves/tasks.hpp"
 
 #include <algorithm>
@@ -104,7 +105,7 @@ void take_in(work& w, queue_state& q, moved_message in, const body_ref& body) {
   message& m = in.what;
   m.body = body;
   m.place = {};
-  m.hidden_until = no_instant;
+  m.hidden_until = in.delayed_until > w.now() ? in.delayed_until : no_instant;
   m.claim = {};
   m.claimed = m.in_ttl_order = false;
   ++m.revision;
@@ -327,6 +328,7 @@ void advance_lines(work& w, std::size_t messages_max) {
 // ---- commands -------------------------------------------------------------------------------------------------------
 
 arrive_reply run(work& w, const arrive& what) {
+  if (auto refused = refuse_or_end_hold(w, what)) return std::move(*refused);
   arrive_reply out;
   const std::string key = key::source(what.from);
   const auto stored = w.state().get(key);
@@ -389,12 +391,6 @@ done_reply run(work& w, const left& what) {
     advance_lines(w, w.budget());
   }
   return out;
-}
-
-done_reply run(work& w, const begin_life& what) {
-  const bool later = what.life > w.shard_state().life;
-  if (w.ok() && later) w.edit_shard().life = what.life;
-  return {.problem = errc::ok, .changed = later, .value = {}};
 }
 
 } // namespace burrow::queue

@@ -92,6 +92,7 @@ BURROW_OPERATION(clock,         writes, on_shard,   refused_next,  runs_again,  
 BURROW_OPERATION(registry_put,  writes, on_shard,   refused_next,  runs_again,   no_growth, one_message, any_version);
 BURROW_OPERATION(set_version,   writes, on_shard,   refused_next,  runs_again,   no_growth, whole_entry, any_version);
 BURROW_OPERATION(begin_life,    writes, on_shard,   refused_next,  runs_again,   no_growth, one_message, any_version);
+BURROW_OPERATION(hold_arrivals, writes, on_shard,   refused_last,  runs_again,   no_growth, one_message, version_of);
 BURROW_OPERATION(list_messages, reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  any_version);
 BURROW_OPERATION(get_message,   reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  any_version);
 BURROW_OPERATION(queue_stats,   reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  any_version);

@@ -45,9 +45,14 @@ std::uint16_t version_of(const insert& command) {
 
 std::uint16_t version_of(const arrive& command) {
   std::uint16_t version = version_first;
-  for (const auto& item : command.items) version = std::max(version, version_for(item.what.attributes));
+  for (const auto& item : command.items) {
+    version = std::max(
+        {version, version_for(item.what.attributes), version_if(item.delayed_until != no_instant, version_backups)});
+  }
   return version;
 }
+
+std::uint16_t version_of(const hold_arrivals&) { return version_backups; }
 
 std::uint16_t version_of(const configure& command) { return version_needed(command.to); }
 std::uint16_t version_of(const take& command) { return version_if(command.attempt, version_groups); }

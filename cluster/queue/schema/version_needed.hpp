@@ -17,6 +17,7 @@ inline constexpr std::uint16_t version_trailers = 5, version_properties = 5;
 /// For the `version` column of operation_traits.hpp.
 [[nodiscard]] std::uint16_t version_of(const insert& command);
 [[nodiscard]] std::uint16_t version_of(const arrive& command);
+[[nodiscard]] std::uint16_t version_of(const hold_arrivals& command);
 [[nodiscard]] std::uint16_t version_of(const configure& command);
 [[nodiscard]] std::uint16_t version_of(const take& command);
 [[nodiscard]] std::uint16_t version_of(const change& command);

@@ -146,7 +146,10 @@ std::string encode(const shard_record& x) {
   out.u8(x.gateways_lost ? 1 : 0);
   if (x.version == version_first) return bytes;
   out.varint(x.version);
-  if (x.regrouping > 0) out.varint(x.regrouping);
+  if (x.regrouping > 0 || x.quiet_since.value > 0) out.varint(x.regrouping);
+  if (x.quiet_since.value == 0) return bytes;
+  out.varint(x.quiet_since.value);
+  out.varint(ms(x.held_until));
   return bytes;
 }
 std::optional<shard_record> decode_shard(std::string_view bytes) {
@@ -172,7 +175,12 @@ std::optional<shard_record> decode_shard(std::string_view bytes) {
       x.version = static_cast<std::uint16_t>(version);
       const bool regroups = in.ok() && in.left() > 0;
       if (regroups) x.regrouping = in.varint();
-      if (regroups == (x.regrouping == 0)) return std::nullopt;
+      const bool holds = in.ok() && in.left() > 0;
+      if (holds) {
+        x.quiet_since = {in.varint()};
+        x.held_until = read_instant(in);
+      }
+      if (holds ? x.quiet_since.value == 0 : regroups == (x.regrouping == 0)) return std::nullopt;
     }
     if (moves > 1 || x == shard_record{.due = x.due, .sweeps = x.sweeps}) return std::nullopt;
   }

@@ -58,6 +58,8 @@ struct shard_record {
   bool gateways_lost = false; ///< the record of one is gone, though it may come again
   std::uint16_t version = version_first; ///< of the machine, in force
   std::uint64_t regrouping = 0; ///< queues whose messages are indexed anew; later versions than the first have some
+  log_index quiet_since{};      ///< the entry of a hold_arrivals after which nothing has arrived; 0 = none
+  instant held_until{};         ///< arrivals are refused before this time
   bool operator==(const shard_record&) const = default;
 };
 

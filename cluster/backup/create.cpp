@@ -1,0 +1,120 @@
+#include "cluster/backup/create.hpp"
+
+#include <algorithm>
+
+namespace burrow::backup {
+namespace {
+
+constexpr int attempts_max = 3;
+constexpr duration attempt_pause{1'000};
+
+std::string unused_id(instant now, const hash128& cluster, const listing& existing) {
+  // This ends, because each step passes one of the existing manifests.
+  while (existing.contains(manifest_name(make_id(now, cluster)))) now = now + std::chrono::seconds{1};
+  return make_id(now, cluster);
+}
+
+/// The latest backup of this cluster. If its manifest is damaged, the next backup is a full one.
+result<std::optional<manifest>> previous_backup(target& in, const listing& existing, const create_options& options) {
+  const auto ids = backup_ids(existing, options.cluster);
+  if (options.full || ids.empty()) return std::optional<manifest>{};
+  auto latest = load_manifest(in, ids.back());
+  if (latest.code() == errc::io_failed) return latest.error();
+  if (!latest || latest->cluster != options.cluster) return std::optional<manifest>{};
+  return std::optional(std::move(*latest));
+}
+
+result<std::vector<shard_id>> shards_to_copy(cluster_access& cluster, const create_options& options, manifest& out) {
+  auto reachable = find_leaders(cluster, options.shards);
+  if (!reachable) return reachable.error();
+  out.missing = reachable->missing;
+  const bool has_metadata = out.missing.empty() || out.missing.front().value != 0;
+  if (out.missing.empty() || (options.partial && has_metadata)) return std::move(reachable->found);
+  const auto reason = reachable->reason.empty() ? "" : " (" + reachable->reason + ")";
+  return error{errc::unavailable, "no leader responded for " + shards_text(out.missing) + reason +
+                                      (has_metadata ? "; pass --partial to back up the other shards" : "")};
+}
+
+/// A node that restarts or runs out of space loses its checkpoint, so the copy is repeated with the cut.
+result<void> cut_and_copy(cluster_access& cluster, target& to, const create_options& options,
+                          const copy_options& copying, manifest& out) {
+  job_progress progress;
+  for (int attempt = 1;; ++attempt) {
+    const auto shards = shards_to_copy(cluster, options, out);
+    if (!shards) return shards.error();
+    out.created = cluster.now();
+    out.shards.clear();
+    progress.total = progress.done = 0;
+    const auto cut_id = hash_of(out.id, std::to_string(out.created.ms + attempt)).low;
+    const auto fixed = make_cut(cluster, cut_id, *shards);
+    auto done = fixed ? copy_shards(cluster, *fixed, to, copying, progress, out) : fixed.error();
+    cluster.drop_checkpoints(cut_id);
+    const bool may_pass = done.code() == errc::unavailable || done.code() == errc::corrupt;
+    if (!may_pass || attempt == attempts_max) return done;
+    if (auto waited = cluster.pause(attempt_pause); !waited) return waited;
+  }
+}
+
+/// Somebody may have removed an object meanwhile, such as a bucket's lifecycle rule.
+result<void> check_present(target& in, const manifest& backup) {
+  const auto present = in.list();
+  if (!present) return present.error();
+  for (const auto& [name, size] : backup.objects()) {
+    const auto found = present->find(name);
+    if (found == present->end() || found->second != size)
+      return error{errc::io_failed, name + " disappeared from the target during the backup"};
+  }
+  return {};
+}
+
+} // namespace
+
+result<manifest> create_backup(cluster_access& cluster, target& to, const create_options& options) {
+  const auto existing = to.list();
+  if (!existing) return existing.error();
+  const auto previous = previous_backup(to, *existing, options);
+  if (!previous) return previous.error();
+  manifest out;
+  out.id = unused_id(cluster.now(), options.cluster, *existing);
+  out.program = options.program;
+  out.cluster = options.cluster;
+  out.routing = options.routing;
+  const copy_options copying{options.object_bytes, *previous ? &**previous : nullptr, &*existing};
+  if (auto done = cut_and_copy(cluster, to, options, copying, out); !done) return done.error();
+  if (auto present = check_present(to, out); !present) return present.error();
+  if (auto held = cluster.confirm_lease(); !held) return held.error();
+  if (auto sealed = to.put(manifest_name(out.id), encode(out)); !sealed) return sealed.error();
+  return out;
+}
+
+result<std::vector<std::string>> prune(target& in, const prune_options& options) {
+  auto unused = in.list();
+  if (!unused) return unused.error();
+  const auto ids = backup_ids(*unused, options.cluster);
+  std::vector<std::string> removed;
+  std::size_t complete = 0;
+  bool all_readable = true;
+  for (auto id = ids.rbegin(); id != ids.rend(); ++id) {
+    unused->erase(manifest_name(*id));
+    if (options.keep > 0 && complete >= options.keep && *id != options.never_remove) {
+      if (auto gone = in.remove(manifest_name(*id)); !gone) return gone.error();
+      removed.push_back(*id);
+      continue;
+    }
+    const auto kept = load_manifest(in, *id);
+    if (kept.code() == errc::io_failed) return kept.error();
+    all_readable = all_readable && kept.ok();
+    if (!kept) continue;
+    if (kept->missing.empty()) ++complete;
+    for (const auto& [name, size] : kept->objects()) unused->erase(name);
+  }
+  // Any object might belong to the unreadable manifest. They are removed once that backup is too old to be kept.
+  if (!all_readable) return removed;
+  for (const auto& [name, size] : *unused) {
+    if (!belongs_to(options.cluster, name)) continue;
+    if (auto gone = in.remove(name); !gone) return gone.error();
+  }
+  return removed;
+}
+
+} // namespace burrow::backup

@@ -1,0 +1,137 @@
+#include "cluster/backup/tenant_copy.hpp"
+
+#include "cluster/backup/queue_index.hpp"
+#include "cluster/storage/keys.hpp"
+
+namespace burrow::backup {
+namespace {
+
+error undecodable(shard_id shard) { return {errc::corrupt, about(shard) + "a record cannot be decoded"}; }
+
+} // namespace
+
+result<void> tenant_copy::load(target& from, const manifest& backup, const read_observer& observer) {
+  using namespace queue;
+  for (const auto shard : shards_) {
+    const auto* const copy = backup.find(shard);
+    if (copy == nullptr)
+      return error{errc::config_invalid, about(shard) + "this partial backup lacks it, and the tenant uses it"};
+    queue_index own;
+    const auto wanted = [&](std::string_view key, std::string_view value) {
+      switch (key.front()) {
+      case key::queue_family:
+        if (key::queue_of(key).tenant != tenant_) return false;
+        own.add(key, value);
+        ++queues_;
+        body_bytes_ += decode_queue(value).value_or(queue_record{}).bytes;
+        return true;
+      case key::settings_family: return key::queue_of(key).tenant == tenant_;
+      case key::leaving_family:
+        return decode_leaving(key::move_of(key), value).value_or(leaving_message{}).from.tenant == tenant_;
+      case key::source_family:
+      case key::arrived_family: return true;
+      default: return own.owner_of(key) != nullptr;
+      }
+    };
+    if (auto loaded = load_shard(from, backup, *copy, scratch_, wanted, observer); !loaded) return loaded;
+  }
+  return {};
+}
+
+result<void> tenant_copy::visit(const visitor& each) const {
+  for (const auto shard : shards_) {
+    auto done = scan(shard, {&queue::key::queue_family, 1}, [&](std::string_view key, std::string_view value) {
+      const auto record = queue::decode_queue(value);
+      return record ? visit_queue(shard, queue::key::queue_of(key), *record, each) : undecodable(shard);
+    });
+    if (!done) return done;
+  }
+  for (const auto shard : shards_) {
+    auto done = scan(shard, {&queue::key::leaving_family, 1}, [&](std::string_view key, std::string_view value) {
+      return visit_leaving(shard, key, value, each);
+    });
+    if (!done) return done;
+  }
+  return {};
+}
+
+result<void> tenant_copy::visit_queue(shard_id shard, const queue_ref& name, const queue::queue_record& record,
+                                      const visitor& each) const {
+  if (record.has_settings()) {
+    queue::settings settings;
+    settings.rules = record.rules;
+    const auto more = get(shard, queue::key::more_settings(name));
+    if (!more) return more.error();
+    if (*more && !queue::decode_more(**more, settings)) return undecodable(shard);
+    if (auto done = each.settings(name, std::move(settings)); !done) return done;
+  }
+  const auto messages = queue::key::message(record.number, {}).substr(0, queue::key::kind_bytes);
+  const bool moves_expired = record.rules.dead_letter && record.rules.dead_letter->expired;
+  return scan(shard, messages, [&](std::string_view key, std::string_view value) -> result<void> {
+    auto stored = message_in(record.retention, key, value);
+    if (!stored) return undecodable(shard);
+    queue::moved_message out;
+    out.to = name;
+    out.what = std::move(stored->item);
+    if (stored->unnamed) out.what.name.clear();
+    if (!out.what.claimed && !stored->lined) out.delayed_until = out.what.hidden_until;
+    return visit_message(shard, std::move(out), moves_expired || stored->lined, each);
+  });
+}
+
+result<void> tenant_copy::visit_leaving(shard_id shard, std::string_view key, std::string_view value,
+                                        const visitor& each) const {
+  const auto destination = queue::key::shard_of(key);
+  const auto number = queue::key::move_of(key);
+  auto leaving = queue::decode_leaving(number, value);
+  if (!leaving) return undecodable(shard);
+  const auto arrival = get(destination, queue::key::arrived(shard, number));
+  const auto settled = get(destination, queue::key::source(shard));
+  const auto target_queue = get(destination, queue::key::queue(leaving->moved.to));
+  for (const auto* const read : {&arrival, &settled, &target_queue})
+    if (!*read) return read->error();
+  const bool was_refused = *arrival == queue::arrival_refused;
+  if ((*arrival && !was_refused) || (*settled && number < queue::decode_move(**settled))) return {};
+  const bool exists = *target_queue && queue::decode_queue(**target_queue).value_or(queue::queue_record{}).has_settings();
+  if (!was_refused && (exists || !leaving->moved.needs_queue))
+    return visit_message(shard, std::move(leaving->moved), false, each);
+  // Its destination does not exist, so the source would have taken it back.
+  queue::moved_message back;
+  back.to = leaving->from;
+  back.what = std::move(leaving->original);
+  back.what.attributes = std::move(leaving->moved.what.attributes);
+  return visit_message(shard, std::move(back), false, each);
+}
+
+result<void> tenant_copy::visit_message(shard_id shard, queue::moved_message message, bool is_due_to_move,
+                                        const visitor& each) const {
+  const auto& ref = message.what.body;
+  auto body = scratch_.get(family::body, keys::body(shard, generation{}, ref.index, ref.n), read_tier::disk);
+  if (!body) return body.error();
+  if (!body->found) return error{errc::corrupt, about(shard) + "a body is missing"};
+  return each.message(std::move(message), is_due_to_move, std::move(body->value));
+}
+
+result<void> tenant_copy::scan(shard_id shard, std::string_view prefix, const pair_visitor& each) const {
+  scan_request request;
+  request.from = keys::queue(shard, generation{}, prefix);
+  request.to = keys::after_prefix(request.from);
+  request.items_max = 256;
+  for (bool complete = false; !complete;) {
+    const auto page = scratch_.scan(family::queue, request, read_tier::disk);
+    if (!page) return page.error();
+    for (const auto& [key, value] : page->items)
+      if (auto done = each(std::string_view(key).substr(keys::prefix_bytes), value); !done) return done;
+    complete = page->complete || page->items.empty();
+    if (!complete) request.from = page->items.back().first + '\0';
+  }
+  return {};
+}
+
+result<std::optional<std::string>> tenant_copy::get(shard_id shard, std::string_view key) const {
+  auto found = scratch_.get(family::queue, keys::queue(shard, generation{}, key), read_tier::disk);
+  if (!found) return found.error();
+  return found->found ? std::optional(std::move(found->value)) : std::nullopt;
+}
+
+} // namespace burrow::backup

@@ -1,0 +1,22 @@
+// Examines a backup without a node: whether it is intact, and what a restore would bring back.
+#pragma once
+
+#include "cluster/backup/read.hpp"
+
+namespace burrow::backup {
+
+/// Checks every object, each shard's state and bodies, and that the shards agree on the moves between them. Returns
+/// what is wrong, at most one line per shard and per pair of shards. Errors: those of the target and the observer.
+[[nodiscard]] result<std::vector<std::string>> verify(target& from, const manifest& backup,
+                                                      const read_observer& observer);
+
+struct tenant_census {
+  std::uint64_t queues = 0, messages = 0, bytes = 0;
+  std::uint64_t expired = 0; ///< of `messages`, those whose ttl has run out
+};
+
+/// Counts the messages in queues, by tenant, as of `now`. Reads no bodies. Errors: those of read_shard().
+[[nodiscard]] result<std::map<tenant_id, tenant_census>> take_census(target& from, const manifest& backup, instant now,
+                                                                     const read_observer& observer);
+
+} // namespace burrow::backup

@@ -1,0 +1,27 @@
+// Reads and writes the backups' keys in shard 0's registry (cluster/backup/registry.hpp). Blocks its caller.
+#pragma once
+
+#include "cluster/backup/registry.hpp"
+#include "node/admin/common/shard_questions.hpp"
+
+namespace burrow {
+
+class backup_registry {
+ public:
+  /// A key that is absent has the empty value.
+  using values = std::map<std::string, std::string>;
+
+  backup_registry(caf::actor_system& system, shard_reach shards) : system_(system), shards_(std::move(shards)) {}
+
+  /// Error: unavailable.
+  [[nodiscard]] result<values> read() const;
+  /// With `expected`, only if that is the current value. Errors: etag_mismatch; unavailable, when it may have been done.
+  [[nodiscard]] result<void> write(const std::string& key, std::string value,
+                                   std::optional<std::string_view> expected = {}) const;
+
+ private:
+  caf::actor_system& system_;
+  const shard_reach shards_;
+};
+
+} // namespace burrow

@@ -1,0 +1,218 @@
+#include "node/admin/backup/cluster_backups.hpp"
+
+#include "actors/gateway/text/json_document.hpp"
+#include "cluster/queue/schema/version_needed.hpp"
+#include "cluster/queue/version.hpp"
+#include "node/base/files/durable_file.hpp"
+#include "node/base/node_process.hpp"
+#include "node/base/text.hpp"
+
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+
+namespace burrow {
+namespace {
+
+constexpr duration busy_watch_interval{1'000}, schedule_watch_interval{60'000};
+/// For a node that has missed `backup_finished`.
+constexpr duration idle_watch_interval{600'000};
+
+std::set<shard_id> shards_led(const std::optional<node_status>& status) {
+  std::set<shard_id> led;
+  if (!status) return led;
+  for (const auto& shard : status->shards)
+    if (shard.running && shard.replica.leads) led.insert(shard.shard);
+  return led;
+}
+
+} // namespace
+
+cluster_backups::cluster_backups(job_runner& jobs, caf::actor_system& system, const other_nodes& others,
+                                 backup_task& history, cluster_backup_options options)
+    : jobs_(jobs), system_(system), others_(others), history_(history), o_(std::move(options)),
+      registry_(system, o_.shards),
+      checkpoints_(o_.values.data, o_.store, [this] { return shards_led(ask_status(system_, o_.supervisor)); }) {
+  remove_staging();
+  // A single node without a schedule has nothing to watch.
+  if (o_.shards.router || o_.values.backup_every > 0)
+    watcher_ = jobs_.start_permanent([this](job& thread) { watch(thread); });
+}
+
+std::shared_ptr<leased_job> cluster_backups::running() const {
+  const std::lock_guard lock(mutex_);
+  return running_ ? latest_ : nullptr;
+}
+
+bool cluster_backups::is_configured_target(const std::string& target) const {
+  const auto trimmed = [](std::string_view text) { return text.substr(0, text.find_last_not_of('/') + 1); };
+  return !o_.values.backup_to.empty() && trimmed(target) == trimmed(o_.values.backup_to);
+}
+
+std::string cluster_backups::reply_to(const std::string& query) {
+  const bool had_checkpoint = checkpoints_.cut().has_value();
+  auto reply = query == backup_finished ? "ok" : checkpoints_.reply_to(query);
+  if (watcher_ && !had_checkpoint) watcher_->wake();
+  return reply;
+}
+
+// ---- starting and finishing
+
+result<void> cluster_backups::check_target(const std::string& target, bool writes) const {
+  if (o_.machine_version() < queue::version_backups) return queue::upgrade_required(queue::version_backups);
+  if (!is_s3(target)) {
+    if (!target.starts_with('/'))
+      return error{errc::config_invalid, "the target must be an absolute path on the node's host, or s3://BUCKET/PREFIX"};
+    if (lies_in(target, o_.values.data))
+      return error{errc::config_invalid, "the directory must be outside the node's data directory"};
+    if (auto prepared = writes ? prepare_directory_target(target) : result<void>{}; !prepared) return prepared;
+  }
+  const auto opened = open_target({target, o_.values.backup_s3_config});
+  return opened ? result<void>{} : opened.error();
+}
+
+result<void> cluster_backups::start_backup(const backup_request& request) {
+  if (is_running()) return errc::busy;
+  if (auto usable = check_target(request.target, true); !usable) return usable;
+  return start({"backup-create", request.who, "begins", request.request_id, {{"directory", request.target}}},
+               {{"kind", "backup"}, {"directory", request.target}},
+               [this, request](leased_job& work, backup::target& to) { return run_backup(work, to, request); });
+}
+
+result<void> cluster_backups::start_restore(const tenant_restore_request& request) {
+  if (auto usable = check_target(request.target, false); !usable) return usable;
+  return start({"tenant-restore", request.who, "begins", request.request_id,
+                {{"directory", request.target}, {"tenant", request.tenant}, {"as", request.as}}},
+               {{"kind", "restore"}, {"directory", request.target}, {"tenant", request.tenant}, {"as", request.as}},
+               [this, request](leased_job& work, backup::target& from) { return run_restore(work, from, request); });
+}
+
+result<void> cluster_backups::start(audit_event event, json status, job_body body) {
+  const std::lock_guard one_at_a_time(starting_);
+  if (is_running()) return errc::busy;
+  const std::string location = status["directory"];
+  status.update({{"node", o_.values.node}, {"created", time_text(read_clocks().wall.ms / 1000)}});
+  const auto work = std::make_shared<leased_job>(
+      leased_job_parts{system_, o_.shards, registry_, others_, checkpoints_, o_.identity.node, o_.values.backup_rate},
+      std::move(status));
+  if (auto acquired = work->acquire(); !acquired) return acquired;
+  {
+    const std::lock_guard lock(mutex_);
+    latest_ = work;
+    running_ = true;
+  }
+  const auto run = [this, work, event, location, body = std::move(body)](job& thread) {
+    work->run_in(thread);
+    // After a cancellation, requests still get the time that they need to clean up.
+    const auto target = open_target({location, o_.values.backup_s3_config, o_.values.disk_low,
+                                     [&work] { return work->keep_lease(); }});
+    conclude(*work, event, target ? body(*work, **target) : target.error());
+  };
+  auto started = o_.audit->write(event);
+  if (started && !jobs_.start(run)) started = error{errc::io_failed, "cannot start the job; see the node's log"};
+  if (!started) conclude(*work, std::move(event), started.error());
+  if (watcher_) watcher_->wake();
+  return started;
+}
+
+void cluster_backups::conclude(leased_job& work, audit_event event, const result<json>& outcome) {
+  const bool cancelled = !outcome && work.is_cancelled();
+  event.outcome = outcome ? "done" : cancelled ? "cancelled" : "failed";
+  auto fields = outcome ? *outcome : json{{"why", outcome.error().context}};
+  fields["state"] = event.outcome;
+  if (outcome) {
+    event.facts.emplace_back("id", fields.value("id", ""));
+    spdlog::info("{} done: backup {} in {}", event.event, event.facts.back().second, event.facts.front().second);
+  } else {
+    event.facts.emplace_back("why", outcome.error().context);
+    spdlog::error("{} {}: {}", event.event, event.outcome, outcome.error().context);
+  }
+  static_cast<void>(o_.audit->write(event)); // it logs its own failure
+  if (work.status()["kind"] == "backup") o_.metrics->backup_ended(outcome.ok(), cancelled);
+  work.finish(fields);
+  const std::lock_guard lock(mutex_);
+  running_ = false;
+}
+
+result<void> cluster_backups::cancel(const std::string& who, const std::string& request_id) {
+  const audit_event event{"backup-cancel", who, "begins", request_id};
+  if (const auto work = running()) {
+    static_cast<void>(o_.audit->write(event));
+    work->cancel();
+    return {};
+  }
+  auto values = registry_.read();
+  if (!values) return values.error();
+  const auto lease = backup::decode_lease((*values)[backup::lease_key]);
+  if (!lease.is_running(read_clocks().wall)) return {};
+  static_cast<void>(o_.audit->write(event));
+  return registry_.write(backup::cancel_key, std::to_string(lease.job));
+}
+
+nlohmann::ordered_json cluster_backups::status(instant since) {
+  if (const auto work = running()) {
+    // It is finished only when the next job can start.
+    auto own = work->status();
+    own["state"] = "running";
+    return own;
+  }
+  auto values = read_registry();
+  const auto lease = values ? backup::decode_lease((*values)[backup::lease_key]) : backup::lease{};
+  {
+    const std::lock_guard lock(mutex_);
+    if (latest_ && latest_->began() >= std::max(lease.began, since)) return latest_->status();
+  }
+  auto stored = parse_json(lease.status);
+  if (!stored.is_object() || lease.began < since) return nullptr;
+  if (!lease.finished && lease.may_be_taken(o_.identity.node, read_clocks().wall))
+    stored.update({{"state", "failed"}, {"why", "node " + stored.value("node", "") + " stopped before it had finished"}});
+  return stored;
+}
+
+// ---- watching
+
+result<backup_registry::values> cluster_backups::read_registry() {
+  auto values = registry_.read();
+  if (values) history_.remember(parse_json((*values)[backup::last_key]));
+  return values;
+}
+
+void cluster_backups::watch(job& thread) {
+  for (auto wait = busy_watch_interval; thread.sleep_for(wait);) wait = watch_once();
+}
+
+/// Returns when to look again.
+duration cluster_backups::watch_once() {
+  // Read before the registry, so that the lease is not older than the checkpoint.
+  const auto cut = checkpoints_.cut();
+  auto values = read_registry();
+  const auto own = ask_status(system_, o_.supervisor);
+  if (values) registry_read_ = job::clock::now();
+  const bool is_leased = values ? backup::decode_lease((*values)[backup::lease_key]).is_running(read_clocks().wall)
+                                : job::clock::now() < registry_read_ + backup::lease_length;
+  // A checkpoint keeps the files that compactions replace.
+  if (cut && (!is_leased || (own && own->disk_low)))
+    static_cast<void>(checkpoints_.reply_to(drop_checkpoint_query(*cut)));
+  if (!values || !own || cut || is_leased) return busy_watch_interval;
+  return o_.values.backup_every > 0 ? follow_schedule(*values, *own) : idle_watch_interval;
+}
+
+duration cluster_backups::follow_schedule(backup_registry::values& values, const node_status& own) {
+  const duration every = std::chrono::seconds(o_.values.backup_every);
+  const auto interval = std::clamp(every / 4, busy_watch_interval, schedule_watch_interval);
+  if (!shards_led(own).contains({0})) return interval;
+  const auto now = read_clocks().wall;
+  const instant last{static_cast<std::int64_t>(parse_number(values[backup::scheduled_key]).value_or(0))};
+  const auto latest_end = std::max(backup::decode_lease(values[backup::lease_key]).until, schedule_failed_);
+  const auto due = backup::next_backup_time(last, latest_end, every, now);
+  if (now < due) return std::min(interval, due - now);
+  const auto started = start_backup({.target = o_.values.backup_to, .who = "schedule", .request_id = {}});
+  if (!started && started.code() != errc::busy) {
+    schedule_failed_ = now;
+    o_.metrics->backup_ended(false, false);
+    spdlog::error("cannot start the scheduled backup: {}", started.error().context);
+  }
+  return interval;
+}
+
+} // namespace burrow

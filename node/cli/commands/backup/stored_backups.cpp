@@ -1,0 +1,196 @@
+#include "node/cli/commands/backup/stored_backups.hpp"
+
+#include "cluster/backup/cut.hpp"
+#include "cluster/backup/verify.hpp"
+#include "node/base/node_process.hpp"
+#include "node/base/text.hpp"
+#include "node/cli/cli_client.hpp"
+#include "node/cli/progress.hpp"
+#include "node/offline/cluster_restore.hpp"
+#include "node/offline/targets/open_target.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+namespace burrow {
+namespace {
+
+using census_by_tenant = std::map<tenant_id, backup::tenant_census>;
+
+struct opened_backup {
+  std::unique_ptr<backup::target> target;
+  backup::manifest manifest;
+};
+
+int backup_error(const error& why) { return cli_error(backup_exit_code(why), why.context); }
+
+result<opened_backup> open_backup(const cli_context& context, const std::string& location) {
+  auto target = open_target({location, context.option("s3-config")});
+  if (!target) return target.error();
+  auto manifest = backup::choose_backup(**target, context.option("id"));
+  if (!manifest) return error{manifest.code(), location + ": " + manifest.error().context};
+  return opened_backup{std::move(*target), std::move(*manifest)};
+}
+
+/// Runs `work` with an observer that draws a progress bar.
+template <class Work>
+auto with_progress(const cli_context& context, const char* label, std::uint64_t total, Work work) {
+  progress_bar bar(label, !context.quiet);
+  std::uint64_t done = 0;
+  return work(backup::read_observer([&](std::uint64_t bytes) {
+    bar.show(done += bytes, total);
+    return result<void>{};
+  }));
+}
+
+result<census_by_tenant> count_messages(const cli_context& context, const opened_backup& opened) {
+  std::uint64_t state_bytes = 0;
+  for (const auto& copy : opened.manifest.shards)
+    for (const auto& object : copy.state) state_bytes += object.size;
+  return with_progress(context, "count", state_bytes, [&](const backup::read_observer& observer) {
+    return backup::take_census(*opened.target, opened.manifest, read_clocks().wall, observer);
+  });
+}
+
+backup::tenant_census total_of(const census_by_tenant& tenants) {
+  backup::tenant_census total;
+  for (const auto& [name, census] : tenants) {
+    total.messages += census.messages;
+    total.expired += census.expired;
+  }
+  return total;
+}
+
+cli_json manifest_facts(const backup::manifest& manifest) {
+  cli_json missing = cli_json::array();
+  for (const auto shard : manifest.missing) missing.push_back(shard.value);
+  return {{"id", manifest.id},
+          {"created", time_text(manifest.created.ms / 1000)},
+          {"cluster_id", hex_id(manifest.cluster)},
+          {"version", manifest.program},
+          {"shards", manifest.routing.shards},
+          {"missing_shards", missing},
+          {"messages", manifest.messages()},
+          {"bytes", manifest.bytes()}};
+}
+
+void print_backup_heading(const backup::manifest& manifest) {
+  fmt::print("backup    {}: {} in {}, as of {}\n", manifest.id, human_count(manifest.messages(), "message"),
+             human_size(manifest.bytes()), time_text(manifest.created.ms / 1000));
+  if (!manifest.missing.empty()) fmt::print("partial   it lacks {}\n", backup::shards_text(manifest.missing));
+}
+
+int exit_code_of(const backup::manifest& manifest) { return manifest.missing.empty() ? exit_done : exit_warnings; }
+
+} // namespace
+
+int backup_exit_code(const error& why) {
+  if (why == errc::corrupt || why == errc::no_space) return exit_refused;
+  return why == errc::config_invalid ? exit_not_found : exit_failed;
+}
+
+int list_cluster_backups(const cli_context& context) {
+  const auto target = open_target({context.words[0], context.option("s3-config")});
+  const auto objects = target ? (*target)->list() : target.error();
+  if (!objects) return backup_error(objects.error());
+  cli_json list = cli_json::array();
+  std::vector<std::vector<std::string>> rows;
+  int code = exit_done;
+  for (const auto& id : backup::backup_ids(*objects)) {
+    const auto manifest = backup::load_manifest(**target, id);
+    if (!manifest) {
+      fmt::print(stderr, "warning: {}\n", manifest.error().context);
+      code = exit_warnings;
+      continue;
+    }
+    list.push_back(manifest_facts(*manifest));
+    rows.push_back({id, time_text(manifest->created.ms / 1000), human_count(manifest->messages()),
+                    human_size(manifest->bytes()), manifest->missing.empty() ? "complete" : "partial"});
+  }
+  if (!print_json_list(context, list))
+    fmt::print("{}", table_text({"ID", "CREATED", "MESSAGES", "SIZE", "STATE"}, rows, context.heads));
+  return code;
+}
+
+int verify_cluster_backup(const cli_context& context) {
+  const auto opened = open_backup(context, context.words[0]);
+  if (!opened) return backup_error(opened.error());
+  const auto& manifest = opened->manifest;
+  const auto problems = with_progress(context, "verify", manifest.bytes(), [&](const backup::read_observer& observer) {
+    return backup::verify(*opened->target, manifest, observer);
+  });
+  if (!problems) return backup_error(problems.error());
+  const int code = problems->empty() ? exit_code_of(manifest) : exit_refused;
+  auto out = manifest_facts(manifest);
+  out.update({{"good", problems->empty()}, {"problems", *problems}});
+  if (print_json_list(context, out)) return code;
+  print_backup_heading(manifest);
+  for (const auto& problem : *problems) fmt::print("wrong     {}\n", problem);
+  fmt::print("verdict   {}\n", problems->empty() ? "good" : "NOT reliable");
+  return code;
+}
+
+int preview_cluster_restore(const cli_context& context) {
+  const auto opened = open_backup(context, context.option("from"));
+  if (!opened) return backup_error(opened.error());
+  auto tenants = count_messages(context, *opened);
+  if (!tenants) return backup_error(tenants.error());
+  if (context.has("tenant")) {
+    std::erase_if(*tenants, [&](const auto& one) { return one.first != context.option("tenant"); });
+    if (tenants->empty()) return cli_error(exit_not_found, "the backup has no queue of this tenant");
+  }
+  auto out = manifest_facts(opened->manifest);
+  out.update({{"expired", total_of(*tenants).expired}, {"tenants", cli_json::array()}});
+  std::vector<std::vector<std::string>> rows;
+  for (const auto& [name, census] : *tenants) {
+    out["tenants"].push_back({{"tenant", name},
+                              {"queues", census.queues},
+                              {"messages", census.messages},
+                              {"bytes", census.bytes},
+                              {"expired", census.expired}});
+    rows.push_back({one_line(name, 80), human_count(census.queues), human_count(census.messages),
+                    human_size(census.bytes), human_count(census.expired)});
+  }
+  if (!print_json_list(context, out)) {
+    print_backup_heading(opened->manifest);
+    fmt::print("{}", table_text({"TENANT", "QUEUES", "MESSAGES", "SIZE", "EXPIRED"}, rows, context.heads));
+  }
+  return exit_code_of(opened->manifest);
+}
+
+int restore_cluster_backup(const cli_context& context, restored_keys keys) {
+  const auto from = context.option("from"), data = context.option("data");
+  const auto opened = open_backup(context, from);
+  if (!opened) return backup_error(opened.error());
+  const auto& manifest = opened->manifest;
+  const auto tenants = count_messages(context, *opened);
+  if (!tenants) return backup_error(tenants.error());
+  const auto total = total_of(*tenants);
+  if (total.expired > 0) {
+    fmt::print(stderr,
+               "{} of {} have expired since the backup. To keep them, restore their tenants with --ttl restart.\n",
+               human_count(total.expired), human_count(total.messages, "message"));
+    if (!cli_confirm(context, "Restore anyway?")) return exit_refused;
+  }
+  const auto restored = with_progress(context, "restore", manifest.bytes(), [&](const backup::read_observer& observer) {
+    return restore_cluster(*opened->target, manifest, from, data, keys, observer);
+  });
+  if (!restored) return backup_error(restored.error());
+  auto out = manifest_facts(manifest);
+  out.update({{"restored_node_id", fmt::format("{:016x}", restored->identity.node.value)},
+              {"restored_cluster_id", hex_id(restored->identity.cluster)},
+              {"expired", total.expired},
+              {"keys_off", restored->keys_off},
+              {"sealing_keys", restored->sealing_keys}});
+  if (print_json_list(context, out)) return exit_code_of(manifest);
+  print_backup_heading(manifest);
+  fmt::print("restored  into {}, as the first node of a new cluster\n", data);
+  if (restored->keys_off > 0)
+    fmt::print("keys      {} disabled; enable them with: burrow key enable --restored\n", restored->keys_off);
+  if (!restored->sealing_keys.empty())
+    fmt::print("secrets   secret_key_file must contain the old cluster's key {}\n", fmt::join(restored->sealing_keys, ", "));
+  if (!context.quiet) fmt::print(stderr, "start the node with: burrow serve --data {}\n", data);
+  return exit_code_of(manifest);
+}
+
+} // namespace burrow

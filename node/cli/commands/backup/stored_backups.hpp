@@ -1,0 +1,19 @@
+// The commands that read cluster backups from their target, without a node. Each returns the exit code.
+#pragma once
+
+#include "cluster/base/error.hpp"
+#include "node/cli/cli.hpp"
+#include "node/offline/backup_verify.hpp"
+
+namespace burrow {
+
+/// The exit code for an error about a backup of either kind.
+[[nodiscard]] int backup_exit_code(const error& why);
+
+int list_cluster_backups(const cli_context& context);
+int verify_cluster_backup(const cli_context& context);
+/// `restore --dry-run`.
+int preview_cluster_restore(const cli_context& context);
+int restore_cluster_backup(const cli_context& context, restored_keys keys);
+
+} // namespace burrow

@@ -1,0 +1,96 @@
+#include "node/offline/cluster_restore.hpp"
+
+#include "actors/identity/secret_keys.hpp"
+#include "cluster/backup/restore.hpp"
+#include "cluster/codec/identity_codec.hpp"
+#include "cluster/queue/state/records.hpp"
+#include "cluster/storage/format.hpp"
+#include "cluster/storage/rocks/rocks_store.hpp"
+#include "node/base/files/audit.hpp"
+#include "node/base/files/data_directory.hpp"
+#include "node/base/files/durable_file.hpp"
+#include "node/base/text.hpp"
+
+#include <fmt/format.h>
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+
+namespace burrow {
+namespace {
+
+result<void> check_free_space(const std::string& data, std::uint64_t needed) {
+  std::error_code cause;
+  const auto available = std::filesystem::space(data, cause).available;
+  if (cause || available >= needed) return {};
+  return error{errc::no_space,
+               fmt::format("{} has {} free, but the backup needs {}", data, human_size(available), human_size(needed))};
+}
+
+result<std::set<std::uint32_t>> sealing_keys_in(backup::target& from, const backup::manifest& manifest) {
+  std::set<std::uint32_t> numbers;
+  const auto note = [&](std::string_view key, std::string_view value) {
+    const auto index = key.front() == queue::key::registry_family ? identity::page_in_key(key.substr(1)) : std::nullopt;
+    if (const auto page = index ? codec::decode_identity_page(*index, value) : errc::corrupt)
+      for (const auto& credential : page->credentials) numbers.insert(secret_keys::number_of(credential).value_or(0));
+    return false;
+  };
+  const auto unobserved = [](std::uint64_t) { return result<void>{}; };
+  if (auto done = backup::read_shard(from, manifest, *manifest.find({0}), {note, nullptr, unobserved}); !done)
+    return done.error();
+  numbers.erase(0); // that key is in the backup
+  return numbers;
+}
+
+result<void> fill_store(backup::target& from, const backup::manifest& manifest, const std::string& data,
+                        restored_keys mode, const backup::read_observer& observer, restored_cluster& out) {
+  rocks_options options;
+  options.directory = data;
+  auto store = rocks_store::open(options);
+  if (!store) return store.error();
+  random replica_ids(random_number());
+  if (auto done = backup::restore_store(from, manifest, **store, out.identity.node, replica_ids, observer); !done)
+    return done;
+  if (mode == restored_keys::off) {
+    const auto disabled = turn_keys_off(**store, out.identity.node);
+    if (!disabled) return disabled.error();
+    out.keys_off = *disabled;
+  }
+  write_batch batch;
+  batch.put(family::raft_state, keys::node_wide("node"), codec::encode_node(out.identity));
+  if (auto done = (*store)->write(batch); !done) return done;
+  return (*store)->close();
+}
+
+} // namespace
+
+result<restored_cluster> restore_cluster(backup::target& from, const backup::manifest& manifest,
+                                         const std::string& source, const std::string& data, restored_keys keys,
+                                         const backup::read_observer& observer) {
+  if (manifest.find({0}) == nullptr || manifest.shards.size() + manifest.missing.size() != manifest.routing.shards + 1U)
+    return error{errc::corrupt, "the manifest does not describe every shard"};
+  restored_cluster out;
+  out.identity = {{random_number() | 1U}, {random_number(), random_number()}, manifest.routing.shards,
+                  manifest.routing.per_tenant, keys::format_latest};
+  auto sealing = sealing_keys_in(from, manifest);
+  if (!sealing) return sealing.error();
+  out.sealing_keys = std::move(*sealing);
+  if (auto made = make_empty_directory(data); !made) return made.error();
+  if (auto fits = check_free_space(data, manifest.bytes()); !fits) return fits.error();
+  if (auto begun = replace_file(data, restoring_file, source + '\n'); !begun) return begun.error();
+  const auto lock = lock_directory(data);
+  if (!lock) return lock.error();
+  auto done = fill_store(from, manifest, data, keys, observer, out);
+  if (done)
+    done = audit(data, {"restore", audit_user(), "done", {},
+                        {{"from", source}, {"id", manifest.id}, {"cluster_id_before", hex_id(manifest.cluster)},
+                         {"cluster_id", hex_id(out.identity.cluster)}}});
+  if (done) done = remove_file(data, restoring_file);
+  ::close(*lock);
+  if (!done) return error{done.code(), done.error().context + "; empty " + data + " before you restore again"};
+  return out;
+}
+
+} // namespace burrow
