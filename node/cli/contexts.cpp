@@ -19,6 +19,12 @@ namespace {
 
 using json = nlohmann::ordered_json;
 
+constexpr std::pair<const char*, std::string saved_context::*> context_fields[] = {
+    {"endpoint", &saved_context::endpoint},
+    {"key", &saved_context::key},
+    {"tls_ca", &saved_context::tls_ca},
+    {"client_certificate", &saved_context::client_certificate}};
+
 std::string directory() {
   const char* set = std::getenv("XDG_CONFIG_HOME");
   if (set && *set == '/') return std::string(set) + "/burrow";
@@ -51,11 +57,11 @@ result<contexts> contexts::load() {
   for (const auto& [name, one] : read["contexts"].items()) {
     if (!is_context_name(name) || !one.is_object() || !one.contains("endpoint") || !one["endpoint"].is_string())
       return wrong;
-    out.endpoints[name] = one["endpoint"];
-    if (one.contains("key") && one["key"].is_string()) out.keys[name] = one["key"];
+    for (const auto& [field, member] : context_fields)
+      if (one.contains(field) && one[field].is_string()) out.by_name[name].*member = one[field].get<std::string>();
   }
   if (read.contains("current") && read["current"].is_string()) out.current = read["current"];
-  if (!out.endpoints.contains(out.current)) out.current.clear();
+  if (!out.by_name.contains(out.current)) out.current.clear();
   return out;
 }
 
@@ -64,10 +70,9 @@ result<void> contexts::save() const {
   if (where.empty())
     return error{errc::config_invalid, "cannot save contexts: set XDG_CONFIG_HOME or HOME to an absolute path"};
   json all{{"current", current}, {"contexts", json::object()}};
-  for (const auto& [name, endpoint] : endpoints) {
-    all["contexts"][name] = {{"endpoint", endpoint}};
-    if (const auto key = keys.find(name); key != keys.end()) all["contexts"][name]["key"] = key->second;
-  }
+  for (const auto& [name, saved] : by_name)
+    for (const auto& [field, member] : context_fields)
+      if (member == &saved_context::endpoint || !(saved.*member).empty()) all["contexts"][name][field] = saved.*member;
   std::error_code failed;
   std::filesystem::create_directories(std::filesystem::path(where).parent_path(), failed);
   ::mkdir(where.c_str(), 0700);

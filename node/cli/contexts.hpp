@@ -1,5 +1,5 @@
 // Named endpoints of the command: contexts.json in $XDG_CONFIG_HOME/burrow (~/.config/burrow), for its owner alone. A
-// name, an address, and the key that goes there, if it has one.
+// context is an address and what the CLI needs to connect to it.
 #pragma once
 
 #include "cluster/base/result.hpp"
@@ -9,6 +9,14 @@
 
 namespace burrow {
 
+/// All but the endpoint may be empty.
+struct saved_context {
+  std::string endpoint;
+  std::string key;                ///< the token itself
+  std::string tls_ca;             ///< an absolute path, so that a renewed file takes effect
+  std::string client_certificate; ///< likewise
+};
+
 class contexts {
 public:
   /// Errors: config_invalid (no home, or a file that cannot be understood). Without a file there are none.
@@ -17,9 +25,8 @@ public:
   [[nodiscard]] result<void> save() const;
   [[nodiscard]] static std::string path();
 
-  std::map<std::string, std::string> endpoints; ///< by name
-  std::map<std::string, std::string> keys;      ///< tokens, by name
-  std::string current;                          ///< empty = none
+  std::map<std::string, saved_context> by_name;
+  std::string current; ///< empty = none
 };
 
 /// 1 to 63 of letters, digits, dot, dash and underscore.

@@ -44,10 +44,21 @@ result<std::string> token_in(const std::string& path, const std::string& endpoin
   return here ? key->token : std::string{};
 }
 
-/// The one that is named for all commands is for those addresses alone that may ask for it.
+/// The selected context if it is for this endpoint, and otherwise an empty one.
+saved_context saved_for(const cli_context& context, const std::string& endpoint) {
+  const auto all = contexts::load();
+  if (!all) return {};
+  auto name = context.named_context;
+  if (name.empty()) name = variable("BURROW_CONTEXT").empty() ? all->current : variable("BURROW_CONTEXT");
+  const auto found = all->by_name.find(name);
+  return found != all->by_name.end() && found->second.endpoint == endpoint ? found->second : saved_context{};
+}
+
+/// The flag, then the environment, then the context. Only an https:// endpoint can ask for a certificate.
 std::string certificate_of(const cli_context& context, const std::string& endpoint) {
-  const bool asked = context.certificate.empty() && endpoint.starts_with("https://");
-  return asked ? variable("BURROW_CLIENT_CERTIFICATE") : context.certificate;
+  if (!context.certificate.empty() || !endpoint.starts_with("https://")) return context.certificate;
+  if (auto named = variable("BURROW_CLIENT_CERTIFICATE"); !named.empty()) return named;
+  return variable("BURROW_KEY_FILE").empty() ? saved_for(context, endpoint).client_certificate : "";
 }
 
 } // namespace
@@ -56,13 +67,7 @@ result<std::string> key_of(const cli_context& context, const std::string& endpoi
   // A node looks at the first credential alone, and a token comes before a certificate.
   if (!certificate_of(context, endpoint).empty()) return std::string{};
   if (const auto file = variable("BURROW_KEY_FILE"); !file.empty()) return token_in(file, endpoint);
-  if (const auto all = contexts::load()) {
-    auto name = context.named_context;
-    if (name.empty()) name = variable("BURROW_CONTEXT").empty() ? all->current : variable("BURROW_CONTEXT");
-    const auto at = all->endpoints.find(name);
-    const auto key = all->keys.find(name);
-    if (at != all->endpoints.end() && at->second == endpoint && key != all->keys.end()) return key->second;
-  }
+  if (const auto saved = saved_for(context, endpoint); !saved.key.empty()) return saved.key;
   for (const auto& directory : data_directories()) {
     const auto path = directory + '/' + operator_key_file;
     if (::access(path.c_str(), R_OK) != 0) continue;
@@ -73,7 +78,8 @@ result<std::string> key_of(const cli_context& context, const std::string& endpoi
 }
 
 result<http_client> client_of(const cli_context& context, const std::string& endpoint, double timeout_s) {
-  auto made = http_client::make(endpoint, timeout_s, context.tls_ca);
+  const auto ca = context.tls_ca.empty() ? saved_for(context, endpoint).tls_ca : context.tls_ca;
+  auto made = http_client::make(endpoint, timeout_s, ca);
   if (!made) return error{errc::config_invalid, "--endpoint: " + made.error().context};
   if (const auto certificate = certificate_of(context, endpoint); !certificate.empty())
     if (auto shown = made->show_certificate(certificate); !shown)

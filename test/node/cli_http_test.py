@@ -196,6 +196,32 @@ def certificates(cli, ours, foreign):
     cli.expect('http:// to a TLS port', UNREACHABLE, 'was lost', server.url.replace('https', 'http'))
 
 
+def contexts(cli, ours, foreign):
+    """A context keeps the TLS files that it was added with."""
+    ca, worker = ours + '/http-ca.pem', ours + '/worker.pem'
+    server, other = (Server([response()], tls=server_context(ours, ssl.TLSVersion.TLSv1_2, client_ca=ca)) for _ in range(2))
+
+    def expect(name, code, text, *words, cwd='/', **variables):
+        done = subprocess.run([os.path.abspath(BINARY), *words], cwd=cwd, env={'HOME': ours, **variables}, input='',
+                              capture_output=True, text=True, timeout=60)
+        cli.check(name, done.returncode == code and text in done.stdout + done.stderr, done)
+    add = ('context', 'add', 'prod', server.url)
+    expect('context add with relative paths', 0, 'in use', *add, '--tls-ca', 'http-ca.pem', '--client-certificate',
+           'worker.pem', cwd=ours)
+    expect('the context supplies the CA and the certificate', 0, 'hello', *TAKE)
+    expect('context list shows them', 0, worker, 'context', 'list', '--output', 'json')
+    expect('--tls-ca overrides the context', FAILED, 'not trusted', *TAKE, '--tls-ca', foreign + '/http-ca.pem')
+    expect('another endpoint does not get its CA', FAILED, 'not trusted', *TAKE, '--endpoint', other.url)
+    expect('nor its certificate', UNREACHABLE, 'handshake', *TAKE, '--endpoint', other.url, BURROW_TLS_CA=ca)
+    for name, text, *flags in (('a missing CA', 'regular file', '--tls-ca', ours + '/none.pem'),
+                               ('a CA from a pipe', 'regular file', '--tls-ca', '/dev/stdin'),
+                               ('a CA file without a certificate', 'PEM', '--tls-ca', ours + '/http.key'),
+                               ('two credentials', 'one credential', '--client-certificate', worker, '--key-file', ca)):
+        expect(f'context add refuses {name}', USAGE, text, *add, *flags)
+    expect('a refused change keeps the context', 0, 'hello', *TAKE)
+    expect('a CA without https:// gets a warning', 0, 'not saved', 'context', 'add', 'plain', 'http://127.0.0.1:1', '--tls-ca', ca)
+
+
 def main():
     with tempfile.TemporaryDirectory(prefix='burrow-test-') as home:
         cli, ours, foreign = Cli(home), home + '/ours', home + '/foreign'
@@ -208,6 +234,7 @@ def main():
         waiting(cli)
         through_nginx(cli, ours, foreign)
         certificates(cli, ours, foreign)
+        contexts(cli, ours, foreign)
     return cli.finish()
 
 

@@ -98,7 +98,7 @@ candidates values_of(const std::string& command, const cli_context& context, con
   if (flag == "context") {
     candidates out;
     if (const auto all = contexts::load())
-      for (const auto& [name, endpoint] : all->endpoints) out.push_back(name);
+      for (const auto& [name, saved] : all->by_name) out.push_back(name);
     return out;
   }
   constexpr std::string_view of_files[] = {"config", "data", "file",     "from",   "json",

@@ -8,13 +8,14 @@
 #include <fmt/format.h>
 
 #include <cstdlib>
+#include <filesystem>
 
 namespace burrow {
 namespace {
 
 std::vector<std::string> names_of(const contexts& all) {
   std::vector<std::string> out;
-  for (const auto& [name, endpoint] : all.endpoints) out.push_back(name);
+  for (const auto& [name, saved] : all.by_name) out.push_back(name);
   return out;
 }
 
@@ -34,13 +35,43 @@ int change(Change with) {
   return saved ? exit_done : cli_error(exit_failed, saved.error().context);
 }
 
+/// The path that a context saves for `file`. A pipe could not be read again, and JSON holds only UTF-8.
+result<std::string> path_to_save(std::string_view flag, const std::string& file) {
+  if (file.empty()) return file;
+  std::error_code failed;
+  auto path = std::filesystem::absolute(file, failed).string();
+  if (std::filesystem::is_regular_file(path, failed) && is_utf8(path)) return path;
+  return error{errc::config_invalid,
+               fmt::format("{}: {} must be a regular file with a UTF-8 path, because the context saves the path", flag,
+                           one_line(file, 200))};
+}
+
+/// Loads the TLS files as a later command will, so that a wrong file is reported now.
+result<saved_context> connection_to_save(const cli_context& context, const std::string& url) {
+  // BURROW_TLS_CA is also set for commands that use no TLS.
+  const auto ca = path_to_save("--tls-ca", url.starts_with("https://") ? context.tls_ca : "");
+  if (!ca) return ca.error();
+  const auto certificate = path_to_save("--client-certificate", context.certificate);
+  if (!certificate) return certificate.error();
+  auto client = http_client::make(url, 1, *ca);
+  if (!client) return client.error();
+  if (!certificate->empty())
+    if (const auto loaded = client->show_certificate(*certificate); !loaded) return loaded.error();
+  return saved_context{url, "", *ca, *certificate};
+}
+
 int add(const cli_context& context) {
   const auto &name = context.words[0], &url = context.words[1];
   if (!is_context_name(name))
     return cli_error(exit_usage, "a context name must be 1 to 63 letters, digits, dots, dashes and underscores");
   if (url.find('@') != std::string::npos)
     return cli_error(exit_usage, "the URL must not contain a user name or password; use --key-file");
-  if (const auto client = http_client::make(url, 1); !client) return cli_error(exit_usage, client.error().context);
+  if (context.has("key-file") && !context.certificate.empty())
+    return cli_error(exit_usage, "a context has one credential; pass either --key-file or --client-certificate");
+  auto saved = connection_to_save(context, url);
+  if (!saved) return cli_error(exit_usage, saved.error().context);
+  if (saved->tls_ca.empty() && !context.tls_ca.empty())
+    fmt::print(stderr, "warning: the CA is not saved, because the URL does not start with https://\n");
   std::string key;
   if (const auto file = context.option("key-file"); !file.empty()) {
     const auto text = read_text_file(file);
@@ -49,11 +80,10 @@ int add(const cli_context& context) {
     if (!found) return cli_error(exit_usage, file + " must contain exactly one key of the form brw_ID_SECRET");
     key = found->token;
   }
+  saved->key = std::move(key);
   return change([&](contexts& all) {
-    all.endpoints[name] = url;
-    all.keys.erase(name);
-    if (!key.empty()) all.keys[name] = key;
-    if (context.has("use") || all.endpoints.size() == 1) all.current = name;
+    all.by_name[name] = *saved;
+    if (context.has("use") || all.by_name.size() == 1) all.current = name;
     if (!context.quiet) fmt::print("{} is {}{}\n", name, url, all.current == name ? " (in use)" : "");
     return int{exit_done};
   });
@@ -61,17 +91,16 @@ int add(const cli_context& context) {
 
 int use(const cli_context& context) {
   return change([&](contexts& all) {
-    if (!all.endpoints.contains(context.words[0])) return unknown(all, context.words[0], exit_not_found);
+    if (!all.by_name.contains(context.words[0])) return unknown(all, context.words[0], exit_not_found);
     all.current = context.words[0];
-    if (!context.quiet) fmt::print("{} is in use: {}\n", all.current, all.endpoints[all.current]);
+    if (!context.quiet) fmt::print("{} is in use: {}\n", all.current, all.by_name[all.current].endpoint);
     return int{exit_done};
   });
 }
 
 int remove(const cli_context& context) {
   return change([&](contexts& all) {
-    if (all.endpoints.erase(context.words[0]) == 0) return unknown(all, context.words[0], exit_not_found);
-    all.keys.erase(context.words[0]);
+    if (all.by_name.erase(context.words[0]) == 0) return unknown(all, context.words[0], exit_not_found);
     if (all.current == context.words[0]) all.current.clear();
     return int{exit_done};
   });
@@ -82,9 +111,11 @@ int list_contexts(const cli_context& context) {
   if (!all) return cli_error(exit_usage, all.error().context);
   cli_json out = cli_json::array();
   std::vector<std::vector<std::string>> rows;
-  for (const auto& [name, endpoint] : all->endpoints) {
-    out.push_back({{"name", name}, {"endpoint", endpoint}, {"current", name == all->current}});
-    rows.push_back({name, endpoint, name == all->current ? "in use" : ""});
+  for (const auto& [name, saved] : all->by_name) {
+    out.push_back({{"name", name}, {"endpoint", saved.endpoint}, {"current", name == all->current}});
+    if (!saved.tls_ca.empty()) out.back()["tls_ca"] = saved.tls_ca;
+    if (!saved.client_certificate.empty()) out.back()["client_certificate"] = saved.client_certificate;
+    rows.push_back({name, saved.endpoint, name == all->current ? "in use" : ""});
   }
   if (print_json_list(context, out)) return exit_done;
   if (rows.empty() && !context.quiet) fmt::print(stderr, "no contexts; create one with burrow context add NAME URL\n");
@@ -127,18 +158,19 @@ std::optional<std::string> endpoint_of(const cli_context& context, int& code, st
   std::string name = context.named_context;
   if (name.empty()) name = named && *named ? named : all->current;
   if (name.empty()) return said("default"), "http://127.0.0.1:8081";
-  const auto found = all->endpoints.find(name);
-  if (found != all->endpoints.end()) return said("context " + name), found->second;
+  const auto found = all->by_name.find(name);
+  if (found != all->by_name.end()) return said("context " + name), found->second.endpoint;
   code = unknown(*all, name, exit_usage);
   return std::nullopt;
 }
 
 std::vector<cli_command> context_commands() {
   return {
-      {"context add", "burrow context add NAME URL [--key-file FILE] [--use]",
-       "Save an endpoint under a name. The first context becomes the default.",
-       "  burrow context add blue http://127.0.0.1:8081\n  burrow context add green http://10.0.0.7:8081 --key-file "
-       "anna.key\n",
+      {"context add", "burrow context add NAME URL [--key-file FILE] [--tls-ca FILE] [--use]",
+       "Save an endpoint under a name. The context also keeps the paths given with --tls-ca and --client-certificate. "
+       "The first context becomes the default.",
+       "  burrow context add blue http://127.0.0.1:8081\n"
+       "  burrow context add prod https://10.0.1.1:8444 --key-file anna.key --tls-ca http-ca.pem\n",
        context_add_flags, 2, 2, add},
       {"context use",
        "burrow context use NAME",
