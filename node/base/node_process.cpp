@@ -1,6 +1,7 @@
 #include "node/base/node_process.hpp"
 
 #include "node/base/exit_code.hpp"
+#include "node/base/files/failure_marker.hpp"
 #include "node/base/signals.hpp"
 
 #include <spdlog/spdlog.h>
@@ -31,6 +32,7 @@ int exit_status_of(const error& why) {
 }
 
 void end_process(const error& why) {
+  if (exit_status_of(why) == exit_sync_failed) create_failure_marker();
   spdlog::critical("the node is exiting: {}: {}", to_string(why.code), why.context);
   spdlog::default_logger()->flush();
   std::_Exit(exit_status_of(why));

@@ -62,11 +62,22 @@ def never_sooner(checks):
         checks.check('GET waits for no sync', answer.status == 200 and ms < DELAY_MS, f'{answer.status}, {ms:.0f} ms')
 
 
+def exit_of_start(node):
+    """The exit status of a start that fails; None if the node runs."""
+    try:
+        node.start()
+    except RuntimeError:
+        return node.process.wait(15)
+    return None
+
+
 def failed_sync_ends_it(checks):
     with Node() as node:
         os.makedirs(node.data, exist_ok=True)
         trigger = os.path.join(node.scratch, 'fail-now')
+        marker = os.path.join(node.scratch, 'disk-failed')
         node.environment = shim_environment(node, BURROW_SYNC_FAIL_FILE=trigger)
+        node.arguments = ['--disk-failure-marker', marker]
         node.start()
         client = node.client()
         checks.check('a write before the failure', client.call('PUT', f'{QUEUE}/before?ttl=0', b'x').status == 201)
@@ -82,13 +93,17 @@ def failed_sync_ends_it(checks):
         except subprocess.TimeoutExpired:
             checks.check('a failed sync ends the process', False, 'still running after 15 s')
             return
-        try:
-            node.start()
-            checks.check('a start whose syncs fail', False, 'it runs')
-        except RuntimeError:
-            checks.check('a start whose syncs fail ends likewise', node.process.wait(15) == 9, f'{node.process.returncode}')
+        checks.check('and creates the marker', os.path.exists(marker))
+        os.remove(marker)
+        checks.check('a start whose syncs fail ends likewise', exit_of_start(node) == 9 and os.path.exists(marker))
         os.remove(trigger)
         node.environment = {}
+        checks.check('the node does not start while the marker exists',
+                     exit_of_start(node) == 9 and f'{marker} exists' in node.log_tail(), node.log_tail())
+        node.arguments[1] = marker + '/below-a-file'
+        checks.check('a marker that cannot be created is a configuration error', exit_of_start(node) == 2, node.log_tail())
+        node.arguments[1] = marker
+        os.remove(marker)
         node.start()
         checks.check('what was acknowledged is there afterwards',
                      node.client().call('GET', f'{QUEUE}/before?detail=body').body == b'x')

@@ -161,6 +161,9 @@ const setting_row setting_rows[] = {
     {"disk.low_per_cent", unit::per_cent, &own::disk_low_per_cent, 0, 90, true,
      "Like disk.low, as a percentage of the disk. The larger of the two applies."},
     {"disk.stop", unit::bytes, &own::disk_stop, mib, 1024 * gib, true, "Free disk space below which all writes stop."},
+    {"disk.failure_marker", unit::text, &own::disk_failure_marker, 0, 0, true,
+     "File that the node creates when it exits with status 9 after a failed sync. The node does not start while the "
+     "file exists. Use this under a supervisor that always restarts, and put the file on another disk or a tmpfs."},
     {"backup.rate", unit::bytes, &own::backup_rate, 0, 1024 * gib, true,
      "Maximum bytes per second that a backup reads and writes, so that it does not delay requests. 0 means no limit."},
     {"log.level", unit::text, &own::log_level, 0, 0, true,

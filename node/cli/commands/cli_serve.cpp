@@ -1,6 +1,7 @@
 // `burrow serve`: settings, the node, its banner, and the signals that end it.
 #include "node/base/files/data_directory.hpp"
 #include "node/base/files/durable_file.hpp"
+#include "node/base/files/failure_marker.hpp"
 #include "node/base/logging.hpp"
 #include "node/base/node_process.hpp"
 #include "node/base/files/operator_key.hpp"
@@ -81,10 +82,13 @@ int serve_command(const std::vector<std::string>& arguments) {
   handle_reload_signals();
   for (const auto& one : with->warnings) spdlog::warn("settings: {}", one);
 
+  if (const auto usable = use_failure_marker(with->values.disk_failure_marker); !usable)
+    return cli_error(exit_status_of(usable.error()), usable.error().context);
   auto opened = node::open(*with);
   if (!opened) {
     const auto& why = opened.error();
     const std::string text = why.context.empty() ? std::string(to_string(why.code)) : why.context;
+    if (exit_status_of(why) == exit_sync_failed) create_failure_marker();
     return cli_error(exit_status_of(why), text);
   }
   const auto& s = with->values;
