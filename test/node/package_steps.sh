@@ -1,6 +1,7 @@
 #!/bin/sh
-# The steps of package_test.py, run inside its throwaway Debian. /root/new.deb is burrow-queue, /root/old.deb is the
-# package "burrow" of 0.1.0, and apt's cache holds Debian's "burrow". Prints one line per check.
+# The steps of package_test.py, run inside its throwaway Debian. /root/new.deb is burrow-queue, /root/newer.deb is the
+# same with a higher version, /root/old.deb is the package "burrow" of 0.1.0, and apt's cache holds Debian's "burrow".
+# Prints one line per check.
 # shellcheck disable=SC2016 # check evaluates its second argument
 [ -f /etc/systemd/system/package-test.service ] || { echo "run this through package_test.py" >&2; exit 2; }
 export DEBIAN_FRONTEND=noninteractive HOME=/root
@@ -17,6 +18,7 @@ check() {
 # The unit's limit on starts is meant for crashes, not for this many installations.
 apt() { systemctl reset-failed; apt-get -y -o Dpkg::Options::=--force-confold "$@"; }
 serves() { burrow status | grep "^node .* ok "; }
+main_pid() { systemctl show --property MainPID --value burrow; }
 state_of() { dpkg-query --show --showformat='${db:Status-Status}' "$1"; }
 install_released() {
   apt install /root/old.deb && burrow tenant create demo && burrow queue put demo/jobs kept &&
@@ -43,14 +45,21 @@ check 'nobody else is operator' '! setpriv --reuid=nobody --clear-groups burrow 
 check 'a message is put' 'burrow tenant create demo && burrow queue put demo/jobs first'
 check 'the man page is there' 'zcat /usr/share/man/man1/burrow.1.gz | grep "^.SH SYNOPSIS"'
 check 'the manual is there' '[ -f /usr/share/doc/burrow-queue/manual/README.md ]'
-check 'apt installs it again, as for an upgrade' 'apt install --reinstall /root/new.deb'
-check 'the service runs after an upgrade' serves
+check 'the alert rules are there' '[ -f /usr/share/burrow/prometheus/alerts.yml ]'
+main_pid >/root/pid
+check 'apt upgrades it and asks for a restart' 'apt install /root/newer.deb >/root/said && grep "systemctl restart burrow" /root/said'
+check 'the upgrade did not restart the node' '[ "$(main_pid)" = "$(cat /root/pid)" ] && serves'
+check 'a restart runs the new program' \
+  'systemctl restart burrow && serves && [ "$(readlink "/proc/$(main_pid)/exe")" = /usr/bin/burrow ]'
 check 'apt removes it' 'apt remove burrow-queue'
 check 'nothing runs after that' '! systemctl is-active burrow && ! grep -x burrow /proc/[0-9]*/comm'
 check 'data and settings stay' '[ -d /var/lib/burrow/rocks ] && [ -f /etc/burrow/burrow.conf ]'
 check 'apt installs it once more' 'apt install /root/new.deb'
 check 'the message is still there' '[ "$(burrow queue take demo/jobs --ack --body)" = first ]'
 check_purge
+
+# 0.1.0 was built for Debian 12 only.
+if ! [ -e /root/old.deb ]; then echo finished && exit; fi
 
 part='from 0.1.0'
 check '0.1.0 is installed and used' install_released

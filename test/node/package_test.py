@@ -1,17 +1,19 @@
 #!/usr/bin/env python3
-"""The Debian package on a bare Debian 12, which debootstrap creates and systemd-nspawn boots without a network:
-install, remove and purge; the move from the package "burrow" of 0.1.0; Debian's own "burrow". Needs root and some
-minutes, so it belongs to the full check.
+"""The Debian package on a bare Debian, which debootstrap creates and systemd-nspawn boots without a network:
+install, upgrade, remove and purge; on Debian 12 also the move from the package "burrow" of 0.1.0, and Debian's own
+"burrow". Needs root and some minutes, so it belongs to the full check.
 
-usage: package_test.py [--package FILE] [--released FILE] [--debian DIR]     prints `N passed, N failed`
+usage: package_test.py [--package FILE] [--released FILE] [--debian DIR] [--suite NAME]     prints `N passed, N failed`
        --package: the package; by default deploy/package builds it around BURROW_BINARY or the release build
        --released: the package of 0.1.0; by default that release's packaging is built around BURROW_RELEASED_BINARY,
                    or around the current program if that is not set
        --debian: a root that debootstrap created before; it is copied
+       --suite: the code name of the Debian release; by default this machine's
 """
 import argparse
 import glob
 import os
+import platform
 import shutil
 import subprocess
 import sys
@@ -40,8 +42,9 @@ WantedBy=multi-user.target
 
 # Fills apt's cache, because the machine that boots has no network.
 PREPARE = '''cd /root && apt-get update && apt-get install -y --download-only ./new.deb &&
-apt-get install -y --download-only ./old.deb && apt-get install -y --download-only burrow &&
-systemctl enable package-test'''
+if [ -e old.deb ]; then apt-get install -y --download-only ./old.deb && apt-get install -y --download-only burrow; fi &&
+dpkg-deb --raw-extract new.deb newer && sed -i '/^Version:/s/$/.1/' newer/DEBIAN/control &&
+dpkg-deb -Znone --build newer newer.deb && systemctl enable package-test'''
 
 
 def read(path):
@@ -76,12 +79,13 @@ def build_released(tree):
 
 def test(checks, root, package, released):
     shutil.copy(package, root + '/root/new.deb')
-    shutil.copy(released, root + '/root/old.deb')
+    if released:
+        shutil.copy(released, root + '/root/old.deb')
     shutil.copy(STEPS, root + '/root/test')
     with open(root + '/etc/systemd/system/package-test.service', 'w') as f:
         f.write(UNIT)
     nspawn = ['systemd-nspawn', '--quiet', '--register=no', '--keep-unit', '--directory=' + root]
-    if not checks.check('what it depends on is in Debian 12', run(*nspawn, '/bin/sh', '-c', PREPARE)):
+    if not checks.check('what it depends on is in Debian', run(*nspawn, '/bin/sh', '-c', PREPARE)):
         return
     checks.check('the machine boots and ends', run(*nspawn, '--boot', '--private-network'))
     results = read(root + '/root/results').splitlines()
@@ -96,6 +100,7 @@ def main():
     parser = argparse.ArgumentParser()
     for option in ('--package', '--released', '--debian'):
         parser.add_argument(option)
+    parser.add_argument('--suite', default=platform.freedesktop_os_release().get('VERSION_CODENAME'))
     options = parser.parse_args()
     checks = Checks()
     missing = [tool for tool in TOOLS if not shutil.which(tool)]
@@ -104,13 +109,13 @@ def main():
         return checks.finish()
     package = options.package or build(ROOT, 'burrow-queue', BINARY)
     with tempfile.TemporaryDirectory(prefix='burrow-debian-') as scratch:
-        released = options.released or build_released(scratch + '/released')
+        released = options.suite == 'bookworm' and (options.released or build_released(scratch + '/released'))
         root = scratch + '/root'
         if options.debian:
             made = run('cp', '-a', options.debian, root)
         else:
-            made = run('debootstrap', '--variant=minbase', '--include=systemd-sysv', 'bookworm', root)
-        if checks.check('there is a bare Debian 12', made):
+            made = run('debootstrap', '--variant=minbase', '--include=systemd-sysv', options.suite, root)
+        if checks.check(f'there is a bare Debian {options.suite}', made):
             test(checks, root, package, released)
     return checks.finish()
 
