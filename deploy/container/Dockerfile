@@ -1,10 +1,10 @@
-# Burrow in a container: the program, the libraries that it loads, and nothing else, not even a shell.
+# Burrow in a container: the program, the libraries that it loads, their licences and a CA bundle. There is no shell.
 #   docker build -f deploy/container/Dockerfile -t burrow .
 #   docker run --rm -v burrow-certs:/certs burrow cert server localhost --out /certs
 #   docker run --name burrow --read-only -p 127.0.0.1:8443:8443 -v burrow-data:/var/lib/burrow -v burrow-certs:/certs:ro burrow
 #   docker exec burrow burrow status
-# Put the digest of the base that you have checked behind its name (docker buildx imagetools inspect debian:12).
-FROM debian:12 AS build
+# Put the digest of the base that you have checked behind its name (docker buildx imagetools inspect debian:13).
+FROM debian:13 AS build
 WORKDIR /src
 COPY deploy/packages.txt deploy/install deploy/
 RUN deploy/install && rm -rf /var/lib/apt/lists/*
@@ -13,7 +13,8 @@ RUN BURROW_QUIET=1 deploy/build release burrow && deploy/container/image build/r
 
 FROM scratch
 LABEL org.opencontainers.image.title="burrow" \
-      org.opencontainers.image.description="Message queues over three zones"
+      org.opencontainers.image.description="Message queues over three zones" \
+      org.opencontainers.image.licenses="Apache-2.0"
 COPY --from=build /image/root/ /
 # What a fresh volume is filled from, owner included.
 COPY --from=build --chown=10001:10001 /image/volume/ /

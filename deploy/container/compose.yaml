@@ -9,9 +9,8 @@
 
 x-container: &container
   image: burrow
-  build:
-    context: ../..
-    dockerfile: deploy/container/Dockerfile
+  # The service `authority` builds the image. Several builds of one tag would race.
+  pull_policy: never
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
@@ -45,6 +44,9 @@ x-node: &node
 services:
   authority:
     <<: *certificates
+    build:
+      context: ../..
+      dockerfile: deploy/container/Dockerfile
     command: cert ca --out /var/lib/burrow --keep
 
   certify-nodes:

@@ -141,6 +141,8 @@ def form(checks, members, scratch, what, use):
 def composed(checks, scratch):
     """The commands of compose.yaml, each container's addresses being ports of ours."""
     services = yaml.safe_load(read(CONTAINER + 'compose.yaml'))['services']
+    checks.check('one service of compose builds the image, and all use it',
+                 sum('build' in s for s in services.values()) == 1 and len({s['image'] for s in services.values()}) == 1)
     once = {name: s for name, s in services.items() if s['command'].startswith('cert ')}
     for when in ('first', 'second'):
         made = [run(BINARY, *shlex.split(s['command'].replace('/certs', scratch + '/certs')
@@ -177,6 +179,9 @@ def image(checks, scratch):
     checks.check('the image is laid out', done.returncode == 0, done.stderr)
     size = sum(os.path.getsize(os.path.join(d, f)) for d, _, names in os.walk(scratch) for f in names) / 1048576
     checks.check('in at most 70 MiB', size <= 70, f'{size:.1f} MiB')
+    licensed = {name for name in os.listdir(scratch + '/root/usr/share/doc') if os.listdir(f'{scratch}/root/usr/share/doc/{name}')}
+    checks.check('with licences', all(any(name.startswith(wanted) for name in licensed) for wanted in
+                                      ('burrow', 'libc6', 'librocksdb', 'libssl', 'libboost', 'ca-certificates')), licensed)
     if os.geteuid() != 0:
         checks.skip('the image runs', 'needs root')
         return
@@ -205,12 +210,32 @@ def image(checks, scratch):
         words = re.search(r'^HEALTHCHECK .*CMD (\[.*\])', text, re.M)[1]
         words = yaml.safe_load(words) + ['--endpoint', f'http://127.0.0.1:{admin}']
         done = run(*words, **inside)
+        trusts_its_bundle(checks, scratch + '/root', f'https://127.0.0.1:{http}', inside)
         checks.check('its health check is content', done.returncode == 0 and 'can lose' in done.stdout, done.stdout + done.stderr)
     finally:
         process.kill()
         process.wait()
     done = run(*words, **inside)
     checks.check('and not when the node is gone', done.returncode == 7, f'exit {done.returncode}')
+
+
+def trusts_its_bundle(checks, root, url, inside):
+    """Without a key the node responds 401 (exit status 4), which shows that its certificate was accepted."""
+    request = ('/usr/bin/burrow', 'queue', 'peek', 'shop/orders', '--endpoint', url)
+    before = run(*request, **inside)
+    with open(root + '/etc/ssl/certs/ca-certificates.crt', 'a') as bundle:
+        bundle.write(read(root + '/certs/http-ca.pem'))
+    after = run(*request, **inside)
+    checks.check('it trusts the CAs in its bundle, and no others', (before.returncode, after.returncode) == (1, 4),
+                 before.stderr + after.stderr)
+
+
+def other_system(checks, scratch):
+    """A system with neither dpkg nor apt."""
+    for program in ('bash', 'dirname', 'grep'):
+        os.symlink(shutil.which(program), f'{scratch}/{program}')
+    done = run(ROOT + '/deploy/install', env={'PATH': scratch})
+    checks.check('without apt, deploy/install names the packages', done.returncode == 3 and ' libcaf-dev ' in done.stderr, done)
 
 
 def enter(root, user):
@@ -222,7 +247,7 @@ def enter(root, user):
 
 def main():
     checks = Checks()
-    parts = [[installed, unit_runs], [zone_settings], [composed], [image]]
+    parts = [[installed, unit_runs], [zone_settings], [composed], [image], [other_system]]
     for part in parts:
         with tempfile.TemporaryDirectory(prefix='burrow-shipped-') as scratch:
             try:
