@@ -2,9 +2,8 @@
 """The examples of README.md and of the manual work as printed.
 
 Blocks marked `sh` or `python` are run. In http-api.md each curl command names its expected status after a #. In all
-other blocks, the `burrow` commands and their flags must exist.
+other blocks, the `burrow` commands and their flags must exist. production_test.py runs production.md.
 """
-import contextlib
 import glob
 import os
 import re
@@ -17,7 +16,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'support'))
 from burrow_node import ROOT, Checks, Node  # noqa: E402
 from cli_help import commands, help_of  # noqa: E402
-from manual_pages import ThreeZones, blocks, cluster_of, pasted, read, replaced  # noqa: E402
+from manual_pages import blocks, pasted, read, replaced  # noqa: E402
 from ports import free_ports  # noqa: E402
 
 MANUAL = 'deploy/manual/'
@@ -25,10 +24,6 @@ HTTP_API = MANUAL + 'http-api.md'
 SHOWN = '127.0.0.1:8080'
 # The statuses go to standard error, in order; what curl prints is left as it is.
 CURL = 'curl() { command curl -sS -w "%{stderr}<%{http_code}>\\n" "$@"; }\n'
-# What Debian's nginx.conf provides around the file that the manual adds.
-NGINX = '''daemon off; master_process off; pid nginx.pid; events {}
-http { access_log off; client_body_temp_path tmp; proxy_temp_path tmp; fastcgi_temp_path tmp; uwsgi_temp_path tmp;
-       scgi_temp_path tmp; include conf.d/*.conf; }'''
 
 
 def until(ready, seconds):
@@ -135,39 +130,6 @@ def commands_exist(checks):
     checks.check('the commands and flags in all code blocks exist', count > 50 and not wrong, wrong)
 
 
-@contextlib.contextmanager
-def nginx(directory):
-    with open(directory + '/nginx.conf', 'w') as f:
-        f.write(NGINX)
-    process = subprocess.Popen(['/usr/sbin/nginx', '-p', directory, '-c', 'nginx.conf', '-e', 'stderr'])
-    try:
-        until(lambda: os.path.exists(directory + '/nginx.pid') or process.poll() is not None, 30)
-        yield
-    finally:
-        process.kill()
-        process.wait()
-
-
-def production(checks, scratch):
-    """cluster.md, then production.md: three zones with keys and TLS behind nginx, used by curl and boto3."""
-    on_nodes, on_balancer, with_curl, with_boto3 = blocks(MANUAL + 'production.md', 'sh')[:4]
-    zones = ThreeZones(checks, scratch)
-    os.makedirs(scratch + '/nginx/conf.d')
-    pasted(checks, zones.local(on_balancer), scratch, 'nginx is configured as production.md says')
-    with cluster_of(zones.members, scratch) as cluster, nginx(scratch + '/nginx'):
-        for member in zones.members:
-            pasted(checks, zones.local(on_nodes, member.name), scratch, f'and so is {member.name}')
-            member.start()
-        cluster.wait(lambda: cluster.settled() and all(m.ready() for m in zones.members), 120, 'the cluster to form')
-        first = zones.members[0]
-        pasted(checks, zones.first_message, scratch, 'a tenant, a key and a message are created',
-               BURROW_DATA=first.data, BURROW_ENDPOINT=f'http://{first.host}:{first.admin}')
-        printed = pasted(checks, zones.local(with_curl), scratch, 'curl reaches the cluster through nginx').stdout
-        checks.check('and reads the message', printed.strip() == '["hello"]', printed)
-        printed = pasted(checks, zones.local(with_boto3), scratch, 'boto3 reaches the cluster through nginx').stdout
-        checks.check('and receives what it sent', printed == 'hello from boto3\n', printed)
-
-
 def main():
     checks = Checks()
     commands_exist(checks)
@@ -175,8 +137,6 @@ def main():
         node.start()
         for test in (first_message, api_examples, api_tables, api_worker, monitoring, security, backup):
             test(node, checks, scratch)
-    with tempfile.TemporaryDirectory() as scratch:
-        production(checks, scratch)
     return checks.finish()
 
 

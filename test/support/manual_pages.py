@@ -24,8 +24,8 @@ def unit_values(name):
     return re.findall(rf'^{name}=(.*)$', read(SYSTEMD + 'burrow.service'), re.M)
 
 
-def run(*command, **more):
-    return subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=120, **more)
+def run(*command, timeout=120, **more):
+    return subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=timeout, **more)
 
 
 class Shipped(Member):
@@ -54,17 +54,23 @@ def blocks(page, language):
     return re.findall(rf'^```{language}\n(.*?)^```', read(f'{ROOT}/{page}'), re.M | re.S)
 
 
+def block_with(page, text):
+    """The one `sh` block of a page that contains this text."""
+    block, = (block for block in blocks(page, 'sh') if text in block)
+    return block
+
+
 def replaced(text, replacements):
     """Replaces in one pass, so that no replacement is applied to the result of another."""
     return re.sub('|'.join(map(re.escape, replacements)), lambda match: replacements[match[0]], text)
 
 
-def pasted(checks, script, scratch, what, **environment):
+def pasted(checks, script, scratch, what, seconds=120, **environment):
     """Checks that every command of the script succeeds; returns the finished process."""
     env = {k: v for k, v in os.environ.items() if not k.startswith(('BURROW_', 'AWS_')) and not k.lower().endswith('_proxy')}
     env.update({'HOME': scratch, 'AWS_EC2_METADATA_DISABLED': 'true', **environment})
     program = f'burrow() {{ {shlex.quote(os.path.abspath(BINARY))} "$@"; }}\n'
-    done = run('bash', '-euc', PRELUDE + program + script, cwd=scratch, env=env)
+    done = run('bash', '-euc', PRELUDE + program + script, cwd=scratch, env=env, timeout=seconds)
     checks.check(what, done.returncode == 0, f'{script}\n{done.stdout}{done.stderr}')
     return done
 
@@ -76,7 +82,7 @@ class ThreeZones:
     def __init__(self, checks, scratch):
         certify, configure, first_message = blocks('deploy/manual/cluster.md', 'sh')[:3]
         self.scratch, self.members = scratch, []
-        self.https, self.cluster, self.balancer, *ports = free_ports(9)
+        self.https, self.cluster, self.balancer, self.remote_admin, *ports = free_ports(10)
         self.sqs = dict(zip(('n1', 'n2', 'n3'), ports[3:]))
         self.first_message = self.local(first_message)
         pasted(checks, self.local(certify), scratch, 'certificates are created as the manual says')
@@ -100,5 +106,7 @@ class ThreeZones:
         return replaced(text, {
             '10.0.': '127.0.', ':8443': f':{self.https}', ':7700': f':{self.cluster}', ':9324': f':{self.sqs.get(name)}',
             'https://queue.example.org': f'https://localhost:{self.balancer}', 'queue.example.org': 'localhost',
+            ':8444': f':{self.remote_admin}', 'bind :443': f'bind 127.0.0.1:{self.balancer}', '-g prometheus ': '',
+            '/etc/haproxy': f'{self.scratch}/haproxy', '/etc/prometheus': f'{self.scratch}/prometheus',
             'listen 443': f'listen 127.0.0.1:{self.balancer}', '/etc/nginx': f'{self.scratch}/nginx', '-g burrow ': '',
             '/usr/share/doc/burrow-queue': f'{home}/doc', '/etc/burrow': f'{home}/etc', '/var/lib/burrow': f'{home}/data'})
