@@ -1,0 +1,11 @@
+# One file per pod. The first three pods form the cluster together, and later ones join it. This difference is not in
+# the pod template, so adding a node restarts no other.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  {{- include "burrow.metadata" . | nindent 2 }}
+data:
+  {{- range $i := until (int .Values.replicas) }}
+  {{ include "burrow.fullname" $ }}-{{ $i }}.conf: |
+    bootstrap_expect = {{ lt $i 3 | ternary 3 0 }}
+  {{- end }}

@@ -1,0 +1,47 @@
+{{- $name := include "burrow.fullname" . }}
+{{- with .Values.serviceMonitor }}
+{{- if .enabled }}
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+metadata:
+  name: {{ $name }}
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- merge (dict) .labels (include "burrow.labels" $ | fromYaml) | toYaml | nindent 4 }}
+spec:
+  selector:
+    matchLabels:
+      {{- include "burrow.selector" $ | nindent 6 }}
+      app.kubernetes.io/component: nodes
+  endpoints:
+    - port: admin
+      scheme: https
+      interval: {{ quote .interval }}
+      tlsConfig:
+        serverName: {{ .serverName | default (include "burrow.serviceHost" $) | quote }}
+        ca:
+          secret: {name: {{ include "burrow.tlsSecret" $ }}, key: ca.crt}
+      authorization:
+        credentials: {name: {{ .keySecret | default (printf "%s-monitor" $name) | quote }}, key: token}
+      relabelings:
+        # The alert rules select this job.
+        - {action: replace, targetLabel: job, replacement: burrow}
+        # A pod keeps its name across restarts, but not its address.
+        - {action: replace, targetLabel: instance, sourceLabels: [__meta_kubernetes_pod_name]}
+{{- end }}
+{{- end }}
+{{- with .Values.prometheusRule }}
+{{- if .rules }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: {{ $name }}
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- merge (dict) .labels (include "burrow.labels" $ | fromYaml) | toYaml | nindent 4 }}
+spec:
+  groups:
+    {{- (fromYaml .rules).groups | required "prometheusRule.rules must be the contents of a rule file" | toYaml | nindent 4 }}
+{{- end }}
+{{- end }}
