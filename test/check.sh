@@ -2,14 +2,16 @@
 # Installs what the tests need, builds, and runs the suites of test/suites.cmake with CTest. CI runs it without arguments.
 # usage: test/check.sh            the quick check: lint build suites node chaos
 #        test/check.sh --full     those, and: asan fuzz sim mutations timing scenarios crash matrix bench clients package
-#        test/check.sh PART...    only these parts; `tsan` runs only by name
+#                                 kubernetes
+#        test/check.sh PART...    only these parts; `tsan` and `debian13` run only by name
 # The last line is `N passed, N failed`. The exit status is 1 if anything failed. Logs are in build/check/.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit
 export BURROW_QUIET=1 BURROW_NEED_TESTS=1
 unset BURROW_BINARY BURROW_SEED BURROW_SEED_PERCENT BURROW_CHAOS_SEED
 quick=(lint build suites node chaos)
-long=(asan fuzz sim mutations timing scenarios crash matrix bench clients package)
+long=(asan fuzz sim mutations timing scenarios crash matrix bench clients package kubernetes)
+by_name=(tsan debian13)
 logs=$PWD/build/check
 cores=$(nproc)
 
@@ -20,11 +22,11 @@ case ${1:-} in
 esac
 [ $# -gt 0 ] || set -- "${quick[@]}" ${full:+"${long[@]}"}
 for part; do
-  if [[ " ${quick[*]} ${long[*]} tsan " != *" $part "* ]]; then
-    echo "test/check.sh: unknown part '$part'; the parts are: ${quick[*]} ${long[*]} tsan" >&2
+  if [[ " ${quick[*]} ${long[*]} ${by_name[*]} " != *" $part "* ]]; then
+    echo "test/check.sh: unknown part '$part'; the parts are: ${quick[*]} ${long[*]} ${by_name[*]}" >&2
     exit 2
   fi
-  [ "$part" != package ] || full=1 # it needs the packages listed under [full]
+  case $part in package | scenarios | debian13) full=1 ;; esac # they need the packages listed under [full]
 done
 
 # suites TREE JOBS: runs the suites of the current part.

@@ -78,12 +78,17 @@ endif()
 
 # The quick check: lint, suites, node and chaos. Nothing here depends on the date or draws a seed.
 
-foreach(script layers tidy references deploy lint_test changed_test)
+foreach(script layers tidy references deploy lint_test)
   burrow_test(${script} PART lint COMMAND python3 test/lint/${script}.py)
 endforeach()
 burrow_test(batches PART lint COMMAND test/lint/batches.py ${PROJECT_BINARY_DIR})
-burrow_test(new_code PART lint COST 30 COMMAND test/lint/changed.py format shell python types)
-burrow_test(clang_tidy PART lint COST 60 TIMEOUT 3000 ALONE COMMAND test/lint/changed.py tidy)
+# Each version of a formatter or linter has other findings, so those of Debian 12 define the style.
+cmake_host_system_information(RESULT codename QUERY DISTRIB_VERSION_CODENAME)
+if(codename STREQUAL "bookworm")
+  burrow_test(new_code PART lint COST 30 COMMAND test/lint/changed.py format shell python types)
+  burrow_test(clang_tidy PART lint COST 60 TIMEOUT 3000 ALONE COMMAND test/lint/changed.py tidy)
+  burrow_test(changed_test PART lint COMMAND python3 test/lint/changed_test.py)
+endif()
 burrow_test(dashboard_types PART lint COMMAND tsc -p node/dashboard)
 burrow_test(generated_types PART lint COMMAND test/lint/fresh_types.sh)
 
@@ -160,10 +165,14 @@ burrow_test(dashboard PART timing COST 20 ALONE
   COMMAND test/dashboard/browser_test.py --timing large first_look many_messages)
 
 burrow_test(all PART scenarios COST 900 ALONE COMMAND python3 test/chaos/run.py)
-foreach(suite account_limits addresses pinned_leader queue_work zone_bodies)
+foreach(suite account_limits addresses pinned_leader production queue_work zone_bodies)
   burrow_test(${suite} PART scenarios COST 90 COMMAND python3 test/node/${suite}_test.py --full)
 endforeach()
 burrow_test(zone_leaders PART scenarios COST 150 COMMAND python3 test/node/zone_leaders_test.py)
 burrow_test(loop PART crash COST 300 COMMAND python3 test/node/crash_loop.py --rounds 100 --seconds 1200)
 burrow_test(javascript PART clients COST 30 COMMAND test/conformance/sqs/run --only javascript)
 burrow_test(install PART package COST 900 ALONE COMMAND python3 test/node/package_test.py)
+burrow_test(chart PART kubernetes COST 300 ALONE COMMAND python3 test/deploy/kubernetes_test.py)
+
+# By name only.
+burrow_test(root PART debian13 COST 4500 ALONE COMMAND python3 test/deploy/debian13_test.py)

@@ -1,4 +1,4 @@
-# Every library that Burrow stands on, all of them Debian 12 packages (deploy/packages.txt).
+# Every library that Burrow stands on, all of them Debian packages (deploy/packages.txt).
 
 set(THREADS_PREFER_PTHREAD_FLAG ON)
 find_package(Threads REQUIRED)

@@ -117,7 +117,8 @@ int recover(const cli_context& context) {
   const auto code = print_done(*done, out);
   if (print_json_list(context, out)) return code;
   if (!out["repaired"].empty())
-    fmt::print("repaired  shards {}: dropped {} messages without a body\n", fmt::join(out["repaired"], ", "),
+    fmt::print("repaired  shards {}: dropped {} messages without a body\n",
+               fmt::join(out["repaired"].get<std::vector<std::uint16_t>>(), ", "),
                out["messages_without_body"].get<std::uint64_t>());
   for (const auto& one : out["damaged"])
     fmt::print("damaged   shard {}: {}; run burrow shard repair\n", one["shard"].get<int>(),
