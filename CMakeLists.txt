@@ -7,7 +7,10 @@ set(BURROW_SANITIZE "" CACHE STRING "Sanitizers: empty, 'address,undefined' or '
 option(BURROW_FUZZ "Build the fuzz targets (clang only)" OFF)
 option(BURROW_TESTS "Build the tests and benchmarks" ON)
 option(BURROW_SIMULATOR "Build `burrow simulate` into the program" ON)
-option(BURROW_WERROR "Warnings are errors" ON)
+# Warnings are errors with the compilers of Debian 12, which CI uses. Another compiler's new warnings stop no build.
+string(REGEX MATCH "^(GNU-12|Clang-14)\\." ci_compiler "${CMAKE_CXX_COMPILER_ID}-${CMAKE_CXX_COMPILER_VERSION}")
+string(COMPARE NOTEQUAL "${ci_compiler}" "" is_ci_compiler)
+option(BURROW_WERROR "Warnings are errors" ${is_ci_compiler})
 # Most of a compilation is reading headers. Eight sources read them once together, and a whole build takes a third of the
 # time; a change recompiles its seven neighbours, too. So names in unnamed namespaces are one of a kind in their folder.
 set(BURROW_BATCH 8 CACHE STRING "Sources compiled together; 1: each by itself")
