@@ -25,10 +25,13 @@ lease decode_lease(std::string_view bytes) {
   return in.ok() ? value : lease{};
 }
 
-instant next_backup_time(instant last_success, const lease& latest, duration every) {
+instant next_backup_time(instant last_success, instant last_job_end, duration every, instant now) {
   constexpr duration retry_pause_max = std::chrono::minutes{5};
-  const auto retry_pause = std::min(every / 4, retry_pause_max);
-  return std::max(last_success == no_instant ? no_instant : last_success + every, latest.until + retry_pause);
+  // A time far in the future came from a wrong clock, and must not stop the schedule.
+  const auto after = [&](instant time, duration wait) {
+    return time == no_instant || time > now + every ? no_instant : time + wait;
+  };
+  return std::max(after(last_success, every), after(last_job_end, std::min(every / 4, retry_pause_max)));
 }
 
 restore_record restore_record::followed_by(const hash128& next, instant now) const {

@@ -39,7 +39,7 @@ struct lease {
 
 /// When to start the next scheduled backup. After a job that did not satisfy the schedule, the next one waits a little,
 /// so that a broken target does not hold up moves all the time.
-[[nodiscard]] instant next_backup_time(instant last_success, const lease& latest, duration every);
+[[nodiscard]] instant next_backup_time(instant last_success, instant last_job_end, duration every, instant now);
 
 /// The latest tenant restore.
 struct restore_record {

@@ -22,8 +22,10 @@ void mark_starting(prometheus::Registry& registry, bool starting) {
 node_metrics::node_metrics(const std::shared_ptr<prometheus::Registry>& registry) : registry_(registry) {
   auto& r = *registry_;
   mark_starting(r, false);
+  last_success_ = gauge(r, "burrow_backup_last_success_timestamp_seconds",
+                        "Completion time of the cluster's last successful backup, in Unix time; 0 if there was none.");
   last_ = gauge(r, "burrow_backup_last_timestamp_seconds",
-                "Completion time of the last successful backup, in Unix time; 0 if there was none.");
+                "The earlier name of burrow_backup_last_success_timestamp_seconds.");
   bytes_ = gauge(r, "burrow_backup_last_bytes", "Size of the last successful backup.");
   seconds_ = gauge(r, "burrow_backup_last_duration_seconds", "Duration of the last successful backup.");
   set_aside_ = gauge(r, "burrow_store_set_aside_timestamp_seconds",
@@ -38,6 +40,7 @@ node_metrics::node_metrics(const std::shared_ptr<prometheus::Registry>& registry
 
 void node_metrics::backup_known(std::int64_t unix_seconds, std::uint64_t bytes, double seconds) {
   last_->Set(static_cast<double>(unix_seconds));
+  last_success_->Set(static_cast<double>(unix_seconds));
   bytes_->Set(static_cast<double>(bytes));
   seconds_->Set(seconds);
 }

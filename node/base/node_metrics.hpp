@@ -30,7 +30,7 @@ public:
 
 private:
   std::shared_ptr<prometheus::Registry> registry_;
-  prometheus::Gauge *last_, *bytes_, *seconds_, *set_aside_;
+  prometheus::Gauge *last_, *last_success_, *bytes_, *seconds_, *set_aside_;
   prometheus::Counter *done_, *failed_, *cancelled_;
 };
 

@@ -36,8 +36,8 @@ Maintain and recover:
   node        Drain or remove a node
   shard       Move or repair a shard, or choose its leader
   rebalance   Show the moves that would balance the cluster
-  backup      Create and verify backups
-  restore     Restore a backup into a new data directory
+  backup      Create, list and verify backups
+  restore     Restore a cluster or one tenant from a backup
   recover     Form a new cluster from the surviving nodes
 
 Tools:

@@ -50,7 +50,8 @@ result<void> copy_files(const std::string& from, const std::string& to, const ba
   return sync_directory(to + "/rocks");
 }
 
-/// How many keys are off now that were on.
+} // namespace
+
 result<std::size_t> turn_keys_off(store& data, node_id self) {
   offline_replica metadata(data, {0}, self);
   if (auto started = metadata.start(); !started) return started.error();
@@ -79,6 +80,8 @@ result<std::size_t> turn_keys_off(store& data, node_id self) {
   if (const auto last = metadata.finish(); !last) return last.error();
   return count;
 }
+
+namespace {
 
 /// The node and each of its replicas under new ids.
 result<void> renew(const std::string& data, restored_keys keys, restored_backup& out) {

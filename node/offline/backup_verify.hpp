@@ -2,6 +2,7 @@
 // state and the bodies of every shard compared with their hashes. And a backup made a node's directory again.
 #pragma once
 
+#include "cluster/storage/store.hpp"
 #include "node/offline/backup_manifest.hpp"
 
 namespace burrow {
@@ -28,6 +29,8 @@ struct restored_backup {
 };
 /// Whether the keys of a backup go on working: those that were revoked since would, too.
 enum class restored_keys : std::uint8_t { off, on };
+/// Marks every key in the registry of a restored shard 0. Returns how many were enabled before.
+[[nodiscard]] result<std::size_t> turn_keys_off(store& data, node_id self);
 /// Makes `data` a node's directory with what the backup holds, under new node, cluster and replica ids. Errors:
 /// config_invalid (no backup; `data` is not empty), corrupt (a file is not what the manifest says), no_space,
 /// io_failed.

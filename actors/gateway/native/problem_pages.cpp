@@ -111,8 +111,8 @@ constexpr std::array pages = {
                  "Join other nodes to it first."},
     problem_page{
         "A single node does not hold everything that its cluster acknowledged, so a copy of it is not a valid backup.",
-        "Back up standalone nodes only. Backups of a whole cluster are not supported."},
-    problem_page{"A backup is already running. A node runs only one at a time.",
+        "Only version 0.1.0 refuses this. Upgrade all nodes, then back up the whole cluster."},
+    problem_page{"A backup or tenant restore is already running. A cluster runs only one at a time.",
                  "Wait for the backup to finish, or cancel it."},
     problem_page{"The target file system does not have enough free space for the backup.",
                  "Free some space, or choose another directory."},

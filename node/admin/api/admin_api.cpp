@@ -14,6 +14,7 @@ namespace {
 
 /// Replies to another node's query (other_nodes.hpp). Empty if the query is unknown or the actors do not respond.
 std::string reply_to_node(const admin_context& admin, const std::string& query) {
+  if (query.starts_with(checkpoint_asked) || query == backup_finished) return admin.backups->reply_to(query);
   if (query == "load") return own_load(admin).dump();
   if (query.starts_with(takers_asked)) return takers_told(*admin.facts.takers, query);
   if (query == refusals_asked) return refusals_told(*admin.facts.refusals, read_clocks().wall);
@@ -34,7 +35,8 @@ admin_api::admin_api(caf::actor_system& system, caf::actor supervisor, std::vect
     : context_(system, std::move(supervisor), std::move(shards), std::move(facts)) {
   if (!context_.facts.source) return;
   context_.facts.source->hand_to([this](std::string query, status_source::answer reply) {
-    if (!for_others_.add([this, query = std::move(query), reply] { reply(reply_to_node(context_, query)); })) reply({});
+    auto& thread = query.starts_with(checkpoint_asked) ? for_backups_ : for_others_;
+    if (!thread.add([this, query = std::move(query), reply] { reply(reply_to_node(context_, query)); })) reply({});
   });
 }
 
@@ -45,6 +47,7 @@ void admin_api::stop() {
   own_.stop();
   for_accounts_.stop();
   for_redrives_.stop();
+  for_backups_.stop();
   for_others_.stop();
   context_.stop();
 }

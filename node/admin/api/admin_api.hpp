@@ -55,6 +55,7 @@ class admin_api {
  private:
   admin_context context_;
   background_thread own_{requests_max}, for_others_{requests_max};
+  background_thread for_backups_{requests_max}; ///< checkpoints take long enough to delay the other nodes' queries
   account_turns views_, redrive_turns_;
   background_thread for_accounts_{requests_max}; ///< whatever they ask, operators do not wait for it
   background_thread for_redrives_{requests_max};

@@ -1,17 +1,31 @@
-// /admin/v1/backup. tasks/backup_task.hpp does the copying.
+// /admin/v1/backup and /admin/v1/restore. The work is in backup/cluster_backups.hpp and tasks/backup_task.hpp.
 #include "actors/gateway/text/json_syntax.hpp"
+#include "cluster/queue/takes/claims.hpp"
 #include "node/admin/api/admin_context.hpp"
 #include "node/admin/api/admin_handlers.hpp"
 #include "node/admin/api/admin_request.hpp"
 #include "node/admin/common/admin_json.hpp"
 #include "node/admin/identity/key_secrets.hpp"
+#include "node/base/node_process.hpp"
+
+#include <algorithm>
 
 namespace burrow {
 namespace {
 
+constexpr const char* invalid_path_detail = "The path must have at most 4000 bytes and no NUL character.";
+
+bool is_path_text(const std::string& path) { return path.find('\0') == std::string::npos && path.size() <= 4000; }
+
 http_response backup_response(const admin_context& admin, int status) {
-  auto out = admin.backup->status();
+  auto out = admin.backups->status(admin.single_backup_began);
+  if (out.is_null())
+    out = admin.backup->status();
+  else
+    out["last"] = admin.backup->last();
   out["readable_secrets"] = count_readable_secrets(*admin.facts.identities);
+  if (const auto& s = admin.facts.with.values; !s.backup_to.empty())
+    out["schedule"] = {{"to", s.backup_to}, {"every_s", s.backup_every}, {"keep", s.backup_keep}};
   return json_response(status, out);
 }
 
@@ -24,48 +38,101 @@ std::vector<std::uint16_t> shards_out_of_service(const admin_context& admin) {
   return out;
 }
 
+bool is_backup_order(const nlohmann::ordered_json& body) {
+  if (!body.is_object()) return false;
+  for (const auto& [name, value] : body.items()) {
+    const bool is_flag = name == "incremental" || name == "full" || name == "partial";
+    if (name == "directory" ? !value.is_string() : !is_flag || !value.is_boolean()) return false;
+  }
+  return true;
+}
+
+/// A single node that is given a new directory copies its store there, in the format that 0.1.0 reads.
+bool is_single_node_backup(const admin_context& admin, const std::string& directory) {
+  if (is_s3(directory) || admin.backups->is_configured_target(directory) || is_directory_target(directory)) return false;
+  if (!admin.facts.placement) return true;
+  const auto seen = admin.cluster();
+  return seen && seen->view.nodes.size() == 1;
+}
+
+result<void> start_single_node_backup(admin_context& admin, const admin_request& request, const std::string& directory) {
+  if (admin.backups->is_running()) return errc::busy;
+  auto begun = admin.backup->start({directory, request.client, request.request_id, shards_out_of_service(admin)});
+  if (begun) admin.single_backup_began = read_clocks().wall;
+  return begun;
+}
+
+bool is_copying_store(const admin_context& admin) { return admin.backup->status()["state"] == "running"; }
+
+http_response start_response(const admin_context& admin, const admin_request& request, const char* event,
+                             const std::string& directory, const result<void>& begun) {
+  if (begun) return backup_response(admin, 202);
+  const auto& why = begun.error();
+  if (why == errc::busy)
+    return admin_error(request, problem_type::backup_running,
+                       "Only one backup or restore can run at a time. Wait for it or cancel it.");
+  const bool failed = why == errc::io_failed || why == errc::sync_failed;
+  static_cast<void>(admin.facts.audit->write({event,
+                                              request.client,
+                                              failed ? "failed" : "refused",
+                                              request.request_id,
+                                              {{"directory", directory}, {"why", why.context}}}));
+  return admin_error(request,
+                     why == errc::no_space      ? problem_type::no_room
+                     : why == errc::unavailable ? problem_type::unavailable
+                     : failed                   ? problem_type::backup_failed
+                                                : problem_type::invalid_directory,
+                     why.context);
+}
+
 } // namespace
 
 http_response serve_backup(admin_context& admin, const admin_request&) { return backup_response(admin, 200); }
 
 http_response serve_backup_create(admin_context& admin, const admin_request& request) {
-  // A follower may lack what was acknowledged, and not every shard need be here: it would be no copy of anything.
-  const auto seen = admin.facts.placement ? admin.cluster() : std::nullopt;
-  if (admin.facts.placement && (!seen || seen->view.nodes.size() > 1))
-    return admin_error(request, problem_type::cluster_member,
-                       "One node may not have everything that the cluster acknowledged, and backups of a whole cluster "
-                       "are not supported.");
   const auto& body = request.body;
-  if (!body.is_object() || body.size() != 1 || !body.contains("directory") || !body["directory"].is_string())
+  if (!is_backup_order(body))
     return admin_error(request, problem_type::invalid_directory,
-                       with_syntax_error("The body must be {\"directory\": \"/absolute/path\"}.", request.body_text));
-  const std::string directory = body["directory"];
-  if (directory.find('\0') != std::string::npos || directory.size() > 4000)
-    return admin_error(request, problem_type::invalid_directory,
-                       "The path must have at most 4000 bytes and no NUL character.");
-  const auto begun = admin.backup->start({directory, request.client, request.request_id, shards_out_of_service(admin)});
-  if (begun) return backup_response(admin, 202);
-  const auto& why = begun.error();
-  const bool failed = why == errc::io_failed || why == errc::sync_failed;
-  if (why != errc::busy)
-    static_cast<void>(admin.facts.audit->write({"backup-create",
-                                                request.client,
-                                                failed ? "failed" : "refused",
-                                                request.request_id,
-                                                {{"directory", directory}, {"why", why.context}}}));
-  if (why == errc::busy)
-    return admin_error(request, problem_type::backup_running,
-                       "Only one backup can run at a time. Wait for it or cancel it.");
-  return admin_error(request,
-                     why == errc::no_space ? problem_type::no_room
-                     : failed              ? problem_type::backup_failed
-                                           : problem_type::invalid_directory,
-                     why.context);
+                       with_syntax_error("The body must be {\"directory\": \"/absolute/path\"}, optionally with the "
+                                         "booleans incremental, full and partial.",
+                                         request.body_text));
+  const auto directory = body.value("directory", admin.facts.with.values.backup_to);
+  if (directory.empty())
+    return admin_error(request, problem_type::invalid_directory, "Name a directory, or set backup.to on the node.");
+  if (!is_path_text(directory)) return admin_error(request, problem_type::invalid_directory, invalid_path_detail);
+  result<void> begun = errc::busy;
+  if (!body.value("incremental", false) && is_single_node_backup(admin, directory))
+    begun = start_single_node_backup(admin, request, directory);
+  else if (!is_copying_store(admin))
+    begun = admin.backups->start_backup(
+        {directory, body.value("partial", false), body.value("full", false), request.client, request.request_id});
+  return start_response(admin, request, "backup-create", directory, begun);
 }
 
 http_response serve_backup_cancel(admin_context& admin, const admin_request& request) {
   admin.backup->cancel(request.client, request.request_id);
+  if (const auto sent = admin.backups->cancel(request.client, request.request_id); !sent)
+    return admin_error(request, problem_type::unavailable, sent.error().context);
   return backup_response(admin, 202);
+}
+
+http_response serve_tenant_restore(admin_context& admin, const admin_request& request) {
+  const auto& body = request.body;
+  const auto invalid = [&](const char* detail) { return admin_error(request, problem_type::invalid_parameter, detail); };
+  if (!std::all_of(body.begin(), body.end(), [](const auto& value) { return value.is_string(); }))
+    return invalid("Every field must be a string.");
+  const auto tenant = body.value("tenant", ""), as = body.value("as", tenant), ttl = body.value("ttl", "keep");
+  const auto from = body.value("from", admin.facts.with.values.backup_to);
+  if (!queue::is_name(tenant) || !queue::is_name(as))
+    return invalid("tenant and as must be account names: 1 to 255 bytes without control characters.");
+  if (ttl != "keep" && ttl != "restart") return invalid("ttl must be keep or restart.");
+  if (from.empty()) return invalid("Name the backup's location with from, or set backup.to on the node.");
+  if (!is_path_text(from)) return invalid(invalid_path_detail);
+  const auto begun = is_copying_store(admin)
+                         ? result<void>(errc::busy)
+                         : admin.backups->start_restore({from, body.value("id", ""), tenant, as, ttl == "restart",
+                                                         request.client, request.request_id});
+  return start_response(admin, request, "tenant-restore", from, begun);
 }
 
 } // namespace burrow

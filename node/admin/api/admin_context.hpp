@@ -8,7 +8,7 @@
 #include "actors/identity/rate_keeper.hpp"
 #include "actors/membership/placement_actor.hpp"
 #include "actors/membership/status_server.hpp"
-#include "node/admin/tasks/backup_task.hpp"
+#include "node/admin/backup/cluster_backups.hpp"
 #include "node/admin/doctor/doctor.hpp"
 #include "node/admin/identity/identity_events.hpp"
 #include "node/admin/common/job_runner.hpp"
@@ -71,6 +71,8 @@ struct admin_context {
   std::vector<caf::actor> shards;
   admin_facts facts;
   std::unique_ptr<backup_task> backup;
+  std::unique_ptr<cluster_backups> backups;
+  instant single_backup_began; ///< only the operators' thread uses it
   std::unique_ptr<tenant_removal> removal;
   std::unique_ptr<queue_api> queues;
   std::unique_ptr<other_nodes> others;

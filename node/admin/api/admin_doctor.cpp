@@ -87,7 +87,6 @@ std::optional<std::vector<finding>> own_findings(const admin_context& admin) {
   if (last.is_object()) facts.backup_unix = last.value("unix", std::int64_t{0});
   if (admin.facts.placement) {
     facts.member = true;
-    facts.with_others = admin.facts.linked && !admin.facts.linked().empty();
     if (!admin.facts.with.values.cluster_certificate.empty())
       if (const auto at = metric_value(metrics, "burrow_certificate_expiry_seconds"))
         facts.certificate_until_unix = static_cast<std::int64_t>(*at);

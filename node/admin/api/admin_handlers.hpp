@@ -17,7 +17,7 @@ using admin_header_reader = void(const admin_context& admin, const http_request&
 // admin_accounts.cpp
 admin_route_handler serve_usage, serve_accounts;
 // admin_backup.cpp
-admin_route_handler serve_backup, serve_backup_create, serve_backup_cancel;
+admin_route_handler serve_backup, serve_backup_create, serve_backup_cancel, serve_tenant_restore;
 // admin_cluster.cpp
 admin_route_handler serve_members, serve_shards, serve_events, serve_cluster_change;
 // admin_doctor.cpp

@@ -70,20 +70,29 @@ const admin_route admin_route_table[] = {
     // ---- backup
     {.method = get, .path = "/admin/v1/backup", .handler = serve_backup, .id = "backup",
      .need = right::operate,
-     .summary = "Show the progress of the backup",
-     .success = {200, "Backup", "The latest backup of this process, and the last successful backup"}},
+     .summary = "Show the progress of the backup or tenant restore",
+     .success = {200, "Backup", "The latest backup or tenant restore, and the last successful backup"}},
 
     {.method = post, .path = "/admin/v1/backup", .handler = serve_backup_create, .id = "backupCreate",
      .need = right::operate,
-     .summary = "Start a backup of a single node",
+     .summary = "Start a backup",
      .body = "BackupOrder", .checks_fields = false,
-     .success = {202, "Backup", "The backup has started, and contains the data as of this request"},
-     .problems = {cluster_member, backup_running, no_room, unsupported_media_type, invalid_directory, backup_failed}},
+     .success = {202, "Backup", "The backup has started, and will contain every write that was confirmed before"},
+     .problems = {backup_running, no_room, unsupported_media_type, invalid_directory, backup_failed, unavailable}},
 
     {.method = delete_, .path = "/admin/v1/backup", .handler = serve_backup_cancel, .id = "backupCancel",
      .need = right::operate,
-     .summary = "Cancel the running backup",
-     .success = {202, "Backup", "The backup stops and removes its files"}},
+     .summary = "Cancel the running backup or tenant restore",
+     .success = {202, "Backup", "The job stops, and a backup removes its files"},
+     .problems = {unavailable}},
+
+    {.method = post, .path = "/admin/v1/restore", .handler = serve_tenant_restore, .id = "restoreTenant",
+     .need = right::operate,
+     .summary = "Start to restore one tenant from a cluster backup",
+     .body = "RestoreRequest",
+     .success = {202, "Backup", "The restore has started; GET /admin/v1/backup shows its progress"},
+     .problems = {invalid_parameter, backup_running, unsupported_media_type, invalid_directory, backup_failed,
+                  unavailable}},
 
     // ---- the cluster
     {.method = get, .path = "/admin/v1/members", .handler = serve_members, .id = "members",

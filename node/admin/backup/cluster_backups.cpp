@@ -59,7 +59,7 @@ std::string cluster_backups::reply_to(const std::string& query) {
 // ---- starting and finishing
 
 result<void> cluster_backups::check_target(const std::string& target, bool writes) const {
-  if (o_.machine_version() < queue::version_backups) return queue::upgrade_required(queue::version_backups);
+  if (o_.version->in_force() < queue::version_backups) return queue::upgrade_required(queue::version_backups);
   if (!is_s3(target)) {
     if (!target.starts_with('/'))
       return error{errc::config_invalid, "the target must be an absolute path on the node's host, or s3://BUCKET/PREFIX"};

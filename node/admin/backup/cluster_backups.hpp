@@ -2,6 +2,7 @@
 // status. cluster/backup/README.md explains how they work.
 #pragma once
 
+#include "actors/common/cluster_version.hpp"
 #include "node/admin/backup/leased_job.hpp"
 #include "node/admin/tasks/backup_task.hpp"
 #include "node/base/settings/settings.hpp"
@@ -18,7 +19,7 @@ struct cluster_backup_options {
   std::shared_ptr<rocks_store> store;
   shard_reach shards;
   caf::actor supervisor;
-  std::function<std::uint16_t()> machine_version; ///< in force
+  std::shared_ptr<const cluster_version> version;
   std::shared_ptr<audit_log> audit;
   std::shared_ptr<node_metrics> metrics;
 };

@@ -35,11 +35,16 @@ std::vector<node_id> other_nodes::answering(const cluster_groups& seen) {
 }
 
 std::map<node_id, node_shown> other_nodes::ask(const std::vector<node_id>& nodes, const std::string& what) const {
+  return ask(nodes, what, what == "doctor" ? doctor_answer_time : load_answer_time);
+}
+
+std::map<node_id, node_shown> other_nodes::ask(const std::vector<node_id>& nodes, const std::string& what,
+                                               duration patience) const {
   std::map<node_id, node_shown> out;
   if (nodes.empty()) return out;
   caf::scoped_actor self(system_);
   self->send(status_server_, look_at_nodes{nodes, what, caf::actor_cast<caf::actor>(self)});
-  const auto until = std::chrono::steady_clock::now() + (what == "doctor" ? doctor_answer_time : load_answer_time);
+  const auto until = std::chrono::steady_clock::now() + patience;
   bool late = false;
   while (out.size() < nodes.size() && !late) {
     const auto left = std::max(until - std::chrono::steady_clock::now(), std::chrono::steady_clock::duration::zero());

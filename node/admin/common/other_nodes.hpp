@@ -26,6 +26,8 @@ class other_nodes {
   [[nodiscard]] static std::vector<node_id> answering(const cluster_groups& seen);
   /// One that does not answer in time is left out.
   [[nodiscard]] std::map<node_id, node_shown> ask(const std::vector<node_id>& nodes, const std::string& what) const;
+  [[nodiscard]] std::map<node_id, node_shown> ask(const std::vector<node_id>& nodes, const std::string& what,
+                                                  duration patience) const;
   /// What each of the others answers that does.
   [[nodiscard]] std::vector<std::string> ask_all(const std::string& what) const;
 

@@ -217,14 +217,13 @@ private:
   }
 
   void backup() {
-    if (f.with_others) // what one member has is no backup; one of a whole cluster is not there yet
-      return say(severity::ok, "backup", f.with.data,
-                 "backups of a cluster are not supported; its data is replicated across its zones");
-    if (!f.backup_unix)
-      return say(severity::warn, "backup", f.with.data, "no backup has been created", "burrow backup create DIRECTORY");
+    const auto every = static_cast<std::int64_t>(f.with.backup_every);
+    const char* const advice = every > 0 ? "see burrow backup status, and the log of the node that leads shard 0"
+                                         : "burrow backup create DIRECTORY, or set backup.to and backup.every";
+    if (!f.backup_unix) return say(severity::warn, "backup", f.with.data, "no backup has been created", advice);
     const auto age = std::max<std::int64_t>(0, f.now_unix - *f.backup_unix);
     const auto seen = fmt::format("the last backup is {} old", human_time(static_cast<double>(age)));
-    if (age > backup_age_max_s) say(severity::warn, "backup", f.with.data, seen, "burrow backup create DIRECTORY");
+    if (age > (every > 0 ? 2 * every : backup_age_max_s)) say(severity::warn, "backup", f.with.data, seen, advice);
     else say(severity::ok, "backup", f.with.data, seen);
   }
 

@@ -47,7 +47,7 @@ struct doctor_facts {
   std::vector<std::pair<std::string, double>> refusals; ///< since the start
   std::optional<std::int64_t> backup_unix; ///< when the last good one was done
   // Of a member of a cluster.
-  bool member = false, with_others = false; ///< and other nodes are there
+  bool member = false;
   std::optional<std::int64_t> certificate_until_unix; ///< of its certificate or the CA, what ends first
   std::string certificate_problem;                    ///< why the files are of no use
   bool certificate_reloads_failed = false;            ///< changed files are not used

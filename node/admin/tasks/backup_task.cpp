@@ -31,6 +31,16 @@ void remove_all(const std::string& path) {
 
 std::int64_t unix_now() { return std::time(nullptr); }
 
+bool is_last_backup(const json& value) {
+  const auto is_valid = [&](const char* name) { return !value.contains(name) || value[name].is_number(); };
+  return value.is_object() && is_valid("unix") && is_valid("bytes") && is_valid("seconds");
+}
+
+void publish_last_backup(node_metrics& metrics, const json& last) {
+  metrics.backup_known(last.value("unix", std::int64_t{0}), last.value("bytes", std::uint64_t{0}),
+                       last.value("seconds", 0.0));
+}
+
 } // namespace
 
 backup_task::backup_task(job_runner& jobs, backup_options options)
@@ -38,12 +48,20 @@ backup_task::backup_task(job_runner& jobs, backup_options options)
     , o_(std::move(options)) {
   remove_all(o_.data + '/' + checkpoint_name);
   state_ = {{"state", "none"}};
-  if (const auto last = read_whole_file(o_.data + '/' + last_name)) last_ = parse_json(*last);
-  const auto is_valid = [&](const char* name) { return !last_.contains(name) || last_[name].is_number(); };
-  if (!last_.is_object() || !is_valid("unix") || !is_valid("bytes") || !is_valid("seconds"))
-    last_ = nullptr;
-  else o_.metrics->backup_known(last_.value("unix", std::int64_t{0}), last_.value("bytes", std::uint64_t{0}),
-                                last_.value("seconds", 0.0));
+  const auto text = read_whole_file(o_.data + '/' + last_name);
+  if (const auto last = text ? parse_json(*text) : json(); is_last_backup(last)) last_ = last;
+  if (last_.is_object()) publish_last_backup(*o_.metrics, last_);
+}
+
+void backup_task::remember(const json& backup) {
+  if (!is_last_backup(backup)) return;
+  const std::lock_guard lock(mutex_);
+  const auto time_of = [](const json& one) { return one.value("unix", std::int64_t{0}); };
+  if (backup == last_ || (last_.is_object() && time_of(backup) < time_of(last_) && time_of(last_) <= unix_now())) return;
+  last_ = backup;
+  if (auto kept = replace_file(o_.data, last_name, last_.dump() + '\n'); !kept)
+    spdlog::warn("cannot record the backup in {}: {}", last_name, kept.error().context);
+  publish_last_backup(*o_.metrics, last_);
 }
 
 std::shared_ptr<job> backup_task::running() const {
@@ -177,14 +195,9 @@ void backup_task::settle(const job& self, const order& what, const backup_manife
   audit_event line{"backup-create", what.who, word, what.request_id, {{"directory", what.directory}}};
   if (!done) line.facts.emplace_back("why", done.error().context);
   static_cast<void>(o_.audit->write(line)); // it says so in the log; the backup is what it is
-  json good;
   if (done) {
-    const auto at = unix_now();
-    good = {{"created", manifest.created}, {"unix", at}, {"directory", what.directory}, {"bytes", manifest.bytes()},
-            {"seconds", seconds}, {"not_whole", what.not_whole}};
-    if (auto kept = replace_file(o_.data, last_name, good.dump() + '\n'); !kept)
-      spdlog::warn("cannot record the backup in {}: {}", last_name, kept.error().context);
-    o_.metrics->backup_known(at, manifest.bytes(), seconds);
+    remember({{"created", manifest.created}, {"unix", unix_now()}, {"directory", what.directory},
+              {"bytes", manifest.bytes()}, {"seconds", seconds}, {"not_whole", what.not_whole}});
     spdlog::info("backed up {} to {} in {:.1f} s", human_size(manifest.bytes()), what.directory, seconds);
   } else {
     spdlog::error("backup to {} {}: {}", what.directory, word, done.error().context);
@@ -193,7 +206,6 @@ void backup_task::settle(const job& self, const order& what, const backup_manife
   const std::lock_guard lock(mutex_);
   state_ = std::move(state);
   running_.reset();
-  if (done) last_ = std::move(good);
 }
 
 void backup_task::cancel(const std::string& who, const std::string& request_id) {

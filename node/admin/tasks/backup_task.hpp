@@ -52,6 +52,8 @@ public:
   [[nodiscard]] nlohmann::ordered_json status() const;
   /// Only the last good one; null if there is none.
   [[nodiscard]] nlohmann::ordered_json last() const;
+  /// Records a successful backup of either kind, unless `backup` is invalid or is the known one or an older one.
+  void remember(const nlohmann::ordered_json& backup);
 
 private:
   result<void> prepare(const order& what, backup_manifest& manifest);

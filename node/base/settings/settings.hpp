@@ -71,6 +71,8 @@ struct settings {
   std::uint64_t disk_low_per_cent = limits::disk_low_per_cent;
   std::uint64_t disk_stop = limits::disk_stop_bytes;
   std::string disk_failure_marker;
+  std::string backup_to, backup_s3_config;
+  std::uint64_t backup_every = 0, backup_keep = 7;
   std::uint64_t backup_rate = 64 * limits::mib;
   std::string log_level = "info";
   bool log_access = false;

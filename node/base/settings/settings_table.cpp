@@ -164,6 +164,15 @@ const setting_row setting_rows[] = {
     {"disk.failure_marker", unit::text, &own::disk_failure_marker, 0, 0, true,
      "File that the node creates when it exits with status 9 after a failed sync. The node does not start while the "
      "file exists. Use this under a supervisor that always restarts, and put the file on another disk or a tmpfs."},
+    {"backup.to", unit::text, &own::backup_to, 0, 0, true,
+     "Target of scheduled backups, and the default for burrow backup create: s3://BUCKET/PREFIX, or the absolute path "
+     "of a directory that all nodes share."},
+    {"backup.every", unit::seconds, &own::backup_every, 0, 365 * 86'400, true,
+     "Interval between backups to backup.to. 0 disables the schedule. Use the same value on every node."},
+    {"backup.keep", unit::count, &own::backup_keep, 0, 10'000, true,
+     "Number of complete backups to keep in backup.to. Older ones are deleted after each backup. 0 keeps all."},
+    {"backup.s3_config", unit::text, &own::backup_s3_config, 0, 0, true,
+     "File with the address and credentials of the server for s3:// targets. It is read again for each backup."},
     {"backup.rate", unit::bytes, &own::backup_rate, 0, 1024 * gib, true,
      "Maximum bytes per second that a backup reads and writes, so that it does not delay requests. 0 means no limit."},
     {"log.level", unit::text, &own::log_level, 0, 0, true,

@@ -1,10 +1,11 @@
-// `burrow backup create, status, cancel, verify` and `burrow restore`: the first three ask a running node, the others
-// work on directories of this machine.
+// `burrow backup` and `burrow restore`. Creating, watching and cancelling a backup, and restoring a tenant, are requests
+// to a node. The other commands read the backup themselves: a single-node backup here, a cluster backup in backup/.
 #include "node/base/files/durable_file.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
+#include "node/cli/commands/backup/stored_backups.hpp"
 #include "node/cli/progress.hpp"
-#include "node/offline/backup_verify.hpp"
+#include "node/offline/targets/open_target.hpp"
 
 #include <fmt/format.h>
 
@@ -23,6 +24,25 @@ std::string shards_text(const cli_json& list) {
   return out;
 }
 
+/// A directory as a node needs it.
+std::string absolute_target(const std::string& location) {
+  std::error_code wrong;
+  return is_s3(location) ? location : std::filesystem::absolute(location, wrong).lexically_normal().string();
+}
+
+bool is_cluster_backup(const std::string& location) { return is_s3(location) || is_directory_target(location); }
+
+void print_restore_state(const cli_json& s) {
+  const auto account = one_line(s.value("as", "?"), 80);
+  if (s.value("state", "") == "running")
+    return fmt::print("restoring {} of {} into account {}\n", human_size(count_in(s, "bytes_done")),
+                      human_size(count_in(s, "bytes")), account);
+  fmt::print("restored  {} in {} into account {}, as of {}\n", human_count(count_in(s, "messages"), "message"),
+             human_count(count_in(s, "queues"), "queue"), account, s.value("created", "?"));
+  if (const auto expired = count_in(s, "expired"); expired > 0)
+    fmt::print("expired   {} left out; --ttl restart would restore them\n", human_count(expired, "message"));
+}
+
 /// What a task says of itself, to people; the exit code.
 int print_state(const cli_context& context, const cli_json& s) {
   const std::string state = s.value("state", "?");
@@ -30,7 +50,12 @@ int print_state(const cli_context& context, const cli_json& s) {
   const bool partly = !s.value("not_whole", cli_json::array()).empty();
   const int code = failed() ? exit_failed : partly && state == "done" ? exit_warnings : exit_done;
   if (print_json_list(context, s)) return code;
-  if (failed()) return cli_error(exit_failed, fmt::format("backup {}: {}", state, s.value("why", "")));
+  const std::string kind = s.value("kind", "backup");
+  if (failed()) return cli_error(exit_failed, fmt::format("{} {}: {}", kind, state, s.value("why", "")));
+  if (kind == "restore") {
+    print_restore_state(s);
+    return code;
+  }
   if (state == "none") fmt::print("no backup since the node was started\n");
   if (state == "running")
     fmt::print("running   {} of {} into {}\n", human_size(s.value("bytes_done", std::uint64_t{0})),
@@ -38,14 +63,17 @@ int print_state(const cli_context& context, const cli_json& s) {
   if (state == "done")
     fmt::print("done      {} in {} into {}, as of {}\n", human_size(s.value("bytes", std::uint64_t{0})),
                human_time(s.value("seconds", 0.0)), s.value("directory", "?"), s.value("created", "?"));
+  if (s.contains("id"))
+    fmt::print("id        {}, with {}; {} were copied\n", s.value("id", ""),
+               human_count(count_in(s, "messages"), "message"), human_size(count_in(s, "bytes_copied")));
   if (partly)
-    fmt::print(stderr, "warning: these shards are out of service and were copied as they are: {}\n",
-               shards_text(s.at("not_whole")));
+    fmt::print(stderr, "warning: these shards are out of service and were {}: {}\n",
+               s.contains("id") ? "left out" : "copied as they are", shards_text(s.at("not_whole")));
   if (const auto readable = s.value("readable_secrets", std::uint64_t{0}); state == "done" && readable > 0)
     fmt::print(stderr,
                "note: the secrets of {} keys are not encrypted in this backup; see burrow cert secrets --help\n",
                readable);
-  if (const auto last = s.find("last"); state == "none" && last != s.end() && last->is_object())
+  if (const auto last = s.find("last"); state != "done" && last != s.end() && last->is_object())
     fmt::print("last      {} into {}, as of {}\n", human_size(last->value("bytes", std::uint64_t{0})),
                last->value("directory", "?"), last->value("created", "?"));
   return code;
@@ -60,14 +88,12 @@ std::optional<cli_json> ask_state(cli_client& client, int& code) {
   return state && state->is_object() ? state : std::nullopt;
 }
 
-int create(const cli_context& context) {
+/// Starts a job on the node, and follows it to its end. `kind` is `backup` or `restore`.
+int run_job(const cli_context& context, const std::string& kind, const cli_json& request) {
   int code = exit_done;
-  std::error_code wrong;
-  const auto directory = std::filesystem::absolute(context.words[0], wrong).lexically_normal().string();
   auto client = cli_client::make(context, code);
   if (!client) return code;
-  const cli_json order{{"directory", directory}};
-  const auto begun = client->send_json("POST", "/admin/v1/backup", order);
+  const auto begun = client->send_json("POST", "/admin/v1/" + kind, request);
   if (!begun) return client->code();
   if (context.has("no-wait")) {
     const auto state = parse_answer(*begun);
@@ -76,10 +102,10 @@ int create(const cli_context& context) {
   if (!context.quiet)
     fmt::print(
         stderr,
-        "the backup continues if you interrupt this command; see burrow backup status and burrow backup cancel\n");
+        "the {} continues if you interrupt this command; see burrow backup status and burrow backup cancel\n", kind);
   std::optional<cli_json> state;
   {
-    progress_bar bar("backup", !context.quiet);
+    progress_bar bar(kind, !context.quiet);
     while (true) {
       state = ask_state(*client, code);
       if (!state) return code;
@@ -89,6 +115,25 @@ int create(const cli_context& context) {
     }
   }
   return print_state(context, *state);
+}
+
+int create(const cli_context& context) {
+  auto request = cli_json::object();
+  if (!context.words.empty()) request["directory"] = absolute_target(context.words[0]);
+  for (const char* flag : {"incremental", "full", "partial"})
+    if (context.has(flag)) request[flag] = true;
+  return run_job(context, "backup", request);
+}
+
+int restore_one_tenant(const cli_context& context) {
+  for (const char* flag : {"data", "keys", "s3-config"})
+    if (context.has(flag))
+      return cli_error(exit_usage, fmt::format("--{} cannot be used with --tenant, which asks a running node", flag));
+  auto request = cli_json::object();
+  for (const char* flag : {"tenant", "as", "id", "ttl"})
+    if (context.has(flag)) request[flag] = context.option(flag);
+  if (context.has("from")) request["from"] = absolute_target(context.option("from"));
+  return run_job(context, "restore", request);
 }
 
 int backup_status(const cli_context& context) {
@@ -108,11 +153,6 @@ int cancel(const cli_context& context) {
   return exit_done;
 }
 
-int of_error(const error& why) {
-  if (why == errc::corrupt || why == errc::no_space) return exit_refused;
-  return why == errc::config_invalid ? exit_not_found : exit_failed;
-}
-
 cli_json facts(const backup_manifest& m) {
   return {{"created", m.created}, {"node", m.node}, {"node_id", fmt::format("{:016x}", m.identity.node.value)},
           {"cluster_id", hex_id(m.identity.cluster)}, {"version", m.version}, {"shards", m.identity.shards},
@@ -120,6 +160,7 @@ cli_json facts(const backup_manifest& m) {
 }
 
 int verify(const cli_context& context) {
+  if (is_cluster_backup(context.words[0])) return verify_cluster_backup(context);
   std::optional<result<backup_verdict>> verdict;
   {
     progress_bar bar("verify", !context.quiet);
@@ -128,7 +169,7 @@ int verify(const cli_context& context) {
       return true;
     });
   }
-  if (!*verdict) return cli_error(of_error(verdict->error()), verdict->error().context);
+  if (!*verdict) return cli_error(backup_exit_code(verdict->error()), verdict->error().context);
   const auto& v = **verdict;
   const int code = !v.good() ? exit_refused : v.shards.empty() ? exit_done : exit_warnings;
   auto out = facts(v.manifest);
@@ -153,7 +194,7 @@ int verify(const cli_context& context) {
   return code;
 }
 
-int restore(const cli_context& context) {
+int restore_directory(const cli_context& context) {
   const auto from = context.option("from"), data = context.option("data");
   if (from.empty() || data.empty())
     return cli_error(exit_usage,
@@ -169,6 +210,8 @@ int restore(const cli_context& context) {
         fmt::format("{} exists and is not an empty directory; restore into a new or empty directory", data));
   if (lies_in(data, from)) // one that holds more than it lists is not relied on any more
     return cli_error(exit_refused, fmt::format("{} is inside the backup; choose another directory", data));
+  const auto mode = keys == "keep" ? restored_keys::on : restored_keys::off;
+  if (is_cluster_backup(from)) return restore_cluster_backup(context, mode);
   std::optional<result<restored_backup>> done;
   {
     progress_bar bar("restore", !context.quiet);
@@ -178,9 +221,9 @@ int restore(const cli_context& context) {
           bar.show(read, total);
           return true;
         },
-        keys == "keep" ? restored_keys::on : restored_keys::off);
+        mode);
   }
-  if (!*done) return cli_error(of_error(done->error()), done->error().context);
+  if (!*done) return cli_error(backup_exit_code(done->error()), done->error().context);
   const auto& r = **done;
   const int code = r.damaged.empty() ? exit_done : exit_warnings;
   auto out = facts(r.manifest);
@@ -197,10 +240,38 @@ int restore(const cli_context& context) {
   return code;
 }
 
-constexpr cli_flag backup_create_flags[] = {{"no-wait", "", "Return as soon as the backup has started."}};
+int restore(const cli_context& context) {
+  if (context.has("dry-run")) {
+    if (is_cluster_backup(context.option("from"))) return preview_cluster_restore(context);
+    return cli_error(exit_usage, "--dry-run needs --from with the location of a cluster backup");
+  }
+  if (context.has("tenant")) return restore_one_tenant(context);
+  for (const char* flag : {"as", "ttl", "no-wait"})
+    if (context.has(flag)) return cli_error(exit_usage, fmt::format("--{} needs --tenant", flag));
+  return restore_directory(context);
+}
+
+constexpr cli_flag backup_id_flag{"id", "ID", "Cluster backup to use, from burrow backup list. Default: the latest."};
+constexpr cli_flag s3_config_flag{"s3-config", "FILE",
+                                  "File with the address and credentials of the server, for s3://. Default: none."};
+constexpr cli_flag backup_list_flags[] = {s3_config_flag};
+constexpr cli_flag backup_verify_flags[] = {backup_id_flag, s3_config_flag};
+constexpr cli_flag backup_create_flags[] = {
+    {"no-wait", "", "Return as soon as the backup has started."},
+    {"incremental", "", "On a single node, write a cluster backup to a new directory instead of a copy of the store."},
+    {"full", "", "Copy all message bodies again instead of sharing them with the previous backup."},
+    {"partial", "", "Leave out shards that have no leader, and exit with 8."},
+};
 constexpr cli_flag restore_flags[] = {
-    {"from", "DIRECTORY", "Backup to restore. Required."},
-    {"data", "DIRECTORY", "Data directory to fill. It must be new or empty. Required."},
+    {"from", "TARGET", "Directory or s3://BUCKET/PREFIX with the backup. Default: with --tenant, the node's backup.to."},
+    backup_id_flag,
+    s3_config_flag,
+    {"dry-run", "", "Count the messages of each tenant, and how many have expired. Change nothing."},
+    {"data", "DIRECTORY", "Data directory to fill. It must be new or empty. Default: none; only --tenant needs none."},
+    {"tenant", "NAME", "Restore only this tenant, into the running cluster. Default: the whole backup, into --data."},
+    {"as", "NAME", "Account that receives the tenant. It must have no messages. Default: the tenant's own."},
+    {"ttl", "MODE", "With --tenant: keep leaves out expired messages; restart renews each message's ttl. Default: keep."},
+    {"no-wait", "", "With --tenant: return as soon as the restore has started."},
     {"keys", "MODE",
      "off disables all keys until burrow key enable --restored, because some may have been revoked after the backup. "
      "keep leaves them enabled. Default: off."},
@@ -210,11 +281,16 @@ constexpr cli_flag restore_flags[] = {
 
 std::vector<cli_command> backup_commands() {
   return {
-      {"backup create", "burrow backup create DIRECTORY [--no-wait]",
-       "Back up a running node. The node writes a point-in-time copy of all its data to a new directory on its own "
-       "machine. It keeps accepting writes.",
-       "  burrow backup create /var/backups/burrow/monday\n  burrow backup create /mnt/b --no-wait --output json\n",
-       backup_create_flags, 1, 1, create},
+      {"backup create", "burrow backup create [TARGET] [--no-wait] [--incremental] [--full] [--partial]",
+       "Back up the running cluster or node. TARGET is a directory on the node's machine or s3://BUCKET/PREFIX, and "
+       "defaults to the node's backup.to. A cluster adds an incremental backup to it. A single node copies its store "
+       "if TARGET is a new directory. Clients are served meanwhile.",
+       "  burrow backup create /var/backups/burrow/monday\n  burrow backup create s3://backups/burrow --no-wait\n",
+       backup_create_flags, 0, 1, create},
+      {"backup list", "burrow backup list TARGET [--s3-config FILE]",
+       "List the cluster backups in a directory or bucket. This needs no running node.",
+       "  burrow backup list /mnt/backups\n  burrow backup list s3://backups/burrow --s3-config s3.conf\n",
+       backup_list_flags, 1, 1, list_cluster_backups},
       {"backup status",
        "burrow backup status",
        "Show the progress of the current backup and the time of the last successful one.",
@@ -225,24 +301,27 @@ std::vector<cli_command> backup_commands() {
        backup_status},
       {"backup cancel",
        "burrow backup cancel",
-       "Cancel the running backup and delete its partial files.",
+       "Cancel the running backup or tenant restore. A backup deletes its partial files.",
        "  burrow backup cancel\n  burrow backup status\n",
        {},
        0,
        0,
        cancel},
       {"backup verify",
-       "burrow backup verify DIRECTORY",
+       "burrow backup verify TARGET [--id ID] [--s3-config FILE]",
        "Check that a backup is readable. This checks the hash of each file, then the state and message bodies of every "
        "shard. It needs no running node.",
        "  burrow backup verify /var/backups/burrow/monday\n  burrow backup verify /mnt/b --output json\n",
-       {},
+       backup_verify_flags,
        1,
        1,
        verify},
-      {"restore", "burrow restore --from DIRECTORY --data DIRECTORY [--keys keep]",
-       "Restore a backup into an empty data directory, with new node and cluster ids. This needs no running node.",
-       "  burrow restore --from /var/backups/burrow/monday --data ./burrow-data\n  burrow serve --data ./burrow-data\n",
+      {"restore", "burrow restore --from TARGET (--data DIRECTORY | --tenant NAME [--as NAME] | --dry-run)",
+       "Restore a backup. With --data, this fills an empty data directory for the first node of a new cluster, and needs "
+       "no running node. With --tenant, the running cluster restores one tenant's queues and messages; repeat the "
+       "command to continue after an interruption.",
+       "  burrow restore --from /var/backups/burrow/monday --data ./burrow-data\n"
+       "  burrow restore --from /mnt/backups --tenant shop --as shop2\n",
        restore_flags, 0, 0, restore},
   };
 }

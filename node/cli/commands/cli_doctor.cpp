@@ -117,8 +117,8 @@ void look_at_store(doctor_facts& facts, bool every_shard) {
 
 void look_at_cluster(doctor_facts& facts) {
   const auto& s = facts.with;
-  if (const auto map = read_cluster_file(s.data)) facts.with_others = *map && (**map).nodes.size() > 1;
-  facts.member = in_cluster(s) || facts.with_others;
+  const auto map = read_cluster_file(s.data);
+  facts.member = in_cluster(s) || (map && *map && (**map).nodes.size() > 1);
   if (!facts.member || s.cluster_certificate.empty()) return;
   const auto set = certificate_set::load({s.cluster_certificate, s.cluster_key, s.cluster_ca}, facts.now_unix);
   if (set) facts.certificate_until_unix = set->expires_s();

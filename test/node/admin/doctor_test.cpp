@@ -97,11 +97,14 @@ TEST_CASE("certificates are looked at where there is a cluster") {
   CHECK(of(f, "certificates") == severity::bad);
 }
 
-TEST_CASE("a member among others is not asked for a backup that it could not make") {
+TEST_CASE("a scheduled backup is overdue after twice its interval") {
   auto f = healthy();
-  f.backup_unix.reset();
-  f.member = true;
+  f.with.backup_every = 3600;
+  f.backup_unix = f.now_unix - 7200;
+  CHECK(of(f, "backup") == severity::ok);
+  f.backup_unix = f.now_unix - 7201;
   CHECK(of(f, "backup") == severity::warn);
-  f.with_others = true;
+  f.with.backup_every = std::uint64_t{7} * 86'400;
+  f.backup_unix = f.now_unix - std::int64_t{10} * 86'400;
   CHECK(of(f, "backup") == severity::ok);
 }

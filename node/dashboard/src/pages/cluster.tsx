@@ -163,19 +163,6 @@ export function cluster(at: Place) {
     };
   }
 
-  const backup = <p />,
-    start = (
-      <button type="button" onClick={() => begin()}>
-        Back up…
-      </button>
-    ),
-    backups = (
-      <section hidden={true}>
-        <h2>Backup</h2>
-        {backup}
-        {start}
-      </section>
-    );
   const rebalance = (
     <button
       type="button"
@@ -185,25 +172,6 @@ export function cluster(at: Place) {
       Rebalance…
     </button>
   );
-  const begin = () => {
-    const where = (
-      <input type="text" placeholder="/var/backups/burrow/monday" aria-label="New directory" />
-    ) as HTMLInputElement;
-    return confirm({
-      title: "Back up this node",
-      button: "Start backup",
-      text:
-        "The backup is a point-in-time copy, and the node keeps serving requests. " +
-        "The directory is on the node's host and must not exist yet.",
-      form: <label>Directory{where}</label>,
-      line: () => burrow("backup", "create", where.value || "/var/backups/burrow/monday"),
-      order: async () => {
-        await ask(admin("backup"), { method: "POST", body: { directory: where.value } });
-        again();
-        return "Backup started";
-      },
-    });
-  };
 
   const part = new Part(<div>{zones.root}</div>);
   at.keep(2, part, async () => {
@@ -215,7 +183,6 @@ export function cluster(at: Place) {
     const names = [...new Set(members.map(m => m.zone))].sort();
     zones.set(names.map(zone => [zone, members.filter(m => m.zone === zone)]));
     rebalance.hidden = members.length < 2;
-    backups.hidden = members.length !== 1; // a cluster relies on its copies
     const [lose, kind] = safety(load);
     say(safe, `${lose}${seen.complete ? "" : " The metadata shard has no leader, so this page may be out of date."}`);
     tone(safe, kind);
