@@ -17,7 +17,7 @@ burrow_library(burrow_gateway SOURCES ${gateway_sources} LINK burrow_transport b
 burrow_precompile(burrow_gateway REUSE_FROM burrow_actors)
 
 burrow_library(burrow_transport SOURCES ${transport_sources} LINK burrow_actors CAF::openssl burrow_asio
-  prometheus-cpp::core fmt::fmt)
+  prometheus-cpp::core fmt::fmt CURL::libcurl)
 burrow_precompile(burrow_transport REUSE_FROM burrow_actors)
 # <linux/tcp.h> does not go with Asio's <netinet/tcp.h>.
 set_source_files_properties(transport/tcp.cpp PROPERTIES SKIP_PRECOMPILE_HEADERS ON SKIP_UNITY_BUILD_INCLUSION ON)

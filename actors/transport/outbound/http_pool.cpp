@@ -1,0 +1,243 @@
+#include "actors/transport/outbound/http_pool.hpp"
+
+#include <curl/curl.h>
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <chrono>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <thread>
+
+namespace burrow {
+namespace {
+
+using curl_multi_ptr = std::unique_ptr<CURLM, decltype(&::curl_multi_cleanup)>;
+
+/// One request, from its libcurl handle to its completion.
+class outbound_transfer {
+ public:
+  outbound_transfer(outbound_request request, http_pool::completion done, const http_pool_options& options)
+      : request_(std::move(request))
+      , done_(std::move(done))
+      , bytes_left_(options.response_bytes_max) {
+    if (!handle_) return;
+    setup_ = CURLE_OK;
+    set_connection_options(options);
+    set_request_options();
+  }
+
+  [[nodiscard]] CURL* handle() const { return handle_.get(); }
+  /// Anything but CURLE_OK: the transfer cannot start.
+  [[nodiscard]] CURLcode setup() const { return setup_; }
+
+  void complete(CURLcode code) {
+    if (code != CURLE_OK) return done_(error_of(code));
+    long status = 0;
+    curl_easy_getinfo(handle(), CURLINFO_RESPONSE_CODE, &status);
+    response_.status = static_cast<int>(status);
+    done_(std::move(response_));
+  }
+
+ private:
+  template <class Value>
+  void set(CURLoption option, Value value) {
+    if (setup_ == CURLE_OK) setup_ = curl_easy_setopt(handle(), option, value);
+  }
+
+  void set_connection_options(const http_pool_options& options) {
+    set(CURLOPT_ERRORBUFFER, detail_.data());
+    set(CURLOPT_URL, request_.url.c_str());
+    set(CURLOPT_PROTOCOLS_STR, "http,https");
+    set(CURLOPT_PROXY, ""); // overrides the proxy variables
+    set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
+    set(CURLOPT_NOSIGNAL, 1L);
+    set(CURLOPT_TIMEOUT_MS, static_cast<long>(request_.timeout.count()));
+    set(CURLOPT_SSLVERSION, long{CURL_SSLVERSION_TLSv1_2}); // the minimum
+#if LIBCURL_VERSION_NUM >= 0x075700
+    set(CURLOPT_QUICK_EXIT, 1L); // otherwise a timeout waits for a hanging name resolution, and stalls the pool
+#endif
+    if (options.ca_file.empty()) return;
+    set(CURLOPT_CAINFO, options.ca_file.c_str());
+    set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
+  }
+
+  void set_request_options() {
+    add_header("Expect:"); // suppresses the header
+    for (const auto& [name, value] : request_.headers) add_header(name + ": " + value);
+    set(CURLOPT_HTTPHEADER, headers_.get());
+    set(CURLOPT_USERAGENT, "burrow");
+    if (!request_.body.empty()) {
+      set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request_.body.size()));
+      set(CURLOPT_POSTFIELDS, request_.body.data());
+    }
+    set(CURLOPT_HEADERFUNCTION, store_header);
+    set(CURLOPT_HEADERDATA, this);
+    set(CURLOPT_WRITEFUNCTION, store_body);
+    set(CURLOPT_WRITEDATA, this);
+  }
+
+  void add_header(const std::string& line) {
+    if (line.find_first_of(std::string_view{"\r\n\0", 3}) != std::string::npos) setup_ = CURLE_BAD_FUNCTION_ARGUMENT;
+    auto* const first = curl_slist_append(headers_.get(), line.c_str());
+    if (first == nullptr) setup_ = CURLE_OUT_OF_MEMORY;
+    if (!headers_) headers_.reset(first);
+  }
+
+  [[nodiscard]] bool reserve(std::size_t bytes) {
+    if (bytes > bytes_left_) return false;
+    bytes_left_ -= bytes;
+    return true;
+  }
+
+  // Returning 0 from these two fails the transfer with CURLE_WRITE_ERROR.
+  static std::size_t store_header(char* bytes, std::size_t /*one*/, std::size_t size, void* data) {
+    auto& self = *static_cast<outbound_transfer*>(data);
+    if (!self.reserve(size)) return 0;
+    std::string_view line{bytes, size};
+    line = line.substr(0, line.find_last_not_of(" \t\r\n") + 1);
+    if (line.starts_with("HTTP/")) {
+      self.response_.headers.clear(); // drops those of an interim response
+    } else if (const auto colon = line.find(':'); colon != std::string_view::npos) {
+      std::string name{line.substr(0, colon)};
+      for (auto& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+      const auto value = std::min(line.find_first_not_of(" \t", colon + 1), line.size());
+      self.response_.headers.emplace_back(std::move(name), line.substr(value));
+    }
+    return size;
+  }
+
+  static std::size_t store_body(char* bytes, std::size_t /*one*/, std::size_t size, void* data) {
+    auto& self = *static_cast<outbound_transfer*>(data);
+    if (!self.reserve(size)) return 0;
+    self.response_.body.append(bytes, size);
+    return size;
+  }
+
+  [[nodiscard]] error error_of(CURLcode code) const {
+    switch (code) {
+    case CURLE_OPERATION_TIMEDOUT:
+      return {errc::timed_out, "no response within " + std::to_string(request_.timeout.count()) + " ms"};
+    case CURLE_WRITE_ERROR: return {errc::too_large, "the response is too large"};
+    case CURLE_BAD_FUNCTION_ARGUMENT: return {errc::malformed, "a request header contains a line break"};
+    default: return {errc::unavailable, detail_[0] != 0 ? detail_.data() : curl_easy_strerror(code)};
+    }
+  }
+
+  const outbound_request request_;
+  const http_pool::completion done_;
+  std::size_t bytes_left_;
+  outbound_response response_;
+  std::array<char, CURL_ERROR_SIZE> detail_{};
+  CURLcode setup_ = CURLE_FAILED_INIT;
+  std::unique_ptr<curl_slist, decltype(&::curl_slist_free_all)> headers_{nullptr, ::curl_slist_free_all};
+  /// Last, because it points to the members above.
+  const std::unique_ptr<CURL, decltype(&::curl_easy_cleanup)> handle_{curl_easy_init(), ::curl_easy_cleanup};
+};
+
+class curl_http_pool final : public http_pool {
+ public:
+  curl_http_pool(http_pool_options options, curl_multi_ptr multi)
+      : options_(std::move(options))
+      , multi_(std::move(multi))
+      , thread_([this] { run(); }) {}
+  ~curl_http_pool() override { join(); }
+
+  void send(outbound_request request, completion done) override {
+    auto task = [this, request = std::move(request), done = std::move(done)]() mutable {
+      begin(std::make_unique<outbound_transfer>(std::move(request), std::move(done), options_));
+    };
+    post(std::move(task), duration{0});
+  }
+
+  void post(std::function<void()> task, duration delay) override {
+    const std::lock_guard lock{mutex_};
+    if (stopped_) return;
+    tasks_.emplace(clock::now() + delay, std::move(task));
+    curl_multi_wakeup(multi_.get());
+  }
+
+  void stop() override { join(); }
+
+ private:
+  using clock = std::chrono::steady_clock;
+  static constexpr duration sleep_max{60'000};
+
+  void join() {
+    {
+      const std::lock_guard lock{mutex_};
+      stopped_ = true;
+      curl_multi_wakeup(multi_.get());
+    }
+    if (thread_.joinable()) thread_.join();
+  }
+
+  void run() {
+    for (auto sleep = time_to_next_task(); sleep; sleep = time_to_next_task()) {
+      curl_multi_poll(multi_.get(), nullptr, 0, static_cast<int>(sleep->count()), nullptr);
+      for (const auto& task : take_due_tasks()) task();
+      int count = 0;
+      curl_multi_perform(multi_.get(), &count);
+      while (const auto* const message = curl_multi_info_read(multi_.get(), &count))
+        finish(message->easy_handle, message->data.result);
+    }
+    for (const auto& transfer : transfers_) curl_multi_remove_handle(multi_.get(), transfer.first);
+    transfers_.clear();
+  }
+
+  /// Nothing: the pool has been stopped.
+  std::optional<duration> time_to_next_task() {
+    const std::lock_guard lock{mutex_};
+    if (stopped_) return std::nullopt;
+    if (tasks_.empty()) return sleep_max;
+    return std::clamp(std::chrono::ceil<duration>(tasks_.begin()->first - clock::now()), duration{0}, sleep_max);
+  }
+
+  std::vector<std::function<void()>> take_due_tasks() {
+    const std::lock_guard lock{mutex_};
+    std::vector<std::function<void()>> due;
+    const auto end = tasks_.upper_bound(clock::now());
+    for (auto at = tasks_.begin(); at != end; at = tasks_.erase(at)) due.push_back(std::move(at->second));
+    return due;
+  }
+
+  void begin(std::unique_ptr<outbound_transfer> transfer) {
+    if (transfer->setup() != CURLE_OK) return transfer->complete(transfer->setup());
+    auto* const handle = transfer->handle();
+    if (curl_multi_add_handle(multi_.get(), handle) != CURLM_OK) return transfer->complete(CURLE_FAILED_INIT);
+    transfers_.emplace(handle, std::move(transfer));
+  }
+
+  void finish(CURL* handle, CURLcode code) {
+    curl_multi_remove_handle(multi_.get(), handle);
+    const auto finished = transfers_.extract(handle);
+    finished.mapped()->complete(code);
+  }
+
+  const http_pool_options options_;
+  const curl_multi_ptr multi_;
+  std::map<CURL*, std::unique_ptr<outbound_transfer>> transfers_; ///< only the pool's thread uses it
+  std::mutex mutex_;                                              ///< guards the next two
+  std::multimap<clock::time_point, std::function<void()>> tasks_;
+  bool stopped_ = false;
+  std::thread thread_; ///< last, because it uses the members above
+};
+
+} // namespace
+
+std::string_view outbound_response::header(std::string_view lower) const {
+  const auto found = std::ranges::find(headers, lower, &outbound_headers::value_type::first);
+  return found == headers.end() ? std::string_view{} : found->second;
+}
+
+result<std::unique_ptr<http_pool>> http_pool::start(http_pool_options options) {
+  static const CURLcode initialized = curl_global_init(CURL_GLOBAL_DEFAULT);
+  curl_multi_ptr multi{initialized == CURLE_OK ? curl_multi_init() : nullptr, ::curl_multi_cleanup};
+  if (!multi) return error{errc::unavailable, "cannot initialize libcurl"};
+  curl_multi_setopt(multi.get(), CURLMOPT_MAXCONNECTS, static_cast<long>(options.idle_connections_max));
+  return std::unique_ptr<http_pool>{std::make_unique<curl_http_pool>(std::move(options), std::move(multi))};
+}
+
+} // namespace burrow
