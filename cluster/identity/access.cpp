@@ -4,8 +4,8 @@ namespace burrow::identity {
 
 std::string_view to_string(refusal r) {
   constexpr std::array<std::string_view, refusals> names = {
-      "none",      "missing",   "malformed", "unknown", "disabled",  "restored",    "expired",
-      "suspended", "forbidden", "stale",     "exposed", "ownerless", "certificate", "bodies"};
+      "none",  "missing", "malformed", "unknown",     "disabled", "restored", "expired",  "suspended", "forbidden",
+      "stale", "exposed", "ownerless", "certificate", "bodies",   "token",    "unscoped", "roleless",  "keystone"};
   return names[static_cast<std::size_t>(r)];
 }
 
@@ -38,14 +38,15 @@ refusal judge(const table& all, const credential& who, instant now) {
 
 refusal allows(const table& all, const credential& who, const demand& what) {
   if (!may(who.role, what.need)) return refusal::forbidden;
-  if (what.account.empty()) return refusal::none;
-  if (who.role == role::operator_) {
+  if (!what.account.empty() && who.role == role::operator_) {
     // Nobody would own it; and what is put where a tenant is being removed would be the next one's.
     const auto found = what.need == right::insert ? all.named(what.account) : nullptr;
     return what.need != right::insert || (found && !found->deleted) ? refusal::none : refusal::ownerless;
   }
-  const auto owner = all.tenant_of(who.tenant);
-  if (!owner || owner->name != what.account) return refusal::forbidden;
+  if (!what.account.empty()) {
+    const auto owner = all.tenant_of(who.tenant);
+    if (!owner || owner->name != what.account) return refusal::forbidden;
+  }
   if (what.of_all && !who.queues.empty()) return refusal::forbidden;
   return what.queue.empty() || matches(who.queues, what.queue) ? refusal::none : refusal::forbidden;
 }

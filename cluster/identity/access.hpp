@@ -22,15 +22,19 @@ enum class refusal : std::uint8_t {
   ownerless,   ///< an operator inserts into an account that no tenant has
   certificate, ///< it is good, but belongs to no key
   bodies,      ///< an operator asks for bodies of messages, and is kept from them
+  token,       ///< Keystone rejects the token or signature, or only Keystone's are accepted
+  unscoped,    ///< a valid Keystone token that is not scoped to a project
+  roleless,    ///< a valid Keystone token without a role in keystone.roles
+  keystone,    ///< Keystone has not validated the token and is unavailable
 };
-inline constexpr std::size_t refusals = static_cast<std::size_t>(refusal::bodies) + 1;
+inline constexpr std::size_t refusals = static_cast<std::size_t>(refusal::keystone) + 1;
 /// For metrics.
 [[nodiscard]] std::string_view to_string(refusal r);
 
 /// What a request is about to do.
 struct demand {
   right need = right::known;
-  std::string account; ///< empty: of the service
+  std::string account; ///< empty: of the service, or the credential's own
   std::string queue;   ///< empty: the account itself
   bool of_all = false; ///< it does something to all queues of the account, whatever they are called
 };

@@ -9,6 +9,9 @@
 namespace burrow::identity {
 
 inline constexpr std::string_view token_begin = "brw_";
+/// The id of a credential that Keystone has validated is this and the id of its user. No key's id contains a colon.
+inline constexpr std::string_view keystone_id_begin = "keystone:";
+[[nodiscard]] inline bool is_keystone_id(std::string_view id) { return id.starts_with(keystone_id_begin); }
 inline constexpr std::size_t secret_bytes = 40, secret_bytes_min = 32, secret_bytes_max = 128;
 inline constexpr std::size_t id_chance_bytes = 18, secret_chance_bytes = 128;
 

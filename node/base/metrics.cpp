@@ -2,6 +2,7 @@
 
 #include "actors/common/actor_metrics.hpp"
 #include "actors/common/cluster_metrics.hpp"
+#include "actors/gateway/access/keystone/metrics.hpp"
 #include "actors/gateway/server/gateway_metrics.hpp"
 #include "actors/transport/metrics.hpp"
 #include "node/base/node_metrics.hpp"
@@ -30,6 +31,7 @@ std::vector<metric_line> metric_lines() {
   const actor_metrics actors(registry);
   const cluster_metrics cluster(registry);
   const gateway_metrics http(registry);
+  const keystone::metrics tokens(registry);
   const node_metrics node(registry);
   const transport::metrics between(registry);
   std::vector<metric_line> out;

@@ -10,11 +10,13 @@
 #include "actors/supervision/node_supervisor.hpp"
 #include "actors/transport/control/caf_config.hpp"
 #include "node/admin/api/admin_api.hpp"
+#include "node/admin/identity/keystone_service.hpp"
 #include "node/base/files/apply_guard.hpp"
 #include "node/base/files/data_directory.hpp"
 #include "node/base/idle_memory.hpp"
 #include "node/base/logging.hpp"
 #include "node/base/node_process.hpp"
+#include "node/base/settings/keystone_settings.hpp"
 #include "node/base/text.hpp"
 #include "node/server/audited_requests.hpp"
 #include "node/server/check_member.hpp"
@@ -71,6 +73,7 @@ private:
   void settle_loss(const node_status& now);
   result<std::vector<caf::actor>> find_shards();
   result<std::vector<seal_key>> find_keys(const shard_reach& shards);
+  result<void> start_keystone(shard_reach shards);
   result<void> start_gateway(std::vector<seal_key> keys);
 
   steady::time_point started_;
@@ -93,6 +96,7 @@ private:
   local_operator operator_ = make_local_operator();
   caf::actor supervisor_;
   std::optional<damage_watch> damage_watch_;
+  std::unique_ptr<keystone_service> keystone_; ///< null: auth does not include keystone
   std::unique_ptr<admin_api> admin_;
   std::unique_ptr<startup_server> startup_; ///< has the ports until the gateway starts
   std::mutex gateway_mutex_; ///< guards the pointer while the cluster's side may use it
@@ -233,6 +237,14 @@ result<std::vector<seal_key>> running_node::find_keys(const shard_reach& shards)
   }
 }
 
+result<void> running_node::start_keystone(shard_reach shards) {
+  if (!uses_keystone(with_.values)) return {};
+  const auto spreader = cluster_ ? cluster_->identity_spreader() : caf::actor{};
+  keystone_ = std::make_unique<keystone_service>(
+      identity_api{*system_, std::move(shards), identities_, spreader, audit_}, identities_);
+  return keystone_->start(with_.values, registry_);
+}
+
 result<void> running_node::start_gateway(std::vector<seal_key> keys) {
   const auto& s = with_.values;
   gateway_options options;
@@ -268,6 +280,7 @@ result<void> running_node::start_gateway(std::vector<seal_key> keys) {
   options.gate = access_rights(s, data_.identity.cluster, identities_, operator_.key, rates_);
   options.gate.keyless = keyless_;
   options.gate.signed_out = signed_out_;
+  if (keystone_) options.gate.keystone = keystone_->authenticator();
   options.not_ready = {"it is starting"};
   options.registry = registry_;
   if (cluster_) options.forward = cluster_->forward();
@@ -311,6 +324,7 @@ result<void> running_node::start(std::unique_ptr<startup_server> startup) {
   const metadata_reach metadata{shards->front(), cluster_ ? cluster_->router() : caf::actor{}};
   if (auto learnt = learn_identities(*system_, metadata, with_, *identities_); !learnt) return learnt;
   if (auto learnt = learn_secret_keys(*system_, metadata, with_.values, *identities_); !learnt) return learnt;
+  if (auto started = start_keystone({*shards, metadata.router}); !started) return started;
   auto figures = std::make_shared<node_metrics>(registry_);
   figures->store_set_aside(last_set_aside(with_.values.data));
   admin_ = std::make_unique<admin_api>(*system_, supervisor_, std::move(*shards),
@@ -334,7 +348,8 @@ result<void> running_node::start(std::unique_ptr<startup_server> startup) {
                                                    takers_,
                                                    refusals_,
                                                    signed_out_,
-                                                   rates_});
+                                                   rates_,
+                                                   keystone_ ? keystone_->authenticator() : nullptr});
   if (auto serving = start_gateway(std::move(*keys)); !serving) return serving;
   facts_.new_cluster = data_.fresh && !(cluster_ && cluster_->joined());
   facts_.seconds = std::chrono::duration<double>(steady::now() - started_).count();
@@ -345,6 +360,7 @@ void running_node::stop() {
   if (std::exchange(stopped_, true)) return;
   if (cluster_) cluster_->hand_over(*system_);
   if (gateway_) gateway_->drain(std::chrono::seconds(with_.values.drain));
+  keystone_.reset();
   if (admin_) admin_->stop();
   {
     const std::lock_guard lock(gateway_mutex_);

@@ -124,6 +124,7 @@ gate_options access_rights(const settings& with, const hash128& cluster, std::sh
   gate_options out;
   out.rates = std::move(rates);
   out.keys = with.auth != "none";
+  out.keystone_only = with.auth == "keystone";
   out.identities = std::move(known);
   out.cluster = cluster;
   out.local = std::move(local);

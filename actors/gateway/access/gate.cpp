@@ -2,6 +2,7 @@
 
 #include "actors/gateway/text/base64.hpp"
 #include "actors/gateway/api/names.hpp"
+#include "actors/gateway/access/keystone/authenticator.hpp"
 #include "actors/gateway/access/session.hpp"
 #include "cluster/base/assert.hpp"
 #include "cluster/identity/token.hpp"
@@ -13,14 +14,9 @@
 namespace burrow {
 namespace {
 
-/// What was sent: id and secret, or why there are none.
-struct sent_credential {
-  identity::refusal why = identity::refusal::none;
-  std::string id, secret;
-};
-
 sent_credential of_token(std::string_view text) {
   const auto token = identity::read_token(text);
+  if (!token && keystone::may_be_token(text)) return {identity::refusal::none, {}, std::string(text), true};
   if (!token) return {identity::refusal::malformed, {}, {}};
   return {identity::refusal::none, std::string(token->id), std::string(token->secret)};
 }
@@ -124,16 +120,23 @@ gate::~gate() = default;
 
 std::optional<session> sent_session(const http_request& head, instant until) {
   auto sent = sent_with(head);
-  if (sent.why != identity::refusal::none) return std::nullopt;
+  if (sent.why != identity::refusal::none || (sent.is_keystone_token && !head.viewer)) return std::nullopt;
+  // Signed-out sessions are limited per id, so a token's session gets the id of its user.
+  if (sent.is_keystone_token) sent.id = head.viewer->id;
   return session{std::move(sent.id), std::move(sent.secret), until};
 }
 
-identity::verdict gate::identify(const http_request& head) const {
+sent_credential gate::credential_in(const http_request& head) const {
   auto sent = sent_with(head);
   if (const auto cookie = session_cookie(head); sent.why == identity::refusal::missing && !cookie.empty())
     if (auto open = open_session(*o_.identities->keys(), o_.cluster, cookie, o_.clock().wall);
         open && !(o_.signed_out && o_.signed_out->contains(*open)))
-      sent = {identity::refusal::none, std::move(open->id), std::move(open->secret)};
+      sent = {identity::refusal::none, open->id, std::move(open->secret), identity::is_keystone_id(open->id)};
+  if (sent.is_keystone_token && !o_.keystone) return {identity::refusal::malformed, {}, {}};
+  return sent;
+}
+
+identity::verdict gate::identify(const http_request& head, const sent_credential& sent) const {
   if (sent.why == identity::refusal::missing && head.certificate != nullptr && !is_of_a_page(head))
     return identify_by_certificate(head, o_.clock());
   if (sent.why != identity::refusal::none) return {sent.why, nullptr};
@@ -143,6 +146,7 @@ identity::verdict gate::identify(const http_request& head) const {
     return here && identity::same(hash, o_.local->secret) ? identity::verdict{identity::refusal::none, o_.local}
                                                           : identity::verdict{identity::refusal::unknown, nullptr};
   }
+  if (o_.keystone_only) return {identity::refusal::token, nullptr};
   const auto now = o_.clock();
   auto found = o_.identities->read([&](const auto& all) { return identity::identify(all, sent.id, hash, now.wall); });
   if (found.why == identity::refusal::none) found.who->used.note(now.wall);
@@ -152,6 +156,7 @@ identity::verdict gate::identify(const http_request& head) const {
 }
 
 identity::verdict gate::identify_by_certificate(const http_request& head, const clock_reading& now) const {
+  if (o_.keystone_only) return {identity::refusal::token, nullptr};
   const auto& shown = *head.certificate;
   // The handshake has looked at the dates; a connection may last for longer.
   if (now.wall.ms / 1000 >= shown.until_s) return {identity::refusal::certificate, nullptr};
@@ -162,18 +167,33 @@ identity::verdict gate::identify_by_certificate(const http_request& head, const 
   return found;
 }
 
-identity::verdict gate::admit(const http_request& head, const identity::demand& what) const {
+identity::verdict gate::admit(const http_request& head, const identity::demand& what,
+                              keystone::check_result* waits_for) const {
   // Managing tenants and keys needs an operator even with auth = none. Otherwise anyone could create a key for the day
   // that authentication is turned on.
   const bool asked = o_.keys ? what.need != identity::right::open : what.need == identity::right::entrust;
-  return asked ? judge(head, what) : identity::verdict{};
+  return asked ? judge(head, what, waits_for) : identity::verdict{};
 }
 
-identity::verdict gate::judge(const http_request& head, const identity::demand& what) const {
-  auto found = identify(head);
+identity::verdict gate::judge(const http_request& head, const identity::demand& what,
+                              keystone::check_result* waits_for) const {
+  const auto sent = credential_in(head);
+  if (sent.is_keystone_token) {
+    auto checked = o_.keystone->check_token(sent.secret, hash_->of(sent.secret), head.client);
+    if (!checked.pending || waits_for == nullptr) return admit_validated(checked.known, what, head.admin);
+    *waits_for = std::move(checked);
+    return {identity::refusal::keystone, nullptr};
+  }
+  auto found = identify(head, sent);
   if (found.why == identity::refusal::none)
     found.why = o_.identities->read([&](const auto& all) { return identity::allows(all, *found.who, what); });
   return found;
+}
+
+identity::verdict gate::admit_validated(const keystone::outcome& validated, const identity::demand& what,
+                                        bool on_admin_listener) const {
+  if (!validated.granted) return {validated.why, nullptr};
+  return admit_signer(validated.granted->credential_for(what, on_admin_listener), what);
 }
 
 identity::verdict gate::admit_signer(identity::table::credential_ptr who, const identity::demand& what) const {
@@ -181,7 +201,7 @@ identity::verdict gate::admit_signer(identity::table::credential_ptr who, const 
   if (!o_.identities->is_fresh(now.steady)) return {identity::refusal::stale, nullptr};
   const auto why = o_.identities->read([&](const auto& all) {
     // It may have ended since its secret was asked for.
-    const auto held = all.find(who->id);
+    const auto held = identity::is_keystone_id(who->id) ? who : all.find(who->id);
     if (!held || !identity::same(held->secret, who->secret)) return identity::refusal::unknown;
     who = held; // it may have been imported again with other rights
     const auto found = identity::judge(all, *held, now.wall);
@@ -208,6 +228,7 @@ identity::refusal gate::noted(identity::refusal why, const identity::demand& wha
 
 bool is_still_valid(const identity_store& known, const identity::credential& who, const clock_reading& now) {
   const bool good = known.read([&](const auto& all) {
+    if (identity::is_keystone_id(who.id)) return identity::judge(all, who, now.wall) == identity::refusal::none;
     const auto held = all.find(who.id);
     const bool same = held && (held.get() == &who || (held->secret == who.secret && held->role == who.role &&
                                                       held->tenant == who.tenant && held->queues == who.queues));
@@ -256,11 +277,16 @@ std::string_view roles_with(identity::right what) {
   }
 }
 
+std::string kind_of_credential(const identity::credential& who) {
+  return identity::is_keystone_id(who.id) ? "token" : "key";
+}
+
 std::string why_forbidden(const identity::verdict& why, identity::right need) {
   if (!why.who) return "The key does not allow this request.";
-  if (identity::may(why.who->role, need)) return "The key does not have access to this account or queue.";
-  return "This request requires a key with the role " + std::string(roles_with(need)) + ". The key has the role " +
-         std::string(to_string(why.who->role)) + ".";
+  const auto kind = kind_of_credential(*why.who);
+  if (identity::may(why.who->role, need)) return "The " + kind + " does not have access to this account or queue.";
+  return "This request requires a " + kind + " with the role " + std::string(roles_with(need)) + ". The " + kind +
+         " has the role " + std::string(to_string(why.who->role)) + ".";
 }
 
 } // namespace
@@ -279,7 +305,9 @@ problem problem_of(const identity::verdict& why, identity::right need) {
             "The key was restored from a backup. It is disabled until an operator enables restored keys.",
             {}};
   case identity::refusal::expired:
-    return {problem_type::unauthorized, "The key expired on " + day_of(why.who->expires) + ".", {}};
+    return {problem_type::unauthorized,
+            "The " + kind_of_credential(*why.who) + " expired on " + day_of(why.who->expires) + ".",
+            {}};
   case identity::refusal::suspended: return {problem_type::forbidden, "The account is suspended.", {}};
   case identity::refusal::ownerless:
     return {problem_type::forbidden, "This account has no tenant. Create one with burrow tenant create.", {}};
@@ -293,6 +321,19 @@ problem problem_of(const identity::verdict& why, identity::right need) {
     return {problem_type::unavailable,
             "This node has lost contact with the cluster and cannot verify keys. Retry, or use another node.",
             {}};
+  case identity::refusal::token:
+    return {problem_type::unauthorized,
+            "The request has no valid Keystone token. It may have expired or been revoked.",
+            {}};
+  case identity::refusal::unscoped:
+    return {problem_type::unauthorized, "The token is not scoped to a project. Request a project-scoped token.", {}};
+  case identity::refusal::roleless:
+    return {problem_type::forbidden,
+            "None of the user's roles in this project gives access to queues (keystone.roles).",
+            {}};
+  case identity::refusal::keystone:
+    return {
+        problem_type::unavailable, "Keystone is unavailable, so the credentials cannot be validated. Retry later.", {}};
   case identity::refusal::exposed:
     return {problem_type::bad_request,
             "The URL contains a key, so proxies and logs may have recorded it. Create a new key, delete this one, "

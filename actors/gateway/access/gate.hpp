@@ -16,12 +16,17 @@
 #include <string_view>
 
 namespace burrow {
+namespace keystone {
+class authenticator;
+struct check_result;
+struct outcome;
+} // namespace keystone
 
 /// Whether a path is one of administration, which the admin listener alone has.
 [[nodiscard]] inline bool is_of_admin(std::string_view path) { return path == "/admin" || path.starts_with("/admin/"); }
 
 struct gate_options {
-  bool keys = false; ///< auth = keys; else nobody is asked, but for what makes tenants and keys
+  bool keys = false; ///< auth is not none; else nobody is asked, but for what makes tenants and keys
   std::shared_ptr<const identity_store> identities;
   hash128 cluster{}; ///< that browsers sign in to
   /// The operator of this process alone: counts on the admin listener, for who sits on this machine (operator.key).
@@ -36,6 +41,8 @@ struct gate_options {
   /// Where it is noted who would be refused, were `keys` true; null: nowhere.
   std::shared_ptr<keyless_accounts> keyless{};
   std::shared_ptr<const ended_sessions> signed_out{}; ///< null: there are none
+  std::shared_ptr<keystone::authenticator> keystone{}; ///< null: auth does not include keystone
+  bool keystone_only = false;                          ///< auth = keystone: of all keys, only `local` is accepted
 };
 
 /// For the sealer: a tenant's own number where an earlier one may have had its name.
@@ -44,9 +51,17 @@ struct gate_options {
 /// Of the key that a certificate with this subject belongs to. It follows from the subject, so there is one at most.
 [[nodiscard]] std::string id_of_certificate(std::string_view subject);
 
-/// Whether a key that was accepted earlier still exists with the same rights, and is neither disabled nor expired.
+/// Whether a key that was accepted earlier still exists with the same rights, and is neither disabled nor expired. For
+/// a Keystone credential this covers its expiry and its tenant, but not a revocation in Keystone.
 [[nodiscard]] bool is_still_valid(const identity_store& known, const identity::credential& who,
                                   const clock_reading& now);
+
+/// The credential in a request's headers, or why there is none.
+struct sent_credential {
+  identity::refusal why = identity::refusal::none;
+  std::string id, secret;
+  bool is_keystone_token = false; ///< the token is in `secret`
+};
 
 class gate {
  public:
@@ -60,7 +75,15 @@ class gate {
     return o_.keys || o_.rates || (head.admin && o_.identities && is_of_admin(head.path));
   }
   [[nodiscard]] bool is_on() const { return o_.keys; }
-  [[nodiscard]] identity::verdict admit(const http_request& head, const identity::demand& what) const;
+  /// Never waits. If Keystone must be asked first, the verdict is a refusal and `waits_for->pending` is set. Without
+  /// `waits_for`, the verdict is then based on what the cache has.
+  [[nodiscard]] identity::verdict admit(const http_request& head, const identity::demand& what,
+                                        keystone::check_result* waits_for = nullptr) const;
+  /// The verdict on a request whose token or signature Keystone has validated.
+  [[nodiscard]] identity::verdict admit_validated(const keystone::outcome& validated, const identity::demand& what,
+                                                  bool on_admin_listener) const;
+  /// Null: auth does not include keystone.
+  [[nodiscard]] keystone::authenticator* keystone_tokens() const { return o_.keystone.get(); }
   /// Identity is being prepared: there are tenants or keys, and nobody is asked for one yet.
   [[nodiscard]] bool rehearses() const {
     return !o_.keys && o_.keyless && o_.identities && !o_.identities->is_unused();
@@ -84,7 +107,9 @@ class gate {
   }
   [[nodiscard]] std::shared_ptr<const identity::tenant> tenant_of(const identity::credential& who) const;
   /// For dialects whose requests are signed.
-  [[nodiscard]] signing_secret secret_of(std::string_view id) const { return o_.identities->secret_of(id); }
+  [[nodiscard]] signing_secret secret_of(std::string_view id) const {
+    return o_.keystone_only ? signing_secret{} : o_.identities->secret_of(id);
+  }
   /// Whether this node may say of a key that there is none.
   [[nodiscard]] bool knows_all() const { return o_.identities->is_fresh(o_.clock().steady); }
   /// The key whose secret signed a request: as admit() decides about one that was sent.
@@ -95,8 +120,10 @@ class gate {
   [[nodiscard]] identity::rate_bounds rates_of(const identity::tenant* owner) const;
 
  private:
-  [[nodiscard]] identity::verdict identify(const http_request& head) const;
-  [[nodiscard]] identity::verdict judge(const http_request& head, const identity::demand& what) const;
+  [[nodiscard]] sent_credential credential_in(const http_request& head) const;
+  [[nodiscard]] identity::verdict identify(const http_request& head, const sent_credential& sent) const;
+  [[nodiscard]] identity::verdict judge(const http_request& head, const identity::demand& what,
+                                        keystone::check_result* waits_for = nullptr) const;
   [[nodiscard]] identity::refusal noted(identity::refusal why, const identity::demand& what) const;
   [[nodiscard]] identity::verdict identify_by_certificate(const http_request& head, const clock_reading& now) const;
 

@@ -8,6 +8,7 @@
 #include "actors/gateway/api/operation_options.hpp"
 #include "actors/gateway/api/problem.hpp"
 #include "actors/gateway/api/partial_redrive.hpp"
+#include "actors/gateway/api/signed_parts.hpp"
 #include "cluster/identity/access.hpp"
 
 #include <memory>
@@ -64,6 +65,9 @@ class request_signature {
   /// Whether the key's `secret` has signed the request, all of which is there. `owner` stands for the secret as long as
   /// it lives: another one has another owner.
   virtual void check(const http_request& request, std::string_view secret, std::shared_ptr<const void> owner) = 0;
+  /// What the client may have signed, for verification by another service. Behind a proxy there can be several
+  /// candidates. None: the request cannot be stated in that form.
+  [[nodiscard]] virtual std::vector<signed_parts> candidates(const http_request&) const { return {}; }
   /// `detail` is for who sent it; empty: what the dialect says then.
   virtual void refuse(identity::refusal why, std::string detail) = 0;
   /// To one that is refused.

@@ -1,6 +1,7 @@
 #include "actors/gateway/sqs/dialect_sqs.hpp"
 
 #include "actors/gateway/sqs/body_hasher.hpp"
+#include "actors/gateway/sqs/sigv4_canonical.hpp"
 #include "cluster/base/assert.hpp"
 
 #include <algorithm>
@@ -71,10 +72,14 @@ class sigv4_signature final : public request_signature {
   void check(const http_request& request, std::string_view secret, std::shared_ptr<const void> owner) override {
     if (auto wrong = by_.check(request, given_, secret, std::move(owner))) refuse(std::move(*wrong));
   }
+  [[nodiscard]] std::vector<signed_parts> candidates(const http_request& request) const override {
+    return signed_candidates(request, given_);
+  }
   void refuse(identity::refusal because, std::string detail) override {
     const bool ours = because == identity::refusal::stale;
+    const auto theirs = because == identity::refusal::token ? fault::wrong_signature : fault::unknown_key;
     if (detail.empty()) detail = "The security token included in the request is invalid.";
-    refusal_ = {ours ? fault::unavailable : fault::unknown_key, std::move(detail)};
+    refusal_ = {ours ? fault::unavailable : theirs, std::move(detail)};
     why = because;
   }
   [[nodiscard]] http_response answer(const http_request& request) const override {

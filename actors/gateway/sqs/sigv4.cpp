@@ -3,6 +3,7 @@
 #include "actors/gateway/text/hex.hpp"
 #include "actors/gateway/text/hmac.hpp"
 #include "actors/gateway/api/names.hpp"
+#include "actors/gateway/sqs/sigv4_canonical.hpp"
 #include "cluster/base/assert.hpp"
 #include "cluster/base/limits.hpp"
 
@@ -17,27 +18,12 @@
 namespace burrow::sqs {
 namespace {
 
-constexpr std::string_view algorithm = "AWS4-HMAC-SHA256", terminator = "aws4_request";
 constexpr std::int64_t skew_s = std::int64_t{15} * 60, expires_max = 604'800;
-constexpr std::size_t keys_of_one = 4, owners_max = 4096, signed_parameters_max = 2000, region_bytes_max = 64;
+constexpr std::size_t keys_of_one = 4, owners_max = 4096, region_bytes_max = 64;
 
 using sum = hmac_sha256::sum;
 
 refusal incomplete(std::string why) { return {fault::incomplete_signature, std::move(why)}; }
-
-/// The next part up to a separator, which goes too.
-std::string_view next_part(std::string_view& text, char separator) {
-  const auto end = std::min(text.find(separator), text.size());
-  const auto part = text.substr(0, end);
-  text.remove_prefix(std::min(end + 1, text.size()));
-  return part;
-}
-
-std::string_view trimmed(std::string_view text) {
-  while (text.starts_with(' ') || text.starts_with('\t')) text.remove_prefix(1);
-  while (text.ends_with(' ') || text.ends_with('\t')) text.remove_suffix(1);
-  return text;
-}
 
 bool has_header(std::string_view signed_ones, std::string_view lower) {
   while (!signed_ones.empty())
@@ -73,26 +59,6 @@ bool read_field(std::string_view text, signature& out) {
     if (name == "Signature") out.digits = value;
   }
   return scoped;
-}
-
-struct parameter {
-  std::string name, value; ///< encoded as they are signed
-  auto operator<=>(const parameter&) const = default;
-};
-
-/// Nothing if an escape is broken.
-std::optional<std::vector<parameter>> parameters_of(std::string_view query) {
-  std::vector<parameter> out;
-  while (!query.empty()) {
-    auto one = next_part(query, '&');
-    if (one.empty()) continue;
-    const auto name = percent_decoded(next_part(one, '='), true), value = percent_decoded(one, true);
-    if (!name || !value || out.size() == signed_parameters_max) return std::nullopt;
-    auto& made = out.emplace_back();
-    percent_append(made.name, *name);
-    percent_append(made.value, *value);
-  }
-  return out;
 }
 
 std::optional<refusal> read_query(const http_request& request, signature& out) {
@@ -162,72 +128,6 @@ std::optional<refusal> check_time(const signature& with, instant now) {
   if (with.expires_s == 0 && *at < now_s - skew_s)
     return wrong("Signature expired: " + with.date + " is more than 15 minutes old.");
   return std::nullopt;
-}
-
-/// Each segment encoded once more than it came, dot segments taken out.
-void append_path(std::string& out, std::string_view path) {
-  std::vector<std::string_view> kept;
-  for (const auto segment : path_segments(path)) {
-    if (segment == ".." && !kept.empty()) kept.pop_back();
-    if (!segment.empty() && segment != "." && segment != "..") kept.push_back(segment);
-  }
-  for (const auto segment : kept) {
-    out += '/';
-    percent_append(out, segment);
-  }
-  if (kept.empty() || path.ends_with('/')) out += '/';
-}
-
-void append_query(std::string& out, std::string_view query) {
-  if (query.empty()) return;
-  auto all = parameters_of(query).value_or(std::vector<parameter>{});
-  std::erase_if(all, [](const parameter& p) { return p.name == "X-Amz-Signature"; });
-  std::ranges::sort(all);
-  for (std::size_t i = 0; i < all.size(); ++i) out += (i > 0 ? "&" : "") + all[i].name + "=" + all[i].value;
-}
-
-/// Runs of blanks count as one.
-void append_value(std::string& out, std::string_view value) {
-  bool blank = false;
-  for (const char c : trimmed(value)) {
-    const bool is_blank = c == ' ' || c == '\t';
-    if (!is_blank)
-      out += c;
-    else if (!blank)
-      out += ' ';
-    blank = is_blank;
-  }
-}
-
-/// A host and path that the client may have signed. An empty host stands for the Host header.
-struct signed_address {
-  std::string_view host;
-  std::string path;
-};
-
-/// A proxy may have replaced the host and removed a prefix from the path. Clients sign an endpoint such as
-/// https://example.org/live with or without a final slash.
-std::vector<signed_address> signed_addresses(const http_request& request) {
-  const auto& proxy = request.forwarded;
-  std::vector<signed_address> out{{{}, request.public_path()}};
-  if (!proxy.prefix.empty() && request.path == "/") out.push_back({{}, proxy.prefix});
-  if (request.public_host() == request.host) return out;
-  for (std::size_t i = 0, paths = out.size(); i < paths; ++i) out.push_back({proxy.host, out[i].path});
-  return out;
-}
-
-void append_headers(std::string& out, const http_request& request, std::string_view names, std::string_view host) {
-  while (!names.empty()) {
-    const auto name = next_part(names, ';');
-    out += name;
-    out += ':';
-    bool first = true;
-    request.each_line(name, [&](std::string_view value) {
-      if (!std::exchange(first, false)) out += ',';
-      append_value(out, name == "host" && !host.empty() ? host : value);
-    });
-    out += '\n';
-  }
 }
 
 std::string_view view_of(const sum& bytes) { return {reinterpret_cast<const char*>(bytes.data()), bytes.size()}; }

@@ -1,4 +1,5 @@
 // /admin/v1/doctor: facts of this node and, in a cluster, what the others say of themselves and what the map shows.
+#include "actors/gateway/access/keystone/authenticator.hpp"
 #include "actors/gateway/text/json_document.hpp"
 #include "node/admin/api/admin_context.hpp"
 #include "node/admin/api/admin_handlers.hpp"
@@ -9,6 +10,7 @@
 #include "node/admin/identity/identity_api.hpp"
 #include "node/admin/identity/key_secrets.hpp"
 #include "node/admin/doctor/identity_doctor.hpp"
+#include "node/admin/doctor/keystone_doctor.hpp"
 #include "node/admin/doctor/zone_doctor.hpp"
 #include "node/base/node_process.hpp"
 
@@ -104,6 +106,8 @@ std::optional<std::vector<finding>> own_findings(const admin_context& admin) {
   std::vector<keyless_accounts::account> keyless;
   if (admin.facts.keyless && auth == "none") keyless = admin.facts.keyless->all(now);
   for (auto& one : diagnose_auth(auth, keyless, now)) out.push_back(std::move(one));
+  if (const auto& tokens = admin.facts.keystone)
+    out.push_back(diagnose_keystone(admin.facts.with.values, tokens->health()));
   for (auto& one : out) one.node = admin.facts.with.values.node;
   return out;
 }

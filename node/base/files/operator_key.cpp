@@ -1,5 +1,6 @@
 #include "node/base/files/operator_key.hpp"
 
+#include "actors/gateway/access/keystone/wire.hpp"
 #include "cluster/identity/token.hpp"
 
 #include <fmt/format.h>
@@ -11,6 +12,12 @@ std::string_view without_spaces(std::string_view text) {
   constexpr std::string_view spaces = " \t\r";
   const auto from = text.find_first_not_of(spaces);
   return from == text.npos ? std::string_view{} : text.substr(from, text.find_last_not_of(spaces) - from + 1);
+}
+
+/// A key, or a Keystone token in one of its two formats, Fernet and JWS.
+bool is_credential_text(std::string_view text) {
+  const bool is_keystone_token = (text.starts_with("gAAAA") || text.starts_with("eyJ")) && keystone::may_be_token(text);
+  return is_keystone_token || identity::read_token(text);
 }
 
 } // namespace
@@ -31,12 +38,11 @@ std::optional<key_on_file> read_key(std::string_view text) {
     const auto equals = line.find('=');
     const auto name = equals == line.npos ? std::string_view("token") : without_spaces(line.substr(0, equals));
     const auto value = equals == line.npos ? line : without_spaces(line.substr(equals + 1));
-    if (name == "token" && identity::read_token(out.token) && identity::read_token(value))
-      return std::nullopt; // which?
+    if (name == "token" && is_credential_text(out.token) && is_credential_text(value)) return std::nullopt; // which?
     if (name == "token") out.token = value;
     if (name == "endpoint") out.endpoint = value;
   }
-  return identity::read_token(out.token) ? std::optional(std::move(out)) : std::nullopt;
+  return is_credential_text(out.token) ? std::optional(std::move(out)) : std::nullopt;
 }
 
 } // namespace burrow

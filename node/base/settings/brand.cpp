@@ -1,5 +1,6 @@
 #include "node/base/settings/brand.hpp"
 
+#include "node/base/settings/keystone_settings.hpp"
 #include "cluster/base/limits.hpp"
 #include "node/base/settings/plain_text.hpp"
 #include "node/base/text.hpp"
@@ -100,10 +101,12 @@ result<nlohmann::ordered_json> brand_json(const settings& s, bool of_accounts) {
   const auto links = read_links(s.dashboard_links);
   if (!accent) return accent.error();
   if (!links) return links.error();
-  return json{{"accounts", of_accounts},
-              {"name", s.dashboard_name.empty() ? "Burrow" : s.dashboard_name},
-              {"accent", accent->light.empty() ? json() : json{accent->light, accent->dark}},
-              {"links", *links}};
+  json out{{"accounts", of_accounts},
+           {"name", s.dashboard_name.empty() ? "Burrow" : s.dashboard_name},
+           {"accent", accent->light.empty() ? json() : json{accent->light, accent->dark}},
+           {"links", *links}};
+  if (uses_keystone(s)) out["keystone"] = true;
+  return out;
 }
 
 std::vector<std::pair<std::string_view, std::string>> dashboard_mistakes(const settings& s) {

@@ -7,6 +7,7 @@
 #include "actors/gateway/access/proxies.hpp"
 #include "actors/gateway/server/tls_ciphers.hpp"
 #include "node/base/settings/brand.hpp"
+#include "node/base/settings/keystone_settings.hpp"
 #include "node/base/settings/plain_text.hpp"
 #include "node/base/settings/settings_file.hpp"
 #include "node/base/text.hpp"
@@ -216,7 +217,8 @@ void check_files(const settings& s, std::vector<mistake>& out) {
        {std::pair{"cluster_certificate", &s.cluster_certificate}, std::pair{"cluster_key", &s.cluster_key},
         std::pair{"cluster_ca", &s.cluster_ca}, std::pair{"secret_key_file", &s.secret_key_file},
         std::pair{"tls.certificate", &s.tls_certificate}, std::pair{"tls.key", &s.tls_key},
-        std::pair{"tls.client_ca", &s.tls_client_ca}})
+        std::pair{"tls.client_ca", &s.tls_client_ca}, std::pair{"keystone.ca", &s.keystone_ca},
+        std::pair{"keystone.password_file", &s.keystone_password_file}})
     if (const auto file = check_is_file(*path); !file)
       out.push_back({{name}, fmt::format("{} is {}", one_line(*path, 200), file.error().context)});
 }
@@ -251,8 +253,10 @@ std::vector<mistake> check(const settings& s) {
     out.push_back({{"proxy.trusted"}, known.error().context});
   if (s.data.empty()) out.push_back({{"data"}, "must not be empty"});
   if (s.disk_stop >= s.disk_low) out.push_back({{"disk.stop", "disk.low"}, "must be below disk.low"});
-  if (s.auth != "none" && s.auth != "keys")
-    out.push_back({{"auth"}, fmt::format("must be none or keys, not \"{}\"", one_line(s.auth, 40))});
+  for (auto& [key, text] : keystone_mistakes(s)) out.push_back({{key}, std::move(text)});
+  if (s.auth != "none" && s.auth != "keys" && !uses_keystone(s))
+    out.push_back(
+        {{"auth"}, fmt::format("must be none, keys, keystone or keys,keystone, not \"{}\"", one_line(s.auth, 40))});
   constexpr std::string_view levels[] = {"debug", "info", "warn", "error"};
   if (std::ranges::count(levels, s.log_level) == 0)
     out.push_back({{"log.level"}, fmt::format("must be debug, info, warn or error, not \"{}\"", s.log_level)});

@@ -26,6 +26,11 @@ struct settings {
   std::string sqs_account = "default", sqs_region = "us-east-1", sqs_url;
   std::string auth = "none";
   std::uint64_t auth_stale = 30;
+  std::string keystone_url, keystone_ca, keystone_password_file, keystone_operators;
+  std::string keystone_user = "burrow", keystone_project = "service", keystone_domain = "default";
+  std::string keystone_roles = "admin:owner, member:owner, heat_stack_user:owner, reader:reader";
+  std::uint64_t keystone_cache = 300, keystone_stale = 1800;
+  bool keystone_ec2 = false;
   bool insecure_http = false;
   std::string tls_certificate, tls_key, tls_client_ca, tls_ciphers;
   std::string cluster;

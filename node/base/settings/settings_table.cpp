@@ -25,9 +25,11 @@ const setting_row setting_rows[] = {
      "Addresses of the SQS API, such as 127.0.0.1:9324. Setting this enables the SQS API, on the other listeners too."},
     {"auth", unit::text, &own::auth, 0, 0, true,
      "Authentication mode. With none, accounts are only namespaces, and any client that reaches a port has full access "
-     "to all of them. With keys, every request needs a key (see burrow key)."},
+     "to all of them. With keys, every request needs a key (see burrow key). With keystone, it needs an OpenStack "
+     "token. keys,keystone accepts both."},
     {"insecure_http", unit::flag, &own::insecure_http, 0, 0, true,
-     "Allow non-loopback addresses without auth = keys or without https://. Without keys, any client has full access "
+     "Allow non-loopback addresses without authentication or without https://. With auth = none, any client has full "
+     "access "
      "to all accounts. Without TLS, keys and messages can be read in transit."},
     {"cluster", unit::text, &own::cluster, 0, 0, true,
      "HOST:PORT of the control transport. The peer transport uses the next port. Both are opened only if cluster, join "
@@ -72,6 +74,28 @@ const setting_row setting_rows[] = {
     {"auth.stale", unit::seconds, &own::auth_stale, 5, 3600, true,
      "Time without contact to any other node after which this node refuses all keys, because it may have missed "
      "revocations."},
+    {"keystone.url", unit::text, &own::keystone_url, 0, 0, true,
+     "URL of Keystone's v3 API, such as https://keystone.example.com:5000/v3. http:// is allowed only for loopback."},
+    {"keystone.ca", unit::text, &own::keystone_ca, 0, 0, true,
+     "CA (PEM) that signed Keystone's certificate. By default the system's CAs are trusted."},
+    {"keystone.user", unit::text, &own::keystone_user, 0, 0, true,
+     "Name of the Keystone user that validates tokens. It needs the role service in keystone.project."},
+    {"keystone.project", unit::text, &own::keystone_project, 0, 0, true, "Name of the project of keystone.user."},
+    {"keystone.domain", unit::text, &own::keystone_domain, 0, 0, true,
+     "Id of the domain of keystone.user and keystone.project."},
+    {"keystone.password_file", unit::text, &own::keystone_password_file, 0, 0, true,
+     "File with the password of keystone.user. It is read for each sign-in, so a new password needs no restart."},
+    {"keystone.roles", unit::text, &own::keystone_roles, 0, 0, true,
+     "Comma-separated KEYSTONE_ROLE:ROLE pairs. A token gets the strongest of its roles in the account of its "
+     "project."},
+    {"keystone.operators", unit::text, &own::keystone_operators, 0, 0, true,
+     "Id of the project whose admins are operators of Burrow. By default no token is an operator's."},
+    {"keystone.cache", unit::seconds, &own::keystone_cache, 1, 3600, true,
+     "Time for which a validated token is accepted without asking Keystone again. A revocation can take this long."},
+    {"keystone.stale", unit::seconds, &own::keystone_stale, 0, 86'400, true,
+     "Time since its last validation for which a token is accepted while Keystone is unavailable."},
+    {"keystone.ec2", unit::flag, &own::keystone_ec2, 0, 0, true,
+     "Accept SQS requests that are signed with Keystone's EC2 credentials."},
     {"sqs.account", unit::text, &own::sqs_account, 0, 0, true,
      "Account that SQS clients use with auth = none, regardless of their credentials."},
     {"sqs.region", unit::text, &own::sqs_region, 0, 0, true, "Region in queue ARNs."},

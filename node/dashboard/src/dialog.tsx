@@ -125,7 +125,7 @@ export async function order(path: string, what: Order, done: string) {
 export function signIn(enter: (id: string, secret: string) => Promise<void>): Promise<void> {
   return new Promise(done => {
     const id = (
-        <input name="username" autocomplete="username" required={true} spellcheck={false} />
+        <input name="username" autocomplete="username" required={!brand.keystone} spellcheck={false} />
       ) as HTMLInputElement,
       secret = (
         <input name="password" type="password" autocomplete="current-password" required={true} />
@@ -145,9 +145,9 @@ export function signIn(enter: (id: string, secret: string) => Promise<void>): Pr
               if (!(why instanceof Refusal)) throw why;
               say(
                 wrong,
-                why.status === 401
+                why.status === 401 && id.value.trim()
                   ? "The key id or secret is incorrect, or the key is no longer valid."
-                  : why.status === 403 && brand.accounts
+                  : why.status === 403 && brand.accounts && id.value.trim()
                     ? "This key does not belong to an account. Operators sign in at the admin address."
                     : `${why.title}. ${why.detail}`,
               );
@@ -159,7 +159,10 @@ export function signIn(enter: (id: string, secret: string) => Promise<void>): Pr
           <img src="icon.svg" alt="" width={40} height={40} />
           <h2>Sign in</h2>
           <label>Key id{id}</label>
-          <label>Secret{secret}</label>
+          <label>
+            {brand.keystone ? "Secret or Keystone token" : "Secret"}
+            {secret}
+          </label>
           {wrong}
           <footer>
             <button type="submit" class="main">
@@ -171,6 +174,7 @@ export function signIn(enter: (id: string, secret: string) => Promise<void>): Pr
               ? "Sign in with a key for your account to see its data. The operator of this service issues keys."
               : "Create a key with burrow key create. On the node's host, you can also use the key in operator.key " +
                 "in the data directory. Its format is brw_ID_SECRET."}
+            {brand.keystone ? " To use a token from openstack token issue, leave the key id empty." : ""}
           </p>
         </form>
       </dialog>

@@ -211,11 +211,11 @@ identity.signIn = () =>
     // A whole token may be pasted as it was shown.
     const whole = /^brw_([^_]+)_(.+)$/.exec(secret) ?? /^brw_([^_]+)_(.+)$/.exec(id),
       pair = whole ? `${whole[1]}:${whole[2]}` : `${id}:${secret}`;
-    await ask(admin("session"), {
-      method: "POST",
-      body: {},
-      fields: { Authorization: `Basic ${btoa(unescape(encodeURIComponent(pair)))}` },
-    });
+    const authorization =
+      id || whole
+        ? `Basic ${btoa(unescape(encodeURIComponent(pair)))}`
+        : `Bearer ${secret.replace(/[^!-~]/g, "")}`; // a Keystone token, which a terminal may have wrapped
+    await ask(admin("session"), { method: "POST", body: {}, fields: { Authorization: authorization } });
   }).then(() => {
     entering = undefined;
     setTimeout(() => {

@@ -1,7 +1,7 @@
 // Who looks, and at which node: filled before the first page is made. And what the service is called here.
 import type { admin as api } from "./api";
 
-export const me = { auth: "none" as "none" | "keys", name: "", role: "", node: "", account: "", bodies: true };
+export const me = { auth: "none", name: "", role: "", node: "", account: "", bodies: true };
 
 /** What the node's settings say. `accounts`: this is the dashboard of an account's own people, who see that account
  *  alone. */

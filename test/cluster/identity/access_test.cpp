@@ -93,6 +93,10 @@ TEST_CASE("a pattern bounds queues, and what concerns all of them") {
   CHECK(w.ask(key, {right::take, "shop", "bills"}) == refusal::forbidden);
   CHECK(w.ask(key, {right::read, "shop", ""}) == refusal::none); // a list shows what matches
   CHECK(w.ask(key, {right::manage, "shop", "", true}) == refusal::forbidden);
+  // A request that names no account is for the key's own.
+  CHECK(w.ask(key, {right::read, "", "orders"}) == refusal::none);
+  CHECK(w.ask(key, {right::read, "", "unmatched"}) == refusal::forbidden);
+  CHECK(w.ask(key, {right::manage, "", "", true}) == refusal::forbidden);
 }
 
 TEST_CASE("who does not know the secret is told nothing else") {

@@ -141,6 +141,11 @@ io_task<bool> http_exchange::read_request() {
     }
     const bool just_checked = check_headers();
     const bool head_arrived = parser_->head_done() && !std::exchange(has_headers, true);
+    if (head_arrived && access_.is_pending()) {
+      connection_.enter(connection::phase::busy);
+      co_await access_.finish_admit(*dialect_);
+      if (connection_.is_closed()) co_return false;
+    }
     if (head_arrived && is_refused() && !parser_->done() && !drops_body(request_, *parser_)) {
       keep_ = false; // the body of a refused request is not read, but discarded with the connection
       co_return true;

@@ -114,7 +114,12 @@ io_task<bool> http_exchange::ask_dialect() {
     co_await suspend([this](std::unique_ptr<resumer> resume) { home_.yield(std::move(resume)); });
     if (connection_.is_closed()) co_return false;
   }
-  if (!access_.verify_signature()) {
+  bool verified = access_.verify_signature();
+  if (access_.is_pending()) {
+    verified = co_await access_.finish_signature();
+    if (connection_.is_closed()) co_return false;
+  }
+  if (!verified) {
     refuse_sender();
     co_return true;
   }
@@ -197,7 +202,7 @@ io_task<bool> http_exchange::go_on() {
     auto following = std::make_shared<call>();
     following->made = std::move(call_->made);
     call_ = std::move(following);
-    if (access_.credential() != nullptr && !access_.authorize(call_->made)) {
+    if (!access_.authorize(call_->made)) {
       refuse_sender();
       co_return true;
     }

@@ -1,9 +1,13 @@
 #include "actors/gateway/server/connection/request_access.hpp"
 
 #include "actors/gateway/access/forwarded.hpp"
+#include "actors/gateway/access/keystone/authenticator.hpp"
 #include "actors/gateway/access/queue_rights.hpp"
 #include "actors/gateway/access/session.hpp"
 #include "actors/gateway/api/names.hpp"
+#include "cluster/identity/token.hpp"
+
+#include <boost/asio/redirect_error.hpp>
 
 #include <charconv>
 #include <ctime>
@@ -11,6 +15,9 @@
 
 namespace burrow {
 namespace {
+
+/// Above the time that a validation can take in its queue and at Keystone.
+constexpr duration keystone_wait_max{15'000};
 
 /// The secret of the key that a signature names. The signature is refused if there is none.
 signing_secret secret_for(const gate& by, request_signature& signature) {
@@ -72,6 +79,8 @@ bool request_access::admit(const dialect& spoken, std::size_t head_bytes) {
   const auto& gate = home_.gate();
   head_bytes_ = head_bytes;
   admitted_ = {};
+  owner_.reset();
+  keystone_ = {};
   signature_.reset();
   request_.who.clear();
   take_origin();
@@ -93,15 +102,47 @@ bool request_access::admit(const dialect& spoken, std::size_t head_bytes) {
     what.account = spoken.account_of(request_);
   else
     return may_be_signed(spoken); // who is a stranger all the same shows when the body is there
-  check_credential(what);
-  return admitted_.why == identity::refusal::none && take_of_rates(what);
+  accept_verdict(gate.admit(request_, what, &keystone_), what);
+  return conclude_admit(what);
 }
 
-void request_access::check_credential(const identity::demand& what) {
+io_task<bool> request_access::finish_admit(const dialect& spoken) {
+  const auto validated = co_await await_keystone();
+  const auto what = demand_of_unsigned(request_, home_.gate(), spoken);
+  accept_verdict(home_.gate().admit_validated(validated, what, request_.admin), what);
+  co_return conclude_admit(what);
+}
+
+bool request_access::conclude_admit(const identity::demand& what) {
+  const auto& gate = home_.gate();
+  if (admitted_.why != identity::refusal::none) return false;
+  if (admitted_.who) {
+    owner_ = gate.tenant_of(*admitted_.who);
+  } else if (gate.is_on() && !what.account.empty()) {
+    // A pre-signed URL, which the dialect has verified. It needs no credential, but its tenant must be in service.
+    auto owner = gate.tenant_named(what.account);
+    admitted_.why = !gate.knows_all()          ? identity::refusal::stale
+                    : !owner || owner->deleted ? identity::refusal::ownerless
+                    : owner->suspended         ? identity::refusal::suspended
+                                               : identity::refusal::none;
+    if (admitted_.why != identity::refusal::none) return false;
+    owner_ = std::move(owner);
+  }
+  name_owner();
+  return take_of_rates(what);
+}
+
+void request_access::name_owner() {
+  if (!owner_) return;
+  request_.tenant = owner_->name;
+  request_.account = std::to_string(owner_->number);
+}
+
+void request_access::accept_verdict(identity::verdict found, const identity::demand& what) {
   const auto& gate = home_.gate();
   const bool of_account = is_of_admin(request_.path) && gate.account_right(request_).has_value();
   needed_ = what.need;
-  admitted_ = gate.admit(request_, what);
+  admitted_ = std::move(found);
   // The listener of operators serves nobody else, but for what monitors look at.
   if (request_.admin && admitted_.why == identity::refusal::none && admitted_.who &&
       what.need < identity::right::watch && !may(admitted_.who->role, identity::right::operate)) {
@@ -117,7 +158,12 @@ void request_access::check_credential(const identity::demand& what) {
 void request_access::admit_again(const dialect& spoken) {
   // A signed request has no credential yet: verify_signature() checks it.
   if (!admitted_.who || is_refused()) return;
-  check_credential(demand_of_unsigned(request_, home_.gate(), spoken));
+  const auto& gate = home_.gate();
+  const auto what = demand_of_unsigned(request_, gate, spoken);
+  if (!identity::is_keystone_id(admitted_.who->id)) return accept_verdict(gate.admit(request_, what), what);
+  // The token's validation may have left the cache, and this check cannot wait for another one.
+  accept_verdict(gate.admit_signer(admitted_.who, what), what);
+  if (!is_refused() && is_revoked()) admitted_.why = identity::refusal::token;
 }
 
 void request_access::take_viewer() {
@@ -131,10 +177,8 @@ void request_access::take_viewer() {
 bool request_access::take_of_rates(const identity::demand& what) {
   auto* const rates = home_.gate().rates();
   if (rates == nullptr) return true;
-  std::shared_ptr<const identity::tenant> owner;
-  if (admitted_.who) owner = home_.gate().tenant_of(*admitted_.who);
-  auto account = owner ? owner->name : admitted_.who ? std::string{} : what.account;
-  return account.empty() || rate_.begin(*rates, std::move(account), home_.gate().rates_of(owner.get()),
+  auto account = owner_ ? owner_->name : admitted_.who ? std::string{} : what.account;
+  return account.empty() || rate_.begin(*rates, std::move(account), home_.gate().rates_of(owner_.get()),
                                         head_bytes_ + body_bytes_of(request_));
 }
 
@@ -162,8 +206,16 @@ http_response request_access::refuse_sender(const dialect& spoken) {
   if (!request_.admin && is_of_admin(request_.path) && !home_.gate().account_right(request_))
     return problem_response(request_, {problem_type::not_found, shared.where_admin_is(request_), {}});
   const bool by_signature = signature_ && signature_->why != identity::refusal::none;
-  auto out = by_signature ? signature_->answer(request_) : spoken.refuse(request_, problem_of(admitted_, needed_));
-  if (out.status == 401) out.fields.emplace_back("WWW-Authenticate", "Bearer realm=\"burrow\"");
+  const auto* const tokens = home_.gate().keystone_tokens();
+  auto why = problem_of(admitted_, needed_);
+  if (tokens != nullptr &&
+      (admitted_.why == identity::refusal::missing || admitted_.why == identity::refusal::malformed))
+    why.detail = "The request has no valid credentials. Send a Keystone token in the X-Auth-Token header.";
+  auto out = by_signature ? signature_->answer(request_) : spoken.refuse(request_, why);
+  if (out.status != 401) return out;
+  out.fields.emplace_back("WWW-Authenticate", tokens == nullptr
+                                                  ? "Bearer realm=\"burrow\""
+                                                  : "Keystone uri=\"" + tokens->url() + "\", Bearer realm=\"burrow\"");
   return out;
 }
 
@@ -171,9 +223,9 @@ http_response request_access::refuse_sender(const dialect& spoken) {
 void request_access::note_refusal(const dialect& spoken, int status) const {
   const auto& to = home_.shared().options.refusals;
   const bool by_rights = admitted_.why != identity::refusal::none && status < 500;
-  if (!to || (!by_rights && status != 429)) return;
+  if (!to || (!by_rights && status != 429 && !rate_.is_refused())) return;
   const auto& gate = home_.gate();
-  const auto owner = admitted_.who ? gate.tenant_of(*admitted_.who) : nullptr;
+  const auto owner = admitted_.who ? gate.tenant_of(*admitted_.who) : owner_;
   const auto account = owner ? owner->name : gate.is_on() ? std::string{} : percent_decoded(payer(spoken)).value_or("");
   if (account.empty()) return;
   to->note(account,
@@ -185,30 +237,74 @@ void request_access::note_refusal(const dialect& spoken, int status) const {
 
 bool request_access::may_be_signed(const dialect& spoken) {
   signature_ = spoken.signature_of(request_);
-  secret_ = secret_for(home_.gate(), *signature_);
+  const auto* const tokens = home_.gate().keystone_tokens();
+  is_ec2_signature_ = tokens != nullptr && tokens->verifies(signature_->key) &&
+                      home_.gate().secret_of(signature_->key).is == signing_secret::state::unknown;
+  if (!is_ec2_signature_) secret_ = secret_for(home_.gate(), *signature_);
   admitted_.why = signature_->why;
   return admitted_.why == identity::refusal::none;
 }
 
 bool request_access::verify_signature() {
-  using identity::refusal;
+  name_owner(); // take_origin() has cleared it
   if (!signature_) return true;
+  if (is_ec2_signature_) {
+    auto checked = home_.gate().keystone_tokens()->check_signature(*signature_, request_);
+    if (!checked.pending) return accept_keystone_signature(checked.known);
+    keystone_ = std::move(checked);
+    admitted_.why = identity::refusal::keystone;
+    return false;
+  }
   const auto secret = std::exchange(secret_, {});
   signature_->check(request_, secret.text, secret.who);
   admitted_.why = signature_->why;
-  if (admitted_.why == refusal::none) {
-    admitted_ = home_.gate().admit_signer(secret.who, {});
-    const auto said = problem_of(admitted_);
-    if (admitted_.why != refusal::none && said.type == problem_type::unauthorized)
-      signature_->refuse(admitted_.why, said.detail);
+  if (admitted_.why != identity::refusal::none) return false;
+  admitted_ = home_.gate().admit_signer(secret.who, {});
+  return conclude_signature();
+}
+
+io_task<bool> request_access::finish_signature() {
+  const auto validated = co_await await_keystone();
+  co_return accept_keystone_signature(validated);
+}
+
+bool request_access::accept_keystone_signature(const keystone::outcome& validated) {
+  admitted_ = home_.gate().admit_validated(validated, {}, false);
+  if (admitted_.why == identity::refusal::unknown)
+    signature_->refuse(admitted_.why, {});
+  else if (admitted_.why == identity::refusal::token)
+    signature_->refuse(admitted_.why, "The signature does not match these EC2 credentials, or their user has lost "
+                                      "access to the project. Check the secret.");
+  else
+    return conclude_signature();
+  return false;
+}
+
+bool request_access::conclude_signature() {
+  if (admitted_.why != identity::refusal::none) {
+    if (const auto why = problem_of(admitted_); why.type == problem_type::unauthorized)
+      signature_->refuse(admitted_.why, why.detail);
+    return false;
   }
-  const auto owner = admitted_.why == refusal::none ? home_.gate().tenant_of(*admitted_.who) : nullptr;
-  if (!owner && admitted_.why == refusal::none) admitted_.why = refusal::forbidden;
-  if (owner) {
-    request_.tenant = owner->name;
-    request_.account = std::to_string(owner->number);
-  }
-  return owner && take_of_rates({});
+  owner_ = home_.gate().tenant_of(*admitted_.who);
+  if (!owner_) admitted_.why = identity::refusal::forbidden;
+  name_owner();
+  return owner_ && take_of_rates({});
+}
+
+io_task<keystone::outcome> request_access::await_keystone() {
+  const auto checked = std::exchange(keystone_, {});
+  const auto timer = std::make_shared<steady_timer>(home_.io(), keystone_wait_max);
+  // The waiter ends with this coroutine, so nothing is posted to a thread that is gone.
+  const auto wake = [&io = home_.io(), weak = std::weak_ptr<steady_timer>{timer}] {
+    net::post(io, [weak] {
+      if (const auto alive = weak.lock()) alive->expires_after(duration{0});
+    });
+  };
+  const keystone::validation::waiter waiter{checked.pending, wake};
+  boost::system::error_code ec;
+  co_await timer->async_wait(net::redirect_error(use_io_task, ec));
+  co_return checked.pending->finished().value_or(checked.known);
 }
 
 void request_access::rehearse_signer(const dialect& spoken, const identity::demand& needs) const {
@@ -223,7 +319,10 @@ void request_access::rehearse_signer(const dialect& spoken, const identity::dema
 bool request_access::authorize(plan& next) {
   auto& what = *next.what;
   if (std::holds_alternative<read_limits>(what.what)) tell_limits(what);
-  if (!admitted_.who) return true;
+  if (!admitted_.who) {
+    if (owner_) apply_bounds(*owner_, what); // of a pre-signed URL
+    return true;
+  }
   if (const auto& needs = next.needs) {
     needed_ = needs->need;
     admitted_ = home_.gate().admit_signer(admitted_.who, *needs);
@@ -256,17 +355,22 @@ bool request_access::is_revoked() const {
   const auto* const certificate = request_.certificate;
   if (certificate != nullptr && certificate->id == admitted_.who->id && std::time(nullptr) >= certificate->until_s)
     return true;
-  // A session may be signed out or expire while its key stays valid.
-  if (!signature_ && !session_cookie(request_).empty() &&
-      home_.gate().admit(request_, {identity::right::known, {}, {}, false}).why != identity::refusal::none)
-    return true;
+  // A session may be signed out or expire while its key stays valid, and Keystone may revoke a token. A request goes
+  // on while its token is being validated again.
+  if (!signature_ && (identity::is_keystone_id(admitted_.who->id) || !session_cookie(request_).empty())) {
+    keystone::check_result again;
+    const auto need = admitted_.who->role == identity::role::operator_ ? identity::right::operate : needed_;
+    if (home_.gate().admit(request_, {need, {}, {}, false}, &again).why != identity::refusal::none && !again.pending)
+      return true;
+  }
   return !home_.gate().is_still_good(*admitted_.who);
 }
 
 std::string_view request_access::payer(const dialect& spoken) const {
+  if (!request_.tenant.empty()) return request_.tenant;
   if (!home_.gate().is_on() || !spoken.is_signed(request_)) return spoken.account_of(request_);
   // The signer is not known until the whole body has arrived. Until then the client's address is charged.
-  return request_.tenant.empty() ? request_.client : std::string_view{request_.tenant};
+  return request_.client;
 }
 
 std::size_t request_access::take_stream_bytes(std::size_t wanted) {

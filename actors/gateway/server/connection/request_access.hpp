@@ -1,9 +1,11 @@
 // The access checks of one request: where it came from, who sent it, what the key allows, and the account's rates.
-// Nothing here waits or touches the socket. With auth = none the checks cost one comparison.
+// Nothing here touches the socket, and only the finish_ functions wait. With auth = none the checks cost one
+// comparison.
 #pragma once
 
+#include "actors/gateway/access/keystone/validation.hpp"
 #include "actors/gateway/access/rated_request.hpp"
-#include "actors/gateway/server/io_thread.hpp"
+#include "actors/gateway/server/connection/suspend.hpp"
 
 #include <memory>
 #include <span>
@@ -38,12 +40,19 @@ class request_access {
   // The checks, in their order. After one has failed, is_refused() is true.
   /// Checks the request after its headers, which had `head_bytes` bytes.
   [[nodiscard]] bool admit(const dialect& spoken, std::size_t head_bytes);
+  /// Whether admit() or verify_signature() has failed only because Keystone must be asked first. The request is
+  /// refused with 503 unless the caller awaits the matching finish_ function.
+  [[nodiscard]] bool is_pending() const { return keystone_.pending != nullptr; }
+  /// Waits for Keystone, for a limited time, and completes admit().
+  io_task<bool> finish_admit(const dialect& spoken);
   /// Repeats that check for a body that arrived after its headers.
   void admit_again(const dialect& spoken);
   /// Hashes a slice of a large signed body. False: little or nothing is left.
   [[nodiscard]] bool hash_some() { return signature_ && signature_->hash_some(request_); }
   /// Verifies the signature of the complete request, if it needs one.
   [[nodiscard]] bool verify_signature();
+  /// Waits for Keystone, for a limited time, and completes verify_signature().
+  io_task<bool> finish_signature();
   /// Checks the plan's next operation against the key, and applies the key's patterns and the tenant's limits to it.
   [[nodiscard]] bool authorize(plan& next);
   /// Removes the names of queues outside the key's patterns.
@@ -72,8 +81,16 @@ class request_access {
   [[nodiscard]] std::size_t take_stream_bytes(std::size_t wanted);
 
  private:
-  /// Checks the credential of an unsigned request against the current keys and tenants, and sets admitted_.
-  void check_credential(const identity::demand& what);
+  /// Sets admitted_ to the gate's verdict on an unsigned request, restricted by the rules of the listener.
+  void accept_verdict(identity::verdict found, const identity::demand& what);
+  /// Sets owner_, and checks the rates. For an unsigned request, after accept_verdict().
+  [[nodiscard]] bool conclude_admit(const identity::demand& what);
+  /// The same for a signed request, whose signer is in admitted_.
+  [[nodiscard]] bool conclude_signature();
+  [[nodiscard]] bool accept_keystone_signature(const keystone::outcome& validated);
+  io_task<keystone::outcome> await_keystone();
+  /// Copies owner_ into the request.
+  void name_owner();
   /// Whether the signature in the headers can still turn out to be valid.
   [[nodiscard]] bool may_be_signed(const dialect& spoken);
   /// False: the account is over a rate.
@@ -86,9 +103,13 @@ class request_access {
   std::string forwarded_client_; ///< where the request began, according to a trusted proxy
   std::size_t head_bytes_ = 0;
   identity::verdict admitted_;
+  /// The tenant of the credential or of the pre-signed URL. Null if there is none, or the request is refused.
+  identity::table::tenant_ptr owner_;
+  keystone::check_result keystone_; ///< while is_pending()
   identity::right needed_ = identity::right::known;
   std::unique_ptr<request_signature> signature_; ///< null: none is required
   signing_secret secret_;                        ///< of the key that the signature names, until it is verified
+  bool is_ec2_signature_ = false;                ///< Keystone knows the key that the signature names
   rated_request rate_;
 };
 

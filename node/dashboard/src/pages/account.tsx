@@ -19,7 +19,7 @@ const limits: [string, string, (n: number | null) => string][] = [
 
 export function account(at: Place) {
   const [, name = me.account] = at.path,
-    keys = me.auth === "keys" && !brand.accounts;
+    keys = me.auth !== "none" && !brand.accounts;
   const bars = new Rows<[string, string, native.Limit | undefined, (n: number | null) => string]>(
     <ul class="limits" />,
     ([id]) => id,

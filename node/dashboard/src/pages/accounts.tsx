@@ -21,7 +21,7 @@ export const late = (missing: string[]) =>
 
 export function accounts(at: Place) {
   const seen = <span class="soft" />,
-    keys = me.auth === "keys";
+    keys = me.auth !== "none";
   const table = new Table<Row>(
     "Accounts",
     [

@@ -288,7 +288,7 @@ async function detail(
     ["Dead letter", from && `from ${from.queue}, ${from.reason}, ${when(from.at)}`],
   ];
   const curl = (of: string, how = "") =>
-    `curl ${how}${me.auth === "keys" ? '-H "Authorization: Bearer $KEY" ' : ""}` +
+    `curl ${how}${me.auth !== "none" ? '-H "Authorization: Bearer $KEY" ' : ""}` +
     word(new URL(`../${of}`, location.href).href);
   const remove = () =>
     confirm({

@@ -1,0 +1,128 @@
+#include "actors/gateway/access/keystone/wire.hpp"
+
+#include "actors/gateway/text/json_document.hpp"
+#include "cluster/identity/token.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <chrono>
+
+namespace burrow::keystone {
+namespace {
+
+using document = nlohmann::ordered_json;
+
+/// A null value if `object` is not an object or lacks the field.
+const document& field_of(const document& object, const char* name) {
+  static const document missing;
+  const auto found = object.find(name);
+  return found == object.end() ? missing : *found;
+}
+
+std::string text_field_of(const document& object, const char* name) {
+  const auto& value = field_of(object, name);
+  return value.is_string() ? value.get<std::string>() : std::string{};
+}
+
+std::string printable_name_of(const document& object) {
+  constexpr std::size_t name_bytes_max = 64;
+  auto name = text_field_of(object, "name").substr(0, name_bytes_max);
+  std::ranges::replace_if(
+      name, [](char c) { return c < 0x20 || c > 0x7E; }, '?');
+  return name;
+}
+
+bool is_lower_hex(std::string_view text, std::size_t digits) {
+  return text.size() == digits && text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
+}
+
+/// Clients choose some of the text, and it need not be UTF-8.
+std::string serialized(const document& body) { return body.dump(-1, ' ', false, document::error_handler_t::replace); }
+
+} // namespace
+
+bool may_be_token(std::string_view text) {
+  constexpr std::size_t token_bytes_min = 32, token_bytes_max = 2048;
+  constexpr std::string_view alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_.=";
+  return text.size() >= token_bytes_min && text.size() <= token_bytes_max && !text.starts_with(identity::token_begin) &&
+         text.find_first_not_of(alphabet) == std::string_view::npos && !identity::is_whole(text);
+}
+
+bool is_ec2_access_id(std::string_view text) { return is_lower_hex(text, 32); }
+
+std::optional<instant> parse_time(std::string_view text) {
+  constexpr std::string_view form = "0000-00-00T00:00:00";
+  const auto fits = [](char wanted, char c) { return wanted == '0' ? c >= '0' && c <= '9' : c == wanted; };
+  if (!std::ranges::equal(form, text.substr(0, form.size()), fits)) return std::nullopt;
+  auto zone = text.substr(form.size());
+  if (zone.starts_with('.')) zone.remove_prefix(std::min(zone.find_first_not_of("0123456789", 1), zone.size()));
+  if (!zone.empty() && zone != "Z" && zone != "+00:00") return std::nullopt;
+  const auto number = [&](std::size_t from, std::size_t size) {
+    unsigned value = 0;
+    std::from_chars(text.data() + from, text.data() + from + size, value);
+    return value;
+  };
+  namespace chrono = std::chrono;
+  const chrono::year_month_day day{chrono::year{static_cast<int>(number(0, 4))}, chrono::month{number(5, 2)},
+                                   chrono::day{number(8, 2)}};
+  const auto hour = number(11, 2), minute = number(14, 2), second = number(17, 2);
+  if (!day.ok() || hour > 23 || minute > 59 || second > 60) return std::nullopt;
+  const duration since_epoch = chrono::sys_days{day}.time_since_epoch() + chrono::hours{hour} +
+                               chrono::minutes{minute} + chrono::seconds{second};
+  return instant{since_epoch.count()};
+}
+
+std::optional<token_facts> parse_token_facts(std::string_view body) {
+  const auto response = parse_json(body);
+  const auto& token = field_of(response, "token");
+  const auto expires = parse_time(text_field_of(token, "expires_at"));
+  token_facts out;
+  out.user_id = text_field_of(field_of(token, "user"), "id");
+  if (!expires || *expires <= no_instant || !is_id(out.user_id)) return std::nullopt;
+  out.expires = *expires;
+  out.user_name = printable_name_of(field_of(token, "user"));
+  // A domain can act as a project. Its id may be an ordinary word such as "default", which may name another account.
+  const auto& project = field_of(token, "project");
+  if (project.is_null() || field_of(token, "is_domain") == true) return out;
+  out.project_id = text_field_of(project, "id");
+  out.project_name = printable_name_of(project);
+  const auto& roles = field_of(token, "roles");
+  if (!is_id(out.project_id) || !roles.is_array()) return std::nullopt;
+  for (const auto& role : roles) out.roles.push_back(text_field_of(role, "name"));
+  return out;
+}
+
+std::string parse_ec2_secret(std::string_view body) {
+  constexpr std::size_t secret_bytes_max = 256;
+  auto secret = text_field_of(field_of(parse_json(body), "credential"), "secret");
+  return secret.size() <= secret_bytes_max ? secret : std::string{};
+}
+
+std::string sign_in_body(const options& with, std::string_view password) {
+  document body;
+  body["auth"]["identity"]["methods"] = document::array({"password"});
+  body["auth"]["identity"]["password"]["user"] = {
+      {"name", with.user}, {"domain", {{"id", with.domain_id}}}, {"password", password}};
+  body["auth"]["scope"]["project"] = {{"name", with.project}, {"domain", {{"id", with.domain_id}}}};
+  return serialized(body);
+}
+
+bool can_verify(const signed_parts& request) {
+  // Signatures of the older kinds are in base64, so they never equal 64 hexadecimal digits.
+  return is_lower_hex(request.signature, 64) && (request.method == "GET" || request.parameters.empty());
+}
+
+std::string ec2_body(const signed_parts& request) {
+  // Keystone finds these two headers only in this spelling.
+  auto headers = request.headers;
+  headers.erase("x-amz-date");
+  headers["X-Amz-Date"] = request.date;
+  headers["Authorization"] = request.authorization;
+  document body;
+  body["credentials"] = {{"access", request.key_id}, {"signature", request.signature}, {"host", headers["host"]},
+                         {"verb", request.method},   {"path", request.path},           {"params", request.parameters},
+                         {"headers", headers},       {"body_hash", request.body_hash}};
+  return serialized(body);
+}
+
+} // namespace burrow::keystone

@@ -1,0 +1,110 @@
+// What Burrow reads from Keystone's responses, what it sends there, and how roles are mapped.
+#include "actors/gateway/access/keystone/wire.hpp"
+#include "actors/gateway/sqs/sigv4_canonical.hpp"
+#include "actors/gateway/text/json_document.hpp"
+#include "cluster/identity/token.hpp"
+
+#include <doctest/doctest.h>
+
+namespace burrow::keystone {
+namespace {
+
+std::string token_response(const std::string& scope) {
+  return R"({"token": {"expires_at": "1970-01-02T00:00:01.000000Z", "user": {"id": "u1", "name": "a\nb"})" + scope +
+         "}}";
+}
+
+TEST_CASE("keystone: only a token of a project has an account") {
+  const std::string project = R"(, "project": {"id": "p1", "name": "alpha"}, "roles": [{"name": "member"}])";
+  const auto scoped = parse_token_facts(token_response(project)).value_or(token_facts{});
+  CHECK(scoped.project_id == "p1");
+  CHECK(scoped.roles == std::vector<std::string>{"member"});
+  CHECK(scoped.user_name == "a?b");
+  CHECK(scoped.expires == instant{86'401'000});
+  for (const auto& scope : {std::string{}, std::string{R"(, "system": {"all": true}, "roles": [{"name": "admin"}])"},
+                            project + R"(, "is_domain": true)"}) {
+    const auto facts = parse_token_facts(token_response(scope)).value_or(token_facts{});
+    CHECK(facts.user_id == "u1");
+    CHECK(facts.project_id.empty());
+  }
+}
+
+TEST_CASE("keystone: a malformed response grants nothing") {
+  for (const auto& body : {std::string{}, std::string{"[]"}, std::string{R"({"token": 1})"}, std::string(100'000, '['),
+                           token_response(R"(, "project": {"id": "../x"}, "roles": [])"),
+                           token_response(R"(, "project": {"id": 7}, "roles": [])"),
+                           token_response(R"(, "project": {"id": "p1"}, "roles": "admin")")}) {
+    CHECK_FALSE(parse_token_facts(body));
+    CHECK(parse_ec2_secret(body).empty());
+  }
+  CHECK(parse_ec2_secret(R"({"credential": {"secret": "s"}})") == "s");
+}
+
+TEST_CASE("keystone: times are UTC, with or without fraction and Z") {
+  for (const auto* text : {"2015-08-30T12:36:00.000000Z", "2015-08-30T12:36:00Z", "2015-08-30T12:36:00",
+                           "2015-08-30T12:36:00.9", "2015-08-30T12:36:00+00:00"})
+    CHECK(parse_time(text) == instant{1'440'938'160'000});
+  for (const auto* text :
+       {"", "2015-08-30", "2015-02-30T12:36:00Z", "2015-08-30T24:00:00Z", "2015-08-30T12:36:00+02:00"})
+    CHECK_FALSE(parse_time(text));
+}
+
+TEST_CASE("keystone: keys and their secrets are never sent as tokens") {
+  const auto secret = identity::make_secret(std::string(identity::secret_chance_bytes, 'x')).value_or("");
+  CHECK(may_be_token("gAAAA" + std::string(178, 'x')));
+  CHECK_FALSE(may_be_token(secret));
+  CHECK_FALSE(may_be_token("brw_" + secret));
+  CHECK_FALSE(may_be_token("short"));
+  CHECK_FALSE(may_be_token(std::string(2049, 'x')));
+  CHECK_FALSE(may_be_token(std::string(40, 'x') + "\r\nX-Auth-Token: y"));
+}
+
+TEST_CASE("keystone: the strongest mapped role counts, and no role maps to operator") {
+  const auto roles = role_map::parse("Member:owner, reader : reader,queue:send:producer").value();
+  CHECK(roles.role_for({"reader", "MEMBER"}) == identity::role::owner);
+  CHECK(roles.role_for({"queue:send", "reader"}) == identity::role::producer);
+  CHECK_FALSE(roles.role_for({"admin"}));
+  for (const auto* text : {"", "member", "member:boss", "admin:operator", "a:monitor", "a:owner,", "a:owner,A:reader"})
+    CHECK_FALSE(role_map::parse(text).ok());
+}
+
+/// The candidates of a request with this query that Keystone can verify.
+std::vector<signed_parts> verifiable(std::string_view method, std::string_view query, const std::string& digits,
+                                     const std::string& signed_headers = "host;x-amz-date") {
+  http_request request;
+  request.method_text = method;
+  request.path = "/1/a%20b";
+  request.query = query;
+  request.fields = {{"Host", "sqs.test"}, {"X-Amz-Date", "20150830T123600Z"}, {"Cookie", "private"}};
+  const sqs::signature with{"id", "20150830", "r", "sqs", "20150830T123600Z", signed_headers, digits, 0, {}};
+  auto out = sqs::signed_candidates(request, with);
+  std::erase_if(out, [](const signed_parts& one) { return !can_verify(one); });
+  return out;
+}
+
+TEST_CASE("keystone: it gets the signed parts of a request and nothing else") {
+  const auto candidates = verifiable("GET", "Action=List%20Queues&X-Amz-Signature=1", std::string(64, 'a'));
+  REQUIRE(candidates.size() == 1);
+  const auto sent = parse_json(ec2_body(candidates.front())).at("credentials");
+  CHECK(sent.at("path") == "/1/a%2520b");
+  CHECK(sent.at("params").dump() == R"({"Action":"List Queues"})");
+  CHECK(sent.at("body_hash") == "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855");
+  CHECK(sent.at("headers").size() == 3);
+  CHECK(sent.at("headers").at("X-Amz-Date") == "20150830T123600Z");
+  CHECK(sent.at("headers").at("Authorization") ==
+        "AWS4-HMAC-SHA256 Credential=id/20150830/r/sqs/aws4_request, SignedHeaders=host;x-amz-date, Signature=" +
+            std::string(64, 'a'));
+}
+
+TEST_CASE("keystone: it is not asked about a request of which it would verify only a part") {
+  const std::string digits(64, 'a');
+  CHECK(verifiable("POST", "", digits).size() == 1);
+  CHECK(verifiable("POST", "Action=PurgeQueue", digits).empty());
+  CHECK(verifiable("GET", "Action=PurgeQueue&Action=ListQueues", digits).empty());
+  CHECK(verifiable("GET", "SignatureVersion=2", std::string(43, 'a') + "=").empty());
+  CHECK(verifiable("GET", "", digits, "host, Signature=x;x-amz-target").empty());
+  CHECK(verifiable("GET", "", digits, "host;host").empty());
+}
+
+} // namespace
+} // namespace burrow::keystone
