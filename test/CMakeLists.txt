@@ -29,7 +29,7 @@ function(burrow_suite name)
 endfunction()
 
 # Helpers of one suite live in support/ in that suite's folder, so that the pure suites link neither RocksDB nor CAF.
-set(cores base queue raft replica membership placement identity codec)
+set(cores base queue raft replica membership placement identity codec backup)
 foreach(core ${cores})
   list(APPEND pure cluster/${core}/*.cpp)
 endforeach()

@@ -96,6 +96,8 @@ burrow_cpp_tests(suites 1)
 burrow_test(kept_seeds PART suites COMMAND burrow_sim --kept test/sim/seeds.txt)
 burrow_test(raft_world PART suites COMMAND burrow_sim --world raft --from 1 --count 400)
 burrow_test(replica_world PART suites COMMAND burrow_sim --world replicas --from 1 --count 60)
+# Every fourth of these seeds takes backups.
+burrow_test(backup_world PART suites COMMAND burrow_sim --world replicas --from 6000000001 --count 80)
 # Seeds from 1000000000 on also draw queue settings, purges and deletions.
 burrow_test(settings_world PART suites COMMAND burrow_sim --world replicas --from 1000000001 --count 100)
 # Seeds from 3000000000 on also fetch bodies from followers.
@@ -169,6 +171,8 @@ foreach(suite account_limits addresses pinned_leader production queue_work zone_
   burrow_test(${suite} PART scenarios COST 90 COMMAND python3 test/node/${suite}_test.py --full)
 endforeach()
 burrow_test(zone_leaders PART scenarios COST 150 COMMAND python3 test/node/zone_leaders_test.py)
+burrow_test(cluster_backup PART scenarios COST 200 COMMAND python3 test/node/cluster_backup_test.py --full)
+burrow_test(backup_speed PART timing COST 150 ALONE COMMAND python3 test/node/backup_speed.py)
 burrow_test(loop PART crash COST 300 COMMAND python3 test/node/crash_loop.py --rounds 100 --seconds 1200)
 burrow_test(javascript PART clients COST 30 COMMAND test/conformance/sqs/run --only javascript)
 burrow_test(install PART package COST 900 ALONE COMMAND python3 test/node/package_test.py)

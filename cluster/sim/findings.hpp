@@ -31,6 +31,7 @@ struct replica_coverage {
                 clock_jumps = 0, bodies_gone = 0, disks_low = 0, calls = 0, moves_left = 0, arrivals = 0,
                 arrivals_repeated = 0, moves_resent = 0, repeats = 0, bits_flipped = 0, disks_forgot = 0,
                 replicas_lost = 0, borders_missed = 0, blocks_unreadable = 0, settings_changed = 0, long_regroups = 0;
+  std::uint64_t backups = 0, backups_failed = 0, backed_up_in_transit = 0;
   std::uint64_t bodies_from_zone = 0, bodies_from_leader = 0, bodies_missed = 0, bodies_wrong = 0,
                 body_reads_during_installs = 0, body_fetches_failed = 0;
 };
@@ -89,6 +90,9 @@ inline constexpr coverage_field coverage_fields[] = {
     {"blocks_unreadable", &coverage::blocks_unreadable},
     {"settings_changed", &coverage::settings_changed},
     {"long_regroups", &coverage::long_regroups},
+    {"backups", &coverage::backups},
+    {"backups_failed", &coverage::backups_failed},
+    {"backed_up_in_transit", &coverage::backed_up_in_transit},
     {"bodies_from_zone", &coverage::bodies_from_zone},
     {"bodies_from_leader", &coverage::bodies_from_leader},
     {"bodies_missed", &coverage::bodies_missed},

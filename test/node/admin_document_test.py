@@ -189,9 +189,12 @@ def members():
         for path, status in (('/admin/v1/history?of=node:n3&span=86400', 200), ('/admin/v1/doctor?node=n3', 200), ('/admin/v1/doctor?node=n9', 404),
                              ('/admin/v1/events?about=n3', 200)):
             checks.check(f'GET {path}', t.call('GET', path).status == status)
-        for path, body in (('/admin/v1/leave', {}), ('/admin/v1/backup', {'directory': os.path.join(c.directory, 'b')})):
-            answer = t.call('POST', path, json.dumps(body), JSON)
-            checks.check(f'POST {path} of a member is 409', answer.status == 409, answer.body[:200])
+        target = os.path.join(c.directory, 'b')
+        for path, body, status in (('leave', {}, 409), ('backup', {'directory': target}, 202), ('restore', {'tenant': 7}, 400),
+                                   ('restore', {'from': target, 'tenant': 'nobody'}, 202)):
+            answer = t.call('POST', '/admin/v1/' + path, json.dumps(body), JSON)
+            checks.check(f'POST {path} of a member is {status}', answer.status == status, answer.body[:200])
+            c.wait(lambda: t.call('GET', '/admin/v1/backup').json()['state'] != 'running', 60, 'the job to end')
         c[0].kill()
         c.wait(lambda: any(m['answers'] == 'dead' for m in c[1].ask('/admin/v1/members')['members']), 30, 'n1 to be dead')
         readings(t)

@@ -98,8 +98,7 @@ def commands(c):
     drained = burrow(c[1], 'node', 'drain', 'n2', '--timeout', '30')
     checks.equal('drain', (drained.returncode, drained.stderr[-200:] if drained.returncode else ''), (0, ''))
     backup = burrow(c[0], 'backup', 'create', os.path.join(c.directory, 'backup'))
-    checks.check('a member makes no backup that could not be restored', backup.returncode != 0 and
-                 'whole cluster' in backup.stderr, backup.stderr[-300:])
+    checks.check('the cluster is backed up while a node is drained', backup.returncode == 0, backup.stderr[-300:])
     undone = burrow(c[0], 'node', 'drain', 'n2', '--undo')
     checks.equal('undone', undone.returncode, 0)
 

@@ -29,6 +29,7 @@ class moves {
   [[nodiscard]] std::vector<std::string> places_of(const hash128& body) const;
   /// Whether a message was ever in a queue, and whether it was taken away by somebody or by time.
   [[nodiscard]] bool was_there(const hash128& body) const { return seen_.contains(body); }
+  [[nodiscard]] const std::set<hash128>& seen() const { return seen_; }
   [[nodiscard]] bool is_gone(const hash128& body) const { return gone_.contains(body); }
   /// What a client read of a whole queue when nothing was under way any more.
   void read_all(shard_id shard, const std::string& queue, const std::vector<queue::message>& all,

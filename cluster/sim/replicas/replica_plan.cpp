@@ -1,11 +1,15 @@
 #include "cluster/sim/replicas/replica_plan.hpp"
 
+#include <algorithm>
+
 namespace burrow::sim {
 namespace {
 
 /// Three of four seeds from here on change settings. Kept seeds lie below or are the fourth, so their runs stay the
 /// same.
 constexpr std::uint64_t first_changing_seed = 1'000'000'000;
+/// One of four seeds from here on takes backups while messages move.
+constexpr std::uint64_t first_backup_seed = 6'000'000'000;
 /// Likewise for seeds that fetch bodies by reference.
 constexpr std::uint64_t first_by_ref_seed = 3'000'000'000;
 
@@ -47,6 +51,11 @@ replica_plan draw_replica_plan(std::uint64_t seed) {
   if (p.rot > 0 || p.forget > 0) p.base.decay = 0; // one kind of loss at a time
   random last(seed ^ 0x7D7);                       // likewise
   if (last.chance(250)) p.ordered = last.between(100, 600);
+  if (seed >= first_backup_seed && seed % 4 == 2) {
+    p.backups = true;
+    p.shards = std::max<std::size_t>(p.shards, 2);
+    p.moving = 900;
+  }
   random shared(seed ^ 0xF119);
   if (shared.chance(200)) p.flight = shared.between(1, 8);
   if (seed >= first_changing_seed && seed % 4 != 0) p.changing = random(seed ^ 0xC4A6E).between(200, 900);
@@ -61,7 +70,7 @@ std::string replica_plan::text() const {
          " us, cut each " + n(bounds.cut_interval) + " entries, " + n(bounds.log_bytes_max) +
          " bytes of log, chunks of " + n(bounds.chunk_bytes) + ", reads back " + n(bounds.read_back_bytes) + " of " +
          n(catch_up) + (wild_clock ? ", a wild clock" : "") + (repeats > 0 ? ", " + n(repeats) + " repeatable" : "") +
-         (rot > 0 ? ", bits flip" : "") + (forget > 0 ? ", disks forget" : "") +
+         (backups ? ", backups" : "") + (rot > 0 ? ", bits flip" : "") + (forget > 0 ? ", disks forget" : "") +
          (moving > 0 ? ", " + n(moving) + " moving" : "") + (ordered > 0 ? ", " + n(ordered) + " ordered" : "") +
          (changing > 0 ? ", " + n(changing) + " changing" : "") +
          (by_ref_above > 0 ? ", bodies above " + n(by_ref_above) + " bytes by reference" : "") +

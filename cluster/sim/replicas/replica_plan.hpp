@@ -16,6 +16,7 @@ struct replica_plan {
   micros patience = 4000 * ms; ///< after it a client calls the outcome unknown
   std::uint64_t through_codec = 0; ///< per mille of the messages
   bool wild_clock = false;    ///< the clock of one node jumps by hours
+  bool backups = false;       ///< the cluster is backed up again and again
   replica_bounds bounds;
   std::size_t catch_up = 0;   ///< bytes that a node may have under way to followers that are behind
   std::size_t flight = 0;     ///< commands that a tenant may have on their way beside another; 0 = no bound

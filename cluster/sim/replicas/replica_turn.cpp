@@ -129,7 +129,7 @@ void replica_world::carry_out(replica_node& n, replica_slot& s, load_effect& e) 
 }
 
 void replica_world::carry_out(replica_node& n, replica_slot&, reply_effect& e) {
-  if (is_of_call(n, e.to, e.outcome)) return;
+  if (is_of_call(n, e.to, e.outcome) || (backups_ && backups_->accept(e))) return;
   const auto at = open_.find(e.to.value);
   if (at == open_.end()) return; // its client has given up
   if (!e.outcome) return done(e.to.value, false, e.outcome.code());

@@ -30,6 +30,7 @@ replica_world::replica_world(const replica_plan& p)
     }
   }
   for (auto& n : nodes_) start_node(n);
+  if (p.backups) backups_.emplace(*this, p.base.seed);
   for (std::size_t c = 0; c < p.clients; ++c) schedule(p.think, kind::client, 0, 0, c);
   const auto& b = p.base;
   if (b.transfer_every > 0) schedule(b.transfer_every, kind::transfer);
@@ -177,8 +178,12 @@ std::string replica_world::describe() const {
 }
 
 outcome replica_world::run() {
-  while (!found_.any() && steps_ < plan_.base.steps && now_ < phase_1_max) next_event();
+  while (!found_.any() && steps_ < plan_.base.steps && now_ < phase_1_max) {
+    next_event();
+    if (backups_) backups_->run_if_due();
+  }
   if (!found_.any()) heal_and_wait();
+  if (!found_.any() && backups_) backups_->run_last();
   for (const auto& [number, what] : open_) {
     if (what.op.queue().tenant == plain_tenant) linearizable_.add(what.op);
   }

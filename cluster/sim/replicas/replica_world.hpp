@@ -21,6 +21,7 @@
 #include "cluster/sim/clients.hpp"
 #include "cluster/sim/events.hpp"
 #include "cluster/sim/network.hpp"
+#include "cluster/sim/replicas/backup_driver.hpp"
 #include "cluster/sim/replicas/replica_node.hpp"
 #include "cluster/sim/replicas/replica_packets.hpp"
 #include "cluster/sim/world.hpp"
@@ -40,6 +41,8 @@ class replica_world {
   [[nodiscard]] std::vector<micros> failover(); ///< replica_failover.cpp, instead of run()
 
  private:
+  friend class backup_driver;
+
   enum class kind : std::uint8_t {
     tick,
     deliver,
@@ -232,6 +235,7 @@ class replica_world {
   promises promises_;
   linearizable linearizable_;
   moves moves_{std::string(moving_tenant)};
+  std::optional<backup_driver> backups_;
 };
 
 } // namespace burrow::sim

@@ -1,11 +1,11 @@
-import { admin, again, ask } from "../ask";
+import { admin, ask } from "../ask";
 import type { admin as api } from "../api";
-import { confirm } from "../dialog";
 import { h, Rows, say, tone } from "../dom";
 import { me } from "../me";
 import { burrow, command, link, Part, type Place } from "../place";
 import { dashboardOf } from "../reach";
-import { age, count, rate, share, size, when } from "../text";
+import { age, count, rate, share, size } from "../text";
+import { backups } from "./backups";
 import { change } from "./change";
 import { safety } from "./overview";
 import { shards } from "./shards";
@@ -187,19 +187,6 @@ export function cluster(at: Place) {
     say(safe, `${lose}${seen.complete ? "" : " The metadata shard has no leader, so this page may be out of date."}`);
     tone(safe, kind);
   });
-  const below = new Part(<div>{backups}</div>);
-  at.keep(5, below, async () => {
-    const b = await ask<api.Backup>(admin("backup"));
-    say(
-      backup,
-      b.state === "running"
-        ? `In progress: ${size(b.bytes_done)} of ${size(b.bytes)}`
-        : b.last
-          ? `Last backup: ${when(b.last.created)}, ${size(b.last.bytes)} in ${b.last.directory}`
-          : "No backups yet.",
-    );
-    start.hidden = b.state === "running";
-  });
   return (
     <div>
       <div class="title">
@@ -210,7 +197,7 @@ export function cluster(at: Place) {
       {safe}
       {part.root}
       {shards(at, () => members.filter(m => m.answers === "ok" && m.role === "storage").map(m => m.node))}
-      {below.root}
+      {backups(at)}
       <p class="as soft">CLI equivalent: {command(burrow("members"))}</p>
     </div>
   );
