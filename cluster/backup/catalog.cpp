@@ -65,7 +65,8 @@ std::vector<std::string> backup_ids(const listing& objects, const std::optional<
   std::vector<std::string> ids;
   for (const auto& [name, size] : objects) {
     auto id = name.substr(0, id_pattern.size());
-    if (is_id(id) && name == manifest_name(id) && (!cluster || belongs_to(*cluster, name))) ids.push_back(std::move(id));
+    if (is_id(id) && name == manifest_name(id) && (!cluster || belongs_to(*cluster, name)))
+      ids.push_back(std::move(id));
   }
   return ids;
 }

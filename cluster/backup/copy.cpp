@@ -26,7 +26,12 @@ class shard_copier {
  public:
   shard_copier(cluster_access& cluster, const cut& from, shard_id shard, target& to, const copy_options& options,
                job_progress& progress, const manifest& backup)
-      : cluster_(cluster), cut_(from), to_(to), options_(options), progress_(progress), backup_(backup) {
+      : cluster_(cluster)
+      , cut_(from)
+      , to_(to)
+      , options_(options)
+      , progress_(progress)
+      , backup_(backup) {
     copy_.shard = shard;
   }
 

@@ -14,7 +14,8 @@ namespace {
 using json = nlohmann::ordered_json;
 
 // The checksum covers the text between these, so that it can be checked before anything is parsed.
-constexpr std::string_view before_checksum = R"({"checksum":")", before_content = R"(","backup":)", after_content = "}\n";
+constexpr std::string_view before_checksum = R"({"checksum":")", before_content = R"(","backup":)",
+                           after_content = "}\n";
 constexpr std::size_t hash_digits = 32, shards_max = 1024;
 /// Leaves room for the gap that a restore adds, in the 48 bits that a place has for its index.
 constexpr std::uint64_t index_max = std::uint64_t{1} << 47;
@@ -107,8 +108,8 @@ manifest read_manifest_json(field_reader& in, const json& from) {
   out.created = {in.number<std::int64_t>(from, "created_ms")};
   for (const auto& shard : in.list(from, "shards")) {
     auto copy = read_shard_json(in, shard);
-    in.ok = in.ok && copy.shard.value <= out.routing.shards &&
-            (out.shards.empty() || out.shards.back().shard < copy.shard);
+    in.ok =
+        in.ok && copy.shard.value <= out.routing.shards && (out.shards.empty() || out.shards.back().shard < copy.shard);
     out.shards.push_back(std::move(copy));
   }
   for (const auto& shard : in.list(from, "missing")) out.missing.push_back({in.number<std::uint16_t>(shard, "shard")});
@@ -158,7 +159,11 @@ std::string encode(const manifest& backup) {
                      {"missing", std::move(missing)},
                      {"shards", std::move(shards)}};
   const auto text = content.dump();
-  return std::string(before_checksum).append(hex_of(hash_of(text))).append(before_content).append(text).append(after_content);
+  return std::string(before_checksum)
+      .append(hex_of(hash_of(text)))
+      .append(before_content)
+      .append(text)
+      .append(after_content);
 }
 
 result<manifest> decode_manifest(std::string_view text) {

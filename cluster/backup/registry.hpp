@@ -10,11 +10,11 @@
 
 namespace burrow::backup {
 
-inline constexpr const char* lease_key = "backup/job";          ///< a `lease`
-inline constexpr const char* cancel_key = "backup/cancel";      ///< the decimal `job` that should stop
-inline constexpr const char* last_key = "backup/last";          ///< the last complete backup, as the API shows it
+inline constexpr const char* lease_key = "backup/job";           ///< a `lease`
+inline constexpr const char* cancel_key = "backup/cancel";       ///< the decimal `job` that should stop
+inline constexpr const char* last_key = "backup/last";           ///< the last complete backup, as the API shows it
 inline constexpr const char* scheduled_key = "backup/scheduled"; ///< when the last one to `backup.to` began, in ms
-inline constexpr const char* restore_key = "backup/restore";    ///< a `restore_record`
+inline constexpr const char* restore_key = "backup/restore";     ///< a `restore_record`
 
 inline constexpr duration lease_length{30'000};
 

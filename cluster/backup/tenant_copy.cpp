@@ -92,7 +92,8 @@ result<void> tenant_copy::visit_leaving(shard_id shard, std::string_view key, st
     if (!*read) return read->error();
   const bool was_refused = *arrival == queue::arrival_refused;
   if ((*arrival && !was_refused) || (*settled && number < queue::decode_move(**settled))) return {};
-  const bool exists = *target_queue && queue::decode_queue(**target_queue).value_or(queue::queue_record{}).has_settings();
+  const bool exists =
+      *target_queue && queue::decode_queue(**target_queue).value_or(queue::queue_record{}).has_settings();
   if (!was_refused && (exists || !leaving->moved.needs_queue))
     return visit_message(shard, std::move(leaving->moved), false, each);
   // Its destination does not exist, so the source would have taken it back.

@@ -11,7 +11,9 @@ class tenant_copy {
  public:
   /// `scratch` must be empty. `shards` are those that may hold the tenant's queues.
   tenant_copy(store& scratch, tenant_id tenant, std::vector<shard_id> shards)
-      : scratch_(scratch), tenant_(std::move(tenant)), shards_(std::move(shards)) {}
+      : scratch_(scratch)
+      , tenant_(std::move(tenant))
+      , shards_(std::move(shards)) {}
 
   /// Errors: config_invalid if the backup lacks one of the shards, and those of load_shard().
   [[nodiscard]] result<void> load(target& from, const manifest& backup, const read_observer& observer);

@@ -30,7 +30,9 @@ bool is_temporary(errc problem) {
 class tenant_sender {
  public:
   tenant_sender(cluster_access& cluster, const tenant_restore_options& options, job_progress& progress)
-      : cluster_(cluster), options_(options), progress_(progress) {}
+      : cluster_(cluster)
+      , options_(options)
+      , progress_(progress) {}
 
   result<void> configure(const queue_ref& original, queue::settings settings) {
     if (auto& rule = settings.rules.dead_letter) rule->shard = shard_of(rule->queue);

@@ -24,7 +24,8 @@ struct tenant_restore_counts {
 
 /// `scratch` is an empty store with room for the tenant. Nothing is sent before all of it has been read and checked.
 /// Errors: config_invalid (the backup lacks the tenant), unavailable, stopped, and those of load_shard().
-[[nodiscard]] result<tenant_restore_counts> restore_tenant(cluster_access& cluster, target& from, const manifest& backup,
-                                                           store& scratch, const tenant_restore_options& options);
+[[nodiscard]] result<tenant_restore_counts> restore_tenant(cluster_access& cluster, target& from,
+                                                           const manifest& backup, store& scratch,
+                                                           const tenant_restore_options& options);
 
 } // namespace burrow::backup

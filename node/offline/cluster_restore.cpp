@@ -72,8 +72,11 @@ result<restored_cluster> restore_cluster(backup::target& from, const backup::man
   if (manifest.find({0}) == nullptr || manifest.shards.size() + manifest.missing.size() != manifest.routing.shards + 1U)
     return error{errc::corrupt, "the manifest does not describe every shard"};
   restored_cluster out;
-  out.identity = {{random_number() | 1U}, {random_number(), random_number()}, manifest.routing.shards,
-                  manifest.routing.per_tenant, keys::format_latest};
+  out.identity = {{random_number() | 1U},
+                  {random_number(), random_number()},
+                  manifest.routing.shards,
+                  manifest.routing.per_tenant,
+                  keys::format_latest};
   auto sealing = sealing_keys_in(from, manifest);
   if (!sealing) return sealing.error();
   out.sealing_keys = std::move(*sealing);
@@ -84,8 +87,13 @@ result<restored_cluster> restore_cluster(backup::target& from, const backup::man
   if (!lock) return lock.error();
   auto done = fill_store(from, manifest, data, keys, observer, out);
   if (done)
-    done = audit(data, {"restore", audit_user(), "done", {},
-                        {{"from", source}, {"id", manifest.id}, {"cluster_id_before", hex_id(manifest.cluster)},
+    done = audit(data, {"restore",
+                        audit_user(),
+                        "done",
+                        {},
+                        {{"from", source},
+                         {"id", manifest.id},
+                         {"cluster_id_before", hex_id(manifest.cluster)},
                          {"cluster_id", hex_id(out.identity.cluster)}}});
   if (done) done = remove_file(data, restoring_file);
   ::close(*lock);

@@ -14,7 +14,9 @@ result<void> ignore_progress(std::uint64_t) { return {}; }
 
 } // namespace
 
-backup_driver::backup_driver(replica_world& world, std::uint64_t seed) : world_(world), chance_(seed ^ 0xBAC0) {
+backup_driver::backup_driver(replica_world& world, std::uint64_t seed)
+    : world_(world)
+    , chance_(seed ^ 0xBAC0) {
   const auto shards = static_cast<std::uint16_t>(world.shards_.size());
   options_.cluster = {seed, seed};
   options_.routing = {shards, shards};

@@ -49,13 +49,15 @@ bool is_backup_order(const nlohmann::ordered_json& body) {
 
 /// A single node that is given a new directory copies its store there, in the format that 0.1.0 reads.
 bool is_single_node_backup(const admin_context& admin, const std::string& directory) {
-  if (is_s3(directory) || admin.backups->is_configured_target(directory) || is_directory_target(directory)) return false;
+  if (is_s3(directory) || admin.backups->is_configured_target(directory) || is_directory_target(directory))
+    return false;
   if (!admin.facts.placement) return true;
   const auto seen = admin.cluster();
   return seen && seen->view.nodes.size() == 1;
 }
 
-result<void> start_single_node_backup(admin_context& admin, const admin_request& request, const std::string& directory) {
+result<void> start_single_node_backup(admin_context& admin, const admin_request& request,
+                                      const std::string& directory) {
   if (admin.backups->is_running()) return errc::busy;
   auto begun = admin.backup->start({directory, request.client, request.request_id, shards_out_of_service(admin)});
   if (begun) admin.single_backup_began = read_clocks().wall;
@@ -118,7 +120,9 @@ http_response serve_backup_cancel(admin_context& admin, const admin_request& req
 
 http_response serve_tenant_restore(admin_context& admin, const admin_request& request) {
   const auto& body = request.body;
-  const auto invalid = [&](const char* detail) { return admin_error(request, problem_type::invalid_parameter, detail); };
+  const auto invalid = [&](const char* detail) {
+    return admin_error(request, problem_type::invalid_parameter, detail);
+  };
   if (!std::all_of(body.begin(), body.end(), [](const auto& value) { return value.is_string(); }))
     return invalid("Every field must be a string.");
   const auto tenant = body.value("tenant", ""), as = body.value("as", tenant), ttl = body.value("ttl", "keep");

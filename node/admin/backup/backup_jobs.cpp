@@ -62,7 +62,8 @@ result<nlohmann::ordered_json> cluster_backups::run_backup(leased_job& work, bac
 
 void cluster_backups::record_success(leased_job& work, const json& last, bool is_scheduled_target) {
   history_.remember(last);
-  auto written = write_patiently(work, registry_, backup::last_key, last.dump(-1, ' ', false, json::error_handler_t::replace));
+  auto written =
+      write_patiently(work, registry_, backup::last_key, last.dump(-1, ' ', false, json::error_handler_t::replace));
   if (written && is_scheduled_target)
     written = write_patiently(work, registry_, backup::scheduled_key, std::to_string(work.began().ms));
   if (!written) spdlog::warn("cannot record the backup in the cluster: {}", written.error().context);
@@ -98,8 +99,11 @@ result<nlohmann::ordered_json> cluster_backups::run_restore(leased_job& work, ba
     if (o_.store->space().free >= o_.values.disk_low) return {};
     return error{errc::no_space, "this node's disk is nearly full; free some space, then repeat the command"};
   };
-  const backup::tenant_restore_options options{
-      request.tenant, request.as, {o_.identity.shards, o_.identity.shards_per_tenant}, record->life, request.restarts_ttl};
+  const backup::tenant_restore_options options{request.tenant,
+                                               request.as,
+                                               {o_.identity.shards, o_.identity.shards_per_tenant},
+                                               record->life,
+                                               request.restarts_ttl};
   const auto counts = [&]() -> result<backup::tenant_restore_counts> {
     rocks_options staging;
     staging.directory = staging_directory();

@@ -11,11 +11,14 @@ class backup_registry {
   /// A key that is absent has the empty value.
   using values = std::map<std::string, std::string>;
 
-  backup_registry(caf::actor_system& system, shard_reach shards) : system_(system), shards_(std::move(shards)) {}
+  backup_registry(caf::actor_system& system, shard_reach shards)
+      : system_(system)
+      , shards_(std::move(shards)) {}
 
   /// Error: unavailable.
   [[nodiscard]] result<values> read() const;
-  /// With `expected`, only if that is the current value. Errors: etag_mismatch; unavailable, when it may have been done.
+  /// With `expected`, only if that is the current value. Errors: etag_mismatch; unavailable, when it may have been
+  /// done.
   [[nodiscard]] result<void> write(const std::string& key, std::string value,
                                    std::optional<std::string_view> expected = {}) const;
 

@@ -88,7 +88,9 @@ result<scan_page> scan_checkpoint(const checkpoint_channel& ask, std::uint64_t c
 
 checkpoint_server::checkpoint_server(const std::string& data, std::shared_ptr<rocks_store> store,
                                      std::function<std::set<shard_id>()> led_shards)
-    : directory_(data + "/backup-checkpoint"), store_(std::move(store)), led_shards_(std::move(led_shards)) {
+    : directory_(data + "/backup-checkpoint")
+    , store_(std::move(store))
+    , led_shards_(std::move(led_shards)) {
   drop();
 }
 
@@ -102,7 +104,8 @@ std::string checkpoint_server::reply_to(std::string_view query) {
   const checkpoint_action action{in.u8()};
   const auto cut_id = in.u64();
   const std::lock_guard lock(mutex_);
-  result<std::string> outcome = error{errc::unavailable, "the checkpoint is gone, after a restart or for lack of space"};
+  result<std::string> outcome =
+      error{errc::unavailable, "the checkpoint is gone, after a restart or for lack of space"};
   if (action == checkpoint_action::create) {
     outcome = create(cut_id, in);
     if (!outcome) spdlog::warn("cannot create a checkpoint for a backup: {}", outcome.error().context);

@@ -1,4 +1,5 @@
-// This node's part in a cluster backup: it keeps one checkpoint of its store, and serves pages of it to the coordinator.
+// This node's part in a cluster backup: it keeps one checkpoint of its store, and serves pages of it to the
+// coordinator.
 //
 // Queries travel like those for a node's status (common/other_nodes.hpp). Only one is in flight at a time, so a backup
 // cannot crowd out membership on the control transport. A page that exceeds one message is fetched in slices.

@@ -30,9 +30,13 @@ std::set<shard_id> shards_led(const std::optional<node_status>& status) {
 
 cluster_backups::cluster_backups(job_runner& jobs, caf::actor_system& system, const other_nodes& others,
                                  backup_task& history, cluster_backup_options options)
-    : jobs_(jobs), system_(system), others_(others), history_(history), o_(std::move(options)),
-      registry_(system, o_.shards),
-      checkpoints_(o_.values.data, o_.store, [this] { return shards_led(ask_status(system_, o_.supervisor)); }) {
+    : jobs_(jobs)
+    , system_(system)
+    , others_(others)
+    , history_(history)
+    , o_(std::move(options))
+    , registry_(system, o_.shards)
+    , checkpoints_(o_.values.data, o_.store, [this] { return shards_led(ask_status(system_, o_.supervisor)); }) {
   remove_staging();
   // A single node without a schedule has nothing to watch.
   if (o_.shards.router || o_.values.backup_every > 0)
@@ -62,7 +66,8 @@ result<void> cluster_backups::check_target(const std::string& target, bool write
   if (o_.version->in_force() < queue::version_backups) return queue::upgrade_required(queue::version_backups);
   if (!is_s3(target)) {
     if (!target.starts_with('/'))
-      return error{errc::config_invalid, "the target must be an absolute path on the node's host, or s3://BUCKET/PREFIX"};
+      return error{errc::config_invalid,
+                   "the target must be an absolute path on the node's host, or s3://BUCKET/PREFIX"};
     if (lies_in(target, o_.values.data))
       return error{errc::config_invalid, "the directory must be outside the node's data directory"};
     if (auto prepared = writes ? prepare_directory_target(target) : result<void>{}; !prepared) return prepared;
@@ -81,7 +86,10 @@ result<void> cluster_backups::start_backup(const backup_request& request) {
 
 result<void> cluster_backups::start_restore(const tenant_restore_request& request) {
   if (auto usable = check_target(request.target, false); !usable) return usable;
-  return start({"tenant-restore", request.who, "begins", request.request_id,
+  return start({"tenant-restore",
+                request.who,
+                "begins",
+                request.request_id,
                 {{"directory", request.target}, {"tenant", request.tenant}, {"as", request.as}}},
                {{"kind", "restore"}, {"directory", request.target}, {"tenant", request.tenant}, {"as", request.as}},
                [this, request](leased_job& work, backup::target& from) { return run_restore(work, from, request); });
@@ -104,8 +112,8 @@ result<void> cluster_backups::start(audit_event event, json status, job_body bod
   const auto run = [this, work, event, location, body = std::move(body)](job& thread) {
     work->run_in(thread);
     // After a cancellation, requests still get the time that they need to clean up.
-    const auto target = open_target({location, o_.values.backup_s3_config, o_.values.disk_low,
-                                     [&work] { return work->keep_lease(); }});
+    const auto target =
+        open_target({location, o_.values.backup_s3_config, o_.values.disk_low, [&work] { return work->keep_lease(); }});
     conclude(*work, event, target ? body(*work, **target) : target.error());
   };
   auto started = o_.audit->write(event);
@@ -165,7 +173,8 @@ nlohmann::ordered_json cluster_backups::status(instant since) {
   auto stored = parse_json(lease.status);
   if (!stored.is_object() || lease.began < since) return nullptr;
   if (!lease.finished && lease.may_be_taken(o_.identity.node, read_clocks().wall))
-    stored.update({{"state", "failed"}, {"why", "node " + stored.value("node", "") + " stopped before it had finished"}});
+    stored.update(
+        {{"state", "failed"}, {"why", "node " + stored.value("node", "") + " stopped before it had finished"}});
   return stored;
 }
 

@@ -19,7 +19,8 @@ constexpr int scan_tries_max = 2, final_store_tries_max = 20;
 } // namespace
 
 leased_job::leased_job(leased_job_parts parts, nlohmann::ordered_json status)
-    : parts_(std::move(parts)), status_(std::move(status)) {
+    : parts_(std::move(parts))
+    , status_(std::move(status)) {
   lease_.job = random_number();
   lease_.node = parts_.self;
   lease_.began = read_clocks().wall;
@@ -71,8 +72,9 @@ bool leased_job::keep_lease() {
 
 result<void> leased_job::check_running() {
   if (!keep_lease())
-    return error{backup::stopped, thread_->is_cancelled() ? "the node is stopping"
-                                                          : "this node could not renew its lease in the metadata shard"};
+    return error{backup::stopped, thread_->is_cancelled()
+                                      ? "the node is stopping"
+                                      : "this node could not renew its lease in the metadata shard"};
   if (cancelled_) return error{backup::stopped, "an operator cancelled it"};
   return {};
 }

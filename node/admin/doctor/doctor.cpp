@@ -223,7 +223,8 @@ private:
     if (!f.backup_unix) return say(severity::warn, "backup", f.with.data, "no backup has been created", advice);
     const auto age = std::max<std::int64_t>(0, f.now_unix - *f.backup_unix);
     const auto seen = fmt::format("the last backup is {} old", human_time(static_cast<double>(age)));
-    if (age > (every > 0 ? 2 * every : backup_age_max_s)) say(severity::warn, "backup", f.with.data, seen, advice);
+    if (age > (every > 0 ? 2 * every : backup_age_max_s))
+      say(severity::warn, "backup", f.with.data, seen, advice);
     else say(severity::ok, "backup", f.with.data, seen);
   }
 

@@ -57,7 +57,8 @@ void backup_task::remember(const json& backup) {
   if (!is_last_backup(backup)) return;
   const std::lock_guard lock(mutex_);
   const auto time_of = [](const json& one) { return one.value("unix", std::int64_t{0}); };
-  if (backup == last_ || (last_.is_object() && time_of(backup) < time_of(last_) && time_of(last_) <= unix_now())) return;
+  if (backup == last_ || (last_.is_object() && time_of(backup) < time_of(last_) && time_of(last_) <= unix_now()))
+    return;
   last_ = backup;
   if (auto kept = replace_file(o_.data, last_name, last_.dump() + '\n'); !kept)
     spdlog::warn("cannot record the backup in {}: {}", last_name, kept.error().context);
@@ -196,8 +197,12 @@ void backup_task::settle(const job& self, const order& what, const backup_manife
   if (!done) line.facts.emplace_back("why", done.error().context);
   static_cast<void>(o_.audit->write(line)); // it says so in the log; the backup is what it is
   if (done) {
-    remember({{"created", manifest.created}, {"unix", unix_now()}, {"directory", what.directory},
-              {"bytes", manifest.bytes()}, {"seconds", seconds}, {"not_whole", what.not_whole}});
+    remember({{"created", manifest.created},
+              {"unix", unix_now()},
+              {"directory", what.directory},
+              {"bytes", manifest.bytes()},
+              {"seconds", seconds},
+              {"not_whole", what.not_whole}});
     spdlog::info("backed up {} to {} in {:.1f} s", human_size(manifest.bytes()), what.directory, seconds);
   } else {
     spdlog::error("backup to {} {}: {}", what.directory, word, done.error().context);

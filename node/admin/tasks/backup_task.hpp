@@ -55,7 +55,7 @@ public:
   /// Records a successful backup of either kind, unless `backup` is invalid or is the known one or an older one.
   void remember(const nlohmann::ordered_json& backup);
 
-private:
+ private:
   result<void> prepare(const order& what, backup_manifest& manifest);
   void run(job& self, const order& what, backup_manifest& manifest);
   result<void> copy(job& self, const order& what, backup_manifest& manifest);

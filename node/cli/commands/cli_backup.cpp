@@ -1,5 +1,6 @@
-// `burrow backup` and `burrow restore`. Creating, watching and cancelling a backup, and restoring a tenant, are requests
-// to a node. The other commands read the backup themselves: a single-node backup here, a cluster backup in backup/.
+// `burrow backup` and `burrow restore`. Creating, watching and cancelling a backup, and restoring a tenant, are
+// requests to a node. The other commands read the backup themselves: a single-node backup here, a cluster backup in
+// backup/.
 #include "node/base/files/durable_file.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
@@ -100,9 +101,9 @@ int run_job(const cli_context& context, const std::string& kind, const cli_json&
     return state ? print_state(context, *state) : exit_failed;
   }
   if (!context.quiet)
-    fmt::print(
-        stderr,
-        "the {} continues if you interrupt this command; see burrow backup status and burrow backup cancel\n", kind);
+    fmt::print(stderr,
+               "the {} continues if you interrupt this command; see burrow backup status and burrow backup cancel\n",
+               kind);
   std::optional<cli_json> state;
   {
     progress_bar bar(kind, !context.quiet);
@@ -263,14 +264,16 @@ constexpr cli_flag backup_create_flags[] = {
     {"partial", "", "Leave out shards that have no leader, and exit with 8."},
 };
 constexpr cli_flag restore_flags[] = {
-    {"from", "TARGET", "Directory or s3://BUCKET/PREFIX with the backup. Default: with --tenant, the node's backup.to."},
+    {"from", "TARGET",
+     "Directory or s3://BUCKET/PREFIX with the backup. Default: with --tenant, the node's backup.to."},
     backup_id_flag,
     s3_config_flag,
     {"dry-run", "", "Count the messages of each tenant, and how many have expired. Change nothing."},
     {"data", "DIRECTORY", "Data directory to fill. It must be new or empty. Default: none; only --tenant needs none."},
     {"tenant", "NAME", "Restore only this tenant, into the running cluster. Default: the whole backup, into --data."},
     {"as", "NAME", "Account that receives the tenant. It must have no messages. Default: the tenant's own."},
-    {"ttl", "MODE", "With --tenant: keep leaves out expired messages; restart renews each message's ttl. Default: keep."},
+    {"ttl", "MODE",
+     "With --tenant: keep leaves out expired messages; restart renews each message's ttl. Default: keep."},
     {"no-wait", "", "With --tenant: return as soon as the restore has started."},
     {"keys", "MODE",
      "off disables all keys until burrow key enable --restored, because some may have been revoked after the backup. "
@@ -307,17 +310,14 @@ std::vector<cli_command> backup_commands() {
        0,
        0,
        cancel},
-      {"backup verify",
-       "burrow backup verify TARGET [--id ID] [--s3-config FILE]",
+      {"backup verify", "burrow backup verify TARGET [--id ID] [--s3-config FILE]",
        "Check that a backup is readable. This checks the hash of each file, then the state and message bodies of every "
        "shard. It needs no running node.",
        "  burrow backup verify /var/backups/burrow/monday\n  burrow backup verify /mnt/b --output json\n",
-       backup_verify_flags,
-       1,
-       1,
-       verify},
+       backup_verify_flags, 1, 1, verify},
       {"restore", "burrow restore --from TARGET (--data DIRECTORY | --tenant NAME [--as NAME] | --dry-run)",
-       "Restore a backup. With --data, this fills an empty data directory for the first node of a new cluster, and needs "
+       "Restore a backup. With --data, this fills an empty data directory for the first node of a new cluster, and "
+       "needs "
        "no running node. With --tenant, the running cluster restores one tenant's queues and messages; repeat the "
        "command to continue after an interruption.",
        "  burrow restore --from /var/backups/burrow/monday --data ./burrow-data\n"

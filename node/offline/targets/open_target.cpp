@@ -35,7 +35,9 @@ result<void> make_private_folder(const fs::path& path) {
 /// An object's name is `FOLDER/FILE`.
 class directory_target final : public backup::target {
  public:
-  directory_target(fs::path root, std::uint64_t reserve) : root_(std::move(root)), reserve_(reserve) {}
+  directory_target(fs::path root, std::uint64_t reserve)
+      : root_(std::move(root))
+      , reserve_(reserve) {}
 
   result<void> put(const std::string& name, std::string_view bytes) override {
     std::error_code cause;

@@ -55,7 +55,10 @@ std::string sha256_hex(std::string_view bytes) {
 class s3_target final : public backup::target {
  public:
   s3_target(target_options options, s3_config config, std::string bucket, std::string prefix)
-      : options_(std::move(options)), config_(std::move(config)), bucket_(std::move(bucket)), prefix_(std::move(prefix)) {}
+      : options_(std::move(options))
+      , config_(std::move(config))
+      , bucket_(std::move(bucket))
+      , prefix_(std::move(prefix)) {}
 
   result<void> put(const std::string& name, std::string_view bytes) override {
     const auto response = request("PUT", '/' + prefix_ + name, bytes);
@@ -103,8 +106,8 @@ class s3_target final : public backup::target {
  private:
   [[nodiscard]] error refusal(std::string_view action, const std::string& name, const s3_response& response) const {
     const auto tree = parse_xml(response.body);
-    const auto reason = tree.get<std::string>("Error.Code", "not an S3 response") + ' ' +
-                        tree.get<std::string>("Error.Message", "");
+    const auto reason =
+        tree.get<std::string>("Error.Code", "not an S3 response") + ' ' + tree.get<std::string>("Error.Message", "");
     return {errc::io_failed, fmt::format("cannot {} s3://{}/{}{}: HTTP {} {}", action, bucket_, prefix_, name,
                                          response.status, one_line(reason, 200))};
   }
@@ -121,7 +124,9 @@ class s3_target final : public backup::target {
 
   result<s3_response> send(const std::string& method, const std::string& url, std::string_view body) {
     std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)> headers(nullptr, curl_slist_free_all);
-    const auto add_header = [&](const std::string& line) { headers.reset(curl_slist_append(headers.release(), line.c_str())); };
+    const auto add_header = [&](const std::string& line) {
+      headers.reset(curl_slist_append(headers.release(), line.c_str()));
+    };
     add_header("x-amz-content-sha256: " + sha256_hex(body));
     if (!config_.aws_session_token.empty()) add_header("x-amz-security-token: " + config_.aws_session_token);
     s3_response response;
@@ -208,8 +213,8 @@ result<std::unique_ptr<backup::target>> open_s3_target(target_options options) {
   static const CURLcode initialized = curl_global_init(CURL_GLOBAL_DEFAULT);
   if (initialized != CURLE_OK) return error{errc::config_invalid, "cannot initialize libcurl"};
   const auto slash = path.find('/');
-  return std::unique_ptr<backup::target>(
-      std::make_unique<s3_target>(std::move(options), std::move(*config), path.substr(0, slash), path.substr(slash + 1)));
+  return std::unique_ptr<backup::target>(std::make_unique<s3_target>(std::move(options), std::move(*config),
+                                                                     path.substr(0, slash), path.substr(slash + 1)));
 }
 
 } // namespace burrow

@@ -7,7 +7,8 @@ namespace burrow {
 
 /// The fields have the names that the AWS CLI uses. There is no default server, and no other source of credentials.
 struct s3_config {
-  std::string endpoint_url, region = "us-east-1", aws_access_key_id, aws_secret_access_key, aws_session_token, ca_bundle;
+  std::string endpoint_url, region = "us-east-1", aws_access_key_id, aws_secret_access_key, aws_session_token,
+                            ca_bundle;
 };
 
 /// Parses `name = value` lines. Error: config_invalid, which never quotes a value.

@@ -5,6 +5,7 @@
 #include "cluster/backup/create.hpp"
 #include "cluster/backup/memory_target.hpp"
 #include "cluster/backup/verify.hpp"
+#include "cluster/queue/version.hpp"
 #include "cluster/storage/memory_store.hpp"
 #include "test/support/cluster/direct_shard.hpp"
 
@@ -37,7 +38,8 @@ class direct_cluster final : public backup::cluster_access {
   /// A queue of the tenant that belongs on this shard.
   static queue_ref queue_on(shard_id shard, const tenant_id& tenant = "shop") {
     for (int n = 0;; ++n)
-      if (const queue_ref name{tenant, "q" + std::to_string(n)}; placement::shard_of(name, routing) == shard) return name;
+      if (const queue_ref name{tenant, "q" + std::to_string(n)}; placement::shard_of(name, routing) == shard)
+        return name;
   }
   memory_store& store_of(shard_id shard) { return nodes_[shard.value].data; }
 
@@ -149,11 +151,14 @@ class direct_cluster final : public backup::cluster_access {
 
  private:
   struct node {
-    explicit node(shard_id own) : shard(own), replica(data, options_of(own)) {}
+    explicit node(shard_id own)
+        : shard(own)
+        , replica(data, options_of(own)) {}
     static replica_options options_of(shard_id own) {
       replica_options out;
       out.shard = own;
       out.self = {own.value + 1U};
+      out.version_known = queue::version_supported;
       return out;
     }
     shard_id shard;

@@ -188,7 +188,8 @@ int restore_cluster_backup(const cli_context& context, restored_keys keys) {
   if (restored->keys_off > 0)
     fmt::print("keys      {} disabled; enable them with: burrow key enable --restored\n", restored->keys_off);
   if (!restored->sealing_keys.empty())
-    fmt::print("secrets   secret_key_file must contain the old cluster's key {}\n", fmt::join(restored->sealing_keys, ", "));
+    fmt::print("secrets   secret_key_file must contain the old cluster's key {}\n",
+               fmt::join(restored->sealing_keys, ", "));
   if (!context.quiet) fmt::print(stderr, "start the node with: burrow serve --data {}\n", data);
   return exit_code_of(manifest);
 }

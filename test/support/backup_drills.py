@@ -1,0 +1,97 @@
+"""What the tests of cluster backups share: the CLI, the manual's commands, test data, and an S3 server."""
+import contextlib
+import json
+import os
+import subprocess
+
+from burrow_node import BINARY, Client
+from cluster_load import stored
+from conda_tools import conda_tools
+from manual_pages import block_with, blocks, pasted, replaced, run
+from ports import free_ports
+from waiting import wait
+
+PAGE = 'deploy/manual/cluster-backup.md'
+JSON = {'Content-Type': 'application/json'}
+
+
+def burrow(member, *words, timeout=120):
+    """Runs the CLI against this member, or without a node."""
+    endpoint = ['--endpoint', f'http://127.0.0.1:{member.admin}'] if member else []
+    env = {name: value for name, value in os.environ.items() if not name.lower().endswith('_proxy')}
+    return run(BINARY, *words, *endpoint, timeout=timeout, env=env)
+
+
+def as_json(member, *words):
+    done = burrow(member, *words, '--output', 'json')
+    if done.returncode != 0:
+        raise RuntimeError(f'{words} exited with {done.returncode}: {done.stdout}{done.stderr}')
+    return json.loads(done.stdout)
+
+
+def follow_manual(checks, cluster, member, text, what, **places):
+    """Runs the manual's block that contains this text, on this member's machine."""
+    local = {'sudo -u burrow ': '', 'sudo ': '', '/mnt/backups': places.get('target', ''),
+             '/var/lib/burrow': member.data, '/etc/burrow/s3.conf': places.get('s3_config', '')}
+    return pasted(checks, replaced(block_with(PAGE, text), local), cluster.directory, what,
+                  BURROW_ENDPOINT=f'http://127.0.0.1:{member.admin}')
+
+
+def call(member, method, path, body=None):
+    """A request that must succeed. It is repeated while a shard has no leader."""
+    def attempt():
+        answer = member.client().call(method, '/v1.0/' + path, body and json.dumps(body), JSON if body else None)
+        if answer.status >= 300 and answer.status != 503:
+            raise RuntimeError(f'{method} {path}: {answer.status} {answer.body[:200]}')
+        return answer.status < 300 and answer
+    return wait(attempt, f'{method} {path}')
+
+
+def fill(member, path, count, size=100, first=0):
+    for start in range(first, first + count, 100):
+        batch = [{'id': f'm{n}', 'body': os.urandom(size // 2).hex()} for n in range(start, min(start + 100, first + count))]
+        call(member, 'POST', path + '/~messages', {'messages': batch})
+
+
+def contents(member, account, queue):
+    """(id, body) of each message, in order."""
+    return [(m['id'], m['body']) for m in stored(member.endpoint, account, queue, 'full')]
+
+
+def job_after_running(cluster, member):
+    def finished():
+        job = member.ask('/admin/v1/backup')
+        return job and job['state'] != 'running' and job
+    return cluster.wait(finished, 120, 'the backup job to end')
+
+
+@contextlib.contextmanager
+def s3_server(directory):
+    """SeaweedFS on loopback, with the bucket `backups`. Yields the path of the manual's configuration file for it."""
+    weed = conda_tools('seaweedfs') + '/weed'
+    os.makedirs(directory)
+    services = ('master', 'volume', 'filer', 's3')
+    ports = dict(zip([f'{service}.port{kind}' for service in services for kind in ('', '.grpc')], free_ports(8)))
+    identity = {'name': 'burrow', 'actions': ['Admin', 'Read', 'Write', 'List'],
+                'credentials': [{'accessKey': 'EXAMPLEKEY', 'secretKey': 'example-secret'}]}
+    with open(directory + '/identities.json', 'w') as f:
+        json.dump({'identities': [identity]}, f)
+    with open(directory + '/s3.conf', 'w') as f:
+        f.write(blocks(PAGE, 'ini')[0].replace('https://s3.example.org', f'http://127.0.0.1:{ports["s3.port"]}'))
+    with open(directory + '/log', 'w') as log:
+        server = subprocess.Popen(
+            [weed, 'server', '-dir=.', '-ip=127.0.0.1', '-s3', '-s3.config=identities.json', '-s3.port.iceberg=0',
+             '-master.telemetry=false', '-master.volumeSizeLimitMB=256', '-volume.max=32', '-volume.minFreeSpace=100MiB',
+             '-filer.localSocket=filer.sock', '-s3.localSocket=s3.sock', *(f'-{flag}={port}' for flag, port in ports.items())],
+            cwd=directory, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+
+    def is_listening():
+        with contextlib.suppress(OSError):
+            return Client(ports['s3.port'], 5).call('GET', '/healthz').status == 200
+    try:
+        wait(is_listening, 'the S3 server')
+        Client(ports['filer.port']).call('POST', '/buckets/backups/')
+        yield directory + '/s3.conf'
+    finally:
+        server.kill()
+        server.wait()
