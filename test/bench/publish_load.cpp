@@ -9,6 +9,9 @@
 //   rate=N         sends so many a second, evenly
 //   queues=N       spreads them over so many queues (http)
 //   workers=N      more connections, which take them (http, amqp, redis); times are then from sending to delivery
+//   limit=N        messages per round of a worker; 10 by default
+//   separate=1     an http worker claims and acknowledges in separate requests
+//   random=1       each body is different, and does not compress (http, amqp, nats, redis)
 //   undelivered=N  senders pause while workers are behind by so many
 //   Prints a JSON object; exit 1 on any error.
 #include "test/bench/worker_dialects.hpp"
@@ -27,6 +30,7 @@
 #include <cstdlib>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -51,6 +55,7 @@ struct options {
   std::vector<int> ports;
   std::size_t connections = 64, window = 1, size = 1024;
   std::size_t messages = no_bound, undelivered = no_bound, rate = 0, queues = 1, workers = 0;
+  std::size_t limit = 10, separate = 0, random = 0;
   double seconds = 5;
 };
 
@@ -68,9 +73,9 @@ std::unique_ptr<dialect> make_dialect(const options& o, std::size_t who) {
 }
 
 std::unique_ptr<dialect> make_worker(const options& o, std::size_t who, deliveries& to) {
-  if (o.kind == "http") return std::make_unique<http_worker>(o.target, to);
-  if (o.kind == "amqp") return std::make_unique<amqp_worker>(o.target, to);
-  if (o.kind == "redis") return std::make_unique<redis_worker>(o.target, who, to);
+  if (o.kind == "http") return std::make_unique<http_worker>(o.target, o.limit, o.separate != 0, to);
+  if (o.kind == "amqp") return std::make_unique<amqp_worker>(o.target, o.limit, to);
+  if (o.kind == "redis") return std::make_unique<redis_worker>(o.target, who, o.limit, to);
   throw std::runtime_error("there are no workers of kind " + o.kind);
 }
 
@@ -81,6 +86,27 @@ void stamp(std::string& requests, steady::time_point now) {
   *at = '@';
   std::to_chars(at + 1, end, std::chrono::nanoseconds{now.time_since_epoch()}.count());
 }
+
+/// Fills bodies with slices of a random text, so far apart that no compression window sees one twice.
+class random_bodies {
+ public:
+  explicit random_bodies(std::size_t size)
+      : size_(size - 2) { // a protocol may send two bytes after the body
+    constexpr std::string_view letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+-";
+    std::minstd_rand chance{1};
+    text_.resize(size + (std::size_t{8} << 20));
+    for (char& c : text_) c = letters[(chance() >> 8) % letters.size()];
+  }
+  /// Into the body that the last request ends with.
+  void fill(std::string& requests) {
+    at_ = at_ + 2 * size_ > text_.size() ? 0 : at_ + size_;
+    text_.copy(requests.data() + requests.size() - size_ - 2, size_, at_);
+  }
+
+ private:
+  std::size_t size_, at_ = 0;
+  std::string text_;
+};
 
 int connect_to(int port) {
   const int socket = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -101,6 +127,7 @@ class load {
       : o_(o)
       , all_(o.connections + o.workers)
       , poll_(::epoll_create1(EPOLL_CLOEXEC)) {
+    if (o.random != 0) random_.emplace(o.size);
     for (std::size_t i = 0; i < all_.size(); ++i) {
       auto& c = all_[i];
       c.socket = connect_to(o.ports[i % o.ports.size()]);
@@ -139,7 +166,7 @@ class load {
     const auto micros = [](const timeval& t) {
       return static_cast<double>(t.tv_sec) * 1e6 + static_cast<double>(t.tv_usec);
     };
-    const double took = std::chrono::duration<double>(last_ - begun_).count();
+    const double took = std::chrono::duration<double>(ended_ - begun_).count();
     const auto count = static_cast<double>(micros_.size());
     std::printf("{\"messages\": %zu, \"errors\": %zu, \"seconds\": %.3f, \"rate\": %.1f, \"client_cpu_us\": %.2f, "
                 "\"p50\": %.0f, \"p99\": %.0f, \"p999\": %.0f, \"max\": %.0f}\n",
@@ -182,6 +209,7 @@ private:
       c.speaks->ask(c.out, ++c.last);
       c.flying.emplace(c.last, now);
       if (is_worker(i)) break;
+      if (random_) random_->fill(c.out);
       if (o_.workers > 0 || o_.messages != no_bound) stamp(c.out, now);
       ++flying_;
       ++sent_;
@@ -221,6 +249,7 @@ private:
     got_.sent_ns.clear();
   }
   void note_time(steady::time_point since) {
+    ended_ = last_;
     micros_.push_back(std::chrono::duration<float, std::micro>(last_ - since).count());
   }
 
@@ -239,6 +268,8 @@ private:
   std::vector<float> micros_;
   std::vector<char> buffer_ = std::vector<char>(std::size_t{256} << 10);
   steady::time_point begun_, until_, last_;
+  steady::time_point ended_; ///< of the last message that counts
+  std::optional<random_bodies> random_;
 };
 
 options read_options(char** argv) {
@@ -259,6 +290,9 @@ options read_options(char** argv) {
                                                        {"undelivered", &o.undelivered},
                                                        {"rate", &o.rate},
                                                        {"queues", &o.queues},
+                                                       {"limit", &o.limit},
+                                                       {"separate", &o.separate},
+                                                       {"random", &o.random},
                                                        {"workers", &o.workers}};
   for (char** word = argv + 8; *word != nullptr; ++word) {
     const char* const value = std::strchr(*word, '=');

@@ -3,6 +3,7 @@
 Nothing is shared with a RabbitMQ or NATS of the machine: own cookie, own epmd, own configuration. Settings are those that
 the packages ship, but for names, ports and directories. Everything started here is a child of this process and is ended.
 """
+import contextlib
 import json
 import os
 import shutil
@@ -28,20 +29,32 @@ def fields_of(pid):
         return None
 
 
-def cpu_of_tree(pid):
-    """utime + stime in seconds of a process, its ended children, and all that descend from it and live."""
-    parents = {}
+def descendants(pid):
+    """A process and all living ones that descend from it."""
+    children = {}
     for name in filter(str.isdigit, os.listdir('/proc')):
         fields = fields_of(name)
         if fields:
-            parents.setdefault(int(fields[1]), []).append(int(name))
-    total, left = 0, [pid]
+            children.setdefault(int(fields[1]), []).append(int(name))
+    found, left = [], [pid]
     while left:
-        one = left.pop()
-        fields = fields_of(one)
-        total += sum(map(int, fields[11:15])) if fields else 0
-        left += parents.get(one, [])
-    return total / TICKS
+        found.append(left.pop())
+        left += children.get(found[-1], [])
+    return found
+
+
+def cpu_of_tree(pid):
+    """utime + stime in seconds of a process, its ended children, and all that descend from it and live."""
+    return sum(sum(map(int, fields[11:15])) for fields in map(fields_of, descendants(pid)) if fields) / TICKS
+
+
+def written_by_tree(pid):
+    """Bytes that the same processes have written to the disk, or to pages that will be."""
+    total = 0
+    for one in descendants(pid):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError, PermissionError), open(f'/proc/{one}/io') as f:
+            total += int(dict(line.split(': ') for line in f)['write_bytes'])
+    return total
 
 
 class Servers:
@@ -50,7 +63,7 @@ class Servers:
     def __init__(self, size=3):
         self.size = size
         self.directory = tempfile.mkdtemp(prefix='burrow-rivals-')
-        self.processes, self.ports = [], []
+        self.processes, self.ports, self.load_options = [], [], {}
 
     def spawn(self, name, command, environment=None):
         with open(os.path.join(self.directory, name + '.log'), 'ab') as log:

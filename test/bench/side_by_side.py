@@ -2,65 +2,23 @@
 """Burrow beside Redis, RabbitMQ and NATS, with one load generator for all: rounds in turn, each on a fresh server.
 
 usage: test/bench/side_by_side.py [--rounds 3] [--seconds 4] [--only WORKLOAD]... [--system NAME]... [--other PROGRAM]
-Needs build/release/burrow, bench_publish_load, and the packages of `test/check.sh --full packages`.
+       test/bench/side_by_side.py --table [--write] [--rounds 1] [--seconds 2] [--system NAME]...
+--table prints the table of deploy/manual/performance.md, in about five minutes. --write also puts it into that page.
+Needs build/release/burrow, bench_publish_load, burrow_shims, and the packages of `test/check.sh --full packages`.
 """
 import argparse
 import concurrent.futures
-import contextlib
-import json
 import os
 import signal
-import subprocess
 import sys
 
 sys.dont_write_bytecode = True
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-import burrow_cluster  # noqa: E402
-import burrow_node  # noqa: E402
-from cluster import LOAD, SIZE, settled  # noqa: E402
-from rivals import Nats, Rabbit, Redis  # noqa: E402
+import manual_table  # noqa: E402
 from run import Series, note, try_one  # noqa: E402
-from workloads import cpu_seconds  # noqa: E402
+from systems import RIVALS, Burrow, load  # noqa: E402
 
 STORED = 200000
-
-
-class Burrow(contextlib.ExitStack):
-    """One node or three, with what the load needs to know of a rival, too."""
-    dialect, targets = 'http', ('/v1.0/bench/q',)
-
-    def __init__(self, size, program=burrow_node.BINARY):
-        super().__init__()
-        self.size, self.program = size, program
-
-    def __enter__(self):
-        burrow_node.BINARY = burrow_cluster.BINARY = self.program
-        with contextlib.ExitStack() as started:
-            if self.size == 1:
-                self.nodes = [started.enter_context(burrow_node.Node())]
-                self.nodes[0].start()
-            else:  # the leader of the queue first, as with RabbitMQ
-                self.nodes = list(started.enter_context(settled()).members)
-                zone = self.nodes[0].client().call('GET', self.targets[0] + '?limit=1').headers['burrow-zone']
-                self.nodes.sort(key=lambda node: node.zone != zone)
-            self.push(started.pop_all())
-        self.ports = [node.http for node in self.nodes]
-        return self
-
-    def cpu_seconds(self):
-        return sum(cpu_seconds(node.process) for node in self.nodes)
-
-
-def load(servers, senders, seconds, target=None, **more):
-    """What the generator says of one run, with the CPU of the servers for each message."""
-    before = servers.cpu_seconds()
-    done = subprocess.run([LOAD, servers.dialect, target or servers.targets[0], ','.join(map(str, servers.ports)),
-                           str(senders), '1', str(seconds), str(SIZE), *(f'{k}={v}' for k, v in more.items())],
-                          stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=seconds + 60)
-    if done.returncode != 0:
-        raise RuntimeError(f'{done.stderr[-300:]} {done.stdout[-200:]}')
-    result = json.loads(done.stdout)
-    return {**result, 'cpu_us': (servers.cpu_seconds() - before) * 1e6 / result['messages']}
 
 
 def warm(senders, **more):
@@ -87,7 +45,6 @@ def flooded(servers, seconds):
         return {**quiet(servers, seconds), **{k: flood.result()[k] for k in ('rate', 'cpu_us')}}
 
 
-RIVALS = {'Redis': Redis, 'RabbitMQ': Rabbit, 'NATS': Nats}
 WITH_WORKERS, IN_THREES = ('Redis', 'RabbitMQ'), ('RabbitMQ', 'NATS')
 # What it is called in the table, servers, rivals, how it runs.
 WORKLOADS = {
@@ -110,14 +67,22 @@ def turn(system, size, workload, seconds):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument('--rounds', type=int, default=3)
-    parser.add_argument('--seconds', type=float, default=4)
+    parser.add_argument('--rounds', type=int)
+    parser.add_argument('--seconds', type=float)
+    parser.add_argument('--table', action='store_true')
+    parser.add_argument('--write', action='store_true')
     parser.add_argument('--only', action='append', choices=list(WORKLOADS))
     parser.add_argument('--system', action='append', choices=['Burrow', *RIVALS])
     parser.add_argument('--other', metavar='PROGRAM', help='also with nodes of this program')
     options, series = parser.parse_args(), Series()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))  # so that what was started is ended
-    for number in range(options.rounds):
+    if options.write and (not options.table or options.system):
+        parser.error('--write needs --table, and all systems')
+    if options.table and (options.only or options.other):
+        parser.error('--table cannot be combined with --only or --other')
+    if options.table:
+        return manual_table.run(options.system, options.rounds or 1, options.seconds or 2, options.write)
+    for number in range(options.rounds or 3):
         note(f'round {number + 1}')
         for label, size, rivals, workload in map(WORKLOADS.get, options.only or WORKLOADS):
             systems = {'Burrow': Burrow, **{name: RIVALS[name] for name in rivals}}
@@ -125,7 +90,7 @@ def main():
             if options.other:
                 systems['other'] = lambda size: Burrow(size, options.other)
             for name in list(systems)[::-1 if number % 2 else 1]:
-                try_one(series, f'{label} | {name}', turn, systems[name], size, workload, options.seconds)
+                try_one(series, f'{label} | {name}', turn, systems[name], size, workload, options.seconds or 4)
     print('| Workload | System | messages/s | CPU us a message | p50 us | p99 us |\n|---|---|---|---|---|---|')
     for row in series.rounds:
         times = ['-' if row.startswith('take') else series.shown(row, quantile) for quantile in ('p50', 'p99')]

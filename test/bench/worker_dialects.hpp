@@ -1,5 +1,5 @@
-// How a worker of bench_publish_load speaks to Burrow, RabbitMQ and Redis: it waits for up to ten messages,
-// acknowledges them together, and waits again.
+// How a worker of bench_publish_load speaks to Burrow, RabbitMQ and Redis: it waits for some messages, then
+// acknowledges them and asks for the next ones without a round trip in between.
 #pragma once
 
 #include "test/bench/sqs_dialects.hpp"
@@ -23,20 +23,25 @@ struct deliveries {
 
 class http_worker final : public http_dialect {
  public:
-  http_worker(std::string queue, deliveries& to)
+  /// `separate`: the claim and the acknowledgement are two requests, as 0.1.0 needs.
+  http_worker(std::string queue, std::size_t limit, bool separate, deliveries& to)
       : http_dialect(std::move(queue), 0, 0)
+      // The wait is short, because it delays the response to the last acknowledgement of a run.
+      , claim_("limit=" + std::to_string(limit) + "&hide=60&detail=full&wait=1&on_empty=200")
+      , separate_(separate)
       , to_(to) {}
   void ask(std::string& out, std::uint64_t) override {
-    if (held_ == 0) return ask_native(out, path() + "?limit=10&hide=60&detail=full&wait=20", "");
-    ask_native(out, path() + "/~ack", ack_);
+    if (held_ == 0) return ask_native(out, path() + "?" + claim_, "");
+    ask_native(out, path() + (separate_ ? "/~ack" : "/~ack?take=true&" + claim_), ack_);
   }
 
  private:
   void came(std::string_view body) override {
     if (held_ > 0) {
-      if (body.find("\"failed\": 0") == std::string_view::npos) throw std::runtime_error(std::string{body});
+      if (!body.starts_with("{\"failed\": 0")) throw std::runtime_error(std::string{body.substr(0, 300)});
       to_.acknowledged += std::exchange(held_, 0);
-      return;
+      if (separate_) return;
+      body.remove_prefix(body.find("\"messages\": "));
     }
     const auto ids = values_of("{\"id\": \"", body), receipts = values_of("\"receipt\": \"", body);
     held_ = ids.size();
@@ -47,19 +52,22 @@ class http_worker final : public http_dialect {
     to_.add(body);
   }
 
+  std::string claim_;
+  bool separate_;
   deliveries& to_;
   std::string ack_;
   std::size_t held_ = 0;
 };
 
-/// A consumer with a prefetch of ten. AMQP does not answer an acknowledgement: it counts when it is sent.
+/// A consumer with a prefetch of `limit`. AMQP does not answer an acknowledgement: it counts when it is sent.
 class amqp_worker final : public amqp_dialect {
  public:
-  amqp_worker(std::string queue, deliveries& to)
+  amqp_worker(std::string queue, std::size_t limit, deliveries& to)
       : amqp_dialect(std::move(queue), 0)
+      , limit_(static_cast<unsigned>(limit))
       , to_(to) {}
   void ask(std::string& out, std::uint64_t) override {
-    out += frame(1, 1, number16(60) + number16(10) + number32(0) + number16(10) + '\0');
+    out += frame(1, 1, number16(60) + number16(10) + number32(0) + number16(limit_) + '\0');
     out += frame(1, 1, number16(60) + number16(20) + number16(0) + short_text(queue()) + number16(0) + number32(0));
   }
   std::size_t hear(std::string_view in, std::string& out, const std::function<void(answer)>&) override {
@@ -78,6 +86,7 @@ class amqp_worker final : public amqp_dialect {
   }
 
  private:
+  unsigned limit_;
   deliveries& to_;
   std::uint32_t tag_ = 0; ///< deliveries of a channel are numbered from 1 on
 };
@@ -85,9 +94,10 @@ class amqp_worker final : public amqp_dialect {
 /// A member of the stream's consumer group. It deletes what it acknowledges, as a queue does.
 class redis_worker final : public redis_dialect {
  public:
-  redis_worker(std::string stream, std::size_t who, deliveries& to)
+  redis_worker(std::string stream, std::size_t who, std::size_t limit, deliveries& to)
       : redis_dialect(std::move(stream), 0)
       , who_(std::to_string(who))
+      , limit_(std::to_string(limit))
       , to_(to) {}
   void greet(greeting& with) override {
     with.say(command({"XGROUP", "CREATE", stream(), "g", "0", "MKSTREAM"})); // refused for all but the first
@@ -95,34 +105,34 @@ class redis_worker final : public redis_dialect {
   }
   void ask(std::string& out, std::uint64_t number) override {
     number_ = number;
-    if (ids_.empty()) {
-      out += command({"XREADGROUP", "GROUP", "g", who_, "COUNT", "10", "BLOCK", "0", "STREAMS", stream(), ">"});
-      return;
-    }
     for (auto words : {std::vector<std::string_view>{"XACK", stream(), "g"}, {"XDEL", stream()}}) {
+      if (ids_.empty()) break;
       words.insert(words.end(), ids_.begin(), ids_.end());
       out += command(words);
     }
+    out += command({"XREADGROUP", "GROUP", "g", who_, "COUNT", limit_, "BLOCK", "0", "STREAMS", stream(), ">"});
   }
   std::size_t hear(std::string_view in, std::string&, const std::function<void(answer)>& each) override {
-    std::vector<std::string_view> texts; // the stream; then id, field and body of each message
-    auto size = reply_size(in, &texts);
-    if (size == 0) return 0;
-    if (ids_.empty()) {
-      for (std::size_t i = 1; i < texts.size(); i += 3) ids_.emplace_back(texts[i]);
-      to_.add(in.substr(0, size));
-    } else {
-      const auto second = reply_size(in.substr(size), nullptr);
+    std::size_t taken = 0;
+    if (!ids_.empty()) {
+      const auto first = reply_size(in, nullptr);
+      const auto second = first == 0 ? 0 : reply_size(in.substr(first), nullptr);
       if (second == 0) return 0;
-      size += second;
+      if (in[0] == '-' || in[first] == '-') throw std::runtime_error("Redis: " + std::string{in.substr(0, 200)});
+      taken = first + second;
       to_.acknowledged += std::exchange(ids_, {}).size();
     }
-    each({number_, in[0] != '-', false});
-    return size;
+    std::vector<std::string_view> texts; // the stream; then id, field and body of each message
+    const auto size = reply_size(in.substr(taken), &texts);
+    if (size == 0) return taken;
+    for (std::size_t i = 1; i < texts.size(); i += 3) ids_.emplace_back(texts[i]);
+    to_.add(in.substr(taken, size));
+    each({number_, in[taken] != '-', false});
+    return taken + size;
   }
 
  private:
-  std::string who_;
+  std::string who_, limit_;
   deliveries& to_;
   std::vector<std::string> ids_;
   std::uint64_t number_ = 0;

@@ -43,6 +43,8 @@ def operations(client):
     entries = [{'id': m['id'], 'receipt': m['receipt']} for m in held]
     yield '~extend', (200,), ('POST', f'{QUEUE}/~extend', {'hide': 60, 'messages': entries})
     yield '~ack', (200,), ('POST', f'{QUEUE}/~ack', {'messages': entries})
+    client.call('POST', f'{QUEUE}/~messages', {'messages': [{'id': 'd', 'body': 'd'}, {'id': 'e', 'body': 'e'}]})
+    yield '~ack with a take', (200,), ('POST', f'{QUEUE}/~ack?take=true&hide=600&limit=1', {'messages': [{'id': 'd'}]})
     yield 'DELETE, one', (204,), ('DELETE', f'{QUEUE}/a')
     yield 'DELETE, a take', (200,), ('DELETE', f'{QUEUE}?limit=1&detail=all&match_hidden=true')
     yield 'DELETE, the rest', (204,), ('DELETE', f'{QUEUE}?match_hidden=true')

@@ -1,5 +1,5 @@
 // Senders and workers at once: what a queue is for. Latency is from the first byte of an insert to the delivery.
-#include "node/cli/bench/bench_requests.hpp"
+#include "node/cli/bench/bench_worker.hpp"
 
 #include <algorithm>
 
@@ -14,21 +14,21 @@ class deliverer final : public counted {
       , book_(book)
       , senders_(std::max<std::size_t>(1, what.connections / 2))
       , sent_(senders_)
-      , acks_(what.connections)
-      , held_(what.connections) {}
+      , workers_(std::max<std::size_t>(2, what.connections))
+      // A short wait, since the run ends when all have had their answer.
+      , claim_("hide=600&wait=1&detail=full&on_empty=200&limit=" + std::to_string(what.batch)) {}
 
   next_step next(std::size_t i, std::string& out) override { return i < senders_ ? send(i, out) : take(i, out); }
 
   void answered(std::size_t i, const answer& a) override {
     ++out_.requests;
     if (i < senders_) return stored(i, a);
-    if (acks_[i].empty()) return taken(i, a);
-    acks_[i].clear();
-    const bool good = a.status == 200 && none_failed(a.body);
-    for (const auto n : held_[i]) good ? book_.seen(n) : book_.unknown(n);
-    if (!good) return failed(a.status);
-    out_.messages += held_[i].size();
-    last_ = steady::now();
+    const auto round = workers_[i].answered(a, book_);
+    if (round.failure) failed(*round.failure);
+    out_.messages += round.acknowledged;
+    // The last long poll of a run finds nothing, and its wait is not part of the run.
+    if (round.claimed != 0U) last_ = steady::now();
+    if (round.claimed > 0U) delivered(workers_[i].held());
   }
 
   [[nodiscard]] int idle_ms() const override { return 1; }
@@ -55,35 +55,24 @@ class deliverer final : public counted {
   }
 
   next_step take(std::size_t i, std::string& out) {
-    if (!acks_[i].empty()) {
-      append_request(out, what_, "POST", queue_of(what_, i) + "/~ack", "application/json", acks_[i].size());
-      out += acks_[i];
-      return next_step::send;
-    }
-    if (what_.count != 0 && out_.messages >= what_.count) return next_step::done;
-    // A short wait, since the run ends when all have had their answer.
-    const auto how = "?hide=600&wait=1&detail=full&on_empty=200&limit=" + std::to_string(what_.batch);
-    append_request(out, what_, "POST", queue_of(what_, i) + how, "", 0);
+    const auto held = workers_[i].held().size();
+    const bool wants_more = what_.count == 0 || out_.messages + held < what_.count;
+    if (held == 0 && !wants_more) return next_step::done;
+    workers_[i].ask(out, what_, queue_of(what_, i), claim_, wants_more);
     return next_step::send;
   }
-  void taken(std::size_t i, const answer& a) {
-    if (a.status != 200) return failed(a.status);
-    auto got = claimed_in(a.body);
-    if (got.numbers.empty()) return;
-    const auto now = steady::now();
-    for (const auto n : got.numbers) {
-      if (n < begins_.size()) out_.times.add(std::chrono::duration<double, std::micro>(now - begins_[n]).count());
+  void delivered(const std::vector<std::uint64_t>& numbers) {
+    for (const auto n : numbers) {
+      if (n < begins_.size()) out_.times.add(std::chrono::duration<double, std::micro>(last_ - begins_[n]).count());
       ++delivered_;
     }
-    held_[i] = std::move(got.numbers);
-    acks_[i] = std::move(got.ack);
   }
 
   ledger& book_;
   std::size_t senders_;
   std::vector<std::uint64_t> sent_; ///< by sender
-  std::vector<std::string> acks_;
-  std::vector<std::vector<std::uint64_t>> held_;
+  std::vector<worker> workers_; ///< by connection
+  std::string claim_;
   std::vector<steady::time_point> begins_; ///< by message
   std::uint64_t delivered_ = 0;
 };

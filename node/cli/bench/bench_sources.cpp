@@ -1,7 +1,7 @@
 #include "node/cli/bench/bench_sources.hpp"
 
 #include "node/base/text.hpp"
-#include "node/cli/bench/bench_requests.hpp"
+#include "node/cli/bench/bench_worker.hpp"
 
 #include <fmt/format.h>
 
@@ -66,46 +66,32 @@ private:
 };
 
 class taker final : public counted {
-public:
+ public:
   taker(const workload& what, ledger& book)
-    : counted(what), book_(book), acks_(what.connections), held_(what.connections) {}
+      : counted(what)
+      , book_(book)
+      , workers_(what.connections)
+      , claim_(fmt::format("limit={}&hide=600&detail=full&on_empty=200", what.batch)) {}
 
   next_step next(std::size_t i, std::string& out) override {
-    if (!acks_[i].empty()) {
-      append_request(out, what_, "POST", queue_of(what_, 0) + "/~ack", "application/json", acks_[i].size());
-      out += acks_[i];
-      return next_step::send;
-    }
-    if (empty_ || (what_.count != 0 && out_.messages >= what_.count)) return next_step::done;
-    const auto how = fmt::format("?limit={}&hide=600&detail=full&on_empty=200", what_.batch);
-    append_request(out, what_, "POST", queue_of(what_, 0) + how, "", 0);
+    const auto held = workers_[i].held().size();
+    const bool wants_more = !empty_ && (what_.count == 0 || out_.messages + held < what_.count);
+    if (held == 0 && !wants_more) return next_step::done;
+    workers_[i].ask(out, what_, queue_of(what_, 0), claim_, wants_more);
     return next_step::send;
   }
 
   void answered(std::size_t i, const answer& a) override {
-    if (!acks_[i].empty()) {
-      acks_[i].clear();
-      const bool good = a.status == 200 && none_failed(a.body);
-      for (const auto n : held_[i]) good ? book_.seen(n) : book_.unknown(n);
-      count(a, good ? held_[i].size() : 0);
-      if (!good) failed(a.status);
-      return;
-    }
-    ++out_.requests;
-    if (a.status != 200) return failed(a.status);
-    auto got = claimed_in(a.body);
-    if (got.numbers.empty()) {
-      empty_ = true;
-      return;
-    }
-    held_[i] = std::move(got.numbers);
-    acks_[i] = std::move(got.ack);
+    const auto round = workers_[i].answered(a, book_);
+    count(a, round.acknowledged);
+    if (round.failure) failed(*round.failure);
+    if (round.claimed == 0U) empty_ = true;
   }
 
-private:
+ private:
   ledger& book_;
-  std::vector<std::string> acks_;
-  std::vector<std::vector<std::uint64_t>> held_;
+  std::vector<worker> workers_;
+  std::string claim_;
   bool empty_ = false;
 };
 

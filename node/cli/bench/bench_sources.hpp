@@ -58,7 +58,7 @@ struct outcome {
 
 /// Inserts, one or `batch` a request, spread over `queues`.
 result<outcome> run_insert(const workload& what, ledger& book);
-/// Takes `batch` with receipts and acknowledges them by ~ack, until `count` are done or the queue is empty.
+/// Takes `batch` with receipts and acknowledges them with the next take, until `count` are done or the queue is empty.
 result<outcome> run_take(const workload& what, ledger& book);
 /// A taker waits, an insert is sent: from its first byte sent to the message delivered. `count` times.
 result<outcome> run_longpoll(const workload& what, ledger& book);
