@@ -43,6 +43,13 @@ burrow_suite(burrow_transport_test GLOB actors/transport/*.cpp support/transport
   LINK burrow_transport fmt::fmt)
 # Real threads, for TSan: the other suites of actors run in one.
 burrow_suite(burrow_threads_test GLOB actors/threads/*.cpp LINK burrow_transport)
+if(BURROW_SANITIZE STREQUAL "thread")
+  add_library(burrow_caf_under_tsan OBJECT support/caf_under_tsan.cpp)
+  target_link_libraries(burrow_caf_under_tsan PRIVATE burrow_options CAF::core)
+  foreach(suite threads gateway transport)
+    target_sources(burrow_${suite}_test PRIVATE $<TARGET_OBJECTS:burrow_caf_under_tsan>)
+  endforeach()
+endif()
 burrow_suite(burrow_node_test GLOB node/*.cpp LINK burrow_node)
 
 # The simulation is a program of its own: a seed a line, no test cases.

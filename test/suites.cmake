@@ -46,9 +46,7 @@ function(burrow_cpp_tests part slowdown)
 endfunction()
 
 if(BURROW_SANITIZE STREQUAL "thread")
-  # These fail: CAF's library is not instrumented, so TSan does not see what orders two turns of an actor and reports
-  # races between them. A suppression would hide our own races too. The fix is to call __tsan_release where a message is
-  # enqueued and __tsan_acquire where the actor resumes.
+  # These suites run actors on real threads. support/caf_under_tsan.cpp shows TSan how CAF orders them.
   foreach(suite threads gateway transport)
     burrow_test(${suite} PART tsan COST 60 COMMAND burrow_${suite}_test --no-colors=1
       ENVIRONMENT TSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}/support/tsan.supp:second_deadlock_stack=1)

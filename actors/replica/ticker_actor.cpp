@@ -21,7 +21,9 @@ public:
         set(m);
         arm();
       },
-      [this](tick_atom) {
+      [this](tick_atom, std::int64_t slot) {
+        // Only this timer is over. If it came early, because CAF's clock differs a little from ours, it is set again.
+        armed_.erase(duration{slot});
         fire();
         arm();
       },
@@ -45,14 +47,11 @@ private:
 
   void fire() {
     const auto now = o_.clock().steady;
-    while (!armed_.empty() && *armed_.begin() <= now) armed_.erase(armed_.begin());
     while (!due_.empty() && due_.begin()->first.first <= now) {
       self_->send(due_.begin()->second, tick_atom_v);
       due_of_.erase(due_.begin()->first.second);
       due_.erase(due_.begin());
     }
-    // CAF's clock and ours differ by a little: a timer that came early is set again.
-    if (!due_.empty()) armed_.erase(due_.begin()->first.first);
   }
 
   void arm() {
@@ -61,8 +60,9 @@ private:
     if (!armed_.empty() && *armed_.begin() <= first) return;
     const auto now = o_.clock().steady;
     armed_.insert(first);
-    if (first <= now) return self_->send(self_, tick_atom_v);
-    self_->delayed_send(self_, first - now, tick_atom_v);
+    const std::int64_t slot = first.count();
+    if (first <= now) return self_->send(self_, tick_atom_v, slot);
+    self_->delayed_send(self_, first - now, tick_atom_v, slot);
   }
 
   shell<ticker>* self_;

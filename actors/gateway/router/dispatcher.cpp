@@ -50,7 +50,8 @@ caf::behavior dispatcher_state::make_behavior() {
       [this](const resolved& what) { on_resolved(what), deliver(); },
       [this](const shard_results& what) { on_results(what), deliver(); },
       [this](const replicas& what) { on_replicas(what), deliver(); },
-      [this](const forward_in& what) { on_told(what), deliver(); },
+      [this](const forward_in& what) { on_told(what), deliver_soon(); },
+      [this](flush_atom) { delivering_ = false, deliver(); },
       [this](const forward_lost& what) { on_lost(what), deliver(); },
       [this](dispatcher_again_atom) { on_again(), deliver(); },
       [this](dispatcher_tick_atom) { on_tick(), deliver(); },
@@ -165,6 +166,11 @@ void dispatcher_state::deliver() {
     for (auto& fetched : bodies_->flush()) on_fetched(std::move(fetched));
   if (!ready_.empty()) options_.deliver(std::exchange(ready_, {}));
   if (queues_.size() > options_.queues_max) drop_old_queues();
+}
+
+/// Another node sends a frame for each result. Those that arrive together wake the connections' thread once.
+void dispatcher_state::deliver_soon() {
+  if (!std::exchange(delivering_, true)) self_->send(self_, flush_atom_v);
 }
 
 /// One command for each claim in it. What has moved on since is left alone by the queue.

@@ -118,6 +118,7 @@ private:
   void forget_replicas();
   void drop_old_queues();
   void deliver();
+  void deliver_soon();
   void tick_soon();
   void count_vote(const request& r) const; ///< dispatcher_votes.cpp
   [[nodiscard]] known_queue& queue_named(const queue_ref& name);
@@ -176,7 +177,7 @@ private:
   std::unordered_map<shard_id, relay_route> ways_round_;
   std::uint64_t gateway_ = 0, last_repeat_ = 0; ///< queue::request_id of this dispatcher
   std::set<std::uint64_t> outstanding_retries_;      ///< numbers that are not answered yet
-  bool draining_ = false, ticking_ = false, replicas_asked_ = false, again_soon_ = false;
+  bool draining_ = false, ticking_ = false, replicas_asked_ = false, again_soon_ = false, delivering_ = false;
 };
 
 /// For a change that If-None-Match forbids at some versions; false if it is none (look_first.cpp).

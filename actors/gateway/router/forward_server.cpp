@@ -40,6 +40,7 @@ public:
   caf::behavior behavior() {
     return {
         [this](const forward_in& m) { port_told(m.bytes) ? told_of(m) : asked_of_us(m); },
+        [this](flush_atom) { submit_arrived(); },
         [this](calls_done& m) {
           for (const auto& one : m.calls) done(one);
         },
@@ -103,7 +104,8 @@ private:
     ++flight_[m.from];
     if (what != nullptr) {
       e.operation->asked_as = id;
-      self_->send(dispatcher_, dispatcher_work{{e.operation}, {}, {}});
+      if (arrived_.empty()) self_->send(self_, flush_atom_v);
+      arrived_.push_back(e.operation);
       named_.emplace(name{m.from, head.port, head.number}, id);
     } else {
       shard_work work;
@@ -113,6 +115,11 @@ private:
       self_->send(replica, std::move(work));
     }
     open_.emplace(id, std::move(e));
+  }
+
+  /// Operations that arrive together go to the dispatcher in one message, and so normally into one log entry.
+  void submit_arrived() {
+    if (!arrived_.empty()) self_->send(dispatcher_, dispatcher_work{std::exchange(arrived_, {}), {}, {}});
   }
 
   /// A follower serves it, too.
@@ -207,12 +214,14 @@ private:
   }
 
   void withdraw(const name& which) {
+    submit_arrived(); // the dispatcher can only withdraw what it has
     const auto found = named_.find(which);
     if (found == named_.end()) return;
     if (const auto e = close(found->second)) self_->send(dispatcher_, dispatcher_work{{}, {e->operation}, {}});
   }
 
   void lost(node_id peer) {
+    submit_arrived();
     dispatcher_work work;
     std::vector<std::uint64_t> ids;
     for (const auto& [id, e] : open_)
@@ -232,6 +241,7 @@ private:
   }
 
   void dispatcher_lost() {
+    arrived_.clear();
     start_dispatcher();
     fail([](const entry& e) { return e.operation != nullptr; });
   }
@@ -250,6 +260,7 @@ private:
   replica_handles replicas_;
   forward_calls calls_; ///< questions that are passed on, by their ids in open_
   caf::actor dispatcher_;
+  std::vector<call_ptr> arrived_; ///< not yet with the dispatcher
   std::unordered_map<std::uint64_t, entry> open_;
   std::map<name, std::uint64_t> named_; ///< operations, for those who withdraw them
   std::unordered_map<node_id, std::size_t> flight_;

@@ -60,3 +60,20 @@ TEST_CASE("a time that has passed ticks at once") {
   f.w.settle();
   CHECK(f.a.size() == 1);
 }
+
+TEST_CASE("a distant tick keeps its one timer, however many earlier ticks come and go") {
+  ticker_fixture f;
+  std::size_t clock_reads = 0; // one for each timer that fires
+  f.ticker = spawn_ticker(f.w.system(), {[&] { return ++clock_reads, f.w.now(); }});
+  f.w.keep(f.ticker);
+  f.wake(f.first, 10s);
+  for (int i = 0; i < 50; ++i) {
+    f.wake(f.second, 20ms);
+    f.w.run(100ms);
+  }
+  clock_reads = 0;
+  f.w.run(6s);
+  CHECK(f.a.size() == 1);
+  CHECK(f.b.size() == 50);
+  CHECK(clock_reads == 1);
+}
