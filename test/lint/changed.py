@@ -118,7 +118,7 @@ def format_cpp(changed, options):
         differ = [i for i, (a, b) in enumerate(zip(now, made), 1) if a != b] or [len(now)]
         return [] if made == now else [f'{path}:{differ[0]}: not as clang-format-14 writes it: changed.py --fix format']
 
-    for found in in_parallel(look, [path for path in changed if path.endswith('pp') and changed[path]]):
+    for found in in_parallel(look, [path for path in changed if path.endswith(('.cpp', '.hpp')) and changed[path]]):
         yield from found
 
 
