@@ -17,17 +17,17 @@ public:
 
   caf::behavior behavior() {
     return {
-      [this](const wake_at& m) {
-        set(m);
-        arm();
-      },
-      [this](tick_atom, std::int64_t slot) {
-        // Only this timer is over. If it came early, because CAF's clock differs a little from ours, it is set again.
-        armed_.erase(duration{slot});
-        fire();
-        arm();
-      },
-      [this](stop_atom) { self_->quit(); },
+        [this](const wake_at& m) {
+          set(m);
+          arm();
+        },
+        [this](tick_atom, std::int64_t slot) {
+          // Only this timer is over. If it came early, because CAF's clock differs a little from ours, it is set again.
+          armed_.erase(duration{slot});
+          fire();
+          arm();
+        },
+        [this](stop_atom) { self_->quit(); },
     };
   }
 

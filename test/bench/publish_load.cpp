@@ -286,14 +286,9 @@ options read_options(char** argv) {
   o.window = std::strtoull(argv[5], nullptr, 10);
   o.seconds = std::strtod(argv[6], nullptr);
   o.size = std::strtoull(argv[7], nullptr, 10);
-  const std::map<std::string_view, std::size_t*> named{{"messages", &o.messages},
-                                                       {"undelivered", &o.undelivered},
-                                                       {"rate", &o.rate},
-                                                       {"queues", &o.queues},
-                                                       {"limit", &o.limit},
-                                                       {"separate", &o.separate},
-                                                       {"random", &o.random},
-                                                       {"workers", &o.workers}};
+  const std::map<std::string_view, std::size_t*> named{
+      {"messages", &o.messages}, {"undelivered", &o.undelivered}, {"rate", &o.rate},     {"queues", &o.queues},
+      {"limit", &o.limit},       {"separate", &o.separate},       {"random", &o.random}, {"workers", &o.workers}};
   for (char** word = argv + 8; *word != nullptr; ++word) {
     const char* const value = std::strchr(*word, '=');
     const auto found = value == nullptr ? named.end() : named.find({*word, value});

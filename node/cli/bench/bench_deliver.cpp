@@ -71,7 +71,7 @@ class deliverer final : public counted {
   ledger& book_;
   std::size_t senders_;
   std::vector<std::uint64_t> sent_; ///< by sender
-  std::vector<worker> workers_; ///< by connection
+  std::vector<worker> workers_;     ///< by connection
   std::string claim_;
   std::vector<steady::time_point> begins_; ///< by message
   std::uint64_t delivered_ = 0;

@@ -11,8 +11,8 @@ class worker {
  public:
   /// What one response means.
   struct round {
-    std::optional<int> failure;        ///< the status, if the request or a part of it failed
-    std::size_t acknowledged = 0;      ///< messages
+    std::optional<int> failure;         ///< the status, if the request or a part of it failed
+    std::size_t acknowledged = 0;       ///< messages
     std::optional<std::size_t> claimed; ///< messages, now held(); empty if the response has no claim
   };
 
@@ -25,7 +25,7 @@ class worker {
 
  private:
   claimed held_;
-  bool takes_ = false;    ///< the request in flight is ~ack?take=true
+  bool takes_ = false;   ///< the request in flight is ~ack?take=true
   bool may_take_ = true; ///< false for a node of 0.1.0, which does not know that parameter
 };
 
