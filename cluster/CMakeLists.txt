@@ -24,7 +24,7 @@ burrow_library(burrow_replica SOURCES ${replica_sources} LINK burrow_raft burrow
 # What must hold in the simulation, other tests want, too; the worlds they do not.
 burrow_library(burrow_checkers SOURCES ${checker_sources} LINK burrow_raft burrow_replica)
 burrow_library(burrow_sim_world SOURCES ${sim_sources} LINK burrow_checkers burrow_raft burrow_replica)
-burrow_library(burrow_rocks SOURCES ${rocks_sources} LINK burrow_storage rocksdb::rocksdb xxhash::xxhash)
+burrow_library(burrow_rocks SOURCES ${rocks_sources} LINK burrow_storage rocksdb::rocksdb xxhash::xxhash lz4::lz4)
 
 # A fuzzer learns the bytes of a format from comparisons, at the price of a call for each. These get what is decoded
 # already, and the sanitized suites spend their time in them. Their branches are still counted.

@@ -32,6 +32,7 @@ struct write_batch {
     std::string key;
     std::string value;    ///< put: the value; erase_range: the end key, excluded
     shared_bytes shared;  ///< put_shared: a body, not copied into the batch
+    std::uint32_t erased_bytes = 0; ///< erase: the size of the value, if known
   };
 
   void put(family f, std::string key, std::string value) {
@@ -42,9 +43,10 @@ struct write_batch {
     bytes += key.size() + value.size();
     operations.push_back({kind::put_shared, f, std::move(key), {}, std::move(value)});
   }
-  void erase(family f, std::string key) {
+  /// Pass `value_bytes` for a body. The store counts them to decide when to reclaim disk space.
+  void erase(family f, std::string key, std::uint32_t value_bytes = 0) {
     bytes += key.size();
-    operations.push_back({kind::erase, f, std::move(key), {}, {}});
+    operations.push_back({kind::erase, f, std::move(key), {}, {}, value_bytes});
   }
   /// Erases [from, to). For old logs and generations only: many of these slow iterators down.
   void erase_range(family f, std::string from, std::string to) {

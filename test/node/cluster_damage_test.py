@@ -15,7 +15,7 @@ from burrow_cluster import Cluster, Member  # noqa: E402
 from burrow_node import Checks, Client  # noqa: E402
 from ports import free_ports  # noqa: E402
 from cluster_load import Writers, names_stored  # noqa: E402
-from damage_test import VICTIM, flip_last, is_in_a_table, put, write_until, written  # noqa: E402
+from damage_test import VICTIM, flip_last, is_in_a_table, put_needle, write_until, written  # noqa: E402
 
 checks = Checks()
 
@@ -102,8 +102,7 @@ def comes_back(c, writers):
 def heals(c):
     """A block of one node that cannot be read: the shard that had it there is copied anew from the other nodes."""
     victim, client = c[2], c[0].client()
-    for name, text in (('before', 'padding '), ('needle-one', 'needle-body '), ('after', 'padding ')):
-        put(client, f'{VICTIM}/{name}', name + text * 10_000)
+    put_needle(client)
     write_until(lambda: is_in_a_table(victim), client, 'the message is in a table')
 
     def copies():

@@ -45,8 +45,8 @@ def count(node, extension, needle):
 
 
 def is_in_a_table(node):
-    """Whether the large message is in one that counts: while the WAL still has it, the next start deletes the table."""
-    return count(node, '.sst', 'needle-body') > 5_000 and count(node, '.log', 'needle-body') == 0
+    """Whether the needle is in one that counts: while the WAL still has it, the next start deletes the table."""
+    return count(node, '.sst', 'needle-body') > 300 and count(node, '.log', 'needle-body') == 0
 
 
 def flip_last(node, extension, needle):
@@ -244,14 +244,19 @@ def lone_burst(checks):
         starts_not(checks, node)
 
 
+def put_needle(client):
+    """Bodies just too small for a blob file. The padding fills the needle's block, which then holds no other shard,
+    and neither `before` nor `after`."""
+    for name in 'before', *(f'pad{n}' for n in range(5)), 'needle-one', *(f'pad{n}' for n in range(5, 10)), 'after':
+        put(client, f'{VICTIM}/{name}', name + ('needle-body ' * 330 if name == 'needle-one' else 'padding ' * 500))
+
+
 def met_while_running(checks):
     with Node(arguments=SMALL) as node:
         node.start()
         client = node.client()
         fill(client)
-        # Long, and between long ones: so its block of the table holds nothing else.
-        for name, text in (('before', 'padding '), ('needle-one', 'needle-body '), ('after', 'padding ')):
-            put(client, f'{VICTIM}/{name}', text * 10_000)
+        put_needle(client)
         until(lambda: is_in_a_table(node), 'an idle node writes its tables', 60)
         node.kill()
         flip_last(node, '.sst', 'needle-body needle-body')

@@ -15,7 +15,8 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from burrow_node import BINARY, Checks, Node  # noqa: E402
 from damage_test import (OTHERS, SMALL, VICTIM, accepted, audited, count, files, fill, flip_last,  # noqa: E402
-                         is_in_a_table, mark, others, put, put_alone, read, refused, status, until, write_until)
+                         is_in_a_table, mark, others, put, put_alone, put_needle, read, refused, status, until,
+                         write_until)
 
 
 def repair(node, *arguments):
@@ -105,8 +106,7 @@ def repaired_block(checks):
         node.start()
         client = node.client()
         fill(client)
-        for name, text in (('before', 'padding '), ('needle-one', 'needle-body '), ('after', 'padding ')):
-            put(client, f'{VICTIM}/{name}', name + text * 10_000)
+        put_needle(client)
         until(lambda: is_in_a_table(node), 'an idle node writes its tables', 60)
         node.kill()
         flip_last(node, '.sst', 'needle-body needle-body')
@@ -139,8 +139,7 @@ def met_by_a_compaction(checks):
         node.start()
         client = node.client()
         fill(client)
-        for name, text in (('before', 'padding '), ('needle-one', 'needle-body '), ('after', 'padding ')):
-            put(client, f'{VICTIM}/{name}', name + text * 10_000)
+        put_needle(client)
         write_until(lambda: is_in_a_table(node), client, 'the message is in a table')
         node.kill()
         flip_last(node, '.sst', 'needle-body needle-body')
@@ -159,7 +158,7 @@ def met_by_a_compaction(checks):
             put(client, f'{OTHERS[0]}/after-{round[:3]}', 'x')
             node.kill()
         done = repair(node, shard, '--accept-loss', 'a test', '--yes')
-        checks.check('met by a compaction: repaired', done.returncode == 0 and 'loses   1 messages' in done.stdout,
+        checks.check('met by a compaction: repaired', done.returncode == 0 and 'victim/q/needle-one' in done.stdout,
                      shown(done))
         os.truncate(node.log_path, 0)
         node.start(60)

@@ -3,6 +3,8 @@
 #pragma once
 
 #include "cluster/storage/keys.hpp"
+#include "cluster/storage/rocks/blobs/blob_reclaimer.hpp"
+#include "cluster/storage/rocks/blobs/blob_usage.hpp"
 #include "cluster/storage/rocks/rocks_erased.hpp"
 #include "cluster/storage/rocks/rocks_marker.hpp"
 #include "cluster/storage/rocks/recovery/rocks_replay.hpp"
@@ -16,6 +18,7 @@
 #include <rocksdb/env.h>
 #include <rocksdb/listener.h>
 #include <rocksdb/write_batch.h>
+#include <rocksdb/write_buffer_manager.h>
 #include <set>
 #include <vector>
 
@@ -42,8 +45,15 @@ public:
   /// The tables with such a block that were met since the last call: their numbers, and what was wrong.
   [[nodiscard]] std::map<std::uint64_t, std::string> take();
 
-private:
+  /// The error for a damaged blob names no file. It is tolerated only while a compaction is known to read blobs.
+  void expect_blob_errors(bool expected) { expects_blob_errors_ = expected; }
+  void add_blob_damage(damaged_table found);
+  [[nodiscard]] std::vector<damaged_table> take_blob_damage();
+
+ private:
+  std::atomic<bool> expects_blob_errors_{false};
   std::mutex mutex_;
+  std::vector<damaged_table> blob_damage_;
   std::map<std::uint64_t, std::string> met_;
   std::function<void()> told_;
 };
@@ -76,6 +86,7 @@ struct rocks_store::implementation {
   rocks_options options;
   std::unique_ptr<rocksdb::Env> env;
   std::shared_ptr<rocksdb::Cache> cache;
+  std::shared_ptr<rocksdb::WriteBufferManager> memtables;
   std::shared_ptr<stall_listener> listener = std::make_shared<stall_listener>();
   std::shared_ptr<damage_listener> damage = std::make_shared<damage_listener>();
   std::unique_ptr<rocksdb::DB> db;
@@ -86,12 +97,15 @@ struct rocks_store::implementation {
   std::array<last_erasures, family_count> erased_at;
   erased_in_wal replayed;
   std::optional<gapless_replay> gapless;
+  blob_usage blobs;
+  blob_reclaimer reclaimer{*this};
 
   std::vector<std::string> mended;
 
   // Of whoever calls contain_damage().
   std::set<family> uncompacted;          ///< have a table in broken_tables
   std::set<std::uint64_t> broken_tables; ///< by number
+  std::atomic<bool> bodies_uncompacted{false}; ///< tells the reclaimer that `uncompacted` has family body
 
   // The writer's own.
   rocksdb::WriteBatch batch;

@@ -1,4 +1,5 @@
 // Opening, and telling a torn tail from lost data; closing.
+#include "cluster/storage/rocks/recovery/rocks_blob_repair.hpp"
 #include "cluster/storage/rocks/recovery/rocks_found_wals.hpp"
 #include "cluster/storage/rocks/rocks_internal.hpp"
 #include "cluster/storage/rocks/recovery/rocks_mend.hpp"
@@ -65,7 +66,11 @@ error rocks_error(errc code, const char* what, const rocksdb::Status& status) {
 }
 
 bool rocks_unreadable(const rocksdb::Status& status) {
-  return status.IsCorruption() || (status.IsIOError() && status.ToString().find("While pread") != std::string::npos);
+  if (!status.IsIOError()) return status.IsCorruption();
+  const auto text = status.ToString();
+  // Tables are opened at the start, but a blob file only when it is first read.
+  const bool is_missing_blob_file = status.IsPathNotFound() && text.find(".blob") != std::string::npos;
+  return is_missing_blob_file || text.find("While pread") != std::string::npos;
 }
 
 rocks_store::implementation::~implementation() { close_database(); }
@@ -84,6 +89,7 @@ result<void> rocks_store::implementation::open_database(recovery mode, bool crea
   auto settings = rocks_db_options(options, mode);
   settings.create_if_missing = create;
   settings.env = env.get();
+  settings.write_buffer_manager = memtables;
   settings.listeners.push_back(listener);
   settings.wal_filter = &replayed;
   if (mode == recovery::to_a_point) settings.wal_filter = &gapless.emplace(replayed, rocks_directory(options));
@@ -113,6 +119,8 @@ result<void> rocks_store::implementation::open_database(recovery mode, bool crea
 }
 
 result<void> rocks_store::implementation::open_strict() {
+  if (has_set_aside_blob_files(options))
+    return error{errc::corrupt, "a repair of the store in " + options.directory + " was interrupted"};
   auto found = synced_marker::open(options.directory);
   if (!options.read_only && !found && found.error() == errc::corrupt && holds_no_database(rocks_directory(options)))
     found = synced_marker::create(options.directory, 0); // before the store, so that a store always has one
@@ -153,12 +161,15 @@ result<void> rocks_store::implementation::settle(bool repair) {
   close_database();
   rocksdb::Status status;
   if (repair) {
+    if (auto moved = set_blob_files_aside(options); !moved) return moved;
     auto settings = rocks_db_options(options, recovery::past_gaps);
     settings.env = env.get();
     status = rocksdb::RepairDB(rocks_directory(options), settings, rocks_families(options, cache, recovery::past_gaps));
   }
   if (!status.ok()) return rocks_error(errc::io_failed, "cannot repair the store", status);
   if (auto opened = open_database(recovery::past_gaps, true); !opened) return opened;
+  if (repair)
+    if (auto restored = restore_set_aside_blobs(*this); !restored) return restored;
   // The damaged WAL must not be met again by the next start, which is strict.
   const std::vector<rocksdb::ColumnFamilyHandle*> all(families.begin(), families.end());
   status = db->Flush(rocksdb::FlushOptions(), all);
@@ -169,6 +180,7 @@ result<void> rocks_store::implementation::settle(bool repair) {
     return rocks_error(status.IsCorruption() ? errc::corrupt : errc::io_failed,
                        "cannot save the remaining contents of the store", status);
   close_database();
+  if (auto removed = remove_set_aside_blob_files(options); !removed) return removed;
   // Opened strictly at once, so that what runs has been checked as any other start is.
   if (auto made = synced_marker::create(options.directory, 0); !made) return made.error();
   if (auto opened = open_strict(); !opened) return opened;
@@ -177,6 +189,7 @@ result<void> rocks_store::implementation::settle(bool repair) {
 
 result<void> rocks_store::implementation::open_what_is_left() {
   if (auto done = salvage_wals(rocks_directory(options), options.directory + "/lost"); !done) return done;
+  if (has_set_aside_blob_files(options)) return settle(true);
   // Only when files are missing too is the database put together anew from the tables there are: RocksDB's repair
   // drops what the WAL holds of a family without tables, so what could be flushed was flushed before.
   auto settled = settle(false);
@@ -194,10 +207,16 @@ result<std::unique_ptr<rocks_store>> rocks_store::open(const rocks_options& opti
   if (options.write_failed) disk = watch_writes(disk, rocks_directory(options), options.write_failed);
   self->env = rocksdb::NewCompositeEnv(prepare_wals(disk, rocks_directory(options)));
   self->cache = rocksdb::NewLRUCache(options.block_cache_bytes);
+  self->memtables = std::make_shared<rocksdb::WriteBufferManager>(options.write_buffer_bytes);
   auto opened = self->open_strict();
   const bool damaged = opened.code() == errc::lost_writes || opened.code() == errc::corrupt;
   if (damaged && options.accept_loss) opened = self->open_what_is_left();
   if (!opened) return opened.error();
+  if (!options.read_only && !options.file_system) {
+    auto corrections = mend_blob_files(*self);
+    if (!corrections) return corrections.error();
+    self->mended.insert(self->mended.end(), corrections->begin(), corrections->end());
+  }
   return std::unique_ptr<rocks_store>(new rocks_store(std::move(self)));
 }
 

@@ -19,6 +19,8 @@ rocksdb::BlockBasedTableOptions table_options(const std::shared_ptr<rocksdb::Cac
   rocksdb::BlockBasedTableOptions table;
   table.block_cache = cache;
   table.block_size = block_bytes;
+  // The format is pinned, so that a data directory can move between RocksDB 7.8 and later releases in both directions.
+  // From 8.6 on there is a format 6, which 7.8 cannot read; rocks_mend.cpp also depends on these two.
   table.checksum = rocksdb::kXXH3;
   table.format_version = 5;
   // Filters and indexes are held by the table readers, not by the cache: a look-up in the memory tier must be able to
@@ -40,6 +42,10 @@ rocksdb::ColumnFamilyOptions family_options(const rocks_options& options,
   // RocksDB starts no second flush for the WAL while one is running, so a replay can cover twice the WAL's limit.
   family.write_buffer_size = 4 * options.wal_bytes_max;
   family.max_write_buffer_number = 4;
+  // The node refuses inserts as soon as RocksDB slows writes down. Takes and acknowledgements must go on, and a stop
+  // would block them, so only memtables that cannot be flushed stop writes.
+  family.level0_stop_writes_trigger = 1000;
+  family.hard_pending_compaction_bytes_limit = 0;
   // Memtables are allotted in blocks, the first on the first write: small ones, so that an idle node stays small.
   family.arena_block_size = 256 * kib;
   // With all files open, their number is what a start waits for. Who wants a small WAL has a small store.
@@ -76,7 +82,7 @@ rocksdb::DBOptions rocks_db_options(const rocks_options& options, recovery mode)
   db.max_open_files = -1;
   db.skip_stats_update_on_db_open = true;
   db.create_missing_column_families = true;
-  db.max_background_jobs = 2;
+  db.max_background_flushes = db.max_background_compactions = std::max(1, options.background_jobs / 2);
   db.bytes_per_sync = 1 * mib; // spreads the writing of tables, which would delay syncs of the WAL
   db.allow_concurrent_memtable_write = false; // there is one writer
   db.enable_write_thread_adaptive_yield = false;
@@ -100,6 +106,14 @@ std::vector<rocksdb::ColumnFamilyDescriptor> rocks_families(const rocks_options&
   // nine tenths, needs no filter.
   auto body = family_options(options, table_options(cache, 16 * kib));
   body.optimize_filters_for_hits = true;
+  // Compactions do not rewrite blobs, which halves the bytes written for a backlog. RocksDB's collection by age stays
+  // off, because it copies blobs that are about to be erased (blobs/blob_reclaimer.hpp frees the space). A repair
+  // must not create blob files while tables still refer to those that it set aside.
+  body.enable_blob_files = mode == recovery::to_a_point;
+  body.min_blob_size = options.blob_bytes_min;
+  body.blob_file_size = body.target_file_size_base;
+  body.blob_compression_type = rocksdb::kLZ4Compression;
+  body.table_properties_collector_factories.push_back(note_blob_bytes());
   auto state = family_options(options, table_options(cache, 4 * kib));
   state.write_buffer_size = 1 * mib;
   // Queue: what apply reads in the memory tier. Small blocks, a hash index for gets, and files full of tombstones are

@@ -4,6 +4,9 @@
 
 #include <filesystem>
 #include <rocksdb/cache.h>
+#if __has_include(<rocksdb/advanced_cache.h>) // defines Cache from RocksDB 8 on
+#include <rocksdb/advanced_cache.h>
+#endif
 
 namespace burrow {
 
@@ -14,7 +17,12 @@ void stall_listener::OnStallConditionsChanged(const rocksdb::WriteStallInfo& inf
   families_stalled_.fetch_add(static_cast<int>(is) - static_cast<int>(was), std::memory_order_relaxed);
 }
 
-bool rocks_store::stalled() const { return self_->listener->stalled(); }
+bool rocks_store::stalled() const {
+  // While a flush is slow, RocksDB may let the next memtable grow far beyond the write buffer without reporting it.
+  const auto used = self_->memtables->memory_usage();
+  const bool is_flushing = used > self_->memtables->mutable_memtable_memory_usage();
+  return self_->listener->stalled() || (is_flushing && used > 3 * self_->options.write_buffer_bytes);
+}
 
 result<void> rocks_store::flush_idle() {
   const std::vector<rocksdb::ColumnFamilyHandle*> all(self_->families.begin(), self_->families.end());
@@ -38,7 +46,7 @@ std::uint64_t rocks_store::bytes_of(shard_id shard) const {
   rocksdb::SizeApproximationOptions options;
   options.include_memtables = true;
   options.files_size_error_margin = 0.1;
-  std::uint64_t out = 0;
+  std::uint64_t out = self_->blobs.of(*self_->db, self_->handle(family::body), shard);
   for (auto* const one : self_->families) {
     std::uint64_t size = 0;
     if (self_->db->GetApproximateSizes(options, one, &range, 1, &size).ok()) out += size;
@@ -55,11 +63,13 @@ store_stats rocks_store::stats() const {
   store_stats out;
   out.memtable_bytes = sum(rocksdb::DB::Properties::kSizeAllMemTables);
   out.table_reader_bytes = sum(rocksdb::DB::Properties::kEstimateTableReadersMem);
-  out.table_bytes = sum(rocksdb::DB::Properties::kTotalSstFilesSize);
+  out.blob_bytes = sum(rocksdb::DB::Properties::kTotalBlobFileSize);
+  out.blob_garbage_bytes = sum(rocksdb::DB::Properties::kLiveBlobFileGarbageSize);
+  out.table_bytes = sum(rocksdb::DB::Properties::kTotalSstFilesSize) + out.blob_bytes;
   out.pending_compaction_bytes = sum(rocksdb::DB::Properties::kEstimatePendingCompactionBytes);
   out.block_cache_bytes = self_->cache->GetUsage();
   out.stalls = self_->listener->stalls();
-  out.stalled = self_->listener->stalled();
+  out.stalled = stalled();
   std::error_code failed;
   std::filesystem::directory_iterator at(rocks_directory(self_->options), failed);
   for (const std::filesystem::directory_iterator end; !failed && at != end; at.increment(failed)) {

@@ -76,7 +76,10 @@ result<void> rocks_store::write(const write_batch& batch) {
   rocksdb::WriteOptions options;
   options.sync = false;
   const auto status = self.db->Write(options, &self.batch);
-  if (status.ok()) return {};
+  if (status.ok()) {
+    self.reclaimer.note_erasures(batch);
+    return {};
+  }
   self.failed = true;
   return rocks_error(errc::io_failed, "write", status);
 }
@@ -123,7 +126,7 @@ result<store::lookup> get_with(const rocks_store::implementation& self, const ro
 // RocksDB's iterators lose an error at the border of two tables when they apply range deletions: what lies behind it
 // would be passed over in silence. So they do not, and a pair in a range that was erased is looked up as well.
 result<scan_page> scan_once(const rocks_store::implementation& self, rocksdb::ReadOptions options, read_tier tier,
-                            family f, const scan_request& request) {
+                            family f, const scan_request& request, bool skips_erased = false) {
   if (!request.to.empty() && request.from >= request.to) return scan_page{{}, true};
   count_nothing();
   // The bounds keep the iterator out of blocks and tombstones beyond the range.
@@ -132,7 +135,7 @@ result<scan_page> scan_once(const rocks_store::implementation& self, rocksdb::Re
   if (!request.to.empty()) options.iterate_upper_bound = &to;
   // Only whether there is anything: RocksDB's own way, since it leaps over what was erased.
   // It can miss keys behind a damaged block, so it is only for callers that want to erase the range.
-  const bool rough = request.items_max == 0;
+  const bool rough = request.items_max == 0 || skips_erased;
   options.ignore_range_deletions = !rough;
   // An iterator per scan costs about 3 µs. One that stayed open would pin memtables and tables.
   std::unique_ptr<rocksdb::Iterator> at(self.db->NewIterator(options, self.handle(f)));
@@ -163,6 +166,10 @@ result<scan_page> scan_once(const rocks_store::implementation& self, rocksdb::Re
   return page;
 }
 
+bool is_blob_damage(const result<scan_page>& page, family f) {
+  return f == family::body && page.code() == errc::corrupt && !table_named_in(page.error().context);
+}
+
 // A scan also reads erased pairs, so an unreadable block would damage each replica that replaces the damaged one. It
 // therefore leaves out a table with such a block if the whole scanned range was erased after that table was written.
 result<scan_page> scan_with(const rocks_store::implementation& self, rocksdb::ReadOptions options, read_tier tier,
@@ -170,6 +177,9 @@ result<scan_page> scan_with(const rocks_store::implementation& self, rocksdb::Re
   std::set<std::uint64_t> skipped;
   for (;;) { // each turn skips one more table
     auto page = scan_once(self, options, tier, f, request);
+    // An iterator reads every blob that it passes, and stops at a damaged one even if that was erased.
+    if (is_blob_damage(page, f) && self.erased_in(f).touch(request.from, request.to))
+      return scan_once(self, options, tier, f, request, true);
     if (page || page.code() != errc::corrupt || !self.erased_in(f).cover(request.from, request.to)) return page;
     if (tier == read_tier::memory) return errc::not_here; // is_superseded() blocks
     const auto table = table_named_in(page.error().context);
@@ -184,7 +194,8 @@ class neighbours {
  public:
   neighbours(const rocks_store::implementation& self, family f, std::string_view first, std::string_view last)
       : end_(std::string(last) + '\0')
-      , bound_(end_) {
+      , bound_(end_)
+      , blob_bytes_min_(self.options.blob_bytes_min) {
     auto options = read_options(read_tier::disk);
     options.iterate_upper_bound = &bound_;
     options.max_skippable_internal_keys = erased_between_max;
@@ -196,7 +207,13 @@ class neighbours {
   /// Keys ascend. Nothing: it may be there all the same.
   [[nodiscard]] std::optional<std::string> find(std::string_view key) {
     if (!at_) return std::nullopt;
-    for (int i = 0; i < steps_max && at_->Valid() && view(at_->key()) < key; ++i) at_->Next();
+    for (int i = 0; i < steps_max && at_->Valid() && view(at_->key()) < key; ++i) {
+      if (at_->value().size() >= blob_bytes_min_) { // each step reads a whole blob, wanted or not
+        at_.reset();
+        return std::nullopt;
+      }
+      at_->Next();
+    }
     const bool stepped = at_->Valid() && view(at_->key()) == key;
     if (!stepped && met_ > 0) {
       at_->Seek(slice(key));
@@ -215,6 +232,7 @@ class neighbours {
   static constexpr std::uint64_t erased_between_max = 64;
   std::string end_;
   Slice bound_;
+  std::size_t blob_bytes_min_;
   std::unique_ptr<rocksdb::Iterator> at_;
   int met_ = 1; ///< by steps since the last search; the first is free
 };

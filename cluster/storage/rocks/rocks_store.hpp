@@ -5,6 +5,7 @@
 
 #include "cluster/storage/store.hpp"
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <vector>
@@ -27,6 +28,8 @@ struct rocks_options {
   /// RocksDB may abort it; from any thread.
   std::function<void(const error&)> write_failed{};
   std::shared_ptr<rocksdb::FileSystem> file_system{};      ///< tests only; empty = the real one
+  std::size_t blob_bytes_min = 4096;                       ///< bodies of this size or more are stored in blob files
+  int background_jobs = 2;                                 ///< half of them flush, half compact
 };
 
 /// For metrics. Cheap enough for once a second, not for once a message.
@@ -35,7 +38,9 @@ struct store_stats {
   std::uint64_t block_cache_bytes = 0;
   std::uint64_t table_reader_bytes = 0; ///< indexes and filters
   std::uint64_t wal_bytes = 0;
-  std::uint64_t table_bytes = 0; ///< all SST files
+  std::uint64_t table_bytes = 0;        ///< all SST and blob files
+  std::uint64_t blob_bytes = 0;         ///< the blob files among them
+  std::uint64_t blob_garbage_bytes = 0; ///< in blob files, known to belong to erased bodies
   std::uint64_t table_count = 0;
   std::uint64_t pending_compaction_bytes = 0;
   std::uint64_t stalls = 0; ///< times that writes were slowed down or stopped since the start
@@ -50,7 +55,7 @@ struct unreadable_range {
   [[nodiscard]] std::pair<shard_id, shard_id> shards() const;
 };
 
-/// A table with a block that a compaction could not read.
+/// A table with a block, or a blob file with a body, that a compaction could not read.
 struct damaged_table {
   std::string why; ///< names the file and the place in it
   std::vector<unreadable_range> ranges;
@@ -91,10 +96,13 @@ public:
   result<void> flush_idle();
   /// Has the ranges compacted that many tombstones slow down. As flush_idle.
   result<void> compact(family f, const std::string& from, const std::string& to);
+  /// Frees the disk space of erased bodies, if that is worth the writes. Call it every few seconds, from one thread. As
+  /// flush_idle; setting `cancelled` makes it return early. Errors: corrupt, io_failed; neither affects writes.
+  result<void> reclaim_space(std::atomic<bool>& cancelled);
 
   /// Puts a copy of the store and a mark for it into the directory `to`, which is there and empty: all families at one
-  /// moment, with everything written before the call. Tables are hard links where the file system has them. Writes go
-  /// on meanwhile. Safe beside the writer. Error: io_failed.
+  /// moment, with everything written before the call. Tables and blob files are hard links where the file system has
+  /// them. Writes go on meanwhile. Safe beside the writer. Error: io_failed.
   [[nodiscard]] result<void> checkpoint(const std::string& to) const;
 
   /// What a flipped bit had made unreadable, and the opening has put right (rocks_mend.hpp): for the log.
@@ -107,7 +115,7 @@ public:
   /// start, only its youngest tables are merged, so that they stay few. Returns what is new. As flush_idle.
   [[nodiscard]] result<std::vector<damaged_table>> contain_damage();
 
-  /// RocksDB is slowing writes down or has stopped them: refuse inserts, the writer is about to wait in write().
+  /// Flushes or compactions are behind: refuse inserts, or the writer will soon wait in write(). Cheap.
   [[nodiscard]] bool stalled() const;
   [[nodiscard]] store_stats stats() const;
   /// What a shard takes of the disk and of the memtables, log included; about, and without reading blocks.

@@ -148,11 +148,11 @@ TEST_CASE("a lost WAL file is lost data, also when it was not the last") {
   }
 }
 
-TEST_CASE("a flipped byte in a table is found at start or by the read, and is never an absent key") {
+TEST_CASE("a flipped byte in a table or blob is found at start or by the read, and is never an absent key") {
   for (const auto f : families) {
     CAPTURE(static_cast<int>(f));
     const killed_store killed({family::raft_log, family::body, family::raft_state, family::queue});
-    REQUIRE(flip_in_any(killed.directory.database(), ".sst", needle(f, 3)));
+    REQUIRE(flip_in_any(killed.directory.database(), f == family::body ? ".blob" : ".sst", needle(f, 3)));
     const auto opened = killed.open();
     if (!opened) {
       CHECK(opened.error() == errc::lost_writes);

@@ -93,8 +93,7 @@ TEST_CASE("a broken block of a young table takes nothing along of what lies betw
 
 TEST_CASE("a rescued store lacks what the broken blocks had, and nothing else") {
   const temp_directory scratch;
-  rocks_options options;
-  options.directory = scratch.path() + "/one";
+  const auto options = store_without_blobs(scratch.path() + "/one");
   constexpr int count = 40;
   {
     auto made = rocks_store::open(options);

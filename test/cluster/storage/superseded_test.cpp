@@ -52,7 +52,7 @@ struct two_damaged_shards {
   }
   void reopen() {
     opened.reset();
-    opened = rocks_store::open(small_store(directory.path())).value();
+    opened = rocks_store::open(store_without_blobs(directory.path())).value();
   }
   void replace_shard() const {
     erase_bodies(*opened, whole_shard(replaced_shard).from, whole_shard(replaced_shard).to);
@@ -96,7 +96,7 @@ TEST_CASE("a snapshot of the new shard is readable after another shard was erase
 
 TEST_CASE("a range deletion that was split between tables counts only within their bounds") {
   const temp_directory directory;
-  auto s = rocks_store::open(small_store(directory.path())).value();
+  auto s = rocks_store::open(store_without_blobs(directory.path())).value();
   auto& db = *s->internals().db;
   auto* const bodies = s->internals().handle(family::body);
   const auto compact_flushed_table = [&](int to_level) {

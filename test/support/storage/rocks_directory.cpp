@@ -51,4 +51,10 @@ rocks_options small_store(const std::string& directory) {
   return options;
 }
 
+rocks_options store_without_blobs(const std::string& directory) {
+  auto options = small_store(directory);
+  options.blob_bytes_min = ~std::size_t{0};
+  return options;
+}
+
 } // namespace burrow::test

@@ -46,5 +46,7 @@ void flip_byte(const std::string& path, std::uint64_t offset);
 /// What a killed process leaves: the files as they are, while the store is still open.
 void copy_files(const std::string& from, const std::string& to);
 [[nodiscard]] rocks_options small_store(const std::string& directory);
+/// A small store that keeps bodies of any size in tables, as release 0.1.0 did.
+[[nodiscard]] rocks_options store_without_blobs(const std::string& directory);
 
 } // namespace burrow::test

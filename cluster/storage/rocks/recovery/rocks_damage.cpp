@@ -36,6 +36,7 @@ void damage_listener::OnBackgroundError(rocksdb::BackgroundErrorReason reason, r
   if (reason != rocksdb::BackgroundErrorReason::kCompaction || !rocks_unreadable(*error)) return;
   auto text = error->ToString();
   const auto table = table_named_in(text);
+  if (!table && expects_blob_errors_) *error = rocksdb::Status::OK(); // the reclaimer finds the blob
   if (!table) return; // not of a block: something is wrong with the order of keys or tables
   *error = rocksdb::Status::OK();
   const std::lock_guard lock(mutex_);
@@ -46,12 +47,23 @@ void damage_listener::OnBackgroundError(rocksdb::BackgroundErrorReason reason, r
 void damage_listener::tell(std::function<void()> told) {
   const std::lock_guard lock(mutex_);
   told_ = std::move(told);
-  if (told_ && !met_.empty()) told_();
+  if (told_ && !(met_.empty() && blob_damage_.empty())) told_();
 }
 
 std::map<std::uint64_t, std::string> damage_listener::take() {
   const std::lock_guard lock(mutex_);
   return std::exchange(met_, {});
+}
+
+void damage_listener::add_blob_damage(damaged_table found) {
+  const std::lock_guard lock(mutex_);
+  blob_damage_.push_back(std::move(found));
+  if (told_) told_();
+}
+
+std::vector<damaged_table> damage_listener::take_blob_damage() {
+  const std::lock_guard lock(mutex_);
+  return std::exchange(blob_damage_, {});
 }
 
 const std::vector<std::string>& rocks_store::mended() const { return self_->mended; }
@@ -60,7 +72,7 @@ void rocks_store::on_damage(std::function<void()> told) { self_->damage->tell(st
 
 result<std::vector<damaged_table>> rocks_store::contain_damage() {
   auto& self = *self_;
-  std::vector<damaged_table> out;
+  auto out = self.damage->take_blob_damage();
   std::vector<rocksdb::LiveFileMetaData> tables;
   const auto met = self.damage->take();
   if (!met.empty()) self.db->GetLiveFilesMetaData(&tables);
@@ -71,6 +83,7 @@ result<std::vector<damaged_table>> rocks_store::contain_damage() {
     if (at == self.families.end() || !self.broken_tables.insert(number).second) continue;
     const auto where = static_cast<family>(at - self.families.begin());
     self.uncompacted.insert(where);
+    if (where == family::body) self.bodies_uncompacted = true;
     const auto status = self.db->SetOptions(*at, {{"disable_auto_compactions", "true"}});
     if (!status.ok()) return rocks_error(errc::io_failed, "cannot stop compactions", status);
     out.push_back({why, find_unreadable(table->db_path + table->name, where)});

@@ -1,5 +1,6 @@
 #include "cluster/storage/rocks/recovery/rocks_rescue.hpp"
 
+#include "cluster/storage/rocks/blobs/blob_format.hpp"
 #include "cluster/storage/rocks/rocks_internal.hpp"
 
 #include <rocksdb/iterator.h>
@@ -134,6 +135,13 @@ private:
   write_batch batch_;
 };
 
+/// Follows the reference, if that is what the table stores for the key. Returns nothing if the blob is damaged.
+std::optional<std::string> value_in(const rocksdb::LiveFileMetaData& table, const std::string& key,
+                                    std::string stored) {
+  const auto reference = table.oldest_blob_file_number != 0 ? parse_blob_reference(stored) : std::nullopt;
+  return reference ? read_blob(table.db_path, key, *reference) : std::optional(std::move(stored));
+}
+
 // A broken block of a young table may span all that lies between two of its few keys. The other tables have the keys
 // there, and a look-up tells what is the latest: it finds something newer first, and the filter of the broken table
 // knows of nearly every key that it is not there. For one in a hundred it says "maybe": such a key keeps its older
@@ -156,8 +164,9 @@ result<void> copy_around(rocks_store::implementation& in, const unreadable_range
       if (key == gap.after) continue;
       const auto found = in.db->Get(rocksdb::ReadOptions(), from, key, &latest);
       if (!found.ok() && !(rocks_unreadable(found) && may_be_old(gap.where, key))) continue;
-      if (!found.ok()) latest = std::move(old);
-      if (auto done = to.put(std::move(key), std::move(latest)); !done) return done;
+      auto value = found.ok() ? std::optional(std::move(latest)) : value_in(table, key, std::move(old));
+      if (!value) continue;
+      if (auto done = to.put(std::move(key), std::move(*value)); !done) return done;
     }
   }
   return {};

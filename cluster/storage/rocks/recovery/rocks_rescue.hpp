@@ -11,7 +11,8 @@
 
 namespace burrow {
 
-/// Whether every block of every table is what its checksum says. Reads everything. Errors: corrupt, io_failed.
+/// Whether every block of every table is what its checksum says. Errors: corrupt, io_failed. A damaged blob needs
+/// no rescue: once its shard is repaired, compactions drop it without reading it.
 [[nodiscard]] result<void> check_tables(rocks_store& from);
 
 /// Writes what can be read of `from`, which nobody writes to, into a new store in the directory `to`, made for it;

@@ -1,5 +1,7 @@
 #include "cluster/storage/rocks/recovery/rocks_salvage.hpp"
 
+#include "cluster/storage/rocks/rocks_checksum.hpp"
+
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -7,7 +9,6 @@
 #include <filesystem>
 #include <fstream>
 #include <functional>
-#include <rocksdb/file_checksum.h>
 #include <utility>
 #include <vector>
 
@@ -24,14 +25,8 @@ constexpr std::size_t block_bytes = 32 * 1024, header_bytes = 7;
 enum fragment_type : std::uint8_t { whole = 1, first = 2, middle = 3, last = 4 };
 
 std::uint32_t masked_crc(std::uint8_t type, std::string_view payload) {
-  const auto generator = rocksdb::GetFileChecksumGenCrc32cFactory()->CreateFileChecksumGenerator({});
   const auto type_byte = static_cast<char>(type);
-  generator->Update(&type_byte, 1);
-  generator->Update(payload.data(), payload.size());
-  generator->Finalize();
-  std::uint32_t crc = 0;
-  for (const char byte : generator->GetChecksum()) crc = crc << 8U | static_cast<std::uint8_t>(byte); // big endian
-  return ((crc >> 15) | (crc << 17)) + 0xa282ead8U;
+  return masked_crc32c({&type_byte, 1}, payload);
 }
 
 std::uint32_t little(std::string_view bytes) {

@@ -1,0 +1,176 @@
+#include "cluster/storage/rocks/blobs/blob_reclaimer.hpp"
+
+#include "cluster/storage/rocks/blobs/reclaim_plan.hpp"
+#include "cluster/storage/rocks/recovery/rocks_blob_repair.hpp"
+#include "cluster/storage/rocks/rocks_internal.hpp"
+
+#include <algorithm>
+#include <rocksdb/metadata.h>
+
+namespace burrow {
+namespace {
+
+using key_span = std::pair<std::string, std::string>;
+
+/// The counters do not survive a restart, so each shard starts as if it had erased this much.
+constexpr std::uint64_t assumed_at_start_bytes = 64 * limits::mib;
+/// Stands for all that a shard has; the estimate is capped by that.
+constexpr std::uint64_t whole_shard_bytes = std::uint64_t{1} << 44U;
+constexpr std::uint64_t copied_per_run_bytes_max = 1 * limits::gib;
+
+key_span span_of(shard_id shard) {
+  auto from = keys::raft_state(shard); // every key of a shard begins with it
+  return {from, keys::after_prefix(from)};
+}
+
+std::uint64_t body_table_bytes(const rocks_store::implementation& store, const key_span& span) {
+  const rocksdb::Range range(span.first, span.second);
+  std::uint64_t bytes = 0;
+  return store.db->GetApproximateSizes(store.handle(family::body), &range, 1, &bytes).ok() ? bytes : 0;
+}
+
+/// Joins spans with less than a table between them, or their common tables would be rewritten for each.
+rocksdb::Status compact_spans(const rocks_store::implementation& store, std::vector<key_span> spans,
+                              rocksdb::CompactRangeOptions options, std::atomic<bool>& cancelled) {
+  constexpr std::uint64_t gap_bytes_max = 64 * limits::mib;
+  options.exclusive_manual_compaction = false;
+  options.allow_write_stall = true; // or it would wait for the flushes of a busy node to end
+  options.canceled = &cancelled;
+  std::ranges::sort(spans);
+  for (auto next = spans.begin(); next != spans.end();) {
+    auto joined = *next++;
+    for (; next != spans.end(); ++next) {
+      if (next->first > joined.second && body_table_bytes(store, {joined.second, next->first}) > gap_bytes_max) break;
+      joined.second = std::max(joined.second, next->second);
+    }
+    const rocksdb::Slice from = joined.first, to = joined.second;
+    if (auto status = store.db->CompactRange(options, store.handle(family::body), &from, &to); !status.ok())
+      return status;
+  }
+  return rocksdb::Status::OK();
+}
+
+result<void> outcome_of(const rocksdb::Status& status, const std::atomic<bool>& cancelled) {
+  if (status.ok() || cancelled) return {};
+  return rocks_error(rocks_unreadable(status) ? errc::corrupt : errc::io_failed, "cannot compact bodies", status);
+}
+
+/// The key of the same length that precedes `key`, which is not all zeros.
+std::string key_before(std::string key) {
+  for (auto byte = key.rbegin(); byte != key.rend(); ++byte) {
+    *byte = static_cast<char>(static_cast<unsigned char>(*byte) - 1U);
+    if (*byte != '\xFF') break;
+  }
+  return key;
+}
+
+} // namespace
+
+blob_reclaimer::blob_reclaimer(rocks_store::implementation& store)
+    : store_(store) {
+  for (auto& shard : erased_) shard.large = assumed_at_start_bytes;
+}
+
+void blob_reclaimer::note_erasures(const write_batch& batch) {
+  for (const auto& op : batch.operations) {
+    if (op.where != family::body) continue;
+    auto& shard = erased_.at(shard_of_key(op.key).value);
+    if (op.what == write_batch::kind::erase) {
+      auto& counter = op.erased_bytes >= store_.options.blob_bytes_min ? shard.large : shard.small;
+      counter.fetch_add(op.erased_bytes, std::memory_order_relaxed);
+    } else if (op.what == write_batch::kind::erase_range && op.key.size() <= keys::prefix_bytes) {
+      // A generation or a replica. Other ranges truncate the log, and cover few bodies.
+      shard.large = whole_shard_bytes;
+      shard.small = whole_shard_bytes;
+    }
+  }
+}
+
+result<void> blob_reclaimer::run(std::uint64_t free_bytes, std::atomic<bool>& cancelled) {
+  if (store_.bodies_uncompacted) return {};
+  if (auto compacted = compact_deletions(cancelled); !compacted) return compacted;
+  return empty_old_files(free_bytes, cancelled);
+}
+
+// A compaction that joins a deletion with its reference marks the blob as garbage, and RocksDB deletes a file that has
+// only garbage. No blob is read or written.
+result<void> blob_reclaimer::compact_deletions(std::atomic<bool>& cancelled) {
+  auto& db = *store_.db;
+  auto* const bodies = store_.handle(family::body);
+  rocksdb::ColumnFamilyMetaData files;
+  db.GetColumnFamilyMetaData(bodies, &files);
+  const auto unattributed = store_.blobs.is_incomplete(db, bodies) ? files.blob_file_size : 0;
+  std::vector<shard_garbage> shards;
+  for (std::uint16_t n = 0; n <= limits::shards_max; ++n) {
+    auto& erased = erased_.at(n);
+    const auto large = erased.large.load(), small = erased.small.load();
+    // Most small bodies are erased before they reach a table, and a busy shard is compacted by RocksDB anyway.
+    const auto settled = std::exchange(erased.small_before, small) == small ? small : 0;
+    const auto in_blobs =
+        files.blob_files.empty() ? 0 : std::min(large, store_.blobs.of(db, bodies, {n}) + unattributed);
+    if (in_blobs == 0 && settled == 0) continue;
+    const auto tables = body_table_bytes(store_, span_of({n}));
+    shards.push_back({{n}, in_blobs + std::min(settled, tables), tables});
+  }
+  std::vector<key_span> spans;
+  for (const auto shard : shards_to_compact(shards, files.size)) {
+    erased_.at(shard.value).large = 0;
+    erased_.at(shard.value).small = 0;
+    spans.push_back(span_of(shard));
+  }
+  return outcome_of(compact_spans(store_, std::move(spans), {}, cancelled), cancelled);
+}
+
+result<void> blob_reclaimer::empty_old_files(std::uint64_t free_bytes, std::atomic<bool>& cancelled) {
+  rocksdb::ColumnFamilyMetaData files;
+  store_.db->GetColumnFamilyMetaData(store_.handle(family::body), &files);
+  std::map<std::uint64_t, std::uint64_t> table_bytes; // by their oldest blob file
+  for (const auto& level : files.levels)
+    for (const auto& table : level.files) table_bytes[table.oldest_blob_file_number] += table.size;
+  auto before = std::exchange(garbage_before_, {});
+  std::vector<blob_file_garbage> candidates;
+  for (const auto& file : files.blob_files) { // oldest first
+    const auto number = file.blob_file_number, garbage = file.garbage_blob_bytes;
+    garbage_before_[number] = garbage;
+    candidates.push_back({file.total_blob_bytes - garbage, garbage, table_bytes[number], garbage != before[number]});
+  }
+  const auto count = blob_files_to_empty(candidates, std::min(free_bytes / 4, copied_per_run_bytes_max));
+  if (count == 0 || is_blocked_by_damage()) return {};
+
+  const auto last_file = files.blob_files[count - 1].blob_file_number;
+  std::vector<key_span> spans;
+  for (const auto& level : files.levels)
+    for (const auto& table : level.files)
+      if (table.oldest_blob_file_number != 0 && table.oldest_blob_file_number <= last_file)
+        spans.emplace_back(table.smallestkey, table.largestkey);
+  rocksdb::CompactRangeOptions options;
+  options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
+  options.blob_garbage_collection_policy = rocksdb::BlobGarbageCollectionPolicy::kForce;
+  // RocksDB multiplies this by the number of files and rounds down.
+  options.blob_garbage_collection_age_cutoff =
+      std::min(1.0, (static_cast<double>(count) + 0.25) / static_cast<double>(candidates.size()));
+  store_.damage->expect_blob_errors(true);
+  const auto status = compact_spans(store_, std::move(spans), options, cancelled);
+  store_.damage->expect_blob_errors(false);
+  if (rocks_unreadable(status) && !table_named_in(status.ToString())) report_damage(last_file, status.ToString());
+  return outcome_of(status, cancelled);
+}
+
+/// A damaged blob fails every attempt, until its shard has been repaired or replaced.
+bool blob_reclaimer::is_blocked_by_damage() const {
+  return std::ranges::any_of(damaged_keys_,
+                             [this](const auto& key) { return !store_.holds(rocks_whole_read(), family::body, key); });
+}
+
+void blob_reclaimer::report_damage(std::uint64_t last_file, const std::string& why) {
+  damaged_keys_ = find_unreadable_blobs(store_, last_file);
+  damaged_table found{why, {}};
+  for (const auto& key : damaged_keys_) found.ranges.push_back({family::body, key_before(key), key + '\0'});
+  if (!found.ranges.empty()) store_.damage->add_blob_damage(std::move(found));
+}
+
+result<void> rocks_store::reclaim_space(std::atomic<bool>& cancelled) {
+  return self_->reclaimer.run(space().free, cancelled);
+}
+
+} // namespace burrow

@@ -1,0 +1,43 @@
+// Frees the disk space of erased bodies. Deletions are small, and tables hold only references to large bodies, so
+// RocksDB sees no reason to compact after a backlog is drained. It also keeps a blob file for its last live blob.
+#pragma once
+
+#include "cluster/base/limits.hpp"
+#include "cluster/storage/rocks/rocks_store.hpp"
+
+#include <array>
+#include <atomic>
+#include <map>
+#include <string>
+#include <vector>
+
+namespace burrow {
+
+class blob_reclaimer {
+ public:
+  explicit blob_reclaimer(rocks_store::implementation& store);
+
+  /// The writer calls this after the batch has been written.
+  void note_erasures(const write_batch& batch);
+  /// See rocks_store::reclaim_space().
+  [[nodiscard]] result<void> run(std::uint64_t free_bytes, std::atomic<bool>& cancelled);
+
+ private:
+  /// Bytes of the bodies that a shard erased since it was last compacted here.
+  struct erased_bodies {
+    std::atomic<std::uint64_t> large{0}, small{0};
+    std::uint64_t small_before = 0; ///< at the previous run
+  };
+
+  [[nodiscard]] result<void> compact_deletions(std::atomic<bool>& cancelled);
+  [[nodiscard]] result<void> empty_old_files(std::uint64_t free_bytes, std::atomic<bool>& cancelled);
+  [[nodiscard]] bool is_blocked_by_damage() const;
+  void report_damage(std::uint64_t last_file, const std::string& why);
+
+  rocks_store::implementation& store_;
+  std::array<erased_bodies, limits::shards_max + 1> erased_;
+  std::map<std::uint64_t, std::uint64_t> garbage_before_; ///< by blob file, at the previous run
+  std::vector<std::string> damaged_keys_;                 ///< whose blobs could not be copied
+};
+
+} // namespace burrow
