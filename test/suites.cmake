@@ -160,7 +160,7 @@ burrow_test(dashboard PART timing COST 20 ALONE
   COMMAND test/dashboard/browser_test.py --timing large first_look many_messages)
 
 burrow_test(all PART scenarios COST 900 ALONE COMMAND python3 test/chaos/run.py)
-foreach(suite account_limits addresses pinned_leader queue_work zone_bodies)
+foreach(suite account_limits addresses pinned_leader queue_work resources zone_bodies)
   burrow_test(${suite} PART scenarios COST 90 COMMAND python3 test/node/${suite}_test.py --full)
 endforeach()
 burrow_test(zone_leaders PART scenarios COST 150 COMMAND python3 test/node/zone_leaders_test.py)

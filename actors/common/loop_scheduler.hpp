@@ -4,6 +4,8 @@
 // long, and help a loop that falls behind.
 #pragma once
 
+#include "actors/common/thread_name.hpp"
+
 #include <boost/asio/io_context.hpp>
 #include <caf/policy/work_stealing.hpp>
 #include <caf/scheduler/coordinator.hpp>
@@ -59,10 +61,20 @@ class loop_unit final : public caf::execution_unit {
   bool woken_ = false, open_ = true;
 };
 
+/// CAF gives its workers the name of its network thread, and has no hook that tells the two apart.
+struct named_workers : caf::policy::work_stealing {
+  template <class Worker>
+  caf::resumable* dequeue(Worker* self) {
+    thread_local bool is_named = false;
+    if (!std::exchange(is_named, true)) begin_request_thread("actors");
+    return work_stealing::dequeue(self);
+  }
+};
+
 /// CAF's own, which gives an actor that others wake (the log writer, a timer) back to the loop that ran it last.
-class loop_scheduler final : public caf::scheduler::coordinator<caf::policy::work_stealing> {
+class loop_scheduler final : public caf::scheduler::coordinator<named_workers> {
  public:
-  using workers = caf::scheduler::coordinator<caf::policy::work_stealing>;
+  using workers = caf::scheduler::coordinator<named_workers>;
   using workers::workers;
   ~loop_scheduler() override;
 

@@ -263,6 +263,7 @@ struct services {
 /// log writer → replica actors: too much waits for the disk (or no longer): new proposals are answered `busy`.
 struct writer_state {
   bool busy = false;
+  bool under_pressure = false; ///< only commands that grow the store are answered `busy`
 };
 /// node supervisor → tenant supervisor: a `resolve` under a number, so that it can be asked again of a new one.
 struct tenant_resolve {

@@ -1,5 +1,6 @@
 #include "actors/replica/log_writer_actor.hpp"
 
+#include "actors/common/thread_name.hpp"
 #include "cluster/replica/log/writer_queue.hpp"
 
 #include <caf/all.hpp>
@@ -10,6 +11,14 @@
 
 namespace burrow {
 namespace {
+
+writer_queue_options queue_limits(const log_writer_options& options) {
+  auto out = writer_queue_options::standard();
+  out.queued_bytes_max = options.queued_bytes_max;
+  // RocksDB copies a batch twice.
+  out.batch_bytes_max = std::min(out.batch_bytes_max, options.queued_bytes_max / 16);
+  return out;
+}
 
 class log_writer {
 public:
@@ -22,23 +31,23 @@ public:
   caf::behavior behavior() {
     check_disk();
     return {
-      [this](persist& m) { queue(m); },
-      [this](flush_atom) {
-        flushing_ = false;
-        write_one_batch();
-      },
-      [this](const fence& m) {
-        queue_.fence(m.shard, m.start);
-        replicas_[m.shard] = m.from;
-        self_->send(m.from, fenced{m.shard, m.start});
-        if (disk_.low || disk_.stop) self_->send(m.from, disk_);
-        if (busy_) self_->send(m.from, writer_state{true});
-      },
-      [this](tick_atom) { tick(); },
-      [this](stop_atom) {
-        stopping_ = true;
-        if (queue_.empty()) finish();
-      },
+        [this](persist& m) { queue(m); },
+        [this](flush_atom) {
+          flushing_ = false;
+          write_one_batch();
+        },
+        [this](const fence& m) {
+          queue_.fence(m.shard, m.start);
+          replicas_[m.shard] = m.from;
+          self_->send(m.from, fenced{m.shard, m.start});
+          if (disk_.low || disk_.stop) self_->send(m.from, disk_);
+          if (state_.busy || state_.under_pressure) self_->send(m.from, state_);
+        },
+        [this](tick_atom) { tick(); },
+        [this](stop_atom) {
+          stopping_ = true;
+          if (queue_.empty()) finish();
+        },
     };
   }
 
@@ -115,9 +124,11 @@ private:
   }
 
   void tell_busy() {
-    if (busy_ == queue_.overloaded()) return;
-    busy_ = queue_.overloaded();
-    for (const auto& [shard, replica] : replicas_) self_->send(replica, writer_state{busy_});
+    const writer_state now{queue_.overloaded(), o_.check_pressure && o_.check_pressure()};
+    if (now.under_pressure) arm(o_.pressure_check_every);
+    if (now.busy == state_.busy && now.under_pressure == state_.under_pressure) return;
+    state_ = now;
+    for (const auto& [shard, replica] : replicas_) self_->send(replica, state_);
   }
 
   void check_disk() {
@@ -148,6 +159,7 @@ private:
     if (armed_ && now < *armed_) return; // one that was overtaken
     armed_.reset();
     if (disk_.low || disk_.stop) check_disk();
+    if (state_.under_pressure) tell_busy();
     mark_last_sync(now);
     if (wrote_at_ == duration{0}) return;
     if (now - wrote_at_ < o_.idle_after) return arm(wrote_at_ + o_.idle_after - now);
@@ -166,19 +178,25 @@ private:
 
   shell<log_writer>* self_;
   log_writer_options o_;
-  writer_queue queue_;
+  writer_queue queue_{queue_limits(o_)};
   std::map<shard_id, caf::actor> replicas_; ///< the living one of each shard, as its fence said
   disk_state disk_;
+  writer_state state_;
   std::optional<duration> armed_;
   std::optional<duration> synced_at_; ///< of the last sync, until it is marked
   duration checked_at_{-1'000'000'000}, wrote_at_{0};
-  bool flushing_ = false, failed_ = false, stopping_ = false, unsynced_ = false, busy_ = false;
+  bool flushing_ = false, failed_ = false, stopping_ = false, unsynced_ = false;
 };
+
+caf::behavior run_log_writer_thread(shell<log_writer>* self, log_writer_options options) {
+  name_thread("log-writer");
+  return run_shell<log_writer, log_writer_options>(self, std::move(options));
+}
 
 } // namespace
 
 caf::actor spawn_log_writer(caf::actor_system& system, log_writer_options options, bool detached) {
-  return detached ? system.spawn<caf::detached>(run_shell<log_writer, log_writer_options>, std::move(options))
+  return detached ? system.spawn<caf::detached>(run_log_writer_thread, std::move(options))
                   : system.spawn(run_shell<log_writer, log_writer_options>, std::move(options));
 }
 

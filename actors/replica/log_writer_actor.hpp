@@ -37,6 +37,11 @@ struct log_writer_options {
   /// written. Each ends at 1.5 times its value, or a state at the mark would flap.
   std::uint64_t low_bytes = limits::disk_low_bytes, stop_bytes = limits::disk_stop_bytes;
   std::uint64_t low_per_cent = limits::disk_low_per_cent;
+  std::size_t queued_bytes_max = limits::writer_queued_bytes_max;
+  /// Returns whether inserts must be refused, because the store is stalled or memory is short. Called after each batch,
+  /// and every `pressure_check_every` while it returns true. May be null.
+  std::function<bool()> check_pressure;
+  duration pressure_check_every{20};
 };
 
 /// Understands persist, fence, stop_atom (writes and syncs what waits, then ends). `detached`: a thread of its own, as

@@ -1,5 +1,6 @@
 #include "actors/replica/reader_actor.hpp"
 
+#include "actors/common/thread_name.hpp"
 #include "cluster/base/limits.hpp"
 #include "cluster/replica/state/reading.hpp"
 
@@ -12,13 +13,17 @@ namespace burrow {
 namespace {
 
 constexpr std::size_t gathered_items_max = 128; ///< the first load waits for all of them
+constexpr std::size_t gathered_bytes_max = 256 * limits::kib;
 
 class reader {
 public:
   static constexpr const char* actor_name = "reader";
 
   reader(shell<reader>* self, reader_options options)
-    : self_(self), data_(std::move(options.data)), damage_(std::move(options.damage)) {
+      : self_(self)
+      , data_(std::move(options.data))
+      , damage_(std::move(options.damage))
+      , wait_for_memory_(std::move(options.wait_for_memory)) {
     BURROW_ASSERT(data_ != nullptr);
     // A replica actor that ended has forgotten its sessions.
     self_->set_down_handler([this](const caf::down_msg& m) {
@@ -44,12 +49,14 @@ private:
  /// The takes of one entry ask for bodies that lie side by side: loads that wait together are read in one pass.
  void gather(load m) {
    if (gathered_.empty()) self_->send(self_, flush_atom_v);
+   for (const auto& item : m.what.items) gathered_bytes_ += item.expected_bytes;
    std::ranges::move(m.what.items, std::back_inserter(items_));
    gathered_.push_back({std::move(m.from), m.start, m.what.id, m.what.items.size()});
    const bool is_of_bodies = !items_.empty() && items_.back().where == family::body;
-   if (!is_of_bodies || items_.size() >= gathered_items_max) read_gathered();
+   if (!is_of_bodies || items_.size() >= gathered_items_max || gathered_bytes_ >= gathered_bytes_max) read_gathered();
  }
  void read_gathered() {
+   if (std::exchange(gathered_bytes_, 0) >= gathered_bytes_max && wait_for_memory_) wait_for_memory_();
    auto values = read_items(*data_, std::exchange(items_, {}));
    auto next = std::make_move_iterator(values.begin());
    for (const auto& one : std::exchange(gathered_, {})) {
@@ -99,6 +106,7 @@ private:
   shell<reader>* self_;
   std::shared_ptr<store> data_;
   std::function<std::optional<error>(shard_id)> damage_;
+  std::function<void()> wait_for_memory_;
   std::vector<pinned> pins_;
   struct gathered_load {
     caf::actor from;
@@ -108,12 +116,18 @@ private:
   };
   std::vector<gathered_load> gathered_;
   std::vector<load_item> items_;
+  std::size_t gathered_bytes_ = 0;
 };
+
+caf::behavior run_reader_thread(shell<reader>* self, reader_options options) {
+  begin_request_thread("reader");
+  return run_shell<reader, reader_options>(self, std::move(options));
+}
 
 } // namespace
 
 caf::actor spawn_reader(caf::actor_system& system, reader_options options, bool detached) {
-  return detached ? system.spawn<caf::detached>(run_shell<reader, reader_options>, std::move(options))
+  return detached ? system.spawn<caf::detached>(run_reader_thread, std::move(options))
                   : system.spawn(run_shell<reader, reader_options>, std::move(options));
 }
 

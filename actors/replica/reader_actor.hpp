@@ -1,5 +1,5 @@
-// Reads of the store that may block: keys and bodies that are not in memory, and what a replica starts from. A pool of
-// limits::readers. Holds nothing but what is pinned for installs, so its end loses those and the reads under way;
+// Reads of the store that may block: keys and bodies that are not in memory, and what a replica starts from. A node has
+// several. Holds nothing but what is pinned for installs, so its end loses those and the reads under way;
 // both are asked for again.
 #pragma once
 
@@ -17,6 +17,8 @@ struct reader_options {
   std::shared_ptr<store> data;
   /// What is known to be wrong with a shard before it is recovered; may be null.
   std::function<std::optional<error>(shard_id)> damage{};
+  /// Called before a large read of bodies, which it may delay. May be null.
+  std::function<void()> wait_for_memory{};
 };
 
 /// Understands load, recover and pin_session.

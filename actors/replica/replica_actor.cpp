@@ -2,6 +2,7 @@
 
 #include "actors/replica/replica_shell.hpp"
 #include "cluster/base/limits.hpp"
+#include "cluster/queue/schema/operation_traits.hpp"
 
 namespace burrow {
 
@@ -26,50 +27,50 @@ replica_shell::~replica_shell() {
 
 caf::behavior replica_shell::behavior() {
   return {
-    [this](shard_work& m) { work(m); },
-    [this](flush_atom) {
-      flushing_ = false;
-      flush();
-    },
-    [this](const persisted& m) {
-      if (m.start != o_.start || !core_) return;
-      persisted_ = m.ticket;
-      core_->persisted(now(), m.ticket);
-      flush_later();
-    },
-    [this](tick_atom) {
-      armed_.reset();
-      if (!core_) return;
-      core_->tick(now());
-      flush_later();
-    },
-    [this](loaded& m) { take_loaded(m); },
-    [this](shard_results& m) { take_called(m); },
-    [this](const replicas& m) { others_ = m.by_shard; },
-    [this](const watch& m) { set_watch(m); },
-    [this](const account_open& m) { open_account(m); },
-    [this](const fenced& m) {
-      if (m.start == o_.start && !core_ && !damaged_) ask_recovery();
-    },
-    [this](recovered& m) { begin(m); },
-    [this](const disk_state& m) {
-      disk_ = m;
-      if (!core_) return;
-      core_->disk_low(m.low || m.stop);
-      flush_later();
-    },
-    [this](const writer_state& m) { writer_busy_ = m.busy; },
-    [this](const services& m) { set_services(m); },
-    [this](const get_replica_state& m) { self_->send(m.from, state()); },
-    [this](const peer_said& m) { said(m); },
-    [this](const node_suspect& m) { suspect(m); },
-    [this](const wake_group&) { wake(); },
-    [this](const change_group& m) { change(m); },
-    [this](const know_version& m) {
-      o_.shard.version_known = m.version;
-      if (core_) core_->know_version(m.version);
-    },
-    [this](stop_atom) { stop(); },
+      [this](shard_work& m) { work(m); },
+      [this](flush_atom) {
+        flushing_ = false;
+        flush();
+      },
+      [this](const persisted& m) {
+        if (m.start != o_.start || !core_) return;
+        persisted_ = m.ticket;
+        core_->persisted(now(), m.ticket);
+        flush_later();
+      },
+      [this](tick_atom) {
+        armed_.reset();
+        if (!core_) return;
+        core_->tick(now());
+        flush_later();
+      },
+      [this](loaded& m) { take_loaded(m); },
+      [this](shard_results& m) { take_called(m); },
+      [this](const replicas& m) { others_ = m.by_shard; },
+      [this](const watch& m) { set_watch(m); },
+      [this](const account_open& m) { open_account(m); },
+      [this](const fenced& m) {
+        if (m.start == o_.start && !core_ && !damaged_) ask_recovery();
+      },
+      [this](recovered& m) { begin(m); },
+      [this](const disk_state& m) {
+        disk_ = m;
+        if (!core_) return;
+        core_->disk_low(m.low || m.stop);
+        flush_later();
+      },
+      [this](const writer_state& m) { writer_ = m; },
+      [this](const services& m) { set_services(m); },
+      [this](const get_replica_state& m) { self_->send(m.from, state()); },
+      [this](const peer_said& m) { said(m); },
+      [this](const node_suspect& m) { suspect(m); },
+      [this](const wake_group&) { wake(); },
+      [this](const change_group& m) { change(m); },
+      [this](const know_version& m) {
+        o_.shard.version_known = m.version;
+        if (core_) core_->know_version(m.version);
+      },
+      [this](stop_atom) { stop(); },
   };
 }
 
@@ -120,7 +121,11 @@ errc replica_shell::refused() const {
 void replica_shell::take_in(const clock_reading& at, const shard_work& with, proposal& p) {
   auto why = refused();
   if (why == errc::ok && disk_.stop) why = errc::no_space;
-  if (why == errc::ok && writer_busy_) why = errc::busy;
+  if (why == errc::ok && writer_.busy) why = errc::busy;
+  // A retry may already be stored, so it needs its real result.
+  if (why == errc::ok && writer_.under_pressure && !p.what.request.again &&
+      queue::kind_of(p.what.what).store == queue::store_effect::grows)
+    why = errc::busy;
   if (why != errc::ok) return callers_.results_for(with.from).replies.push_back({p.from, why, {}});
   if (!is_doubtful(at, with, p)) propose(at, with.from, with.account, with.queue_exists, p);
 }

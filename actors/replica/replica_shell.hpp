@@ -109,8 +109,9 @@ private:
   std::optional<duration> wanted_, armed_; ///< when the core wants a tick; when the ticker was asked for one
   persist_ticket sent_, persisted_;
   disk_state disk_;
+  writer_state writer_;
   std::size_t inputs_ = 0;
-  bool flushing_ = false, recovering_ = false, damaged_ = false, stopping_ = false, writer_busy_ = false;
+  bool flushing_ = false, recovering_ = false, damaged_ = false, stopping_ = false;
   bool quarantined_ = false; ///< then damaged_, too
   bool ahead_ = false;       ///< the alarm of its time was told
   bool leads_ = false;

@@ -64,8 +64,8 @@ void node_shell::note(std::string_view kind, const caf::actor& child) {
 void node_shell::start_helpers() {
   helpers_.log_writer = o_.make_log_writer(self_->system());
   note("log_writer", helpers_.log_writer);
-  helpers_.readers.resize(limits::readers);
-  for (std::size_t i = 0; i < limits::readers; ++i) start_reader(i);
+  helpers_.readers.resize(o_.readers);
+  for (std::size_t i = 0; i < o_.readers; ++i) start_reader(i);
   start_ticker();
 }
 
@@ -86,6 +86,8 @@ void node_shell::start_replica(std::size_t shard) {
   replica_actor_options options;
   const shard_id id{static_cast<std::uint16_t>(shard)};
   options.shard = {id, o_.self, o_.must_check && o_.must_check(id), o_.witness, catch_up_, o_.flights};
+  options.shard.bounds.cache_bytes = o_.shard_cache_bytes;
+  options.shard.core.inflight_bytes_max = o_.replication_bytes;
   options.shard.replica = child.hosted->replica;
   if (!child.hosted->alone) options.shard.initial = raft::configuration{child.hosted->founders, {}, {}};
   // Among others the cluster's map says who may have a replica (placement_actor.hpp).

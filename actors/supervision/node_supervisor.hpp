@@ -43,6 +43,9 @@ struct node_supervisor_options {
   std::shared_ptr<store> data;
   std::function<caf::actor(caf::actor_system&)> make_log_writer;
   std::function<caf::actor(caf::actor_system&)> make_reader;
+  std::size_t readers = limits::readers;
+  std::size_t shard_cache_bytes = limits::shard_cache_bytes_max;
+  std::size_t replication_bytes = limits::raft_inflight_bytes_max; ///< in flight from one shard to one follower
   std::function<clock_reading()> clock; ///< of this node; tests give a virtual one
   restart_budget tenant_budget, replica_budget;
   duration passivate_after{30'000};     ///< a queue actor without work for so long ends

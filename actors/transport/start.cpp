@@ -1,5 +1,6 @@
 #include "actors/transport/start.hpp"
 
+#include "actors/common/thread_name.hpp"
 #include "actors/transport/core.hpp"
 #include "cluster/base/assert.hpp"
 
@@ -20,7 +21,10 @@ public:
    if (auto good = core_.load_certificates(); !good) return good;
    if (auto listening = core_.listen(); !listening) return listening;
    core_.begin();
-   thread_ = std::thread([this] { core_.io().run(); });
+   thread_ = std::thread([this] {
+     begin_request_thread("peer");
+     core_.io().run();
+   });
    return {};
   }
 

@@ -122,6 +122,8 @@ inline constexpr std::size_t rated_queues_max = 16'384;         ///< of a shard,
 inline constexpr std::size_t body_cache_bytes_max = 4 * mib;    ///< of a busy shard: bodies of its last entries
 inline constexpr std::size_t scan_cache_bytes_max = 1 * mib;    ///< of a busy shard: records that its takes come to
 inline constexpr std::size_t recent_values_bytes_max = 4 * mib; ///< of a busy shard: records that its entries ask for
+inline constexpr std::size_t shard_cache_bytes_max =
+    body_cache_bytes_max + scan_cache_bytes_max + recent_values_bytes_max;
 inline constexpr std::size_t writer_batch_bytes_max = 8 * mib;  ///< or one entry
 inline constexpr std::size_t writer_batch_entries_max = 4096;
 inline constexpr std::size_t writer_shard_bytes_max = 32 * mib;
@@ -141,7 +143,7 @@ inline constexpr duration tick = 50ms;
 inline constexpr duration clock_delay_max = 10s;
 inline constexpr std::uint16_t shards_default = 64;
 inline constexpr std::uint16_t shards_per_tenant = 4;
-inline constexpr std::size_t readers = 2;
+inline constexpr std::size_t readers = 2; ///< at least; a node with many cores has more
 
 // The cluster (cluster/README.md rule 16).
 inline constexpr std::size_t registry_value_bytes_max = 64 * kib; ///< of a value in shard 0's registry

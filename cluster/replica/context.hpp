@@ -32,6 +32,10 @@ struct replica_context {
   [[nodiscard]] state_view view(const load_holder& with) const { return {source, unflushed, with.got, prefix}; }
   /// What was loaded for it is of no use any more, and deltas that it may have missed may go.
   void release(load_holder& holder);
+  [[nodiscard]] overlay empty_overlay() const {
+    return {options.bounds.cache_share(limits::recent_values_bytes_max),
+            options.bounds.cache_share(limits::scan_cache_bytes_max)};
+  }
 
   replica_options options;
   const store& source;
@@ -42,10 +46,10 @@ struct replica_context {
   std::vector<replica_effect> effects;
   load_table loads{effects};
   body_read_queue body_reads{effects};
-  body_cache bodies{limits::body_cache_bytes_max};
+  body_cache bodies{options.bounds.cache_share(limits::body_cache_bytes_max)};
 
   codec::applied_record applied;
-  overlay unflushed; ///< deltas that the store may not show yet
+  overlay unflushed = empty_overlay(); ///< deltas that the store may not show yet
   shard_clock clock;
   voters_clock clocks;
   /// It serves from the moment an entry of its own term is applied: before, it may not know all that is so.

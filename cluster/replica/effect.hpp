@@ -70,6 +70,7 @@ struct log_request {
 struct load_item {
   family where = family::queue;
   std::variant<std::string, scan_request, log_request> what; ///< one key, a piece of the map, or of the log
+  std::uint32_t expected_bytes = 0;                          ///< of a body; 0 if unknown
 };
 using loaded_value = std::variant<store::lookup, scan_page, std::vector<raft::entry>>;
 struct loaded_item {

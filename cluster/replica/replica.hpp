@@ -23,6 +23,12 @@ struct replica_bounds {
   std::size_t install_bytes_per_s = limits::install_bytes_per_s;
   std::size_t read_back_bytes = limits::catch_up_read_bytes; ///< of entries for a follower that is behind, at a time
   std::uint64_t hash_every = limits::log_entries_kept;       ///< entries between two states that replicas compare
+  std::size_t cache_bytes = limits::shard_cache_bytes_max;   ///< of all caches together
+
+  /// The size of the cache that has `largest` bytes when there is enough memory for all.
+  [[nodiscard]] std::size_t cache_share(std::size_t largest) const {
+    return largest * cache_bytes / limits::shard_cache_bytes_max;
+  }
 };
 
 class catch_up_budget;

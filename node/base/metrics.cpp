@@ -5,6 +5,7 @@
 #include "actors/gateway/server/gateway_metrics.hpp"
 #include "actors/transport/metrics.hpp"
 #include "node/base/node_metrics.hpp"
+#include "node/base/resources/resource_metrics.hpp"
 
 #include <prometheus/registry.h>
 
@@ -31,6 +32,7 @@ std::vector<metric_line> metric_lines() {
   const cluster_metrics cluster(registry);
   const gateway_metrics http(registry);
   const node_metrics node(registry);
+  const resource_metrics resources(registry);
   const transport::metrics between(registry);
   std::vector<metric_line> out;
   for (const auto& family : registry->Collect()) {

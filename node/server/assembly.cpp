@@ -4,8 +4,6 @@
 
 #include "actors/common/actor_metrics.hpp"
 #include "actors/gateway/server/gateway_actor.hpp"
-#include "actors/replica/log_writer_actor.hpp"
-#include "actors/replica/reader_actor.hpp"
 #include "actors/replica/shared_flight_limit.hpp"
 #include "actors/supervision/node_supervisor.hpp"
 #include "actors/transport/control/caf_config.hpp"
@@ -24,6 +22,7 @@
 #include "node/server/listeners.hpp"
 #include "node/server/log_notices.hpp"
 #include "node/server/seal_keys.hpp"
+#include "node/server/setup/store_actors.hpp"
 #include "node/server/startup.hpp"
 
 #include <fmt/format.h>
@@ -83,6 +82,7 @@ private:
   std::shared_ptr<actor_metrics> metrics_;
   std::shared_ptr<audit_log> audit_;
   idle_memory idle_memory_;
+  node_resources resources_{with_.values, data_.identity.shards, data_.store, registry_};
   std::shared_ptr<damaged_replicas> damaged_;
   std::shared_ptr<identity_store> identities_;
   const std::shared_ptr<rate_keeper> rates_ = rates_of_accounts(with_); ///< null: accounts have none
@@ -121,25 +121,7 @@ void running_node::spawn_tree(std::shared_ptr<apply_crash_marker> witness) {
   options.metrics = metrics_;
   options.fatal = end_process;
   if (cluster_) cluster_->fill(options);
-
-  log_writer_options writer;
-  writer.data = data_.store;
-  writer.clock = read_clocks;
-  writer.metrics = metrics_;
-  writer.flights = options.flights;
-  writer.fatal = end_process;
-  writer.after_sync = [store = data_.store](duration now) {
-    if (auto marked = store->mark_synced(now.count()); !marked) end_process(marked.error());
-  };
-  writer.when_idle = [this] { idle_memory_.idle(); };
-  writer.when_disk_changes = [with = s](const disk_state& now, const disk_space& space) { log_disk(with, now, space); };
-  writer.low_bytes = s.disk_low;
-  writer.low_per_cent = s.disk_low_per_cent;
-  writer.stop_bytes = s.disk_stop;
-  options.make_log_writer = [writer](caf::actor_system& system) { return spawn_log_writer(system, writer); };
-  options.make_reader = [store = data_.store, damaged = damaged_](caf::actor_system& system) {
-    return spawn_reader(system, reader_options{store, [damaged](shard_id shard) { return damaged->of(shard); }});
-  };
+  set_store_actors(options, s, {data_.store, damaged_, idle_memory_, resources_});
   supervisor_ = spawn_node_supervisor(*system_, std::move(options));
   damage_watch_.emplace(data_.store, data_.identity.shards, damaged_,
                         [this](shard_id shard) { restart_replica(shard); });
@@ -239,7 +221,9 @@ result<void> running_node::start_gateway(std::vector<seal_key> keys) {
   const auto shown = set_listeners(s, options);
   if (!shown) return shown.error();
   if (auto resolved = resolve_listeners(options); !resolved) return resolved;
-  options.threads = static_cast<unsigned>(s.http_threads);
+  options.threads = http_threads_of(with_, data_.identity.format);
+  options.buffered_bytes_max = resources_.sizes().http_buffer_bytes;
+  options.before_metrics = [this] { resources_.refresh_metrics(); };
   options.connections_max = s.http_connections;
   options.idle_max = std::chrono::seconds(s.http_idle);
   options.zone = s.zone;
@@ -362,6 +346,7 @@ void running_node::stop() {
   admin_.reset();
   system_.reset();
   idle_memory_.stop();
+  resources_.stop();
   if (auto closed = data_.store->close(); !closed) spdlog::error("store: {}", closed.error().context);
   ::close(data_.lock);
 }

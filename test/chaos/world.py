@@ -60,7 +60,8 @@ class World(Cluster):
 
     def __init__(self, size=3, apart=True, disk_size=None, arguments=(), identity=False):
         loose = ['--insecure-http', '--insecure-cluster'] if apart and not identity else []
-        super().__init__(size, [*arguments, *loose])
+        threads = [f'{flag}={value}' for flag, value in matrix.corner.thread_flags.items() if flag not in arguments]
+        super().__init__(size, [*arguments, *loose, *threads])
         names = [m.name for m in self.members]
         self.network = net.Network(names) if apart else None
         self.disks = {}

@@ -12,7 +12,7 @@ import subprocess
 import tempfile
 import time
 
-from burrow_node import BINARY, Client, operator_token
+from burrow_node import BINARY, FIXED_RESOURCES, Client, operator_token
 from ports import free_ports
 
 
@@ -48,7 +48,8 @@ class Member:
                  '--http', f'{self.scheme}{self.host}:{self.http}{self.more_listeners}',
                  '--admin', f'{self.scheme}{self.host}:{self.admin}',
                  '--cluster', self.address, *self.arguments, *arguments],
-                stdin=subprocess.DEVNULL, stdout=log, stderr=log, env={**os.environ, **self.environment})
+                stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+                env={**FIXED_RESOURCES, **os.environ, **self.environment})
 
     def client(self, timeout=20):
         return Client(self.http, timeout, self.host, self.context, self.token)

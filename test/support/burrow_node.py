@@ -21,6 +21,8 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 BINARY = os.environ.get('BURROW_BINARY', os.path.join(ROOT, 'build/release/burrow'))
 TIMING = '--timing' in sys.argv
 SHIM = os.environ.get('BURROW_SLOW_SYNC', os.path.join(ROOT, 'build/release/test/slow_sync.so'))
+# A node sizes itself for the machine. Tests expect the same threads and buffers everywhere, unless they choose others.
+FIXED_RESOURCES = {'BURROW_RESOURCES_CORES': '2', 'BURROW_RESOURCES_MEMORY': '8GiB'}
 
 
 class Answer:
@@ -108,7 +110,8 @@ class Node:
                 [*self.by, BINARY, 'serve', '--node', 'n1', '--zone', 'a', '--data', self.data,
                  *(safe if self.certificates else ['--http', f'127.0.0.1:{self.http}']),
                  '--admin', f'127.0.0.1:{self.admin}', *self.arguments],
-                stdin=subprocess.DEVNULL, stdout=log, stderr=log, env={**os.environ, **self.environment})
+                stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+                env={**FIXED_RESOURCES, **os.environ, **self.environment})
         while not self.ready():
             if self.process.poll() is not None:
                 raise RuntimeError(f'the node ended with {self.process.returncode} at its start\n{self.log_tail()}')

@@ -9,6 +9,8 @@
 `--matrix plain` is none of them, and the default; `--matrix tls,close,nginx,keys` is the opposite corner. As a program
 this prints the eight corners with an even number of axes, in which any three axes occur in every combination. A suite
 takes Node, Cluster, Client and connect() from here, and need not know the corner.
+
+Behind nginx, and so in the corner closest to production, a node runs four threads of each kind on any machine.
 """
 import argparse
 import atexit
@@ -49,6 +51,11 @@ class Corner:
     @property
     def scheme(self):
         return 'https' if self.tls else 'http'
+
+    @property
+    def thread_flags(self):
+        """Sixteen cores give four readers and four store jobs."""
+        return {'--resources-cores': '16', '--http-threads': '4', '--actors-threads': '4'} if self.nginx else {}
 
 
 corner = Corner()
@@ -229,6 +236,7 @@ class Client(burrow_node.Client):
 def _with_corner(arguments):
     """Keys turn the default rate limits on, which would refuse the suites' bursts."""
     wanted = {'--auth': 'keys', '--limits-requests': '0', '--limits-bytes': '0'} if corner.keys else {}
+    wanted.update(corner.thread_flags)
     if corner.nginx:
         wanted['--proxy-trusted'] = HOST
     return [*arguments, *(f'{flag}={value}' for flag, value in wanted.items() if flag not in arguments)]

@@ -6,6 +6,7 @@
 //   BURROW_SYNC_STALL_FILE=F   while file F exists every sync takes as many milliseconds longer as it says, or hangs
 //                              until it is gone if it is empty; F.seen is made when that first happens
 //   BURROW_SYNC_DIR=/path      only files below that directory count
+//   BURROW_SYNC_SUFFIX=.blob   with BURROW_SYNC_DIR: only files whose name ends like this count
 // sync_file_range is left alone on purpose: it promises no durability, so nothing may wait for it.
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -28,6 +29,8 @@ static int applies(int fd) {
   ssize_t n = readlink(link, path, sizeof path - 1);
   if (n < 0) return 0;
   path[n] = 0;
+  const char* suffix = getenv("BURROW_SYNC_SUFFIX");
+  if (suffix && ((size_t)n < strlen(suffix) || strcmp(path + n - strlen(suffix), suffix) != 0)) return 0;
   size_t length = strlen(dir);
   while (length > 1 && dir[length - 1] == '/') length--;
   return strncmp(path, dir, length) == 0 && (path[length] == '/' || path[length] == 0);

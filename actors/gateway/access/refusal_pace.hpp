@@ -1,5 +1,6 @@
 // Gives refusals their turns. One is cheap, but strangers and accounts over their rate can ask for any number, and
 // would take the time of those who are let in: so one thread answers a bounded number a second, and the others wait.
+// The limit is per thread, so refusals take the same share of the CPU with any number of threads.
 // Nobody is remembered: no stranger can have a key, an account or an address locked out.
 #pragma once
 

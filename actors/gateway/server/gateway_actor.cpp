@@ -1,5 +1,6 @@
 #include "actors/gateway/server/gateway_actor.hpp"
 
+#include "actors/common/thread_name.hpp"
 #include "actors/gateway/server/listener.hpp"
 
 #include <algorithm>
@@ -33,7 +34,12 @@ public:
       if (where.admin) shared_.admin_ports += (shared_.admin_ports.empty() ? "" : ", ") + std::to_string(made->port());
     }
     for (auto& l : listeners_) l->accept();
-    for (auto& t : threads_) runners_.emplace_back([&t] { t->run(); });
+    for (auto& t : threads_) {
+      runners_.emplace_back([&t] {
+        begin_request_thread("http");
+        t->run();
+      });
+    }
     return {};
   }
 

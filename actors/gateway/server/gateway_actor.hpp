@@ -103,6 +103,8 @@ struct gateway_options {
   std::shared_ptr<prometheus::Registry> registry; ///< /metrics shows it; the gateway's own figures join it
   /// Returns more metrics for /metrics, as Prometheus text. May block briefly; may be null.
   std::function<std::string()> more_metrics{};
+  /// Called before the registry is read for /metrics. May block briefly; may be null.
+  std::function<void()> before_metrics{};
 };
 
 /// Creates the dialects for one thread. `options` must outlive the result.

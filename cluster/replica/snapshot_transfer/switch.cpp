@@ -29,7 +29,7 @@ void replica::impl::finish_switch() {
   to_apply = {};
   log.switched();
   reports.forget_states();
-  unflushed = {};
+  unflushed = empty_overlay();
   delta_since.reset();
   due_stale = true;
   prefix = keys::prefix(options.shard, record.generation);

@@ -92,7 +92,7 @@ std::optional<response_bodies::outcome> response_bodies::fill(body_load load, st
       if (auto damage = check_body(ref, found[i], load)) return outcome{std::move(load.what), damage};
     } else if (got.code() == errc::not_here) {
       items.reserve(load.bodies.size());
-      items.push_back({family::body, std::move(key)});
+      items.push_back({family::body, std::move(key), ref.size});
       load.asked.push_back(i);
       pins_.insert(key_of(ref));
     } else {

@@ -76,7 +76,7 @@ std::uint64_t overlay::write_to(write_batch& batch, const target& where, const s
       else batch.erase(family::queue, std::move(key));
     }
     for (const auto& b : d.changes.bodies_erased) {
-      batch.erase(family::body, keys::body(where.shard, where.generation, b.index, b.n));
+      batch.erase(family::body, keys::body(where.shard, where.generation, b.index, b.n), b.size);
     }
     unsent_bytes_ -= d.bytes;
   }

@@ -33,6 +33,11 @@ public:
   /// Keys are relative, and moved here from the deltas.
   using slots = std::map<std::string, slot, key_order>;
 
+  overlay() = default;
+  overlay(std::size_t recent_bytes_max, std::size_t scan_bytes_max)
+      : recent_(recent_bytes_max)
+      , scans_(scan_bytes_max) {}
+
   void add(const codec::applied_record& state, queue::delta changes);
 
   [[nodiscard]] const slots& map() const { return slots_; }

@@ -10,6 +10,7 @@
 #include "node/base/files/cluster_files.hpp"
 #include "node/base/files/durable_file.hpp"
 #include "node/base/node_process.hpp"
+#include "node/base/resources/sizing.hpp"
 
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
@@ -225,6 +226,7 @@ rocks_options store_options(const settings& with) {
   out.block_cache_bytes = with.block_cache;
   out.write_buffer_bytes = with.write_buffer;
   out.wal_bytes_max = with.wal;
+  out.background_jobs = sizing_of(with, with.shards).store_jobs;
   out.write_failed = end_process;
   return out;
 }

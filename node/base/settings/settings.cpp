@@ -6,6 +6,7 @@
 #include "actors/gateway/api/names.hpp"
 #include "actors/gateway/access/proxies.hpp"
 #include "actors/gateway/server/tls_ciphers.hpp"
+#include "node/base/resources/sizing.hpp"
 #include "node/base/settings/brand.hpp"
 #include "node/base/settings/plain_text.hpp"
 #include "node/base/settings/settings_file.hpp"
@@ -33,27 +34,6 @@ std::size_t index_of(std::string_view key) {
 namespace po = boost::program_options;
 
 error invalid(std::string text) { return {errc::config_invalid, std::move(text)}; }
-
-/// Nothing, or what is wrong with the text.
-std::string set_value(const setting_row& row, settings& into, const std::string& text) {
-  if (const auto* target = std::get_if<std::string settings::*>(&row.target)) {
-    into.*(*target) = row.key == "log.level" || row.key == "auth" ? lower_case(text) : text;
-    return {};
-  }
-  if (const auto* target = std::get_if<bool settings::*>(&row.target)) {
-    const auto word = lower_case(text);
-    if (word != "true" && word != "false") return fmt::format("{} must be true or false, not \"{}\"", row.key, text);
-    into.*(*target) = word == "true";
-    return {};
-  }
-  const auto number = row.measure == unit::bytes     ? parse_size(text)
-                      : row.measure == unit::seconds ? parse_seconds(text)
-                                                     : parse_number(text);
-  if (!number || *number < row.low || *number > row.high)
-    return fmt::format("{} must be {}, not \"{}\"", row.key, range_of(row), text);
-  into.*std::get<std::uint64_t settings::*>(row.target) = *number;
-  return {};
-}
 
 hash_sign hash_in(const setting_row& row) {
   constexpr std::string_view of_plain_words[] = {"http", "admin", "sqs", "cluster", "join", "auth", "log.level"};
@@ -309,6 +289,7 @@ class settings_reader {
   }
 
   result<loaded_settings> finish() {
+    resolve_automatic_settings(out_, detect_resources());
     for (const auto& wrong : check(out_.values)) {
       // What could not be read has its shipped value, and is no reason to complain of another.
       if (std::ranges::any_of(wrong.keys, [&](auto key) { return unread_.contains(key); })) continue;

@@ -38,6 +38,8 @@ struct settings {
   std::uint64_t drain = 10;
   std::uint64_t shards = limits::shards_default;
 
+  /// load_settings() replaces these, and the settings that follow from them (resources/sizing.hpp).
+  std::uint64_t cores = 2, memory = 8 * limits::gib;
   std::uint64_t http_threads = 1;
   std::uint64_t http_connections = limits::http_connections_max;
   std::uint64_t http_idle = 75;
@@ -100,6 +102,8 @@ struct setting_row {
 [[nodiscard]] std::string variable_of(const setting_row& row);
 /// The value as it would be written in the file: sizes as `64 MiB` where that is exact.
 [[nodiscard]] std::string value_of(const setting_row& row, const settings& from);
+/// Parses `text` into the row's setting. Returns what is wrong with it, or an empty string.
+[[nodiscard]] std::string set_value(const setting_row& row, settings& into, const std::string& text);
 /// The lines of a file for what is not as shipped, but for what concerns one directory or one start.
 [[nodiscard]] std::string settings_text(const settings& from);
 /// The allowed range in words; empty for text.

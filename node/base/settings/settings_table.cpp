@@ -77,10 +77,17 @@ const setting_row setting_rows[] = {
     {"sqs.region", unit::text, &own::sqs_region, 0, 0, true, "Region in queue ARNs."},
     {"sqs.url", unit::text, &own::sqs_url, 0, 0, true,
      "Prefix of queue URLs, such as https://sqs.example.com. Set it if clients connect through a proxy."},
-    {"http.threads", unit::count, &own::http_threads, 1, 64, true, "Number of threads for HTTP input and output."},
+    {"resources.cores", unit::count, &own::cores, 1, 4096, true,
+     "Number of cores that the automatic thread counts assume. With auto, it is the lower of the CPU affinity mask and "
+     "the cgroup's CPU quota."},
+    {"resources.memory", unit::bytes, &own::memory, 128 * mib, gib * 1024 * 1024, true,
+     "Memory that the node may use. Buffers and caches are sized for it, and inserts get 503 overloaded when the node "
+     "is close to it. With auto, it is the cgroup's limit or the machine's memory."},
+    {"http.threads", unit::count, &own::http_threads, 1, 64, true,
+     "Number of threads for HTTP input and output. With auto, it is half of resources.cores, at most 16."},
     {"http.connections", unit::count, &own::http_connections, 1, 1'000'000, true,
      "Maximum number of open connections. The node lowers it if the open file limit would leave too few files for the "
-     "store."},
+     "store. With auto, it is one per 128 KiB of resources.memory, at most 20000."},
     {"http.idle", unit::seconds, &own::http_idle, 1, 86'400, true,
      "Time that an idle connection stays open. Keep it longer than the idle timeout of the clients' connection pools."},
     {"http.metrics", unit::flag, &own::http_metrics, 0, 0, true,
@@ -113,7 +120,8 @@ const setting_row setting_rows[] = {
      "Ignore unknown query parameters on requests that change data, as the 2011 service did. A mistyped DELETE with "
      "?limt=1 then deletes all messages."},
     {"actors.threads", unit::count, &own::actor_threads, 1, 256, true,
-     "Number of threads that run queue and replica actors."},
+     "Number of threads that run queue and replica actors. With auto, it is 2 up to three cores, and otherwise half of "
+     "resources.cores, from 3 to 16."},
     {"actors.passivate", unit::seconds, &own::passivate, 1, 86'400, true,
      "Idle time after which a queue actor stops. The next request starts it again."},
     {"leaders.follow", unit::flag, &own::leaders_follow, 0, 0, true,
@@ -151,11 +159,14 @@ const setting_row setting_rows[] = {
      "Maximum number of requests in progress per account. Further requests of that account get 503 overloaded."},
 
     {"store.block_cache", unit::bytes, &own::block_cache, mib, 1024 * gib, true,
-     "Memory for caching blocks read from disk. A larger cache serves deep backlogs faster."},
+     "Memory for caching blocks read from disk. A larger cache serves deep backlogs faster. With auto, it is 1/32 of "
+     "resources.memory, at most 32 MiB."},
     {"store.write_buffer", unit::bytes, &own::write_buffer, 8 * mib, 64 * gib, true,
-     "Memory for recent writes. A larger buffer produces fewer and larger files."},
+     "Memory for recent writes. A larger buffer produces fewer and larger files. With auto, it is 1/16 of "
+     "resources.memory, at most 64 MiB."},
     {"store.wal", unit::bytes, &own::wal, 8 * mib, 64 * gib, true,
-     "Size limit of the write-ahead log, and therefore of the data that a restart must replay."},
+     "Size limit of the write-ahead log, and therefore of the data that a restart must replay. With auto, it is 1/8 "
+     "of resources.memory, at most 128 MiB."},
     {"disk.low", unit::bytes, &own::disk_low, mib, gib * 1024 * 1024, true,
      "Free disk space below which inserts get 503 no-space. Takes and deletes still work."},
     {"disk.low_per_cent", unit::per_cent, &own::disk_low_per_cent, 0, 90, true,
@@ -203,7 +214,7 @@ std::string settings_text(const settings& from) {
   const settings shipped;
   for (const auto& row : settings_table()) {
     const auto value = value_of(row, from);
-    const bool here_only = row.key == "data" || row.key == "accept_loss";
+    const bool here_only = row.key == "data" || row.key == "accept_loss" || row.key.starts_with("resources.");
     if (!here_only && value != value_of(row, shipped)) out += fmt::format("{} = \"{}\"\n", row.key, value);
   }
   return out;

@@ -1,5 +1,6 @@
 // `burrow config check|show`: the settings as a node on this machine would read them. Asks no node.
 #include "node/base/metrics.hpp"
+#include "node/base/resources/sizing.hpp"
 #include "node/base/settings/settings.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
@@ -31,7 +32,6 @@ void print_example() {
              "# Use this file with: burrow serve --config FILE. Variables and flags override the file.\n"
              "# For example, limits.max_body is BURROW_LIMITS_MAX_BODY and --limits-max-body.\n");
   std::string section;
-  const settings shipped;
   for (const auto& row : settings_table()) {
     const auto dot = row.key.find('.');
     const std::string in(dot == std::string_view::npos ? "" : row.key.substr(0, dot));
@@ -40,15 +40,14 @@ void print_example() {
     const auto range = range_of(row);
     const std::string sentence = fmt::format("{}{}", row.why, range.empty() ? "" : " (" + range + ")");
     fmt::print("\n{}#{} = {}\n", commented(sentence), row.key.substr(dot == std::string_view::npos ? 0 : dot + 1),
-               value_of(row, shipped));
+               default_of(row));
   }
 }
 
 void print_markdown() {
   fmt::print("| Key | Default | Range | Meaning |\n|---|---|---|---|\n");
-  const settings shipped;
   for (const auto& row : settings_table()) {
-    const auto value = value_of(row, shipped);
+    const auto value = default_of(row);
     fmt::print("| `{}` | {} | {} | {} |\n", row.key, value.empty() ? "" : "`" + value + "`", range_of(row), row.why);
   }
 }

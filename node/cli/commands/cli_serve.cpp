@@ -5,6 +5,7 @@
 #include "node/base/node_process.hpp"
 #include "node/base/files/operator_key.hpp"
 #include "node/base/output.hpp"
+#include "node/base/resources/sizing.hpp"
 #include "node/base/signals.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli.hpp"
@@ -31,9 +32,7 @@ std::string serve_help() {
                     "Flags override BURROW_* variables, which override the file given with --config FILE.\n"
                     "\n";
   std::vector<std::vector<std::string>> rows;
-  const settings shipped;
-  for (const auto& row : settings_table())
-    rows.push_back({"  " + flag_of(row), value_of(row, shipped), std::string(row.why)});
+  for (const auto& row : settings_table()) rows.push_back({"  " + flag_of(row), default_of(row), std::string(row.why)});
   out += table_text({"  FLAG", "DEFAULT", "MEANING"}, rows, true);
   return out;
 }

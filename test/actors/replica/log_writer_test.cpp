@@ -171,3 +171,23 @@ TEST_CASE("a stop writes and syncs what waits") {
   CHECK(f.has("l"));
   CHECK(f.syncs == 1);
 }
+
+TEST_CASE("pressure is reported to the replicas, and withdrawn without a further write") {
+  actor_world w{{.tree = false}};
+  bool pressure = true;
+  std::vector<bool> reported;
+  log_writer_options options;
+  options.data = std::shared_ptr<store>(&w.disk(), [](store*) {});
+  options.clock = [&w] { return w.now(); };
+  options.check_pressure = [&pressure] { return pressure; };
+  const auto writer = spawn_log_writer(w.system(), std::move(options), false);
+  w.keep(writer);
+  const auto replica = w.probe([](const persisted&) {}, [](const disk_state&) {},
+                               [&reported](const writer_state& m) { reported.push_back(m.under_pressure); });
+  caf::anon_send(writer, persist{{1}, {1}, {{1}, one("k"), true}, replica});
+  w.run(duration{100});
+  CHECK(reported == std::vector{true});
+  pressure = false;
+  w.run(duration{100});
+  CHECK(reported == std::vector{true, false});
+}

@@ -158,3 +158,31 @@ TEST_CASE("a replica that drains ends when its last write is on disk, and not be
   REQUIRE(f.replies.size() == 1);
   CHECK(f.replies[0].outcome.ok());
 }
+
+TEST_CASE("under pressure a replica refuses inserts and still carries out takes") {
+  fixture f;
+  f.lead();
+  f.put();
+  f.lead();
+  f.replies.clear();
+  f.tell(writer_state{false, true});
+  f.put();
+  REQUIRE(f.replies.size() == 1);
+  CHECK(f.replies[0].outcome.code() == errc::busy);
+
+  shard_work work;
+  queue::take take;
+  take.limit = 10;
+  work.proposals.push_back({{2}, {{"acme", "jobs"}, {}, take}, {}, false});
+  work.from = f.client;
+  f.tell(std::move(work));
+  f.lead();
+  REQUIRE(f.replies.size() == 2);
+  REQUIRE(f.replies[1].outcome.ok());
+  CHECK(std::get<queue::take_reply>(*f.replies[1].outcome).items.size() == 1);
+
+  f.tell(writer_state{});
+  f.put();
+  f.lead();
+  CHECK(f.replies.at(2).outcome.ok());
+}

@@ -278,6 +278,7 @@ io_task<void> http_exchange::ask_elsewhere() {
     };
     if (!metrics) return shared.options.admin(request_, std::move(hand_back));
     net::post(shared.background, [hand_back = std::move(hand_back), &shared] {
+      if (shared.options.before_metrics) shared.options.before_metrics();
       auto page = shared.metrics.page();
       if (shared.options.more_metrics) page += shared.options.more_metrics();
       hand_back({200, {{"Content-Type", "text/plain; version=0.0.4; charset=utf-8"}}, std::move(page), false});

@@ -1,0 +1,36 @@
+// Slows a node down before it reaches its memory limit. Each buffer has a limit of its own, but they are not all full
+// at once, and some memory (copies in transit, table indexes, fragmentation) has none. So the total is measured.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <mutex>
+
+namespace burrow {
+
+/// The process's resident memory that the kernel cannot reclaim; 0 if unknown.
+[[nodiscard]] std::uint64_t anonymous_memory_bytes();
+
+/// Any thread.
+class memory_guard {
+ public:
+  using clock = std::chrono::steady_clock;
+
+  explicit memory_guard(std::uint64_t limit_bytes, std::function<std::uint64_t()> measure = anonymous_memory_bytes);
+
+  /// Measures at most once per 5 ms. Memory becomes short at 65 % of the limit, and stays so until it is below 55 %.
+  /// The rest is for work that was already admitted, and for the kernel's socket buffers.
+  [[nodiscard]] bool check_short(clock::time_point now = clock::now());
+  /// Blocks while memory is short, but at most 100 ms: only takes can drain the backlog that may be the cause.
+  void wait_for_room();
+
+ private:
+  const std::uint64_t limit_bytes_;
+  const std::function<std::uint64_t()> measure_;
+  std::mutex mutex_;
+  clock::time_point measured_at_, released_at_;
+  bool short_ = false;
+};
+
+} // namespace burrow

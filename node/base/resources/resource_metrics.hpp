@@ -1,0 +1,41 @@
+// Metrics of the node's threads, memory and blob files.
+#pragma once
+
+#include "cluster/storage/rocks/rocks_store.hpp"
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+
+namespace prometheus {
+class Counter;
+class Gauge;
+class Registry;
+template <class T>
+class Family;
+} // namespace prometheus
+
+namespace burrow {
+
+/// Any thread.
+class resource_metrics {
+ public:
+  explicit resource_metrics(std::shared_ptr<prometheus::Registry> registry);
+
+  void sized_for(std::uint64_t cores, std::uint64_t memory_bytes);
+  void inserts_paused(bool by_store, bool by_memory);
+  void store_measured(const store_stats& stats);
+  /// Adds the CPU time that each thread has used since the last call. Reads one file per thread.
+  void measure_threads();
+
+ private:
+  std::shared_ptr<prometheus::Registry> registry_;
+  prometheus::Family<prometheus::Counter>* thread_cpu_;
+  prometheus::Gauge *cores_, *memory_, *paused_by_store_, *paused_by_memory_, *blob_bytes_, *blob_garbage_;
+  std::mutex mutex_;
+  std::map<std::string, std::uint64_t> ticks_; ///< already counted, by thread id
+};
+
+} // namespace burrow
