@@ -26,6 +26,11 @@ struct settings {
   std::string sqs_account = "default", sqs_region = "us-east-1", sqs_url;
   std::string auth = "none";
   std::uint64_t auth_stale = 30;
+  std::string keystone_url, keystone_ca, keystone_password_file, keystone_operators;
+  std::string keystone_user = "burrow", keystone_project = "service", keystone_domain = "default";
+  std::string keystone_roles = "admin:owner, member:owner, heat_stack_user:owner, reader:reader";
+  std::uint64_t keystone_cache = 300, keystone_stale = 1800;
+  bool keystone_ec2 = false;
   bool insecure_http = false;
   std::string tls_certificate, tls_key, tls_client_ca, tls_ciphers;
   std::string cluster;
@@ -72,6 +77,7 @@ struct settings {
   std::uint64_t disk_low = limits::disk_low_bytes;
   std::uint64_t disk_low_per_cent = limits::disk_low_per_cent;
   std::uint64_t disk_stop = limits::disk_stop_bytes;
+  std::string disk_failure_marker;
   std::uint64_t backup_rate = 64 * limits::mib;
   std::string log_level = "info";
   bool log_access = false;
