@@ -178,7 +178,7 @@ plan native_dialect::begin_at(http_request& request, const target_path& at) cons
     case place_kind::messages: return messages(request, at.queue);
     case place_kind::raw: return put(request, at.queue, {});
     case place_kind::ack: return acknowledge(request, at.queue);
-    case place_kind::extend: return extend(request, at.queue);
+    case place_kind::extend: return by_receipts(request, at.queue, true);
     case place_kind::stats: return stats(request, at.queue);
     case place_kind::limits: return account_limits(request, at.queue.tenant);
     case place_kind::settings: return settings(request, at.queue);

@@ -96,7 +96,6 @@ private:
                                                      queue::message_attributes& out) const;
   [[nodiscard]] plan messages(http_request& request, const queue_ref& queue) const;
   [[nodiscard]] plan acknowledge(const http_request& request, const queue_ref& queue) const;
-  [[nodiscard]] plan extend(const http_request& request, const queue_ref& queue) const;
   /// The plan has no operation if no entry is valid; it has no context if the request is refused.
   [[nodiscard]] plan by_receipts(const http_request& request, const queue_ref& queue, bool extends,
                                  bool may_be_empty = false) const;
@@ -117,11 +116,6 @@ private:
   [[nodiscard]] http_response one(const http_request& request, const plan& made, operation_result& outcome) const;
   [[nodiscard]] http_response shown(const http_request& request, const plan& made, const queue::message* item,
                                     instant now, std::string_view body) const;
-  [[nodiscard]] http_response inserted(const http_request& request, const plan& made,
-                                       const queue::insert_reply& reply) const;
-  [[nodiscard]] http_response acknowledged(const plan& made, const queue::targets_reply& reply) const;
-  [[nodiscard]] http_response acknowledged_and_taken(const http_request& request, const plan& made,
-                                                     operation_result& outcome) const;
   [[nodiscard]] http_response settings_shown(const http_request& request, const plan& made,
                                              const operation_result& outcome) const;
   [[nodiscard]] http_response redriven(const http_request& request, const plan& made,

@@ -157,7 +157,8 @@ http_response native_dialect::finish(const http_request& request, const plan& ma
   const auto& zone = outcome.zone.empty() ? options_.zone : outcome.zone; // of the leader
   const bool ack_failed = made.preceding_outcome && made.preceding_outcome->failed() != nullptr;
   if (context.acknowledges && !ack_failed) {
-    out = acknowledged_and_taken(request, made, outcome);
+    if (outcome.failed() == nullptr) out = listed(request, made, outcome);
+    out = acknowledged_and_taken(made, outcome, std::move(out));
   } else if (const auto* failed = outcome.failed()) {
     out = problem_response(request, failed->code == errc::invalid_settings && made.options.rule_kept != 0
                                         ? incomplete_rule(made.options.rule_kept)

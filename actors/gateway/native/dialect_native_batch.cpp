@@ -137,12 +137,6 @@ plan native_dialect::messages(http_request& request, const queue_ref& queue) con
   return out;
 }
 
-plan native_dialect::extend(const http_request& request, const queue_ref& queue) const {
-  parameters none;
-  if (auto p = read_query(request, place_kind::extend, none)) return at_once(request, *p);
-  return by_receipts(request, queue, true);
-}
-
 plan native_dialect::acknowledge(const http_request& request, const queue_ref& queue) const {
   parameters given;
   // Without take=true the parameters of a claim are ignored, whatever their values.
@@ -173,6 +167,8 @@ plan native_dialect::acknowledge(const http_request& request, const queue_ref& q
 
 plan native_dialect::by_receipts(const http_request& request, const queue_ref& queue, bool extends,
                                  bool may_be_empty) const {
+  parameters none; // acknowledge() has read its own
+  if (auto p = extends ? read_query(request, place_kind::extend, none) : std::nullopt) return at_once(request, *p);
   auto read = read_receipt_batch(request.body, unknown_of(options_), may_be_empty);
   if (auto* p = std::get_if<problem>(&read)) return at_once(request, *p);
   auto& batch = std::get<receipt_batch>(read);
@@ -217,8 +213,7 @@ plan native_dialect::by_receipts(const http_request& request, const queue_ref& q
   return out;
 }
 
-http_response native_dialect::inserted(const http_request& request, const plan& made,
-                                       const queue::insert_reply& reply) const {
+http_response inserted(const http_request& request, const plan& made, const queue::insert_reply& reply) {
   const auto& context = static_cast<const native_context&>(*made.context);
   const auto refused = [&](std::size_t i) -> const refused_entry* {
     for (const auto& r : context.refused) {
@@ -258,7 +253,7 @@ http_response native_dialect::inserted(const http_request& request, const plan& 
   return out;
 }
 
-http_response native_dialect::acknowledged(const plan& made, const queue::targets_reply& reply) const {
+http_response acknowledged(const plan& made, const queue::targets_reply& reply) {
   const auto& context = static_cast<const native_context&>(*made.context);
   std::string results;
   std::size_t failed = 0, bad = 0, at = 0;
@@ -289,8 +284,7 @@ http_response native_dialect::acknowledged(const plan& made, const queue::target
   return out;
 }
 
-http_response native_dialect::acknowledged_and_taken(const http_request& request, const plan& made,
-                                                     operation_result& outcome) const {
+http_response acknowledged_and_taken(const plan& made, const operation_result& outcome, http_response claim) {
   const queue::targets_reply none;
   const auto* const removed =
       made.preceding_outcome ? std::get_if<queue::targets_reply>(&made.preceding_outcome->what) : nullptr;
@@ -306,12 +300,11 @@ http_response native_dialect::acknowledged_and_taken(const http_request& request
     results.body += '}';
     return results;
   }
-  http_response out = listed(request, made, outcome);
-  out.body.insert(0, results.body);
-  out.body += '}';
+  claim.body.insert(0, results.body);
+  claim.body += '}';
   // A link to the next page would lead back to ~ack.
-  std::erase_if(out.fields, [](const auto& field) { return field.first == "Link"; });
-  return out;
+  std::erase_if(claim.fields, [](const auto& field) { return field.first == "Link"; });
+  return claim;
 }
 
 } // namespace burrow

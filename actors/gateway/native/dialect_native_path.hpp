@@ -35,6 +35,13 @@ struct native_dialect::target_path {
 [[nodiscard]] http_response limits_response(const read_limits& bounds, const operation_result& outcome,
                                             std::size_t waiters_max);
 
+// The responses to batches (dialect_native_batch.cpp).
+[[nodiscard]] http_response inserted(const http_request& request, const plan& made, const queue::insert_reply& reply);
+[[nodiscard]] http_response acknowledged(const plan& made, const queue::targets_reply& reply);
+/// For ~ack?take=true. `claim` is the response to the claim alone; it is not used if `outcome` is a refusal.
+[[nodiscard]] http_response acknowledged_and_taken(const plan& made, const operation_result& outcome,
+                                                   http_response claim);
+
 /// Prefer: handling=strict.
 [[nodiscard]] inline bool is_strict(const http_request& request) {
   bool strict = false;

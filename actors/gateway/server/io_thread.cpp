@@ -80,7 +80,7 @@ void io_thread::start_dispatcher() {
 void io_thread::dispatcher_lost() {
   if (stopping_) return;
   start_dispatcher();
-  for (const auto& c : all()) c->dispatcher_lost();
+  for (const auto& c : all()) c->pipeline().calls().dispatcher_lost();
 }
 
 void io_thread::adopt(tcp_socket socket, const listener_options& from) {

@@ -47,7 +47,7 @@ io_task<void> connection::run() {
     if (safe)
       peer_.certificate = tls_->client();
     else
-      exchange().end_keep_alive();
+      pipeline_.current().end_keep_alive();
   }
   co_await pipeline_.serve();
   co_await leave();
@@ -161,14 +161,14 @@ void connection::inspect_input(const call_ptr& waiting) {
     input_.commit(step.bytes);
     if (step.for_what == tls_session::waits::input) return watch_client(waiting);
     if (step.for_what == tls_session::waits::ended || step.for_what == tls_session::waits::broken)
-      return exchange().client_gone();
+      return pipeline_.calls().client_gone();
     data_ahead_ = true;
     return;
   }
   char byte = 0;
   const auto n = ::recv(socket_.native_handle(), &byte, 1, MSG_PEEK | MSG_DONTWAIT);
   if (n < 0 && errno == EAGAIN) return watch_client(waiting);
-  if (n <= 0) return exchange().client_gone();
+  if (n <= 0) return pipeline_.calls().client_gone();
   data_ahead_ = true;
 }
 

@@ -31,8 +31,7 @@ class connection final : public std::enable_shared_from_this<connection> {
   [[nodiscard]] bool has_input();
   /// The client has not taken all of its answers.
   [[nodiscard]] bool is_taking() const { return taken_ < sent_; }
-  /// The dispatcher ended: what it had under way is unknown.
-  void dispatcher_lost() { exchange().dispatcher_lost(); }
+  [[nodiscard]] http_pipeline& pipeline() { return pipeline_; }
 
   // For the exchange.
   enum class phase : std::uint8_t { idle, head, body, busy, writing, leaving };
@@ -52,7 +51,6 @@ class connection final : public std::enable_shared_from_this<connection> {
   [[nodiscard]] std::size_t read_available();
   /// Whether more than the current request has probably arrived. Costs no system call.
   [[nodiscard]] bool is_client_ahead() const { return !input_.unread().empty() || more_to_read_; }
-  [[nodiscard]] http_pipeline& pipeline() { return pipeline_; }
   /// False if not all could be written.
   io_task<bool> write_all(std::array<net::const_buffer, 2> parts);
   [[nodiscard]] bool has_timed_out() const { return timed_out_; }
@@ -72,7 +70,6 @@ class connection final : public std::enable_shared_from_this<connection> {
   static constexpr duration idle_grace{2000};
 
   io_task<void> run();
-  [[nodiscard]] http_exchange& exchange() const { return pipeline_.current(); }
   // With TLS (connection_tls.cpp).
   io_task<bool> shake_hands();
   io_task<std::size_t> read_tls(net::mutable_buffer into, error_code& ec);

@@ -37,10 +37,10 @@ void connection::set_deadline(phase now, duration from_now) {
 }
 
 void connection::check(steady_time now) {
-  if (!closed_ && exchange().is_revoked_stream()) return close();
+  if (!closed_ && pipeline_.current().is_revoked_stream()) return close();
   if (phase_ == phase::busy) {
-    if (data_ahead_ && exchange().is_waiting() && !is_established()) exchange().client_gone();
-    if (exchange().is_revoked_long_poll()) close();
+    if (data_ahead_ && pipeline_.calls().is_waiting() && !is_established()) pipeline_.calls().client_gone();
+    if (pipeline_.calls().is_revoked_long_poll()) close();
     return;
   }
   if (closed_) return;
@@ -53,7 +53,7 @@ void connection::check(steady_time now) {
   if (phase_ == phase::idle && has_input()) return;
   // What reads goes on: with a 408, or, where no request had begun, with the end of the connection.
   if (phase_ == phase::idle)
-    exchange().end_keep_alive();
+    pipeline_.current().end_keep_alive();
   else
     timed_out_ = true;
   error_code ec;
@@ -108,12 +108,12 @@ void connection::end() {
   closed_ = true;
   enter(phase::busy); // nobody else need close it
   socket_.close(ec);
-  if (exchange().is_waiting()) exchange().client_gone();
+  if (pipeline_.calls().is_waiting()) pipeline_.calls().client_gone();
 }
 
 void connection::close() {
   // The kernel may hold megabytes of events, which a revoked key must not get.
-  if (!closed_ && exchange().is_revoked_stream() && has_unsent_bytes()) return cut();
+  if (!closed_ && pipeline_.current().is_revoked_stream() && has_unsent_bytes()) return cut();
   claim_.reset(); // the kernel still delivers what it has
   end();
 }
@@ -128,7 +128,7 @@ void connection::cut() {
 }
 
 void connection::close_if_idle() {
-  exchange().end_keep_alive();
+  pipeline_.current().end_keep_alive();
   if ((phase_ == phase::idle || phase_ == phase::leaving) && !has_input()) close();
 }
 
@@ -152,8 +152,8 @@ io_task<void> connection::leave() {
     set_deadline(phase::leaving, dropped_time_max);
     for (std::size_t dropped = 0; !ended_ && dropped < dropped_bytes_max; dropped += input_.unread().size()) {
       // To read what strangers send costs more than to refuse it, so each piece has its turn as well.
-      const auto wait =
-          exchange().is_refused() ? home_.refusals().next(std::chrono::steady_clock::now()) : refusal_pace::span{};
+      const auto wait = pipeline_.current().is_refused() ? home_.refusals().next(std::chrono::steady_clock::now())
+                                                         : refusal_pace::span{};
       if (wait.count() > 0) {
         pause.expires_after(wait);
         co_await pause.async_wait(net::redirect_error(use_io_task, ec));

@@ -5,6 +5,7 @@
 #include "actors/gateway/router/dispatcher.hpp"
 #include "actors/gateway/server/connection/connection.hpp"
 #include "actors/gateway/server/connection/health.hpp"
+#include "actors/gateway/server/connection/merged_operation.hpp"
 #include "cluster/base/limits.hpp"
 
 #include <boost/asio/redirect_error.hpp>
@@ -35,6 +36,22 @@ void free_if_large(std::string& text) {
   if (text.capacity() > input_buffer::bytes_max) std::string{}.swap(text); // an assignment would keep the memory
 }
 
+void parse_input(http_parser& parser, input_buffer& input) {
+  if (!parser.done() && !parser.refused() && !parser.wants_limit()) input.consume(parser.feed(input.unread()));
+}
+
+/// Why the request is refused as one from a foreign web page, if it is.
+std::optional<problem> foreign_page_problem(const http_request& request, const dialect& spoken,
+                                            const gateway_options& options) {
+  return refused_page(request, !is_safe(request.method) || spoken.acts_on_get(), options.names);
+}
+
+/// False for the pages and paths that the node serves itself.
+bool is_for_dialect(const http_request& request, std::span<const page_file> pages) {
+  return !asks_for_page(request, pages) && !asks_for_health(request) && !is_of_admin(request.path) &&
+         request.path != "/metrics";
+}
+
 } // namespace
 
 http_exchange::http_exchange(io_thread& home, connection& owner, const connection_peer& peer)
@@ -42,6 +59,7 @@ http_exchange::http_exchange(io_thread& home, connection& owner, const connectio
     , connection_(owner)
     , listener_(peer.listener)
     , access_(home, peer, request_)
+    , calls_(home, owner, request_, access_, call_)
     , held_(home.shared().buffers) {}
 
 io_task<bool> http_exchange::serve() {
@@ -56,7 +74,7 @@ io_task<bool> http_exchange::serve() {
     co_await stream();
     co_return false;
   }
-  if (abandon_long_poll()) co_return false;
+  if (calls_.abandon_long_poll()) co_return false;
   hold_answer();
   if (answer_.close || home_.shared().draining) keep_ = false;
   const bool whole = co_await write_answer();
@@ -93,12 +111,6 @@ void http_exchange::begin_request() {
   headers_checked_ = false;
 }
 
-void http_exchange::parse_input() {
-  if (parser_->done() || parser_->refused() || parser_->wants_limit()) return;
-  auto& input = connection_.input();
-  input.consume(parser_->feed(input.unread()));
-}
-
 bool http_exchange::check_headers() {
   if (!parser_->head_done() || std::exchange(headers_checked_, true)) return false;
   std::ignore = access_.admit(*dialect_, arena_.text.size()); // callers ask is_refused(), perhaps much later
@@ -114,7 +126,7 @@ void http_exchange::accept_request() {
 
 http_exchange::ahead http_exchange::read_ahead() {
   if (!std::exchange(is_ahead_, true)) begin_request();
-  parse_input();
+  parse_input(*parser_, connection_.input());
   if (parser_->refused()) return ahead::deferred;
   check_headers();
   if (is_refused() || parser_->wants_limit() || parser_->wants_continue()) return ahead::deferred;
@@ -131,7 +143,7 @@ io_task<bool> http_exchange::read_request() {
   }
   connection_.await_request();
   for (;;) {
-    parse_input();
+    parse_input(*parser_, input);
     // Empty lines begin no request, so a client that sent some after its last one has its idle time all the same. Half
     // of one does: it would be input for ever.
     if (parser_->begun() || !input.unread().empty()) connection_.begin_headers();
@@ -227,23 +239,25 @@ io_task<void> http_exchange::await_turn() {
 
 // ---- routing ----------------------------------------------------------------------------------------------------
 
-std::optional<problem> http_exchange::foreign_page_problem() const {
-  const bool may_change = !is_safe(request_.method) || dialect_->acts_on_get();
-  return refused_page(request_, may_change, home_.shared().options.names);
-}
-
-bool http_exchange::is_for_dialect() const {
-  return !asks_for_page(request_, access_.pages()) && !asks_for_health(request_) && !is_of_admin(request_.path) &&
-         request_.path != "/metrics";
+std::size_t http_exchange::merge_ahead(operation& first) {
+  if (dialect_->is_signed(request_) || !is_for_dialect(request_, access_.pages())) return 0;
+  if (foreign_page_problem(request_, *dialect_, home_.shared().options)) return 0;
+  accept_request();
+  plan_call();
+  auto& made = call_->made;
+  if (!is_mergeable(made) || !can_merge(first, *made.what) || !access_.authorize(made)) return 0;
+  const auto items = item_count(*made.what);
+  merge_into(first, *made.what);
+  return items;
 }
 
 io_task<bool> http_exchange::answer() {
   if (is_refused()) {
     refuse_sender();
-  } else if (const auto why = foreign_page_problem()) {
+  } else if (const auto why = foreign_page_problem(request_, *dialect_, home_.shared().options)) {
     route_ = "none";
     answer_ = dialect_->refuse(request_, *why);
-  } else if (is_for_dialect()) {
+  } else if (is_for_dialect(request_, access_.pages())) {
     co_return co_await ask_dialect();
   } else if (asks_for_page(request_, access_.pages())) {
     route_ = "document";

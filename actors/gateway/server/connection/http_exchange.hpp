@@ -1,7 +1,8 @@
-// One request at a time: parses it, has it checked (request_access), runs the operations that its dialect plans, and
-// writes the response. The connection's http_pipeline owns it, reuses it, and outlives its coroutines.
+// One request at a time: parses it, has it checked (request_access), runs the operations that its dialect plans
+// (call_runner), and writes the response. Its http_pipeline reuses it, and keeps it while its coroutines run.
 #pragma once
 
+#include "actors/gateway/server/connection/call_runner.hpp"
 #include "actors/gateway/server/connection/request_access.hpp"
 #include "actors/gateway/server/connection/suspend.hpp"
 #include "actors/gateway/server/http_parser.hpp"
@@ -21,14 +22,8 @@ class http_exchange final : private parser_host {
   [[nodiscard]] bool keeps_alive() const { return keep_; }
   /// No request is read after the current one.
   void end_keep_alive() { keep_ = false; }
-  /// Withdraws the call that is_waiting().
-  void client_gone();
-  /// Fails the call that is_waiting(), if any, with an unknown outcome.
-  void dispatcher_lost();
+  [[nodiscard]] call_runner& calls() { return calls_; }
 
-  /// Whether a call is waiting for its outcome.
-  [[nodiscard]] bool is_waiting() const { return preceding_ || (call_ && call_->resume); }
-  [[nodiscard]] bool is_revoked_long_poll() const;
   [[nodiscard]] bool is_revoked_stream() const { return streaming_ && access_.is_revoked(); }
   [[nodiscard]] bool is_refused() const { return access_.is_refused(); }
   /// Whether it holds buffers of an account that is over its share.
@@ -55,7 +50,6 @@ class http_exchange final : private parser_host {
   void uncharge();
   void select_dialect();
   void begin_request();
-  void parse_input();
   /// Admits or refuses the request once its headers are complete. True: this call did so.
   bool check_headers();
   io_task<bool> read_request();
@@ -66,10 +60,6 @@ class http_exchange final : private parser_host {
   void refuse_sender();
   /// Waits for the refusal's turn (refusal_pace.hpp).
   io_task<void> await_turn();
-  /// Why the request is refused as one from a foreign web page, if it is.
-  [[nodiscard]] std::optional<problem> foreign_page_problem() const;
-  /// False for the pages and paths that the node serves itself.
-  [[nodiscard]] bool is_for_dialect() const;
   io_task<bool> answer();
   /// For /metrics and the paths below /admin/.
   io_task<void> ask_elsewhere();
@@ -82,22 +72,10 @@ class http_exchange final : private parser_host {
   void plan_call();
   /// Runs the authorized plan, and creates the response.
   io_task<bool> run_plan();
-  /// Submits plan::preceding, and the call right behind it if `has_room`. Waits for the first of them only. False: the
-  /// call does not run, and there is a response unless the client is gone.
-  io_task<bool> run_preceding(bool has_room);
-  /// Withdraws the submitted call, or undoes its claim if the outcome has arrived. Returns what waited for it.
-  std::unique_ptr<resumer> withdraw_call();
   /// Runs the operations that follow from the outcome of the first. Leaves no call if one of them is refused.
   io_task<bool> go_on();
-  /// As carry_out(), but lists names in ranges if the key has queue patterns.
-  io_task<bool> carry_out_all();
-  io_task<bool> list_in_ranges();
-  /// Submits the call's operation and waits for its outcome.
-  io_task<bool> carry_out();
 
   // Writing (http_exchange_write.cpp).
-  /// Gives back the claim of a long poll if its client has closed. True: write no response.
-  [[nodiscard]] bool abandon_long_poll();
   void hold_answer();
   /// Refuses the call after it was carried out, if that loses nothing: a read, or a claim, which is undone.
   [[nodiscard]] bool give_up_answer();
@@ -126,7 +104,7 @@ class http_exchange final : private parser_host {
   const dialect* dialect_ = nullptr; ///< of the current request, once its headers are read or refused
   request_access access_;
   call_ptr call_;
-  call_ptr preceding_; ///< while run_preceding() waits for it
+  call_runner calls_;
   http_response answer_;
   std::string_view route_ = "none";
   std::string out_;
@@ -136,8 +114,6 @@ class http_exchange final : private parser_host {
   bool keep_ = true;
   bool is_ahead_ = false; ///< read_ahead() has begun the request
   bool headers_checked_ = false;
-  bool submitted_ = false; ///< run_preceding() has submitted the call, so carry_out() only waits
-  bool gone_ = false;      ///< the client has disconnected
   bool streaming_ = false; ///< the response is an event stream, and the last on this connection
 };
 

@@ -56,7 +56,7 @@ io_task<void> http_exchange::stream() {
     call_ = std::move(next);
     const auto quiet = std::chrono::duration_cast<duration>(std::chrono::steady_clock::now() - written_at);
     call_->made.what->wait = std::max(limits::stream_comment_every - quiet, duration{1});
-    const bool there = co_await carry_out();
+    const bool there = co_await calls_.carry_out();
     if (!there) co_return;
   }
 }

@@ -73,13 +73,6 @@ void http_exchange::tell_answered(double seconds, std::size_t bytes_out) const {
   if (administrative) to.administrative(told);
 }
 
-bool http_exchange::abandon_long_poll() {
-  const bool long_poll = call_ && is_claim(*call_->made.what) && call_->made.what->wait.count() > 0;
-  if (!long_poll || connection_.is_established()) return false;
-  home_.unclaim(std::exchange(call_, nullptr));
-  return true;
-}
-
 /// An answer that its account has no room for is refused if that loses nothing.
 void http_exchange::hold_answer() {
   const auto size = answer_.body.size();

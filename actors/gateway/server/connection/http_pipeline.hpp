@@ -20,6 +20,7 @@ class http_pipeline {
   io_task<void> serve();
   /// The oldest request that has no response yet.
   [[nodiscard]] http_exchange& current() const { return *current_; }
+  [[nodiscard]] call_runner& calls() const { return current_->calls(); }
   /// Whether any request holds buffers of an account that is over its share.
   [[nodiscard]] bool is_over_share() const;
 

@@ -1,0 +1,176 @@
+#include "actors/gateway/server/connection/call_runner.hpp"
+
+#include "actors/gateway/access/queue_rights.hpp"
+#include "actors/gateway/router/dispatcher.hpp"
+#include "actors/gateway/server/connection/connection.hpp"
+
+#include <utility>
+
+namespace burrow {
+namespace {
+
+/// Serves `get_settings` from the cache, if the plan allows it. Returns false on a miss.
+bool serve_cached_settings(const recent_settings& cache, call& pending) {
+  const auto& what = *pending.made.what;
+  if (!pending.made.options.allow_cached_settings || !std::holds_alternative<queue::get_settings>(what.what))
+    return false;
+  const auto known = cache.find(what.queue, std::chrono::steady_clock::now());
+  if (!known) return false;
+  pending.outcome = std::make_shared<operation_result>();
+  pending.outcome->what = *known;
+  return true;
+}
+
+void note_settings(recent_settings& cache, const call& done) {
+  const auto& what = *done.made.what;
+  if (std::holds_alternative<queue::configure>(what.what)) cache.forget(what.queue);
+  const auto* read = std::get_if<queue::settings_answer>(&done.outcome->what);
+  if (read == nullptr) return;
+  // Any read corrects a cached copy.
+  const auto now = std::chrono::steady_clock::now();
+  if (done.made.options.allow_cached_settings || cache.find(what.queue, now)) cache.keep(what.queue, *read, now);
+}
+
+void note_taker(recent_takers& takers, const call& done, const identity::credential* key, const http_request& request) {
+  const auto* const took = std::get_if<queue::take_reply>(&done.outcome->what);
+  const auto* const asked = std::get_if<queue::take>(&done.made.what->what);
+  if (took == nullptr || asked == nullptr || took->items.empty()) return;
+  if (asked->action == queue::take_action::change) return;
+  recent_takers::held claim{};
+  if (asked->action == queue::take_action::claim) claim = {took->items.front().claim, took->items.front().hidden_until};
+  const auto who = key != nullptr ? std::string_view(key->id) : std::string_view{};
+  takers.note(done.made.what->queue, {who, request.client, claim, took->count, request.received});
+}
+
+/// For a plan that the node runs, because no queue can do it alone. `owner` stays alive until the node is done.
+void submit_to_node(io_thread& home, const std::shared_ptr<connection>& owner, const call_ptr& waiting) {
+  const auto done = [&home, owner, waiting](operation_result outcome) {
+    net::post(home.io(), [owner, waiting, outcome = std::move(outcome)]() mutable {
+      if (!waiting->resume) return; // the connection was closed meanwhile
+      waiting->outcome = std::make_shared<operation_result>(std::move(outcome));
+      std::exchange(waiting->resume, nullptr)->go();
+    });
+  };
+  home.shared().options.redrive_part(waiting->made.what, waiting->made.part, done);
+}
+
+/// Marks a call as wanted while the coroutine waits for another one. Without it, its claim would be undone.
+struct keep_outcome final : resumer {
+  void go() override {}
+};
+
+} // namespace
+
+io_task<bool> call_runner::carry_out_preceding(bool with_call) {
+  preceding_ = std::make_shared<call>();
+  preceding_->made.what = std::move(call_->made.preceding);
+  connection_.enter(connection::phase::busy);
+  // Both go to the dispatcher in one message, and from there into one log entry.
+  co_await suspend([this, with_call](std::unique_ptr<resumer> resume) {
+    preceding_->resume = std::move(resume);
+    home_.submit(preceding_);
+    if (!with_call) return;
+    call_->resume = std::make_unique<keep_outcome>();
+    home_.submit(call_);
+  });
+  const auto done = std::exchange(preceding_, nullptr);
+  if (gone_) co_return false;
+  call_->made.preceding_outcome = done->outcome;
+  submitted_ = with_call && done->outcome->failed() == nullptr;
+  if (with_call && !submitted_) withdraw_call();
+  co_return true;
+}
+
+io_task<bool> call_runner::carry_out_all() {
+  const auto* const key = access_.credential();
+  const bool ranged = key != nullptr && !key->queues.empty() && reads_whole_account(*call_->made.what);
+  bool there = false;
+  if (ranged)
+    there = co_await list_in_ranges();
+  else
+    there = co_await carry_out();
+  co_return there;
+}
+
+io_task<bool> call_runner::list_in_ranges() {
+  const auto asked = std::move(call_);
+  const auto all = read_in_ranges(access_.credential()->queues, asked->made);
+  for (auto part = all->next(); part; part = all->next()) {
+    call_ = std::make_shared<call>();
+    call_->made.what = std::move(part);
+    const bool there = co_await carry_out();
+    if (!there) co_return false;
+    if (!all->take(*call_->outcome)) break;
+  }
+  call_ = asked;
+  call_->outcome = std::make_shared<operation_result>(all->result());
+  co_return true;
+}
+
+io_task<bool> call_runner::carry_out() {
+  if (serve_cached_settings(home_.shared().known_settings, *call_)) co_return true;
+  connection_.enter(connection::phase::busy);
+  const bool submitted = std::exchange(submitted_, false);
+  if (!submitted || is_waiting()) {
+    co_await suspend([this, submitted](std::unique_ptr<resumer> resume) {
+      call_->resume = std::move(resume);
+      if (call_->made.part) return submit_to_node(home_, connection_.shared_from_this(), call_);
+      if (call_->made.what->wait.count() > 0) connection_.watch_client(call_);
+      if (!submitted) home_.submit(call_);
+    });
+  }
+  connection_.stop_watching();
+  report_operation(home_.shared().options.audited, request_, access_.credential(), *call_->made.what,
+                   gone_ ? nullptr : call_->outcome.get());
+  if (gone_) co_return false;
+  // The sweep may not have noticed yet that a waiter's key was revoked. What a DELETE removed cannot be put back, so
+  // it is still delivered.
+  const auto& what = *call_->made.what;
+  const auto* const key = access_.credential();
+  const bool revoked = what.wait.count() > 0 && key != nullptr && !home_.gate().is_still_good(*key);
+  if (revoked && (is_claim(what) || is_read(what))) {
+    if (is_claim(what)) home_.unclaim(std::exchange(call_, nullptr));
+    connection_.close();
+    co_return false;
+  }
+  note_settings(home_.shared().known_settings, *call_);
+  if (const auto& takers = home_.shared().options.takers) note_taker(*takers, *call_, key, request_);
+  access_.filter_outcome(*call_->outcome);
+  co_return true;
+}
+
+bool call_runner::is_revoked_long_poll() const {
+  return is_waiting() && call_->made.what && call_->made.what->wait.count() > 0 && access_.is_revoked();
+}
+
+bool call_runner::abandon_long_poll() {
+  const bool long_poll = call_ && is_claim(*call_->made.what) && call_->made.what->wait.count() > 0;
+  if (!long_poll || connection_.is_established()) return false;
+  home_.unclaim(std::exchange(call_, nullptr));
+  return true;
+}
+
+std::unique_ptr<resumer> call_runner::withdraw_call() {
+  if (call_->made.what->client) call_->made.what->client->gone = true;
+  if (call_->resume)
+    home_.withdraw(call_);
+  else
+    home_.unclaim(call_);
+  return std::move(call_->resume);
+}
+
+void call_runner::client_gone() {
+  gone_ = true;
+  auto waiting = withdraw_call();
+  if (preceding_) waiting = std::move(preceding_->resume); // that operation is not withdrawn
+  waiting->go();
+}
+
+void call_runner::dispatcher_lost() {
+  if (!is_waiting()) return;
+  const auto lost = preceding_ ? preceding_ : call_;
+  lost->outcome = std::make_shared<operation_result>();
+  std::exchange(lost->resume, nullptr)->go();
+}
+
+} // namespace burrow
