@@ -62,6 +62,8 @@ constexpr std::array rows{
                "Expiry time of this node's certificate or its CA, whichever is earlier, in Unix time."},
     metric_row{"burrow_certificate_reload_failures_total", counter, "", "",
                "Certificate reloads that failed because the changed files were invalid."},
+    metric_row{"burrow_certificate_reload_failing", gauge, "", "",
+               "1 while this node's certificate files cannot be loaded, and the previous ones are in use."},
     metric_row{"burrow_forwarded_total", counter, "", "kind",
                "Operations, reads and calls between shards that were forwarded to the shard's leader."},
     metric_row{"burrow_forwarded_across_zones_total", counter, "", "",

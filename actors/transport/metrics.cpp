@@ -63,6 +63,7 @@ metrics::metrics(std::shared_ptr<prometheus::Registry> registry)
   dial_failed_ = counter("burrow_plane_dial_failures_total");
   stalled_ = counter("burrow_plane_stalls_total");
   reload_failed_ = counter("burrow_certificate_reload_failures_total");
+  reload_failing_ = gauge("burrow_certificate_reload_failing");
   expires_ = gauge("burrow_certificate_expiry_seconds");
 }
 
@@ -72,8 +73,14 @@ void metrics::connections(stream_kind stream, int change) {
 void metrics::refused(refusal why) { refused_[static_cast<std::size_t>(why)]->Increment(); }
 void metrics::dial_failed() { dial_failed_->Increment(); }
 void metrics::stalled() { stalled_->Increment(); }
-void metrics::reload_failed() { reload_failed_->Increment(); }
-void metrics::certificates(std::int64_t expires_s) { expires_->Set(static_cast<double>(expires_s)); }
+void metrics::reload_failed() {
+  reload_failed_->Increment();
+  reload_failing_->Set(1);
+}
+void metrics::certificates(std::int64_t expires_s) {
+  expires_->Set(static_cast<double>(expires_s));
+  reload_failing_->Set(0);
+}
 
 void metrics::received(std::size_t frames, std::size_t bytes) {
   frames_[0]->Increment(static_cast<double>(frames));

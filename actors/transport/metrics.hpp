@@ -47,7 +47,7 @@ public:
   std::array<prometheus::Counter*, 4> dropped_{};
   std::array<prometheus::Counter*, 2> frames_{}, bytes_{}; ///< in, out
   prometheus::Counter *dial_failed_, *stalled_, *reload_failed_;
-  prometheus::Gauge* expires_;
+  prometheus::Gauge *expires_, *reload_failing_;
   std::map<node_id, std::array<prometheus::Counter*, 4>> zone_bytes_; ///< of the peer's zone, by kind of traffic
 };
 

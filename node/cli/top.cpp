@@ -1,5 +1,6 @@
 #include "node/cli/top.hpp"
 
+#include "node/base/scrape/resource_usage.hpp"
 #include "node/base/text.hpp"
 
 #include <fmt/format.h>
@@ -54,8 +55,8 @@ json row_of(const json& node, const json* before) {
     const double change = before == nullptr ? -1 : number(load, key) - number(*before, key);
     return over > 0 && change >= 0 ? json(change / over) : json();
   };
-  for (const char* key : {"leads", "replicas", "connections", "waiters", "queues", "resident", "disk_free",
-                          "disk_total"})
+  for (const char* key :
+       {"leads", "replicas", "connections", "waiters", "queues", "resident", "disk_free", "disk_total", "disk_used"})
     out[key] = load.value(key, json());
   out["requests_per_s"] = rate("requests");
   out["failed_per_s"] = rate("requests_failed");
@@ -131,14 +132,18 @@ std::string node_table(const json& rows, bool heads) {
   std::vector<std::vector<std::string>> out;
   for (const auto& r : rows) {
     const bool known = r.contains("resident") && r["resident"].is_number();
-    const double total = number(r, "disk_total"), used = total - number(r, "disk_free");
+    const double total = number(r, "disk_total"), free = number(r, "disk_free");
+    const bool reports_used = r.contains("disk_used") && r["disk_used"].is_number(); // 0.1.0 does not
+    const auto per_cent =
+        used_per_cent(static_cast<std::uint64_t>(reports_used ? number(r, "disk_used") : total - free),
+                      static_cast<std::uint64_t>(free));
     const auto cpu = r.find("cpu");
     out.push_back({text(r, "node"), text(r, "zone"), text(r, "state"), count_text(r, "replicas"),
                    count_text(r, "leads"), rate_text(r, "requests_per_s"), rate_text(r, "failed_per_s"),
                    ms_text(r, "p99_s"), ms_text(r, "sync_s"),
                    cpu != r.end() && cpu->is_number() ? fmt::format("{:.0f} %", cpu->get<double>() * 100) : "-",
                    known ? human_size(r["resident"].get<std::uint64_t>()) : "-",
-                   total > 0 ? fmt::format("{:.0f} %", 100 * used / total) : "-"});
+                   total > 0 ? fmt::format("{} %", per_cent) : "-"});
   }
   return table_text({"NODE", "ZONE", "STATE", "SHARDS", "LEADS", "REQ/S", "5XX/S", "P99", "SYNC", "CPU", "MEMORY",
                      "DISK"}, out, heads);

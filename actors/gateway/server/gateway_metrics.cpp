@@ -27,6 +27,23 @@ prometheus::Counter& reload_failure_counter(prometheus::Registry& registry) {
       .Add({});
 }
 
+prometheus::Gauge& reload_failing_gauge(prometheus::Registry& registry) {
+  return prometheus::BuildGauge()
+      .Name("burrow_http_certificate_reload_failing")
+      .Help("1 while the HTTPS certificate files cannot be loaded, and the previous ones are in use.")
+      .Register(registry)
+      .Add({});
+}
+
+prometheus::Histogram& insert_histogram(prometheus::Registry& registry) {
+  return prometheus::BuildHistogram()
+      .Name("burrow_http_insert_seconds")
+      .Help("Duration of requests that insert messages. Unlike burrow_http_request_seconds it has no long polls.")
+      .Register(registry)
+      .Add({},
+           prometheus::Histogram::BucketBoundaries{0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 2.5, 10});
+}
+
 /// Each route once. "none" is first, and the dialects' routes precede the server's because they are looked up most.
 std::vector<std::string_view> all_routes(std::span<const std::string_view> dialect_routes) {
   std::vector<std::string_view> out{"none"};
@@ -44,7 +61,9 @@ gateway_metrics::gateway_metrics(std::shared_ptr<prometheus::Registry> registry,
                                  std::span<const std::string_view> dialect_routes)
     : registry_(registry ? std::move(registry) : std::make_shared<prometheus::Registry>())
     , routes_(all_routes(dialect_routes))
-    , requests_(routes_.size()) {
+    , requests_(routes_.size())
+    , insert_seconds_(&insert_histogram(*registry_))
+    , reload_failing_(&reload_failing_gauge(*registry_)) {
   auto& requests = prometheus::BuildCounter().Name("burrow_http_requests_total")
                      .Help("Requests answered, by route and class of status.").Register(*registry_);
   for (std::size_t r = 0; r < routes_.size(); ++r) {
@@ -120,7 +139,12 @@ void gateway_metrics::connections(std::size_t open) { connections_->Set(static_c
 void gateway_metrics::connections_max(std::size_t most) { connections_max_->Set(static_cast<double>(most)); }
 void gateway_metrics::closed_for_room() { closed_for_room_->Increment(); }
 void gateway_metrics::certificate_expires(std::int64_t at_s) { expires_->Set(static_cast<double>(at_s)); }
-void gateway_metrics::certificate_reload_failed() { reload_failures_->Increment(); }
+void gateway_metrics::certificate_reload_failed() {
+  reload_failures_->Increment();
+  reload_failing_->Set(1);
+}
+void gateway_metrics::certificate_reloaded() { reload_failing_->Set(0); }
+void gateway_metrics::insert_answered(double seconds) { insert_seconds_->Observe(seconds); }
 void gateway_metrics::streams(int change) { streams_->Increment(change); }
 void gateway_metrics::events(std::size_t count, std::size_t bytes) {
   events_->Increment(static_cast<double>(count));

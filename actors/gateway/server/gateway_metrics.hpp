@@ -30,6 +30,8 @@ class gateway_metrics {
 
   /// One answered request. An unknown route counts as "none".
   void answered(std::string_view route, int status, double seconds, std::size_t bytes_in, std::size_t bytes_out);
+  /// In addition to answered(), for a request that inserts messages.
+  void insert_answered(double seconds);
   void connections(std::size_t open);
   void connections_max(std::size_t most);
   void accepted();
@@ -43,6 +45,7 @@ class gateway_metrics {
   /// Of the certificate that clients see, in seconds since 1970.
   void certificate_expires(std::int64_t at_s);
   void certificate_reload_failed();
+  void certificate_reloaded();
   /// A request whose sender may not do this, or did not say who it is.
   void turned_away(identity::refusal why);
   /// A request whose account was over its rate.
@@ -63,7 +66,8 @@ class gateway_metrics {
   std::array<prometheus::Counter*, 6> refused_{};
   std::array<prometheus::Counter*, identity::refusals> turned_away_{}, would_turn_away_{};
   std::array<prometheus::Counter*, identity::rate_kinds> rate_limited_{};
-  prometheus::Histogram* seconds_ = nullptr;
+  prometheus::Histogram *seconds_ = nullptr, *insert_seconds_ = nullptr;
+  prometheus::Gauge* reload_failing_ = nullptr;
   prometheus::Counter *bytes_in_ = nullptr, *bytes_out_ = nullptr, *accepted_ = nullptr, *events_ = nullptr,
                       *closed_for_room_ = nullptr, *refusals_delayed_ = nullptr, *reload_failures_ = nullptr;
   prometheus::Counter* pipelined_ = nullptr;

@@ -206,6 +206,7 @@ void io_thread::refresh_certificate() {
     const auto read = shared.options.tls->refresh();
     shared.metrics.certificate_expires(shared.options.tls->expires_s());
     if (!read) shared.metrics.certificate_reload_failed();
+    if (read && *read) shared.metrics.certificate_reloaded();
     if ((!read || *read) && shared.options.tls_changed) shared.options.tls_changed(read);
   });
 }

@@ -32,20 +32,24 @@ std::optional<double> metric_value(const std::vector<prometheus::MetricFamily>& 
   return std::nullopt;
 }
 
-/// The counters that say that somebody was turned away, or that an actor failed.
-std::vector<std::pair<std::string, double>> refusals(const std::vector<prometheus::MetricFamily>& all) {
-  std::vector<std::pair<std::string, double>> out;
-  for (const auto& family : all) {
-    const bool wanted = family.name == "burrow_refused_total" || family.name == "burrow_http_refused_total" ||
-                        family.name == "burrow_restarts_total";
-    if (!wanted) continue;
-    for (const auto& metric : family.metric) {
-      std::string labels;
-      for (const auto& l : metric.label) labels += " " + l.value;
-      if (metric.counter.value > 0) out.emplace_back(family.name + labels, metric.counter.value);
-    }
-  }
-  return out;
+constexpr const char* store_stalls_counter = "store stalls";
+
+/// Whether the counter grows when the node reaches a limit or an actor fails. Any client can cause the other reasons of
+/// burrow_http_refused_total, such as a malformed request, and the operator cannot fix them.
+bool is_trouble(const std::string& family, const std::string& label) {
+  if (family == "burrow_http_refused_total") return label == "connections" || label == "buffers";
+  return family == "burrow_refused_total" || family == "burrow_restarts_total";
+}
+
+void add_certificate_facts(const admin_context& admin, const std::vector<prometheus::MetricFamily>& metrics,
+                           doctor_facts& facts) {
+  if (const auto at = metric_value(metrics, "burrow_http_certificate_expiry_seconds"); at > 0.0)
+    facts.https_until_unix = static_cast<std::int64_t>(*at);
+  facts.https_reload_failing = metric_value(metrics, "burrow_http_certificate_reload_failing") > 0.0;
+  if (!admin.facts.placement || facts.with.cluster_certificate.empty()) return;
+  if (const auto at = metric_value(metrics, "burrow_certificate_expiry_seconds"))
+    facts.certificate_until_unix = static_cast<std::int64_t>(*at);
+  facts.certificate_reloads_failed = metric_value(metrics, "burrow_certificate_reload_failing") > 0.0;
 }
 
 /// Findings about accounts that have no tenant.
@@ -65,13 +69,20 @@ std::vector<finding> tenants_missing(const admin_context& admin) {
 
 } // namespace
 
+recent_counters::values trouble_counters(const admin_facts& of) {
+  recent_counters::values out{{store_stalls_counter, static_cast<double>(of.store->stats().stalls)}};
+  for (const auto& family : of.registry->Collect())
+    for (const auto& metric : family.metric)
+      if (!metric.label.empty() && is_trouble(family.name, metric.label.front().value))
+        out[family.name + ' ' + metric.label.front().value] = metric.counter.value;
+  return out;
+}
+
 std::optional<std::vector<finding>> own_findings(const admin_context& admin) {
   const auto known = ask_status(admin.system, admin.supervisor);
   if (!known) return std::nullopt;
   auto facts = machine_facts(admin.facts.with.values);
   facts.running = true;
-  facts.uptime_s =
-      std::chrono::duration_cast<std::chrono::seconds>(std::chrono::steady_clock::now() - admin.facts.started).count();
   facts.format = admin.facts.identity.format;
   for (const auto& shard : known->shards) {
     if (shard.replica.damaged) facts.damaged[shard.shard.value] = shard.why;
@@ -80,19 +91,17 @@ std::optional<std::vector<finding>> own_findings(const admin_context& admin) {
                                   std::chrono::duration<double>(shard.replica.time_ahead).count());
   }
   facts.unchecked = admin.facts.loss->pending();
-  facts.stalls = admin.facts.store->stats().stalls;
+  auto recent = admin.trouble.increases(read_clocks().steady, trouble_counters(admin.facts));
+  if (const auto stalls = recent.extract(store_stalls_counter))
+    facts.stalls = static_cast<std::uint64_t>(stalls.mapped());
+  facts.refusals.assign(recent.begin(), recent.end());
   const auto metrics = admin.facts.registry->Collect();
-  facts.refusals = refusals(metrics);
+  add_certificate_facts(admin, metrics, facts);
   const auto last = admin.backup->last();
   if (last.is_object()) facts.backup_unix = last.value("unix", std::int64_t{0});
   if (admin.facts.placement) {
     facts.member = true;
     facts.with_others = admin.facts.linked && !admin.facts.linked().empty();
-    if (!admin.facts.with.values.cluster_certificate.empty())
-      if (const auto at = metric_value(metrics, "burrow_certificate_expiry_seconds"))
-        facts.certificate_until_unix = static_cast<std::int64_t>(*at);
-    const auto failed = metric_value(metrics, "burrow_certificate_reload_failures_total");
-    facts.certificate_reloads_failed = failed.value_or(0) > 0;
   }
   auto out = diagnose(facts);
   std::ranges::move(secrets_locked(*admin.facts.identities), std::back_inserter(out));

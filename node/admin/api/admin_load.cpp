@@ -7,6 +7,7 @@
 #include "node/admin/common/cluster_names.hpp"
 #include "node/admin/common/zone_views.hpp"
 #include "node/base/node_process.hpp"
+#include "node/base/scrape/resource_usage.hpp"
 
 #include "cluster/placement/safety.hpp"
 
@@ -14,36 +15,14 @@
 #include <fmt/format.h>
 #include <prometheus/registry.h>
 
-#include <sys/resource.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <cmath>
-#include <cstdio>
 #include <ctime>
 
 namespace burrow {
 namespace {
 
 using json = nlohmann::ordered_json;
-
-double cpu_seconds() {
-  rusage used{};
-  ::getrusage(RUSAGE_SELF, &used);
-  const auto seconds = [](const timeval& t) {
-    return static_cast<double>(t.tv_sec) + static_cast<double>(t.tv_usec) / 1e6;
-  };
-  return seconds(used.ru_utime) + seconds(used.ru_stime);
-}
-
-std::uint64_t resident_bytes() {
-  std::FILE* const file = std::fopen("/proc/self/statm", "re");
-  if (file == nullptr) return 0;
-  unsigned long all = 0, resident = 0;
-  const bool good = std::fscanf(file, "%lu %lu", &all, &resident) == 2;
-  std::fclose(file);
-  return good ? std::uint64_t{resident} * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE)) : 0;
-}
 
 std::uint64_t whole(double value) { return value > 0 ? static_cast<std::uint64_t>(value) : 0; }
 
@@ -100,11 +79,13 @@ json counters_of(const admin_facts& of) {
   add_metrics(out, metrics);
   add_messages(out, metrics);
   out["zone_bytes"] = bytes_to_other_zones(metrics, of.with.values.zone);
-  out["cpu_s"] = cpu_seconds();
-  out["resident"] = resident_bytes();
+  const auto process = read_process_usage();
+  out["cpu_s"] = process.cpu_seconds;
+  out["resident"] = process.resident_bytes;
   const auto space = of.store->space();
   out["disk_free"] = space.free;
   out["disk_total"] = space.total;
+  out["disk_used"] = read_disk_usage(of.with.values.data).used;
   return out;
 }
 

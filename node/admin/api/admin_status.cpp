@@ -4,6 +4,7 @@
 #include "node/admin/api/admin_request.hpp"
 #include "node/admin/common/admin_json.hpp"
 #include "node/admin/common/shard_questions.hpp"
+#include "node/base/scrape/resource_usage.hpp"
 #include "node/version.hpp"
 
 #include "cluster/codec/log_codec.hpp"
@@ -161,6 +162,7 @@ http_response serve_status(admin_context& admin, const admin_request& request) {
   out["backlog"] = backlog(ask_usage(admin.system, admin.reach(), "", accounts_counted_max));
   out["disk"] = {{"free", space.free}, {"total", space.total}, {"low", known->disk_low}, {"stop", known->disk_stop},
                  {"tables", inner.table_bytes}, {"wal", inner.wal_bytes}};
+  out["disk"]["used"] = read_disk_usage(s.data).used;
   out["last_backup"] = admin.backup->last();
   return json_response(200, out);
 }

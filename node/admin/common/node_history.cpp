@@ -38,7 +38,7 @@ std::optional<node_point> point_between(const json& before, const json& now) {
   };
   return node_point{rate("cpu_s"),
                     static_cast<float>(figure(now, "resident")),
-                    static_cast<float>(figure(now, "disk_total") - figure(now, "disk_free")),
+                    static_cast<float>(figure(now, "disk_used")),
                     rate("requests"),
                     rate("requests_failed"),
                     rate("inserted"),

@@ -2,6 +2,8 @@
 
 #include "cluster/storage/format.hpp"
 #include "cluster/storage/keys.hpp"
+#include "node/admin/doctor/recent_counters.hpp"
+#include "node/base/scrape/resource_usage.hpp"
 #include "node/base/text.hpp"
 
 #include <fmt/format.h>
@@ -9,7 +11,6 @@
 #include <fcntl.h>
 #include <linux/magic.h>
 #include <sys/resource.h>
-#include <sys/statvfs.h>
 #include <sys/timex.h>
 #include <sys/vfs.h>
 #include <unistd.h>
@@ -24,6 +25,7 @@ namespace {
 constexpr std::uint64_t files_wanted = 32'768;
 constexpr double sync_slow_s = 0.1, sync_warn_s = 0.02;
 constexpr std::int64_t backup_age_max_s = 26 * 3600;
+constexpr auto recent_minutes = recent_counters::window.count();
 constexpr int sync_rounds = 8;
 constexpr std::int64_t certificate_warn_s = 14 * 86'400, certificate_bad_s = 2 * 86'400;
 
@@ -38,6 +40,7 @@ public:
     clock();
     ports();
     certificates();
+    https_certificate();
     store();
     shards();
     config();
@@ -56,8 +59,9 @@ private:
     if (f.disk_total == 0)
       return say(severity::bad, "disk", s.data, "cannot read the free space", "check that the directory exists");
     const auto low = std::max(s.disk_low, f.disk_total / 100 * s.disk_low_per_cent);
-    const auto seen = fmt::format("{} free of {}; inserts stop below {}, all writes below {}", human_size(f.disk_free),
-                                  human_size(f.disk_total), human_size(low), human_size(s.disk_stop));
+    const auto seen =
+        fmt::format("{} free, {} % used; inserts stop below {}, all writes below {}", human_size(f.disk_free),
+                    used_per_cent(f.disk_used, f.disk_free), human_size(low), human_size(s.disk_stop));
     if (f.disk_free < s.disk_stop)
       return say(severity::bad, "disk", s.data, seen, "free disk space: all writes are rejected");
     if (f.disk_free < low) return say(severity::bad, "disk", s.data, seen, "free disk space: inserts are rejected");
@@ -131,19 +135,33 @@ private:
     if (!f.certificate_problem.empty())
       return say(severity::bad, "certificates", s.cluster_certificate, f.certificate_problem,
                  "replace the files: create them with burrow cert node, and check them with burrow cert show");
-    if (f.certificate_reloads_failed)
-      say(severity::warn, "certificates", s.cluster_certificate, "the changed files could not be loaded",
+    certificate_state(s.cluster_certificate, f.certificate_reloads_failed, f.certificate_until_unix,
+                      "renew it with burrow cert node and replace the old files; no restart is needed");
+  }
+
+  void https_certificate() {
+    const auto& path = f.with.tls_certificate;
+    if (path.empty()) return;
+    if (!f.https_problem.empty())
+      return say(severity::bad, "certificates", path, f.https_problem,
+                 "replace the files of tls.certificate and tls.key, and check them with burrow cert show");
+    certificate_state(path, f.https_reload_failing, f.https_until_unix,
+                      "renew the HTTPS certificate and replace the old files; no restart is needed");
+  }
+
+  void certificate_state(const std::string& path, bool reload_failing, std::optional<std::int64_t> until_unix,
+                         const char* how_to_renew) {
+    if (reload_failing)
+      say(severity::warn, "certificates", path, "the changed files could not be loaded",
           "see the log for the file and the error; the node keeps using the last valid files");
-    if (!f.certificate_until_unix)
-      return say(severity::warn, "certificates", s.cluster_certificate, "the expiry date is unknown",
-                 "burrow cert show " + s.cluster_certificate);
-    const auto left = *f.certificate_until_unix - f.now_unix;
-    const auto seen = left <= 0 ? "the certificate or its CA has expired: other nodes refuse it"
+    if (!until_unix)
+      return say(severity::warn, "certificates", path, "the expiry date is unknown", "burrow cert show " + path);
+    const auto left = *until_unix - f.now_unix;
+    const auto seen = left <= 0 ? "the certificate or its CA has expired: new connections fail"
                                 : fmt::format("expires in {}", human_time(static_cast<double>(left)));
-    if (left < certificate_bad_s || left < certificate_warn_s)
-      return say(left < certificate_bad_s ? severity::bad : severity::warn, "certificates", s.cluster_certificate, seen,
-                 "renew it with burrow cert node and replace the old files; no restart is needed");
-    say(severity::ok, "certificates", s.cluster_certificate, seen);
+    if (left < certificate_warn_s)
+      return say(left < certificate_bad_s ? severity::bad : severity::warn, "certificates", path, seen, how_to_renew);
+    say(severity::ok, "certificates", path, seen);
   }
 
   void store() {
@@ -160,7 +178,8 @@ private:
                  fmt::format("format {}, but this version reads only formats up to {}", f.format, keys::format_latest),
                  "use the version of burrow that wrote it");
     if (f.stalls > 0)
-      return say(severity::warn, "store", where, fmt::format("writes were throttled {} times", f.stalls),
+      return say(severity::warn, "store", where,
+                 fmt::format("writes were throttled {} times in the last {} minutes", f.stalls, recent_minutes),
                  "check whether the disk is fast enough for the load; raise store.write_buffer and store.wal");
     say(severity::ok, "store", where, f.format == 0 ? "nothing stored yet" : fmt::format("format {}", f.format));
   }
@@ -199,21 +218,22 @@ private:
     if (s.disk_low < s.disk_stop + s.wal + 2 * (256 * limits::mib))
       say(severity::warn, "config", "disk.low", "the log and two compactions do not fit between disk.stop and disk.low",
           fmt::format("set it to at least {}", human_size(s.disk_stop + s.wal + 2 * (256 * limits::mib))));
-    if (s.http_metrics)
+    if (s.http_metrics && s.auth == "none")
       say(severity::warn, "config", "http.metrics", "the public listeners expose the traffic metrics of all tenants",
-          "read the metrics from the admin listener");
+          "read the metrics from the admin listener, or set auth = keys");
     if (out.size() == before) say(severity::ok, "config", "settings", "no problems found");
   }
 
   void refusals() {
     if (!f.running) return;
     for (const auto& [name, times] : f.refusals)
-      say(severity::warn, "refusals", name,
-          fmt::format("{:.0f} since the node started {} ago", times, human_time(static_cast<double>(f.uptime_s))),
+      say(severity::warn, "refusals", name, fmt::format("{:.0f} in the last {} minutes", times, recent_minutes),
           name.starts_with("burrow_restarts")
               ? "see the log for the actor that failed and the reason"
               : "the node reached a limit; check the load, the limits.* settings and the manual's list of metrics");
-    if (f.refusals.empty()) say(severity::ok, "refusals", "requests", "no request was rejected by a node limit");
+    if (f.refusals.empty())
+      say(severity::ok, "refusals", "requests",
+          fmt::format("no request was rejected by a node limit in the last {} minutes", recent_minutes));
   }
 
   void backup() {
@@ -258,11 +278,10 @@ doctor_facts machine_facts(const settings& with) {
   doctor_facts out;
   out.with = with;
   out.now_unix = std::time(nullptr);
-  struct statvfs space {};
-  if (::statvfs(with.data.c_str(), &space) == 0) {
-    out.disk_free = std::uint64_t{space.f_bavail} * space.f_frsize;
-    out.disk_total = std::uint64_t{space.f_blocks} * space.f_frsize;
-  }
+  const auto disk = read_disk_usage(with.data);
+  out.disk_free = disk.available;
+  out.disk_total = disk.size;
+  out.disk_used = disk.used;
   struct statfs kind {};
   if (::statfs(with.data.c_str(), &kind) == 0) out.in_memory = kind.f_type == TMPFS_MAGIC || kind.f_type == RAMFS_MAGIC;
   out.sync_seconds = time_syncs(with.data);

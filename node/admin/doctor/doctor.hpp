@@ -28,9 +28,9 @@ struct finding {
 struct doctor_facts {
   settings with;
   bool running = false;
-  std::int64_t now_unix = 0, uptime_s = 0;
+  std::int64_t now_unix = 0;
   // The machine.
-  std::uint64_t disk_free = 0, disk_total = 0, files_max = 0;
+  std::uint64_t disk_free = 0, disk_total = 0, disk_used = 0, files_max = 0;
   bool in_memory = false;                 ///< the data lie on a file system that a power failure empties
   std::vector<double> sync_seconds;       ///< of a small file in the data directory; empty = it cannot be written
   std::optional<bool> clock_disciplined;  ///< the kernel's word; nothing if it does not say
@@ -43,14 +43,18 @@ struct doctor_facts {
   std::map<std::uint16_t, std::string> damaged, quarantined; ///< why
   bool unchecked = false;                 ///< a loss was accepted, and not all shards were found whole since
   double time_ahead_s = 0;
-  std::uint64_t stalls = 0;
-  std::vector<std::pair<std::string, double>> refusals; ///< since the start
+  std::uint64_t stalls = 0;                             ///< within recent_counters::window
+  std::vector<std::pair<std::string, double>> refusals; ///< likewise
   std::optional<std::int64_t> backup_unix; ///< when the last good one was done
+  // Of the HTTPS listeners.
+  std::optional<std::int64_t> https_until_unix;
+  std::string https_problem;         ///< why the files cannot be used
+  bool https_reload_failing = false; ///< the current files are not the ones in use
   // Of a member of a cluster.
   bool member = false, with_others = false; ///< and other nodes are there
   std::optional<std::int64_t> certificate_until_unix; ///< of its certificate or the CA, what ends first
   std::string certificate_problem;                    ///< why the files are of no use
-  bool certificate_reloads_failed = false;            ///< changed files are not used
+  bool certificate_reloads_failed = false;            ///< the current files are not the ones in use
 };
 
 /// What can be seen of the machine: writes and syncs a small file a few times.

@@ -125,6 +125,16 @@ void look_at_cluster(doctor_facts& facts) {
   else facts.certificate_problem = set.error().context;
 }
 
+void look_at_https(doctor_facts& facts) {
+  const auto& s = facts.with;
+  if (s.tls_certificate.empty()) return;
+  const auto set = certificate_set::load_https({s.tls_certificate, s.tls_key, s.tls_client_ca}, facts.now_unix);
+  if (set)
+    facts.https_until_unix = set->expires_s();
+  else
+    facts.https_problem = set.error().context;
+}
+
 /// As the node was last started, unless a file is named. `known`: its ports are its own, not those as shipped.
 result<loaded_settings> settings_of_stopped(const cli_context& context, bool& known) {
   std::vector<std::string> arguments;
@@ -184,6 +194,7 @@ int stopped(const cli_context& context) {
   const auto last = told ? parse_json(*told) : cli_json{};
   if (last.contains("unix") && last["unix"].is_number()) facts.backup_unix = last["unix"].get<std::int64_t>();
   look_at_cluster(facts);
+  look_at_https(facts);
   ::close(*lock);
   return report(context, to_json(diagnose(facts)));
 }

@@ -1,4 +1,5 @@
 // `burrow status`: how the node is, in five lines or as JSON.
+#include "node/base/scrape/resource_usage.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
 
@@ -44,8 +45,8 @@ void print_status(const cli_json& s) {
   fmt::print("backlog   {}{} in {}, {}\n", s.at("backlog").value("exact", false) ? "" : "at least ",
              human_count(number(s, "backlog", "messages"), "message"),
              human_count(number(s, "backlog", "queues"), "queue"), human_size(number(s, "backlog", "bytes")));
-  fmt::print("disk      {} free of {} ({:.0f} %){}\n", human_size(free), human_size(total),
-             total ? 100.0 * static_cast<double>(free) / static_cast<double>(total) : 0.0,
+  const auto used = s.at("disk").value("used", total - free); // 0.1.0 does not report it
+  fmt::print("disk      {} free, {} used ({} %){}\n", human_size(free), human_size(used), used_per_cent(used, free),
              s.at("disk").value("stop", false)  ? "   STOPPED: all writes are refused"
              : s.at("disk").value("low", false) ? "   LOW: inserts are refused"
                                                 : "");

@@ -20,6 +20,16 @@ export const many = (n: number, what: string) => `${count(n)} ${n === 1 ? what :
 export const share = (part: number, all: number) =>
   !all ? none : part && part < all / 100 ? "< 1 %" : `${Math.round((100 * part) / all)} %`;
 
+interface Disk {
+  disk_free: number;
+  disk_total: number;
+  disk_used?: number;
+}
+/** The column Use% of df, which leaves out reserved blocks. A 0.1.0 node reports no `disk_used`. */
+export function diskPerCent({ disk_free, disk_total, disk_used = disk_total - disk_free }: Disk) {
+  return disk_used && Math.ceil((100 * disk_used) / (disk_used + disk_free));
+}
+
 export function size(bytes: Maybe): string {
   if (bytes == null) return none;
   const units = ["B", "KiB", "MiB", "GiB", "TiB"],

@@ -3,6 +3,7 @@
 
 #include "cluster/storage/format.hpp"
 #include "cluster/storage/keys.hpp"
+#include "node/admin/doctor/recent_counters.hpp"
 
 #include <doctest/doctest.h>
 
@@ -75,6 +76,46 @@ TEST_CASE("each thing that is wrong is found, and says what to do") {
   wrong("backup", severity::warn, [](auto& f) { f.backup_unix = f.now_unix - 27 * 3600; });
   wrong("backup", severity::warn, [](auto& f) { f.backup_unix.reset(); });
   wrong("certificates", severity::bad, [](auto& f) { f.member = true, f.with.cluster = "10.0.0.1:7700"; });
+}
+
+TEST_CASE("the HTTPS certificate is checked on a single node too") {
+  constexpr std::int64_t day = 86'400;
+  auto f = healthy();
+  f.with.tls_certificate = "/etc/http.pem";
+  f.https_until_unix = f.now_unix + 5 * day;
+  CHECK(of(f, "certificates") == severity::warn);
+  f.https_until_unix = f.now_unix + day;
+  CHECK(of(f, "certificates") == severity::bad);
+  f.https_until_unix = f.now_unix + 30 * day;
+  CHECK(of(f, "certificates") == severity::ok);
+  f.https_reload_failing = true;
+  CHECK(of(f, "certificates") == severity::warn);
+}
+
+TEST_CASE("metrics on a public listener are a problem only without authentication") {
+  auto f = healthy();
+  f.with.http_metrics = true;
+  CHECK(of(f, "config") == severity::warn);
+  f.with.auth = "keys";
+  CHECK(of(f, "config") == severity::ok);
+}
+
+TEST_CASE("a counter stops being recent five minutes after it last grew") {
+  using namespace std::chrono_literals;
+  using values = recent_counters::values;
+  recent_counters recent;
+  const auto counters_at = [](duration now) { return values{{"busy", now < 70s ? 0 : now < 20min ? 4 : 6}}; };
+  std::map<duration, values> seen;
+  for (duration now = 5s; now <= 30min; now += 5s) {
+    if (recent.is_sample_due(now)) recent.add_sample(now, counters_at(now));
+    seen[now] = recent.increases(now, counters_at(now));
+  }
+  CHECK(seen[60s].empty());
+  CHECK(seen[70s] == values{{"busy", 4}});
+  CHECK(seen[6min] == values{{"busy", 4}});
+  CHECK(seen[7min].empty());
+  CHECK(seen[21min] == values{{"busy", 2}});
+  CHECK(seen[26min].empty());
 }
 
 TEST_CASE("certificates are looked at where there is a cluster") {

@@ -9,7 +9,7 @@ using json = nlohmann::ordered_json;
 TEST_CASE("a node's figures are differences over its own time, and none where it was started in between") {
   const json before{{"uptime_s", 10}, {"cpu_s", 1}, {"requests", 100}, {"inserted", 50}, {"taken", 0}};
   const json now{{"uptime_s", 15}, {"cpu_s", 3.5},      {"requests", 600}, {"inserted", 60},      {"taken", 5},
-                 {"resident", 7},  {"disk_total", 100}, {"disk_free", 60}, {"requests_failed", 0}};
+                 {"resident", 7},  {"disk_total", 900}, {"disk_used", 40}, {"requests_failed", 0}};
   const auto point = point_between(before, now);
   REQUIRE(point);
   CHECK(*point == node_point{0.5F, 7, 40, 100, 0, 2, 1});

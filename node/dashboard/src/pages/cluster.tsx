@@ -5,7 +5,7 @@ import { h, Rows, say, tone } from "../dom";
 import { me } from "../me";
 import { burrow, command, link, Part, type Place } from "../place";
 import { dashboardOf } from "../reach";
-import { age, count, rate, share, size, when } from "../text";
+import { age, count, diskPerCent, rate, size, when } from "../text";
 import { change } from "./change";
 import { safety } from "./overview";
 import { shards } from "./shards";
@@ -144,7 +144,7 @@ export function cluster(at: Place) {
           age(load?.uptime_s),
           cpu === null ? "–" : `${Math.round(100 * cpu)} %`,
           size(load?.resident),
-          load ? share(load.disk_total - load.disk_free, load.disk_total) : "–",
+          load ? `${diskPerCent(load)} %` : "–",
           rate(did("inserted")),
           rate(did("taken")),
           rate(did("crossed_zones")),

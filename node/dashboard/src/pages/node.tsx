@@ -3,7 +3,7 @@ import type { admin as api } from "../api";
 import { Chart, marksOf, Range, type Mark } from "../chart";
 import { h, Rows, say, tone } from "../dom";
 import { burrow, command, link, Part, type Place } from "../place";
-import { age, count, rate, share, size, when } from "../text";
+import { age, count, diskPerCent, rate, size, when } from "../text";
 import { words } from "./cluster";
 
 /** One node: how it is, what it did and used, and what happened to it. */
@@ -51,7 +51,7 @@ export function node(at: Place) {
       count(load?.connections),
       count(load?.waiters),
       size(load?.resident),
-      load ? share(load.disk_total - load.disk_free, load.disk_total) : "–",
+      load ? `${diskPerCent(load)} %` : "–",
       age(load?.uptime_s, true),
     ];
     Object.values(tiles).forEach((b, i) => say(b, shown[i]));

@@ -3,7 +3,7 @@ import type { admin as api } from "../api";
 import { Chart, marksOf, Range, type Mark } from "../chart";
 import { h, Rows, say, tone } from "../dom";
 import { burrow, command, empty, link, Part, type Place } from "../place";
-import { age, count, growth, many, rate, share, short, when } from "../text";
+import { age, count, diskPerCent, growth, many, rate, short, when } from "../text";
 
 interface Trouble {
   tone: "bad" | "warn";
@@ -310,7 +310,6 @@ export function overview(at: Place) {
     traffic.add(load);
     const there = load.nodes.flatMap(n => n.load ?? []),
       zones = new Set(load.nodes.map(n => n.zone)).size;
-    const fullest = there.reduce((a, b) => (a.disk_free / a.disk_total < b.disk_free / b.disk_total ? a : b), there[0]);
     const [lose, kind] = safety(load);
     say(
       safe,
@@ -332,7 +331,7 @@ export function overview(at: Place) {
     say(tiles["Take rate"], rate(traffic.taken));
     say(tiles["Failed requests"], rate(traffic.failed));
     tone(tiles["Failed requests"], traffic.failed ? "bad" : "");
-    say(tiles["Disk used"], fullest ? share(fullest.disk_total - fullest.disk_free, fullest.disk_total) : "–");
+    say(tiles["Disk used"], there.length ? `${Math.max(...there.map(diskPerCent))} %` : "–");
   });
   at.keep(2, lists, async () => {
     const grown = await ask<api.Queues>(admin("queues", { where: "growing", sort: "growth", limit: 8 })),
