@@ -12,7 +12,8 @@
 
 namespace burrow::codec {
 
-inline constexpr std::size_t status_what_max = 64;
+/// Version 0.1.0 drops a question of more than 64 bytes, so those that it has to answer must stay within that.
+inline constexpr std::size_t status_what_max = 2048;
 /// Leaves room in an order for what is around the text.
 inline constexpr std::size_t status_text_max = limits::control_order_bytes_max - limits::kib;
 

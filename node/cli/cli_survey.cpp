@@ -76,10 +76,24 @@ int dead(const cli_context& context) {
   return done;
 }
 
+/// Warns if the response lacks the entries of some nodes, and returns the exit code.
+int report_missing_nodes(const cli_json& page) {
+  if (!page.contains("missing")) {
+    fmt::print(stderr, "warning: showing only this node's entries; its version does not support --all-nodes\n");
+    return exit_warnings;
+  }
+  for (const auto& name : page.at("missing"))
+    fmt::print(stderr, "warning: the entries of {} are missing; it is down or runs an older version\n",
+               one_line(name.get<std::string>(), 64));
+  return page.at("missing").empty() ? exit_done : exit_warnings;
+}
+
 int audit_lines(const cli_context& context) {
+  const bool all_nodes = context.has("all-nodes");
   std::string query = fmt::format("?limit={}", context.number("limit", 100, 1, 1000));
   query = add_query(query, "about", context.option("about"));
   query = add_query(query, "since", context.option("since"));
+  if (all_nodes) query = add_query(query, "all_nodes", "true");
   int code = exit_done;
   auto client = cli_client::make(context, code);
   if (!client) return code;
@@ -87,18 +101,22 @@ int audit_lines(const cli_context& context) {
   if (!reply) return client->code();
   const auto page = parse_answer(*reply);
   if (!page || !page->contains("entries")) return exit_failed;
-  if (print_json_list(context, page->at("entries"))) return exit_done;
+  const int done = all_nodes ? report_missing_nodes(*page) : exit_done;
+  if (print_json_list(context, page->at("entries"))) return done;
+  std::vector<std::string> heads{"AT", "WHO", "EVENT", "OUTCOME", "WHAT"};
+  if (all_nodes) heads.insert(heads.begin() + 1, "NODE");
   std::vector<std::vector<std::string>> rows;
   for (const auto& e : page->at("entries")) {
     std::string facts;
     for (const auto& [name, value] : e.at("facts").items())
       facts += fmt::format("{}{}={}", facts.empty() ? "" : " ", name, value.get<std::string>());
     rows.push_back({text_of(e, "at"), one_line(text_of(e, "who"), 40), text_of(e, "event"), text_of(e, "outcome"),
-                    one_line(facts, 80)});
+                    one_line(facts, 120)});
+    if (all_nodes) rows.back().insert(rows.back().begin() + 1, text_of(e, "node"));
   }
   if (rows.empty() && !context.quiet) fmt::print(stderr, "none\n");
-  if (!rows.empty()) fmt::print("{}", table_text({"AT", "WHO", "EVENT", "OUTCOME", "WHAT"}, rows, context.heads));
-  return exit_done;
+  if (!rows.empty()) fmt::print("{}", table_text(heads, rows, context.heads));
+  return done;
 }
 
 std::optional<cli_json> order_purge(cli_client& client, const cli_json& what) {
@@ -208,6 +226,7 @@ constexpr cli_flag queue_list_flags[] = {
     {"limit", "N", "With --all, the maximum number of queues. Default: 100."},
 };
 constexpr cli_flag audit_flags[] = {
+    {"all-nodes", "", "Merge the logs of all nodes. Exits with 8 if a node's entries are missing. Default: this node."},
     {"about", "WORDS", "Show only entries that contain WORDS, ignoring case. Default: all."},
     {"since", "TIME", "Start at a time such as 2026-01-31T12:00:00Z. Default: no time limit."},
     {"limit", "N", "Maximum number of entries, 1 to 1000. Default: 100."},
@@ -264,9 +283,9 @@ std::vector<cli_command> survey_commands() {
        0,
        1,
        dead},
-      {"audit", "burrow audit [--about WORDS] [--since TIME] [--limit N]",
-       "Show this node's audit log, newest entry first.",
-       "  burrow audit\n  burrow audit --about demo/jobs --limit 20\n", audit_flags, 0, 0, audit_lines},
+      {"audit", "burrow audit [--all-nodes] [--about WORDS] [--since TIME] [--limit N]",
+       "Show the audit log of this node or of all nodes, newest entry first.",
+       "  burrow audit\n  burrow audit --all-nodes --about demo/jobs --limit 20\n", audit_flags, 0, 0, audit_lines},
   };
 }
 

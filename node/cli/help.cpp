@@ -30,7 +30,7 @@ Monitor:
   members     List the nodes of the cluster
   shards      List shards with their leaders and replicas
   events      Show recent cluster events
-  audit       Show a node's audit log
+  audit       Show the audit log
 
 Maintain and recover:
   node        Drain or remove a node

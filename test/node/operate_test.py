@@ -62,9 +62,10 @@ def logs(checks):
         checks.check('and no receipt, query or body', claim['receipt'] not in log and 'secret-body' not in log
                      and 'receipt' not in log and 'hide=60' not in log)
         path = os.path.join(node.data, 'audit.log')
-        until(lambda: os.path.exists(path) and 's2' in open(path).read(), 'the audit log has them')
-        lines = [json.loads(x) for x in open(path)]
-        checks.check('the audit log has the orders of administration, and those alone',
+        until(lambda: os.path.exists(path) and '"204","request_id":"s2' in open(path).read(),
+              'the audit log has them')
+        lines = [x for x in map(json.loads, open(path)) if x['event'] == 'request']
+        checks.check('the audit log has these requests of the admin listener, and no others',
                      [(x['event'], x['method'], x['path'], x['outcome'], x['request_id'], x['who']) for x in lines]
                      == [('request', 'PATCH', '/v1.0/shop/orders/~settings', '200', 's1', '127.0.0.1'),
                          ('request', 'DELETE', '/v1.0/shop/orders', '204', 's2', '127.0.0.1')], repr(lines))

@@ -2,6 +2,7 @@
 
 #include "node/admin/api/admin_dispatch.hpp"
 #include "node/admin/common/admin_json.hpp"
+#include "node/admin/common/cluster_audit.hpp"
 #include "node/admin/queues/account_views.hpp"
 #include "node/admin/queues/taker_views.hpp"
 #include "node/base/node_process.hpp"
@@ -18,6 +19,7 @@ std::string reply_to_node(const admin_context& admin, const std::string& query) 
   if (query.starts_with(takers_asked)) return takers_told(*admin.facts.takers, query);
   if (query == refusals_asked) return refusals_told(*admin.facts.refusals, read_clocks().wall);
   if (query.starts_with(redrives_asked) || query.starts_with(redrive_ended)) return admin.redrives->told(query);
+  if (query.starts_with(audit_query_prefix)) return reply_to_audit_query(admin.facts.with.values.data, query);
   if (query.starts_with(sign_outs_asked)) return admin.sessions->reply_to(query);
   if (query.starts_with(history_asked))
     return admin.history->page(std::chrono::seconds(parse_number(query.substr(history_asked.size())).value_or(0)))

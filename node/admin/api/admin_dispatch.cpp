@@ -5,6 +5,7 @@
 #include "actors/gateway/text/json_syntax.hpp"
 #include "node/admin/api/admin_context.hpp"
 #include "node/admin/api/admin_openapi.hpp"
+#include "node/admin/api/audited_command.hpp"
 #include "node/admin/common/admin_json.hpp"
 #include "node/base/node_process.hpp"
 #include "node/base/text.hpp"
@@ -97,6 +98,17 @@ rejection read_command(const admin_context& admin, admin_call& call) {
   return is_strict ? check_field_names(*call.route, request) : std::nullopt;
 }
 
+http_response run_handler(admin_context& admin, admin_call& call) {
+  try {
+    if (auto rejected = is_safe(call.route->method) ? std::nullopt : read_command(admin, call))
+      return std::move(*rejected);
+    return call.route->handler(admin, call.request);
+  } catch (const nlohmann::ordered_json::exception& failure) { // another node's reply or a file has an unexpected shape
+    spdlog::error("{} failed: {}", call.request.path, failure.what());
+    return admin_error(call.request, problem_type::internal, "The node could not read some of its data. See its log.");
+  }
+}
+
 } // namespace
 
 admin_call read_admin_call(const admin_context& admin, const http_request& http) {
@@ -121,14 +133,8 @@ admin_call read_admin_call(const admin_context& admin, const http_request& http)
 http_response dispatch_admin_call(admin_context& admin, admin_call call) {
   if (auto rejected = check_key(admin, call)) return std::move(*rejected);
   if (call.route == nullptr) return no_route_error(call.request);
-  try {
-    if (auto rejected = is_safe(call.route->method) ? std::nullopt : read_command(admin, call))
-      return std::move(*rejected);
-    return call.route->handler(admin, call.request);
-  } catch (const nlohmann::ordered_json::exception& failure) { // another node's reply or a file has an unexpected shape
-    spdlog::error("{} failed: {}", call.request.path, failure.what());
-    return admin_error(call.request, problem_type::internal, "The node could not read some of its data. See its log.");
-  }
+  if (is_safe(call.route->method)) return run_handler(admin, call);
+  return run_audited(*admin.facts.audit, *call.route, call.request, [&] { return run_handler(admin, call); });
 }
 
 } // namespace burrow

@@ -5,6 +5,7 @@
 #include "node/admin/common/admin_json.hpp"
 #include "node/admin/identity/admin_session.hpp"
 #include "node/admin/identity/identity_api.hpp"
+#include "node/admin/identity/identity_audit.hpp"
 #include "node/base/node_process.hpp"
 
 namespace burrow {
@@ -29,6 +30,16 @@ http_response session_response(const admin_request& request, const json& body) {
   auto response = json_response(200, body);
   if (!request.cookie.empty()) response.fields.emplace_back("Set-Cookie", request.cookie);
   return response;
+}
+
+/// `key` is null for operator.key, and for a key that has been deleted.
+void audit_session(const admin_context& admin, const admin_request& request, std::string event, std::string who,
+                   const identity::credential* key) {
+  audit_event line{std::move(event), std::move(who), "done", request.request_id};
+  const auto tenant = key != nullptr ? tenant_name_of(*admin.facts.identities, *key) : std::string{};
+  if (!tenant.empty()) line.facts.emplace_back("tenant", tenant);
+  if (key != nullptr) line.facts.emplace_back("role", to_string(key->role));
+  admin.facts.audit->later_limited(tenant, std::move(line));
 }
 
 } // namespace
@@ -64,11 +75,20 @@ void read_session_headers(const admin_context& admin, const http_request& http, 
 }
 
 http_response serve_session(admin_context& admin, const admin_request& request) {
+  if (!request.cookie.empty()) audit_session(admin, request, "sign-in", request.client, request.key.get());
   return session_response(request, session_json(admin.facts.with.values, request.who, request.viewer));
 }
 
 http_response serve_sign_out(admin_context& admin, const admin_request& request) {
-  if (request.signs_out) admin.sessions->sign_out(*request.signs_out);
+  if (request.signs_out) {
+    admin.sessions->sign_out(*request.signs_out);
+    const auto& id = request.signs_out->id;
+    const auto key = admin.facts.identities->read([&](const identity::table& all) { return all.find(id); });
+    // The route needs no key, so `client` usually has only the address.
+    const auto who =
+        request.who.empty() ? audit_name(key ? identity::shown_name(*key) : id, request.client) : request.client;
+    audit_session(admin, request, "sign-out", who, key.get());
+  }
   return session_response(request, json::object()); // open to every client, so it reveals nothing
 }
 

@@ -5,7 +5,7 @@
 #include "node/admin/api/admin_openapi.hpp"
 #include "node/admin/api/admin_request.hpp"
 #include "node/admin/common/admin_json.hpp"
-#include "node/admin/common/audit_lines.hpp"
+#include "node/admin/common/cluster_audit.hpp"
 #include "node/base/files/cluster_files.hpp"
 #include "node/base/files/durable_file.hpp"
 #include "node/base/settings/brand.hpp"
@@ -43,7 +43,20 @@ http_response serve_brand(admin_context& admin, const admin_request& request) {
 }
 
 http_response serve_audit(admin_context& admin, const admin_request& request) {
-  return admin_response(request, read_audit(admin.facts.with.values.data, request.query));
+  const auto& directory = admin.facts.with.values.data;
+  const auto parsed = parse_audit_choice(request.query);
+  if (const auto* const wrong = std::get_if<problem>(&parsed)) return admin_response(request, *wrong);
+  const auto& choice = std::get<audit_choice>(parsed);
+  const auto all_nodes = query_value(request.query, "all_nodes");
+  if (all_nodes.empty() || all_nodes == "false")
+    return json_response(200, {{"entries", read_audit_entries(directory, choice)}});
+  if (all_nodes != "true") return admin_error(request, problem_type::malformed, "all_nodes must be true or false.");
+  if (choice.about.size() > audit_about_bytes_max)
+    return admin_error(request, problem_type::malformed,
+                       fmt::format("With all_nodes, about may have at most {} bytes.", audit_about_bytes_max));
+  const auto seen = admin.cluster();
+  if (!seen) return actors_timed_out(request);
+  return json_response(200, read_cluster_audit(*admin.others, *seen, admin.facts.identity.node, directory, choice));
 }
 
 /// Only what holds nothing and was told to go may go: then nobody needs it, and the map names it no more. The word is

@@ -208,12 +208,13 @@ const admin_route admin_route_table[] = {
     // ---- the audit log and the dashboard
     {.method = get, .path = "/admin/v1/audit", .handler = serve_audit, .id = "audit",
      .need = right::operate,
-     .summary = "Read this node's audit log",
+     .summary = "Read the audit log of this node, or of all nodes",
      .parameters = {{"since", any_time, "Only entries at or after this time"},
                     {"about", any_string, "Only entries that contain this text; ignores case"},
-                    {"limit", up_to_1000, "Return only this many of the newest entries. Default: 100"}},
-     .success = {200, "Audit", "This node's entries, newest first"},
-     .problems = {malformed}},
+                    {"limit", up_to_1000, "Return only this many of the newest entries. Default: 100"},
+                    {"all_nodes", R"({"type": "boolean"})", "Merge the logs of all nodes. Default: false"}},
+     .success = {200, "Audit", "The entries, newest first"},
+     .problems = {malformed, overloaded}},
 
     {.method = get, .path = "/admin/v1/brand", .handler = serve_brand, .id = "brand",
      .need = right::open, .tenant_need = right::open,

@@ -13,6 +13,10 @@ namespace {
 
 using json = nlohmann::ordered_json;
 
+constexpr int rotated_files_max = 9;
+/// Most requests want only the newest entries, so the first attempt reads little.
+constexpr std::size_t first_read_bytes = std::size_t{1} << 20;
+
 /// The end of a file; empty if there is none.
 std::string end_of(const std::string& path, std::size_t bytes_max) {
   std::ifstream in(path, std::ios::binary | std::ios::ate);
@@ -23,6 +27,18 @@ std::string end_of(const std::string& path, std::size_t bytes_max) {
   in.seekg(static_cast<std::streamoff>(size - count));
   in.read(out.data(), static_cast<std::streamsize>(count));
   out.resize(static_cast<std::size_t>(in.gcount()));
+  return out;
+}
+
+/// The end of the log, continued in the rotated files.
+std::string end_of_audit_log(const std::string& directory, std::size_t bytes_max) {
+  const auto path = directory + '/' + audit_file;
+  auto out = end_of(path, bytes_max);
+  for (int number = 1; number <= rotated_files_max && out.size() < bytes_max; ++number) {
+    const auto older = end_of(path + '.' + std::to_string(number), bytes_max - out.size());
+    if (older.empty()) break;
+    out.insert(0, older + '\n');
+  }
   return out;
 }
 
@@ -49,6 +65,7 @@ json entry_of(const json& line) {
 json audit_entries(std::string_view text, const audit_choice& what) {
   json out = json::array();
   const auto about = lower_case(what.about);
+  auto skip = what.skip;
   while (!text.empty() && out.size() < what.limit) {
     if (text.back() == '\n') text.remove_suffix(1);
     const auto begin = text.rfind('\n');
@@ -58,13 +75,19 @@ json audit_entries(std::string_view text, const audit_choice& what) {
     const auto read = parse_json(line);
     if (!read.is_object() || !read.contains("time") || !read["time"].is_string()) continue;
     // In one form, so the order of the texts is that of the times; they only go on.
-    if (!what.since.empty() && read["time"].get_ref<const std::string&>() < what.since) break;
+    const auto& time = read["time"].get_ref<const std::string&>();
+    if (!what.since.empty() && time < what.since) break;
+    if (!what.until.empty() && time > what.until) continue;
+    if (time == what.until && skip > 0) {
+      --skip;
+      continue;
+    }
     out.push_back(entry_of(read));
   }
   return out;
 }
 
-std::variant<json, problem> read_audit(const std::string& directory, std::string_view query) {
+std::variant<audit_choice, problem> parse_audit_choice(std::string_view query) {
   audit_choice what{query_value(query, "since"), query_value(query, "about"), 100};
   const auto limit = query_value(query, "limit");
   const auto count = limit.empty() ? std::uint64_t{100} : parse_number(limit).value_or(0);
@@ -75,7 +98,14 @@ std::variant<json, problem> read_audit(const std::string& directory, std::string
     return problem{problem_type::malformed, "since must be a UTC time such as 2026-01-31T12:00:00Z.", {}};
   if (is_time) what.since = what.since.substr(0, 19) + 'Z'; // lines have whole seconds
   what.limit = count;
-  return json{{"entries", audit_entries(end_of(directory + '/' + audit_file, audit_read_bytes_max), what)}};
+  return what;
+}
+
+json read_audit_entries(const std::string& directory, const audit_choice& what) {
+  const auto newest = end_of_audit_log(directory, first_read_bytes);
+  auto out = audit_entries(newest, what);
+  if (out.size() == what.limit || newest.size() < first_read_bytes) return out;
+  return audit_entries(end_of_audit_log(directory, audit_read_bytes_max), what);
 }
 
 } // namespace burrow

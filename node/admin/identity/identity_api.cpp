@@ -2,6 +2,7 @@
 
 #include "cluster/identity/token.hpp"
 #include "node/admin/common/cluster_names.hpp"
+#include "node/admin/identity/identity_audit.hpp"
 #include "node/admin/identity/key_secrets.hpp"
 #include "node/base/node_process.hpp"
 
@@ -98,8 +99,8 @@ identity_api::answer identity_api::order_keys(const order& what) const {
   const auto wanted = read_key_order(reader, *known_, now, what.who);
   if (reader.mistake()) return *reader.mistake();
   const auto made = wanted.made ? wanted.made->id : std::string{};
-  if (auto noted = audit_->write(
-          {"key-" + wanted.action, what.who, "begins", what.request_id, {{"id", wanted.id}, {"made", made}}});
+  if (auto noted =
+          audit_->write({"key-" + wanted.action, what.who, "begins", what.request_id, audit_facts_of(wanted, *known_)});
       !noted)
     return unwritten(noted.error());
   const auto done = carry_out(table(), wanted, now);
@@ -144,7 +145,7 @@ identity_api::answer identity_api::order_tenants(const order& what) const {
     wanted.begins_anew = held.accounts.empty();
   }
   if (auto noted =
-          audit_->write({"tenant-" + wanted.action, what.who, "begins", what.request_id, {{"tenant", wanted.tenant}}});
+          audit_->write({"tenant-" + wanted.action, what.who, "begins", what.request_id, audit_facts_of(wanted)});
       !noted)
     return unwritten(noted.error());
   const auto done = carry_out(table(), wanted, read_clocks().wall);

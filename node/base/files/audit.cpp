@@ -19,9 +19,7 @@ namespace {
 
 constexpr auto summed_up_every = std::chrono::minutes(1);
 
-} // namespace
-
-result<void> audit(const std::string& directory, const audit_event& what) {
+std::string audit_line_text(const audit_event& what) {
   nlohmann::ordered_json line;
   line["time"] = fmt::format("{:%Y-%m-%dT%H:%M:%SZ}", fmt::gmtime(std::time(nullptr)));
   line["event"] = what.event;
@@ -31,7 +29,13 @@ result<void> audit(const std::string& directory, const audit_event& what) {
   for (const auto& [name, value] : what.facts) line[name] = value;
   auto text = line.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + '\n';
   identity::mask_secrets(text);
-  return append_to_file(directory, audit_file, escape_controls(text, "\n"));
+  return escape_controls(text, "\n");
+}
+
+} // namespace
+
+result<void> audit(const std::string& directory, const audit_event& what) {
+  return append_to_file(directory, audit_file, audit_line_text(what));
 }
 
 std::string audit_name(std::string_view credential, std::string_view client) {
@@ -61,11 +65,59 @@ void audit_log::stop() {
   if (thread_.joinable()) thread_.join();
 }
 
-result<void> audit_log::write(const audit_event& what) {
+result<void> audit_log::append(std::string_view lines) {
   const std::lock_guard lock(file_);
-  auto done = audit(directory_, what);
+  auto done = append_to_file(directory_, audit_file, lines);
   if (!done) spdlog::error("audit log: {}", done.error().context);
   return done;
+}
+
+result<void> audit_log::write(const audit_event& what) {
+  {
+    const std::lock_guard lock(mutex_);
+    for (const auto* const watch : watches_)
+      if (watch->request_id_ == what.request_id && watch->who_ == what.who) watch->last_ = what;
+  }
+  return append(audit_line_text(what));
+}
+
+audit_log::request_watch::request_watch(audit_log& log, std::string who, std::string request_id)
+    : log_(log)
+    , who_(std::move(who))
+    , request_id_(std::move(request_id)) {
+  const std::lock_guard lock(log_.mutex_);
+  log_.watches_.push_back(this);
+}
+
+audit_log::request_watch::~request_watch() {
+  const std::lock_guard lock(log_.mutex_);
+  std::erase(log_.watches_, this);
+}
+
+std::optional<audit_event> audit_log::request_watch::last_line() const {
+  const std::lock_guard lock(log_.mutex_);
+  return last_;
+}
+
+bool audit_log::take_line_allowance(const std::string& account) {
+  const std::lock_guard lock(mutex_);
+  if (const auto now = std::chrono::steady_clock::now(); now >= lines_until_) {
+    account_lines_.clear();
+    client_lines_ = 0;
+    lines_until_ = now + std::chrono::minutes(1);
+  }
+  if (client_lines_ >= client_lines_per_minute || waiting_.size() >= waiting_max / 2) return false;
+  auto& lines = account_lines_[account];
+  if (lines >= account_lines_per_minute) return false;
+  ++lines;
+  ++client_lines_;
+  return true;
+}
+
+void audit_log::later_limited(const std::string& account, audit_event what) {
+  if (take_line_allowance(account)) return later(std::move(what));
+  const bool names_queue = !what.facts.empty() && what.facts.front().first == "queue";
+  count(what.event, what.outcome, what.who, names_queue ? what.facts.front().second : account);
 }
 
 void audit_log::later(audit_event what) {
@@ -122,10 +174,11 @@ void audit_log::run() {
     if (stopping_ || std::chrono::steady_clock::now() >= counted_until_) sum_up();
     if (waiting_.empty() && !stopping_) continue;
     if (waiting_.empty()) return;
-    const auto next = std::move(waiting_.front());
-    waiting_.pop_front();
+    const auto batch = std::exchange(waiting_, {});
     lock.unlock();
-    static_cast<void>(write(next)); // it has said so in the log, and nobody waits for it
+    std::string lines;
+    for (const auto& one : batch) lines += audit_line_text(one);
+    static_cast<void>(append(lines)); // it reports a failure in the node's log, and no caller waits for it
     lock.lock();
   }
 }

@@ -1,6 +1,6 @@
-// The audit log: audit.log in the data directory, a line of JSON for each thing that an operator decided: who, what,
-// with what outcome, and the id of the request where there was one. On as shipped, never rotated or cut by the node.
-// A line about what cannot be undone is on disk before it is done.
+// The audit log: audit.log in the data directory, with one line of JSON per event: who did what, the outcome, and the
+// id of the request. A line about an operator's command is on disk before the command runs. The file is opened for each
+// write, so it can be renamed at any time; the node itself never rotates or truncates it.
 #pragma once
 
 #include "cluster/base/result.hpp"
@@ -11,6 +11,7 @@
 #include <deque>
 #include <map>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <thread>
@@ -26,7 +27,7 @@ inline constexpr std::string_view bodies_read_event = "bodies-read";
 struct audit_event {
   std::string event;             ///< `backup-create`, `request`, ...
   std::string who;               ///< a client's address, or the user of a command
-  std::string outcome;           ///< `begins`, `done`, `refused`, `failed`, or a status
+  std::string outcome;           ///< `begins`, `started`, `done`, `refused`, `failed`, `unknown`, or a status
   std::string request_id{};      ///< empty = there was no request
   std::vector<std::pair<std::string, std::string>> facts{}; ///< follow in this order
 };
@@ -52,12 +53,32 @@ public:
   /// Any thread. Over waiting_max a line is lost, and the next one says how many were.
   void later(audit_event what);
   static constexpr std::size_t waiting_max = 4096;
+  /// Any thread. As later(), for events that clients cause. Beyond these limits they are summed up as by count(), so
+  /// that an account can neither fill the disk quickly nor push out the lines of others.
+  void later_limited(const std::string& account, audit_event what);
+  static constexpr std::size_t account_lines_per_minute = 1000, client_lines_per_minute = 10'000;
   /// Any thread. For what happens as often as somebody likes: a line a minute for each event, outcome and what it was
   /// about, with how often it was, and some of those who did it.
   void count(const std::string& event, const std::string& outcome, const std::string& who, std::string about = {});
   static constexpr std::size_t counted_named_max = 5, counted_max = 1000;
   /// Writes what waits; nothing is written later any more.
   void stop();
+
+  /// While it exists, it remembers the last line of one request.
+  class request_watch {
+   public:
+    request_watch(audit_log& log, std::string who, std::string request_id);
+    ~request_watch();
+    request_watch(const request_watch&) = delete;
+    request_watch& operator=(const request_watch&) = delete;
+    [[nodiscard]] std::optional<audit_event> last_line() const;
+
+   private:
+    friend class audit_log;
+    audit_log& log_;
+    const std::string who_, request_id_;
+    mutable std::optional<audit_event> last_; ///< guarded by the log's mutex_
+  };
 
  private:
   struct counted {
@@ -67,15 +88,21 @@ public:
   };
   void run();
   void sum_up();
+  [[nodiscard]] result<void> append(std::string_view lines);
+  [[nodiscard]] bool take_line_allowance(const std::string& account);
 
   const std::string directory_;
-  std::mutex file_; ///< one line at a time
+  std::mutex file_; ///< one write at a time
   std::mutex mutex_;
   std::condition_variable wake_;
   std::deque<audit_event> waiting_;
   std::size_t lost_ = 0;
   std::map<std::array<std::string, 3>, counted> counted_; ///< by event, outcome and what it was about
   std::chrono::steady_clock::time_point counted_until_;
+  std::map<std::string, std::size_t> account_lines_; ///< in the minute that ends at lines_until_
+  std::size_t client_lines_ = 0;
+  std::chrono::steady_clock::time_point lines_until_;
+  std::vector<const request_watch*> watches_;
   bool stopping_ = false;
   std::thread thread_;
 };

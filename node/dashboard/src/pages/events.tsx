@@ -7,14 +7,16 @@ import { many, when } from "../text";
 
 interface Entry {
   at: string;
+  node: string;
   who: string;
   text: string;
   bad: boolean;
 }
 const order = (e: api.Audit["entries"][0]): Entry => ({
   at: e.at,
+  node: e.node ?? "",
   who: e.who,
-  bad: /^(refused|failed|[45]\d\d)$/.test(e.outcome),
+  bad: /^(refused|failed|unknown|[45]\d\d)$/.test(e.outcome),
   text: `${e.event}${Object.entries(e.facts)
     .map(([name, value]) => ` ${name === "method" || name === "path" ? value : `${name}=${value}`}`)
     .join("")}: ${e.outcome}`,
@@ -24,11 +26,12 @@ const order = (e: api.Audit["entries"][0]): Entry => ({
 export function events(at: Place) {
   const seen = <span class="soft" />,
     did = command(burrow("events")),
-    line = command(burrow("audit"));
+    line = command(burrow("audit", "--all-nodes"));
   const table = new Table<Entry>(
     "Events",
     [
       { name: "Time", text: true, part: 1.2, show: e => when(e.at) },
+      { name: "Node", text: true, part: 0.7, show: e => e.node, wide: true },
       {
         name: "Initiator",
         text: true,
@@ -39,7 +42,7 @@ export function events(at: Place) {
       },
       { name: "Event", text: true, part: 6, show: e => e.text, tone: e => (e.bad ? "warn" : "") },
     ],
-    { key: e => e.at + e.text, whole: true },
+    { key: e => e.at + e.node + e.text, whole: true },
     at.end,
   );
   const field = (
@@ -65,9 +68,9 @@ export function events(at: Place) {
   at.keep(5, part, async () => {
     const about = at.get("about"),
       happened = await ask<api.Events>(admin("events", { limit: 200, about })),
-      ordered = await ask<api.Audit>(admin("audit", { limit: 200, about }));
+      ordered = await ask<api.Audit>(admin("audit", { limit: 200, about, all_nodes: "true" }));
     const all = [
-      ...happened.events.map(e => ({ at: e.at, who: "", text: e.text, bad: false })),
+      ...happened.events.map(e => ({ at: e.at, node: "", who: "", text: e.text, bad: false })),
       ...ordered.entries.map(order),
     ]
       .sort((a, b) => (b.at < a.at ? -1 : 1))
@@ -79,9 +82,10 @@ export function events(at: Place) {
       why,
       about ? "No events match this filter." : "No events yet. Cluster events and audit log entries appear here.",
     );
-    say(seen, many(all.length, "entry"));
+    const missing = ordered.missing?.join(", ");
+    say(seen, many(all.length, "entry") + (missing ? `; the audit log of ${missing} could not be read` : ""));
     did.to(burrow("events", ...(about ? ["--about", about] : [])));
-    line.to(burrow("audit", ...(about ? ["--about", about] : [])));
+    line.to(burrow("audit", "--all-nodes", ...(about ? ["--about", about] : [])));
   });
   return (
     <div>
@@ -91,7 +95,11 @@ export function events(at: Place) {
       </div>
       <div class="filters">
         {field}
-        <a class="button" download="burrow-audit.json" href={`../${admin("audit", { limit: 1000 })}`}>
+        <a
+          class="button"
+          download="burrow-audit.json"
+          href={`../${admin("audit", { limit: 1000, all_nodes: "true" })}`}
+        >
           Export audit log
         </a>
       </div>

@@ -84,11 +84,11 @@ export function queue(at: Place) {
     (await ask<api.Queues>(admin("queues", { account, where: "dead", limit: 1000 }))).queues
       .filter(q => q.dead_letter_queue === name)
       .map(q => `${account}/${q.queue}`);
-  /** The settings of a queue have no author; the audit log of the asked node may know who set them last. */
+  /** The settings of a queue have no author, but the audit log may say who changed them last. */
   const told = async () => {
-    const {
-      entries: [last],
-    } = await ask<api.Audit>(admin("audit", { about: `/${path}/~settings`, limit: 1 }));
+    const about = `"queue":${JSON.stringify(`${account}/${name}`)},"action"`,
+      { entries } = await ask<api.Audit>(admin("audit", { about, limit: 20, all_nodes: "true" })),
+      last = entries.find(e => e.event === "queue-settings" && e.outcome === "done" && e.facts.tenant === account);
     say(
       author,
       last ? ` The settings were last changed by ${last.who.replace(/ \(.*?\)/, "")}, ${when(last.at)}.` : "",

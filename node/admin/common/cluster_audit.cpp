@@ -1,0 +1,108 @@
+#include "node/admin/common/cluster_audit.hpp"
+
+#include "actors/gateway/text/json_document.hpp"
+#include "node/admin/common/admin_json.hpp"
+#include "node/admin/common/cluster_names.hpp"
+#include "node/base/text.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace burrow {
+namespace {
+
+using json = nlohmann::ordered_json;
+
+/// Enough for 1000 entries of 3 KB each.
+constexpr int audit_pages_max = 16;
+constexpr std::size_t audit_page_bytes_max = codec::status_text_max - 64;
+static_assert(3 * audit_about_bytes_max + 160 <= codec::status_what_max);
+
+std::string audit_json_text(const json& value) { return value.dump(-1, ' ', false, json::error_handler_t::replace); }
+
+const std::string& time_of_entry(const json& entry) { return entry.at("at").get_ref<const std::string&>(); }
+
+bool is_audit_page(const json& page) {
+  const auto has_time = [](const json& entry) { return entry.contains("at") && entry["at"].is_string(); };
+  return page.contains("more") && page["more"].is_boolean() && page.contains("entries") && page["entries"].is_array() &&
+         std::all_of(page["entries"].begin(), page["entries"].end(), has_time);
+}
+
+/// Appends the entries of `reply` and of the pages after it. Returns false if some could not be read.
+bool read_audit_pages(const other_nodes& others, node_id from, std::string reply, const audit_choice& what,
+                      json& into) {
+  for (int pages = 0; pages < audit_pages_max; ++pages) {
+    auto page = parse_json(reply);
+    if (!is_audit_page(page)) return false;
+    for (auto& entry : page["entries"]) into.push_back(std::move(entry));
+    if (!page["more"].get<bool>() || into.size() >= what.limit) return true;
+    reply = others.ask({from}, audit_query(what, into))[from].text;
+  }
+  return false;
+}
+
+} // namespace
+
+std::string audit_query(const audit_choice& what, const json& received) {
+  auto out = fmt::format("{}limit={}&since={}&about={}", audit_query_prefix, what.limit - received.size(),
+                         url_segment(what.since), url_segment(what.about));
+  if (received.empty()) return out;
+  // A position by time stays valid while the node appends entries or its file is rotated.
+  const auto& until = time_of_entry(received.back());
+  const auto skip =
+      std::count_if(received.begin(), received.end(), [&](const json& entry) { return time_of_entry(entry) == until; });
+  return out + fmt::format("&until={}&skip={}", until.substr(0, 20), skip);
+}
+
+std::string reply_to_audit_query(const std::string& directory, std::string_view query) {
+  query.remove_prefix(audit_query_prefix.size());
+  auto parsed = parse_audit_choice(query);
+  auto* const what = std::get_if<audit_choice>(&parsed);
+  if (what == nullptr) return {};
+  what->until = query_value(query, "until");
+  what->skip = parse_number(query_value(query, "skip")).value_or(0);
+  json entries = json::array();
+  std::size_t bytes = 0;
+  bool more = false;
+  for (auto& entry : read_audit_entries(directory, *what)) {
+    bytes += audit_json_text(entry).size() + 1;
+    more = bytes > audit_page_bytes_max;
+    if (more) break;
+    entries.push_back(std::move(entry));
+  }
+  return audit_json_text({{"entries", std::move(entries)}, {"more", more}});
+}
+
+json merge_audit_entries(std::map<std::string, json> by_node, std::size_t limit) {
+  std::vector<json> all;
+  for (auto& [name, entries] : by_node)
+    for (auto& entry : entries) {
+      entry["node"] = name;
+      all.push_back(std::move(entry));
+    }
+  // Stable, because times have whole seconds and each node's own order is exact.
+  std::stable_sort(all.begin(), all.end(),
+                   [](const json& a, const json& b) { return time_of_entry(a) > time_of_entry(b); });
+  all.resize(std::min(all.size(), limit));
+  return all;
+}
+
+json read_cluster_audit(const other_nodes& others, const cluster_groups& cluster, node_id self,
+                        const std::string& directory, const audit_choice& what) {
+  auto asked = other_nodes::answering(cluster);
+  std::erase(asked, self);
+  auto replies = others.ask(asked, audit_query(what, json::array()));
+  std::map<std::string, json> by_node;
+  by_node[name_of(cluster.view.nodes, self)] = read_audit_entries(directory, what);
+  json missing = json::array();
+  for (const auto& member : cluster.view.nodes) {
+    if (member.node == self || member.state == placement::node_state::gone) continue;
+    auto& entries = by_node[member.name] = json::array();
+    if (!read_audit_pages(others, member.node, std::move(replies[member.node].text), what, entries))
+      missing.push_back(member.name);
+  }
+  return {{"entries", merge_audit_entries(std::move(by_node), what.limit)}, {"missing", std::move(missing)}};
+}
+
+} // namespace burrow

@@ -1,0 +1,28 @@
+// The audit logs of all nodes as one list, for /admin/v1/audit?all_nodes=true.
+#pragma once
+
+#include "node/admin/common/audit_lines.hpp"
+#include "node/admin/common/other_nodes.hpp"
+
+namespace burrow {
+
+/// How a query to another node begins. The parameters follow, as in a URL.
+inline constexpr std::string_view audit_query_prefix = "audit ";
+/// A longer filter might not fit into that query.
+inline constexpr std::size_t audit_about_bytes_max = 600;
+
+/// The query for the entries that follow those already `received` from a node.
+[[nodiscard]] std::string audit_query(const audit_choice& what, const nlohmann::ordered_json& received);
+/// As many of this node's entries as fit into one message: {"entries": [...], "more": true or false}.
+[[nodiscard]] std::string reply_to_audit_query(const std::string& directory, std::string_view query);
+
+/// Merges the entries of each node, by name, and adds the field `node` to them. Newest first.
+[[nodiscard]] nlohmann::ordered_json merge_audit_entries(std::map<std::string, nlohmann::ordered_json> by_node,
+                                                         std::size_t limit);
+
+/// {"entries": [...], "missing": [the nodes that did not respond, or run a version without this query]}. Blocks.
+[[nodiscard]] nlohmann::ordered_json read_cluster_audit(const other_nodes& others, const cluster_groups& cluster,
+                                                        node_id self, const std::string& directory,
+                                                        const audit_choice& what);
+
+} // namespace burrow

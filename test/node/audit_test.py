@@ -1,0 +1,130 @@
+#!/usr/bin/env python3
+"""The audit log of a cluster with keys: what is recorded, merging all nodes, and rotation. usage: audit_test.py"""
+import json
+import os
+import sys
+
+import boto3
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
+from burrow_cluster import Cluster  # noqa: E402
+from burrow_node import Checks, Client, burrow, operator_token  # noqa: E402
+from ports import free_ports  # noqa: E402
+from waiting import wait  # noqa: E402
+
+checks = Checks()
+MERGE = {'Content-Type': 'application/merge-patch+json'}
+
+
+def admin(member):
+    return Client(member.admin, token=operator_token(member.data))
+
+
+def succeeds(client, *request):
+    """Repeats a request that fails while leaders move."""
+    return wait(lambda: (response := client.call(*request)).status < 500 and response, request[1])
+
+
+def recorded(c, name, count=1, **wanted):
+    """Waits until n1 finds entries with these fields or facts in the logs of all nodes, and returns the newest."""
+    def matching():
+        entries = (c[0].ask('/admin/v1/audit?all_nodes=true&limit=1000', 30) or {}).get('entries', ())
+        flat = [{**entry['facts'], **entry} for entry in entries]
+        found = [entry for entry in flat if wanted.items() <= entry.items()]
+        return len(found) >= count and found
+    found = wait(matching, f'{name}: {wanted}')
+    checks.check(name, len(found) == count, found)
+    return found[0]
+
+
+def keys(c):
+    succeeds(admin(c[0]), 'POST', '/admin/v1/tenants', {'action': 'create', 'tenant': 'shop', 'queues': 50})
+    recorded(c, 'a new tenant, with its limits', event='tenant-create', outcome='done', tenant='shop', queues='50')
+    owner, reader = (succeeds(admin(c[0]), 'POST', '/admin/v1/keys',
+                              {'action': 'create', 'tenant': 'shop', 'role': role, 'label': role}).json()
+                     for role in ('owner', 'reader'))
+    recorded(c, 'a new key, with tenant, role and outcome', event='key-create', outcome='done', made=owner['id'],
+             tenant='shop', role='owner')
+    succeeds(admin(c[1]), 'POST', '/admin/v1/keys', {'action': 'delete', 'id': reader['id']})
+    recorded(c, 'a deleted key', event='key-delete', outcome='done', node='n2', tenant='shop', role='reader')
+    succeeds(admin(c[1]), 'POST', '/admin/v1/keys', {'action': 'disable', 'id': reader['id']})
+    recorded(c, 'a command that is refused', node='n2', error='key-not-found')
+    admin(c[1]).call('POST', '/admin/v1/keys', {'action': 'create', 'role': 'king'})
+    recorded(c, 'an invalid command', event='request', outcome='400', path='/admin/v1/keys', action='create')
+    return owner
+
+
+def native(c, owner):
+    client = Client(c[1].http, token=owner['token'])
+    succeeds(client, 'PATCH', '/v1.0/shop/orders/~settings', '{"max_messages": 9, "labels": {"a": "private"}}', MERGE)
+    entry = recorded(c, 'a settings change on the public port', event='queue-settings', outcome='done', node='n2',
+                     queue='shop/orders', changes='max_messages=9 labels', role='owner')
+    checks.check('it names the key and the address', entry['who'] == f'owner ({owner["id"]}) at 127.0.0.1', entry)
+    for query in ('?limit=1', '', '?match_hidden=true'):
+        succeeds(client, 'PUT', '/v1.0/shop/orders/1', b'x')
+        succeeds(client, 'DELETE', '/v1.0/shop/orders' + query)
+    recorded(c, 'purges, but not a take', 2, event='queue-purge', outcome='done', queue='shop/orders', messages='1')
+    succeeds(client, 'PUT', '/v1.0/shop/orders/1', b'x')
+    succeeds(client, 'DELETE', '/v1.0/shop')
+    recorded(c, 'the purge of an account', event='account-purge', outcome='done', tenant='shop')
+
+
+def sqs(c, owner, port):
+    client = boto3.client('sqs', endpoint_url=f'http://127.0.0.1:{port}', region_name='us-east-1',
+                          aws_access_key_id=owner['id'], aws_secret_access_key=owner['secret'])
+    url = client.create_queue(QueueName='mail')['QueueUrl']
+    client.send_message(QueueUrl=url, MessageBody='x')
+    client.purge_queue(QueueUrl=url)
+    client.delete_queue(QueueUrl=url)
+    for event, more in (('queue-settings', {}), ('queue-purge', {'messages': '1'}), ('queue-delete', {})):
+        recorded(c, f'SQS: {event}', event=event, outcome='done', node='n3', queue='shop/mail', role='owner', **more)
+
+
+def sessions(c, owner):
+    response = Client(c[2].http, token=owner['token']).call('POST', '/admin/v1/session', {})
+    recorded(c, 'a sign-in', event='sign-in', node='n3', tenant='shop', role='owner')
+    Client(c[2].http).call('DELETE', '/admin/v1/session', headers={'Cookie': response.headers['set-cookie'].split(';')[0]})
+    entry = recorded(c, 'a sign-out', event='sign-out', tenant='shop')
+    checks.check('it names the key', owner['id'] in entry['who'], entry)
+
+
+def reading(c, owner):
+    path = c[1].data + '/audit.log'
+    os.rename(path, path + '.1')
+    succeeds(Client(c[1].http, token=owner['token']), 'DELETE', '/v1.0/shop/rotated?match_hidden=true')
+    recorded(c, 'entries continue after a rotation', queue='shop/rotated', outcome='done')
+    recorded(c, 'the rotated file is still read', event='key-delete', outcome='done')
+    everything = json.dumps(c[0].ask('/admin/v1/audit?all_nodes=true&limit=1000', 30))
+    checks.check('no secret and no label is recorded', owner['secret'] not in everything and 'private' not in everything)
+    own = c[0].ask('/admin/v1/audit')
+    checks.check('without all_nodes the response is as before', list(own) == ['entries']
+                 and all('node' not in e and e['event'] != 'sign-in' for e in own['entries']), own)
+    checks.check('a bad all_nodes is 400', admin(c[0]).call('GET', '/admin/v1/audit?all_nodes=1').status == 400)
+
+    command = ('audit', '--all-nodes', '--about', 'shop/', '--endpoint', f'http://127.0.0.1:{c[0].admin}')
+    process = burrow(c[0], *command)
+    out, errors = process.communicate()
+    checks.check('burrow audit --all-nodes', process.returncode == 0 and ' n2 ' in out and ' n3 ' in out, out + errors)
+    c[2].kill()
+    process = burrow(c[0], *command)
+    out, errors = process.communicate()
+    checks.check('it names a node that is down', process.returncode == 8 and ' n2 ' in out and 'n3' in errors, out + errors)
+
+
+def main():
+    with Cluster(3, ['--shards', '4', '--auth', 'keys', '--http-dashboard', 'true']) as c:
+        port, = free_ports(1)
+        c[2].arguments += ['--sqs', f'127.0.0.1:{port}']
+        c.form()
+        c.wait(lambda: all(m.ready() for m in c.members) and c.settled(), 120, 'the cluster to form')
+        owner = keys(c)
+        native(c, owner)
+        sqs(c, owner, port)
+        sessions(c, owner)
+        reading(c, owner)
+    return checks.finish()
+
+
+if __name__ == '__main__':
+    sys.exit(main())
