@@ -5,6 +5,7 @@
 #include "actors/gateway/server/gateway_metrics.hpp"
 #include "actors/transport/metrics.hpp"
 #include "node/base/node_metrics.hpp"
+#include "node/base/scrape/metric_page.hpp"
 
 #include <prometheus/registry.h>
 
@@ -39,6 +40,9 @@ std::vector<metric_line> metric_lines() {
       for (const auto& label : family.metric.front().label) labels += (labels.empty() ? "" : ", ") + label.name;
     out.push_back({family.name, kind_of(family.type), labels, family.help});
   }
+  for (const auto& row : scraped_metrics())
+    out.push_back({std::string(row.name), row.is_counter() ? "counter" : "gauge", std::string(row.labels),
+                   std::string(row.help)});
   std::sort(out.begin(), out.end(), [](const auto& a, const auto& b) { return a.name < b.name; });
   return out;
 }

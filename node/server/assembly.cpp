@@ -16,7 +16,7 @@
 #include "node/base/logging.hpp"
 #include "node/base/node_process.hpp"
 #include "node/base/text.hpp"
-#include "node/server/audited_requests.hpp"
+#include "node/server/audit/audited_requests.hpp"
 #include "node/server/check_member.hpp"
 #include "node/server/cluster_services.hpp"
 #include "node/server/damage_watch.hpp"
@@ -270,6 +270,7 @@ result<void> running_node::start_gateway(std::vector<seal_key> keys) {
   options.gate.signed_out = signed_out_;
   options.not_ready = {"it is starting"};
   options.registry = registry_;
+  options.more_metrics = [this](bool with_names) { return admin_->metrics(with_names); };
   if (cluster_) options.forward = cluster_->forward();
   startup_->release_ports();
   auto made = gateway::start(*system_, supervisor_, std::move(options));

@@ -37,7 +37,7 @@ FOLDERS = {
 PLUGINS = '*'
 SUBFOLDERS = {
     'actors/gateway': ['text', 'api', 'access', PLUGINS, 'router', 'server'],
-    'node/admin': ['common', 'doctor', 'tasks', 'queues', 'identity', 'api'],
+    'node/admin': ['common', 'doctor', 'tasks', 'queues', 'metrics', 'identity', 'api'],
 }
 PLUGIN_LISTS = {'actors/gateway': 'node/server/dialects.cpp'}
 ROCKS = re.compile(r'(cluster/storage/rocks|test/(cluster/storage|support/storage|bench))/')

@@ -19,6 +19,14 @@ void recent_refusals::note(std::string_view account, refused_for why, instant no
   auto& into = found->second.past[static_cast<std::size_t>(at) % slots];
   if (into.at != at) into = {at, {}};
   ++into.counts[static_cast<std::size_t>(why)];
+  ++found->second.total[static_cast<std::size_t>(why)];
+}
+
+std::vector<std::pair<std::string, recent_refusals::counts>> recent_refusals::totals() const {
+  std::vector<std::pair<std::string, counts>> out;
+  const std::lock_guard lock{mutex_};
+  for (const auto& [account, known] : accounts_) out.emplace_back(account, known.total);
+  return out;
 }
 
 std::map<std::string, recent_refusals::counts> recent_refusals::all(instant now) const {

@@ -9,6 +9,7 @@
 #include <mutex>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace burrow {
 
@@ -26,6 +27,8 @@ class recent_refusals {
   void note(std::string_view account, refused_for why, instant now);
   /// Accounts with none are left out.
   [[nodiscard]] std::map<std::string, counts> all(instant now) const;
+  /// Since the node started, or since the account was last forgotten. Ordered by name.
+  [[nodiscard]] std::vector<std::pair<std::string, counts>> totals() const;
 
  private:
   static constexpr std::int64_t slot_ms = std::int64_t{5} * 60'000;
@@ -37,6 +40,7 @@ class recent_refusals {
   struct line {
     std::array<slot, slots> past{};
     std::int64_t last = 0;
+    counts total{};
   };
 
   mutable std::mutex mutex_;

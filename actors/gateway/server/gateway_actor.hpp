@@ -101,8 +101,9 @@ struct gateway_options {
   read_sink bodies_read;                          ///< null: nobody listens
   std::vector<std::string> not_ready{};           ///< why not, until set_not_ready() is called
   std::shared_ptr<prometheus::Registry> registry; ///< /metrics shows it; the gateway's own figures join it
-  /// Returns more metrics for /metrics, as Prometheus text. May block briefly; may be null.
-  std::function<std::string()> more_metrics{};
+  /// Returns more metrics for /metrics, as Prometheus text. May block briefly; may be null. `with_names` is false for
+  /// an anonymous client of a public listener, which must not learn the names of accounts and queues.
+  std::function<std::string(bool with_names)> more_metrics{};
 };
 
 /// Creates the dialects for one thread. `options` must outlive the result.

@@ -48,6 +48,8 @@ class admin_api {
   /// Any thread; `done` likewise.
   void redrive(const std::shared_ptr<operation>& what, const std::shared_ptr<partial_redrive>& part,
                std::function<void(operation_result)> done);
+  /// The part of /metrics that is not in the registry. Any thread; blocks for less than half a second.
+  [[nodiscard]] std::string metrics(bool with_names) { return context_.scrape->text(with_names); }
   /// Answers what waits and ends the thread.
   void stop();
   static constexpr std::size_t requests_max = 64;

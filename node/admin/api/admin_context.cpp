@@ -29,8 +29,23 @@ admin_context::admin_context(caf::actor_system& actors, caf::actor node_supervis
       queue_api_options{reach(), routing, supervisor, read_clocks, facts.audit, s.max_claimed, s.dashboard_bodies});
   redrives =
       std::make_unique<partial_redrives>(jobs, system, reach(), routing, read_clocks, facts.identity.node, ask_others);
-  history = std::make_unique<node_history>(
-      jobs, [this] { return counters_of(facts); }, read_clocks);
+  const auto sample_counters = [this] {
+    // The history's timer serves the doctor too, so that an idle node needs no second one.
+    if (const auto now = read_clocks().steady; trouble.is_sample_due(now))
+      trouble.add_sample(now, trouble_counters(facts));
+    return counters_of(facts);
+  };
+  history = std::make_unique<node_history>(jobs, sample_counters, read_clocks);
+  scrape = std::make_unique<metrics_scrape>(jobs, system,
+                                            scrape_options{.self = facts.identity.node,
+                                                           .data = s.data,
+                                                           .started = facts.started,
+                                                           .most = {s.metrics_queues, s.metrics_accounts},
+                                                           .shards = reach(),
+                                                           .status = [this] { return ask_status(system, supervisor); },
+                                                           .cluster = [this] { return cluster(); },
+                                                           .refusals = facts.refusals,
+                                                           .clock = read_clocks});
   sessions = std::make_unique<sign_outs>(facts.signed_out, s.data, ask_others);
   if (facts.source && s.auth != "none") sessions->start_catching_up(jobs);
 }

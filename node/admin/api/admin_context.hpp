@@ -10,6 +10,8 @@
 #include "actors/membership/status_server.hpp"
 #include "node/admin/tasks/backup_task.hpp"
 #include "node/admin/doctor/doctor.hpp"
+#include "node/admin/doctor/recent_counters.hpp"
+#include "node/admin/metrics/scrape.hpp"
 #include "node/admin/identity/identity_events.hpp"
 #include "node/admin/common/job_runner.hpp"
 #include "node/admin/common/node_history.hpp"
@@ -77,6 +79,8 @@ struct admin_context {
   std::unique_ptr<partial_redrives> redrives;
   std::unique_ptr<node_history> history;
   std::unique_ptr<sign_outs> sessions;
+  std::unique_ptr<metrics_scrape> scrape; ///< still usable after stop()
+  recent_counters trouble;                ///< samples of trouble_counters()
   std::shared_ptr<identity_events> key_events = std::make_shared<identity_events>();
   // The previous sample of /admin/v1/status. Only the operators' thread uses these.
   std::uint64_t last_commands = 0;
@@ -88,6 +92,8 @@ struct admin_context {
 [[nodiscard]] nlohmann::ordered_json counters_of(const admin_facts& of);
 /// This node's part of /admin/v1/load. Any thread.
 [[nodiscard]] nlohmann::ordered_json own_load(const admin_context& admin);
+/// The counters whose growth the doctor warns about, by name. Any thread.
+[[nodiscard]] recent_counters::values trouble_counters(const admin_facts& of);
 /// This node's part of /admin/v1/doctor; nothing if the actors do not respond. Any thread.
 [[nodiscard]] std::optional<std::vector<finding>> own_findings(const admin_context& admin);
 

@@ -73,6 +73,7 @@ struct settings {
   std::uint64_t backup_rate = 64 * limits::mib;
   std::string log_level = "info";
   bool log_access = false;
+  std::uint64_t metrics_queues = 1000, metrics_accounts = 1000;
 };
 
 inline constexpr const char* cluster_default = "127.0.0.1:7700";

@@ -163,6 +163,11 @@ const setting_row setting_rows[] = {
     {"disk.stop", unit::bytes, &own::disk_stop, mib, 1024 * gib, true, "Free disk space below which all writes stop."},
     {"backup.rate", unit::bytes, &own::backup_rate, 0, 1024 * gib, true,
      "Maximum bytes per second that a backup reads and writes, so that it does not delay requests. 0 means no limit."},
+    {"metrics.queues", unit::count, &own::metrics_queues, 0, 10'000, true,
+     "Maximum number of queues for which this node exports metrics, at nine series each. If it leads more, it exports "
+     "the deepest queues of each account."},
+    {"metrics.accounts", unit::count, &own::metrics_accounts, 0, 10'000, true,
+     "Maximum number of accounts for which this node exports metrics. The others are summed up as ~other."},
     {"log.level", unit::text, &own::log_level, 0, 0, true,
      "Minimum level of log messages: debug, info, warn or error."},
     {"log.access", unit::flag, &own::log_access, 0, 0, true,

@@ -215,7 +215,6 @@ def health(t):
     metrics = admin.call('GET', '/metrics')
     eq(metrics.status, 200)
     that(metrics.headers['content-type'].startswith('text/plain') and b'# TYPE' in metrics.body, 'no Prometheus text')
-    that(t.a.split('/')[-1].encode() not in metrics.body, 'an account is a label')
     t.put(t.q + '/m', b'via client')
     eq(admin.call('GET', t.q + '/m?detail=body').body, b'via client')
     eq(admin.call('GET', '/').json(), ['v1.0'])

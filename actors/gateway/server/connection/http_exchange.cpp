@@ -277,9 +277,10 @@ io_task<void> http_exchange::ask_elsewhere() {
       });
     };
     if (!metrics) return shared.options.admin(request_, std::move(hand_back));
-    net::post(shared.background, [hand_back = std::move(hand_back), &shared] {
+    const bool with_names = listener_.admin || access_.credential() != nullptr;
+    net::post(shared.background, [hand_back = std::move(hand_back), &shared, with_names] {
       auto page = shared.metrics.page();
-      if (shared.options.more_metrics) page += shared.options.more_metrics();
+      if (shared.options.more_metrics) page += shared.options.more_metrics(with_names);
       hand_back({200, {{"Content-Type", "text/plain; version=0.0.4; charset=utf-8"}}, std::move(page), false});
     });
   });

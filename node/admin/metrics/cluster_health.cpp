@@ -1,0 +1,109 @@
+#include "node/admin/metrics/cluster_health.hpp"
+
+#include <algorithm>
+
+namespace burrow {
+namespace {
+
+/// A suspected node counts as down: a node that has lost all its peers finds none to confirm the suspicion.
+std::set<node_id> nodes_up(const cluster_groups& cluster) {
+  std::set<node_id> out;
+  for (const auto& member : cluster.members)
+    if (member.state == membership::member_state::alive) out.insert(member.id);
+  return out;
+}
+
+struct shard_voters {
+  std::size_t all = 0;
+  std::vector<node_id> available;
+};
+
+/// By shard number. A leader's report is more recent than the map, and knows which replicas respond.
+std::vector<shard_voters> voters_by_shard(const cluster_groups& cluster) {
+  const auto up = nodes_up(cluster);
+  std::vector<shard_voters> out;
+  for (const auto& placed : cluster.view.map.shards) {
+    auto& voters = out.emplace_back(shard_voters{placed.voters.size(), {}});
+    for (const auto& voter : placed.voters)
+      if (up.contains(voter.node)) voters.available.push_back(voter.node);
+  }
+  for (const auto& report : cluster.view.shards) {
+    if (report.shard.value >= out.size()) continue;
+    auto& voters = out[report.shard.value] = {report.config.voters.size(), {}};
+    for (const auto& member : report.members) {
+      const bool votes = std::ranges::find(report.config.voters, member.who) != report.config.voters.end();
+      if (votes && member.heard && !member.damaged && up.contains(member.who.node))
+        voters.available.push_back(member.who.node);
+    }
+  }
+  return out;
+}
+
+void add_member_metrics(metric_page& page, const cluster_groups& cluster) {
+  const auto up = nodes_up(cluster);
+  std::size_t up_count = 0, down_count = 0;
+  for (const auto& entry : cluster.view.nodes) {
+    if (entry.state == placement::node_state::gone) continue;
+    const bool is_up = up.contains(entry.node);
+    ++(is_up ? up_count : down_count);
+    page.add("burrow_member_up", is_up, {entry.name, entry.zone});
+  }
+  page.add("burrow_nodes", up_count, {"up"});
+  page.add("burrow_nodes", down_count, {"down"});
+}
+
+void add_replication_metrics(metric_page& page, const cluster_groups& cluster) {
+  std::size_t under_replicated = 0, in_one_zone = 0;
+  for (const auto& voters : voters_by_shard(cluster)) {
+    std::set<zone_id> zones;
+    for (const auto voter : voters.available)
+      if (const auto* const entry = placement::find(cluster.view.nodes, voter)) zones.insert(entry->zone);
+    if (voters.available.size() < voters.all) ++under_replicated;
+    if (zones.size() == 1) ++in_one_zone;
+  }
+  page.add("burrow_shards_under_replicated", under_replicated);
+  page.add("burrow_shards_in_one_zone", in_one_zone);
+}
+
+std::uint64_t largest_voter_lag(const cluster_groups& cluster, node_id leader) {
+  std::uint64_t out = 0;
+  for (const auto& report : cluster.view.shards) {
+    if (report.leader != leader) continue;
+    for (const auto& member : report.members) {
+      const bool votes = std::ranges::find(report.config.voters, member.who) != report.config.voters.end();
+      if (votes && member.heard) out = std::max(out, member.lag);
+    }
+  }
+  return out;
+}
+
+} // namespace
+
+std::set<shard_id> shards_without_leader(const cluster_groups& cluster, const node_status& own, node_id self) {
+  std::set<shard_id> out, reported;
+  for (const auto& report : cluster.view.shards) reported.insert(report.shard);
+  const auto voters = voters_by_shard(cluster);
+  for (std::size_t number = 0; number < voters.size(); ++number) {
+    const shard_id shard{static_cast<std::uint16_t>(number)};
+    // An idle shard sends no heartbeats, so its replicas may still name a leader after the majority is gone.
+    const bool has_majority = 2 * voters[number].available.size() > voters[number].all;
+    if (!has_majority || (cluster.whole && !reported.contains(shard))) out.insert(shard);
+  }
+  if (cluster.whole) return out;
+  for (const auto& replica : own.shards)
+    if (replica.running && !replica.led(self)) out.insert(replica.shard);
+  return out;
+}
+
+void add_cluster_metrics(metric_page& page, const cluster_groups& cluster, const node_status& own, node_id self) {
+  add_member_metrics(page, cluster);
+  add_replication_metrics(page, cluster);
+  const auto loss = placement::can_lose(cluster.view);
+  page.add("burrow_cluster_can_lose", cluster.whole && loss.any_node, {"node"});
+  page.add("burrow_cluster_can_lose", cluster.whole && loss.any_zone, {"zone"});
+  page.add("burrow_shards", cluster.view.map.shards.size());
+  page.add("burrow_shards_without_leader", shards_without_leader(cluster, own, self).size());
+  page.add("burrow_replica_lag_entries", largest_voter_lag(cluster, self));
+}
+
+} // namespace burrow

@@ -1,0 +1,103 @@
+#include "node/admin/metrics/queue_figures.hpp"
+
+#include <algorithm>
+#include <tuple>
+
+namespace burrow {
+namespace {
+
+void add_queue_series(metric_page& page, const queue_figures& figures, instant now) {
+  const std::string_view account = figures.name.tenant, name = figures.name.queue;
+  const auto& counts = figures.counts;
+  page.add("burrow_queue_messages", counts.visible, {account, name, "visible"});
+  page.add("burrow_queue_messages", counts.delayed, {account, name, "delayed"});
+  page.add("burrow_queue_messages", counts.claimed, {account, name, "claimed"});
+  page.add("burrow_queue_bytes", counts.bytes, {account, name});
+  if (!figures.has_details) return;
+  const auto age_ms = figures.oldest_visible == no_instant ? 0 : now.ms - figures.oldest_visible.ms;
+  page.add("burrow_queue_oldest_visible_age_seconds", std::max(0.0, static_cast<double>(age_ms) / 1000),
+           {account, name});
+  page.add("burrow_queue_dead_letters", figures.holds_dead_letters ? counts.messages() : 0, {account, name});
+  page.add("burrow_queue_last_minute_messages", figures.minute.inserted, {account, name, "inserted"});
+  page.add("burrow_queue_last_minute_messages", figures.minute.claimed, {account, name, "claimed"});
+  page.add("burrow_queue_last_minute_messages", figures.minute.deleted, {account, name, "deleted"});
+}
+
+void add_account_series(metric_page& page, std::string_view account, const stored_counts& counts) {
+  page.add("burrow_account_messages", counts.visible, {account, "visible"});
+  page.add("burrow_account_messages", counts.delayed, {account, "delayed"});
+  page.add("burrow_account_messages", counts.claimed, {account, "claimed"});
+  page.add("burrow_account_bytes", counts.bytes, {account});
+  page.add("burrow_account_queues", counts.queues, {account});
+}
+
+} // namespace
+
+stored_counts stored_counts::of(const queue::queue_summary& summary) {
+  stored_counts out{summary.visible, summary.delayed, summary.claimed, summary.bytes, 0};
+  out.queues = out.messages() > 0 ? 1 : 0;
+  return out;
+}
+
+stored_counts& stored_counts::operator+=(const stored_counts& more) {
+  visible += more.visible;
+  delayed += more.delayed;
+  claimed += more.claimed;
+  bytes += more.bytes;
+  queues += more.queues;
+  return *this;
+}
+
+void select_queues(std::vector<queue_figures*>& queues, std::size_t most) {
+  if (queues.size() <= most) return;
+  // Equal depths are ordered by name, so the selection is the same in every scrape.
+  std::ranges::sort(queues, [](const queue_figures* a, const queue_figures* b) {
+    if (a->counts.messages() != b->counts.messages()) return a->counts.messages() > b->counts.messages();
+    return a->name < b->name;
+  });
+  std::map<std::string_view, std::size_t> seen;
+  std::vector<std::tuple<bool, std::size_t, std::size_t>> order; // is empty, rank in its account, position
+  for (const auto* const one : queues)
+    order.emplace_back(one->counts.messages() == 0, seen[one->name.tenant]++, order.size());
+  std::ranges::sort(order);
+  std::vector<queue_figures*> selected;
+  for (std::size_t i = 0; i < most; ++i) selected.push_back(queues[std::get<2>(order[i])]);
+  queues = std::move(selected);
+}
+
+void limit_accounts(queue_sample& sample, std::size_t most) {
+  std::map<std::string, std::uint64_t> totals;
+  for (const auto& [shard, figures] : sample)
+    for (const auto& [account, counts] : figures.accounts) totals[account] += counts.messages();
+  if (totals.size() <= most) return;
+  std::vector<std::pair<std::string, std::uint64_t>> ranked(totals.begin(), totals.end());
+  std::ranges::stable_sort(ranked, [](const auto& a, const auto& b) { return a.second > b.second; });
+  std::set<std::string> kept;
+  for (std::size_t i = 0; i < most; ++i) kept.insert(ranked[i].first);
+  for (auto& [shard, figures] : sample) {
+    std::map<std::string, stored_counts> limited;
+    for (const auto& [account, counts] : figures.accounts)
+      limited[kept.contains(account) ? account : std::string(other_accounts)] += counts;
+    figures.accounts = std::move(limited);
+  }
+}
+
+void add_queue_metrics(metric_page& page, const queue_sample& sample, const std::set<shard_id>& led, instant now) {
+  std::map<std::string_view, stored_counts> accounts;
+  std::uint64_t all_queues = 0, shown_queues = 0;
+  for (const auto& [shard, figures] : sample) {
+    if (!led.contains(shard)) continue;
+    for (const auto& one : figures.queues) {
+      add_queue_series(page, one, now);
+      shown_queues += one.counts.queues;
+    }
+    for (const auto& [account, counts] : figures.accounts) {
+      accounts[account] += counts;
+      all_queues += counts.queues;
+    }
+  }
+  for (const auto& [account, counts] : accounts) add_account_series(page, account, counts);
+  page.add("burrow_queues_omitted", all_queues - std::min(all_queues, shown_queues));
+}
+
+} // namespace burrow

@@ -1,0 +1,56 @@
+// The figures of queues and accounts for /metrics, and which of them get a series. Pure.
+#pragma once
+
+#include "cluster/queue/query.hpp"
+#include "node/base/scrape/metric_page.hpp"
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace burrow {
+
+struct stored_counts {
+  std::uint64_t visible = 0, delayed = 0, claimed = 0, bytes = 0;
+  std::uint64_t queues = 0; ///< those that have messages
+
+  [[nodiscard]] static stored_counts of(const queue::queue_summary& summary);
+  [[nodiscard]] std::uint64_t messages() const { return visible + delayed + claimed; }
+  stored_counts& operator+=(const stored_counts& more);
+};
+
+struct queue_figures {
+  queue_ref name;
+  shard_id shard{};
+  stored_counts counts{};
+  duration last_used{0}; ///< when it last had messages, by the steady clock
+  // A listing does not include these, so they are read only for the queues that get series.
+  bool has_details = false;
+  instant oldest_visible{};
+  queue::activity minute{};
+  bool holds_dead_letters = false;
+};
+
+struct shard_figures {
+  std::vector<queue_figures> queues;
+  std::map<std::string, stored_counts> accounts; ///< all its queues are counted, not only those in `queues`
+};
+using queue_sample = std::map<shard_id, shard_figures>;
+
+struct series_limits {
+  std::size_t queues = 0, accounts = 0;
+};
+/// No account can have this name.
+inline constexpr std::string_view other_accounts = "~other";
+
+/// Keeps at most `most`: the deepest queue of each account, then the second deepest of each, and so on. One account
+/// therefore cannot displace the others. Empty queues come last.
+void select_queues(std::vector<queue_figures*>& queues, std::size_t most);
+/// Keeps the `most` accounts that have the most messages, and sums up the rest as `other_accounts`.
+void limit_accounts(queue_sample& sample, std::size_t most);
+
+/// Adds the series of the shards in `led`.
+void add_queue_metrics(metric_page& page, const queue_sample& sample, const std::set<shard_id>& led, instant now);
+
+} // namespace burrow

@@ -1,0 +1,156 @@
+#include "node/admin/metrics/queue_sampler.hpp"
+
+#include <algorithm>
+
+namespace burrow {
+namespace {
+
+/// Time alone can change a queue without a log entry, for example when a message expires.
+constexpr duration shard_listing_age_max = std::chrono::seconds(60);
+/// A busy queue is often empty. Its series stay for this long, so that they do not come and go between scrapes.
+constexpr duration empty_queue_kept = std::chrono::minutes(10);
+/// A replica does nothing else while it reads a page.
+constexpr std::uint32_t sampled_page_items = 200;
+
+void trim_queues(std::vector<queue_figures>& queues, std::size_t most) {
+  if (queues.size() <= most) return;
+  std::vector<queue_figures*> selected;
+  for (auto& one : queues) selected.push_back(&one);
+  select_queues(selected, most);
+  std::vector<queue_figures> kept;
+  for (auto* const one : selected) kept.push_back(std::move(*one));
+  queues = std::move(kept);
+}
+
+void keep_emptied_queues(std::vector<queue_figures>& listed, const std::vector<queue_figures>& before, duration now) {
+  std::set<queue_ref> names;
+  for (auto& one : listed) {
+    one.last_used = now;
+    names.insert(one.name);
+  }
+  for (const auto& one : before)
+    if (!names.contains(one.name) && now < one.last_used + empty_queue_kept)
+      listed.push_back({.name = one.name, .shard = one.shard, .last_used = one.last_used});
+}
+
+shard_question accounts_page(shard_id shard, const tenant_id& after) {
+  return {shard, {{}, queue::list_tenants{after, {}, sampled_page_items}}};
+}
+
+shard_question queues_page(shard_id shard, const tenant_id& account, const std::string& after) {
+  return {shard, {{account, {}}, queue::list_queues{account, after, {}, sampled_page_items, false}}};
+}
+
+/// Adds one page to `into`, and the queries that follow from it to `next`.
+void take_listed_page(const shard_question& asked, const queue::answer& page, shard_figures& into,
+                      std::vector<shard_question>& next) {
+  if (const auto* const accounts = std::get_if<queue::tenants_answer>(&page)) {
+    for (const auto& account : accounts->items) next.push_back(queues_page(asked.shard, account.name, {}));
+    if (accounts->more && !accounts->items.empty())
+      next.push_back(accounts_page(asked.shard, accounts->items.back().name));
+  }
+  const auto* const queues = std::get_if<queue::queues_answer>(&page);
+  if (queues == nullptr || queues->items.empty()) return;
+  const auto& account = asked.what.queue.tenant;
+  auto& total = into.accounts[account];
+  for (const auto& summary : queues->items) {
+    into.queues.push_back(
+        {.name = {account, summary.name}, .shard = asked.shard, .counts = stored_counts::of(summary)});
+    total += into.queues.back().counts;
+  }
+  if (queues->more) next.push_back(queues_page(asked.shard, account, queues->items.back().name));
+}
+
+} // namespace
+
+bool queue_sampler::is_current(const shard_status& shard, duration now) const {
+  const auto cached = cache_.find(shard.shard);
+  if (cached == cache_.end()) return false;
+  const auto is_active = [](const queue_figures& one) { return one.minute != queue::activity{}; };
+  return cached->second.commands_applied == shard.replica.commands_applied &&
+         now < cached->second.listed_at + shard_listing_age_max &&
+         std::ranges::none_of(cached->second.figures.queues, is_active);
+}
+
+void queue_sampler::list(queue_sample& into, const job& self) const {
+  std::vector<shard_question> round;
+  for (const auto& [shard, figures] : into) round.push_back(accounts_page(shard, {}));
+  // Each round continues after the names of the previous one, so the loop ends.
+  while (!round.empty() && !self.is_cancelled()) {
+    std::vector<shard_question> next;
+    std::vector<bool> answered(round.size());
+    ask_all(system_, shards_, round, [&](std::size_t i, answer_effect& page) {
+      answered[i] = true;
+      auto& figures = into.at(round[i].shard);
+      take_listed_page(round[i], *page.outcome, figures, next);
+      if (figures.queues.size() > 2 * most_.queues) trim_queues(figures.queues, most_.queues);
+    });
+    for (std::size_t i = 0; i < round.size(); ++i)
+      if (!answered[i]) into.erase(round[i].shard);
+    std::erase_if(next, [&](const shard_question& one) { return !into.contains(one.shard); });
+    round = std::move(next);
+  }
+}
+
+void queue_sampler::read_details(const std::vector<queue_figures*>& queues) const {
+  queue::list_messages oldest;
+  oldest.limit = 1;
+  oldest.match_hidden = true;
+  std::vector<shard_question> queries;
+  std::vector<queue_figures*> subjects;
+  for (auto* const one : queues) {
+    if (one->has_details) continue;
+    queries.push_back({one->shard, {one->name, queue::queue_stats{}}});
+    // The settings that name a dead-letter queue belong to its sources, which other nodes may lead.
+    if (one->counts.messages() > 0) queries.push_back({one->shard, {one->name, oldest}});
+    subjects.resize(queries.size(), one);
+  }
+  ask_all(system_, shards_, queries, [&](std::size_t i, answer_effect& reply) {
+    auto& figures = *subjects[i];
+    if (const auto* const stats = std::get_if<queue::stats_answer>(&*reply.outcome)) {
+      figures.counts = stored_counts::of(stats->summary);
+      figures.oldest_visible = stats->summary.oldest_visible_created;
+      figures.minute = stats->last_minute;
+      figures.has_details = true;
+      if (figures.minute != queue::activity{}) figures.last_used = clock_().steady;
+    } else if (const auto* const messages = std::get_if<queue::messages_answer>(&*reply.outcome)) {
+      figures.holds_dead_letters = !messages->items.empty() && messages->items.front().dead_letter.has_value();
+    }
+  });
+}
+
+queue_sample queue_sampler::take(const node_status& own, const job& self) {
+  const auto now = clock_().steady;
+  std::map<shard_id, cached_shard> current;
+  std::map<shard_id, std::uint64_t> applied;
+  queue_sample listed;
+  for (const auto& shard : own.shards) {
+    if (!shard.running || !shard.replica.leads || shard.shard.value == 0) continue;
+    applied[shard.shard] = shard.replica.commands_applied;
+    if (is_current(shard, now))
+      current.insert(cache_.extract(shard.shard));
+    else
+      listed.try_emplace(shard.shard);
+  }
+  list(listed, self);
+  for (auto& [shard, figures] : listed) {
+    keep_emptied_queues(figures.queues, cache_[shard].figures.queues, now);
+    trim_queues(figures.queues, most_.queues);
+    current[shard] = {std::move(figures), applied[shard], now};
+  }
+  cache_ = std::move(current);
+
+  queue_sample out;
+  std::vector<queue_figures*> selected;
+  for (auto& [shard, cached] : cache_) {
+    out[shard].accounts = cached.figures.accounts;
+    for (auto& one : cached.figures.queues) selected.push_back(&one);
+  }
+  select_queues(selected, most_.queues);
+  if (!self.is_cancelled()) read_details(selected);
+  for (const auto* const one : selected) out[one->shard].queues.push_back(*one);
+  limit_accounts(out, most_.accounts);
+  return out;
+}
+
+} // namespace burrow

@@ -1,0 +1,110 @@
+// The pure parts of the metrics that are computed per scrape.
+#include "node/admin/metrics/cluster_health.hpp"
+#include "node/admin/metrics/on_demand.hpp"
+#include "node/admin/metrics/queue_figures.hpp"
+#include "node/base/scrape/resource_usage.hpp"
+
+#include <doctest/doctest.h>
+
+#include <future>
+
+using namespace burrow;
+
+namespace {
+
+queue_figures sampled_queue(std::string account, std::string name, std::uint64_t visible) {
+  return {.name = {std::move(account), std::move(name)},
+          .counts = {.visible = visible, .queues = visible > 0 ? 1U : 0U}};
+}
+
+bool has_series(const metric_page& page, const std::string& line) {
+  return page.text().find('\n' + line + '\n') != std::string::npos;
+}
+
+/// Three nodes in three zones, and two shards on all of them. There are no reports, as when shard 0 has no leader.
+cluster_groups three_scraped_nodes(std::size_t alive) {
+  cluster_groups out;
+  out.view.map.shards.resize(2);
+  for (std::uint64_t n = 1; n <= 3; ++n) {
+    auto& entry = out.view.nodes.emplace_back();
+    entry.node = {n};
+    entry.name = "n" + std::to_string(n);
+    entry.zone = "z" + std::to_string(n);
+    const auto state = n <= alive ? membership::member_state::alive : membership::member_state::suspect;
+    out.members.push_back({entry.node, 0, 0, state, {}});
+    for (auto& shard : out.view.map.shards) shard.voters.push_back({{n}, entry.node});
+  }
+  return out;
+}
+
+} // namespace
+
+TEST_CASE("scrape: one account's deep queues do not displace those of another") {
+  std::vector all{sampled_queue("big", "a", 900), sampled_queue("big", "b", 800), sampled_queue("big", "c", 700),
+                  sampled_queue("small", "a", 1), sampled_queue("idle", "a", 0)};
+  std::vector<queue_figures*> selected;
+  for (auto& one : all) selected.push_back(&one);
+  select_queues(selected, 3);
+  CHECK(selected == std::vector{&all[0], &all[3], &all[1]});
+  select_queues(selected, 0);
+  CHECK(selected.empty());
+}
+
+TEST_CASE("scrape: only shards that are led here count, and limits keep the totals") {
+  queue_sample sample;
+  sample[{1}] = {{sampled_queue("a", "q\"\\", 5)},
+                 {{"a", {.visible = 9, .queues = 3}}, {"b", {.visible = 2, .queues = 1}}, {"c", {.visible = 1}}}};
+  sample[{2}] = {{sampled_queue("a", "moved", 7)}, {{"a", {.visible = 7, .queues = 1}}}};
+  limit_accounts(sample, 1);
+  metric_page page;
+  add_queue_metrics(page, sample, {shard_id{1}}, instant{1000});
+  CHECK(has_series(page, R"(burrow_queue_messages{account="a",queue="q\"\\",state="visible"} 5)"));
+  CHECK(page.text().find("queue=\"moved\"") == std::string::npos);
+  CHECK(has_series(page, R"(burrow_account_messages{account="a",state="visible"} 9)"));
+  CHECK(has_series(page, R"(burrow_account_messages{account="~other",state="visible"} 3)"));
+  CHECK(has_series(page, "burrow_queues_omitted 3"));
+}
+
+TEST_CASE("scrape: shards without a majority are leaderless, whatever their idle replicas believe") {
+  node_status own;
+  auto& replica = own.shards.emplace_back();
+  replica.shard = {1};
+  replica.running = replica.replica.leads = true;
+  CHECK(shards_without_leader(three_scraped_nodes(2), own, {1}).empty());
+  metric_page page;
+  add_cluster_metrics(page, three_scraped_nodes(1), own, {1});
+  CHECK(has_series(page, "burrow_shards_without_leader 2"));
+  CHECK(has_series(page, "burrow_shards_under_replicated 2"));
+  CHECK(has_series(page, R"(burrow_nodes{state="down"} 2)"));
+  CHECK(has_series(page, R"(burrow_member_up{member="n3",member_zone="z3"} 0)"));
+  replica.replica.leads = false;
+  CHECK(shards_without_leader(three_scraped_nodes(3), own, {1}) == std::set{shard_id{1}});
+}
+
+TEST_CASE("scrape: a slow computation yields the previous value, and runs only once") {
+  const auto patiently = job::clock::now() + std::chrono::minutes(1);
+  std::promise<void> release;
+  const auto released = release.get_future();
+  int runs = 0;
+  job_runner jobs(4);
+  on_demand<int> value(jobs, 0, [&](const job&) {
+    if (++runs == 2) released.wait();
+    return std::make_shared<const int>(runs);
+  });
+  CHECK(value.await(patiently).value == nullptr);
+  value.refresh();
+  CHECK(*value.await(patiently).value == 1);
+  value.refresh();
+  value.refresh();
+  CHECK(*value.await(job::clock::now()).value == 1);
+  release.set_value();
+  CHECK(*value.await(patiently).value == 2);
+  jobs.stop();
+}
+
+TEST_CASE("scrape: disk use is rounded up and ignores reserved blocks, as in df") {
+  CHECK(used_per_cent(0, 0) == 0);
+  CHECK(used_per_cent(1, 999) == 1);
+  CHECK(used_per_cent(17, 83) == 17);
+  CHECK(used_per_cent(5, 0) == 100);
+}
