@@ -100,7 +100,7 @@ burrow_test(sim_mutations_apply PART suites COMMAND python3 test/sim/mutations/r
 
 # Every test/node/NAME_test.py is a quick suite unless it is listed here.
 set(timing_suites fairness rates weights)
-set(other_suites package upgrade zone_leaders)
+set(other_suites package prometheus upgrade zone_leaders)
 file(GLOB node_suites CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/node node/*_test.py)
 list(TRANSFORM node_suites REPLACE "_test\\.py$" "")
 list(REMOVE_ITEM node_suites ${timing_suites} ${other_suites})
@@ -150,7 +150,7 @@ foreach(suite ${timing_suites})
   burrow_test(${suite} PART timing COST 40 ALONE COMMAND python3 test/node/${suite}_test.py)
 endforeach()
 
-foreach(suite backup bad_input cli cluster floods identity isolation zone_bodies zone_leaders)
+foreach(suite backup bad_input cli cluster floods identity isolation metrics zone_bodies zone_leaders)
   burrow_test(${suite} PART timing COST 150 ALONE ENVIRONMENT ${environment_${suite}}
     COMMAND python3 test/node/${suite}_test.py --timing)
 endforeach()
@@ -163,6 +163,7 @@ burrow_test(all PART scenarios COST 900 ALONE COMMAND python3 test/chaos/run.py)
 foreach(suite account_limits addresses pinned_leader queue_work zone_bodies)
   burrow_test(${suite} PART scenarios COST 90 COMMAND python3 test/node/${suite}_test.py --full)
 endforeach()
+burrow_test(prometheus PART scenarios COST 240 COMMAND python3 test/node/prometheus_test.py)
 burrow_test(zone_leaders PART scenarios COST 150 COMMAND python3 test/node/zone_leaders_test.py)
 burrow_test(loop PART crash COST 300 COMMAND python3 test/node/crash_loop.py --rounds 100 --seconds 1200)
 burrow_test(javascript PART clients COST 30 COMMAND test/conformance/sqs/run --only javascript)

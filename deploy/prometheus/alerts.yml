@@ -1,0 +1,290 @@
+# Alert rules for Burrow. deploy/manual/alerts.md explains each one, and alerts_test.yml tests it.
+# They expect every node to be scraped with job="burrow". To watch several clusters, add a label "cluster" to the targets.
+groups:
+  - name: burrow-cluster
+    rules:
+      # 1 if at least half of the scraped nodes see the node as up.
+      - record: member:burrow_member_up:majority
+        expr: avg by (cluster, member, member_zone) (burrow_member_up) >= bool 0.5
+
+      # min, because a node that is cut off sees no leaders although the cluster works.
+      - alert: BurrowShardWithoutLeader
+        expr: min by (cluster) (burrow_shards_without_leader) > 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $value }} shards have no leader, so their queues are unavailable.'
+          runbook_url: alerts.md#burrowshardwithoutleader
+
+      - alert: BurrowClusterUnreachable
+        expr: max by (cluster) (up{job="burrow"}) == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Prometheus cannot scrape any node.'
+          runbook_url: alerts.md#burrowclusterunreachable
+
+      - alert: BurrowZoneDown
+        expr: max by (cluster, member_zone) (member:burrow_member_up:majority) == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: 'All nodes in zone {{ $labels.member_zone }} are down.'
+          runbook_url: alerts.md#burrowzonedown
+
+      - alert: BurrowNodeDown
+        expr: |
+          member:burrow_member_up:majority == 0
+          and on (cluster, member_zone) member:burrow_member_up:majority == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Node {{ $labels.member }} in zone {{ $labels.member_zone }} is down.'
+          runbook_url: alerts.md#burrownodedown
+
+      # A long rolling restart has some node down nearly all the time, so a recent start suppresses this.
+      - alert: BurrowNoRedundancy
+        expr: |
+          max by (cluster) (burrow_cluster_can_lose{failure="node"}) == 0
+          and on (cluster) sum by (cluster, instance) (burrow_nodes) >= 3
+          unless on (cluster) time() - process_start_time_seconds{job="burrow"} < 600
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The failure of one more node would stop some shards.'
+          runbook_url: alerts.md#burrownoredundancy
+
+      - alert: BurrowShardsInOneZone
+        expr: |
+          min by (cluster) (burrow_shards_in_one_zone) > 0
+          and on (cluster) count by (cluster) (count by (cluster, member_zone) (burrow_member_up)) >= 3
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $value }} shards have available copies in only one zone.'
+          runbook_url: alerts.md#burrowshardsinonezone
+
+      - alert: BurrowReplicaLagRising
+        expr: |
+          burrow_replica_lag_entries > 1000
+          and burrow_replica_lag_entries > burrow_replica_lag_entries offset 5m
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A replica of a shard that {{ $labels.instance }} leads is {{ $value }} entries behind.'
+          runbook_url: alerts.md#burrowreplicalagrising
+
+      - alert: BurrowVersionsMixed
+        expr: count by (cluster) (count by (cluster, version) (last_over_time(burrow_build_info[15m]))) > 1
+        for: 1d
+        labels: {severity: warning}
+        annotations:
+          summary: 'The nodes have run {{ $value }} different versions for a day.'
+          runbook_url: alerts.md#burrowversionsmixed
+
+      # The metric is 0 until the first backup, so a new cluster gets 26 hours to create one.
+      - alert: BurrowBackupTooOld
+        expr: |
+          time() - max by (cluster) (burrow_backup_last_success_timestamp_seconds) > 26 * 3600
+          and on (cluster) (
+            burrow_backup_last_success_timestamp_seconds > 0
+            or time() - process_start_time_seconds{job="burrow"} > 26 * 3600
+          )
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'No backup has succeeded in the last 26 hours.'
+          runbook_url: alerts.md#burrowbackuptooold
+
+  - name: burrow-nodes
+    rules:
+      - alert: BurrowScrapeFailing
+        expr: |
+          up{job="burrow"} == 0
+          and on (cluster) max by (cluster) (burrow_nodes{state="down"}) == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} is up, but Prometheus cannot scrape it.'
+          runbook_url: alerts.md#burrowscrapefailing
+
+      - alert: BurrowNodeStuckStarting
+        expr: burrow_node_starting == 1
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} is still waiting for its store or its cluster.'
+          runbook_url: alerts.md#burrownodestuckstarting
+
+      - alert: BurrowNodeRestarting
+        expr: changes(process_start_time_seconds{job="burrow"}[30m]) > 3
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} has restarted {{ $value }} times in 30 minutes.'
+          runbook_url: alerts.md#burrownoderestarting
+
+      - alert: BurrowShardOutOfService
+        expr: burrow_shards_damaged + burrow_shards_quarantined > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} has {{ $value }} damaged or quarantined shards.'
+          runbook_url: alerts.md#burrowshardoutofservice
+
+      - alert: BurrowStoreSetAside
+        expr: time() - burrow_store_set_aside_timestamp_seconds < 24 * 3600
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The disk of {{ $labels.instance }} lost synced writes.'
+          runbook_url: alerts.md#burrowstoresetaside
+
+      - alert: BurrowDiskLow
+        expr: burrow_disk_low == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} rejects inserts because its disk is full.'
+          runbook_url: alerts.md#burrowdisklow
+
+      - alert: BurrowDiskAlmostFull
+        expr: burrow_disk_used_ratio > 0.8
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The disk of {{ $labels.instance }} is {{ $value | humanizePercentage }} full.'
+          runbook_url: alerts.md#burrowdiskalmostfull
+
+      - alert: BurrowDiskFillingUp
+        expr: |
+          predict_linear(burrow_disk_used_ratio[6h], 24 * 3600) > 1
+          and burrow_disk_used_ratio > 0.5
+        for: 30m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The disk of {{ $labels.instance }} will be full within 24 hours.'
+          runbook_url: alerts.md#burrowdiskfillingup
+
+      - alert: BurrowSlowSync
+        expr: histogram_quantile(0.99, rate(burrow_log_sync_seconds_bucket[5m])) > 0.1
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The p99 sync time on {{ $labels.instance }} is {{ $value | humanizeDuration }}.'
+          runbook_url: alerts.md#burrowslowsync
+
+      - alert: BurrowClockOffset
+        expr: abs(burrow_time_seconds - timestamp(burrow_time_seconds)) > 0.25
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The clock of {{ $labels.instance }} is off by {{ $value | humanizeDuration }}.'
+          runbook_url: alerts.md#burrowclockoffset
+
+      - alert: BurrowCertificateExpiring
+        expr: |
+          (burrow_certificate_expiry_seconds > 0) - time() < 14 * 86400
+          or (burrow_http_certificate_expiry_seconds > 0) - time() < 14 * 86400
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.'
+          runbook_url: alerts.md#burrowcertificateexpiring
+
+      - alert: BurrowCertificateReloadFailing
+        expr: burrow_certificate_reload_failing == 1 or burrow_http_certificate_reload_failing == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} cannot load its changed certificate files.'
+          runbook_url: alerts.md#burrowcertificatereloadfailing
+
+  - name: burrow-clients
+    rules:
+      - record: cluster:burrow_slow_inserts:ratio_rate5m
+        expr: |
+          1 - sum by (cluster) (rate(burrow_http_insert_seconds_bucket{le="0.1"}[5m]))
+          / sum by (cluster) (rate(burrow_http_insert_seconds_count[5m]))
+
+      - record: cluster:burrow_slow_inserts:ratio_rate1h
+        expr: |
+          1 - sum by (cluster) (rate(burrow_http_insert_seconds_bucket{le="0.1"}[1h]))
+          / sum by (cluster) (rate(burrow_http_insert_seconds_count[1h]))
+
+      # Above 0 while the queue has a consumer.
+      - record: queue:burrow_queue_consumed:max
+        expr: |
+          max by (cluster, account, queue) (
+            burrow_queue_last_minute_messages{event=~"claimed|deleted"} or burrow_queue_messages{state="claimed"}
+          )
+
+      - record: queue:burrow_queue_dead_letters:max
+        expr: max by (cluster, account, queue) (burrow_queue_dead_letters)
+
+      - record: queue:burrow_queue_oldest_visible_age_seconds:max
+        expr: max by (cluster, account, queue) (burrow_queue_oldest_visible_age_seconds)
+
+      # The target is 99 % within 100 ms. The long window ignores short spikes, and the short one ends the alert.
+      - alert: BurrowSlowInserts
+        expr: |
+          cluster:burrow_slow_inserts:ratio_rate1h > 0.05
+          and cluster:burrow_slow_inserts:ratio_rate5m > 0.05
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $value | humanizePercentage }} of inserts take longer than 100 ms.'
+          runbook_url: alerts.md#burrowslowinserts
+
+      - alert: BurrowServerErrors
+        expr: |
+          sum by (cluster) (rate(burrow_http_requests_total{status="5xx", route!="health"}[5m]))
+          / sum by (cluster) (rate(burrow_http_requests_total{route!="health"}[5m])) > 0.05
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $value | humanizePercentage }} of requests fail with a 5xx status.'
+          runbook_url: alerts.md#burrowservererrors
+
+      - alert: BurrowQueueHasNoConsumer
+        expr: |
+          max by (cluster, account, queue) (burrow_queue_messages{state="visible"}) > 0
+          and queue:burrow_queue_consumed:max == 0
+          and queue:burrow_queue_dead_letters:max == 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.account }}/{{ $labels.queue }} has {{ $value }} messages and no consumer.'
+          runbook_url: alerts.md#burrowqueuehasnoconsumer
+
+      - alert: BurrowQueueFallingBehind
+        expr: |
+          queue:burrow_queue_oldest_visible_age_seconds:max > 900
+          and deriv(queue:burrow_queue_oldest_visible_age_seconds:max[10m]) > 0
+          and queue:burrow_queue_consumed:max > 0
+          and queue:burrow_queue_dead_letters:max == 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Messages in {{ $labels.account }}/{{ $labels.queue }} wait {{ $value | humanizeDuration }}.'
+          runbook_url: alerts.md#burrowqueuefallingbehind
+
+      # It compares with a range, because the series has a short gap when the leader changes.
+      - alert: BurrowDeadLettersArriving
+        expr: |
+          queue:burrow_queue_dead_letters:max
+          > (max_over_time(queue:burrow_queue_dead_letters:max[10m] offset 15m) or queue:burrow_queue_dead_letters:max * 0)
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.account }}/{{ $labels.queue }} has received dead letters, and now has {{ $value }}.'
+          runbook_url: alerts.md#burrowdeadlettersarriving
+
+      # A rate, not a share: counting all requests by account would add a shared lookup to each of them.
+      - alert: BurrowAccountLimited
+        expr: sum by (cluster, account, reason) (rate(burrow_account_refused_total{reason=~"rate|limit"}[5m])) > 0.1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Requests of {{ $labels.account }} are being rejected ({{ $labels.reason }}).'
+          runbook_url: alerts.md#burrowaccountlimited

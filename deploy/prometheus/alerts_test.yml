@@ -1,0 +1,303 @@
+# promtool test rules alerts_test.yml
+# Each check lists all firing alerts, so it also fails if another alert fires by mistake.
+rule_files: [alerts.yml]
+evaluation_interval: 1m
+tests:
+  - name: shards lose their leader
+    interval: 1m
+    input_series:
+      - {series: 'burrow_shards_without_leader{instance="n1"}', values: '0 0 65 65 65 0'}
+    promql_expr_test:
+      - expr: &firing count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples: []
+      - {expr: *firing, eval_time: 3m, exp_samples: [{labels: '{alertname="BurrowShardWithoutLeader"}', value: 1}]}
+      - {expr: *firing, eval_time: 5m, exp_samples: []}
+
+  - name: one node is cut off from a working cluster
+    interval: 1m
+    input_series:
+      - {series: 'burrow_shards_without_leader{instance="n1"}', values: '65x10'}
+      - {series: 'burrow_shards_without_leader{instance="n2"}', values: '0x10'}
+      - {series: 'burrow_member_up{instance="n1", member="n2", member_zone="b"}', values: '0x10'}
+      - {series: 'burrow_member_up{instance="n2", member="n2", member_zone="b"}', values: '1x10'}
+      - {series: 'burrow_member_up{instance="n3", member="n2", member_zone="b"}', values: '1x10'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 10m, exp_samples: []}
+
+  - name: no node can be scraped
+    interval: 1m
+    input_series:
+      - {series: 'up{instance="n1", job="burrow"}', values: '0x5'}
+      - {series: 'up{instance="n2", job="burrow"}', values: '0x5'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 1m, exp_samples: []}
+      - {expr: *firing, eval_time: 3m, exp_samples: [{labels: '{alertname="BurrowClusterUnreachable"}', value: 1}]}
+
+  - name: a zone is down, and later the lack of redundancy is reported
+    interval: 1m
+    input_series:
+      - {series: 'burrow_member_up{instance="n1", member="n1", member_zone="a"}', values: '1x30'}
+      - {series: 'burrow_member_up{instance="n1", member="n3", member_zone="c"}', values: '0x30'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x30'}
+      - {series: 'up{instance="n3", job="burrow"}', values: '0x30'}
+      - {series: 'burrow_nodes{instance="n1", state="up"}', values: '2x30'}
+      - {series: 'burrow_nodes{instance="n1", state="down"}', values: '1x30'}
+      - {series: 'burrow_cluster_can_lose{instance="n1", failure="node"}', values: '0x30'}
+      - {series: 'process_start_time_seconds{instance="n1", job="burrow"}', values: '0x30'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 4m, exp_samples: []}
+      - {expr: *firing, eval_time: 6m, exp_samples: [{labels: '{alertname="BurrowZoneDown"}', value: 1}]}
+      - expr: *firing
+        eval_time: 21m
+        exp_samples:
+          - {labels: '{alertname="BurrowNoRedundancy"}', value: 1}
+          - {labels: '{alertname="BurrowZoneDown"}', value: 1}
+
+  - name: one of two nodes in a zone is down
+    interval: 1m
+    input_series:
+      - {series: 'burrow_member_up{instance="n1", member="n1", member_zone="a"}', values: '1x10'}
+      - {series: 'burrow_member_up{instance="n1", member="n4", member_zone="a"}', values: '0x10'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 6m, exp_samples: [{labels: '{alertname="BurrowNodeDown"}', value: 1}]}
+
+  - name: a single node has no redundancy by design
+    interval: 1m
+    input_series:
+      - {series: 'burrow_nodes{instance="n1", state="up"}', values: '1x30'}
+      - {series: 'burrow_cluster_can_lose{instance="n1", failure="node"}', values: '0x30'}
+      - {series: 'burrow_shards_in_one_zone{instance="n1"}', values: '65x30'}
+      - {series: 'burrow_member_up{instance="n1", member="n1", member_zone="a"}', values: '1x30'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 30m, exp_samples: []}
+
+  - name: a slow rolling restart, with each node down for four minutes
+    interval: 1m
+    input_series:
+      - {series: 'up{instance="n1", job="burrow"}', values: '0x3 1x19'}
+      - {series: 'process_start_time_seconds{instance="n1", job="burrow"}', values: 'stale _x3 240x19'}
+      - {series: 'burrow_member_up{instance="n4", member="n1", member_zone="a"}', values: '0x3 1x19'}
+      - {series: 'up{instance="n2", job="burrow"}', values: '1x3 0x3 1x15'}
+      - {series: 'process_start_time_seconds{instance="n2", job="burrow"}', values: '-9000x3 stale _x3 480x15'}
+      - {series: 'burrow_member_up{instance="n4", member="n2", member_zone="b"}', values: '1x3 0x3 1x15'}
+      - {series: 'up{instance="n3", job="burrow"}', values: '1x7 0x3 1x11'}
+      - {series: 'process_start_time_seconds{instance="n3", job="burrow"}', values: '-9000x7 stale _x3 720x11'}
+      - {series: 'burrow_member_up{instance="n4", member="n3", member_zone="c"}', values: '1x7 0x3 1x11'}
+      - {series: 'up{instance="n4", job="burrow"}', values: '1x23'}
+      - {series: 'burrow_nodes{instance="n4", state="up"}', values: '3x11 4x11'}
+      - {series: 'burrow_nodes{instance="n4", state="down"}', values: '1x11 0x11'}
+      - {series: 'burrow_cluster_can_lose{instance="n4", failure="node"}', values: '0x11 1x11'}
+      - {series: 'burrow_shards_without_leader{instance="n4"}', values: '0x3 9 0x18'}
+      - {series: 'burrow_build_info{instance="n4", version="1"}', values: '1x23'}
+      - {series: 'burrow_build_info{instance="n1", version="2"}', values: '_x4 1x19'}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS{alertstate="firing"}[1h])', eval_time: 23m, exp_samples: []}
+
+  - name: shards have copies in only one of three zones
+    interval: 1m
+    input_series:
+      - {series: 'burrow_member_up{instance="n1", member="n1", member_zone="a"}', values: '1x10'}
+      - {series: 'burrow_member_up{instance="n1", member="n2", member_zone="b"}', values: '1x10'}
+      - {series: 'burrow_member_up{instance="n1", member="n3", member_zone="c"}', values: '1x10'}
+      - {series: 'burrow_shards_in_one_zone{instance="n1"}', values: '2x10'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 6m, exp_samples: [{labels: '{alertname="BurrowShardsInOneZone"}', value: 1}]}
+
+  - name: a replica falls behind, then catches up
+    interval: 1m
+    input_series:
+      - {series: 'burrow_replica_lag_entries{instance="n1"}', values: '2000+1000x25 25000-2000x10'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 21m, exp_samples: [{labels: '{alertname="BurrowReplicaLagRising"}', value: 1}]}
+      - {expr: *firing, eval_time: 33m, exp_samples: []}
+
+  - name: versions stay mixed
+    interval: 5m
+    input_series:
+      - {series: 'burrow_build_info{instance="n1", version="1"}', values: '1x320'}
+      - {series: 'burrow_build_info{instance="n2", version="2"}', values: '1x320'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 23h, exp_samples: []}
+      - {expr: *firing, eval_time: 25h, exp_samples: [{labels: '{alertname="BurrowVersionsMixed"}', value: 1}]}
+
+  - name: the last backup is old
+    interval: 5m
+    input_series:
+      - {series: 'burrow_backup_last_success_timestamp_seconds{instance="n1"}', values: '60x340'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 26h, exp_samples: []}
+      - {expr: *firing, eval_time: 27h, exp_samples: [{labels: '{alertname="BurrowBackupTooOld"}', value: 1}]}
+
+  - name: a new cluster never gets a backup
+    interval: 5m
+    input_series:
+      - {series: 'burrow_backup_last_success_timestamp_seconds{instance="n1"}', values: '0x360'}
+      - {series: 'process_start_time_seconds{instance="n1", job="burrow"}', values: '7200x360'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 27h, exp_samples: []}
+      - {expr: *firing, eval_time: 29h, exp_samples: [{labels: '{alertname="BurrowBackupTooOld"}', value: 1}]}
+
+  - name: a running node cannot be scraped
+    interval: 1m
+    input_series:
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x15'}
+      - {series: 'up{instance="n2", job="burrow"}', values: '0x15'}
+      - {series: 'burrow_nodes{instance="n1", state="down"}', values: '0x15'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 11m, exp_samples: [{labels: '{alertname="BurrowScrapeFailing"}', value: 1}]}
+
+  - name: a node does not finish starting
+    interval: 1m
+    input_series:
+      - {series: 'burrow_node_starting{instance="n1"}', values: '1x11 0'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m, exp_samples: []}
+      - {expr: *firing, eval_time: 11m, exp_samples: [{labels: '{alertname="BurrowNodeStuckStarting"}', value: 1}]}
+      - {expr: *firing, eval_time: 12m, exp_samples: []}
+
+  - name: a node restarts again and again
+    interval: 1m
+    input_series:
+      - {series: 'process_start_time_seconds{instance="n1", job="burrow"}', values: '0+60x6'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 3m, exp_samples: []}
+      - {expr: *firing, eval_time: 6m, exp_samples: [{labels: '{alertname="BurrowNodeRestarting"}', value: 1}]}
+
+  - name: a shard is damaged
+    interval: 1m
+    input_series:
+      - {series: 'burrow_shards_damaged{instance="n1"}', values: '0 1x3'}
+      - {series: 'burrow_shards_quarantined{instance="n1"}', values: '0x4'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 0m, exp_samples: []}
+      - {expr: *firing, eval_time: 3m, exp_samples: [{labels: '{alertname="BurrowShardOutOfService"}', value: 1}]}
+
+  - name: a store was set aside
+    interval: 5m
+    input_series:
+      - {series: 'burrow_store_set_aside_timestamp_seconds{instance="n1"}', values: '1x320'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 1h, exp_samples: [{labels: '{alertname="BurrowStoreSetAside"}', value: 1}]}
+      - {expr: *firing, eval_time: 25h, exp_samples: []}
+
+  - name: a disk fills up
+    interval: 1m
+    input_series:
+      - {series: 'burrow_disk_used_ratio{instance="n1"}', values: '0.4+0.002x280'}
+      - {series: 'burrow_disk_low{instance="n1"}', values: '0x269 1x10'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 40m, exp_samples: []}
+      - {expr: *firing, eval_time: 90m, exp_samples: [{labels: '{alertname="BurrowDiskFillingUp"}', value: 1}]}
+      - expr: *firing
+        eval_time: 4h
+        exp_samples:
+          - {labels: '{alertname="BurrowDiskAlmostFull"}', value: 1}
+          - {labels: '{alertname="BurrowDiskFillingUp"}', value: 1}
+      - expr: *firing
+        eval_time: 275m
+        exp_samples:
+          - {labels: '{alertname="BurrowDiskAlmostFull"}', value: 1}
+          - {labels: '{alertname="BurrowDiskFillingUp"}', value: 1}
+          - {labels: '{alertname="BurrowDiskLow"}', value: 1}
+
+  - name: syncs are slow
+    interval: 1m
+    input_series:
+      - {series: 'burrow_log_sync_seconds_bucket{instance="n1", le="0.1"}', values: '0+90x20'}
+      - {series: 'burrow_log_sync_seconds_bucket{instance="n1", le="0.3"}', values: '0+100x20'}
+      - {series: 'burrow_log_sync_seconds_bucket{instance="n1", le="+Inf"}', values: '0+100x20'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 12m, exp_samples: [{labels: '{alertname="BurrowSlowSync"}', value: 1}]}
+
+  - name: a clock is half a second ahead
+    interval: 1m
+    input_series:
+      - {series: 'burrow_time_seconds{instance="n1"}', values: '0.5+60x15'}
+      - {series: 'burrow_time_seconds{instance="n2"}', values: '0.1+60x15'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 11m, exp_samples: [{labels: '{alertname="BurrowClockOffset"}', value: 1}]}
+
+  - name: an HTTPS certificate has five days left, and there is no cluster certificate
+    interval: 1m
+    input_series:
+      - {series: 'burrow_http_certificate_expiry_seconds{instance="n1"}', values: '432000x19 9000000'}
+      - {series: 'burrow_certificate_expiry_seconds{instance="n1"}', values: '0x20'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 16m, exp_samples: [{labels: '{alertname="BurrowCertificateExpiring"}', value: 1}]}
+      - {expr: *firing, eval_time: 20m, exp_samples: []}
+
+  - name: a certificate cannot be reloaded
+    interval: 1m
+    input_series:
+      - {series: 'burrow_certificate_reload_failing{instance="n1"}', values: '1x19 0'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 16m, exp_samples: [{labels: '{alertname="BurrowCertificateReloadFailing"}', value: 1}]}
+      - {expr: *firing, eval_time: 20m, exp_samples: []}
+
+  - name: inserts are slow, then recover
+    interval: 1m
+    input_series:
+      - {series: 'burrow_http_insert_seconds_bucket{instance="n1", le="0.1"}', values: '0+50x20 1100+100x10'}
+      - {series: 'burrow_http_insert_seconds_count{instance="n1"}', values: '0+100x31'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 15m, exp_samples: [{labels: '{alertname="BurrowSlowInserts"}', value: 1}]}
+      - {expr: *firing, eval_time: 28m, exp_samples: []}
+
+  - name: requests fail
+    interval: 1m
+    input_series:
+      - {series: 'burrow_http_requests_total{instance="n1", route="queue", status="5xx"}', values: '0+10x15'}
+      - {series: 'burrow_http_requests_total{instance="n1", route="queue", status="2xx"}', values: '0+90x15'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 12m, exp_samples: [{labels: '{alertname="BurrowServerErrors"}', value: 1}]}
+
+  - name: a queue grows until a consumer starts
+    interval: 1m
+    input_series:
+      - {series: 'burrow_queue_messages{instance="n1", account="shop", queue="orders", state="visible"}', values: '1+10x40'}
+      - {series: 'burrow_queue_last_minute_messages{instance="n1", account="shop", queue="orders", event="claimed"}', values: '0x19 50x20'}
+      - {series: 'burrow_queue_oldest_visible_age_seconds{instance="n1", account="shop", queue="orders"}', values: '0+60x19 60x20'}
+      - {series: 'burrow_queue_dead_letters{instance="n1", account="shop", queue="orders"}', values: '0x40'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 14m, exp_samples: []}
+      - {expr: *firing, eval_time: 16m, exp_samples: [{labels: '{alertname="BurrowQueueHasNoConsumer"}', value: 1}]}
+      - {expr: *firing, eval_time: 21m, exp_samples: []}
+    alert_rule_test:
+      - eval_time: 16m
+        alertname: BurrowQueueHasNoConsumer
+        exp_alerts:
+          - exp_labels: {severity: warning, account: shop, queue: orders}
+            exp_annotations:
+              summary: shop/orders has 161 messages and no consumer.
+              runbook_url: alerts.md#burrowqueuehasnoconsumer
+
+  - name: consumers are too slow
+    interval: 1m
+    input_series:
+      - {series: 'burrow_queue_messages{instance="n1", account="shop", queue="orders", state="visible"}', values: '1+10x40'}
+      - {series: 'burrow_queue_last_minute_messages{instance="n1", account="shop", queue="orders", event="claimed"}', values: '5x40'}
+      - {series: 'burrow_queue_oldest_visible_age_seconds{instance="n1", account="shop", queue="orders"}', values: '900+30x40'}
+      - {series: 'burrow_queue_dead_letters{instance="n1", account="shop", queue="orders"}', values: '0x40'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 18m, exp_samples: [{labels: '{alertname="BurrowQueueFallingBehind"}', value: 1}]}
+
+  - name: dead letters arrive once, and nobody is expected to consume them
+    interval: 1m
+    input_series:
+      - {series: 'burrow_queue_messages{instance="n1", account="shop", queue="dead", state="visible"}', values: '0 3x50'}
+      - {series: 'burrow_queue_last_minute_messages{instance="n1", account="shop", queue="dead", event="claimed"}', values: '0x51'}
+      - {series: 'burrow_queue_oldest_visible_age_seconds{instance="n1", account="shop", queue="dead"}', values: '0+60x51'}
+      - {series: 'burrow_queue_dead_letters{instance="n1", account="shop", queue="dead"}', values: '0 3x17 stale 3x31'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 3m, exp_samples: [{labels: '{alertname="BurrowDeadLettersArriving"}', value: 1}]}
+      - {expr: *firing, eval_time: 20m, exp_samples: []}
+      - {expr: *firing, eval_time: 34m, exp_samples: []}
+
+  - name: an account is over its rate
+    interval: 1m
+    input_series:
+      - {series: 'burrow_account_refused_total{instance="n1", account="shop", reason="rate"}', values: '0+60x20'}
+      - {series: 'burrow_account_refused_total{instance="n1", account="bank", reason="rights"}', values: '0+60x20'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 18m, exp_samples: [{labels: '{alertname="BurrowAccountLimited"}', value: 1}]}
