@@ -1,4 +1,4 @@
-# Alert rules for Burrow. deploy/manual/alerts.md explains each one, and alerts_test.yml tests it.
+# Alert rules for Burrow. deploy/manual/alerts.md explains each one, and the files *_test.yml test it.
 # They expect every node to be scraped with job="burrow". To watch several clusters, add a label "cluster" to the targets.
 groups:
   - name: burrow-cluster
@@ -81,6 +81,14 @@ groups:
         annotations:
           summary: 'The nodes have run {{ $value }} different versions for a day.'
           runbook_url: alerts.md#burrowversionsmixed
+
+      - alert: BurrowUpgradeNotFinalized
+        expr: max by (cluster) (last_over_time(burrow_upgrade_pending[15m])) == 1
+        for: 8d
+        labels: {severity: warning}
+        annotations:
+          summary: 'The upgrade has not been finalized for eight days.'
+          runbook_url: alerts.md#burrowupgradenotfinalized
 
       # The metric is 0 until the first backup, so a new cluster gets 26 hours to create one.
       - alert: BurrowBackupTooOld
@@ -165,6 +173,14 @@ groups:
         annotations:
           summary: 'The disk of {{ $labels.instance }} will be full within 24 hours.'
           runbook_url: alerts.md#burrowdiskfillingup
+
+      - alert: BurrowInsertsPaused
+        expr: avg_over_time(burrow_inserts_paused[5m]) > 0.5
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} is holding back inserts ({{ $labels.reason }}).'
+          runbook_url: alerts.md#burrowinsertspaused
 
       - alert: BurrowSlowSync
         expr: histogram_quantile(0.99, rate(burrow_log_sync_seconds_bucket[5m])) > 0.1

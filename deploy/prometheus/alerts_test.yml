@@ -112,32 +112,6 @@ tests:
       - {expr: *firing, eval_time: 21m, exp_samples: [{labels: '{alertname="BurrowReplicaLagRising"}', value: 1}]}
       - {expr: *firing, eval_time: 33m, exp_samples: []}
 
-  - name: versions stay mixed
-    interval: 5m
-    input_series:
-      - {series: 'burrow_build_info{instance="n1", version="1"}', values: '1x320'}
-      - {series: 'burrow_build_info{instance="n2", version="2"}', values: '1x320'}
-    promql_expr_test:
-      - {expr: *firing, eval_time: 23h, exp_samples: []}
-      - {expr: *firing, eval_time: 25h, exp_samples: [{labels: '{alertname="BurrowVersionsMixed"}', value: 1}]}
-
-  - name: the last backup is old
-    interval: 5m
-    input_series:
-      - {series: 'burrow_backup_last_success_timestamp_seconds{instance="n1"}', values: '60x340'}
-    promql_expr_test:
-      - {expr: *firing, eval_time: 26h, exp_samples: []}
-      - {expr: *firing, eval_time: 27h, exp_samples: [{labels: '{alertname="BurrowBackupTooOld"}', value: 1}]}
-
-  - name: a new cluster never gets a backup
-    interval: 5m
-    input_series:
-      - {series: 'burrow_backup_last_success_timestamp_seconds{instance="n1"}', values: '0x360'}
-      - {series: 'process_start_time_seconds{instance="n1", job="burrow"}', values: '7200x360'}
-    promql_expr_test:
-      - {expr: *firing, eval_time: 27h, exp_samples: []}
-      - {expr: *firing, eval_time: 29h, exp_samples: [{labels: '{alertname="BurrowBackupTooOld"}', value: 1}]}
-
   - name: a running node cannot be scraped
     interval: 1m
     input_series:
@@ -173,14 +147,6 @@ tests:
       - {expr: *firing, eval_time: 0m, exp_samples: []}
       - {expr: *firing, eval_time: 3m, exp_samples: [{labels: '{alertname="BurrowShardOutOfService"}', value: 1}]}
 
-  - name: a store was set aside
-    interval: 5m
-    input_series:
-      - {series: 'burrow_store_set_aside_timestamp_seconds{instance="n1"}', values: '1x320'}
-    promql_expr_test:
-      - {expr: *firing, eval_time: 1h, exp_samples: [{labels: '{alertname="BurrowStoreSetAside"}', value: 1}]}
-      - {expr: *firing, eval_time: 25h, exp_samples: []}
-
   - name: a disk fills up
     interval: 1m
     input_series:
@@ -200,6 +166,13 @@ tests:
           - {labels: '{alertname="BurrowDiskAlmostFull"}', value: 1}
           - {labels: '{alertname="BurrowDiskFillingUp"}', value: 1}
           - {labels: '{alertname="BurrowDiskLow"}', value: 1}
+
+  - name: inserts are paused
+    interval: 1m
+    input_series:
+      - {series: 'burrow_inserts_paused{instance="n1", reason="memory"}', values: '1x15'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 12m, exp_samples: [{labels: '{alertname="BurrowInsertsPaused"}', value: 1}]}
 
   - name: syncs are slow
     interval: 1m

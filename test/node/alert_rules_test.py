@@ -17,6 +17,8 @@ from manual_pages import read, run  # noqa: E402
 from prometheus import SHIPPED, dashboard_queries, rule_file, rules_of  # noqa: E402
 
 checks = Checks()
+# Alerts that take days have their own file, with a longer evaluation interval.
+RULE_TESTS = [SHIPPED + 'alerts_test.yml', SHIPPED + 'slow_alerts_test.yml']
 TARGET_LABELS = {'job', 'instance', 'cluster'}
 
 
@@ -45,9 +47,9 @@ def unknown_names(expression, known):
 
 def alerts(rules):
     promtool('the rules are valid', 'check', 'rules', SHIPPED + 'alerts.yml')
-    promtool('the rules pass their tests', 'test', 'rules', SHIPPED + 'alerts_test.yml')
+    promtool('the rules pass their tests', 'test', 'rules', *RULE_TESTS)
     links = {rule['alert']: rule['annotations']['runbook_url'] for rule in rules if 'alert' in rule}
-    tested = set(re.findall(r'alertname="(\w+)"', read(SHIPPED + 'alerts_test.yml')))
+    tested = set(re.findall(r'alertname="(\w+)"', ''.join(map(read, RULE_TESTS))))
     checks.check('every alert fires in a test', tested == set(links), tested ^ set(links))
     entry = r'^### (\w+)\n- \*\*Meaning:\*\* [^#]+?\n- \*\*Diagnosis:\*\* [^#]+?\n- \*\*Action:\*\* '
     explained = set(re.findall(entry, read(ROOT + '/deploy/manual/alerts.md'), re.M))
