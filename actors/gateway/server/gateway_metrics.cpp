@@ -70,8 +70,10 @@ gateway_metrics::gateway_metrics(std::shared_ptr<prometheus::Registry> registry,
   add_refusals(*registry_, "burrow_auth_refused_total", "Requests refused for who sent them, by reason.", turned_away_);
   add_refusals(*registry_, "burrow_auth_would_refuse_total",
                "Requests that auth = none lets pass and auth = keys would refuse, by reason.", would_turn_away_);
-  pipelined_ = plain_counter(*registry_, "burrow_http_pipelined_requests_total", "Pipelined requests that shared the operation and sync of an earlier request.");
-  refusals_delayed_ = plain_counter(*registry_, "burrow_http_refusals_delayed_total", "Refusals for a key or a rate that had to wait, as too many came at once.");
+  pipelined_ = plain_counter(*registry_, "burrow_http_pipelined_requests_total",
+                             "Pipelined requests that shared the operation and sync of an earlier request.");
+  refusals_delayed_ = plain_counter(*registry_, "burrow_http_refusals_delayed_total",
+                                    "Refusals for a key or a rate that had to wait, as too many came at once.");
   auto& rates = prometheus::BuildCounter()
                     .Name("burrow_rate_limited_total")
                     .Help("Requests refused since their account was over its rate, by which one.")
@@ -89,11 +91,18 @@ gateway_metrics::gateway_metrics(std::shared_ptr<prometheus::Registry> registry,
   bytes_out_ = &bytes.Add({{"direction", "out"}});
   accepted_ = plain_counter(*registry_, "burrow_http_accepted_total", "Connections accepted.");
   connections_ = plain_gauge(*registry_, "burrow_http_connections", "Connections open.");
-  connections_max_ = plain_gauge(*registry_, "burrow_http_connections_max", "Connections that may be open: http.connections, or what the open files leave.");
-  closed_for_room_ = plain_counter(*registry_, "burrow_http_closed_for_room_total", "Idle connections closed because there were too many.");
-  expires_ = plain_gauge(*registry_, "burrow_http_certificate_expiry_seconds", "When tls.certificate expires, in seconds since 1970; 0 without TLS.");
-  reload_failures_ = plain_counter(*registry_, "burrow_http_certificate_reload_failures_total", "Reloads of the HTTPS certificate files that failed; the previous ones stay in use.");
-  reload_failing_ = plain_gauge(*registry_, "burrow_http_certificate_reload_failing", "1 while the HTTPS certificate files cannot be loaded, and the previous ones are in use.");
+  connections_max_ = plain_gauge(*registry_, "burrow_http_connections_max",
+                                 "Connections that may be open: http.connections, or what the open files leave.");
+  closed_for_room_ = plain_counter(*registry_, "burrow_http_closed_for_room_total",
+                                   "Idle connections closed because there were too many.");
+  expires_ = plain_gauge(*registry_, "burrow_http_certificate_expiry_seconds",
+                         "When tls.certificate expires, in seconds since 1970; 0 without TLS.");
+  reload_failures_ =
+      plain_counter(*registry_, "burrow_http_certificate_reload_failures_total",
+                    "Reloads of the HTTPS certificate files that failed; the previous ones stay in use.");
+  reload_failing_ =
+      plain_gauge(*registry_, "burrow_http_certificate_reload_failing",
+                  "1 while the HTTPS certificate files cannot be loaded, and the previous ones are in use.");
   streams_ = plain_gauge(*registry_, "burrow_http_streams", "Event streams open.");
   events_ = plain_counter(*registry_, "burrow_http_stream_events_total", "Messages sent in event streams.");
 }
