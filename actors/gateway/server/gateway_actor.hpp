@@ -104,6 +104,8 @@ struct gateway_options {
   /// Returns more metrics for /metrics, as Prometheus text. May block briefly; may be null. `with_names` is false for
   /// an anonymous client of a public listener, which must not learn the names of accounts and queues.
   std::function<std::string(bool with_names)> more_metrics{};
+  /// Called before the registry is read for /metrics. May block briefly; may be null.
+  std::function<void()> before_metrics{};
 };
 
 /// Creates the dialects for one thread. `options` must outlive the result.
