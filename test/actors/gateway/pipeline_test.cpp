@@ -32,6 +32,8 @@ TEST_CASE("pipelined inserts share one operation, and so do pipelined deletions"
   CHECK(pipelined_statuses(world, {put, guarded, put, remove, remove, guarded}) == "201 412 204 204 404 201");
   CHECK(world.service->submitted == 3);
   CHECK(world.get("/v1.0/a/q/m?detail=body").body == "y");
+  CHECK(pipelined_statuses(world, {put, request_with("PUT /v1.0/a/q/n", "z")}) == "204 201");
+  CHECK(world.get("/v1.0/a/q/n?detail=body").body == "z");
 }
 
 TEST_CASE("pipelined requests are not merged across queues, accounts, reads or idempotency keys") {
