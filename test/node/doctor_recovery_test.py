@@ -66,7 +66,7 @@ def main():
     with tempfile.TemporaryDirectory(prefix='burrow-test-') as directory:
         issue_https(directory, 5)
         run(BINARY, 'cert', 'ca', '--out', directory).check_returncode()
-        run(BINARY, 'cert', 'node', 'n1', '--out', directory).check_returncode()
+        run(BINARY, 'cert', 'node', 'n1', '--ca', directory, '--out', directory).check_returncode()
         with Node(https=directory, arguments=[
                 '--shards', '2', '--cluster', f'127.0.0.1:{free_ports(1)[0]}', '--cluster-ca', directory + '/ca.pem',
                 '--cluster-certificate', directory + '/n1.pem', '--cluster-key', directory + '/n1.key']) as node:
