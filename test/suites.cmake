@@ -46,9 +46,7 @@ function(burrow_cpp_tests part slowdown)
 endfunction()
 
 if(BURROW_SANITIZE STREQUAL "thread")
-  # These fail: CAF's library is not instrumented, so TSan does not see what orders two turns of an actor and reports
-  # races between them. A suppression would hide our own races too. The fix is to call __tsan_release where a message is
-  # enqueued and __tsan_acquire where the actor resumes.
+  # These suites run actors on real threads. support/caf_under_tsan.cpp shows TSan how CAF orders them.
   foreach(suite threads gateway transport)
     burrow_test(${suite} PART tsan COST 60 COMMAND burrow_${suite}_test --no-colors=1
       ENVIRONMENT TSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}/support/tsan.supp:second_deadlock_stack=1)
@@ -107,7 +105,7 @@ burrow_test(sim_mutations_apply PART suites COMMAND python3 test/sim/mutations/r
 
 # Every test/node/NAME_test.py is a quick suite unless it is listed here.
 set(timing_suites fairness rates weights)
-set(other_suites package upgrade zone_leaders)
+set(other_suites package prometheus upgrade zone_leaders)
 file(GLOB node_suites CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/node node/*_test.py)
 list(TRANSFORM node_suites REPLACE "_test\\.py$" "")
 list(REMOVE_ITEM node_suites ${timing_suites} ${other_suites})
@@ -157,7 +155,7 @@ foreach(suite ${timing_suites})
   burrow_test(${suite} PART timing COST 40 ALONE COMMAND python3 test/node/${suite}_test.py)
 endforeach()
 
-foreach(suite backup bad_input cli cluster floods identity isolation zone_bodies zone_leaders)
+foreach(suite backup bad_input cli cluster floods identity isolation metrics zone_bodies zone_leaders)
   burrow_test(${suite} PART timing COST 150 ALONE ENVIRONMENT ${environment_${suite}}
     COMMAND python3 test/node/${suite}_test.py --timing)
 endforeach()
@@ -167,9 +165,10 @@ burrow_test(dashboard PART timing COST 20 ALONE
   COMMAND test/dashboard/browser_test.py --timing large first_look many_messages)
 
 burrow_test(all PART scenarios COST 900 ALONE COMMAND python3 test/chaos/run.py)
-foreach(suite account_limits addresses pinned_leader production queue_work zone_bodies)
+foreach(suite account_limits addresses pinned_leader production queue_work resources zone_bodies)
   burrow_test(${suite} PART scenarios COST 90 COMMAND python3 test/node/${suite}_test.py --full)
 endforeach()
+burrow_test(prometheus PART scenarios COST 240 COMMAND python3 test/node/prometheus_test.py)
 burrow_test(zone_leaders PART scenarios COST 150 COMMAND python3 test/node/zone_leaders_test.py)
 burrow_test(cluster_backup PART scenarios COST 200 COMMAND python3 test/node/cluster_backup_test.py --full)
 burrow_test(backup_speed PART timing COST 150 ALONE COMMAND python3 test/node/backup_speed.py)

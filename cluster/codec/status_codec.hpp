@@ -12,7 +12,7 @@
 
 namespace burrow::codec {
 
-/// A node of 0.1.0 accepts only 64 bytes. Only backups send more, and they need a later version on every node.
+/// Version 0.1.0 drops a question of more than 64 bytes, so those that it has to answer must stay within that.
 inline constexpr std::size_t status_what_max = 16 * limits::kib;
 /// Leaves room in an order for what is around the text.
 inline constexpr std::size_t status_text_max = limits::control_order_bytes_max - limits::kib;

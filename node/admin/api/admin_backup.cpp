@@ -1,6 +1,6 @@
 // /admin/v1/backup and /admin/v1/restore. The work is in backup/cluster_backups.hpp and tasks/backup_task.hpp.
+#include "actors/gateway/api/names.hpp"
 #include "actors/gateway/text/json_syntax.hpp"
-#include "cluster/queue/takes/claims.hpp"
 #include "node/admin/api/admin_context.hpp"
 #include "node/admin/api/admin_handlers.hpp"
 #include "node/admin/api/admin_request.hpp"
@@ -127,8 +127,8 @@ http_response serve_tenant_restore(admin_context& admin, const admin_request& re
     return invalid("Every field must be a string.");
   const auto tenant = body.value("tenant", ""), as = body.value("as", tenant), ttl = body.value("ttl", "keep");
   const auto from = body.value("from", admin.facts.with.values.backup_to);
-  if (!queue::is_name(tenant) || !queue::is_name(as))
-    return invalid("tenant and as must be account names: 1 to 255 bytes without control characters.");
+  if (!name_problem(tenant).empty() || !name_problem(as).empty())
+    return invalid("tenant and as must be valid account names.");
   if (ttl != "keep" && ttl != "restart") return invalid("ttl must be keep or restart.");
   if (from.empty()) return invalid("Name the backup's location with from, or set backup.to on the node.");
   if (!is_path_text(from)) return invalid(invalid_path_detail);

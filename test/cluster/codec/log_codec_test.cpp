@@ -124,12 +124,13 @@ queue::moved_message any_moved(dice& r, std::vector<raft::body_part>& bodies) {
   m.ttl_restarted = {static_cast<std::int64_t>(r.below(1ULL << 50))};
   m.first_claimed = {static_cast<std::int64_t>(r.below(1ULL << 50))};
   out.keeps_ttl_start = r.chance(500);
+  out.delayed_until = {static_cast<std::int64_t>(r.below(1ULL << 42))};
   out.needs_queue = r.chance(500);
   return out;
 }
 
 queue::action any_move(dice& r, std::vector<raft::body_part>& bodies) {
-  switch (r.below(6)) {
+  switch (r.below(7)) {
   case 0: {
     queue::redrive out{std::nullopt, {3}, {}, r.next(), 100, {}, {}, any_defaults(r), {}};
     if (r.chance(500)) {
@@ -151,6 +152,7 @@ queue::action any_move(dice& r, std::vector<raft::body_part>& bodies) {
     return out;
   }
   case 4: return queue::left{{64}, {any_number(r), any_number(r)}, {any_number(r)}};
+  case 5: return queue::hold_arrivals{duration{r.below(60'000)}};
   default: return queue::begin_life{r.next()};
   }
 }

@@ -73,13 +73,6 @@ void http_exchange::tell_answered(double seconds, std::size_t bytes_out) const {
   if (administrative) to.administrative(told);
 }
 
-bool http_exchange::abandon_long_poll() {
-  const bool long_poll = call_ && is_claim(*call_->made.what) && call_->made.what->wait.count() > 0;
-  if (!long_poll || connection_.is_established()) return false;
-  home_.unclaim(std::exchange(call_, nullptr));
-  return true;
-}
-
 /// An answer that its account has no room for is refused if that loses nothing.
 void http_exchange::hold_answer() {
   const auto size = answer_.body.size();
@@ -117,6 +110,8 @@ std::size_t http_exchange::begin_response(std::string& out, bool keep) {
   const auto bytes_in = arena_.text.size() + body_read_, bytes_out = out.size() - start + size;
   const auto seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - began_).count();
   home_.shared().metrics.answered(route_, answer_.status, seconds, bytes_in, bytes_out);
+  if (call_ && call_->made.what && std::holds_alternative<queue::insert>(call_->made.what->what))
+    home_.shared().metrics.insert_answered(seconds);
   tell_answered(seconds, bytes_out);
   access_.note_refusal(*dialect_, answer_.status);
   access_.rate().took(bytes_in + bytes_out);

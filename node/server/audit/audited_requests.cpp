@@ -1,4 +1,6 @@
-#include "node/server/audited_requests.hpp"
+#include "node/server/audit/audited_requests.hpp"
+
+#include "node/server/audit/operation_line.hpp"
 
 namespace burrow {
 namespace {
@@ -22,6 +24,9 @@ void note_order(audit_log& to, const answered_request& r) {
 
 void audit_requests(gateway_options& of, const std::shared_ptr<audit_log>& to) {
   of.administrative = [to](const answered_request& r) { note_order(*to, r); };
+  of.audited = [to](const audited_operation& done) {
+    if (auto line = audit_line_of(done)) to->later_limited(done.what.queue.tenant, std::move(*line));
+  };
   of.refused = [to](identity::refusal why, std::string_view client, const identity::credential* who) {
     to->count("refused", std::string(to_string(why)), audit_name(who != nullptr ? who->id : "", client));
   };

@@ -8,7 +8,7 @@
 
 namespace burrow {
 
-/// Orders of operators by the native API, refusals, and who of them read bodies of messages.
+/// Purges and settings changes on all listeners, operators' native requests, refusals, and operators who read bodies.
 void audit_requests(gateway_options& of, const std::shared_ptr<audit_log>& to);
 
 } // namespace burrow
