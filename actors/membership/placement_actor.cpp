@@ -5,9 +5,9 @@
 #include "actors/replica/replica_actor.hpp"
 #include "cluster/base/limits.hpp"
 #include "cluster/codec/admin_codec.hpp"
-#include "cluster/queue/version.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace burrow {
 namespace {
@@ -47,6 +47,7 @@ placement_shell::placement_shell(shell<placement_shell>* self, placement_options
   BURROW_ASSERT(o_.transport && o_.table && o_.clock && o_.keep && o_.send);
   seen_[o_.self.node] = {o_.self.node, membership::member_state::alive, now()};
   if (!o_.news.empty()) say(o_.news);
+  tell_version();
   if (known_.map.epoch > 0) act_by_map();
   self_->send(o_.supervisor, get_replicas{me()}); // and told of each change
   self_->send(self_, tick_atom_v);
@@ -57,10 +58,7 @@ caf::behavior placement_shell::behavior() {
       [this](tick_atom) { tick(); },
       [this](flush_atom) { self_->send(o_.supervisor, get_status{me()}); },
       [this](const node_status& m) { on_status(m); },
-      [this](const replicas& m) {
-        replicas_ = m.by_shard;
-        tell_version(true); // those that were restarted have forgotten it
-      },
+      [this](const replicas& m) { replicas_ = m.by_shard; },
       [this](const control_order_said& m) { on_order(m); },
       [this](const members_changed& m) { on_members(m); },
       [this](join_in& m) { on_join(m); },
@@ -73,6 +71,7 @@ caf::behavior placement_shell::behavior() {
       [this](const get_cluster& m) { on_groups_reply(m); },
       [this](const get_queue_zones& m) { self_->send(m.from, queue_zones{traffic_.queue_zones(known_)}); },
       [this](const operator_request& m) { on_request(m); },
+      [this](const finalize_upgrade& m) { submit(finalize_order{o_.cluster, m.version}); },
       [](const control_link&) {},
       [this](stop_atom) { self_->quit(); },
   };
@@ -151,7 +150,7 @@ void placement_shell::on_order(const control_order_said& m) {
   if (auto* const map = std::get_if<map_order>(&*read)) return take(*map);
   if (const auto* const group = std::get_if<group_order>(&*read)) return carry_out(*group);
   const bool of_operator = std::holds_alternative<node_order>(*read) || std::holds_alternative<move_order>(*read) ||
-                           std::holds_alternative<pin_order>(*read);
+                           std::holds_alternative<pin_order>(*read) || std::holds_alternative<finalize_order>(*read);
   if (of_operator && lead_) return submit(std::move(*read));
   if (const auto* const groups = std::get_if<groups_reply>(&*read)) return looked(*groups);
   if (const auto* const question = std::get_if<groups_request>(&*read)) {
@@ -188,27 +187,12 @@ void placement_shell::on_members(const members_changed& m) {
     ticks_.next(self_, now(), o_.every_while_moving);
     if (one.state != membership::member_state::alive && o_.lost) o_.lost(one.id);
   }
-  tell_version(false);
+  tell_version();
 }
 
-std::uint16_t version_known(const map_order& map, const std::vector<membership::member>& members, node_id self) {
-  if (map.map.epoch == 0) return queue::version_first;
-  auto lowest = queue::version_supported;
-  for (const auto& node : map.nodes) {
-    if (node.node == self || node.state == node_state::gone) continue;
-    const auto at = std::ranges::find(members, node.node, &membership::member::id);
-    lowest = std::min(lowest, at == members.end() ? queue::version_first : at->facts.machine);
-  }
-  return lowest;
-}
-
-void placement_shell::tell_version(bool again) {
-  const auto known = version_known(known_, members_, o_.self.node);
-  if (!again && known == version_told_) return;
-  version_told_ = known;
-  self_->send(o_.supervisor, know_version{known});
-  for (const auto& replica : replicas_)
-    if (replica) self_->send(replica, know_version{known});
+void placement_shell::tell_version() {
+  const auto known = usable_version();
+  if (std::exchange(version_told_, known) != known) self_->send(o_.supervisor, know_version{known});
 }
 
 // ---- the map -------------------------------------------------------------------------------------------------------
@@ -218,8 +202,8 @@ void placement_shell::take(const map_order& m) {
   if (!o_.keep(m)) return; // told again: reports say which map is known here
   known_ = m;
   busy_until_ = now() + busy_after_news;
+  tell_version(); // first, so that the directory has the format before a new replica stores anything
   act_by_map();
-  tell_version(false);
   pins_.settle(known_.map, now());
 }
 

@@ -7,6 +7,7 @@
 
 #include "actors/common/cluster_messages.hpp"
 #include "actors/common/cluster_metrics.hpp"
+#include "actors/common/cluster_version.hpp"
 #include "actors/common/leaders.hpp"
 #include "actors/common/messages.hpp"
 #include "actors/common/peer_transport.hpp"
@@ -66,6 +67,7 @@ struct placement_options {
   std::function<void(node_id)> lost;               ///< a node is suspect, dead or gone; may be null
   traffic_options traffic;
   std::shared_ptr<cluster_metrics> metrics; ///< may be null
+  std::shared_ptr<const cluster_version> version; ///< may be null
 };
 
 /// peer transport → placement actor: a stranger asks to be let in; `answer` is called once.
@@ -121,6 +123,11 @@ struct operator_answer {
   bool begun = false;
 };
 
+/// Administration → placement actor. There is no reply: repeat it until the map has that version.
+struct finalize_upgrade {
+  std::uint16_t version = 0;
+};
+
 /// Understands the above, control_order_said (of kind admin.proto), members_changed, node_status, replicas,
 /// shard_results and stop_atom.
 /// `detached`: on a thread of its own, where `keep` waits for a disk.
@@ -136,5 +143,6 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::get_cluster)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::cluster_groups)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::get_queue_zones)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::queue_zones)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::finalize_upgrade)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::operator_request)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::operator_answer)

@@ -93,8 +93,10 @@ void placement_shell::took(const queue::registry_answer& m) {
 /// The cluster is as old as this process: the map is written, and then read back like any other.
 void placement_shell::found_cluster() {
   if (known_.map.epoch == founding_epoch) return write(known_.map, known_.nodes, {}, nullptr);
-  if (auto map = founding_map(o_.self.node, o_.shards, lead_->reports.fresh(now())))
-    write(std::move(*map), {o_.self}, {}, nullptr);
+  auto map = founding_map(o_.self.node, o_.shards, lead_->reports.fresh(now()));
+  if (!map) return;
+  map->version = finalized_here();
+  write(std::move(*map), {o_.self}, {}, nullptr);
 }
 
 void placement_shell::answer_asking() {
@@ -120,6 +122,8 @@ void placement_shell::plan() {
   }
   if (writing_) return;
   if (!lead_->read) return read_shard0();
+  // A restore or a recovery creates a map without the version of its data.
+  if (lead_->map.version < finalized_here()) return write_version(finalized_here());
   // Any node may have moved or been upgraded, this one too.
   auto nodes = with_announced(lead_->nodes, members_);
   for (auto& n : nodes) {
@@ -168,6 +172,15 @@ void placement_shell::write(shard_map map, std::vector<node_entry> nodes, std::v
   writing_->steps = std::move(steps);
   if (writing_->left == 0) return written();
   self_->send(replicas_.front(), std::move(work));
+}
+
+void placement_shell::write_version(std::uint16_t version) {
+  auto map = lead_->map;
+  map.version = version;
+  ++map.epoch;
+  write(std::move(map), lead_->nodes, {}, [this, version](bool done) {
+    if (done) say("the upgrade to cluster version " + std::to_string(version) + " was finalized");
+  });
 }
 
 void placement_shell::written() {
@@ -226,7 +239,7 @@ void placement_shell::admit(join_in& m, const join_request& q) {
   if (!lead_->read || writing_)
     return answer_join(m, no_admission(standing::member, "the cluster's metadata is being updated", o_.cluster));
   auto decision = placement::decide_join({o_.cluster, o_.shards, o_.shards_per_tenant, lead_->map, lead_->nodes,
-                                          nodes_in(seen_), version_known(known_, members_, o_.self.node)},
+                                          nodes_in(seen_), usable_version()},
                                          q);
   if (decision.write.empty()) return answer_join(m, std::move(decision.answer));
   auto nodes = lead_->nodes;
@@ -271,6 +284,9 @@ void placement_shell::run_queued() {
       say(at->name + " was set to " + std::string(to_string(m->wanted)) +
           (m->reason.empty() ? "" : ", forced: " + m->reason));
       write(lead_->map, std::move(nodes), {}, nullptr);
+    } else if (const auto* const f = std::get_if<finalize_order>(&request); f != nullptr && f->cluster == o_.cluster) {
+      if (f->version > lead_->map.version && can_finalize(lead_->nodes, members_, o_.self.node, f->version))
+        write_version(f->version);
     } else if (auto steps = requested_steps(view(), o_.cluster, request); !steps.empty()) {
       auto next = applied(lead_->map, lead_->nodes, steps);
       write(std::move(next.map), std::move(next.nodes), std::move(steps), nullptr);

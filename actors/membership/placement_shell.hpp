@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/membership/led_traffic.hpp"
+#include "actors/membership/node_versions.hpp"
 #include "actors/membership/pin_requests.hpp"
 #include "actors/membership/placement_actor.hpp"
 #include "cluster/placement/orders.hpp"
@@ -112,9 +113,6 @@ struct placement_writing {
 
 void answer_join(const join_in& m, placement::join_answer a);
 [[nodiscard]] std::vector<placement::node_seen> nodes_in(const std::map<node_id, placement::node_seen>& seen);
-/// What every node of the map knows of the queue machine; one that was not heard of may be of an old program.
-[[nodiscard]] std::uint16_t version_known(const placement::map_order& map,
-                                          const std::vector<membership::member>& members, node_id self);
 
 class placement_shell {
 public:
@@ -126,6 +124,10 @@ public:
 private:
   [[nodiscard]] caf::actor me() const { return caf::actor_cast<caf::actor>(self_); }
   [[nodiscard]] instant now() const { return {o_.clock().steady.count()}; }
+  [[nodiscard]] std::uint16_t finalized_here() const { return o_.version ? o_.version->finalized() : std::uint16_t{0}; }
+  [[nodiscard]] std::uint16_t usable_version() const {
+    return version_known(known_, members_, o_.self.node, finalized_here());
+  }
 
   // Every node (placement_actor.cpp).
   void tick();
@@ -135,7 +137,7 @@ private:
   void tell_planner(const placement::admin_message& what);
   void on_order(const control_order_said& m);
   void on_members(const members_changed& m);
-  void tell_version(bool again);
+  void tell_version();
   void on_join(join_in& m);
   void hand_over();
   void look(placement_view_requests::receiver then);
@@ -164,7 +166,8 @@ private:
   void publish_to(node_id node);
   void order(const std::vector<placement::step>& steps);
   void admit(join_in& m, const placement::join_request& q);
-  /// Takes a node_order, move_order or pin_order. A node that does not lead shard 0 sends it to the one that does.
+  void write_version(std::uint16_t version);
+  /// Takes an operator's order. A node that does not lead shard 0 sends it to the one that does.
   void submit(placement::admin_message request);
   void run_queued();
   void answer_asking();
@@ -174,7 +177,7 @@ private:
   placement_options o_;
   placement::map_order known_; ///< as it was made durable; epoch 0: none
   std::vector<caf::actor> replicas_;
-  std::uint16_t version_told_ = 0; ///< to these
+  std::uint16_t version_told_ = 0; ///< to the supervisor
   std::optional<node_status> status_;
   placement::group_watch watch_;
   replica_sizes sizes_;

@@ -32,7 +32,7 @@ struct replica_actor_options {
   leader_sink leader;                     ///< may be null
 };
 
-/// Every node of the cluster knows the queue machine up to this version (replica::know_version).
+/// Shards may switch to this version of the queue machine (replica::know_version).
 struct know_version {
   std::uint16_t version = 1;
 };

@@ -6,6 +6,8 @@
 #include "cluster/storage/format.hpp"
 #include "cluster/storage/keys.hpp"
 
+#include <algorithm>
+
 namespace burrow {
 
 /// Shard 0 is the metadata shard: it has a replica like the others.
@@ -61,16 +63,38 @@ void node_shell::on_erased(shard_id shard) {
   tell_replicas();
 }
 
-/// From now on shards here may be of that version. An older program has to refuse the directory, so the record that it
-/// reads first says so.
+/// In a cluster, a version that is not finalized depends on the other nodes, and the placement actor reports it.
+std::uint16_t node_shell::version_at_start() const {
+  if (!o_.version) return o_.led_by ? queue::version_first : queue::version_supported;
+  return o_.led_by ? std::max(queue::version_first, o_.version->finalized()) : o_.version->in_force();
+}
+
+/// An older program must refuse a directory whose shards it cannot read. The replicas therefore learn a version only
+/// after the node record, which that program reads first, is synced with its format.
 void node_shell::on_version(const know_version& m) {
+  version_wanted_ = m.version;
   const auto format = keys::format_of_machine(m.version);
-  if (!o_.identity || o_.identity->format >= format) return;
+  if (!o_.identity || o_.identity->format >= format) return tell_version();
   o_.identity->format = format;
   auto batch = std::make_shared<write_batch>();
   batch->put(family::raft_state, keys::node_wide("node"), codec::encode_node(*o_.identity));
+  // Formats ascend as tickets must, so the confirmation says which one is synced.
+  const persist_ticket ticket{format};
   self_->send(helpers_.log_writer, fence{keys::no_shard, {1}, me()});
-  self_->send(helpers_.log_writer, persist{keys::no_shard, {1}, {persist_ticket{1}, std::move(batch), true}, me()});
+  self_->send(helpers_.log_writer, persist{keys::no_shard, {1}, {ticket, std::move(batch), true}, me()});
+}
+
+void node_shell::on_format_synced(std::uint32_t format) {
+  format_synced_ = format;
+  tell_version();
+  if (o_.version) o_.version->raise(format);
+}
+
+void node_shell::tell_version() {
+  if (o_.identity && format_synced_ < keys::format_of_machine(version_wanted_)) return;
+  version_known_ = version_wanted_;
+  for (const auto& r : replicas_)
+    if (r.alive) self_->send(r.handle, know_version{version_known_});
 }
 
 } // namespace burrow

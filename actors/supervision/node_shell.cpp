@@ -3,7 +3,6 @@
 #include "actors/queue/usage_gate.hpp"
 #include "actors/replica/ticker_actor.hpp"
 #include "cluster/base/limits.hpp"
-#include "cluster/queue/version.hpp"
 #include "cluster/storage/keys.hpp"
 
 namespace burrow {
@@ -29,7 +28,8 @@ caf::behavior node_shell::behavior() {
       [this](const host_shard& m) { on_host(m); },
       [this](const know_version& m) { on_version(m); },
       [this](const persisted& m) {
-        if (m.shard != keys::no_shard) on_erased(m.shard);
+        if (m.shard == keys::no_shard) return on_format_synced(static_cast<std::uint32_t>(m.ticket.value));
+        on_erased(m.shard);
       },
       // What else the log writer says to whom it takes for a replica; an unexpected message would come back to it as an
       // error, and end it.
@@ -88,8 +88,7 @@ void node_shell::start_replica(std::size_t shard) {
   options.shard = {id, o_.self, o_.must_check && o_.must_check(id), o_.witness, catch_up_, o_.flights};
   options.shard.replica = child.hosted->replica;
   if (!child.hosted->alone) options.shard.initial = raft::configuration{child.hosted->founders, {}, {}};
-  // Among others the cluster's map says who may have a replica (placement_actor.hpp).
-  options.shard.version_known = o_.led_by ? queue::version_first : queue::version_supported;
+  options.shard.version_known = version_known_;
   options.start = child.start;
   options.data = o_.data;
   options.clock = o_.clock;

@@ -68,7 +68,10 @@ private:
   void on_host(const host_shard& m);
   void erase(std::size_t shard);
   void on_erased(shard_id shard);
+  [[nodiscard]] std::uint16_t version_at_start() const;
   void on_version(const know_version& m);
+  void on_format_synced(std::uint32_t format);
+  void tell_version();
 
   // What is asked of it (node_requests.cpp).
   void on_resolve(const resolve& m);
@@ -100,6 +103,9 @@ private:
   std::vector<caf::actor> status_askers_;
   node_status status_;
   std::uint64_t status_round_ = 0;
+  std::uint32_t format_synced_ = o_.identity ? o_.identity->format : 0;
+  std::uint16_t version_known_ = version_at_start(); ///< as the replicas were told
+  std::uint16_t version_wanted_ = version_known_;    ///< as they are told once the format is synced
   stop_stage stopping_ = stop_stage::running;
 };
 

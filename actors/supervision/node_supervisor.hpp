@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/common/actor_metrics.hpp"
+#include "actors/common/cluster_version.hpp"
 #include "actors/common/leaders.hpp"
 #include "actors/common/messages.hpp"
 #include "actors/common/peer_transport.hpp"
@@ -62,6 +63,7 @@ struct node_supervisor_options {
   std::function<void(const std::vector<caf::actor>&)> replicas_changed;
   std::shared_ptr<const leaders> led_by;  ///< queue_settings::led_by
   std::optional<codec::node_record> identity; ///< as it is stored; no value: nobody keeps its format up
+  std::shared_ptr<cluster_version> version;   ///< follows that format; null: a single node uses the latest version
   std::size_t queue_actors_per_tenant_max = limits::queues_per_tenant_max; ///< at a time; idle ones make room
   std::shared_ptr<prometheus::Registry> registry;
   /// The same figures as the registry's, for whoever shares them (the log writer); made here if null.

@@ -50,6 +50,7 @@ void write(proto::placed_map& out, const shard_map& in) {
   out.set_layout(layout);
   out.set_epoch(in.epoch);
   out.set_next_replica(in.next_replica.value);
+  out.set_version(in.version);
   const auto nodes = nodes_of(in);
   for (const auto n : nodes) out.add_nodes(n.value);
   const auto number = [&](node_id n) {
@@ -121,6 +122,7 @@ struct writer {
   void operator()(const groups_reply& in) const { write_order(*out.mutable_groups_reply(), in); }
   void operator()(const move_order& in) const { write_order(*out.mutable_move(), in); }
   void operator()(const pin_order& in) const { write_order(*out.mutable_pin(), in); }
+  void operator()(const finalize_order& in) const { write_order(*out.mutable_finalize(), in); }
 };
 
 // ---- reading ----------------------------------------------------------------------------------------------------
@@ -184,6 +186,8 @@ result<shard_map> read(const proto::placed_map& in) {
   shard_map out;
   out.epoch = in.epoch();
   out.next_replica = {in.next_replica()};
+  if (in.version() > 0xFFFF) return bad("shard map has an invalid version");
+  out.version = static_cast<std::uint16_t>(in.version());
   for (const auto& s : in.shards()) {
     auto place = read(s, in);
     if (!place) return place.error();
@@ -332,6 +336,7 @@ result<admin_message> decode_admin(std::string_view bytes) {
   case proto::admin_envelope::kGroupsReply: return read_order(m.groups_reply());
   case proto::admin_envelope::kMove: return read_order(m.move());
   case proto::admin_envelope::kPin: return read_order(m.pin());
+  case proto::admin_envelope::kFinalize: return read_order(m.finalize());
   case proto::admin_envelope::WHAT_NOT_SET: break;
   }
   return bad("unknown admin message type");

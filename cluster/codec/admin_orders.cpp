@@ -183,4 +183,14 @@ result<admin_message> read_order(const proto::pin_order& in) {
   return admin_message{pin_order{read(in.cluster()), {static_cast<std::uint16_t>(in.shard())}, {in.to()}}};
 }
 
+void write_order(proto::finalize_order& out, const finalize_order& in) {
+  write(*out.mutable_cluster(), in.cluster);
+  out.set_version(in.version);
+}
+
+result<admin_message> read_order(const proto::finalize_order& in) {
+  if (!in.has_cluster() || in.version() > 0xFFFF) return bad_order("finalize command has no valid cluster or version");
+  return admin_message{finalize_order{read(in.cluster()), static_cast<std::uint16_t>(in.version())}};
+}
+
 } // namespace burrow::codec

@@ -114,6 +114,6 @@ struct node_order {
   bool operator==(const node_order&) const = default;
 };
 using admin_message = std::variant<join_request, join_answer, map_order, node_order, report_order, group_order,
-                                   groups_request, groups_reply, move_order, pin_order>;
+                                   groups_request, groups_reply, move_order, pin_order, finalize_order>;
 
 } // namespace burrow::placement

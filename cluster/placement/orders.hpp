@@ -54,6 +54,13 @@ struct pin_order {
   bool operator==(const pin_order&) const = default;
 };
 
+/// To the leader of shard 0: set the map's version, if every node supports it. 0.1.0 ignores it.
+struct finalize_order {
+  hash128 cluster;
+  std::uint16_t version = 0;
+  bool operator==(const finalize_order&) const = default;
+};
+
 /// The report with times as the receiver's clock would have shown them.
 [[nodiscard]] report_order as_of(report_order report, instant now);
 

@@ -56,6 +56,9 @@ struct shard_map {
   std::uint64_t epoch = 0;            ///< 0: there is none yet
   replica_id next_replica{1};         ///< above every one that was ever placed
   std::vector<shard_place> shards;    ///< by number, the metadata shard first
+  /// The machine version that was finalized; 0 if none was. It is part of the map because every node learns the map,
+  /// a joining one before it stores anything.
+  std::uint16_t version = 0;
   bool operator==(const shard_map&) const = default;
 };
 

@@ -22,6 +22,9 @@ inline constexpr std::uint16_t version_retention = 5;
 inline constexpr std::uint16_t version_first_claim = 5;
 /// A command can depend on whether a queue exists, which means that it has settings. A queue is deleted in one step.
 inline constexpr std::uint16_t version_existence = 5;
+/// The version of 0.1.0. Shards switch up to this one as soon as all nodes support it. A later one waits until the
+/// upgrade is finalized, so that the nodes can go back to the previous release.
+inline constexpr std::uint16_t version_automatic = 4;
 /// The highest that this binary can apply. The shard's record says which one is in force.
 inline constexpr std::uint16_t version_supported = 5;
 

@@ -33,6 +33,7 @@ struct replica_coverage {
                 replicas_lost = 0, borders_missed = 0, blocks_unreadable = 0, settings_changed = 0, long_regroups = 0;
   std::uint64_t bodies_from_zone = 0, bodies_from_leader = 0, bodies_missed = 0, bodies_wrong = 0,
                 body_reads_during_installs = 0, body_fetches_failed = 0;
+  std::uint64_t entries_before_finalize = 0, entries_with_mixed_versions = 0;
 };
 
 /// How often rare things happened: a run that meets none of them proves little.
@@ -89,6 +90,8 @@ inline constexpr coverage_field coverage_fields[] = {
     {"blocks_unreadable", &coverage::blocks_unreadable},
     {"settings_changed", &coverage::settings_changed},
     {"long_regroups", &coverage::long_regroups},
+    {"entries_before_finalize", &coverage::entries_before_finalize},
+    {"entries_with_mixed_versions", &coverage::entries_with_mixed_versions},
     {"bodies_from_zone", &coverage::bodies_from_zone},
     {"bodies_from_leader", &coverage::bodies_from_leader},
     {"bodies_missed", &coverage::bodies_missed},

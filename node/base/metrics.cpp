@@ -2,6 +2,7 @@
 
 #include "actors/common/actor_metrics.hpp"
 #include "actors/common/cluster_metrics.hpp"
+#include "actors/common/cluster_version.hpp"
 #include "actors/gateway/server/gateway_metrics.hpp"
 #include "actors/transport/metrics.hpp"
 #include "node/base/node_metrics.hpp"
@@ -29,6 +30,7 @@ std::vector<metric_line> metric_lines() {
   const auto registry = std::make_shared<prometheus::Registry>();
   const actor_metrics actors(registry);
   const cluster_metrics cluster(registry);
+  const cluster_version version(registry, 0);
   const gateway_metrics http(registry);
   const node_metrics node(registry);
   const transport::metrics between(registry);

@@ -227,7 +227,7 @@ std::vector<cli_command> all_commands() {
                      tail_commands,   tenant_commands,         key_commands,     status_commands,  top_commands,
                      doctor_commands, config_commands,         context_commands, bench_commands,   simulate_commands,
                      backup_commands, shard_commands,          recover_commands, cluster_commands, change_commands,
-                     cert_commands,   completion_commands})
+                     upgrade_commands, cert_commands,   completion_commands})
     for (auto& command : part()) all.push_back(std::move(command));
   all.push_back({"version",
                  "burrow version",

@@ -77,6 +77,7 @@ std::vector<cli_command> backup_commands();
 std::vector<cli_command> shard_commands();
 std::vector<cli_command> cluster_commands();
 std::vector<cli_command> change_commands();
+std::vector<cli_command> upgrade_commands();
 std::vector<cli_command> top_commands();
 std::vector<cli_command> tail_commands();
 std::vector<cli_command> tenant_commands();

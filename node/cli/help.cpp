@@ -36,6 +36,7 @@ Maintain and recover:
   node        Drain or remove a node
   shard       Move or repair a shard, or choose its leader
   rebalance   Show the moves that would balance the cluster
+  upgrade     Show or finalize an upgrade
   backup      Create and verify backups
   restore     Restore a backup into a new data directory
   recover     Form a new cluster from the surviving nodes

@@ -90,6 +90,7 @@ private:
   std::shared_ptr<recent_takers> takers_ = std::make_shared<recent_takers>();
   std::shared_ptr<recent_refusals> refusals_ = std::make_shared<recent_refusals>();
   std::shared_ptr<ended_sessions> signed_out_ = std::make_shared<ended_sessions>();
+  std::shared_ptr<cluster_version> version_ = std::make_shared<cluster_version>(registry_, data_.identity.format);
   local_operator operator_ = make_local_operator();
   caf::actor supervisor_;
   std::optional<damage_watch> damage_watch_;
@@ -106,6 +107,7 @@ void running_node::spawn_tree(std::shared_ptr<apply_crash_marker> witness) {
   node_supervisor_options options;
   options.self = data_.identity.node;
   options.identity = data_.identity;
+  options.version = version_;
   options.routing = routing();
   options.data = data_.store;
   options.clock = read_clocks;
@@ -323,6 +325,7 @@ result<void> running_node::start(std::unique_ptr<startup_server> startup) {
                                                    audit_,
                                                    std::move(figures),
                                                    own_entry(with_.values, data_.identity.node),
+                                                   version_,
                                                    cluster_ ? cluster_->placement() : caf::actor{},
                                                    cluster_ ? cluster_->router() : caf::actor{},
                                                    cluster_ ? cluster_->status_server() : caf::actor{},

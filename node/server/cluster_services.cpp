@@ -191,6 +191,7 @@ void cluster_services::fill(node_supervisor_options& options) {
   for (std::uint16_t i = 0; i <= identity_.shards; ++i) table_->replica_says({i}, {});
   options.led_by = table_;
   traffic_ = {std::make_shared<traffic_table>(identity_.shards), options.weight, with_.leaders_follow};
+  version_ = options.version;
   options.hosted = hosted_;
   options.transport = transport_;
   options.leader = [table = table_](shard_id shard, std::optional<node_id> leader) {
@@ -238,6 +239,7 @@ result<void> cluster_services::start(caf::actor_system& system, const caf::actor
   o.news = news_;
   o.traffic = traffic_;
   o.metrics = metrics_;
+  o.version = version_;
   o.status = std::move(status);
   o.lost = [net = net_](node_id peer) { net->lost(peer, false); };
   placement_ = spawn_placement_actor(system, std::move(o), true);

@@ -89,6 +89,7 @@ private:
   traffic_options traffic_;
   std::shared_ptr<cluster_metrics> metrics_ = std::make_shared<cluster_metrics>(registry_);
   codec::node_record identity_;
+  std::shared_ptr<const cluster_version> version_;
   std::shared_ptr<const rocks_store> store_;
   std::string listen_address_; ///< the host of `cluster`, resolved
   std::string news_; ///< of this start, for the cluster's events

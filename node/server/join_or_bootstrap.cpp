@@ -3,7 +3,7 @@
 #include "cluster/codec/admin_codec.hpp"
 #include "cluster/placement/bootstrap.hpp"
 #include "cluster/queue/version.hpp"
-#include "cluster/storage/keys.hpp"
+#include "cluster/storage/format.hpp"
 #include "node/base/files/data_directory.hpp"
 #include "node/base/files/durable_file.hpp"
 #include "node/base/node_process.hpp"
@@ -102,6 +102,20 @@ private:
   std::map<std::uint64_t, join_handler::answer> askers_;
   std::uint64_t last_ = 0;
 };
+
+/// A new cluster starts finalized, unless one of its founders runs another release.
+formed new_cluster(const hash128& cluster, const node_entry& self, std::vector<node_entry> nodes, std::uint16_t shards) {
+  const bool same_release = std::ranges::all_of(nodes, [&](const node_entry& n) { return n.version == self.version; });
+  const auto version = same_release ? queue::version_supported : std::uint16_t{0};
+  formed out;
+  out.record = {self.node, cluster, shards, limits::shards_per_tenant, keys::format_of_machine(version)};
+  nodes.insert(nodes.begin(), self);
+  if (auto map = first_map_of(nodes, shards)) {
+    map->version = version;
+    out.map = map_order{cluster, std::move(*map), std::move(nodes)};
+  }
+  return out;
+}
 
 class former {
 public:
@@ -212,7 +226,7 @@ private:
       last_words_ = fmt::format("{}: belongs to a different cluster than {}/{}", address, with_.data, cluster_file);
     } else if (news == join_news::admitted) {
       formed out;
-      out.record = {self_.node, *a.cluster, a.shards, a.shards_per_tenant, keys::format_version};
+      out.record = {self_.node, *a.cluster, a.shards, a.shards_per_tenant, keys::format_of_machine(a.map.version)};
       out.map = map_order{*a.cluster, a.map, a.nodes};
       done_ = std::move(out);
     } else if (news == join_news::name_taken) {
@@ -248,13 +262,7 @@ private:
       } else if (const auto* const a = std::get_if<join_answer_effect>(&e)) {
         in_->answer(a->question, a->answer);
       } else if (const auto* const c = std::get_if<create_effect>(&e)) {
-        formed out;
-        out.record = {self_.node, c->cluster, static_cast<std::uint16_t>(with_.shards), limits::shards_per_tenant,
-                      keys::format_version};
-        auto nodes = c->others;
-        nodes.insert(nodes.begin(), self_);
-        if (auto map = first_map_of(nodes, out.record.shards)) out.map = map_order{c->cluster, std::move(*map), nodes};
-        done_ = std::move(out);
+        done_ = new_cluster(c->cluster, self_, c->others, static_cast<std::uint16_t>(with_.shards));
       } else {
         ask(std::get<join_effect>(e).address, std::nullopt);
       }
@@ -319,7 +327,7 @@ result<formed> form(const settings& with, node_id self, peer_transport& transpor
   if (with.join.empty() && !*was_in) {
     formed out;
     out.record = {self, {random_number(), random_number()}, static_cast<std::uint16_t>(with.shards),
-                  limits::shards_per_tenant, keys::format_version};
+                  limits::shards_per_tenant, keys::format_latest};
     return out;
   }
   return former(with, self, transport, std::move(*was_in)).run(joins);

@@ -61,8 +61,8 @@ std::uint16_t version_needed(const action& command) {
 
 error upgrade_required(std::uint16_t version) {
   return {errc::unavailable, "This request needs version " + std::to_string(version) +
-                                 " of the queue machine, which not every node of the cluster supports. Upgrade all "
-                                 "nodes, then retry."};
+                                 " of the queue machine, which is not enabled yet. Upgrade all nodes, run "
+                                 "burrow upgrade finalize, then retry."};
 }
 
 } // namespace burrow::queue

@@ -1,5 +1,5 @@
 // The machine version that a command needs. An older program would ignore the parts that it does not know, and its
-// replica would diverge, so such a command is not logged until every node supports that version.
+// replica would diverge, so such a command is not logged until the upgrade to that version is finalized.
 #pragma once
 
 #include "cluster/queue/command.hpp"
@@ -23,7 +23,7 @@ inline constexpr std::uint16_t version_trailers = 5, version_properties = 5;
 [[nodiscard]] std::uint16_t version_of(const remove& command);
 [[nodiscard]] std::uint16_t version_of(const purge& command);
 
-/// The error for a command that needs a version which some node does not support.
+/// The error for a command that needs a version which the cluster has not enabled.
 [[nodiscard]] error upgrade_required(std::uint16_t version);
 
 } // namespace burrow::queue

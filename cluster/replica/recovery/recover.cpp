@@ -116,8 +116,13 @@ result<recovered_store> recover_store(store& data, node_id self, const recovery&
     return error{errc::corrupt, "the metadata shard cannot be repaired: " + out.damaged[0].second};
   if (metadata)
     if (auto done = write_map(data, self, plan); !done) return done.error();
+  const auto stored = data.get(family::raft_state, keys::node_wide("node"), read_tier::disk);
+  if (!stored) return stored.error();
+  // A recovery does not finalize an upgrade, so the directory keeps its format.
+  const auto before = codec::decode_node(stored->value);
+  const auto format = before ? before->format : keys::format_latest;
   write_batch batch;
-  const codec::node_record who{self, plan.cluster, plan.shards, plan.shards_per_tenant, keys::format_latest};
+  const codec::node_record who{self, plan.cluster, plan.shards, plan.shards_per_tenant, format};
   batch.put(family::raft_state, keys::node_wide("node"), codec::encode_node(who));
   if (auto done = data.write(batch); !done) return done.error();
   if (auto done = data.sync(); !done) return done.error();

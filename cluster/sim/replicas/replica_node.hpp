@@ -73,6 +73,7 @@ struct replica_node {
   std::uint64_t drift = 1000; ///< of its steady clock, per mille
   std::int64_t wall_offset_ms = 0;
   bool low = false;
+  std::uint16_t version_known = 0; ///< in a world with an upgrade: as its replicas are told
   std::unique_ptr<memory_store> store;
   std::shared_ptr<catch_up_line> catch_up;
   std::shared_ptr<flight_rule> flights; ///< may be null

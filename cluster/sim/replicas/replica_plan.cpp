@@ -8,6 +8,8 @@ namespace {
 constexpr std::uint64_t first_changing_seed = 1'000'000'000;
 /// Likewise for seeds that fetch bodies by reference.
 constexpr std::uint64_t first_by_ref_seed = 3'000'000'000;
+/// Likewise for seeds that upgrade the cluster.
+constexpr std::uint64_t first_upgrade_seed = 5'000'000'000;
 
 } // namespace
 
@@ -52,6 +54,7 @@ replica_plan draw_replica_plan(std::uint64_t seed) {
   if (seed >= first_changing_seed && seed % 4 != 0) p.changing = random(seed ^ 0xC4A6E).between(200, 900);
   if (seed >= first_by_ref_seed && seed % 4 != 0)
     p.by_ref_above = static_cast<std::uint32_t>(random(seed ^ 0xB0D1E5).between(1, 40));
+  if (seed >= first_upgrade_seed && seed % 2 != 0) p.finalize_at = random(seed ^ 0xF1A4).between(1, p.base.steps);
   return p;
 }
 
@@ -65,6 +68,7 @@ std::string replica_plan::text() const {
          (moving > 0 ? ", " + n(moving) + " moving" : "") + (ordered > 0 ? ", " + n(ordered) + " ordered" : "") +
          (changing > 0 ? ", " + n(changing) + " changing" : "") +
          (by_ref_above > 0 ? ", bodies above " + n(by_ref_above) + " bytes by reference" : "") +
+         (finalize_at > 0 ? ", finalized at step " + n(finalize_at) : "") +
          (flight > 0 ? ", " + n(flight) + " unwritten beside others" : "") +
          (through_codec > 0 ? ", through the codec" : "") + ", " + base.text();
 }

@@ -92,6 +92,7 @@ void replica_world::commit(replica_slot& s, log_index index) {
     quotas::logged(t, facts.book, found_);
     if (std::holds_alternative<queue::left>(t.command.what)) aimed_ = std::max(aimed_, sometimes);
   }, [&](const queue::entry_command& entry, const queue::outcome& out) {
+    if (plan_.finalize_at > 0) check_version(entry, out);
     if (plan_.moving > 0) moves_.applied(s.shard, entry, out, found_);
     for (const auto& c : out.changes.changes)
       if (c.value && c.key.front() == queue::key::regroup_family) ++met_.long_regroups;

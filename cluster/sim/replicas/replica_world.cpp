@@ -37,6 +37,7 @@ replica_world::replica_world(const replica_plan& p)
   if (b.fault_every > 0) schedule(b.fault_every, kind::fault);
   if (b.quiet_every > 0) schedule(b.quiet_every, kind::quiet);
   schedule(impatient_after, kind::impatient);
+  if (p.finalize_at > 0) schedule(0, kind::upgrade);
 }
 
 clock_reading replica_world::clock_of(const replica_node& n) const {
@@ -136,6 +137,7 @@ void replica_world::handle_world(const event& e) {
     replace_lost();
     return schedule(impatient_after, e.what);
   case kind::heal: return net_.heal();
+  case kind::upgrade: return advance_upgrade();
   case kind::body_read: return deliver_body_read({e.slot});
   case kind::body_tick: return tick_fetcher();
   default: return;

@@ -57,6 +57,7 @@ class replica_world {
     quiet,
     impatient,
     heal,
+    upgrade,
     body_read,
     body_tick
   };
@@ -147,6 +148,11 @@ class replica_world {
   void read(replica_node& n, replica_slot& s, std::uint64_t load);
   void check_store(const replica_node& n, const replica_slot& s, bool at_rest);
 
+  // replica_upgrade.cpp: an upgrade that the nodes learn of at different times
+  void forget_version(replica_node& n);
+  void advance_upgrade();
+  void check_version(const queue::entry_command& entry, const queue::outcome& out);
+
   // replica_faults.cpp
   void start_node(replica_node& n);
   void crash(replica_node& n);
@@ -204,6 +210,7 @@ class replica_world {
   std::vector<packet> slots_;
   std::vector<std::uint64_t> free_slots_;
   bool calm_ = false;
+  bool finalized_ = false;
   micros quiet_until_ = 0;
   std::uint64_t aimed_ = 0; ///< how much what has just happened is worth a crash
   static constexpr std::uint64_t often = 1, sometimes = 5, seldom = 20;

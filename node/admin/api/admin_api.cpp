@@ -22,6 +22,10 @@ std::string reply_to_node(const admin_context& admin, const std::string& query) 
   if (query.starts_with(history_asked))
     return admin.history->page(std::chrono::seconds(parse_number(query.substr(history_asked.size())).value_or(0)))
         .dump();
+  if (query == upgrade_asked) {
+    const auto report = admin.upgrade->own_report();
+    return report ? encode_upgrade_report(*report) : std::string{};
+  }
   if (query != "doctor") return {};
   const auto found = own_findings(admin);
   return found ? to_json(*found).dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace) : std::string{};

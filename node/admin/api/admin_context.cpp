@@ -31,6 +31,10 @@ admin_context::admin_context(caf::actor_system& actors, caf::actor node_supervis
       std::make_unique<partial_redrives>(jobs, system, reach(), routing, read_clocks, facts.identity.node, ask_others);
   history = std::make_unique<node_history>(
       jobs, [this] { return counters_of(facts); }, read_clocks);
+  const auto finalize_after = s.upgrade_finalize == "auto" ? std::optional{s.upgrade_finalize_after} : std::nullopt;
+  upgrade = std::make_unique<upgrade_task>(jobs, system, *others,
+                                           upgrade_options{facts.self, supervisor, facts.placement, reach(), facts.store,
+                                                           facts.version, facts.audit, facts.started, finalize_after});
   sessions = std::make_unique<sign_outs>(facts.signed_out, s.data, ask_others);
   if (facts.source && s.auth != "none") sessions->start_catching_up(jobs);
 }
@@ -43,6 +47,7 @@ void admin_context::stop() {
   redrives.reset();
   history.reset();
   sessions.reset();
+  upgrade.reset();
   others.reset();
   backup.reset();
   supervisor = nullptr;

@@ -19,6 +19,7 @@
 #include "node/admin/common/shard_questions.hpp"
 #include "node/admin/identity/sign_outs.hpp"
 #include "node/admin/tasks/tenant_removal.hpp"
+#include "node/admin/tasks/upgrade_task.hpp"
 #include "node/base/files/data_directory.hpp"
 
 #include <nlohmann/json.hpp>
@@ -38,6 +39,7 @@ struct admin_facts {
   std::shared_ptr<audit_log> audit;
   std::shared_ptr<node_metrics> metrics;
   placement::node_entry self;
+  std::shared_ptr<const cluster_version> version; ///< current, unlike identity.format
   // Of a member of a cluster; null: a lone node.
   caf::actor placement{}, router{}, status_server{};
   std::shared_ptr<status_source> source{};
@@ -77,6 +79,7 @@ struct admin_context {
   std::unique_ptr<partial_redrives> redrives;
   std::unique_ptr<node_history> history;
   std::unique_ptr<sign_outs> sessions;
+  std::unique_ptr<upgrade_task> upgrade;
   std::shared_ptr<identity_events> key_events = std::make_shared<identity_events>();
   // The previous sample of /admin/v1/status. Only the operators' thread uses these.
   std::uint64_t last_commands = 0;

@@ -9,6 +9,7 @@
 #include "node/admin/identity/identity_api.hpp"
 #include "node/admin/identity/key_secrets.hpp"
 #include "node/admin/doctor/identity_doctor.hpp"
+#include "node/admin/doctor/upgrade_doctor.hpp"
 #include "node/admin/doctor/zone_doctor.hpp"
 #include "node/base/node_process.hpp"
 
@@ -72,7 +73,7 @@ std::optional<std::vector<finding>> own_findings(const admin_context& admin) {
   facts.running = true;
   facts.uptime_s =
       std::chrono::duration_cast<std::chrono::seconds>(std::chrono::steady_clock::now() - admin.facts.started).count();
-  facts.format = admin.facts.identity.format;
+  facts.format = admin.facts.version->in_force();
   for (const auto& shard : known->shards) {
     if (shard.replica.damaged) facts.damaged[shard.shard.value] = shard.why;
     if (shard.replica.quarantined) facts.quarantined[shard.shard.value] = shard.why;
@@ -95,6 +96,7 @@ std::optional<std::vector<finding>> own_findings(const admin_context& admin) {
     facts.certificate_reloads_failed = failed.value_or(0) > 0;
   }
   auto out = diagnose(facts);
+  out.push_back(diagnose_upgrade(admin.facts.version->in_force(), facts.uptime_s));
   std::ranges::move(secrets_locked(*admin.facts.identities), std::back_inserter(out));
   const auto sent = bytes_to_other_zones(metrics, admin.facts.with.values.zone);
   std::ranges::move(diagnose_zones(ask_queue_zones(admin.system, admin.facts.placement), sent),

@@ -35,5 +35,7 @@ admin_route_handler serve_queues, serve_history, serve_messages, serve_why, serv
 admin_route_handler serve_purges, serve_purge_change;
 // admin_status.cpp
 admin_route_handler serve_status;
+// admin_upgrade.cpp
+admin_route_handler serve_upgrade, serve_upgrade_finalize;
 
 } // namespace burrow

@@ -124,6 +124,19 @@ const admin_route admin_route_table[] = {
      .success = {202, "Left", "The node exits, and cannot start from its data directory again"},
      .problems = {no_cluster, refused, unsupported_media_type, not_written, overloaded}},
 
+    {.method = get, .path = "/admin/v1/upgrade", .handler = serve_upgrade, .id = "upgrade",
+     .need = right::operate,
+     .summary = "Show each node's release, the cluster version, and whether the nodes can go back",
+     .success = {200, "Upgrade", "The state of the upgrade"},
+     .problems = {overloaded}},
+
+    {.method = post, .path = "/admin/v1/upgrade", .handler = serve_upgrade_finalize, .id = "upgradeFinalize",
+     .need = right::operate,
+     .summary = "Finalize an upgrade, after which the previous release cannot open the data",
+     .body = "FinalizeOrder",
+     .success = {200, "Upgrade", "The upgrade is finalized; `complete` says whether all shards have switched"},
+     .problems = {malformed, refused, unsupported_media_type, not_written, overloaded, commit_unknown}},
+
     // ---- queues and messages
     {.method = get, .path = "/admin/v1/queues", .handler = serve_queues, .id = "queues",
      .need = right::operate, .tenant_need = right::read,

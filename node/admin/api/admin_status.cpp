@@ -6,10 +6,7 @@
 #include "node/admin/common/shard_questions.hpp"
 #include "node/version.hpp"
 
-#include "cluster/codec/log_codec.hpp"
 #include "cluster/placement/safety.hpp"
-#include "cluster/queue/version.hpp"
-#include "cluster/storage/keys.hpp"
 
 #include <caf/all.hpp>
 #include <fmt/format.h>
@@ -50,24 +47,11 @@ shard_counts count(const node_status& known) {
   return out;
 }
 
-/// As stored, at most a moment ago; a shard without a state will begin with the first.
-std::uint16_t machine_version(const store& data, shard_id shard) {
-  const auto found = data.get(family::raft_state, keys::raft_state(shard), read_tier::disk);
-  const auto record =
-      found && found->found ? codec::decode_replica(shard, found->value) : result<codec::replica_record>(errc::corrupt);
-  if (!record) return queue::version_first;
-  const auto key = keys::queue(shard, record->generation, keys::applied_relative);
-  const auto state = data.get(family::queue, key, read_tier::disk);
-  const auto applied =
-      state && state->found ? codec::decode_applied(shard, state->value) : result<codec::applied_record>(errc::corrupt);
-  return applied ? applied->machine_version : queue::version_first;
-}
-
-/// How many shards here run which version of the queue machine: after an upgrade all go over to the latest.
+/// How many shards here run which version of the queue machine.
 json machine_versions(const store& data, const node_status& known) {
   std::map<std::uint16_t, std::size_t> machines;
   for (const auto& shard : known.shards)
-    if (shard.running) ++machines[machine_version(data, shard.shard)];
+    if (shard.running) ++machines[stored_machine_version(data, shard.shard)];
   json out = json::array();
   for (const auto& [version, count] : machines) out.push_back({{"version", version}, {"shards", count}});
   return out;

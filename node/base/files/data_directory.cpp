@@ -2,6 +2,7 @@
 
 #include "cluster/base/assert.hpp"
 #include "cluster/placement/safety.hpp"
+#include "cluster/queue/version.hpp"
 #include "cluster/storage/rocks/apply_marker.hpp"
 #include "cluster/storage/format.hpp"
 #include "cluster/storage/keys.hpp"
@@ -50,8 +51,8 @@ result<void> keep_identity(const data_directory& of) {
   return of.store->sync();
 }
 
-/// Reads who this node is, or draws it and makes it durable before anything else is written. The shards of one that is
-/// `alone` go over to the latest queue machine at once; among others that waits for all (node_shell::know_version).
+/// Reads who this node is, or draws it and makes it durable before anything else is written. A new single node starts
+/// with the latest format. An existing directory keeps one that 0.1.0 can read until the upgrade is finalized.
 result<void> identify(data_directory& out, const settings& with, const node_former& form, bool alone) {
   const auto key = keys::node_wide("node");
   const auto found = out.store->get(family::raft_state, key, read_tier::disk);
@@ -72,21 +73,21 @@ result<void> identify(data_directory& out, const settings& with, const node_form
       return error{errc::config_invalid,
                    fmt::format("shards: the cluster in {} has {} shards, which cannot be changed to {}", with.data,
                                out.identity.shards, with.shards)};
-    if (!alone || out.identity.format == keys::format_latest) return {};
-    out.identity.format = keys::format_latest;
+    constexpr auto automatic = keys::format_of_machine(queue::version_automatic);
+    if (!alone || out.identity.format >= automatic) return {};
+    out.identity.format = automatic;
     return keep_identity(out);
   }
   if (auto empty = expect_empty(*out.store); !empty) return empty;
   out.fresh = true;
   const node_id drawn{random_number() | 1U};
   out.identity = {drawn, {random_number(), random_number()}, static_cast<std::uint16_t>(with.shards),
-                  limits::shards_per_tenant, keys::format_version};
+                  limits::shards_per_tenant, keys::format_latest};
   if (form) {
     auto formed = form(drawn);
     if (!formed) return formed.error();
     out.identity = *formed;
   }
-  if (alone) out.identity.format = keys::format_latest;
   return keep_identity(out);
 }
 

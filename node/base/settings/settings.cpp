@@ -253,6 +253,8 @@ std::vector<mistake> check(const settings& s) {
   if (s.disk_stop >= s.disk_low) out.push_back({{"disk.stop", "disk.low"}, "must be below disk.low"});
   if (s.auth != "none" && s.auth != "keys")
     out.push_back({{"auth"}, fmt::format("must be none or keys, not \"{}\"", one_line(s.auth, 40))});
+  if (s.upgrade_finalize != "auto" && s.upgrade_finalize != "manual")
+    out.push_back({{"upgrade.finalize"}, "must be auto or manual"});
   constexpr std::string_view levels[] = {"debug", "info", "warn", "error"};
   if (std::ranges::count(levels, s.log_level) == 0)
     out.push_back({{"log.level"}, fmt::format("must be debug, info, warn or error, not \"{}\"", s.log_level)});

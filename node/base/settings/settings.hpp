@@ -71,6 +71,8 @@ struct settings {
   std::uint64_t disk_low_per_cent = limits::disk_low_per_cent;
   std::uint64_t disk_stop = limits::disk_stop_bytes;
   std::uint64_t backup_rate = 64 * limits::mib;
+  std::string upgrade_finalize = "auto";
+  std::uint64_t upgrade_finalize_after = 86'400;
   std::string log_level = "info";
   bool log_access = false;
 };

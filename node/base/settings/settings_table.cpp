@@ -163,6 +163,12 @@ const setting_row setting_rows[] = {
     {"disk.stop", unit::bytes, &own::disk_stop, mib, 1024 * gib, true, "Free disk space below which all writes stop."},
     {"backup.rate", unit::bytes, &own::backup_rate, 0, 1024 * gib, true,
      "Maximum bytes per second that a backup reads and writes, so that it does not delay requests. 0 means no limit."},
+    {"upgrade.finalize", unit::text, &own::upgrade_finalize, 0, 0, true,
+     "With auto, an upgrade is finalized after upgrade.finalize_after. With manual on any node, it waits for burrow "
+     "upgrade finalize. Until then the nodes can go back to the previous release."},
+    {"upgrade.finalize_after", unit::seconds, &own::upgrade_finalize_after, 1, 31'536'000, true,
+     "How long every node must have run the same release, without a restart, before an upgrade is finalized "
+     "automatically."},
     {"log.level", unit::text, &own::log_level, 0, 0, true,
      "Minimum level of log messages: debug, info, warn or error."},
     {"log.access", unit::flag, &own::log_access, 0, 0, true,

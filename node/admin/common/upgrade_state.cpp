@@ -1,0 +1,122 @@
+#include "node/admin/common/upgrade_state.hpp"
+
+#include "actors/gateway/text/json_document.hpp"
+#include "cluster/base/limits.hpp"
+#include "cluster/queue/version.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+namespace burrow {
+namespace {
+
+// Revise both with each release that raises queue::version_supported.
+static_assert(queue::version_supported == 5);
+constexpr const char* previous_release = "0.1.0";
+constexpr const char* waiting_for_upgrade[] = {
+    "backups of a cluster",
+    "claims and queue metadata in the Zaqar API",
+    "SQS message attributes, policies and tags above the limits of 0.1.0",
+    "SQS retention, dead letters and DeleteQueue as on Amazon SQS",
+    "fixes to message groups, delayed messages, and retries after a leader change",
+};
+
+template <class T>
+nlohmann::ordered_json json_or_null(const std::optional<T>& value) {
+  return value ? nlohmann::ordered_json(*value) : nlohmann::ordered_json();
+}
+
+nlohmann::ordered_json upgrade_node_json(const upgrade_node& node) {
+  nlohmann::ordered_json out{{"name", node.name},   {"program", node.program}, {"alive", node.alive},
+                             {"supported", node.supported}, {"version", nullptr}, {"uptime_s", nullptr},
+                             {"finalize", nullptr}};
+  if (!node.report) return out;
+  out["version"] = node.report->version;
+  out["uptime_s"] = node.report->uptime_s;
+  out["finalize"] = node.report->finalize_after_s ? "auto" : "manual";
+  return out;
+}
+
+} // namespace
+
+std::string encode_upgrade_report(const upgrade_report& report) {
+  const nlohmann::ordered_json out{{"version", report.version},
+                                   {"uptime_s", report.uptime_s},
+                                   {"finalize_after_s", json_or_null(report.finalize_after_s)},
+                                   {"shards_behind", report.shards_behind}};
+  return out.dump();
+}
+
+std::optional<upgrade_report> decode_upgrade_report(std::string_view text) {
+  const auto in = parse_json(text);
+  const auto has_number = [&](const char* name) { return in.contains(name) && in.at(name).is_number_unsigned(); };
+  if (!has_number("version") || !has_number("uptime_s") || !in.contains("shards_behind")) return std::nullopt;
+  upgrade_report out;
+  out.version = in.at("version").get<std::uint16_t>();
+  out.uptime_s = in.at("uptime_s").get<std::uint64_t>();
+  if (has_number("finalize_after_s")) out.finalize_after_s = in.at("finalize_after_s").get<std::uint64_t>();
+  for (const auto& shard : in.at("shards_behind")) {
+    if (!shard.is_number_unsigned() || shard.get<std::uint64_t>() > limits::shards_max) return std::nullopt;
+    out.shards_behind.push_back(shard.get<std::uint16_t>());
+  }
+  return out;
+}
+
+bool upgrade_state::is_complete() const {
+  return is_finalized() && std::ranges::all_of(nodes, [this](const upgrade_node& node) {
+           return node.report && node.report->version >= version && node.report->shards_behind.empty();
+         });
+}
+
+std::string upgrade_state::obstacle() const {
+  if (is_finalized()) return {};
+  for (const auto& node : nodes) {
+    if (!node.alive) return fmt::format("{} is down. Start it, or decommission it.", node.name);
+    if (node.supported < supported) return fmt::format("{} runs {}. Upgrade it first.", node.name, node.program);
+    if (!node.report) return fmt::format("{} does not respond. Retry when it is ready.", node.name);
+  }
+  return has_leader ? "" : "The cluster's metadata (shard 0) has no leader. Retry later.";
+}
+
+std::optional<std::uint64_t> upgrade_state::automatic_in_s() const {
+  if (is_finalized() || !obstacle().empty()) return std::nullopt;
+  std::uint64_t wait = 0;
+  auto shortest_uptime = ~std::uint64_t{0};
+  for (const auto& node : nodes) {
+    if (!node.report || !node.report->finalize_after_s || node.program != nodes.front().program) return std::nullopt;
+    wait = std::max(wait, *node.report->finalize_after_s);
+    shortest_uptime = std::min(shortest_uptime, node.report->uptime_s);
+  }
+  return wait - std::min(wait, shortest_uptime);
+}
+
+std::vector<std::uint16_t> upgrade_state::shards_behind() const {
+  std::set<std::uint16_t> all;
+  for (const auto& node : nodes)
+    if (node.report) all.insert(node.report->shards_behind.begin(), node.report->shards_behind.end());
+  return {all.begin(), all.end()};
+}
+
+nlohmann::ordered_json upgrade_json(const upgrade_state& state) {
+  using json = nlohmann::ordered_json;
+  const auto obstacle = state.obstacle();
+  const bool finalized = state.is_finalized();
+  json out{{"version", state.version},
+           {"supported", state.supported},
+           {"finalized", finalized},
+           {"complete", state.is_complete()},
+           {"can_go_back_to", finalized ? json() : json(previous_release)},
+           {"obstacle", obstacle.empty() ? json() : json(obstacle)},
+           {"automatic_in_s", json_or_null(state.automatic_in_s())},
+           {"waiting", json::array()},
+           {"shards_behind", state.shards_behind().size()},
+           {"nodes", json::array()}};
+  if (!finalized)
+    for (const auto* const feature : waiting_for_upgrade) out["waiting"].push_back(feature);
+  for (const auto& node : state.nodes) out["nodes"].push_back(upgrade_node_json(node));
+  return out;
+}
+
+} // namespace burrow
