@@ -71,7 +71,9 @@ caf::behavior placement_shell::behavior() {
       [this](const get_cluster& m) { on_groups_reply(m); },
       [this](const get_queue_zones& m) { self_->send(m.from, queue_zones{traffic_.queue_zones(known_)}); },
       [this](const operator_request& m) { on_request(m); },
-      [this](const finalize_upgrade& m) { submit(finalize_order{o_.cluster, m.version}); },
+      [this](const finalize_upgrade& m) {
+        submit(finalize_order{o_.cluster, m.version});
+      },
       [](const control_link&) {},
       [this](stop_atom) { self_->quit(); },
   };

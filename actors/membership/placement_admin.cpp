@@ -106,7 +106,8 @@ void placement_shell::on_request(const operator_request& m) {
       case kind::rebalance: out.plan = rebalance_plan(seen); break;
     }
     if (m.what == kind::transfer && out.plan.allowed()) {
-      const bool all_keep_pins = std::max(usable_version(), version_of_all(known_.nodes, members_, o_.self.node)) >= pins_since_machine;
+      const bool all_keep_pins =
+          std::max(usable_version(), version_of_all(known_.nodes, members_, o_.self.node)) >= pins_since_machine;
       out.plan.summary += pin_note(m.shard, coordinator_keeps_pins(seen, members_, o_.self.node), all_keep_pins);
     }
     const bool may = out.plan.allowed() || (m.force && out.plan.forceable);

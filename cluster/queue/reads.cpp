@@ -234,7 +234,7 @@ answer list(work& w, const list_tenants& what) {
       if (name.compare(0, what.prefix.size(), what.prefix) != 0) return a;
       from = key + '\0';
       const tenant_record held = w.usage(name);
-      if (held.queues == 0 || held.messages == 0) continue;
+      if (held.queues == 0 || (held.messages == 0 && !what.include_empty)) continue;
       if (a.items.size() == limit) {
         a.more = true;
         return a;

@@ -194,6 +194,9 @@ int run_command(const cli_command& command, const std::vector<std::string>& word
         return cli_error(exit_usage, wrong + "\nusage: " + command.usage);
     } else if (flags && word == "-f" && find_flag(command.flags, "follow") != nullptr) {
       context.options.emplace_back("follow", "");
+    } else if (flags && word == "-f" && find_flag(command.flags, "file") != nullptr) {
+      if (++at == words.size()) return cli_error(exit_usage, "-f needs a value\nusage: " + command.usage);
+      context.options.emplace_back("file", words[at]);
     } else if (flags && word.size() > 1 && word.front() == '-') {
       return cli_error(exit_usage, fmt::format("unknown flag {}\nusage: {}", word, command.usage));
     } else {
@@ -223,11 +226,13 @@ const cli_flag* find_flag(std::span<const cli_flag> flags, std::string_view name
 std::vector<cli_command> all_commands() {
   std::vector<cli_command> all;
   all.push_back({"serve", "burrow serve [flag...]", "Start a node.", "", {}, 0, 0, {}});
-  for (auto* part : {queue_commands,  queue_settings_commands, redrive_commands, survey_commands,  inspect_commands,
-                     tail_commands,   tenant_commands,         key_commands,     status_commands,  top_commands,
-                     doctor_commands, config_commands,         context_commands, bench_commands,   simulate_commands,
-                     backup_commands, shard_commands,          recover_commands, cluster_commands, change_commands,
-                     upgrade_commands, cert_commands,   completion_commands})
+  for (auto* part :
+       {queue_commands,     queue_settings_commands, redrive_commands,      survey_commands,       inspect_commands,
+        tail_commands,      tenant_commands,         key_commands,          status_commands,       top_commands,
+        doctor_commands,    config_commands,         context_commands,      bench_commands,        simulate_commands,
+        backup_commands,    shard_commands,          recover_commands,      cluster_commands,      change_commands,
+        upgrade_commands,   definition_commands,     queue_export_commands, queue_import_commands, cert_commands,
+        completion_commands})
     for (auto& command : part()) all.push_back(std::move(command));
   all.push_back({"version",
                  "burrow version",

@@ -7,6 +7,10 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <chrono>
+#include <thread>
+
 namespace burrow {
 namespace {
 
@@ -52,10 +56,29 @@ std::optional<cli_client> cli_client::make(const cli_context& context, int& code
   return std::nullopt;
 }
 
+std::optional<std::uint64_t> cli_client::retry_delay(const result<http_reply>& reply) const {
+  const bool unknown =
+      reply ? reply->status == 504 : reached_ && (reply.code() == errc::unavailable || reply.code() == errc::timed_out);
+  if (unknown && retries_ == retries::all) return 1;
+  if (!reply || retries_ == retries::none || (reply->status != 429 && reply->status != 503)) return std::nullopt;
+  // This one lasts until an operator acts.
+  if (reply->body.find("/problems/unavailable") != std::string::npos) return std::nullopt;
+  const auto after = parse_number(reply->field("retry-after"));
+  return after ? std::optional{std::clamp<std::uint64_t>(*after, 1, 60)} : std::nullopt;
+}
+
 std::optional<http_reply> cli_client::call(std::string_view method, const std::string& target, std::string_view body,
                                            const http_client::fields& fields, double extra_s) {
   std::fflush(stdout); // nothing is ordered before what was printed is out: a plan, or messages to be acknowledged
-  auto reply = client_.call(method, target, body, fields, timeout_s_ + extra_s);
+  const auto attempt = [&] { return client_.call(method, target, body, fields, timeout_s_ + extra_s); };
+  const auto retry_until = std::chrono::steady_clock::now() + std::chrono::minutes(1);
+  auto reply = attempt();
+  for (auto delay = retry_delay(reply); delay && std::chrono::steady_clock::now() < retry_until;
+       delay = retry_delay(reply)) {
+    std::this_thread::sleep_for(std::chrono::seconds(*delay));
+    reply = attempt();
+  }
+  reached_ = reached_ || reply.ok();
   if (!reply) {
     const bool gone = reply.error().code == errc::unavailable || reply.error().code == errc::timed_out;
     const std::string hint = reply.error().context.starts_with("cannot reach")

@@ -26,11 +26,23 @@ public:
                                       const http_client::fields& fields = {{"Content-Type", "application/json"}});
   /// 404 is no error here: it means that nothing is there.
   void allow_404() { allow_404_ = true; }
+  enum class retries : std::uint8_t {
+    none,
+    refusals, ///< 503, and 429 with Retry-After: the request changed nothing
+    all,      ///< also 504 and lost connections; for requests that are safe to repeat
+  };
+  /// For commands that send many requests. call() then retries each for up to a minute.
+  void retry(retries which) { retries_ = which; }
   [[nodiscard]] int code() const { return code_; }
 
 private:
   cli_client(http_client client, double timeout_s) : client_(std::move(client)), timeout_s_(timeout_s) {}
+  /// Seconds to wait before the next attempt; no value if there should be none.
+  [[nodiscard]] std::optional<std::uint64_t> retry_delay(const result<http_reply>& reply) const;
+
   http_client client_;
+  retries retries_ = retries::none;
+  bool reached_ = false; ///< whether the node has ever responded
   double timeout_s_;
   bool allow_404_ = false;
   int code_ = exit_done;

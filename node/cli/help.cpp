@@ -10,11 +10,14 @@ namespace {
 constexpr std::size_t help_columns = 100;
 
 // usage_test.py checks that this lists every noun and fits one screen.
-constexpr std::string_view overview_text = R"(usage: burrow COMMAND [ARGUMENT...] [FLAG...]
+constexpr std::string_view overview_text = R"(usage: burrow COMMAND [ARGUMENT...] [FLAG...]; add --help for details
+To get started, run burrow serve, and then: burrow queue put demo/jobs 'first message'
 
 Run a node and use queues:
   serve       Start a node
   queue       Send, receive, inspect and redrive messages; configure queues
+  export      Write tenants, keys and queue settings to a file
+  apply       Make the cluster match such a file
   config      Check and show node settings; list metrics
 
 Control access:
@@ -47,9 +50,6 @@ Tools:
   simulate    Simulate replication under faults
   completion  Print a shell completion script
   version     Print the version
-
-To get started, run burrow serve, and then: burrow queue put demo/jobs 'first message'
-Run burrow COMMAND --help for a command's subcommands or flags.
 )";
 
 /// Appends `text` to `line`, breaking before `separator`, which begins with a space. Continuation lines are indented.

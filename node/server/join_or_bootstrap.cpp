@@ -104,7 +104,8 @@ private:
 };
 
 /// A new cluster starts finalized, unless one of its founders runs another release.
-formed new_cluster(const hash128& cluster, const node_entry& self, std::vector<node_entry> nodes, std::uint16_t shards) {
+formed new_cluster(const hash128& cluster, const node_entry& self, std::vector<node_entry> nodes,
+                   std::uint16_t shards) {
   const bool same_release = std::ranges::all_of(nodes, [&](const node_entry& n) { return n.version == self.version; });
   const auto version = same_release ? queue::version_supported : std::uint16_t{0};
   formed out;
@@ -326,8 +327,11 @@ result<formed> form(const settings& with, node_id self, peer_transport& transpor
   if (*was_in && (**was_in).nodes.size() < 2) was_in->reset();
   if (with.join.empty() && !*was_in) {
     formed out;
-    out.record = {self, {random_number(), random_number()}, static_cast<std::uint16_t>(with.shards),
-                  limits::shards_per_tenant, keys::format_latest};
+    out.record = {self,
+                  {random_number(), random_number()},
+                  static_cast<std::uint16_t>(with.shards),
+                  limits::shards_per_tenant,
+                  keys::format_latest};
     return out;
   }
   return former(with, self, transport, std::move(*was_in)).run(joins);

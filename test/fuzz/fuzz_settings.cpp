@@ -1,5 +1,6 @@
 // Settings as JSON: whatever is taken was JSON and keeps its bounds, and what is then in force is read back the same.
 #include "actors/gateway/text/json_scan.hpp"
+#include "actors/gateway/native/export/dialect_data.hpp"
 #include "actors/gateway/native/settings_json.hpp"
 #include "cluster/base/assert.hpp"
 
@@ -11,9 +12,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   // Whatever PUT takes PATCH takes, too, and whole; it alone may give a rule in part.
   const auto* merged = std::get_if<settings_read>(&patch);
   const auto* put = std::get_if<settings_read>(&read);
-  BURROW_ASSERT(put == nullptr || (merged != nullptr && put->rule_kept == 0));
+  BURROW_ASSERT(put == nullptr || !put->dialect_data.empty() || (merged != nullptr && put->rule_kept == 0));
   if (merged != nullptr && merged->rule_kept != 0) BURROW_ASSERT(merged->change.values.rules.dead_letter.has_value());
   if (put == nullptr) return 0;
+  auto with_dialect_data = put->change;
+  if (!put->dialect_data.empty() && !read_dialect_data(put->dialect_data, with_dialect_data))
+    BURROW_ASSERT(queue::is_valid(with_dialect_data.values));
   const auto* change = &put->change;
   BURROW_ASSERT(json_is_valid(text));
   BURROW_ASSERT(queue::is_valid(change->values) && change->labels_erased.size() <= limits::labels_max);

@@ -70,9 +70,9 @@ std::optional<std::string_view> raw_value(json_scan& scan) {
   return std::string_view{from, static_cast<std::size_t>(scan.at() - from)};
 }
 
-constexpr std::array<std::string_view, 14> message_members = {
-    "id",       "body",  "body_base64", "content_type", "ttl",        "hide",     "meta",
-    "priority", "group", "persistent",  "traceparent",  "tracestate", "producer", "sequence"};
+constexpr std::array<std::string_view, 15> message_members = {
+    "id",    "body",       "body_base64", "content_type", "ttl",      "hide",     "meta",        "priority",
+    "group", "persistent", "traceparent", "tracestate",   "producer", "sequence", "dialect_data"};
 constexpr std::array<std::string_view, 2> message_envelope = {"messages", "atomic"};
 constexpr std::array<std::string_view, 2> receipt_members = {"id", "receipt"};
 constexpr std::array<std::string_view, 2> receipt_envelope = {"messages", "hide"};
@@ -97,14 +97,15 @@ std::string unknown_member(std::string_view name, std::span<const std::string_vi
 /// The raw values of one entry; empty = absent or null.
 struct raw_message {
   std::string_view id, body, body_base64, content_type, ttl, hide, meta, priority, group, persistent, traceparent,
-    tracestate, producer, sequence;
+      tracestate, producer, sequence, dialect_data;
 
   std::string unknown; ///< what is said of the first member that is none of these
 
   std::string_view* member(std::string_view name) {
     const auto at = std::ranges::find(message_members, name);
-    const std::array all = {&id,       &body,  &body_base64, &content_type, &ttl,        &hide,     &meta,
-                            &priority, &group, &persistent,  &traceparent,  &tracestate, &producer, &sequence};
+    const std::array all = {&id,          &body,       &body_base64, &content_type, &ttl,
+                            &hide,        &meta,       &priority,    &group,        &persistent,
+                            &traceparent, &tracestate, &producer,    &sequence,     &dialect_data};
     static_assert(all.size() == message_members.size());
     return at == message_members.end() ? nullptr : all[static_cast<std::size_t>(at - message_members.begin())];
   }
@@ -155,6 +156,17 @@ bool body_of(const raw_message& raw, batch_message& out) {
   return true;
 }
 
+/// What another dialect stores after the body, as `detail=full` showed it.
+bool trailer_of(std::string_view raw, batch_message& out) {
+  if (raw.empty()) return true;
+  std::string text;
+  const auto bytes = string_of(raw, text) ? base64_decoded(text) : std::nullopt;
+  if (!bytes) return false;
+  out.body += *bytes;
+  out.attributes.trailer_bytes = static_cast<std::uint32_t>(bytes->size());
+  return true;
+}
+
 bool meta_of(std::string_view raw, queue::message_attributes& out) {
   if (raw.empty()) return true;
   field_scan scan{raw, meta_fields_max};
@@ -195,6 +207,7 @@ std::optional<problem_type> interpret(const raw_message& raw, batch_message& out
   if (!seconds_of(raw.ttl, limits::ttl_s_max, out.ttl)) return wrong("Field ttl" + seconds(limits::ttl_s_max));
   if (!seconds_of(raw.hide, limits::hide_s_max, out.hide)) return wrong("Field hide" + seconds(limits::hide_s_max));
   if (!body_of(raw, out)) return wrong("Field body_base64 must be padded Base64, and cannot be combined with body.");
+  if (!trailer_of(raw.dialect_data, out)) return wrong("Field dialect_data must be padded Base64.");
   if (!meta_of(raw.meta, out.attributes))
     return wrong(
         "Field meta can have at most 16 strings, with names matching [a-z0-9-]{1,64} and 4096 bytes in total.");

@@ -133,7 +133,8 @@ std::string_view content_type_of(const queue::message& what) {
 void message_json(std::string& out, const message_view& how, detail_level detail, const queue::message& what,
                   std::string_view body) {
   if (detail == detail_level::id) return json_string(out, what.shown_id());
-  body = what.client_body(body);
+  const auto stored = body;
+  body = what.client_body(stored);
   if (detail == detail_level::body) {
     const auto at = out.size();
     if (!body_string(out, body)) return;
@@ -145,6 +146,11 @@ void message_json(std::string& out, const message_view& how, detail_level detail
   attribute_members(out, how, what);
   if (detail != detail_level::attributes) body_member(out, body);
   if (detail == detail_level::full) full_members(out, how, what);
+  if (detail == detail_level::full && stored.size() > body.size()) {
+    out += ", \"dialect_data\": \"";
+    base64_append(out, stored.substr(body.size()));
+    out.push_back('"');
+  }
   out.push_back('}');
 }
 

@@ -2,6 +2,7 @@
 #include "actors/gateway/text/json_write.hpp"
 #include "actors/gateway/native/dialect_native_path.hpp"
 #include "actors/gateway/native/etags.hpp"
+#include "actors/gateway/native/export/dialect_data.hpp"
 #include "actors/gateway/native/settings_json.hpp"
 
 #include <charconv>
@@ -36,6 +37,16 @@ std::string_view why(errc code) {
   if (code == errc::already_exists) return "The queue already has settings.";
   if (code == errc::busy) return "The queue is still reordering its messages after a change of groups. Retry later.";
   return {};
+}
+
+std::int64_t default_ttl_s(const queue::defaults& server) {
+  return std::chrono::duration_cast<std::chrono::seconds>(server.ttl).count();
+}
+
+/// Adds a field to the object that settings_json() wrote with sources.
+void append_dialect_data(std::string& out, const queue::settings& own, const queue::defaults& server) {
+  const auto data = dialect_data_json(own, default_ttl_s(server));
+  if (!data.empty()) out.insert(out.size() - 1, R"(, "dialect_data": {"value": )" + data + R"(, "from": "queue"})");
 }
 
 /// Only the queue knows all that is set together.
@@ -97,10 +108,9 @@ plan native_dialect::settings(const http_request& request, const queue_ref& queu
     change.action = patch ? queue::configure_action::merge : queue::configure_action::replace;
     change.to = std::move(std::get<settings_read>(read).change);
     out.options.rule_kept = std::get<settings_read>(read).rule_kept;
-    if (auto& rule = change.to.values.rules.dead_letter) {
-      const auto ttl = std::chrono::duration_cast<std::chrono::seconds>(options_.defaults.ttl);
-      rule->fallback_ttl_s = static_cast<std::int64_t>(ttl.count());
-    }
+    if (auto& rule = change.to.values.rules.dead_letter) rule->fallback_ttl_s = default_ttl_s(options_.defaults);
+    if (const auto data = std::get<settings_read>(read).dialect_data; !data.empty())
+      if (auto p = read_dialect_data(data, change.to)) return at_once(request, *p);
   }
   out.what->what = std::move(change);
   return out;
@@ -135,6 +145,7 @@ http_response native_dialect::settings_shown(const http_request& request, const 
     out.fields.emplace_back("Content-Type", "application/json");
     out.fields.emplace_back("Cache-Control", "no-cache");
     settings_json(out.body, *value, options_.defaults, context.with_sources);
+    if (context.with_sources) append_dialect_data(out.body, *value, options_.defaults);
   }
   if (context.is_change) change_fields(out);
   return out;

@@ -88,8 +88,10 @@ public:
   explicit reader(bool patch) : patch_(patch) {}
   queue::settings_change out;
   std::uint8_t rule_kept = 0;
+  std::string_view dialect_data;
 
   bool member(std::string_view name, std::string_view value) {
+    if (name == "dialect_data" && !patch_) return dialect_data = value, true;
     for (const auto& row : queue::setting_rows)
       if (row.name == name && !row.is_nested()) return read_row(row, value);
     fault(pointer(name), no_such(name));
@@ -342,7 +344,7 @@ std::variant<settings_read, problem> read_settings(std::string_view text, bool p
   }
   if (!shaped) return problem{problem_type::invalid_json, "The request body must be a JSON object.", {}};
   if (auto bad = in.faults()) return *bad;
-  return settings_read{std::move(in.out), in.rule_kept};
+  return settings_read{std::move(in.out), in.rule_kept, in.dialect_data};
 }
 
 problem too_many_labels() {

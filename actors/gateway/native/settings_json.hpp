@@ -17,6 +17,7 @@ struct setting_row;
 struct settings_read {
   queue::settings_change change; ///< its dead-letter rule is not placed yet, and lacks its fallback
   std::uint8_t rule_kept = 0;    ///< rule_member: what a PATCH does not say of the rule
+  std::string_view dialect_data{}; ///< that field's JSON text, within the request; empty if it is absent
 };
 /// Reads PUT and PATCH alike, but for a dead-letter rule, which only a PATCH may give in part. Errors: invalid_json,
 /// invalid_settings with the JSON pointers at fault.

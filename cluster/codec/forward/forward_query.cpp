@@ -44,6 +44,7 @@ void write(proto::query& out, const queue::list_tenants& in) {
   q.set_after(in.after);
   q.set_prefix(in.prefix);
   q.set_limit(in.limit);
+  q.set_include_empty(in.include_empty);
 }
 void write(proto::query& out, const queue::tenant_total& in) { out.mutable_tenant_total()->set_tenant(in.tenant); }
 void write(proto::query& out, const queue::registry_get& in) { out.mutable_registry_get()->set_prefix(in.prefix); }
@@ -119,7 +120,8 @@ decltype(queue::query::what) read_what(reader& r, const proto::query& in) {
   case proto::query::kListQueues: return read(r, in.list_queues());
   case proto::query::kListTenants: {
     const auto& q = in.list_tenants();
-    return queue::list_tenants{name(r, q.after()), name(r, q.prefix()), count(r, q.limit(), limits::list_items_max)};
+    return queue::list_tenants{name(r, q.after()), name(r, q.prefix()), count(r, q.limit(), limits::list_items_max),
+                               q.include_empty()};
   }
   case proto::query::kTenantTotal: return queue::tenant_total{name(r, in.tenant_total().tenant())};
   case proto::query::kRegistryGet: return queue::registry_get{name(r, in.registry_get().prefix())};

@@ -82,21 +82,25 @@ void replica_world::commit(replica_slot& s, log_index index) {
   if (record == facts.records.end()) return found_.add("commits", "an entry is applied that nobody has written");
   facts.chain.push_back(chain);
   ++met_.committed;
-  facts.states.committed(index, record->second, [&](const state_hashes::told& t) {
-    facts.answers.logged(t, found_);
-    if (t.command.queue.tenant != lossy_tenant) facts.again.logged(t, found_); // its dedupe_window changes
-    const auto* const set = std::get_if<queue::settings_reply>(&t.reply);
-    if (set != nullptr && set->problem == errc::ok) ++met_.settings_changed;
-    live_claims::logged(t, facts.book, found_);
-    facts.book.take(t);
-    quotas::logged(t, facts.book, found_);
-    if (std::holds_alternative<queue::left>(t.command.what)) aimed_ = std::max(aimed_, sometimes);
-  }, [&](const queue::entry_command& entry, const queue::outcome& out) {
-    if (plan_.finalize_at > 0) check_version(entry, out);
-    if (plan_.moving > 0) moves_.applied(s.shard, entry, out, found_);
-    for (const auto& c : out.changes.changes)
-      if (c.value && c.key.front() == queue::key::regroup_family) ++met_.long_regroups;
-  }, found_);
+  facts.states.committed(
+      index, record->second,
+      [&](const state_hashes::told& t) {
+        facts.answers.logged(t, found_);
+        if (t.command.queue.tenant != lossy_tenant) facts.again.logged(t, found_); // its dedupe_window changes
+        const auto* const set = std::get_if<queue::settings_reply>(&t.reply);
+        if (set != nullptr && set->problem == errc::ok) ++met_.settings_changed;
+        live_claims::logged(t, facts.book, found_);
+        facts.book.take(t);
+        quotas::logged(t, facts.book, found_);
+        if (std::holds_alternative<queue::left>(t.command.what)) aimed_ = std::max(aimed_, sometimes);
+      },
+      [&](const queue::entry_command& entry, const queue::outcome& out) {
+        if (plan_.finalize_at > 0) check_version(entry, out);
+        if (plan_.moving > 0) moves_.applied(s.shard, entry, out, found_);
+        for (const auto& c : out.changes.changes)
+          if (c.value && c.key.front() == queue::key::regroup_family) ++met_.long_regroups;
+      },
+      found_);
   if (plan_.by_ref_above > 0) fetch_from_divergent(s, index, record->second);
   facts.records.erase(record);
 }

@@ -83,7 +83,8 @@ void replica_world::check_version(const queue::entry_command& entry, const queue
   }
   ++met_.entries_before_finalize;
   for (const auto& command : entry.commands)
-    if (is_new_command(command.what)) found_.add("versions", "a command that needs the new version is logged too early");
+    if (is_new_command(command.what))
+      found_.add("versions", "a command that needs the new version is logged too early");
   for (const auto& c : out.changes.changes)
     if (c.value && is_new_record(c.key, *c.value))
       found_.add("versions", "a record of family " + std::to_string(c.key.front()) + " has new fields too early");

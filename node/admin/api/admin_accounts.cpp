@@ -16,9 +16,10 @@ constexpr std::uint32_t accounts_page_max = 1000;
 
 http_response serve_usage(admin_context& admin, const admin_request& request) {
   const auto account = query_value(request.query, "account");
-  const auto page = account.empty()
-                        ? ask_usage(admin.system, admin.reach(), query_value(request.query, "after"), accounts_page_max)
-                        : ask_usage_of(admin.system, admin.reach(), account);
+  const auto after = query_value(request.query, "after");
+  const bool include_empty = query_value(request.query, "include_empty") == "true";
+  const auto page = account.empty() ? ask_usage(admin.system, admin.reach(), after, accounts_page_max, include_empty)
+                                    : ask_usage_of(admin.system, admin.reach(), account);
   json list = json::array();
   for (const auto& [name, u] : page.accounts)
     list.push_back({{"account", name}, {"queues", u.queues}, {"messages", u.messages}, {"bytes", u.bytes}});

@@ -32,9 +32,10 @@ admin_context::admin_context(caf::actor_system& actors, caf::actor node_supervis
   history = std::make_unique<node_history>(
       jobs, [this] { return counters_of(facts); }, read_clocks);
   const auto finalize_after = s.upgrade_finalize == "auto" ? std::optional{s.upgrade_finalize_after} : std::nullopt;
-  upgrade = std::make_unique<upgrade_task>(jobs, system, *others,
-                                           upgrade_options{facts.self, supervisor, facts.placement, reach(), facts.store,
-                                                           facts.version, facts.audit, facts.started, finalize_after});
+  upgrade =
+      std::make_unique<upgrade_task>(jobs, system, *others,
+                                     upgrade_options{facts.self, supervisor, facts.placement, reach(), facts.store,
+                                                     facts.version, facts.audit, facts.started, finalize_after});
   sessions = std::make_unique<sign_outs>(facts.signed_out, s.data, ask_others);
   if (facts.source && s.auth != "none") sessions->start_catching_up(jobs);
 }

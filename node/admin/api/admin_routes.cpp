@@ -42,7 +42,9 @@ const admin_route admin_route_table[] = {
     {.method = get, .path = "/admin/v1/usage", .handler = serve_usage, .id = "usage",
      .need = right::operate,
      .summary = "Count each account's queues, messages and bytes over all shards",
-     .parameters = {{"account", any_string, "Only this account; 404 if it has no queues"}, after_account},
+     .parameters = {{"account", any_string, "Only this account; 404 if it has no queues"}, after_account,
+                    {"include_empty", R"({"enum": ["true", "false"]})",
+                     "If true, also list accounts whose queues have settings but no messages"}},
      .success = {200, "Usage", "A page of accounts, in byte order"},
      .problems = {account_not_found}},
 

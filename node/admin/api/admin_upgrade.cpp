@@ -21,9 +21,9 @@ http_response serve_upgrade_finalize(admin_context& admin, const admin_request& 
   if (!state) return actors_timed_out(request);
   // The caller names the version, so that a repeated request cannot finalize a later upgrade.
   if (request.body.value("version", nlohmann::ordered_json()) != state->supported)
-    return admin_error(request, problem_type::malformed,
-                       fmt::format("The field version must be {}, the version that this node supports.",
-                                   state->supported));
+    return admin_error(
+        request, problem_type::malformed,
+        fmt::format("The field version must be {}, the version that this node supports.", state->supported));
   const auto done = admin.upgrade->finalize(*state, request.client, request.request_id);
   if (done) return serve_upgrade(admin, request);
   const auto& why = done.error();

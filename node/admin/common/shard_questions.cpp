@@ -114,8 +114,9 @@ result<queue::reply> order_one(caf::actor_system& system, const shard_reach& sha
 }
 
 usage_page ask_usage(caf::actor_system& system, const shard_reach& shards, const std::string& after,
-                     std::uint32_t limit) {
+                     std::uint32_t limit, bool include_empty) {
   queue::list_tenants all;
+  all.include_empty = include_empty;
   all.after = after;
   all.limit = limit;
   usage_page out;

@@ -54,8 +54,8 @@ struct usage_page {
   std::string next;  ///< ask again after this name; empty = that was all
   bool exact = true; ///< every shard answered
 };
-[[nodiscard]] usage_page ask_usage(caf::actor_system& system, const shard_reach& shards,
-                                   const std::string& after, std::uint32_t limit);
+[[nodiscard]] usage_page ask_usage(caf::actor_system& system, const shard_reach& shards, const std::string& after,
+                                   std::uint32_t limit, bool include_empty = false);
 /// The same of one account.
 [[nodiscard]] usage_page ask_usage_of(caf::actor_system& system, const shard_reach& shards,
                                       const std::string& account);

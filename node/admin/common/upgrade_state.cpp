@@ -29,8 +29,8 @@ nlohmann::ordered_json json_or_null(const std::optional<T>& value) {
 }
 
 nlohmann::ordered_json upgrade_node_json(const upgrade_node& node) {
-  nlohmann::ordered_json out{{"name", node.name},   {"program", node.program}, {"alive", node.alive},
-                             {"supported", node.supported}, {"version", nullptr}, {"uptime_s", nullptr},
+  nlohmann::ordered_json out{{"name", node.name},           {"program", node.program}, {"alive", node.alive},
+                             {"supported", node.supported}, {"version", nullptr},      {"uptime_s", nullptr},
                              {"finalize", nullptr}};
   if (!node.report) return out;
   out["version"] = node.report->version;
@@ -100,19 +100,18 @@ std::vector<std::uint16_t> upgrade_state::shards_behind() const {
 }
 
 nlohmann::ordered_json upgrade_json(const upgrade_state& state) {
-  using json = nlohmann::ordered_json;
   const auto obstacle = state.obstacle();
   const bool finalized = state.is_finalized();
-  json out{{"version", state.version},
+  nlohmann::ordered_json out{{"version", state.version},
            {"supported", state.supported},
            {"finalized", finalized},
            {"complete", state.is_complete()},
-           {"can_go_back_to", finalized ? json() : json(previous_release)},
-           {"obstacle", obstacle.empty() ? json() : json(obstacle)},
+           {"can_go_back_to", finalized ? nlohmann::ordered_json() : nlohmann::ordered_json(previous_release)},
+           {"obstacle", obstacle.empty() ? nlohmann::ordered_json() : nlohmann::ordered_json(obstacle)},
            {"automatic_in_s", json_or_null(state.automatic_in_s())},
-           {"waiting", json::array()},
+           {"waiting", nlohmann::ordered_json::array()},
            {"shards_behind", state.shards_behind().size()},
-           {"nodes", json::array()}};
+           {"nodes", nlohmann::ordered_json::array()}};
   if (!finalized)
     for (const auto* const feature : waiting_for_upgrade) out["waiting"].push_back(feature);
   for (const auto& node : state.nodes) out["nodes"].push_back(upgrade_node_json(node));

@@ -205,7 +205,7 @@ tenant_order read_tenant_order(order_reader& order, const identity_store& known)
   out.requests = order.number("requests", rate_max);
   out.bytes = order.number("bytes", rate_max);
   out.weight = order.number("weight", identity::tenant_weight_max);
-  if (const auto label = order.text("label"); !label.empty()) out.label = label;
+  if (order.has("label")) out.label = order.text("label");
   if (!is_one_of(out.action, {"create", "set", "suspend", "resume", "delete"}))
     order.wrong("\"action\" must be create, set, suspend, resume or delete.");
   constexpr auto count = identity::tenant_number_max - identity::tenant_number_min + 1;

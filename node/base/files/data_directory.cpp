@@ -81,8 +81,11 @@ result<void> identify(data_directory& out, const settings& with, const node_form
   if (auto empty = expect_empty(*out.store); !empty) return empty;
   out.fresh = true;
   const node_id drawn{random_number() | 1U};
-  out.identity = {drawn, {random_number(), random_number()}, static_cast<std::uint16_t>(with.shards),
-                  limits::shards_per_tenant, keys::format_latest};
+  out.identity = {drawn,
+                  {random_number(), random_number()},
+                  static_cast<std::uint16_t>(with.shards),
+                  limits::shards_per_tenant,
+                  keys::format_latest};
   if (form) {
     auto formed = form(drawn);
     if (!formed) return formed.error();

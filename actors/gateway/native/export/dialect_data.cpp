@@ -1,0 +1,68 @@
+#include "actors/gateway/native/export/dialect_data.hpp"
+
+#include "actors/gateway/text/json_members.hpp"
+#include "actors/gateway/text/json_write.hpp"
+#include "cluster/base/limits.hpp"
+
+namespace burrow {
+namespace {
+
+bool read_property_fields(std::string_view text, queue::settings& to) {
+  json_scan scan{text};
+  return json_object(scan, [&](std::string_view name, std::string_view value) {
+    if (!value.starts_with('"') || to.properties.size() == queue::properties_max) return false;
+    to.properties.insert_or_assign(std::string{name}, json_unquoted(value));
+    return true;
+  });
+}
+
+bool read_rule_fields(std::string_view text, queue::dead_letter_rule& rule) {
+  json_scan scan{text};
+  return json_object(scan, [&](std::string_view name, std::string_view value) {
+    if (name == "fallback_ttl") {
+      rule.fallback_ttl_s = json_natural(value).value_or(-1); // is_valid() checks the range
+      return true;
+    }
+    if (name != "resets_claims" && name != "resets_ttl") return false;
+    (name == "resets_ttl" ? rule.resets_ttl : rule.resets_claims) = value == "true";
+    return value == "true" || value == "false";
+  });
+}
+
+} // namespace
+
+std::string dialect_data_json(const queue::settings& own, std::int64_t native_ttl_s) {
+  std::string out;
+  for (const auto& [name, value] : own.properties) {
+    out += out.empty() ? R"({"properties": {)" : ", ";
+    json_string(out, name);
+    out += ": ";
+    json_string(out, value);
+  }
+  if (!out.empty()) out += '}';
+  const auto& rule = own.rules.dead_letter;
+  if (rule && (!rule->resets_claims || !rule->resets_ttl || rule->fallback_ttl_s != native_ttl_s)) {
+    out += out.empty() ? "{" : ", ";
+    out.append(R"("dead_letter": {"resets_claims": )").append(rule->resets_claims ? "true" : "false");
+    out.append(R"(, "resets_ttl": )").append(rule->resets_ttl ? "true" : "false");
+    out.append(R"(, "fallback_ttl": )").append(std::to_string(rule->fallback_ttl_s)).append("}");
+  }
+  return out.empty() ? out : out + '}';
+}
+
+std::optional<problem> read_dialect_data(std::string_view text, queue::settings_change& change) {
+  change.named |= bit_of(queue::setting::labels);
+  auto& values = change.values;
+  json_scan scan{text};
+  const bool shaped = json_object(scan, [&](std::string_view name, std::string_view value) {
+    if (name == "properties") return read_property_fields(value, values);
+    // Without a rule there is nothing to describe: it may have been removed from an exported file.
+    return name == "dead_letter" && (!values.rules.dead_letter || read_rule_fields(value, *values.rules.dead_letter));
+  });
+  if (shaped && queue::is_valid(values)) return std::nullopt;
+  return problem{problem_type::invalid_settings,
+                 {},
+                 R"(, "errors": [{"pointer": "/dialect_data", "detail": "Must be as detail=full returned it."}])"};
+}
+
+} // namespace burrow

@@ -1,0 +1,219 @@
+// What `burrow apply` has to do. Two things it never does, because an old file must not undo a decision about
+// security or delete messages: enable a key, and delete a tenant.
+#include "node/base/text.hpp"
+#include "node/cli/transfer/definitions.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <ctime>
+#include <utility>
+
+namespace burrow {
+namespace {
+
+using apply_json = definitions::json;
+using value_by_path = std::map<std::string, std::string>;
+
+/// Every value that is set, so that equal definitions compare equal however they are written.
+value_by_path set_values(const apply_json& object) {
+  value_by_path out;
+  const auto flat = object.flatten();
+  for (const auto& leaf : flat.items()) {
+    // The flags within `paused` and `dead_letter` default to false, and `partitions` is not stored.
+    const bool is_unset_flag = leaf.value() == false && std::ranges::count(leaf.key(), '/') == 2;
+    if (leaf.value().is_null() || is_unset_flag || leaf.key() == "/partitions") continue;
+    auto path = leaf.key().substr(1);
+    std::ranges::replace(path, '/', '.');
+    out.emplace(std::move(path), leaf.value().dump());
+  }
+  return out;
+}
+
+/// For example `max_body: 1024 -> 2048, zone: "a" -> unset`; empty if they are equal.
+std::string differences(const apply_json& before, const apply_json& after) {
+  const auto old_values = set_values(before), new_values = set_values(after);
+  std::string out;
+  const auto add = [&](const std::string& path, const std::string& change) {
+    out += fmt::format("{}{}: {}", out.empty() ? "" : ", ", path, change);
+  };
+  for (const auto& [path, value] : new_values) {
+    const auto old = old_values.find(path);
+    if (old == old_values.end())
+      add(path, one_line(value, 40));
+    else if (old->second != value)
+      add(path, one_line(old->second, 40) + " -> " + one_line(value, 40));
+  }
+  for (const auto& [path, value] : old_values)
+    if (!new_values.contains(path)) add(path, one_line(value, 40) + " -> unset");
+  return out;
+}
+
+void plan_tenant(const apply_json* current, const apply_json& wanted, apply_plan& plan) {
+  const std::string name = wanted.at("tenant");
+  const auto add = [&](const char* action, std::string detail, apply_json body) {
+    plan.steps.push_back({action, "tenant", name, std::move(detail), "POST", "/admin/v1/tenants", std::move(body)});
+  };
+  auto before = current != nullptr ? *current : tenant_definition({{"tenant", name}});
+  auto after = wanted;
+  const bool was_suspended = before.at("suspended"), is_suspended = after.at("suspended");
+  before.erase("suspended");
+  after.erase("suspended");
+  auto detail = differences(before, after);
+  after["action"] = current != nullptr ? "set" : "create";
+  if (current == nullptr || !detail.empty())
+    add(current != nullptr ? "change" : "create", std::move(detail), std::move(after));
+  const char* const verb = is_suspended ? "suspend" : "resume";
+  if (was_suspended != is_suspended) add("change", verb, {{"action", verb}, {"tenant", name}});
+}
+
+void plan_tenants(const definitions& current, const definitions& wanted, const apply_options& options,
+                  apply_plan& plan) {
+  if (!wanted.tenants || !current.tenants) return;
+  for (const auto& [name, tenant] : *wanted.tenants) {
+    const auto found = current.tenants->find(name);
+    plan_tenant(found == current.tenants->end() ? nullptr : &found->second, tenant, plan);
+  }
+  for (const auto& entry : *current.tenants)
+    if (options.prune && !wanted.tenants->contains(entry.first))
+      plan.warnings.push_back(fmt::format(
+          "tenant {} is not in the file; to delete it with its messages, use burrow tenant delete", entry.first));
+}
+
+/// What a key allows. A new key gets a new id, so this identifies it when the file is applied again.
+apply_json key_rights(apply_json key) {
+  for (const auto* const field : {"id", "expires", "disabled"}) key.erase(field);
+  return key;
+}
+
+std::string key_name(const apply_json& key) {
+  const auto text = [&](const char* field) {
+    return key.at(field).is_string() ? key.at(field).get<std::string>() : "";
+  };
+  const auto label = text("label");
+  return text("role") + (text("tenant").empty() ? "" : " of " + text("tenant")) +
+         (label.empty() ? "" : " (" + label + ")");
+}
+
+std::optional<std::int64_t> unix_time_of(const std::string& text) {
+  std::tm parts{};
+  const char* const rest = ::strptime(text.c_str(), "%Y-%m-%dT%H:%M:%S", &parts);
+  if (rest == nullptr || !text.ends_with('Z')) return std::nullopt;
+  return ::timegm(&parts);
+}
+
+void plan_new_key(const apply_json& key, const apply_options& options, apply_plan& plan) {
+  if (key.at("disabled") == true) return;
+  apply_json body{{"action", "create"}};
+  const auto rights = key_rights(key);
+  for (const auto& field : rights.items())
+    if (!field.value().is_null()) body[field.key()] = field.value();
+  if (key.at("expires").is_string()) {
+    const auto expires = unix_time_of(key.at("expires").get<std::string>());
+    if (!expires)
+      return plan.warnings.push_back(
+          fmt::format("key for {} is not created: expires must be a time like 2031-04-02T09:00:00Z", key_name(key)));
+    if (*expires <= options.now_unix) return;
+    body["expires_s"] = *expires - options.now_unix;
+  }
+  if (!options.creates_secrets && !body.contains("certificate"))
+    return plan.warnings.push_back(
+        fmt::format("key for {} does not exist; pass --keys-to DIR to create it with a new secret", key_name(key)));
+  plan.steps.push_back({"create", "key", key_name(key), "", "POST", "/admin/v1/keys", std::move(body)});
+}
+
+void add_key_step(const char* action, const char* verb, const apply_json& key, apply_plan& plan) {
+  const std::string id = key.at("id");
+  plan.steps.push_back({action,
+                        "key",
+                        id,
+                        fmt::format("{} the key for {}", verb, key_name(key)),
+                        "POST",
+                        "/admin/v1/keys",
+                        {{"action", verb}, {"id", id}}});
+}
+
+void plan_existing_key(const apply_json& current, const apply_json& wanted, apply_plan& plan) {
+  const std::string id = current.at("id");
+  if (const auto detail = differences(key_rights(current), key_rights(wanted)); !detail.empty())
+    plan.warnings.push_back(fmt::format("key {} cannot be changed ({}); remove its id to create another", id, detail));
+  if (wanted.at("disabled") == current.at("disabled")) return;
+  if (wanted.at("disabled") == true) return add_key_step("change", "disable", current, plan);
+  plan.warnings.push_back(fmt::format("key {0} is disabled; to enable it, run burrow key enable {0}", id));
+}
+
+void plan_keys(const definitions& current, const definitions& wanted, const apply_options& options, apply_plan& plan) {
+  if (!wanted.keys || !current.keys) return;
+  std::map<std::string, const apply_json*> unmatched;
+  for (const auto& key : *current.keys) unmatched.emplace(key.at("id").get<std::string>(), &key);
+  std::vector<const apply_json*> without_id;
+  for (const auto& key : *wanted.keys) {
+    const auto found = unmatched.extract(key.at("id").is_string() ? key.at("id").get<std::string>() : "");
+    if (found.empty())
+      without_id.push_back(&key);
+    else
+      plan_existing_key(*found.mapped(), key, plan);
+  }
+  // A disabled key is never created, so it must not take the place of an enabled one with the same rights.
+  std::stable_partition(without_id.begin(), without_id.end(), [](const apply_json* key) { return key->at("disabled") == false; });
+  std::multimap<std::string, const apply_json*> by_rights;
+  for (const auto& entry : unmatched) by_rights.emplace(key_rights(*entry.second).dump(), entry.second);
+  for (const auto* const key : without_id) {
+    const auto found = by_rights.extract(key_rights(*key).dump());
+    if (found.empty())
+      plan_new_key(*key, options, plan);
+    else
+      plan_existing_key(*found.mapped(), *key, plan);
+  }
+  if (!options.prune) plan.not_in_file += by_rights.size();
+  if (!options.prune) return;
+  // Operator keys go last: this command may be using one of them.
+  for (const bool operators : {false, true})
+    for (const auto& entry : by_rights)
+      if ((entry.second->at("role") == "operator") == operators) add_key_step("delete", "delete", *entry.second, plan);
+}
+
+std::string settings_path(const std::string& name) {
+  const auto slash = name.find('/');
+  return fmt::format("/v1.0/{}/{}/~settings", url_segment(name.substr(0, slash)), url_segment(name.substr(slash + 1)));
+}
+
+void plan_queues(const definitions& current, const definitions& wanted, const apply_options& options,
+                 apply_plan& plan) {
+  if (!wanted.queues || !current.queues) return;
+  for (const auto& entry : *current.queues) {
+    if (wanted.queues->contains(entry.first)) continue;
+    if (options.prune)
+      plan.steps.push_back({"delete", "queue", entry.first, "its settings; messages are kept", "DELETE",
+                            settings_path(entry.first), nullptr});
+    else
+      ++plan.not_in_file;
+  }
+  // Dead-letter rules are removed before any is set, so that reversing one forms no loop on the way.
+  for (const bool with_rule : {false, true}) {
+    for (const auto& [name, settings] : *wanted.queues) {
+      if (settings.value("dead_letter", apply_json()).is_null() == with_rule) continue;
+      const auto found = current.queues->find(name);
+      const bool exists = found != current.queues->end();
+      auto detail = differences(exists ? found->second : apply_json::object(), settings);
+      if (exists && detail.empty()) continue;
+      auto body = settings;
+      // Without this field a PUT would keep the old data.
+      if (exists && found->second.contains("dialect_data")) body.emplace("dialect_data", apply_json::object());
+      plan.steps.push_back({exists ? "change" : "create", "queue", name, std::move(detail), "PUT", settings_path(name),
+                            std::move(body)});
+    }
+  }
+}
+
+} // namespace
+
+apply_plan plan_apply(const definitions& current, const definitions& wanted, const apply_options& options) {
+  apply_plan plan;
+  plan_tenants(current, wanted, options, plan);
+  plan_queues(current, wanted, options, plan);
+  plan_keys(current, wanted, options, plan);
+  return plan;
+}
+
+} // namespace burrow

@@ -1,0 +1,139 @@
+// `burrow queue export`: a queue's messages as JSON Lines, one page in memory at a time. The queue is not changed.
+#include "actors/gateway/text/json_document.hpp"
+#include "node/base/files/durable_file.hpp"
+#include "node/base/output.hpp"
+#include "node/base/text.hpp"
+#include "node/cli/cli_client.hpp"
+#include "node/cli/progress.hpp"
+#include "node/cli/transfer/line_file.hpp"
+#include "node/cli/transfer/message_lines.hpp"
+
+#include <fmt/format.h>
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <filesystem>
+#include <system_error>
+
+namespace burrow {
+namespace {
+
+struct export_position {
+  std::string cursor; ///< after the last message that was written; empty at the start
+  std::uint64_t written = 0;
+};
+
+int export_file_error(const std::string& path) {
+  return cli_error(exit_failed, fmt::format("cannot write {}: {}", path, std::generic_category().message(errno)));
+}
+
+/// Finds the last whole line of an interrupted export, and cuts off what follows it. Errors: io_failed, too_large.
+result<export_position> resume_position(std::FILE* file) {
+  export_position out;
+  std::uint64_t end = 0;
+  for (line_reader lines(file);;) {
+    const auto line = lines.next();
+    if (!line) return line.error();
+    if (!*line || !lines.is_terminated()) break;
+    const auto message = parse_json(**line);
+    if (!message.contains("cursor")) break; // after a power failure, the end of the file can hold anything
+    out.cursor = text_of(message, "cursor");
+    ++out.written;
+    end = lines.offset();
+  }
+  if (::ftruncate(::fileno(file), static_cast<off_t>(end)) != 0 || std::fseek(file, 0, SEEK_END) != 0)
+    return error{errc::io_failed, std::generic_category().message(errno)};
+  return out;
+}
+
+/// Returns the exit code. A failed write leaves the stream's error indicator set.
+int write_messages(const cli_context& context, cli_client& client, const std::string& path, std::FILE* out,
+                   export_position& at) {
+  const auto reply = client.call("GET", path + "/~stats");
+  const auto stats = reply ? parse_answer(*reply) : std::nullopt;
+  if (!stats) return reply ? exit_failed : client.code();
+  const auto total = count_in(*stats, "visible") + count_in(*stats, "delayed") + count_in(*stats, "claimed");
+  progress_bar bar("exporting", !context.quiet, "messages");
+  // The messages that exist now come first in the list, so this count ends an export that producers would outrun.
+  for (const auto most = at.written + total; at.written < most;) {
+    const auto target = fmt::format("{}?detail=full&match_hidden=true&on_empty=200&limit=1000{}{}", path,
+                                    at.cursor.empty() ? "" : "&cursor=", url_segment(at.cursor));
+    const auto listed = client.call("GET", target);
+    auto page = listed ? parse_answer(*listed) : std::nullopt;
+    if (!listed || !page) return listed ? exit_failed : client.code();
+    for (auto& message : *page) {
+      const auto line = message_line(std::move(message)) + '\n';
+      if (std::fwrite(line.data(), 1, line.size(), out) != line.size()) return exit_failed;
+      ++at.written;
+    }
+    if (std::fflush(out) != 0) return exit_failed;
+    bar.show(std::min(at.written, total), total);
+    if (page->empty() && listed->field("link").empty()) break;
+    at.cursor = listed->field("burrow-cursor");
+  }
+  return exit_done;
+}
+
+/// The file gets its name only when it is complete.
+int export_to_file(const cli_context& context, cli_client& client, const std::string& path, export_position& at) {
+  namespace fs = std::filesystem;
+  const auto name = context.option("out"), partial = name + ".partial";
+  std::error_code failed;
+  if (fs::exists(name, failed)) return cli_error(exit_refused, fmt::format("{} already exists", name));
+  const bool resumes = fs::exists(partial, failed);
+  if (resumes && !context.has("resume"))
+    return cli_error(exit_refused, fmt::format("{} is an unfinished export; pass --resume, or delete it", partial));
+  const owned_stream file(std::fopen(partial.c_str(), resumes ? "r+e" : "wxe"));
+  if (!file) return export_file_error(partial);
+  if (resumes) {
+    const auto found = resume_position(file.get());
+    if (!found) return cli_error(exit_failed, fmt::format("cannot resume {}: {}", partial, found.error().context));
+    at = *found;
+  }
+  int code = write_messages(context, client, path, file.get(), at);
+  if (std::ferror(file.get()) != 0) code = export_file_error(partial);
+  if (code != exit_done) {
+    if (at.written == 0) fs::remove(partial, failed);
+    if (at.written > 0) fmt::print(stderr, "{} is incomplete; repeat the command with --resume\n", partial);
+    return code;
+  }
+  if (::fsync(::fileno(file.get())) != 0 || std::rename(partial.c_str(), name.c_str()) != 0)
+    return export_file_error(name);
+  const auto synced = sync_directory(fs::absolute(name, failed).parent_path().string());
+  return synced ? exit_done : cli_error(exit_failed, synced.error().context);
+}
+
+int export_messages(const cli_context& context) {
+  const auto path = queue_path(context.words[0]);
+  if (!path) return exit_usage;
+  if (context.has("resume") && !context.has("out")) return cli_error(exit_usage, "--resume requires --out FILE");
+  int code = exit_done;
+  auto client = cli_client::make(context, code);
+  if (!client) return code;
+  client->retry(cli_client::retries::all);
+  keep_piped_output_exact();
+  export_position at;
+  code = context.has("out") ? export_to_file(context, *client, *path, at)
+                            : write_messages(context, *client, *path, stdout, at);
+  if (code == exit_done && !context.quiet) fmt::print(stderr, "exported {}\n", human_count(at.written, "message"));
+  return code;
+}
+
+constexpr cli_flag export_messages_flags[] = {
+    {"out", "FILE", "Write to this new file; it is named FILE.partial until it is complete. Default: standard output."},
+    {"resume", "", "Continue FILE.partial after an interruption."},
+};
+
+} // namespace
+
+std::vector<cli_command> queue_export_commands() {
+  return {{"queue export", "burrow queue export ACCOUNT/QUEUE [--out FILE] [--resume]",
+           "Write a queue's messages as JSON Lines. Claimed and delayed messages are included, and the queue is not "
+           "changed.",
+           "  burrow queue export demo/jobs --out jobs.jsonl\n  burrow queue export demo/jobs | gzip > jobs.jsonl.gz\n",
+           export_messages_flags, 1, 1, export_messages}};
+}
+
+} // namespace burrow

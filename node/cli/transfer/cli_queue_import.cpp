@@ -1,0 +1,186 @@
+// `burrow queue import`: inserts JSON Lines in order, one batch in memory at a time.
+//
+// The import is a producer whose sequence is the line number (native.md section 10), so the queue itself drops the
+// lines that it already has. That makes a retry and a second run safe without a state file. Batches are atomic, because
+// a later line that was stored would make the queue drop an earlier one that failed.
+#include "cluster/base/ids.hpp"
+#include "cluster/base/limits.hpp"
+#include "node/base/files/data_directory.hpp"
+#include "node/base/text.hpp"
+#include "node/cli/cli_client.hpp"
+#include "node/cli/progress.hpp"
+#include "node/cli/transfer/line_file.hpp"
+#include "node/cli/transfer/message_lines.hpp"
+
+#include <fmt/format.h>
+
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <system_error>
+#include <utility>
+
+namespace burrow {
+namespace {
+
+constexpr std::size_t import_batch_bytes = std::size_t{1} << 20;
+/// Leaves room for the envelope and the added fields in a JSON request of 8 MiB.
+constexpr std::size_t import_entry_bytes_max = (std::size_t{8} << 20) - 1024;
+constexpr std::size_t import_id_bytes_max = 50;
+
+/// A function that returns an exit code other than exit_done has printed the error.
+class message_importer {
+ public:
+  message_importer(cli_client& client, std::string path, const std::string& id)
+      : client_(client)
+      , path_(std::move(path))
+      , producer_("import-" + id) {}
+
+  int add(std::string_view line, std::uint64_t number) {
+    if (numbers_.size() == limits::batch_entries_max || entries_.size() + line.size() > import_batch_bytes)
+      if (const int code = flush(); code != exit_done) return code;
+    if (line.size() > import_entry_bytes_max) return send_raw(line, number);
+    entries_ += (entries_.empty() ? "" : ",") + batch_entry_of(line, producer_, number);
+    numbers_.push_back(number);
+    return exit_done;
+  }
+
+  int flush() {
+    if (numbers_.empty()) return exit_done;
+    const auto body = R"({"atomic":true,"messages":[)" + std::exchange(entries_, {}) + "]}";
+    const auto numbers = std::exchange(numbers_, {});
+    const auto reply = client_.call("POST", path_ + "/~messages", body, {{"Content-Type", "application/json"}});
+    if (!reply)
+      return cli_error(client_.code(), fmt::format("cannot import lines {0} to {1}; /messages/0 is line {0}",
+                                                   numbers.front(), numbers.back()));
+    const auto outcome = parse_answer(*reply);
+    if (!outcome) return exit_failed;
+    for (const auto& entry : outcome->at("results")) ++(entry.at("status") == 208 ? skipped_ : imported_);
+    return exit_done;
+  }
+
+  [[nodiscard]] std::uint64_t imported() const { return imported_; }
+  [[nodiscard]] std::uint64_t skipped() const { return skipped_; }
+
+ private:
+  int send_raw(std::string_view line, std::uint64_t number) {
+    const auto request = raw_insert_of(line, producer_, number);
+    if (!request) return cli_error(exit_usage, fmt::format("line {}: {}", number, request.error().context));
+    const auto reply = client_.call(request->method, path_ + request->target, request->body, request->fields);
+    if (!reply) return cli_error(client_.code(), fmt::format("cannot import line {}", number));
+    ++(reply->field("burrow-duplicate") == "true" ? skipped_ : imported_);
+    return exit_done;
+  }
+
+  cli_client& client_;
+  const std::string path_, producer_;
+  std::string entries_;
+  std::vector<std::uint64_t> numbers_; ///< the lines of entries_
+  std::uint64_t imported_ = 0, skipped_ = 0;
+};
+
+/// The next line, checked. Errors: invalid_parameter, and those of line_reader.
+result<std::optional<std::string_view>> next_message_line(line_reader& lines) {
+  auto line = lines.next();
+  if (!line || !*line) return line;
+  const auto mistake = message_line_mistake(**line);
+  if (mistake.empty()) return line;
+  return error{errc::invalid_parameter, fmt::format("line {}: {}", lines.number(), mistake)};
+}
+
+/// Checks every line before anything is sent, and derives the import's id from them. Rewinds the file.
+result<std::string> id_of_import_file(std::FILE* file) {
+  std::string id;
+  for (line_reader lines(file);;) {
+    const auto line = next_message_line(lines);
+    if (!line) return line.error();
+    if (!*line) break;
+    const auto hash = hash_of(id + std::to_string(lines.number()), **line);
+    id = fmt::format("{:016x}{:016x}", hash.high, hash.low);
+  }
+  if (std::fseek(file, 0, SEEK_SET) != 0) return error{errc::io_failed, std::generic_category().message(errno)};
+  return id;
+}
+
+int import_input_error(const std::string& name, const error& why) {
+  return cli_error(why == errc::io_failed ? exit_failed : exit_usage, fmt::format("{}: {}", name, why.context));
+}
+
+/// `size` is 0 if it is unknown.
+int send_lines(const cli_context& context, std::FILE* input, std::uint64_t size, message_importer& importer) {
+  progress_bar bar("importing", !context.quiet && size > 0);
+  for (line_reader lines(input);;) {
+    const auto line = next_message_line(lines);
+    if (!line) return import_input_error(context.words[1], line.error());
+    if (!*line) return importer.flush();
+    if (const int code = importer.add(**line, lines.number()); code != exit_done) return code;
+    bar.show(lines.offset(), size);
+  }
+}
+
+bool is_import_id(std::string_view id) {
+  const auto is_allowed = [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' || c == '_' ||
+           c == '-';
+  };
+  return !id.empty() && id.size() <= import_id_bytes_max && std::ranges::all_of(id, is_allowed);
+}
+
+void print_import(const cli_context& context, const message_importer& importer, const std::string& id) {
+  if (print_json_list(context, {{"imported", importer.imported()}, {"skipped", importer.skipped()}, {"id", id}}))
+    return;
+  if (!context.quiet) fmt::print("imported {}\n", human_count(importer.imported(), "message"));
+  if (!context.quiet && importer.skipped() > 0)
+    fmt::print("skipped {} that an earlier run imported; to import them again, pass a new --id\n",
+               human_count(importer.skipped(), "message"));
+}
+
+int import_messages(const cli_context& context) {
+  const auto path = queue_path(context.words[0]);
+  if (!path) return exit_usage;
+  if (context.has("id") && !is_import_id(context.option("id")))
+    return cli_error(exit_usage, fmt::format("--id must be 1 to {} letters, digits or ._-", import_id_bytes_max));
+  const auto& name = context.words[1];
+  const owned_stream file(name == "-" ? nullptr : std::fopen(name.c_str(), "re"));
+  if (!file && name != "-")
+    return cli_error(exit_usage, fmt::format("cannot read {}: {}", name, std::generic_category().message(errno)));
+  struct stat about {};
+  const bool is_regular = file && ::fstat(::fileno(file.get()), &about) == 0 && S_ISREG(about.st_mode);
+  const auto own_id = is_regular ? id_of_import_file(file.get()) : fmt::format("{:016x}", random_number());
+  if (!own_id) return import_input_error(name, own_id.error());
+  const auto id = context.option("id", *own_id);
+  if (!is_regular && !context.has("id") && !context.quiet)
+    fmt::print(stderr, "if this import is interrupted, repeat it with --id {}\n", id);
+  int code = exit_done;
+  auto client = cli_client::make(context, code);
+  if (!client) return code;
+  client->retry(cli_client::retries::all);
+  message_importer importer(*client, *path, id);
+  code = send_lines(context, file ? file.get() : stdin, is_regular ? static_cast<std::uint64_t>(about.st_size) : 0,
+                    importer);
+  if (code == exit_done)
+    print_import(context, importer, id);
+  else if (const auto done = importer.imported() + importer.skipped(); done > 0)
+    fmt::print(stderr, "the queue has the first {}; fix the cause and repeat the command with --id {}\n",
+               human_count(done, "message"), id);
+  return code;
+}
+
+constexpr cli_flag import_messages_flags[] = {
+    {"id", "NAME",
+     "Identifies this import. The queue skips lines that it received under the same id within 7 days. Default: a hash "
+     "of the file, or a random id for a pipe."}};
+
+} // namespace
+
+std::vector<cli_command> queue_import_commands() {
+  return {{"queue import", "burrow queue import ACCOUNT/QUEUE FILE [--id NAME]",
+           "Insert messages from a file of burrow queue export. FILE can be - for standard input. To resume an "
+           "interrupted import, repeat the command; no message is inserted twice.",
+           "  burrow queue import demo/jobs jobs.jsonl\n  zcat jobs.jsonl.gz | burrow queue import demo/jobs - --id "
+           "jobs-1\n",
+           import_messages_flags, 2, 2, import_messages}};
+}
+
+} // namespace burrow

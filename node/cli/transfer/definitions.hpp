@@ -1,0 +1,58 @@
+// The file of `burrow export`, and the steps that make a cluster match it. No I/O.
+#pragma once
+
+#include "cluster/base/result.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace burrow {
+
+/// A section without a value is absent from the file, and is left alone even with --prune.
+struct definitions {
+  using json = nlohmann::ordered_json;
+  std::optional<std::map<std::string, json>> tenants; ///< by name; each has all fields of tenant_definition()
+  std::optional<std::vector<json>> keys;              ///< each has all fields of key_definition()
+  std::optional<std::map<std::string, json>> queues;  ///< the queue's own settings, by ACCOUNT/QUEUE
+};
+
+/// The fields that the file keeps of a tenant or key of the admin API, with defaults for those that are missing.
+[[nodiscard]] definitions::json tenant_definition(const definitions::json& tenant);
+[[nodiscard]] definitions::json key_definition(const definitions::json& key);
+
+[[nodiscard]] std::string definitions_text(const definitions& all);
+/// Error: invalid_parameter, which names the first wrong item.
+[[nodiscard]] result<definitions> parse_definitions(std::string_view text);
+
+/// One request.
+struct apply_step {
+  std::string action; ///< create, change or delete
+  std::string kind;   ///< tenant, key or queue
+  std::string name, detail;
+  std::string method, path;
+  definitions::json body; ///< null if there is none
+};
+
+struct apply_plan {
+  std::vector<apply_step> steps;     ///< in the order in which they must run
+  std::vector<std::string> warnings; ///< differences that the steps leave
+  std::size_t not_in_file = 0;       ///< keys and queue settings that --prune would delete
+};
+
+struct apply_options {
+  bool prune = false;
+  bool creates_secrets = false; ///< whether there is a place for the secrets of new keys
+  std::int64_t now_unix = 0;
+};
+
+/// `current` must have all sections.
+[[nodiscard]] apply_plan plan_apply(const definitions& current, const definitions& wanted,
+                                    const apply_options& options);
+
+} // namespace burrow
