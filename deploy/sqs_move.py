@@ -68,10 +68,10 @@ class Move:
         return sum(map(int, counts.values()))
 
     def receive(self) -> list[Message]:
-        messages = self.source.receive_message(
+        received = self.source.receive_message(
             QueueUrl=self.url, MaxNumberOfMessages=10, WaitTimeSeconds=1, VisibilityTimeout=VISIBILITY_SECONDS,
             AttributeNames=['All'], MessageAttributeNames=['All']).get('Messages', [])
-        messages = [{**message, 'Id': str(number)} for number, message in enumerate(messages)]
+        messages = [{**message, 'Id': str(number)} for number, message in enumerate(received)]
         return messages if any(message['MessageId'] not in self.refused for message in messages) else []
 
     def send(self, messages: list[Message]) -> list[Message]:

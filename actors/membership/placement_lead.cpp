@@ -27,6 +27,12 @@ std::vector<step> requested_steps(const cluster_view& view, const hash128& clust
   return {};
 }
 
+shard_map with_version(shard_map map, std::uint16_t version) {
+  map.version = version;
+  ++map.epoch;
+  return map;
+}
+
 } // namespace
 
 void placement_shell::begin_leading() {
@@ -95,7 +101,7 @@ void placement_shell::found_cluster() {
   if (known_.map.epoch == founding_epoch) return write(known_.map, known_.nodes, {}, nullptr);
   auto map = founding_map(o_.self.node, o_.shards, lead_->reports.fresh(now()));
   if (!map) return;
-  map->version = finalized_here();
+  map->version = finalized_here(o_);
   write(std::move(*map), {o_.self}, {}, nullptr);
 }
 
@@ -123,7 +129,8 @@ void placement_shell::plan() {
   if (writing_) return;
   if (!lead_->read) return read_shard0();
   // A restore or a recovery creates a map without the version of its data.
-  if (lead_->map.version < finalized_here()) return write_version(finalized_here());
+  if (const auto version = finalized_here(o_); lead_->map.version < version)
+    return write(with_version(lead_->map, version), lead_->nodes, {}, nullptr);
   // Any node may have moved or been upgraded, this one too.
   auto nodes = with_announced(lead_->nodes, members_);
   for (auto& n : nodes) {
@@ -174,15 +181,6 @@ void placement_shell::write(shard_map map, std::vector<node_entry> nodes, std::v
   self_->send(replicas_.front(), std::move(work));
 }
 
-void placement_shell::write_version(std::uint16_t version) {
-  auto map = lead_->map;
-  map.version = version;
-  ++map.epoch;
-  write(std::move(map), lead_->nodes, {}, [this, version](bool done) {
-    if (done) say("the upgrade to cluster version " + std::to_string(version) + " was finalized");
-  });
-}
-
 void placement_shell::written() {
   auto done = std::move(*writing_);
   writing_.reset();
@@ -191,6 +189,8 @@ void placement_shell::written() {
     lead.read = false;
     read_shard0();
   } else {
+    if (lead.map.epoch > 0 && done.map.version > lead.map.version)
+      say("the upgrade to cluster version " + std::to_string(done.map.version) + " was finalized");
     const bool news = done.map != lead.map || done.nodes != lead.nodes;
     lead.map = std::move(done.map);
     lead.nodes = std::move(done.nodes);
@@ -239,7 +239,7 @@ void placement_shell::admit(join_in& m, const join_request& q) {
   if (!lead_->read || writing_)
     return answer_join(m, no_admission(standing::member, "the cluster's metadata is being updated", o_.cluster));
   auto decision = placement::decide_join(
-      {o_.cluster, o_.shards, o_.shards_per_tenant, lead_->map, lead_->nodes, nodes_in(seen_), usable_version()}, q);
+      {o_.cluster, o_.shards, o_.shards_per_tenant, lead_->map, lead_->nodes, nodes_in(seen_), version_told_}, q);
   if (decision.write.empty()) return answer_join(m, std::move(decision.answer));
   auto nodes = lead_->nodes;
   std::erase_if(nodes, [&](const node_entry& n) {
@@ -285,7 +285,7 @@ void placement_shell::run_queued() {
       write(lead_->map, std::move(nodes), {}, nullptr);
     } else if (const auto* const f = std::get_if<finalize_order>(&request); f != nullptr && f->cluster == o_.cluster) {
       if (f->version > lead_->map.version && can_finalize(lead_->nodes, members_, o_.self.node, f->version))
-        write_version(f->version);
+        write(with_version(lead_->map, f->version), lead_->nodes, {}, nullptr);
     } else if (auto steps = requested_steps(view(), o_.cluster, request); !steps.empty()) {
       auto next = applied(lead_->map, lead_->nodes, steps);
       write(std::move(next.map), std::move(next.nodes), std::move(steps), nullptr);

@@ -113,6 +113,10 @@ struct placement_writing {
 
 void answer_join(const join_in& m, placement::join_answer a);
 [[nodiscard]] std::vector<placement::node_seen> nodes_in(const std::map<node_id, placement::node_seen>& seen);
+/// The version that this node's directory has finalized, or 0.
+[[nodiscard]] inline std::uint16_t finalized_here(const placement_options& options) {
+  return options.version ? options.version->finalized() : std::uint16_t{0};
+}
 
 class placement_shell {
 public:
@@ -124,10 +128,6 @@ public:
 private:
   [[nodiscard]] caf::actor me() const { return caf::actor_cast<caf::actor>(self_); }
   [[nodiscard]] instant now() const { return {o_.clock().steady.count()}; }
-  [[nodiscard]] std::uint16_t finalized_here() const { return o_.version ? o_.version->finalized() : std::uint16_t{0}; }
-  [[nodiscard]] std::uint16_t usable_version() const {
-    return version_known(known_, members_, o_.self.node, finalized_here());
-  }
 
   // Every node (placement_actor.cpp).
   void tick();
@@ -166,7 +166,6 @@ private:
   void publish_to(node_id node);
   void order(const std::vector<placement::step>& steps);
   void admit(join_in& m, const placement::join_request& q);
-  void write_version(std::uint16_t version);
   /// Takes an operator's order. A node that does not lead shard 0 sends it to the one that does.
   void submit(placement::admin_message request);
   void run_queued();
@@ -177,7 +176,7 @@ private:
   placement_options o_;
   placement::map_order known_; ///< as it was made durable; epoch 0: none
   std::vector<caf::actor> replicas_;
-  std::uint16_t version_told_ = 0; ///< to the supervisor
+  std::uint16_t version_told_ = 0; ///< what shards may switch to, as the supervisor was told
   std::optional<node_status> status_;
   placement::group_watch watch_;
   replica_sizes sizes_;

@@ -74,7 +74,7 @@ def same_queue(source):
     sqs = Sqs(source.http)
     sqs.json('CreateQueue', QueueName='same')
     sqs.json('SendMessage', QueueUrl='same', MessageBody='x')
-    for name, alias in ('URL', sqs.endpoint), ('node', f'http://127.0.0.1:{source.admin}'):
+    for name, alias in ('URL', sqs.endpoint), ('node', f'http://localhost:{source.http}'):
         done = move(sqs.endpoint, alias, '--prefix', 'same')
         checks.check(f'a move to the same {name} stops and loses nothing',
                      done.returncode == 1 and 'the same' in done.stderr and bodies(source, 'same') == ['x'], done)

@@ -19,12 +19,21 @@ void add_refusals(prometheus::Registry& to, const char* name, const char* help,
     into[i] = &family.Add({{"reason", std::string{to_string(static_cast<identity::refusal>(i))}}});
 }
 
-prometheus::Counter& reload_failure_counter(prometheus::Registry& registry) {
-  return prometheus::BuildCounter()
-      .Name("burrow_http_certificate_reload_failures_total")
-      .Help("Reloads of the HTTPS certificate files that failed; the previous ones stay in use.")
+prometheus::Counter* plain_counter(prometheus::Registry& registry, const char* name, const char* help) {
+  return &prometheus::BuildCounter().Name(name).Help(help).Register(registry).Add({});
+}
+
+prometheus::Gauge* plain_gauge(prometheus::Registry& registry, const char* name, const char* help) {
+  return &prometheus::BuildGauge().Name(name).Help(help).Register(registry).Add({});
+}
+
+prometheus::Histogram& insert_histogram(prometheus::Registry& registry) {
+  return prometheus::BuildHistogram()
+      .Name("burrow_http_insert_seconds")
+      .Help("Duration of requests that insert messages. Unlike burrow_http_request_seconds it has no long polls.")
       .Register(registry)
-      .Add({});
+      .Add({},
+           prometheus::Histogram::BucketBoundaries{0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 2.5, 10});
 }
 
 /// Each route once. "none" is first, and the dialects' routes precede the server's because they are looked up most.
@@ -44,7 +53,8 @@ gateway_metrics::gateway_metrics(std::shared_ptr<prometheus::Registry> registry,
                                  std::span<const std::string_view> dialect_routes)
     : registry_(registry ? std::move(registry) : std::make_shared<prometheus::Registry>())
     , routes_(all_routes(dialect_routes))
-    , requests_(routes_.size()) {
+    , requests_(routes_.size())
+    , insert_seconds_(&insert_histogram(*registry_)) {
   auto& requests = prometheus::BuildCounter().Name("burrow_http_requests_total")
                      .Help("Requests answered, by route and class of status.").Register(*registry_);
   for (std::size_t r = 0; r < routes_.size(); ++r) {
@@ -60,16 +70,10 @@ gateway_metrics::gateway_metrics(std::shared_ptr<prometheus::Registry> registry,
   add_refusals(*registry_, "burrow_auth_refused_total", "Requests refused for who sent them, by reason.", turned_away_);
   add_refusals(*registry_, "burrow_auth_would_refuse_total",
                "Requests that auth = none lets pass and auth = keys would refuse, by reason.", would_turn_away_);
-  pipelined_ = &prometheus::BuildCounter()
-                    .Name("burrow_http_pipelined_requests_total")
-                    .Help("Pipelined requests that shared the operation and sync of an earlier request.")
-                    .Register(*registry_)
-                    .Add({});
-  refusals_delayed_ = &prometheus::BuildCounter()
-                           .Name("burrow_http_refusals_delayed_total")
-                           .Help("Refusals for a key or a rate that had to wait, as too many came at once.")
-                           .Register(*registry_)
-                           .Add({});
+  pipelined_ = plain_counter(*registry_, "burrow_http_pipelined_requests_total",
+                             "Pipelined requests that shared the operation and sync of an earlier request.");
+  refusals_delayed_ = plain_counter(*registry_, "burrow_http_refusals_delayed_total",
+                                    "Refusals for a key or a rate that had to wait, as too many came at once.");
   auto& rates = prometheus::BuildCounter()
                     .Name("burrow_rate_limited_total")
                     .Help("Requests refused since their account was over its rate, by which one.")
@@ -85,25 +89,22 @@ gateway_metrics::gateway_metrics(std::shared_ptr<prometheus::Registry> registry,
                   .Register(*registry_);
   bytes_in_ = &bytes.Add({{"direction", "in"}});
   bytes_out_ = &bytes.Add({{"direction", "out"}});
-  accepted_ = &prometheus::BuildCounter().Name("burrow_http_accepted_total").Help("Connections accepted.")
-                 .Register(*registry_).Add({});
-  connections_ = &prometheus::BuildGauge().Name("burrow_http_connections").Help("Connections open.")
-                    .Register(*registry_).Add({});
-  connections_max_ = &prometheus::BuildGauge().Name("burrow_http_connections_max")
-                        .Help("Connections that may be open: http.connections, or what the open files leave.")
-                        .Register(*registry_).Add({});
-  closed_for_room_ = &prometheus::BuildCounter().Name("burrow_http_closed_for_room_total")
-                        .Help("Idle connections closed because there were too many.").Register(*registry_).Add({});
-  expires_ = &prometheus::BuildGauge()
-                  .Name("burrow_http_certificate_expiry_seconds")
-                  .Help("When tls.certificate expires, in seconds since 1970; 0 without TLS.")
-                  .Register(*registry_)
-                  .Add({});
-  reload_failures_ = &reload_failure_counter(*registry_);
-  streams_ = &prometheus::BuildGauge().Name("burrow_http_streams").Help("Event streams open.")
-                .Register(*registry_).Add({});
-  events_ = &prometheus::BuildCounter().Name("burrow_http_stream_events_total").Help("Messages sent in event streams.")
-               .Register(*registry_).Add({});
+  accepted_ = plain_counter(*registry_, "burrow_http_accepted_total", "Connections accepted.");
+  connections_ = plain_gauge(*registry_, "burrow_http_connections", "Connections open.");
+  connections_max_ = plain_gauge(*registry_, "burrow_http_connections_max",
+                                 "Connections that may be open: http.connections, or what the open files leave.");
+  closed_for_room_ = plain_counter(*registry_, "burrow_http_closed_for_room_total",
+                                   "Idle connections closed because there were too many.");
+  expires_ = plain_gauge(*registry_, "burrow_http_certificate_expiry_seconds",
+                         "When tls.certificate expires, in seconds since 1970; 0 without TLS.");
+  reload_failures_ =
+      plain_counter(*registry_, "burrow_http_certificate_reload_failures_total",
+                    "Reloads of the HTTPS certificate files that failed; the previous ones stay in use.");
+  reload_failing_ =
+      plain_gauge(*registry_, "burrow_http_certificate_reload_failing",
+                  "1 while the HTTPS certificate files cannot be loaded, and the previous ones are in use.");
+  streams_ = plain_gauge(*registry_, "burrow_http_streams", "Event streams open.");
+  events_ = plain_counter(*registry_, "burrow_http_stream_events_total", "Messages sent in event streams.");
 }
 
 void gateway_metrics::answered(std::string_view route, int status, double seconds, std::size_t bytes_in,
@@ -120,7 +121,12 @@ void gateway_metrics::connections(std::size_t open) { connections_->Set(static_c
 void gateway_metrics::connections_max(std::size_t most) { connections_max_->Set(static_cast<double>(most)); }
 void gateway_metrics::closed_for_room() { closed_for_room_->Increment(); }
 void gateway_metrics::certificate_expires(std::int64_t at_s) { expires_->Set(static_cast<double>(at_s)); }
-void gateway_metrics::certificate_reload_failed() { reload_failures_->Increment(); }
+void gateway_metrics::certificate_reload_failed() {
+  reload_failures_->Increment();
+  reload_failing_->Set(1);
+}
+void gateway_metrics::certificate_reloaded() { reload_failing_->Set(0); }
+void gateway_metrics::insert_answered(double seconds) { insert_seconds_->Observe(seconds); }
 void gateway_metrics::streams(int change) { streams_->Increment(change); }
 void gateway_metrics::events(std::size_t count, std::size_t bytes) {
   events_->Increment(static_cast<double>(count));

@@ -30,12 +30,11 @@ admin_header_reader read_session_headers;
 admin_route_handler serve_load;
 // admin_node.cpp
 admin_route_handler serve_document, serve_config, serve_brand, serve_audit, serve_leave;
+admin_route_handler serve_upgrade, serve_upgrade_finalize;
 // admin_queues.cpp
 admin_route_handler serve_queues, serve_history, serve_messages, serve_why, serve_takers, serve_dead_letters;
 admin_route_handler serve_purges, serve_purge_change;
 // admin_status.cpp
 admin_route_handler serve_status;
-// admin_upgrade.cpp
-admin_route_handler serve_upgrade, serve_upgrade_finalize;
 
 } // namespace burrow

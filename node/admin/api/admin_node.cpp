@@ -1,11 +1,12 @@
 // Routes about this node alone: the OpenAPI document, settings, branding, the audit log, and leaving the cluster.
+// Also the upgrade, whose work is in tasks/upgrade_task.hpp.
 #include "actors/gateway/access/forwarded.hpp"
 #include "node/admin/api/admin_context.hpp"
 #include "node/admin/api/admin_handlers.hpp"
 #include "node/admin/api/admin_openapi.hpp"
 #include "node/admin/api/admin_request.hpp"
 #include "node/admin/common/admin_json.hpp"
-#include "node/admin/common/audit_lines.hpp"
+#include "node/admin/common/cluster_audit.hpp"
 #include "node/base/files/cluster_files.hpp"
 #include "node/base/files/durable_file.hpp"
 #include "node/base/settings/brand.hpp"
@@ -43,7 +44,20 @@ http_response serve_brand(admin_context& admin, const admin_request& request) {
 }
 
 http_response serve_audit(admin_context& admin, const admin_request& request) {
-  return admin_response(request, read_audit(admin.facts.with.values.data, request.query));
+  const auto& directory = admin.facts.with.values.data;
+  const auto parsed = parse_audit_choice(request.query);
+  if (const auto* const wrong = std::get_if<problem>(&parsed)) return admin_response(request, *wrong);
+  const auto& choice = std::get<audit_choice>(parsed);
+  const auto all_nodes = query_value(request.query, "all_nodes");
+  if (all_nodes.empty() || all_nodes == "false")
+    return json_response(200, {{"entries", read_audit_entries(directory, choice)}});
+  if (all_nodes != "true") return admin_error(request, problem_type::malformed, "all_nodes must be true or false.");
+  if (choice.about.size() > audit_about_bytes_max)
+    return admin_error(request, problem_type::malformed,
+                       fmt::format("With all_nodes, about may have at most {} bytes.", audit_about_bytes_max));
+  const auto seen = admin.cluster();
+  if (!seen) return actors_timed_out(request);
+  return json_response(200, read_cluster_audit(*admin.others, *seen, admin.facts.identity.node, directory, choice));
 }
 
 /// Only what holds nothing and was told to go may go: then nobody needs it, and the map names it no more. The word is
@@ -79,6 +93,30 @@ http_response serve_leave(admin_context& admin, const admin_request& request) {
   spdlog::info("this node has left its cluster permanently and is stopping; its data directory cannot be used again");
   ::kill(::getpid(), SIGTERM); // as a service manager would: answers what it holds, this one too, and ends
   return json_response(202, {{"node", name}, {"left", true}});
+}
+
+http_response serve_upgrade(admin_context& admin, const admin_request& request) {
+  const auto state = admin.upgrade->state();
+  if (!state) return actors_timed_out(request);
+  auto out = upgrade_json(*state);
+  out["last_backup"] = admin.backup->last();
+  return json_response(200, out);
+}
+
+http_response serve_upgrade_finalize(admin_context& admin, const admin_request& request) {
+  const auto state = admin.upgrade->state();
+  if (!state) return actors_timed_out(request);
+  // The caller names the version, so that a repeated request cannot finalize a later upgrade.
+  if (request.body.value("version", nlohmann::ordered_json()) != state->supported)
+    return admin_error(
+        request, problem_type::malformed,
+        fmt::format("The field version must be {}, the version that this node supports.", state->supported));
+  const auto done = admin.upgrade->finalize(*state, request.client, request.request_id);
+  if (done) return serve_upgrade(admin, request);
+  const auto& why = done.error();
+  if (why == errc::invalid_parameter) return admin_error(request, problem_type::refused, why.context);
+  return admin_error(request, why == errc::unknown_outcome ? problem_type::commit_unknown : problem_type::not_written,
+                     why.context);
 }
 
 } // namespace burrow

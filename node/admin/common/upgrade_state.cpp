@@ -102,16 +102,17 @@ std::vector<std::uint16_t> upgrade_state::shards_behind() const {
 nlohmann::ordered_json upgrade_json(const upgrade_state& state) {
   const auto obstacle = state.obstacle();
   const bool finalized = state.is_finalized();
-  nlohmann::ordered_json out{{"version", state.version},
-           {"supported", state.supported},
-           {"finalized", finalized},
-           {"complete", state.is_complete()},
-           {"can_go_back_to", finalized ? nlohmann::ordered_json() : nlohmann::ordered_json(previous_release)},
-           {"obstacle", obstacle.empty() ? nlohmann::ordered_json() : nlohmann::ordered_json(obstacle)},
-           {"automatic_in_s", json_or_null(state.automatic_in_s())},
-           {"waiting", nlohmann::ordered_json::array()},
-           {"shards_behind", state.shards_behind().size()},
-           {"nodes", nlohmann::ordered_json::array()}};
+  nlohmann::ordered_json out{
+      {"version", state.version},
+      {"supported", state.supported},
+      {"finalized", finalized},
+      {"complete", state.is_complete()},
+      {"can_go_back_to", finalized ? nlohmann::ordered_json() : nlohmann::ordered_json(previous_release)},
+      {"obstacle", obstacle.empty() ? nlohmann::ordered_json() : nlohmann::ordered_json(obstacle)},
+      {"automatic_in_s", json_or_null(state.automatic_in_s())},
+      {"waiting", nlohmann::ordered_json::array()},
+      {"shards_behind", state.shards_behind().size()},
+      {"nodes", nlohmann::ordered_json::array()}};
   if (!finalized)
     for (const auto* const feature : waiting_for_upgrade) out["waiting"].push_back(feature);
   for (const auto& node : state.nodes) out["nodes"].push_back(upgrade_node_json(node));

@@ -155,7 +155,8 @@ void plan_keys(const definitions& current, const definitions& wanted, const appl
       plan_existing_key(*found.mapped(), key, plan);
   }
   // A disabled key is never created, so it must not take the place of an enabled one with the same rights.
-  std::stable_partition(without_id.begin(), without_id.end(), [](const apply_json* key) { return key->at("disabled") == false; });
+  std::stable_partition(without_id.begin(), without_id.end(),
+                        [](const apply_json* key) { return key->at("disabled") == false; });
   std::multimap<std::string, const apply_json*> by_rights;
   for (const auto& entry : unmatched) by_rights.emplace(key_rights(*entry.second).dump(), entry.second);
   for (const auto* const key : without_id) {

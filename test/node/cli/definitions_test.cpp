@@ -55,7 +55,8 @@ TEST_CASE("apply ignores how equal queue settings are written") {
 TEST_CASE("apply removes a dead-letter rule before it sets the reverse one") {
   const auto plan = plan_between(
       R"("queues": [{"queue": "t/b", "settings": {"dead_letter": {"queue": "a", "max_claims": 1}}}])",
-      R"("queues": [{"queue": "t/a", "settings": {"dead_letter": {"queue": "b", "max_claims": 1}}}, {"queue": "t/b"}])");
+      R"("queues": [{"queue": "t/a", "settings": {"dead_letter": {"queue": "b", "max_claims": 1}}},
+         {"queue": "t/b"}])");
   CHECK(steps_text(plan) == "change t/b; create t/a; ");
 }
 
