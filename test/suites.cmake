@@ -100,6 +100,8 @@ burrow_test(backup_world PART suites COMMAND burrow_sim --world replicas --from 
 burrow_test(settings_world PART suites COMMAND burrow_sim --world replicas --from 1000000001 --count 100)
 # Seeds from 3000000000 on also fetch bodies from followers.
 burrow_test(bodies_world PART suites COMMAND burrow_sim --world replicas --from 3000000001 --count 40)
+# Odd seeds from 5000000000 on also finalize an upgrade.
+burrow_test(upgrade_world PART suites COMMAND burrow_sim --world replicas --from 5000000001 --count 60)
 burrow_test(mutations_apply PART suites COMMAND python3 test/mutations/run.py --dry-run)
 burrow_test(sim_mutations_apply PART suites COMMAND python3 test/sim/mutations/run.py --dry-run)
 
@@ -172,6 +174,8 @@ burrow_test(prometheus PART scenarios COST 240 COMMAND python3 test/node/prometh
 burrow_test(zone_leaders PART scenarios COST 150 COMMAND python3 test/node/zone_leaders_test.py)
 burrow_test(cluster_backup PART scenarios COST 200 COMMAND python3 test/node/cluster_backup_test.py --full)
 burrow_test(backup_speed PART timing COST 150 ALONE COMMAND python3 test/node/backup_speed.py)
+# The first run builds the last release from git.
+burrow_test(upgrade PART scenarios COST 200 TIMEOUT 3000 ALONE COMMAND python3 test/node/upgrade_test.py)
 burrow_test(loop PART crash COST 300 COMMAND python3 test/node/crash_loop.py --rounds 100 --seconds 1200)
 burrow_test(javascript PART clients COST 30 COMMAND test/conformance/sqs/run --only javascript)
 burrow_test(install PART package COST 900 ALONE COMMAND python3 test/node/package_test.py)

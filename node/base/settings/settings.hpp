@@ -81,6 +81,8 @@ struct settings {
   std::string backup_to, backup_s3_config;
   std::uint64_t backup_every = 0, backup_keep = 7;
   std::uint64_t backup_rate = 64 * limits::mib;
+  std::string upgrade_finalize = "auto";
+  std::uint64_t upgrade_finalize_after = 86'400;
   std::string log_level = "info";
   bool log_access = false;
   std::uint64_t metrics_queues = 1000, metrics_accounts = 1000;

@@ -53,6 +53,8 @@ TEST_CASE("reports, orders and pictures survive the wire") {
   CHECK(there_and_back(answer) == answer);
   const move_order wanted{{1, 2}, {7}, {11}, {12}};
   CHECK(there_and_back(wanted) == wanted);
+  const finalize_order finalize{{1, 2}, 5};
+  CHECK(there_and_back(finalize) == finalize);
   for (const auto& pin : {pin_order{{1, 2}, {7}, {12}}, pin_order{{1, 2}, {0}, {0}}}) CHECK(there_and_back(pin) == pin);
 }
 

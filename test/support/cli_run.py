@@ -1,0 +1,17 @@
+"""Runs the CLI against a node or a cluster member, as its local operator."""
+import os
+import subprocess
+
+from burrow_node import BINARY
+
+
+def command_line(node, words, program=None):
+    """The arguments and the environment."""
+    env = {k: v for k, v in os.environ.items() if not k.startswith('BURROW_')}
+    env.update({'HOME': os.path.dirname(node.data), 'BURROW_DATA': node.data})
+    return [program or BINARY, *words, '--endpoint', f'http://127.0.0.1:{node.admin}'], env
+
+
+def cli(node, *words, stdin='', program=None):
+    arguments, env = command_line(node, words, program)
+    return subprocess.run(arguments, env=env, input=stdin, capture_output=True, text=True, timeout=180, check=False)
