@@ -1,7 +1,7 @@
 // Any bytes as a blob reference or a blob record: refused or decoded, never a crash.
 #include "cluster/base/limits.hpp"
 #include "cluster/storage/rocks/blobs/blob_format.hpp"
-#include "cluster/storage/rocks/rocks_checksum.hpp"
+#include "cluster/storage/rocks/rocks_encoding.hpp"
 
 #include <cstdlib>
 

@@ -1,7 +1,7 @@
 #include "cluster/storage/rocks/blobs/blob_format.hpp"
 
 #include "cluster/base/limits.hpp"
-#include "cluster/storage/rocks/rocks_checksum.hpp"
+#include "cluster/storage/rocks/rocks_encoding.hpp"
 
 #include <algorithm>
 #include <fstream>
@@ -19,17 +19,6 @@ constexpr std::uint64_t blob_bytes_max = 2 * limits::entry_bytes_max;
 
 void append_fixed(std::string& out, std::uint64_t value, std::size_t bytes) {
   for (; bytes > 0; --bytes, value >>= 8U) out.push_back(static_cast<char>(value & 0xFFU));
-}
-
-std::optional<std::uint64_t> take_varint(std::string_view& in) {
-  std::uint64_t value = 0;
-  for (unsigned shift = 0; shift < 64 && !in.empty(); shift += 7) {
-    const auto byte = static_cast<unsigned char>(in.front());
-    in.remove_prefix(1);
-    value |= std::uint64_t{byte & 0x7FU} << shift;
-    if (byte < 0x80) return value;
-  }
-  return std::nullopt;
 }
 
 std::string record_header(std::string_view key, std::string_view stored) {

@@ -1,5 +1,8 @@
 #include "cluster/storage/rocks/recovery/rocks_mend.hpp"
 
+#include "cluster/storage/rocks/rocks_encoding.hpp"
+
+#include <algorithm>
 #include <bit>
 #include <charconv>
 #include <fcntl.h>
@@ -106,6 +109,23 @@ std::optional<std::uint64_t> number_behind(const std::string& text, const std::s
                                                                                      : std::nullopt;
 }
 
+/// The offset and size of the block that `why` names, or else of the properties: RocksDB 9 parses these before it
+/// verifies their checksum, and then names no block. They are listed in the block just before the footer.
+std::pair<std::optional<std::uint64_t>, std::optional<std::uint64_t>>
+suspect_block(const std::string& path, std::uint64_t table_bytes, const std::string& why) {
+  if (const auto offset = number_behind(why, " offset ")) return {offset, number_behind(why, " size ")};
+  constexpr std::string_view name = "rocksdb.properties";
+  std::string tail(std::min<std::uint64_t>(table_bytes, 512), '\0');
+  std::ifstream file(path, std::ios::binary);
+  file.seekg(static_cast<std::streamoff>(table_bytes - tail.size()));
+  file.read(tail.data(), static_cast<std::streamsize>(tail.size()));
+  const auto listed = tail.rfind(name);
+  if (!file || listed == std::string::npos) return {};
+  auto handle = std::string_view(tail).substr(listed + name.size());
+  const auto offset = take_varint(handle);
+  return {offset, take_varint(handle)};
+}
+
 std::optional<place> find_wrong_bit(const std::string& path, const std::string& why, const std::string& scratch) {
   std::error_code failed;
   fs::copy_file(path, scratch, fs::copy_options::overwrite_existing, failed);
@@ -117,7 +137,7 @@ std::optional<place> find_wrong_bit(const std::string& path, const std::string& 
     turn(scratch, at);
     return false;
   };
-  const auto offset = number_behind(why, " offset "), size = number_behind(why, " size ");
+  const auto [offset, size] = suspect_block(path, bytes, why);
   if (offset && size && *size <= block_bytes_max && *offset + *size + trailer_bytes <= bytes) {
     std::string block(*size + trailer_bytes, '\0');
     std::ifstream file(path, std::ios::binary);

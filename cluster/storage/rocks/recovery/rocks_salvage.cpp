@@ -1,6 +1,6 @@
 #include "cluster/storage/rocks/recovery/rocks_salvage.hpp"
 
-#include "cluster/storage/rocks/rocks_checksum.hpp"
+#include "cluster/storage/rocks/rocks_encoding.hpp"
 
 #include <algorithm>
 #include <array>

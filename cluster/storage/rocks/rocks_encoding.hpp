@@ -1,7 +1,8 @@
-// The checksum of RocksDB's WAL and blob files, for the code that reads them without RocksDB.
+// The checksum and the integers of RocksDB's files, for the code that reads them without RocksDB.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <rocksdb/file_checksum.h>
 #include <string_view>
 
@@ -16,6 +17,18 @@ namespace burrow {
   std::uint32_t crc = 0;
   for (const char byte : generator->GetChecksum()) crc = crc << 8U | static_cast<std::uint8_t>(byte); // big endian
   return ((crc >> 15U) | (crc << 17U)) + 0xa282ead8U;
+}
+
+/// Removes a variable-length integer from the front of `in`.
+[[nodiscard]] inline std::optional<std::uint64_t> take_varint(std::string_view& in) {
+  std::uint64_t value = 0;
+  for (unsigned shift = 0; shift < 64 && !in.empty(); shift += 7) {
+    const auto byte = static_cast<unsigned char>(in.front());
+    in.remove_prefix(1);
+    value |= std::uint64_t{byte & 0x7FU} << shift;
+    if (byte < 0x80) return value;
+  }
+  return std::nullopt;
 }
 
 } // namespace burrow
