@@ -27,16 +27,16 @@ refusal incomplete(std::string why) { return {fault::incomplete_signature, std::
 
 bool has_header(std::string_view signed_ones, std::string_view lower) {
   while (!signed_ones.empty())
-    if (equal_ignoring_case(next_part(signed_ones, ';'), lower)) return true;
+    if (equal_ignoring_case(take_until(signed_ones, ';'), lower)) return true;
   return false;
 }
 
 /// ID/yyyymmdd/REGION/SERVICE/aws4_request. An id has no slash.
 bool read_scope(std::string_view text, signature& out) {
-  out.id = next_part(text, '/');
-  out.day = next_part(text, '/');
-  out.region = next_part(text, '/');
-  out.service = next_part(text, '/');
+  out.id = take_until(text, '/');
+  out.day = take_until(text, '/');
+  out.region = take_until(text, '/');
+  out.service = take_until(text, '/');
   return !out.id.empty() && out.day.size() == 8 && !out.region.empty() && !out.service.empty() && text == terminator;
 }
 
@@ -52,8 +52,8 @@ bool read_field(std::string_view text, signature& out) {
   text.remove_prefix(algorithm.size());
   bool scoped = false;
   while (!text.empty()) {
-    auto value = trimmed(next_part(text, ','));
-    const auto name = next_part(value, '=');
+    auto value = trimmed(take_until(text, ','));
+    const auto name = take_until(value, '=');
     if (name == "Credential") scoped = read_scope(value, out);
     if (name == "SignedHeaders") out.headers = value;
     if (name == "Signature") out.digits = value;
@@ -103,11 +103,11 @@ std::string timestamp_of_date_header(std::string_view header) {
   constexpr std::array<std::string_view, 12> months = {"Jan", "Feb", "Mar", "Apr", "May", "Jun",
                                                        "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
   auto rest = header;
-  next_part(rest, ' '); // the day of the week
-  const auto day = next_part(rest, ' ');
-  const auto month = std::ranges::find(months, next_part(rest, ' ')) - months.begin() + 1;
-  const auto year = next_part(rest, ' ');
-  std::string time{next_part(rest, ' ')};
+  take_until(rest, ' '); // the day of the week
+  const auto day = take_until(rest, ' ');
+  const auto month = std::ranges::find(months, take_until(rest, ' ')) - months.begin() + 1;
+  const auto year = take_until(rest, ' ');
+  std::string time{take_until(rest, ' ')};
   const bool is_utc = rest == "GMT" || rest == "UTC" || rest == "+0000" || rest == "-0000"; // botocore writes -0000
   if (!is_utc || month > std::ssize(months)) return std::string{header};
   std::erase(time, ':');

@@ -57,7 +57,7 @@ std::optional<signed_parts> common_signed_parts(const http_request& request, con
 
 } // namespace
 
-std::string_view next_part(std::string_view& text, char separator) {
+std::string_view take_until(std::string_view& text, char separator) {
   const auto end = std::min(text.find(separator), text.size());
   const auto part = text.substr(0, end);
   text.remove_prefix(std::min(end + 1, text.size()));
@@ -73,9 +73,9 @@ std::string_view trimmed(std::string_view text) {
 std::optional<std::vector<parameter>> parameters_of(std::string_view query) {
   std::vector<parameter> out;
   while (!query.empty()) {
-    auto one = next_part(query, '&');
+    auto one = take_until(query, '&');
     if (one.empty()) continue;
-    const auto name = percent_decoded(next_part(one, '='), true), value = percent_decoded(one, true);
+    const auto name = percent_decoded(take_until(one, '='), true), value = percent_decoded(one, true);
     if (!name || !value || out.size() == signed_parameters_max) return std::nullopt;
     auto& made = out.emplace_back();
     percent_append(made.name, *name);
@@ -118,7 +118,7 @@ std::vector<signed_address> signed_addresses(const http_request& request) {
 
 void append_headers(std::string& out, const http_request& request, std::string_view names, std::string_view host) {
   while (!names.empty()) {
-    const auto name = next_part(names, ';');
+    const auto name = take_until(names, ';');
     out += name;
     out += ':';
     bool first = true;
@@ -140,8 +140,8 @@ std::vector<signed_parts> signed_candidates(const http_request& request, const s
     std::string headers;
     append_headers(headers, request, with.headers, address.host);
     for (std::string_view lines = headers; !lines.empty();) {
-      auto line = next_part(lines, '\n');
-      const auto name = next_part(line, ':');
+      auto line = take_until(lines, '\n');
+      const auto name = take_until(line, ':');
       // A repeated name would multiply the size of the candidates, and of the text that the verifier hashes.
       if (!candidate.headers.emplace(name, line).second) return {};
     }

@@ -11,7 +11,7 @@ namespace burrow::sqs {
 inline constexpr std::string_view algorithm = "AWS4-HMAC-SHA256", terminator = "aws4_request";
 
 /// Removes the text up to the next separator, and the separator, from `text`. Returns the former.
-std::string_view next_part(std::string_view& text, char separator);
+std::string_view take_until(std::string_view& text, char separator);
 [[nodiscard]] std::string_view trimmed(std::string_view text);
 
 struct parameter {

@@ -1,4 +1,4 @@
-// The settings `keystone.*`: their validation, and their translation for the gateway.
+// The Keystone settings: their validation, and their translation for the gateway.
 #pragma once
 
 #include "actors/gateway/access/keystone/options.hpp"

@@ -1,4 +1,4 @@
-// The settings `keystone.*` in parsed form, and the rule that turns Keystone's roles into Burrow's.
+// The Keystone settings in parsed form, and the rule that turns Keystone's roles into Burrow's.
 #pragma once
 
 #include "cluster/base/result.hpp"
