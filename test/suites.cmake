@@ -103,7 +103,7 @@ burrow_test(sim_mutations_apply PART suites COMMAND python3 test/sim/mutations/r
 
 # Every test/node/NAME_test.py is a quick suite unless it is listed here.
 set(timing_suites fairness rates weights)
-set(other_suites package prometheus upgrade zone_leaders)
+set(other_suites horizon keystone package prometheus upgrade zone_leaders)
 file(GLOB node_suites CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/node node/*_test.py)
 list(TRANSFORM node_suites REPLACE "_test\\.py$" "")
 list(REMOVE_ITEM node_suites ${timing_suites} ${other_suites})
@@ -169,6 +169,8 @@ endforeach()
 burrow_test(prometheus PART scenarios COST 240 COMMAND python3 test/node/prometheus_test.py)
 burrow_test(zone_leaders PART scenarios COST 150 COMMAND python3 test/node/zone_leaders_test.py)
 burrow_test(loop PART crash COST 300 COMMAND python3 test/node/crash_loop.py --rounds 100 --seconds 1200)
+burrow_test(keystone PART clients COST 150 COMMAND python3 test/node/keystone_test.py)
+burrow_test(horizon PART clients COST 150 HEAVY COMMAND python3 test/node/horizon_test.py)
 burrow_test(javascript PART clients COST 30 COMMAND test/conformance/sqs/run --only javascript)
 burrow_test(install PART package COST 900 ALONE COMMAND python3 test/node/package_test.py)
 burrow_test(chart PART kubernetes COST 300 ALONE COMMAND python3 test/deploy/kubernetes_test.py)

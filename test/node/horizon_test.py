@@ -1,0 +1,151 @@
+#!/usr/bin/env python3
+"""Debian's Horizon in Chromium, with the plug-in installed as openstack.md says. What the panel does is checked through
+the native API. BURROW_PICTURES names a directory for screenshots. Prints `N passed, N failed`."""
+import os
+import shlex
+import subprocess
+import sys
+
+sys.dont_write_bytecode = True
+sys.path[:0] = [os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', name) for name in ('support', 'dashboard')]
+from browser import Browser  # noqa: E402
+from burrow_node import ROOT, Checks, Node  # noqa: E402
+from manual_pages import block_with, replaced  # noqa: E402
+from openstack_cloud import PAGE, SUPPORT, Cloud, await_server, with_token  # noqa: E402
+from ports import free_ports  # noqa: E402
+from waiting import wait  # noqa: E402
+
+checks = Checks()
+ZAQAR, HORIZON = free_ports(2)
+PATIENCE = 120
+DIALOG = '.modal-dialog'
+
+
+def install_plugin(cloud, manage):
+    script = replaced(block_with(PAGE, 'collectstatic'), {
+        'apt-get install': 'dpkg -s', 'systemctl': ':', '/usr/share/burrow/horizon': f'{ROOT}/deploy/horizon',
+        '/usr/lib/python3/dist-packages/openstack_dashboard': cloud.directory,
+        'python3 -m manage': shlex.join(manage)})
+    done = subprocess.run(['bash', '-euc', script], stdin=subprocess.DEVNULL, capture_output=True, text=True)
+    checks.check('the plug-in is installed as the manual says', done.returncode == 0, done.stderr[-3000:])
+
+
+class Panel:
+    def __init__(self, browser):
+        self.browser = browser
+
+    def until(self, ready, what):
+        return self.browser.until(ready, what, PATIENCE)
+
+    def click(self, css, text):
+        """Clicks the last enabled element with this text, also inside a closed menu."""
+        self.until(lambda: self.browser.js('''
+            const found = [...document.querySelectorAll(arguments[0])].findLast(e =>
+              !e.disabled && e.textContent.trim() === arguments[1]);
+            found?.click();
+            return !!found''', css, text), f'{css} with the text {text!r}')
+
+    def type(self, css, text):
+        self.until(lambda: self.browser.type(css, text), css)
+
+    def shows(self, css, text):
+        return self.browser.shows(text, css, PATIENCE)
+
+    def open(self):
+        self.browser.driver.get(f'{self.browser.url}/project/queues/')
+        self.shows('body', 'Create Queues')
+
+    def act(self, action):
+        """Opens the dialog of an action on the only queue."""
+        self.open()
+        self.click('td.actions_column button, td.actions_column a', action)
+
+    def submit(self, button, picture):
+        self.until(lambda: self.browser.js('return getComputedStyle(document.querySelector(".modal.in")).opacity === "1"'),
+                   'the dialog to appear')
+        self.browser.picture(f'horizon-{picture}')
+        self.click(f'{DIALOG} button', button)
+
+
+def use_the_panel(panel, native, zaqar, queue):
+    def stored():
+        return native.call('GET', f'{queue}?limit=10&detail=all')
+
+    panel.open()
+    panel.click('button', 'Create Queues')
+    panel.type('#queueDetailsForm-name', 'jobs')
+    panel.submit('Create', 'create')
+    checks.check('a queue is created', panel.shows('tbody', 'jobs') and native.call('GET', f'{queue}/~settings').status == 200)
+
+    panel.act('Post Messages')
+    panel.type(f'{DIALOG} textarea', '[{"body": {"task": "resize"}, "ttl": 3600}]')
+    panel.submit('Submit', 'post')
+    checks.check('a message is posted', wait(lambda: b'resize' in stored().body, 'the message'))
+
+    panel.act('View Messages')
+    checks.check('and shown', panel.shows(DIALOG, 'resize'))
+    panel.submit('Close', 'view')
+
+    panel.act('Update')
+    panel.click(f'{DIALOG} .nav-item a, {DIALOG} .nav-item button', 'Queue Metadata')
+    panel.until(lambda: panel.browser.js('''
+        const rows = [...document.querySelectorAll(".modal-dialog .list-group-item")].filter(row => row.querySelector("input"));
+        const empty = rows.find(row => row.querySelector("input").value === "" && row.querySelector(".fa-minus"));
+        empty?.querySelector(".fa-minus").parentElement.click();
+        const ttl = rows.find(row => row.textContent.includes("_default_message_ttl"));
+        if (ttl) ttl.querySelector("input").id = "ttl";
+        return ttl && !empty'''), 'the empty keys to be removed')
+    panel.type('#ttl', '777')
+    panel.submit('Update', 'update')
+    checks.check('its metadata is updated',
+                 wait(lambda: native.call('GET', f'{queue}/~settings').json().get('default_ttl') == 777, 'the new ttl'))
+
+    panel.act('Signed URL')
+    panel.click(f'{DIALOG} label', 'Messages')
+    panel.click(f'{DIALOG} label', 'GET')
+    panel.type(f'{DIALOG} input[type=number]', '600')
+    panel.submit('Submit', 'signed-url')
+    checks.check('a signed URL is created', panel.shows('body', 'Signed URL was successfully created'))
+
+    panel.act('Purge')
+    panel.click(f'{DIALOG} label', 'All')
+    panel.submit('Submit', 'purge')
+    checks.check('the queue is purged', wait(lambda: b'resize' not in stored().body, 'the purge'))
+
+    panel.act('Delete')
+    panel.submit('Delete Queue', 'delete')
+    checks.check('and deleted', wait(lambda: zaqar.call('GET', '/v2/queues').json()['queues'] == [], 'the deletion'))
+
+    for i in range(21):
+        zaqar.call('PUT', f'/v2/queues/q{i:02}')
+    panel.open()
+    checks.check('more than one page of queues is listed', panel.shows('tfoot', '21 items'))
+    panel.browser.picture('horizon-list')
+
+
+def main():
+    with Cloud() as cloud, Node(arguments=[*cloud.register(f'http://127.0.0.1:{ZAQAR}'), f'--zaqar=127.0.0.1:{ZAQAR}']) as node:
+        node.start()
+        manage = ['/usr/bin/python3', '-B', f'{SUPPORT}/horizon_server.py', cloud.directory, cloud.url, cloud.ca]
+        install_plugin(cloud, manage)
+        with open(f'{cloud.directory}/horizon.log', 'w') as log:
+            horizon = subprocess.Popen([*manage, 'serve', str(HORIZON)], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        try:
+            await_server(horizon, HORIZON, log.name)
+            with Browser(f'http://127.0.0.1:{HORIZON}') as browser:
+                browser.driver.get(f'{browser.url}/auth/login/?next=/project/queues/')
+                panel = Panel(browser)
+                panel.type('#id_username', 'alice')
+                panel.type('#id_password', cloud.password + '\n')
+                panel.shows('body', 'Create Queues')
+                token = cloud.token('alice', 'alpha')
+                use_the_panel(panel, with_token(node.http, token), with_token(ZAQAR, token),
+                              f'/v1.0/{cloud.projects["alpha"]}/jobs')
+        finally:
+            horizon.kill()
+            horizon.wait()
+    return checks.finish()
+
+
+if __name__ == '__main__':
+    sys.exit(main())

@@ -1,0 +1,272 @@
+#!/usr/bin/env python3
+"""Keystone over time and under failure: expiry, revocation, outages, wrong settings, three nodes, EC2 secrets, operators,
+the dashboard and openstacksdk. Keystone is real; a relay in front of it produces hangs and errors.
+
+usage: keystone_test.py [CASE...]     prints `N passed, N failed`
+"""
+import concurrent.futures
+import contextlib
+import datetime
+import http.client
+import os
+import socket
+import subprocess
+import sys
+import time
+
+sys.dont_write_bytecode = True
+sys.path[:0] = [os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', name) for name in ('support', 'dashboard')]
+from browser import Browser  # noqa: E402
+from burrow_cluster import Cluster  # noqa: E402
+from burrow_node import BINARY, Checks, Client, Node, burrow, operator_token  # noqa: E402
+from manual_pages import blocks, pasted  # noqa: E402
+from openstack_cloud import PAGE, Cloud, sqs, with_token  # noqa: E402
+from ports import free_ports  # noqa: E402
+from stand_in import StandIn  # noqa: E402
+from waiting import wait  # noqa: E402
+
+checks = Checks()
+[ZAQAR] = free_ports(1)
+SDK_PROGRAM = '''
+import openstack
+queues = openstack.connect().message
+queues.create_queue(name="sdk")
+queues.post_message("sdk", [{"body": {"n": 1}, "ttl": 300}])
+print([queue.name for queue in queues.queues()], [message.body for message in queues.messages("sdk")])
+'''
+
+
+class Site:
+    def __init__(self, cloud):
+        self.cloud, self.flags = cloud, cloud.register(f'http://127.0.0.1:{ZAQAR}')
+        self.alpha = f'/v1.0/{cloud.projects["alpha"]}'
+
+    @contextlib.contextmanager
+    def node(self, *flags):
+        """A running node. Later flags override earlier ones."""
+        with Node(arguments=[*self.flags, *flags]) as node:
+            node.start()
+            yield node
+
+    def alice(self):
+        return self.cloud.token('alice', 'alpha')
+
+    def put(self, node, token):
+        return with_token(node.http, token).call('PUT', f'{self.alpha}/q/{time.monotonic_ns()}', 'x')
+
+    def await_status(self, what, node, token, status):
+        checks.check(what, wait(lambda: self.put(node, token).status == status, what))
+
+
+def command(node, *words, **more):
+    process = burrow(node, *words, '--endpoint', f'http://127.0.0.1:{node.admin}', **more)
+    return ''.join(process.communicate())
+
+
+def await_finding(what, node, text):
+    checks.check(what, wait(lambda: text in command(node, 'doctor'), f'doctor to report "{text}"'))
+
+
+def expiry(site):
+    cloud = site.cloud
+
+    def application_token(**fields):
+        made = cloud.call('POST', f'/users/{cloud.users["alice"]}/application_credentials',
+                          {'application_credential': fields}, site.alice()).json()['application_credential']
+        return cloud.sign_in('application_credential', {'id': made['id'], 'secret': made['secret']})
+
+    with site.node() as node:
+        site.put(node, site.alice())
+        end = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=10)
+        short = application_token(name='short', expires_at=end.strftime('%Y-%m-%dT%H:%M:%S'))
+        checks.check('the token of an application credential works', site.put(node, short).status == 201)
+        rules = [{'service': 'messaging', 'method': 'GET', 'path': '/v2/queues'}]
+        checks.check('unless it has access rules', site.put(node, application_token(name='ruled', access_rules=rules)).status == 401)
+        site.await_status('it is refused once it expires', node, short, 401)
+        checks.check('without another validation', cloud.requests(short) == 1)
+
+
+def revocation(site):
+    cloud = site.cloud
+    with site.node('--keystone-cache=2') as node, concurrent.futures.ThreadPoolExecutor() as pool:
+        token, kept = site.alice(), site.alice()
+        polls = [pool.submit(with_token(node.http, one, timeout=100).call, 'POST', f'{site.alpha}/idle?wait=90&hide=30')
+                 for one in (token, kept)]
+        wait(lambda: cloud.requests(token) >= 2, 'the token of a long poll to be validated again')
+        cloud.revoke(token)
+        checks.check('a revocation closes the long poll', isinstance(polls[0].exception(), (OSError, http.client.HTTPException)))
+        checks.check('and the token is refused', site.put(node, token).status == 401)
+        with_token(node.http, kept).call('PUT', f'{site.alpha}/idle/1', 'x')
+        checks.check('the long poll of another token goes on', polls[1].result().status == 200)
+
+        # A new password revokes the service user's token too.
+        cloud.call('PATCH', f'/users/{cloud.users["burrow"]}', {'user': {'password': 'changed'}})
+        await_finding('doctor reports a wrong password', node, "rejected the service user's password")
+        checks.check('new tokens get 503 then', site.put(node, site.alice()).status == 503)
+        cloud.write('burrow.password', 'changed\n')
+        site.await_status('the new password needs no restart', node, site.alice(), 201)
+
+
+def outage(site):
+    relay = StandIn(site.cloud.port, prefix='/identity')
+    relay.rules['/v3'] = 'cut'
+    with contextlib.closing(relay), site.node(f'--keystone-url={relay.url}/v3', '--keystone-cache=1') as node:
+        refused = site.put(node, site.alice())
+        checks.check('a node starts without Keystone, and tokens get 503', refused.status == 503 and 'retry-after' in refused.headers)
+        await_finding('doctor reports it', node, 'new tokens get 503')
+        relay.rules.clear()
+        known = site.alice()
+        site.await_status('tokens work once Keystone is up', node, known, 201)
+        await_finding('and the finding ends', node, 'signed in as burrow')
+        operator = Client(node.admin, token=operator_token(node.data))
+        for failure, rule in (('fails', 500), ('talks nonsense', lambda _: ('text/html', '<html>')), ('hangs', 60)):
+            relay.rules['/v3'] = rule
+            new = [site.alice() for _ in range(20)]
+            with concurrent.futures.ThreadPoolExecutor(len(new)) as pool:
+                waiting = [pool.submit(site.put, node, token) for token in new]
+                served = operator.call('GET', f'{site.alpha}/q').status
+                checks.check(f'Keystone {failure}: keys work', served == 200 and (rule != 60 or not waiting[0].done()))
+                checks.check('new tokens get 503', {one.result().status for one in waiting} == {503})
+            checks.check('a known token keeps working', site.put(node, known).status == 201)
+        metrics = operator.call('GET', '/metrics').body
+        checks.check('the metrics show the outage', b'\nburrow_keystone_up 0' in metrics)
+        with socket.create_connection(('127.0.0.1', node.http)) as pending:
+            pending.sendall(f'GET {site.alpha}/q HTTP/1.1\r\nHost: localhost\r\nX-Auth-Token: {site.alice()}\r\n\r\n'.encode())
+            checks.check('the node stops cleanly while a request waits', node.kill(15) == 0, node.log_tail())
+        node.arguments.append('--keystone-stale=2')
+        relay.rules.clear()
+        node.start()
+        site.await_status('after a restart the token works', node, known, 201)
+        relay.rules['/v3'] = 500
+        site.await_status('but not beyond keystone.stale', node, known, 503)
+
+
+def settings(site):
+    for flag, expected in (('--keystone-url=http://keystone.example.org:5000/v3', 'must use https://'),
+                           ('--keystone-url=https://keystone.example.org:5000', "Keystone's v3 API"),
+                           ('--keystone-roles=admin:operator', 'keystone.operators'), ('--keystone-operators=admin', 'id of a project'),
+                           ('--keystone-password-file=', 'is required'), ('--auth=keystone,none', 'keys,keystone')):
+        config = site.cloud.write('wrong.conf', ''.join(
+            '{} = {}\n'.format(*one[2:].replace('keystone-', 'keystone.').replace('password-', 'password_').split('=', 1))
+            for one in (*site.flags, flag)))
+        done = subprocess.run([BINARY, 'config', 'check', config], capture_output=True, text=True)
+        checks.check(f'{flag} is refused', done.returncode == 2 and expected in done.stderr, done.stderr)
+    subprocess.run([BINARY, 'cert', 'server', 'localhost', '--out', f'{site.cloud.directory}/other'], capture_output=True)
+    with site.node(f'--keystone-ca={site.cloud.directory}/other/http-ca.pem') as node:
+        checks.check("Keystone's certificate is verified", site.put(node, site.alice()).status == 503)
+        await_finding('and doctor says so', node, 'certificate problem')
+    with site.node('--keystone-user=bob', '--keystone-project=beta',
+                   f'--keystone-password-file={site.cloud.directory}/admin.password') as node:
+        checks.check('a service user without the role cannot validate', site.put(node, site.alice()).status == 503)
+        await_finding('and doctor says so', node, 'openstack role add')
+
+
+def three_nodes(site):
+    with Cluster(3, [*site.flags, '--shards=4']) as cluster:
+        cluster.form()
+        cluster.wait(lambda: all(member.ready() for member in cluster.members), 120, 'the cluster to form')
+        token = site.alice()
+        with concurrent.futures.ThreadPoolExecutor(3) as pool:
+            list(pool.map(lambda member: site.await_status(f'a new project works at {member.name}', member, token, 201),
+                          cluster.members))
+        tenants = cluster[0].ask('/admin/v1/tenants')['tenants']
+        checks.check('it has one tenant', [(t['tenant'], t['label']) for t in tenants] == [(site.cloud.projects['alpha'], 'alpha')])
+        cluster[0].kill()
+        site.await_status('the token works after a node is killed', cluster[1], token, 201)
+        bob = with_token(cluster[2].http, site.cloud.token('bob', 'beta'))
+        checks.check('and so does another new project', wait(
+            lambda: bob.call('PUT', f'/v1.0/{site.cloud.projects["beta"]}/q/1', 'x').status < 300, 'a write'))
+
+
+def tenants(site):
+    project = site.cloud.projects['alpha']
+    with site.node('--auth=keystone') as node:
+        token = site.alice()
+        site.put(node, token)
+        key = next(word for word in command(node, 'key', 'create', project, '--output', 'json').split('"') if word.startswith('brw_'))
+        checks.check('with auth = keystone, keys are refused', site.put(node, key).status == 401)
+        command(node, 'tenant', 'suspend', project)
+        checks.check('a suspended project is 403', site.put(node, token).status == 403)
+        command(node, 'tenant', 'resume', project)
+    with site.node() as node:
+        with_token(node.http, token).call('GET', f'{site.alpha}/q')
+        first = command(node, 'tenant', 'show', project, '--output', 'json')
+        command(node, 'tenant', 'delete', project, '--yes')
+        site.await_status('a deleted tenant is created again by the next token', node, token, 201)
+        second = command(node, 'tenant', 'show', project, '--output', 'json')
+        checks.check('as another one', '"number"' in first and '"number"' in second and first != second, first + second)
+
+
+def ec2_secrets(site):
+    cloud = site.cloud
+    cloud.write('policy.yaml', blocks(PAGE, 'yaml')[0].replace('USER_ID', cloud.users['burrow']))
+    credential = cloud.ec2_credential('alice', 'alpha')
+    with site.node('--keystone-ec2') as node:
+        before = cloud.requests('/ec2tokens')
+        statuses = {sqs(node.http, credential, 'CreateQueue', QueueName=f'q{i}').status for i in range(20)}
+        checks.check('with the policy rule, Keystone verifies one of 20 requests',
+                     statuses == {200} and cloud.requests('/ec2tokens') == before + 1, statuses)
+        checks.check('a wrong secret is refused', sqs(node.http, {**credential, 'secret': 'x'}, 'ListQueues').status == 403)
+        checks.check('and does not affect the right one', sqs(node.http, credential, 'ListQueues').status == 200 and
+                     cloud.requests('/ec2tokens') == before + 1)
+    with site.node('--keystone-ec2', '--keystone-cache=1') as node:
+        url = sqs(node.http, credential, 'CreateQueue', QueueName='large').json()['QueueUrl']
+        large = sqs(node.http, cloud.ec2_credential('alice', 'alpha'), 'SendMessage', QueueUrl=url, MessageBody='x' * 200_000)
+        checks.check('Keystone verifies a large message', large.status == 200, large.body)
+        cloud.call('DELETE', f'/users/{cloud.users["alice"]}/credentials/OS-EC2/{credential["access"]}')
+        checks.check('deleted credentials are refused', wait(lambda: sqs(node.http, credential, 'ListQueues').status == 403, '403'))
+    with site.node() as node:
+        checks.check('without keystone.ec2, none are accepted',
+                     sqs(node.http, cloud.ec2_credential('alice', 'alpha'), 'ListQueues').status == 403)
+
+
+def sign_in(url, token):
+    """The name that the dashboard shows after a sign-in, and the session's cookie, which was then signed out."""
+    with Browser(url) as browser:
+        browser.driver.get(f'{url}/ui/')
+        browser.until(lambda: browser.type('dialog.sign input[name=password]', token), 'the sign-in', 60)
+        browser.picture('keystone-sign-in')
+        browser.click('Sign in', 'dialog.sign')
+        browser.shows('Sign out', '.who', 60)
+        name, cookie = browser.text('.who span'), browser.driver.get_cookies()[0]
+        browser.click('Sign out')
+        browser.until(lambda: browser.find('dialog.sign'), 'the sign-out', 60)
+        return name, {'Cookie': f'{cookie["name"]}={cookie["value"]}'}
+
+
+def operators(site):
+    cloud = site.cloud
+    with site.node(f'--keystone-operators={cloud.projects["admin"]}', f'--zaqar=127.0.0.1:{ZAQAR}', '--http-dashboard') as node:
+        admin = cloud.token('admin', 'admin')
+        site.put(node, site.alice())
+        checks.check('an operator uses the CLI with a token', 'alpha' in command(node, 'tenant', 'list', key=cloud.write('token', admin)))
+        checks.check('writes to any account', site.put(node, admin).status == 201)
+        checks.check('and has queues in their own project', with_token(ZAQAR, admin).call('PUT', '/v2/queues/own').status == 201)
+        checks.check("another project's admin is no operator",
+                     with_token(node.admin, cloud.token('ada', 'beta')).call('GET', '/admin/v1/status').status == 403)
+        for user, token, port in (('admin', admin, node.admin), ('alice', site.alice(), node.http)):
+            name, cookie = sign_in(f'http://127.0.0.1:{port}', token)
+            checks.check(f'{user} signs in to the dashboard with a token', name == user, name)
+            checks.check('and out again', Client(port).call('GET', '/admin/v1/session', headers=cookie).status == 401)
+
+
+def openstacksdk(site):
+    with site.node(f'--zaqar=127.0.0.1:{ZAQAR}'):
+        done = pasted(checks, f"python3 -c '{SDK_PROGRAM}'", site.cloud.directory, 'openstacksdk posts and lists',
+                      **site.cloud.environment('alice', 'alpha'))
+        checks.check('and finds its queue and message', "['sdk'] [{'n': 1}]" in done.stdout, done.stdout)
+
+
+def main():
+    cases = [expiry, outage, settings, three_nodes, tenants, ec2_secrets, operators, openstacksdk, revocation]
+    with Cloud() as cloud:
+        site = Site(cloud)
+        for case in cases:
+            if case.__name__ in sys.argv[1:] or not sys.argv[1:]:
+                print(f'-- {case.__name__}', flush=True)
+                case(site)
+    return checks.finish()
+
+
+if __name__ == '__main__':
+    sys.exit(main())
