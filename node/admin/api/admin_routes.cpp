@@ -42,7 +42,9 @@ const admin_route admin_route_table[] = {
     {.method = get, .path = "/admin/v1/usage", .handler = serve_usage, .id = "usage",
      .need = right::operate,
      .summary = "Count each account's queues, messages and bytes over all shards",
-     .parameters = {{"account", any_string, "Only this account; 404 if it has no queues"}, after_account},
+     .parameters = {{"account", any_string, "Only this account; 404 if it has no queues"}, after_account,
+                    {"include_empty", R"({"enum": ["true", "false"]})",
+                     "If true, also list accounts whose queues have settings but no messages"}},
      .success = {200, "Usage", "A page of accounts, in byte order"},
      .problems = {account_not_found}},
 
@@ -123,6 +125,19 @@ const admin_route admin_route_table[] = {
      .body = "LeaveOrder", .checks_fields = false,
      .success = {202, "Left", "The node exits, and cannot start from its data directory again"},
      .problems = {no_cluster, refused, unsupported_media_type, not_written, overloaded}},
+
+    {.method = get, .path = "/admin/v1/upgrade", .handler = serve_upgrade, .id = "upgrade",
+     .need = right::operate,
+     .summary = "Show each node's release, the cluster version, and whether the nodes can go back",
+     .success = {200, "Upgrade", "The state of the upgrade"},
+     .problems = {overloaded}},
+
+    {.method = post, .path = "/admin/v1/upgrade", .handler = serve_upgrade_finalize, .id = "upgradeFinalize",
+     .need = right::operate,
+     .summary = "Finalize an upgrade, after which the previous release cannot open the data",
+     .body = "FinalizeOrder",
+     .success = {200, "Upgrade", "The upgrade is finalized; `complete` says whether all shards have switched"},
+     .problems = {malformed, refused, unsupported_media_type, not_written, overloaded, commit_unknown}},
 
     // ---- queues and messages
     {.method = get, .path = "/admin/v1/queues", .handler = serve_queues, .id = "queues",
