@@ -27,6 +27,12 @@ std::vector<step> requested_steps(const cluster_view& view, const hash128& clust
   return {};
 }
 
+shard_map with_version(shard_map map, std::uint16_t version) {
+  map.version = version;
+  ++map.epoch;
+  return map;
+}
+
 } // namespace
 
 void placement_shell::begin_leading() {
@@ -93,8 +99,10 @@ void placement_shell::took(const queue::registry_answer& m) {
 /// The cluster is as old as this process: the map is written, and then read back like any other.
 void placement_shell::found_cluster() {
   if (known_.map.epoch == founding_epoch) return write(known_.map, known_.nodes, {}, nullptr);
-  if (auto map = founding_map(o_.self.node, o_.shards, lead_->reports.fresh(now())))
-    write(std::move(*map), {o_.self}, {}, nullptr);
+  auto map = founding_map(o_.self.node, o_.shards, lead_->reports.fresh(now()));
+  if (!map) return;
+  map->version = finalized_here(o_);
+  write(std::move(*map), {o_.self}, {}, nullptr);
 }
 
 void placement_shell::answer_asking() {
@@ -120,6 +128,9 @@ void placement_shell::plan() {
   }
   if (writing_) return;
   if (!lead_->read) return read_shard0();
+  // A restore or a recovery creates a map without the version of its data.
+  if (const auto version = finalized_here(o_); lead_->map.version < version)
+    return write(with_version(lead_->map, version), lead_->nodes, {}, nullptr);
   // Any node may have moved or been upgraded, this one too.
   auto nodes = with_announced(lead_->nodes, members_);
   for (auto& n : nodes) {
@@ -178,6 +189,8 @@ void placement_shell::written() {
     lead.read = false;
     read_shard0();
   } else {
+    if (lead.map.epoch > 0 && done.map.version > lead.map.version)
+      say("the upgrade to cluster version " + std::to_string(done.map.version) + " was finalized");
     const bool news = done.map != lead.map || done.nodes != lead.nodes;
     lead.map = std::move(done.map);
     lead.nodes = std::move(done.nodes);
@@ -225,9 +238,8 @@ void placement_shell::order(const std::vector<step>& steps) {
 void placement_shell::admit(join_in& m, const join_request& q) {
   if (!lead_->read || writing_)
     return answer_join(m, no_admission(standing::member, "the cluster's metadata is being updated", o_.cluster));
-  auto decision = placement::decide_join({o_.cluster, o_.shards, o_.shards_per_tenant, lead_->map, lead_->nodes,
-                                          nodes_in(seen_), version_known(known_, members_, o_.self.node)},
-                                         q);
+  auto decision = placement::decide_join(
+      {o_.cluster, o_.shards, o_.shards_per_tenant, lead_->map, lead_->nodes, nodes_in(seen_), version_told_}, q);
   if (decision.write.empty()) return answer_join(m, std::move(decision.answer));
   auto nodes = lead_->nodes;
   std::erase_if(nodes, [&](const node_entry& n) {
@@ -271,6 +283,9 @@ void placement_shell::run_queued() {
       say(at->name + " was set to " + std::string(to_string(m->wanted)) +
           (m->reason.empty() ? "" : ", forced: " + m->reason));
       write(lead_->map, std::move(nodes), {}, nullptr);
+    } else if (const auto* const f = std::get_if<finalize_order>(&request); f != nullptr && f->cluster == o_.cluster) {
+      if (f->version > lead_->map.version && can_finalize(lead_->nodes, members_, o_.self.node, f->version))
+        write(with_version(lead_->map, f->version), lead_->nodes, {}, nullptr);
     } else if (auto steps = requested_steps(view(), o_.cluster, request); !steps.empty()) {
       auto next = applied(lead_->map, lead_->nodes, steps);
       write(std::move(next.map), std::move(next.nodes), std::move(steps), nullptr);

@@ -14,6 +14,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
 import burrow_node  # noqa: E402
 from burrow_node import BINARY, Checks, Client, Node, burrow  # noqa: E402
+from cli_run import cli  # noqa: E402
 
 ARGUMENTS = ['--shards', '1']
 BACKLOG = 20_000
@@ -89,6 +90,13 @@ def start(node, program):
     node.start(60)
 
 
+def upgrade(node):
+    """The repair is part of machine version 5."""
+    start(node, BINARY)
+    done = cli(node, 'upgrade', 'finalize', '--yes')
+    assert done.returncode == 0, done.stderr
+
+
 def unaffected():
     with Node(arguments=ARGUMENTS) as node:
         start(node, BINARY)
@@ -104,7 +112,7 @@ def stuck(old):
         checks.check('the old program does not deliver', not eventually(lambda: delivers(node.client(), C), 3))
         checks.check('the old program has a wrong hash', not backup_verifies(node))
         node.kill()
-        start(node, BINARY)
+        upgrade(node)
         checks.check('stuck: it delivers without a write first', eventually(lambda: delivers(node.client(), C)))
         check_working('stuck', node)
 
@@ -124,7 +132,7 @@ def quarantined(old):
         shards = Client(node.admin).call('GET', '/admin/v1/status').json()['shards']
         checks.check('the old program quarantines the shard', shards['quarantined'] == 1, shards)
         node.kill()
-        start(node, BINARY)
+        upgrade(node)
         checks.check('quarantined: the purge in the log is applied',
                      eventually(lambda: node.client().call('GET', f'{C}/m').status == 404))
         check_working('quarantined', node)

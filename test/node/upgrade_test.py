@@ -1,9 +1,8 @@
 #!/usr/bin/env python3
-"""A rolling upgrade: three nodes of the last release under load, each replaced by the new one over its own directory.
+"""The upgrade drill: three nodes of the last release under load are upgraded as the manual says, go back, are upgraded
+again, and finalize. A single node does the same. finalize_test.py has the cases that need no older program.
 
-usage: upgrade_test.py OLD_PROGRAM     the new one is build/release/burrow, or what BURROW_BINARY names
-
-No part of CI, which has no older program. Prints `N passed, N failed`."""
+usage: upgrade_test.py [OLD_PROGRAM]     without it, the last release is built from git"""
 import os
 import signal
 import subprocess
@@ -12,8 +11,11 @@ import zlib
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
+import burrow_node  # noqa: E402
+import last_release  # noqa: E402
 from burrow_cluster import Cluster, Member  # noqa: E402
-from burrow_node import BINARY, Checks  # noqa: E402
+from burrow_node import BINARY, Checks, Node  # noqa: E402
+from cli_run import cli  # noqa: E402
 from ports import free_ports  # noqa: E402
 from cluster_load import Writers, names_stored  # noqa: E402
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '../conformance/sqs'))
@@ -21,7 +23,6 @@ import large_values  # noqa: E402
 from sqs_client import Refused, Sqs  # noqa: E402
 
 ACCOUNTS, QUEUES = 160, 4  # an account has four shards of 64: enough for each to be written to
-ELECTION_SECONDS = 3       # as cluster_test.py asks of a killed leader
 OLD_VERSION, NEW_VERSION = 4, 5  # of the queue machine, in the last release and now
 SQS_QUEUES = [f'sqs{n}' for n in range(12)]  # on all four shards of their account
 SMALL_POLICY, SMALL_TAGS = '{"Id": "' + 'é' * 1000 + '"}', {f'k{n}': 'v' * 255 for n in range(20)}
@@ -40,9 +41,8 @@ class SpreadWriters(Writers):
         return 'PUT', f'/v1.0/{account}/{queue}/{name}', f'body of {name}'
 
 
-def burrow(member, *words):
-    return subprocess.run([BINARY, *words, '--endpoint', f'http://127.0.0.1:{member.admin}'], capture_output=True,
-                          text=True, timeout=60, stdin=subprocess.DEVNULL, check=False)
+def succeeds(what, done):
+    return checks.check(what, done.returncode == 0, done.stdout[-500:] + done.stderr[-500:])
 
 
 def whole(member):
@@ -59,10 +59,32 @@ def machines(member):
     return {m['version']: m['shards'] for m in page['shards']['machine_versions']} if page else None
 
 
-def set_groups(member):
-    """What several shards answer to a change of a setting that needs machine version 3."""
-    return sorted({member.client().call('PATCH', f'/v1.0/groups{n}/jobs/~settings', {'groups': 'fifo'}).status
-                   for n in range(16)})
+def use_features(node, name):
+    """Leaves claims, groups, dead letters, idempotency keys and a task in the state. Returns a receipt and its path."""
+    client, sqs = node.client(), Sqs(node.http)
+
+    def call(method, path, body=None, headers=None):
+        response = client.call(method, f'/v1.0/{name}/{path}', body, headers)
+        assert response.status < 300, (method, path, response.status, response.body)
+        return response
+    for n in range(6):
+        call('PUT', f'q{n}/~settings', {'groups': ('none', 'fair', 'fifo')[n % 3], 'labels': {'team': 'blue'},
+                                        'dead_letter': {'queue': f'dead{n}', 'max_claims': 1}})
+        messages = [{'body': 'x', 'group': f'g{i % 4}', 'hide': 600 * (i > 15), 'producer': 'p', 'sequence': i + 1}
+                    for i in range(20)]
+        call('POST', f'q{n}/~messages', {'messages': messages}, {'Idempotency-Key': 'once'})
+        for message in call('POST', f'q{n}?hide=600&limit=2&detail=full').json():
+            call('POST', f'q{n}/{message["id"]}?hide=0&receipt={message["receipt"]}')
+        call('POST', f'q{n}/~redrive', {'to': f'other{n}', 'limit': 2})
+    sqs.json('CreateQueue', QueueName=f'{name}-dead')
+    policy = f'{{"deadLetterTargetArn": "{sqs.arn(name + "-dead")}", "maxReceiveCount": 1}}'
+    sqs.json('CreateQueue', QueueName=name, Attributes={'RedrivePolicy': policy})
+    for _ in range(3):
+        sqs.json('SendMessage', QueueUrl=name, MessageBody='x')
+        sqs.receive(name, VisibilityTimeout=0)
+    set_retention(sqs, name, 600)
+    call('PUT', 'held/m', 'x')
+    return f'/v1.0/{name}/held/m?receipt=' + call('POST', 'held?hide=3600&detail=full').json()[0]['receipt']
 
 
 def set_small_values(member):
@@ -98,7 +120,7 @@ def set_large_values(member):
 def set_retention(sqs, name, seconds):
     """Returns the remaining ttl of the queue's messages."""
     sqs.json('SetQueueAttributes', QueueUrl=name, Attributes={'MessageRetentionPeriod': str(seconds)})
-    return [m['ttl'] for m in sqs.client.call('GET', f'/v1.0/default/{name}?detail=full').json()]
+    return [m['ttl'] for m in sqs.client.call('GET', f'/v1.0/default/{name}?detail=full&on_empty=200').json()]
 
 
 def store_backlog(member):
@@ -133,49 +155,66 @@ def sqs_while_mixed(new, old):
     checks.check('SQS queues of the old program keep their tags and policies', has_small_values(new))
     outcomes = set_large_values(new)
     checks.check('large SQS values get 503 with the reason',
-                 all(one.startswith('503') and 'Upgrade all nodes' in one for one in outcomes), repr(outcomes))
+                 all(one.startswith('503') and 'burrow upgrade finalize' in one for one in outcomes), repr(outcomes))
     set_small_values(new)
     checks.check('small ones work, and the old program reads them', has_small_values(old))
 
 
-def upgrade(c, writers):
-    for m in c.members:
-        others = [o for o in c.members if o is not m]
-        c.wait(lambda: whole(others[0]), 60, f'all copies, before {m.name} is stopped')
-        if m is not c[0]:
-            sqs_while_mixed(c[0], m)
-        if m is c[2]:
-            seen = [machines(o) for o in others]
-            checks.check('while an old program is there, no shard goes over', all(list(s) == [OLD_VERSION] for s in seen),
-                         repr(seen))
-            told = set_groups(others[0])
-            checks.check('its settings keep working', told == [200], repr(told))
-        seen = writers.count()
-        checks.check(f'{m.name} of the old program stops', m.kill(signal.SIGTERM) == 0)
-        m.program = BINARY
-        m.start()
-        c.wait(m.ready, 60, f'{m.name} to be ready with the new program')
-        checks.check(f'meanwhile the others take messages ({writers.count() - seen})', writers.count() > seen)
+def replace(c, member, program):
+    """One node, by the steps of the manual."""
+    other = next(o for o in c.members if o is not member)
+    c.wait(lambda: whole(other), 120, f'all replicas, before {member.name} is stopped')
+    succeeds(f'{member.name} is drained', cli(other, 'node', 'drain', member.name, '--timeout', '120'))
+    checks.check('and stops', member.kill(signal.SIGTERM) == 0)
+    member.program = program
+    member.start()
+    c.wait(member.ready, 120, f'{member.name} to be ready with {program}')
+    succeeds('and the drain is undone', cli(other, 'node', 'drain', member.name, '--undo'))
 
 
-def goes_over(c):
-    """With the next write to a shard; the metadata shard is written to when a node is drained."""
-    drained = burrow(c[0], 'node', 'drain', 'n1', '--timeout', '40')
-    checks.check('a node is drained', drained.returncode == 0, drained.stdout[-500:] + drained.stderr[-500:])
-    checks.check('and undone', burrow(c[0], 'node', 'drain', 'n1', '--undo').returncode == 0)
-    try:
-        c.wait(lambda: all(machines(m) == {NEW_VERSION: 65} for m in c.members), 60, 'the new version in every shard')
-    except RuntimeError:
-        pass
+def upgrade(c):
+    replace(c, c[0], BINARY)
+    refused = cli(c[0], 'upgrade', 'finalize', '--yes')
+    checks.check('finalize names a node that runs the old program',
+                 refused.returncode == 5 and 'n2 runs 0.1.0' in refused.stderr, refused.stderr)
+    sqs_while_mixed(c[0], c[1])
+    replace(c, c[1], BINARY)
+    replace(c, c[2], BINARY)
+    status = cli(c[2], 'upgrade', 'status').stdout
+    checks.check('with all nodes upgraded, the cluster can still go back', 'can go back to   0.1.0' in status, status)
     seen = [machines(m) for m in c.members]
-    checks.check('all shards run the new version, without another restart', all(s == {NEW_VERSION: 65} for s in seen),
-                 repr(seen))
-    told = set_groups(c[0])
-    checks.check('and take that setting', told == [200], repr(told))
+    checks.check('and no shard has switched', all(max(s) == OLD_VERSION for s in seen), repr(seen))
+
+
+def go_back(c, old_program):
+    receipt = use_features(c[0], 'before-going-back')
+    outcomes = set_large_values(c[1])
+    checks.check('new features are still refused', all(one.startswith('503') for one in outcomes), repr(outcomes))
+    for m in c.members:
+        replace(c, m, old_program)
+    c.wait(lambda: whole(c[0]), 120, 'all replicas under the old program')
+    checks.check('the old program accepts a receipt of the new one', c[1].client().call('DELETE', receipt).status == 204)
+    checks.check('and reads its SQS queues', has_small_values(c[2]))
+    use_features(c[0], 'after-going-back')
+    check_undamaged(c, 'after going back')
+
+
+def check_undamaged(c, when):
+    """Replicas compare their state hashes, so one that diverged is reported as damaged."""
+    off = [m.ask('/admin/v1/status')['shards']['out_of_service'] for m in c.members]
+    lines = [line for m in c.members for line in m.log_tail(1 << 30).splitlines() if 'damaged' in line]
+    checks.check(f'no replica is damaged {when}', not any(off) and not lines, repr((off, lines[:3])))
+
+
+def finalize(c):
+    succeeds('the upgrade is finalized', cli(c[1], 'upgrade', 'finalize', '--yes'))
+    seen = [machines(m) for m in c.members]
+    checks.check('no shard runs the old version', all(OLD_VERSION not in s for s in seen), repr(seen))
     checks.check('SQS queues still have their tags and policies', has_small_values(c[1]))
     outcomes = set_large_values(c[0])
     checks.check('and accept large values', outcomes == {'200'}, repr(outcomes))
     backlog_is_saved(c[0])
+    check_undamaged(c, 'after finalizing')
 
 
 def comes_back(c, old_program):
@@ -214,7 +253,7 @@ def lost(c, writers):
     return sorted(writers.acknowledged - stored)
 
 
-def main(old_program):
+def cluster(old_program):
     with Cluster(3, arguments=['--sqs', '127.0.0.1:0']) as c:
         for m in c.members:
             m.program = old_program
@@ -224,21 +263,53 @@ def main(old_program):
         c.wait(lambda: c.settled(3), 60, 'three voters in every shard')
         set_small_values(c[0])
         store_backlog(c[0])
-        writers = SpreadWriters([m.http for m in c.members], threads=6, pause=0.002)
-        c.wait(lambda: writers.count() > 1000, 60, 'load')
-        upgrade(c, writers)
-        goes_over(c)
-        comes_back(c, old_program)
+        writers = SpreadWriters([m.http for m in c.members], threads=6, pause=0.02, timeout=60)
+        c.wait(lambda: writers.count() > 1000, 120, 'load')
+        upgrade(c)
+        go_back(c, old_program)
+        upgrade(c)
+        finalize(c)
         writers.stop()
-        longest = max(writers.latencies)
-        checks.check(f'no request failed for longer than an election: at most {longest:.2f} s, {len(writers.failures)} '
-                     'attempts without success', longest < ELECTION_SECONDS, repr(writers.failures[:5]))
+        checks.check(f'none of {writers.count()} requests failed', not writers.failures,
+                     f'{len(writers.failures)}: {writers.failures[:5]}')
         missing = lost(c, writers)
-        checks.check(f'none of {writers.count()} acknowledged messages is lost', not missing, repr(missing[:5]))
-    return checks.finish()
+        checks.check('no acknowledged message is lost', not missing, repr(missing[:5]))
+        comes_back(c, old_program)
+
+
+def single_node(old_program):
+    def restart(node, program):
+        if node.process:
+            node.kill()
+        burrow_node.BINARY = program
+        node.start(60)
+
+    def old_program_verifies(node, name, creator):
+        """Verification decodes every record and compares each shard with its hash."""
+        directory = os.path.join(node.scratch, name)
+        succeeds(f'{name} is created', cli(node, 'backup', 'create', directory, program=creator))
+        return cli(node, 'backup', 'verify', directory, program=old_program)
+
+    with Node(arguments=['--sqs', '127.0.0.1:0']) as node:
+        restart(node, old_program)
+        use_features(node, 'first')
+        restart(node, BINARY)
+        receipt = use_features(node, 'second')
+        succeeds('the old program verifies it', old_program_verifies(node, 'a backup of the new program', BINARY))
+        restart(node, old_program)
+        checks.check('a single node goes back after kill -9', node.client().call('DELETE', receipt).status == 204)
+        succeeds('the old program verifies it', old_program_verifies(node, 'a backup after going back', old_program))
+        restart(node, BINARY)
+        succeeds('a single node finalizes', cli(node, 'upgrade', 'finalize', '--yes'))
+        try:
+            restart(node, old_program)
+        except RuntimeError:
+            pass
+        checks.check('and the old program then refuses the directory', node.process.poll() == 2, node.log_tail(600))
 
 
 if __name__ == '__main__':
-    if len(sys.argv) != 2 or not os.access(sys.argv[1], os.X_OK):
-        sys.exit(__doc__)
-    sys.exit(main(os.path.abspath(sys.argv[1])))
+    old = last_release.program(sys.argv[1:])
+    cluster(old)
+    single_node(old)
+    sys.exit(checks.finish())

@@ -21,6 +21,7 @@
 #include "node/admin/common/shard_questions.hpp"
 #include "node/admin/identity/sign_outs.hpp"
 #include "node/admin/tasks/tenant_removal.hpp"
+#include "node/admin/tasks/upgrade_task.hpp"
 #include "node/base/files/data_directory.hpp"
 
 #include <nlohmann/json.hpp>
@@ -40,6 +41,7 @@ struct admin_facts {
   std::shared_ptr<audit_log> audit;
   std::shared_ptr<node_metrics> metrics;
   placement::node_entry self;
+  std::shared_ptr<const cluster_version> version; ///< current, unlike identity.format
   // Of a member of a cluster; null: a lone node.
   caf::actor placement{}, router{}, status_server{};
   std::shared_ptr<status_source> source{};
@@ -82,6 +84,7 @@ struct admin_context {
   std::unique_ptr<sign_outs> sessions;
   std::unique_ptr<metrics_scrape> scrape; ///< still usable after stop()
   recent_counters trouble;                ///< samples of trouble_counters()
+  std::unique_ptr<upgrade_task> upgrade;
   std::shared_ptr<identity_events> key_events = std::make_shared<identity_events>();
   // The previous sample of /admin/v1/status. Only the operators' thread uses these.
   std::uint64_t last_commands = 0;

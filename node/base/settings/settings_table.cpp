@@ -206,6 +206,12 @@ const setting_row setting_rows[] = {
      "the deepest queues of each account."},
     {"metrics.accounts", unit::count, &own::metrics_accounts, 0, 10'000, true,
      "Maximum number of accounts for which this node exports metrics. The others are summed up as ~other."},
+    {"upgrade.finalize", unit::text, &own::upgrade_finalize, 0, 0, true,
+     "With auto, an upgrade is finalized after upgrade.finalize_after. With manual on any node, it waits for burrow "
+     "upgrade finalize. Until then the nodes can go back to the previous release."},
+    {"upgrade.finalize_after", unit::seconds, &own::upgrade_finalize_after, 1, 31'536'000, true,
+     "How long every node must have run the same release, without a restart, before an upgrade is finalized "
+     "automatically."},
     {"log.level", unit::text, &own::log_level, 0, 0, true,
      "Minimum level of log messages: debug, info, warn or error."},
     {"log.access", unit::flag, &own::log_access, 0, 0, true,

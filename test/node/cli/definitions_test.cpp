@@ -1,0 +1,79 @@
+#include "node/cli/transfer/definitions.hpp"
+
+#include <doctest/doctest.h>
+
+using namespace burrow;
+
+namespace {
+
+result<definitions> parse_sections(const std::string& sections) {
+  return parse_definitions(R"({"burrow_definitions": 1, )" + sections + "}");
+}
+
+apply_plan plan_between(const std::string& current, const std::string& wanted, bool prune = false) {
+  const auto from = parse_sections(current), to = parse_sections(wanted);
+  REQUIRE(from.ok());
+  REQUIRE(to.ok());
+  return plan_apply(*from, *to, {.prune = prune, .creates_secrets = true, .now_unix = 1'000'000'000});
+}
+
+std::string steps_text(const apply_plan& plan) {
+  std::string out;
+  for (const auto& step : plan.steps) out += step.action + " " + step.name + "; ";
+  return out;
+}
+
+} // namespace
+
+TEST_CASE("a definitions file with a mistake is refused with its place") {
+  const std::pair<const char*, const char*> cases[] = {
+      {R"("queus": [])", "did you mean queues?"},
+      {R"("tenants": [{"tenant": "a"}, {"tenant": "a"}])", "item 2 of tenants: a is listed twice"},
+      {R"("tenants": [{"tenant": "a", "queues": -1}])", "non-negative integer"},
+      {R"("tenants": [{"tenant": "a", "weight": 0}])", "weight must be"},
+      {R"("tenants": [7])", "expected an object"},
+      {R"("keys": [{"secret": "x"}])", "unknown field"},
+      {R"("keys": [{"role": "boss"}])", "role must be"},
+      {R"("queues": [{"queue": "a/../b"}])", "ACCOUNT/QUEUE"},
+      {R"("queues": [{"queue": "a/b", "settings": {"priorities": 11}}])", "priorities must be an integer from 1 to 10"},
+      {R"("queues": [{"queue": "a/b", "settings": {"order": 1}}])", "one of fifo, lifo"}};
+  for (const auto& one : cases) {
+    const auto parsed = parse_sections(one.first);
+    REQUIRE_FALSE(parsed.ok());
+    CHECK_MESSAGE(parsed.error().context.find(one.second) != std::string::npos, parsed.error().context);
+  }
+}
+
+TEST_CASE("apply ignores how equal queue settings are written") {
+  const auto plan = plan_between(
+      R"("queues": [{"queue": "a/b", "settings": {"paused": {"insert": false, "take": true}, "max_body": 9}}])",
+      R"("queues": [{"queue": "a/b", "settings": {"max_body": 9, "paused": {"take": true}, "zone": null,
+         "labels": {}, "partitions": 1}}])");
+  CHECK(steps_text(plan).empty());
+}
+
+TEST_CASE("apply removes a dead-letter rule before it sets the reverse one") {
+  const auto plan =
+      plan_between(R"("queues": [{"queue": "t/b", "settings": {"dead_letter": {"queue": "a", "max_claims": 1}}}])",
+                   R"("queues": [{"queue": "t/a", "settings": {"dead_letter": {"queue": "b", "max_claims": 1}}},
+         {"queue": "t/b"}])");
+  CHECK(steps_text(plan) == "change t/b; create t/a; ");
+}
+
+TEST_CASE("apply disables keys, but neither enables one nor creates a disabled or expired one") {
+  const auto plan = plan_between(R"("keys": [{"id": "leaked", "label": "a", "disabled": true}, {"id": "k"}])",
+                                 R"("keys": [{"id": "leaked", "label": "a"}, {"id": "k", "disabled": true},
+                                    {"label": "off", "disabled": true}, {"expires": "2001-01-01T00:00:00Z"},
+                                    {"label": "new", "expires": "2001-09-09T01:47:40.000Z"}])");
+  REQUIRE(steps_text(plan) == "change k; create owner (new); ");
+  CHECK(plan.steps[1].body.at("expires_s").get<int>() == 60);
+  CHECK(plan.warnings.size() == 1);
+}
+
+TEST_CASE("apply prunes only the sections of the file, and operator keys last") {
+  const std::string current =
+      R"("queues": [{"queue": "a/b"}], "keys": [{"id": "own", "role": "operator"}, {"id": "k", "tenant": "z"}])";
+  CHECK(plan_between(current, R"("keys": [])").not_in_file == 2);
+  CHECK(steps_text(plan_between(current, R"("keys": [])")).empty());
+  CHECK(steps_text(plan_between(current, R"("keys": [])", true)) == "delete k; delete own; ");
+}
