@@ -158,6 +158,8 @@ result<void> cluster_backups::cancel(const std::string& who, const std::string& 
 }
 
 nlohmann::ordered_json cluster_backups::status(instant since) {
+  // Otherwise a lease that this node has just taken would look like one from before a restart.
+  const std::lock_guard not_starting(starting_);
   if (const auto work = running()) {
     // It is finished only when the next job can start.
     auto own = work->status();
