@@ -41,7 +41,7 @@ using operation_body =
     std::variant<queue::insert, queue::take, queue::change, queue::remove, queue::purge, queue::unclaim,
                  queue::configure, queue::redrive, queue::cancel_task, queue::list_tasks, queue::get_task,
                  queue::list_messages, queue::get_message, queue::queue_stats, queue::get_settings, queue::list_queues,
-                 queue::list_tenants, delete_queues, delete_tenants, read_limits>;
+                 queue::list_tenants, delete_queues, delete_tenants, read_limits, queue::renew, queue::get_claim>;
 
 struct operation {
   queue_ref queue;

@@ -64,7 +64,8 @@ void write(proto::forward_operation& out, const operation& in) {
       } else if constexpr (is_account_wide<T>) {
         BURROW_ASSERT(false); // the dispatcher asks shards for these, one by one
       } else {
-        codec::write(*out.mutable_query(), queue::query{in.queue, what});
+        codec::write(queue::traits<T>.version(what) >= 5 ? *out.mutable_query_v5() : *out.mutable_query(),
+                     queue::query{in.queue, what});
       }
     },
     in.what);
@@ -101,8 +102,8 @@ std::shared_ptr<operation> read_operation(proto::forward_operation& in) {
     out->queue = std::move(command->queue);
     out->retry_id = command->request;
     fine = fine && std::visit([&](auto& what) { return adopt(*out, what); }, command->what);
-  } else if (in.has_query()) {
-    auto query = codec::read(r, in.query());
+  } else if (in.has_query() || in.has_query_v5()) {
+    auto query = codec::read(r, in.has_query() ? in.query() : in.query_v5());
     out->queue = std::move(query.queue);
     fine = r.ok && std::visit([&](auto& what) { return adopt(*out, what); }, query.what);
   } else {

@@ -82,6 +82,15 @@ void write(proto::command& out, const queue::take& in) {
   if (in.bounds != queue::dedupe_bounds{}) write(*c.mutable_bounds(), in.bounds);
   c.set_step(in.step);
   c.set_attempt(in.attempt);
+  c.set_named(in.named);
+  c.set_grace_ms(ms(in.grace));
+}
+
+void write(proto::command& out, const queue::renew& in) {
+  auto& c = *out.mutable_renew();
+  c.set_claim(in.claim.value);
+  c.set_hide_ms(ms(in.hide));
+  c.set_grace_ms(ms(in.grace));
 }
 
 template <class Message>

@@ -87,6 +87,8 @@ queue::action read(reader& r, const proto::take& in) {
   out.bounds = read(r, in.bounds());
   out.step = in.step();
   out.attempt = in.attempt();
+  out.named = in.named();
+  out.grace = r.time(in.grace_ms());
   return out;
 }
 
@@ -172,6 +174,8 @@ queue::action read_action(reader& r, const proto::command& in) {
   case proto::command::kTake: return read(r, in.take());
   case proto::command::kChange: return read(r, in.change());
   case proto::command::kRemove: return queue::remove{read_targets(in.remove())};
+  case proto::command::kRenew:
+    return queue::renew{{in.renew().claim()}, r.time(in.renew().hide_ms()), r.time(in.renew().grace_ms())};
   case proto::command::kPurge: return queue::purge{in.purge().forget_ids(), in.purge().unless_configured()};
   case proto::command::kUnclaim: return read(in.unclaim());
   case proto::command::kClock: return queue::clock{};

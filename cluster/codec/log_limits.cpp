@@ -48,7 +48,13 @@ bool fits(const queue::insert& c) {
          fits(c.bounds) && fits(c.idempotency_key, limits::idempotency_key_bytes_max);
 }
 
+bool fits(const queue::renew& c) {
+  return fits(std::optional{c.hide}, limits::hide_s_max) && fits(std::optional{c.grace}, limits::hide_s_max);
+}
+
 bool fits(const queue::take& c) {
+  if (!fits(std::optional{c.grace}, limits::hide_s_max) || (c.named && c.limit > queue::named_claim_messages_max))
+    return false;
   return c.action <= queue::take_action::remove && c.order <= queue::take_order::lifo && c.limit >= 1 &&
          c.limit <= limits::entry_messages_max && fits(c.ttl, limits::ttl_s_max) && fits(c.hide, limits::hide_s_max) &&
          fits(c.from.marker, limits::name_bytes_max) &&

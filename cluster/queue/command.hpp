@@ -131,7 +131,22 @@ struct take {
   /// The key is that of an attempt: while all that its claim took is still held by it, they are hidden anew, and told
   /// again. Else the attempt is a new one.
   bool attempt = false;
+  /// The claim can be read, renewed and released by its id (takes/named_claims.hpp). Its record counts towards
+  /// `bounds.keys_max`; beyond that the problem is dedupe_full. `limit` is at most named_claim_messages_max.
+  bool named = false;
+  duration grace{0}; ///< if named: a message that would expire during the claim expires this long after it
   bool operator==(const take&) const = default;
+};
+
+inline constexpr std::uint32_t named_claim_messages_max = 20;
+
+/// Renews a named claim from now on, or releases it if `hide` is 0. Reply: targets_reply with one item for each message
+/// that the claim still holds, or with one failed item: message_not_found (there is no such claim) or busy.
+struct renew {
+  claim_id claim;
+  duration hide{0};
+  duration grace{0}; ///< as in take
+  bool operator==(const renew&) const = default;
 };
 
 /// Names one message: by shown id, or by place when a receipt says it.
@@ -268,7 +283,7 @@ struct begin_life {
 };
 
 using action = std::variant<insert, take, change, remove, purge, unclaim, clock, registry_put, set_version, configure,
-                            redrive, cancel_task, redrive_step, arrive, left, begin_life>;
+                            redrive, cancel_task, redrive_step, arrive, left, begin_life, renew>;
 
 struct command {
   queue_ref queue; ///< both empty for commands of the whole shard

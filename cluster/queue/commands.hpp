@@ -10,6 +10,7 @@ namespace burrow::queue {
 [[nodiscard]] take_reply run(work& w, queue_state& q, const take& what);
 [[nodiscard]] targets_reply run(work& w, queue_state& q, const change& what);
 [[nodiscard]] targets_reply run(work& w, queue_state& q, const remove& what);
+[[nodiscard]] targets_reply run(work& w, queue_state& q, const renew& what);
 [[nodiscard]] purge_reply run(work& w, queue_state& q, const purge& what);
 [[nodiscard]] done_reply run(work& w, queue_state& q, const unclaim& what);
 [[nodiscard]] settings_reply run(work& w, queue_state& q, const configure& what);

@@ -83,6 +83,12 @@ answer_if_idle try_targets(work& w, queue_state& q, const What& what) {
 answer_if_idle try_it(work& w, queue_state& q, const change& what) { return try_targets(w, q, what); }
 answer_if_idle try_it(work& w, queue_state& q, const remove& what) { return try_targets(w, q, what); }
 
+answer_if_idle try_it(work& w, queue_state& q, const renew& what) {
+  auto made = run(w, q, what);
+  const bool idle = !made.items.empty() && made.items.front().problem == errc::message_not_found;
+  return idle ? answer_if_idle{std::move(made)} : std::nullopt;
+}
+
 answer_if_idle try_it(work& w, queue_state& q, const purge& what) {
   if (is_spared(w, q, what)) return purge_reply{};
   const bool forgets = what.forget_ids && w.memory(q).ids > 0;

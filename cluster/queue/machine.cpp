@@ -46,6 +46,7 @@ struct refusal {
   }
   reply operator()(const change& x) const { return all(x.targets.size()); }
   reply operator()(const remove& x) const { return all(x.targets.size()); }
+  reply operator()(const renew&) const { return all(1); }
   reply operator()(const purge&) const { return purge_reply{}; }
   reply operator()(const configure&) const {
     settings_reply r;
@@ -251,7 +252,8 @@ struct uses_memory {
     const auto asks = [](const insert_item& item) { return is_sequenced(item) || item.once != once_in::always; };
     return !x.idempotency_key.empty() || std::any_of(x.items.begin(), x.items.end(), asks);
   }
-  bool operator()(const take& x) const { return !x.idempotency_key.empty(); }
+  bool operator()(const take& x) const { return !x.idempotency_key.empty() || x.named; }
+  bool operator()(const renew&) const { return true; }
   bool operator()(const unclaim& x) const { return !x.idempotency_key.empty(); }
   bool operator()(const redrive& x) const { return !x.idempotency_key.empty(); }
   bool operator()(const auto&) const { return false; }

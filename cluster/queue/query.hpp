@@ -8,6 +8,13 @@
 
 namespace burrow::queue {
 
+/// Narrows a list before any body is read (version_list_filters).
+struct message_filter {
+  std::vector<std::string> ids; ///< if not empty: only these shown ids, in this order, instead of a position
+  std::string not_sender;       ///< if not empty: leaves out the messages of this sender
+  bool skips_claimed = false, skips_delayed = false; ///< with match_hidden: the hidden messages to leave out
+  bool operator==(const message_filter&) const = default;
+};
 /// GET on a queue: the first `limit` matches in insert order (lifo: reversed). Changes nothing.
 struct list_messages {
   std::uint32_t limit = 1000;
@@ -21,6 +28,11 @@ struct list_messages {
   std::optional<take_action> taking;
   take_order order = take_order::queue_default;
   std::string idempotency_key; ///< of the claim that this looks for; if it is remembered nothing else is looked for
+  message_filter filter{};
+};
+/// A named claim and the messages that it still holds. Answer: messages_answer, with `claim` if it exists.
+struct get_claim {
+  claim_id claim;
 };
 /// GET on one message.
 struct get_message {
@@ -85,10 +97,14 @@ struct names_taken {
 struct query {
   queue_ref queue;
   std::variant<list_messages, get_message, queue_stats, look, list_queues, list_tenants, tenant_total, registry_get,
-               get_settings, list_tasks, get_task, list_leaving, look_ahead, names_taken>
+               get_settings, list_tasks, get_task, list_leaving, look_ahead, names_taken, get_claim>
     what;
 };
 
+struct claim_view {
+  instant renewed; ///< or created
+  instant expires;
+};
 struct messages_answer {
   std::vector<message> items;
   burrow::place last;  ///< last one examined
@@ -101,6 +117,7 @@ struct messages_answer {
   std::uint8_t last_priority = 0;
   errc problem = errc::ok;     ///< queue_paused, invalid_cursor, when taking
   bool remembered = false;     ///< the claim with this key was made before
+  std::optional<claim_view> claim{}; ///< of get_claim
 };
 struct message_answer {
   std::optional<message> item;

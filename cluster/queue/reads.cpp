@@ -6,6 +6,7 @@
 #include "cluster/queue/moves/tasks.hpp"
 #include "cluster/queue/retries/idempotency.hpp"
 #include "cluster/queue/sweep.hpp"
+#include "cluster/queue/takes/named_claims.hpp"
 #include "cluster/queue/takes/walk.hpp"
 
 #include <algorithm>
@@ -19,6 +20,31 @@ bool matches(const message& m, const std::vector<std::pair<std::string, std::str
     const auto at = m.attributes.meta.find(pair.first);
     return at != m.attributes.meta.end() && at->second == pair.second;
   });
+}
+
+bool passes(const message& m, const message_filter& filter, instant now) {
+  if (!filter.not_sender.empty() && m.attributes.sender == filter.not_sender) return false;
+  return m.hidden_until <= now || !(m.claimed ? filter.skips_claimed : filter.skips_delayed);
+}
+
+// A walk of visible messages does not have to step over hidden ones.
+bool wants_hidden(const queue_record& r, const list_messages& what) {
+  const auto& filter = what.filter;
+  if (!filter.skips_claimed && !filter.skips_delayed) return what.match_hidden;
+  return what.match_hidden && ((r.claimed > 0 && !filter.skips_claimed) || (r.delayed > 0 && !filter.skips_delayed));
+}
+
+void add_by_ids(work& w, queue_state& q, const list_messages& what, messages_answer& a) {
+  std::uint64_t bytes = 0;
+  for (const auto& id : what.filter.ids) {
+    auto h = find(w, q, id);
+    if (!h || !passes(h->item(), what.filter, w.now())) continue;
+    if (!what.match_hidden && !h->item().is_visible(w.now())) continue;
+    bytes += h->item().body.size;
+    a.more = !a.items.empty() && (a.items.size() >= what.limit || (what.bytes_max > 0 && bytes > what.bytes_max));
+    if (a.more) return;
+    a.items.push_back(as_seen(q.record, std::move(h->item()), w.now()));
+  }
 }
 
 // Time alone changes what a list shows only when something is due: then no tag is the same as another.
@@ -37,6 +63,10 @@ answer read_queue(work& w, queue_state& q, const list_messages& what) {
   a.queue_exists = q.exists();
   a.remembered = is_remembered(w, q, what.idempotency_key);
   if (a.remembered) return a;
+  if (!what.filter.ids.empty()) {
+    add_by_ids(w, q, what, a);
+    return a;
+  }
   a.lifo = what.lifo;
   if (what.taking) {
     const taking_order order = order_of(q.record, *what.taking, what.order, what.from);
@@ -53,7 +83,7 @@ answer read_queue(work& w, queue_state& q, const list_messages& what) {
       what.taking && *what.taking != take_action::change && !a.lifo && q.record.rules.grouping() == group_mode::fifo;
   if (in_line && q.record.sorts_first()) return a;
   walk messages(w, q,
-                {.match_hidden = what.match_hidden,
+                {.match_hidden = wants_hidden(q.record, what),
                  .lifo = a.lifo,
                  .by_priority = a.by_priority,
                  .priority = priority,
@@ -66,7 +96,7 @@ answer read_queue(work& w, queue_state& q, const list_messages& what) {
     auto h = messages.next();
     if (!h) break;
     const message& m = h->item();
-    const bool wanted = matches(m, what.match_meta);
+    const bool wanted = matches(m, what.match_meta) && passes(m, what.filter, w.now());
     if (wanted && what.bytes_max > 0 && !a.items.empty() && bytes + m.body.size > what.bytes_max) {
       a.more = true;
       return a;
@@ -93,6 +123,8 @@ answer read_queue(work& w, queue_state& q, const get_message& what) {
   a.queue_exists = q.exists();
   return a;
 }
+
+answer read_queue(work& w, queue_state& q, const get_claim& what) { return read_named_claim(w, q, what.claim); }
 
 queue_summary summary_of(const queue_state& q) {
   queue_summary s;
@@ -274,7 +306,7 @@ answer list(work& w, const registry_get& what) {
 
 std::size_t bound_of(const query& question) {
   const auto* what = std::get_if<list_messages>(&question.what);
-  if (what != nullptr && !what->match_meta.empty()) return what->examine_max;
+  if (what != nullptr && (!what->match_meta.empty() || what->filter != message_filter{})) return what->examine_max;
   return limits::entry_messages_max + (what != nullptr ? what->examine_max : 0);
 }
 

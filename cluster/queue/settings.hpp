@@ -79,6 +79,9 @@ struct queue_rules {
 /// Limits of `settings::properties`. The total counts names and values.
 inline constexpr std::size_t properties_max = 128, property_name_bytes_max = 1024, properties_bytes_max = 131'072;
 
+/// A property whose name starts with this is private to one dialect. The others do not show it, for example as a tag.
+inline constexpr std::string_view private_property_prefix = "burrow:";
+
 struct settings {
   queue_rules rules;
   std::map<std::string, std::string> labels;

@@ -3,6 +3,7 @@
 #include "cluster/queue/retries/deduplication.hpp"
 #include "cluster/queue/retries/idempotency.hpp"
 #include "cluster/queue/sweep.hpp"
+#include "cluster/queue/takes/named_claims.hpp"
 
 namespace burrow::queue {
 
@@ -86,6 +87,7 @@ done_reply run(work& w, queue_state& q, const unclaim& what) {
     undo(w, q, what.claim, at);
     if (!w.ok()) break;
   }
+  if (w.ok() && q.record.claimed != claimed) forget_named_claim(w, q, what.claim);
   return {.problem = errc::ok, .changed = q.record.claimed != claimed, .value = {}};
 }
 

@@ -22,6 +22,8 @@ inline constexpr std::uint16_t version_retention = 5;
 inline constexpr std::uint16_t version_first_claim = 5;
 /// A command can depend on whether a queue exists, which means that it has settings. A queue is deleted in one step.
 inline constexpr std::uint16_t version_existence = 5;
+/// A claim can be read, renewed and released by its id (takes/named_claims.hpp), and a list can have a filter.
+inline constexpr std::uint16_t version_named_claims = 5, version_list_filters = 5;
 /// The highest that this binary can apply. The shard's record says which one is in force.
 inline constexpr std::uint16_t version_supported = 5;
 

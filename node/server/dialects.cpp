@@ -3,6 +3,7 @@
 
 #include "actors/gateway/native/dialect_native.hpp"
 #include "actors/gateway/sqs/dialect_sqs.hpp"
+#include "actors/gateway/zaqar/dialect_zaqar.hpp"
 
 #include <fmt/format.h>
 
@@ -13,6 +14,7 @@ std::vector<configured_dialect> configured_dialects(const settings& s) {
       {describe_native({.unknown_parameters = s.unknown_parameters}), s.http, {}},
       {sqs::describe({.account = s.sqs_account, .region = s.sqs_region, .url = s.sqs_url}), s.sqs,
        fmt::format("account {}, region {}", s.auth == "keys" ? "of the key" : s.sqs_account, s.sqs_region)},
+      {zaqar::describe(), s.zaqar, {}},
   };
 }
 

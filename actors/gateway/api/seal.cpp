@@ -1,12 +1,14 @@
 #include "actors/gateway/api/seal.hpp"
 
 #include "actors/gateway/text/base64.hpp"
+#include "actors/gateway/text/hex.hpp"
 #include "actors/gateway/text/hmac.hpp"
 #include "cluster/base/assert.hpp"
 #include "cluster/base/bytes.hpp"
 
 #include <openssl/crypto.h>
 
+#include <algorithm>
 #include <array>
 
 namespace burrow {
@@ -149,6 +151,22 @@ std::optional<place_cursor> sealer::open_cursor(const queue_ref& queue, std::str
 
 std::optional<std::string> sealer::open_name(std::string_view tenant, std::string_view text) const {
   return opened(kind::of_name, tenant, {}, text);
+}
+
+std::string sealer::sign(std::string_view tenant, std::string_view text) const {
+  std::string out;
+  append_hex(out,
+             keys_->all.back().made.of(bound(static_cast<std::uint8_t>(kind::of_signature), owner(tenant), {}, text)));
+  return out;
+}
+
+bool sealer::has_signed(std::string_view tenant, std::string_view text, std::string_view signature) const {
+  const auto covered = bound(static_cast<std::uint8_t>(kind::of_signature), owner(tenant), {}, text);
+  return std::ranges::any_of(keys_->all, [&](const auto& key) {
+    std::string expected;
+    append_hex(expected, key.made.of(covered));
+    return signature.size() == expected.size() && CRYPTO_memcmp(signature.data(), expected.data(), expected.size()) == 0;
+  });
 }
 
 } // namespace burrow

@@ -56,9 +56,14 @@ public:
  [[nodiscard]] std::optional<place_cursor> open_cursor(const queue_ref& queue, std::string_view text) const;
  [[nodiscard]] std::optional<std::string> open_name(std::string_view tenant, std::string_view text) const;
 
+ /// A signature of `text` for this tenant, as 64 hexadecimal digits. It does not carry the text or name its key.
+ [[nodiscard]] std::string sign(std::string_view tenant, std::string_view text) const;
+ /// Whether any of the keys made this signature.
+ [[nodiscard]] bool has_signed(std::string_view tenant, std::string_view text, std::string_view signature) const;
+
 private:
   struct keys;
-  enum class kind : std::uint8_t { of_receipt = 1, of_place = 2, of_name = 3 };
+  enum class kind : std::uint8_t { of_receipt = 1, of_place = 2, of_name = 3, of_signature = 4 };
   [[nodiscard]] std::string sealed(kind what, std::string_view tenant, std::string_view queue,
                                    std::string_view payload) const;
   [[nodiscard]] std::optional<std::string> opened(kind what, std::string_view tenant, std::string_view queue,

@@ -101,6 +101,7 @@ pairs tags_of(const queue::settings& of) {
   for (const auto* values : {&of.labels, &of.properties}) {
     for (const auto& [name, value] : *values) {
       if (names_attribute(name)) continue;
+      if (values == &of.properties && name.starts_with(queue::private_property_prefix)) continue;
       const auto key = name.starts_with(escaped_tag_prefix) ? name.substr(escaped_tag_prefix.size()) : name;
       if (name_of_tag(key) == name) tags.emplace_back(key, value); // a native client can write any label
     }

@@ -21,6 +21,9 @@ void write(proto::answer& out, const queue::messages_answer& in) {
   m.set_last_priority(in.last_priority);
   m.set_problem(static_cast<std::uint32_t>(in.problem));
   m.set_remembered(in.remembered);
+  if (!in.claim) return;
+  m.mutable_claim()->set_renewed_ms(in.claim->renewed.ms);
+  m.mutable_claim()->set_expires_ms(in.claim->expires.ms);
 }
 queue::messages_answer read(reader& r, const proto::messages_answer& in) {
   queue::messages_answer out;
@@ -36,6 +39,7 @@ queue::messages_answer read(reader& r, const proto::messages_answer& in) {
   out.last_priority = r.narrow<std::uint8_t>(in.last_priority());
   out.problem = read_code(r, in.problem());
   out.remembered = in.remembered();
+  if (in.has_claim()) out.claim = queue::claim_view{{in.claim().renewed_ms()}, {in.claim().expires_ms()}};
   return out;
 }
 

@@ -24,7 +24,14 @@ void write(proto::query& out, const queue::list_messages& in) {
   if (in.taking) q.set_taking(static_cast<std::uint32_t>(*in.taking));
   q.set_order(static_cast<std::uint32_t>(in.order));
   q.set_idempotency_key(in.idempotency_key);
+  if (in.filter == queue::message_filter{}) return;
+  auto& filter = *q.mutable_filter();
+  for (const auto& id : in.filter.ids) filter.add_ids(id);
+  filter.set_not_sender(in.filter.not_sender);
+  filter.set_skips_claimed(in.filter.skips_claimed);
+  filter.set_skips_delayed(in.filter.skips_delayed);
 }
+void write(proto::query& out, const queue::get_claim& in) { out.mutable_get_claim()->set_claim(in.claim.value); }
 void write(proto::query& out, const queue::get_message& in) { out.mutable_get_message()->set_id(in.id); }
 void write(proto::query& out, const queue::queue_stats&) { out.mutable_queue_stats(); }
 void write(proto::query& out, const queue::look& in) {
@@ -90,6 +97,11 @@ queue::list_messages read(reader& r, const proto::list_messages& in) {
   if (in.has_taking()) out.taking = r.one_of(in.taking(), queue::take_action::remove);
   out.order = r.one_of(in.order(), queue::take_order::lifo);
   out.idempotency_key = name(r, in.idempotency_key(), limits::idempotency_key_bytes_max);
+  bounded(r, in.filter().ids_size(), limits::batch_entries_max);
+  for (const auto& id : in.filter().ids()) out.filter.ids.push_back(name(r, id));
+  out.filter.not_sender = name(r, in.filter().not_sender());
+  out.filter.skips_claimed = in.filter().skips_claimed();
+  out.filter.skips_delayed = in.filter().skips_delayed();
   return out;
 }
 queue::list_queues read(reader& r, const proto::list_queues& in) {
@@ -112,6 +124,7 @@ decltype(queue::query::what) read_what(reader& r, const proto::query& in) {
   switch (in.what_case()) {
   case proto::query::kListMessages: return read(r, in.list_messages());
   case proto::query::kGetMessage: return queue::get_message{name(r, in.get_message().id())};
+  case proto::query::kGetClaim: return queue::get_claim{{in.get_claim().claim()}};
   case proto::query::kQueueStats: return queue::queue_stats{};
   case proto::query::kLook:
     return queue::look{in.look().match_hidden(),

@@ -59,7 +59,8 @@ struct reteller {
     return x;
   }
   reply operator()(targets_reply x) const {
-    const bool fits = std::holds_alternative<change>(again.what) || std::holds_alternative<remove>(again.what);
+    const bool fits = std::holds_alternative<change>(again.what) || std::holds_alternative<remove>(again.what) ||
+                      std::holds_alternative<renew>(again.what);
     if (!fits) return refused_reply{};
     x.now = w.now();
     if (!is_name(again.queue.tenant) || !is_name(again.queue.queue)) return x;

@@ -58,6 +58,7 @@ inline constexpr auto whole_entry = [](const auto&) -> std::size_t { return limi
 inline constexpr auto per_item = [](const auto& command) -> std::size_t { return command.items.size(); };
 inline constexpr auto per_target = [](const auto& command) -> std::size_t { return command.targets.size(); };
 [[nodiscard]] std::size_t work_of(const take& command);
+[[nodiscard]] std::size_t work_of(const renew& command);
 [[nodiscard]] std::size_t work_of(const unclaim& command);
 [[nodiscard]] std::size_t work_of(const redrive& command);
 [[nodiscard]] std::size_t work_of(const left& command);
@@ -80,6 +81,7 @@ BURROW_OPERATION(insert,        writes, on_queue,   refused_first, deduplicated,
 BURROW_OPERATION(take,          writes, on_queue,   refused_next,  deduplicated, no_growth, work_of,     version_of);
 BURROW_OPERATION(change,        writes, on_queue,   refused_last,  deduplicated, no_growth, per_target,  version_of);
 BURROW_OPERATION(remove,        writes, on_queue,   refused_last,  deduplicated, no_growth, per_target,  version_of);
+BURROW_OPERATION(renew,         writes, on_queue,   refused_last,  deduplicated, no_growth, work_of,     version_of);
 BURROW_OPERATION(purge,         writes, on_queue,   refused_next,  deduplicated, no_growth, one_message, version_of);
 BURROW_OPERATION(unclaim,       writes, on_queue,   refused_last,  deduplicated, no_growth, work_of,     any_version);
 BURROW_OPERATION(configure,     writes, on_queue,   refused_next,  deduplicated, no_growth, one_message, version_of);
@@ -92,7 +94,8 @@ BURROW_OPERATION(clock,         writes, on_shard,   refused_next,  runs_again,  
 BURROW_OPERATION(registry_put,  writes, on_shard,   refused_next,  runs_again,   no_growth, one_message, any_version);
 BURROW_OPERATION(set_version,   writes, on_shard,   refused_next,  runs_again,   no_growth, whole_entry, any_version);
 BURROW_OPERATION(begin_life,    writes, on_shard,   refused_next,  runs_again,   no_growth, one_message, any_version);
-BURROW_OPERATION(list_messages, reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  any_version);
+BURROW_OPERATION(list_messages, reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  version_of);
+BURROW_OPERATION(get_claim,     reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  version_of);
 BURROW_OPERATION(get_message,   reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  any_version);
 BURROW_OPERATION(queue_stats,   reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  any_version);
 BURROW_OPERATION(get_settings,  reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  any_version);

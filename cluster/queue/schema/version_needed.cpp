@@ -50,7 +50,15 @@ std::uint16_t version_of(const arrive& command) {
 }
 
 std::uint16_t version_of(const configure& command) { return version_needed(command.to); }
-std::uint16_t version_of(const take& command) { return version_if(command.attempt, version_groups); }
+std::uint16_t version_of(const take& command) {
+  const bool names = command.named || command.grace != duration{0};
+  return std::max(version_if(command.attempt, version_groups), version_if(names, version_named_claims));
+}
+std::uint16_t version_of(const renew&) { return version_named_claims; }
+std::uint16_t version_of(const get_claim&) { return version_named_claims; }
+std::uint16_t version_of(const list_messages& read) {
+  return version_if(read.filter != message_filter{}, version_list_filters);
+}
 std::uint16_t version_of(const change& command) { return version_for(command.targets); }
 std::uint16_t version_of(const remove& command) { return version_for(command.targets); }
 std::uint16_t version_of(const purge& command) { return version_if(command.forget_ids, version_groups); }

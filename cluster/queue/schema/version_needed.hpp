@@ -3,6 +3,7 @@
 #pragma once
 
 #include "cluster/queue/command.hpp"
+#include "cluster/queue/query.hpp"
 
 #include <cstdint>
 
@@ -22,6 +23,10 @@ inline constexpr std::uint16_t version_trailers = 5, version_properties = 5;
 [[nodiscard]] std::uint16_t version_of(const change& command);
 [[nodiscard]] std::uint16_t version_of(const remove& command);
 [[nodiscard]] std::uint16_t version_of(const purge& command);
+[[nodiscard]] std::uint16_t version_of(const renew& command);
+/// A query is never logged, but the node that runs it must know all of it.
+[[nodiscard]] std::uint16_t version_of(const list_messages& read);
+[[nodiscard]] std::uint16_t version_of(const get_claim& read);
 
 /// The error for a command that needs a version which some node does not support.
 [[nodiscard]] error upgrade_required(std::uint16_t version);

@@ -242,6 +242,7 @@ struct most_kept {
   }
   std::uint64_t operator()(const change& x) const { return fixed + x.targets.size() * pair; }
   std::uint64_t operator()(const remove& x) const { return fixed + x.targets.size() * pair; }
+  std::uint64_t operator()(const renew&) const { return fixed + named_claim_messages_max * pair; }
   std::uint64_t operator()(const auto&) const { return fixed; }
 };
 

@@ -204,6 +204,11 @@ take_reply take_now(work& w, queue_state& q, const take& what) {
 
   taking t{.w = w, .q = q, .what = what, .out = out};
   t.claims = is_claim(what);
+  t.named = is_named_claim(w, what);
+  if (t.named && q.record.takeable() > 0 && !has_room_for_name(w, q, what.bounds)) {
+    out.problem = errc::dedupe_full;
+    return out;
+  }
   const auto [from, to, priority] = range_of(w, q, what.from, out.lifo);
   if (!w.ok()) return out;
   const bool from_line = t.is_from_line();
@@ -225,6 +230,7 @@ take_reply take_now(work& w, queue_state& q, const take& what) {
     out.last = {};
   }
   if (t.claims) settle_diverted(out, t.awaits_move);
+  if (t.named && !out.items.empty() && w.ok()) name_claim(w, q, out.items, bounded_hide(what.hide, {}));
   out.queue_exists = q.exists();
   out.visible_left = q.record.takeable() > 0;
   return out;

@@ -7,6 +7,7 @@
 #include "cluster/queue/moves/moving.hpp"
 #include "cluster/queue/quota.hpp"
 #include "cluster/queue/takes/groups.hpp"
+#include "cluster/queue/takes/named_claims.hpp"
 #include "cluster/queue/takes/walk.hpp"
 
 namespace burrow::queue {
@@ -17,6 +18,7 @@ struct taking {
   const take& what;
   take_reply& out;
   bool claims = false; ///< hides what it matches, with receipts
+  bool named = false;  ///< and the claim gets a record
   claim_id claim{};
   std::uint64_t bytes = 0;
   bool awaits_move = false; ///< the first message of a fifo group has left for another shard, and may come back
@@ -57,7 +59,10 @@ struct taking {
     } else if (claims) {
       if (claim.value == 0) claim = {w.number()};
       if (what.ttl) set_own_ttl(w, q, h, *what.ttl);
-      grant(w, q, h, claim, bounded_hide(what.hide, {}));
+      const duration hide = bounded_hide(what.hide, {});
+      if (const auto ttl = named ? ttl_with_grace(w, q.record, h.item(), hide, what.grace) : ttl_choice{})
+        set_own_ttl(w, q, h, *ttl);
+      grant(w, q, h, claim, hide);
       save(w, q, h);
     } else if (const auto move = change_attributes(w, q, h, what.ttl, what.hide)) {
       out.moves.push_back(*move);

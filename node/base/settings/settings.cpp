@@ -56,7 +56,7 @@ std::string set_value(const setting_row& row, settings& into, const std::string&
 }
 
 hash_sign hash_in(const setting_row& row) {
-  constexpr std::string_view of_plain_words[] = {"http", "admin", "sqs", "cluster", "join", "auth", "log.level"};
+  constexpr std::string_view of_plain_words[] = {"http", "admin", "sqs", "zaqar", "cluster", "join", "auth", "log.level"};
   if (row.key == "accept_loss") return hash_sign::text;
   return row.measure != unit::text || std::ranges::count(of_plain_words, row.key) > 0 ? hash_sign::comment
                                                                                       : hash_sign::either;
@@ -171,6 +171,7 @@ using address_setting = std::pair<std::string_view, std::string>;
 std::vector<address_setting> listening(const settings& s) {
   std::vector<address_setting> out{{"http", s.http}, {"admin", s.admin}};
   if (!s.sqs.empty()) out.emplace_back("sqs", s.sqs);
+  if (!s.zaqar.empty()) out.emplace_back("zaqar", s.zaqar);
   return out;
 }
 

@@ -24,6 +24,7 @@ struct settings {
   std::string admin = "127.0.0.1:8081";
   std::string sqs; ///< empty: the dialect is off
   std::string sqs_account = "default", sqs_region = "us-east-1", sqs_url;
+  std::string zaqar; ///< empty: the dialect is off
   std::string auth = "none";
   std::uint64_t auth_stale = 30;
   bool insecure_http = false;

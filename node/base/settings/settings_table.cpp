@@ -23,6 +23,8 @@ const setting_row setting_rows[] = {
      "Addresses for administration and metrics. They also serve the native API."},
     {"sqs", unit::text, &own::sqs, 0, 0, true,
      "Addresses of the SQS API, such as 127.0.0.1:9324. Setting this enables the SQS API, on the other listeners too."},
+    {"zaqar", unit::text, &own::zaqar, 0, 0, true,
+     "Addresses of the OpenStack Zaqar v2 API, such as 127.0.0.1:8888. Setting this enables it."},
     {"auth", unit::text, &own::auth, 0, 0, true,
      "Authentication mode. With none, accounts are only namespaces, and any client that reaches a port has full access "
      "to all of them. With keys, every request needs a key (see burrow key)."},

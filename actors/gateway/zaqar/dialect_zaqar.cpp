@@ -1,0 +1,148 @@
+#include "actors/gateway/zaqar/dialect_zaqar.hpp"
+
+#include "actors/gateway/api/names.hpp"
+#include "actors/gateway/zaqar/headers.hpp"
+#include "actors/gateway/zaqar/metadata.hpp"
+#include "actors/gateway/zaqar/routes.hpp"
+
+namespace burrow::zaqar {
+namespace {
+
+/// A request and how far it has come.
+struct conversation final : dialect_context {
+  explicit conversation(request given)
+      : asked(std::move(given)) {}
+
+  request asked;
+  std::function<step(const operation_result&)> then;
+  http_response response;
+};
+
+/// The server's limits with the defaults of this API.
+queue::defaults defaults_within(queue::defaults server) {
+  server.ttl = std::chrono::seconds{message_ttl_default_s};
+  server.hide = duration{0};
+  return server;
+}
+
+bool is_presigned(const http_request& head) { return has_header(head, "url-signature"); }
+
+/// Fills in the client, account and queue. The checks are in Zaqar's order.
+std::optional<refusal> check_headers_and_name(request& r, const route_match& match) {
+  if (auto why = check_media_types(r.http)) return why;
+  auto client = client_of(r.http);
+  if (auto* const why = std::get_if<refusal>(&client)) return std::move(*why);
+  r.client = std::move(std::get<std::string>(client));
+  auto project = project_of(r.http);
+  if (auto* const why = std::get_if<refusal>(&project)) return std::move(*why);
+  r.account = std::move(std::get<std::string>(project));
+  r.id = match.id;
+  if (!match.queue) return std::nullopt;
+  r.queue = percent_decoded(*match.queue).value_or("");
+  if (is_queue_name(r.queue)) return std::nullopt;
+  return refusal{400, "Invalid queue identification",
+                 "A queue's name must have 1 to 64 ASCII letters, digits, underscores, hyphens or dots."};
+}
+
+step first_step(request& r, const route_match& match) {
+  if (match.row == nullptr && match.allowed.empty()) return not_found();
+  if (is_presigned(r.http) && !r.with.urls.allows(r.http)) return not_found();
+  if (r.http.path != "/")
+    if (const auto why = check_headers_and_name(r, match)) return *why;
+  if (match.row != nullptr) return match.row->handle(r);
+  auto out = error_response({405, "405 Method Not Allowed", {}});
+  out.fields.emplace_back("Allow", match.allowed);
+  return out;
+}
+
+/// Puts the step's operation into the plan. False: the step was the response.
+bool take_step(step next, conversation& talk, plan& made) {
+  if (next.response) {
+    talk.response = std::move(*next.response);
+    return false;
+  }
+  made.what = std::move(next.what);
+  made.options.allow_cached_settings = next.allow_cached_settings;
+  talk.then = std::move(next.then);
+  return true;
+}
+
+class dialect_zaqar final : public dialect {
+ public:
+  explicit dialect_zaqar(const dialect_environment& node)
+      : seals_(node.seal_keys, node.account_life)
+      , tools_{defaults_within(node.defaults),
+               {.keys_max = node.dedupe.keys_max},
+               seals_,
+               url_signer{seals_, node.keys},
+               node.keys} {}
+
+  [[nodiscard]] std::string_view account_of(const http_request& head) const override {
+    if (!head.tenant.empty()) return head.tenant;
+    // A stranger must not use up the buffers of the account that it names.
+    const bool is_trusted = !tools_.authenticates || (is_presigned(head) && tools_.urls.allows(head));
+    return is_trusted ? head.field("x-project-id") : std::string_view{};
+  }
+
+  /// An empty account stands for that of the credential.
+  [[nodiscard]] identity::demand demand_of(const http_request& head) const override {
+    identity::demand out;
+    const auto project = head.field("x-project-id");
+    if (is_presigned(head)) {
+      out.need = identity::right::open; // begin() refuses it if the signature is wrong
+      if (tools_.urls.allows(head)) out.account = project;
+      return out;
+    }
+    const auto match = match_route(head.method_text, head.path);
+    if (match.row != nullptr) out.need = match.row->need;
+    if (out.need != identity::right::open && name_problem(project).empty()) out.account = project;
+    if (match.queue) out.queue = percent_decoded(*match.queue).value_or("");
+    return out;
+  }
+
+  [[nodiscard]] body_rule body_limit(const http_request& head) const override {
+    const bool posts = head.method == http_method::post && head.path.ends_with("/messages");
+    return {posts ? static_cast<std::size_t>(post_bytes_max) : metadata_bytes_max, problem_type::request_too_large};
+  }
+
+  [[nodiscard]] plan begin(http_request& http) const override {
+    plan out;
+    const auto match = match_route(http.method_text, http.path);
+    out.route = match.row != nullptr ? match.row->metric : metric_routes[0];
+    auto talk = std::make_unique<conversation>(request{tools_, http, query_string{http.query}});
+    if (take_step(first_step(talk->asked, match), *talk, out))
+      out.context = std::move(talk);
+    else
+      out.answer = std::move(talk->response);
+    return out;
+  }
+
+  [[nodiscard]] bool goes_on(const http_request&, plan& made, operation_result& outcome) const override {
+    auto& talk = static_cast<conversation&>(*made.context);
+    return take_step(talk.then(outcome), talk, made);
+  }
+
+  [[nodiscard]] http_response finish(const http_request&, const plan& made, operation_result&) const override {
+    return std::move(static_cast<conversation&>(*made.context).response);
+  }
+
+  [[nodiscard]] http_response refuse(const http_request&, const problem& why) const override {
+    return error_response(refusal_of(why));
+  }
+
+ private:
+  const sealer seals_;
+  const tools tools_;
+};
+
+} // namespace
+
+std::shared_ptr<const dialect_description> describe() {
+  auto out = std::make_shared<dialect_description>();
+  out->name = "zaqar";
+  out->create = [](const dialect_environment& node) { return std::make_unique<dialect_zaqar>(node); };
+  out->routes.assign(metric_routes.begin(), metric_routes.end());
+  return out;
+}
+
+} // namespace burrow::zaqar

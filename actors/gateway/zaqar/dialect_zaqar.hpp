@@ -1,0 +1,13 @@
+// The dialect of OpenStack's Zaqar v2 API (proto/api/zaqar.md). README.md describes its parts.
+#pragma once
+
+#include "actors/gateway/api/dialect_description.hpp"
+
+#include <memory>
+
+namespace burrow::zaqar {
+
+/// The entry for the list of dialects.
+[[nodiscard]] std::shared_ptr<const dialect_description> describe();
+
+} // namespace burrow::zaqar

@@ -1,0 +1,106 @@
+// GET of messages: a page, some by their ids, or one (proto/api/zaqar.md section 4).
+#include "actors/gateway/zaqar/handlers/handlers.hpp"
+#include "actors/gateway/zaqar/message_json.hpp"
+#include "cluster/base/limits.hpp"
+
+#include <algorithm>
+
+namespace burrow::zaqar {
+namespace {
+
+step show_by_ids(request& r) {
+  queue::list_messages list;
+  list.filter.ids = requested_ids(r);
+  if (const auto& why = r.query.failure()) return *why;
+  if (list.filter.ids.empty()) return not_found("None of these messages exists.");
+  list.match_hidden = true;
+  list.bytes_max = limits::list_bytes_max;
+  return perform<queue::messages_answer>(
+      r.ref(), std::move(list), [&r](const queue::messages_answer& found, message_bodies bodies) -> step {
+        if (found.more) return invalid_request("These messages are too large for one response. Request fewer ids.");
+        if (found.items.empty()) return not_found("None of these messages exists.");
+        return messages_response(200, message_objects(r.queue_path(), found.items, bodies, found.now));
+      });
+}
+
+step read_page(const request& r, queue::list_messages list) {
+  return perform<queue::messages_answer>(
+      r.ref(), std::move(list), [&r](const queue::messages_answer& page, message_bodies bodies) -> step {
+        // A page that is empty because all its messages were left out still needs a link, or the rest is out of reach.
+        const place last = page.more || page.items.empty() ? page.last : page.items.back().place;
+        if (page.items.empty() && (!page.more || last == place{})) return page_response("messages", {});
+        const auto marker = r.with.seals.seal(r.ref(), place_cursor{last});
+        return page_response("messages", message_objects(r.queue_path(), page.items, bodies, page.now),
+                             r.query.link(r.queue_path() + "/messages", marker));
+      });
+}
+
+/// A marker is the cursor of a next link, or the id of a message. Any other gives an empty page: starting from the
+/// beginning instead would make openstacksdk loop.
+step read_page_after_marker(const request& r, queue::list_messages list) {
+  const auto marker = r.query.text("marker");
+  if (marker.empty()) return read_page(r, std::move(list));
+  if (const auto cursor = r.with.seals.open_cursor(r.ref(), marker)) {
+    list.from.after = cursor->place;
+    return read_page(r, std::move(list));
+  }
+  auto id = stored_id(marker);
+  if (!id) return page_response("messages", {});
+  return perform<queue::message_answer>(r.ref(), queue::get_message{std::move(*id)},
+                                        [&r, first = std::move(list)](const queue::message_answer& found) -> step {
+                                          if (!found.item) return page_response("messages", {});
+                                          auto rest = first;
+                                          rest.from.after = found.item->place;
+                                          return read_page(r, std::move(rest));
+                                        });
+}
+
+} // namespace
+
+std::vector<std::string> requested_ids(request& r) {
+  std::vector<std::string> out;
+  for (const auto& shown : r.query.list("ids"))
+    if (auto id = stored_id(shown); id && std::ranges::find(out, *id) == out.end()) out.push_back(std::move(*id));
+  return out;
+}
+
+http_response messages_response(int status, std::string_view objects) {
+  std::string body;
+  body.reserve(objects.size() + 16);
+  body.append("{\"messages\": [").append(objects).append("]}");
+  return json_response(status, std::move(body));
+}
+
+step show_messages(request& r) {
+  if (!r.query.text("ids").empty()) return show_by_ids(r);
+  queue::list_messages list;
+  list.limit = r.query.count("limit");
+  list.bytes_max = limits::list_bytes_max;
+  list.match_hidden = true;
+  list.filter.skips_claimed = !r.query.flag("include_claimed");
+  if (!r.query.flag("echo")) list.filter.not_sender = r.client;
+  const bool include_delayed = r.query.flag("include_delayed");
+  if (const auto& why = r.query.failure()) return *why;
+  if (include_delayed) return read_page_after_marker(r, std::move(list));
+  auto next = perform<queue::settings_answer>(
+      r.ref(), queue::get_settings{}, [&r, all = std::move(list)](const queue::settings_answer& settings) {
+        auto wanted = all;
+        wanted.filter.skips_delayed = settings.value.rules.default_hide_s.value_or(0) > 0;
+        if (!wanted.filter.skips_delayed) r.query.set("include_delayed", "true");
+        return read_page_after_marker(r, std::move(wanted));
+      });
+  next.allow_cached_settings = true;
+  return next;
+}
+
+step show_message(request& r) {
+  auto id = stored_id(r.id);
+  if (!id) return not_found("The message does not exist.");
+  return perform<queue::message_answer>(
+      r.ref(), queue::get_message{std::move(*id)}, [&r](const queue::message_answer& found, message_bodies bodies) -> step {
+        if (!found.item) return not_found("The message does not exist.");
+        return json_response(200, message_objects(r.queue_path(), {&*found.item, 1}, bodies, found.now));
+      });
+}
+
+} // namespace burrow::zaqar

@@ -1,0 +1,146 @@
+// POST of messages (proto/api/zaqar.md section 4). It starts with this node's cached settings of the queue. The insert
+// is guarded by their revision, so the leader's settings are read only if they differ or if the request is refused.
+#include "actors/gateway/zaqar/document.hpp"
+#include "actors/gateway/zaqar/handlers/handlers.hpp"
+#include "actors/gateway/zaqar/metadata.hpp"
+#include "cluster/queue/settings_guard.hpp"
+
+#include <algorithm>
+
+namespace burrow::zaqar {
+namespace {
+
+/// An atomic insert must fit into one log entry, beside the deadlines that the entry processes.
+constexpr std::size_t post_messages_max = 500;
+
+struct posted_message {
+  shared_bytes body;
+  queue::ttl_choice ttl;
+  std::string_view delay; ///< JSON; whether it counts depends on the queue
+};
+
+checked<posted_message> read_message(std::string_view json) {
+  const auto fields = as_object(json);
+  if (!fields) return invalid_body("Each message must be a JSON object.");
+  if ((*fields)["body"].empty()) return invalid_body("Each message needs a body.");
+  posted_message out{shared_bytes{std::string{(*fields)["body"]}}, std::nullopt, (*fields)["delay"]};
+  if (const auto ttl = (*fields)["ttl"]; !ttl.empty()) {
+    auto seconds = read_integer("ttl", ttl, {ttl_min_s, message_ttl_max_s});
+    if (auto* const why = std::get_if<refusal>(&seconds)) return std::move(*why);
+    out.ttl = std::chrono::seconds{std::get<std::int64_t>(seconds)};
+  }
+  return out;
+}
+
+checked<std::vector<posted_message>> read_messages(std::string_view body) {
+  auto document = read_object(body);
+  if (auto* const why = std::get_if<refusal>(&document)) return std::move(*why);
+  const auto items = as_array(std::get<json_fields>(document)["messages"]);
+  if (!items || items->empty()) return invalid_request("messages must be an array with at least one message.");
+  if (items->size() > post_messages_max)
+    return invalid_request("A request can post at most " + std::to_string(post_messages_max) + " messages.");
+  std::vector<posted_message> out;
+  out.reserve(items->size());
+  for (const auto item : *items) {
+    auto one = read_message(item);
+    if (auto* const why = std::get_if<refusal>(&one)) return std::move(*why);
+    out.push_back(std::move(std::get<posted_message>(one)));
+  }
+  return out;
+}
+
+class posting : public std::enable_shared_from_this<posting> {
+ public:
+  posting(const request& r, std::vector<posted_message> messages)
+      : r_(r)
+      , messages_(std::move(messages)) {}
+
+  step read_settings() {
+    if (++attempts_ > attempts_max) return refusal_of(error{errc::busy, "The queue keeps being deleted. Retry."});
+    auto next = perform<queue::settings_answer>(r_.ref(), queue::get_settings{},
+                                                [self = shared_from_this()](const queue::settings_answer& found) {
+                                                  return self->insert(found.value, found.revision);
+                                                });
+    next.allow_cached_settings = may_be_cached();
+    return next;
+  }
+
+ private:
+  [[nodiscard]] bool may_be_cached() const { return attempts_ == 1; }
+
+  [[nodiscard]] checked<queue::insert> command_for(const queue::settings& settings) const {
+    if (const auto most = post_bytes_limit(settings); r_.http.body.size() > most)
+      return invalid_request("The request exceeds this queue's limit of " + std::to_string(most) + " bytes.");
+    queue::insert out;
+    out.atomic = messages_.size() > 1; // one message needs no rollback
+    out.fallback = r_.with.defaults;
+    out.items.reserve(messages_.size());
+    for (const auto& one : messages_) {
+      auto& item = out.items.emplace_back();
+      item.body = static_cast<std::uint32_t>(out.items.size() - 1);
+      item.body_size = static_cast<std::uint32_t>(one.body.size());
+      item.body_hash = hash_of(one.body.view());
+      item.ttl = one.ttl;
+      item.attributes.content_type = "application/json";
+      item.attributes.sender = r_.client;
+      if (one.delay.empty() || settings.rules.default_hide_s.value_or(0) == 0) continue;
+      auto seconds = read_integer("delay", one.delay, {0, delay_max_s});
+      if (auto* const why = std::get_if<refusal>(&seconds)) return std::move(*why);
+      item.hide = std::chrono::seconds{std::get<std::int64_t>(seconds)};
+    }
+    return out;
+  }
+
+  step insert(const queue::settings& settings, std::uint64_t revision) {
+    auto built = command_for(settings);
+    if (const auto* const why = std::get_if<refusal>(&built)) return may_be_cached() ? read_settings() : step{*why};
+    if (revision == 0) return create();
+    auto& command = std::get<queue::insert>(built);
+    command.request_hash = may_be_cached() ? queue::settings_guard(revision) : queue::incarnation_guard(revision);
+    auto next = perform<queue::insert_reply>(
+        r_.ref(), std::move(command),
+        [self = shared_from_this()](const queue::insert_reply& reply) { return self->respond(reply); });
+    for (const auto& one : messages_) next.what->bodies.push_back(one.body);
+    return next;
+  }
+
+  step create() {
+    return perform<queue::settings_reply>(
+        r_.ref(), creation(r_), [self = shared_from_this()](const queue::settings_reply& reply) -> step {
+          if (reply.problem != errc::ok && reply.problem != errc::already_exists)
+            return refusal_of(error{reply.problem});
+          return reply.revision == 0 ? self->read_settings() : self->insert(reply.value, reply.revision);
+        });
+  }
+
+  step respond(const queue::insert_reply& reply) {
+    if (reply.problem == errc::queue_not_found) return read_settings();
+    const auto failed = std::ranges::find_if(reply.items, [](const auto& item) { return item.problem != errc::ok; });
+    if (failed != reply.items.end()) return refusal_of(error{failed->problem});
+    if (reply.problem != errc::ok) return refusal_of(error{reply.problem});
+    const auto path = r_.queue_path() + "/messages";
+    std::string location = path + "?ids=", body = "{\"resources\": [";
+    for (const auto& item : reply.items) {
+      const bool is_first = &item == reply.items.data();
+      const auto id = item.id.text26();
+      body.append(is_first ? "\"" : ", \"").append(path).append("/").append(id).append("\"");
+      // No more ids than a GET accepts. All of them could exceed a proxy's buffer for headers.
+      if (&item - reply.items.data() < std::ptrdiff_t{page_items_max}) location.append(is_first ? "" : ",").append(id);
+    }
+    return with_location(json_response(201, body + "]}"), std::move(location));
+  }
+
+  const request& r_;
+  const std::vector<posted_message> messages_;
+  unsigned attempts_ = 0;
+};
+
+} // namespace
+
+step post_messages(request& r) {
+  auto messages = read_messages(r.http.body);
+  if (const auto* const why = std::get_if<refusal>(&messages)) return *why;
+  return std::make_shared<posting>(r, std::move(std::get<std::vector<posted_message>>(messages)))->read_settings();
+}
+
+} // namespace burrow::zaqar

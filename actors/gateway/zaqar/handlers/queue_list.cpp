@@ -1,0 +1,139 @@
+// GET /v2/queues (proto/api/zaqar.md section 3). Names come in pages from all shards; metadata take one read per queue.
+#include "actors/gateway/zaqar/document.hpp"
+#include "actors/gateway/zaqar/handlers/handlers.hpp"
+#include "actors/gateway/zaqar/headers.hpp"
+#include "actors/gateway/zaqar/metadata.hpp"
+#include "cluster/base/limits.hpp"
+
+#include <algorithm>
+#include <deque>
+
+namespace burrow::zaqar {
+namespace {
+
+/// A request that filters by metadata returns a short page after this many queues.
+constexpr std::size_t metadata_reads_max = 1000;
+constexpr auto names_per_read = static_cast<std::uint32_t>(limits::list_items_max);
+
+/// python-zaqarclient fails on a whole list if one name has a dot.
+bool is_listed(std::string_view name) { return is_queue_name(name) && name.find('.') == name.npos; }
+
+bool has_value(const metadata& stored, const std::string& key, const std::string& wanted) {
+  const auto found = stored.find(key);
+  if (found == stored.end()) return false;
+  if (const auto number = as_integer(wanted)) return as_integer(found->second) == number;
+  return as_string(found->second) == wanted;
+}
+
+class queue_listing : public std::enable_shared_from_this<queue_listing> {
+ public:
+  explicit queue_listing(request& r)
+      : r_(r)
+      , limit_(r.query.count("limit"))
+      , detailed_(r.query.flag("detailed"))
+      , with_count_(r.query.flag("with_count"))
+      , part_of_name_(r.query.text("name"))
+      , after_(r.query.text("marker").substr(0, limits::name_bytes_max)) {
+    for (const auto& one : r.query.all()) {
+      const auto& name = one.first;
+      if (name != "limit" && name != "detailed" && name != "with_count" && name != "name" && name != "marker")
+        filters_.push_back(one);
+    }
+  }
+
+  step fill_page() {
+    while (shown_ < limit_ && !candidates_.empty()) {
+      if (metadata_reads_ == metadata_reads_max) return finish_page();
+      auto name = std::move(candidates_.front());
+      candidates_.pop_front();
+      if (detailed_ || !filters_.empty()) return read_metadata_of(name);
+      show(name, {});
+    }
+    return shown_ < limit_ && has_more_names_ ? read_names() : finish_page();
+  }
+
+ private:
+  template <class Then>
+  [[nodiscard]] step list_after(const std::string& name, std::uint32_t count, Then then) const {
+    return perform<queue::queues_answer>({r_.account, {}}, queue::list_queues{r_.account, name, {}, count, true},
+                                         std::move(then));
+  }
+
+  step read_names() {
+    // One short read usually fills the page.
+    const auto count = std::exchange(is_first_read_, false) ? limit_ : names_per_read;
+    return list_after(after_, count, [self = shared_from_this()](const queue::queues_answer& page) {
+      for (const auto& one : page.items)
+        if (is_listed(one.name) && one.name.find(self->part_of_name_) != std::string::npos)
+          self->candidates_.push_back(one.name);
+      self->has_more_names_ = page.more && !page.items.empty();
+      if (self->has_more_names_) self->after_ = page.items.back().name;
+      return self->fill_page();
+    });
+  }
+
+  step read_metadata_of(const std::string& name) {
+    ++metadata_reads_;
+    last_read_ = name;
+    return perform<queue::settings_answer>(
+        {r_.account, name}, queue::get_settings{}, [self = shared_from_this()](const queue::settings_answer& found) {
+          auto stored = metadata_of(found.value);
+          const auto holds = [&](const auto& filter) { return has_value(stored, filter.first, filter.second); };
+          if (std::ranges::all_of(self->filters_, holds))
+            self->show(self->last_read_, self->detailed_ ? shown_metadata(std::move(stored)) : std::string{});
+          return self->fill_page();
+        });
+  }
+
+  /// A listed name needs no escapes.
+  void show(const std::string& name, std::string_view metadata_json) {
+    items_.append(shown_++ == 0 ? "" : ", ").append(R"({"name": ")").append(name);
+    items_.append(R"(", "href": "/v2/queues/)").append(name).append("\"");
+    if (!metadata_json.empty()) items_.append(", \"metadata\": ").append(metadata_json);
+    items_ += '}';
+    marker_ = name;
+  }
+
+  step finish_page() {
+    if (shown_ < limit_ && !candidates_.empty()) marker_ = last_read_;
+    return with_count_ ? count_after({}, 0) : respond(0);
+  }
+
+  step count_after(const std::string& name, std::uint64_t before) {
+    return list_after(name, names_per_read, [self = shared_from_this(), before](const queue::queues_answer& page) {
+      auto count = before;
+      for (const auto& one : page.items) count += is_listed(one.name) ? 1U : 0U;
+      return page.more && !page.items.empty() ? self->count_after(page.items.back().name, count) : self->respond(count);
+    });
+  }
+
+  [[nodiscard]] step respond(std::uint64_t count) const {
+    return page_response("queues", items_, marker_.empty() ? std::string{} : r_.query.link("/v2/queues", marker_),
+                         count == 0 ? std::string{} : ", \"count\": " + std::to_string(count));
+  }
+
+  const request& r_;
+  const std::uint32_t limit_;
+  const bool detailed_, with_count_;
+  const std::string part_of_name_;
+  query_string::pairs filters_;
+
+  std::string after_; ///< where the next read of names begins
+  bool has_more_names_ = true, is_first_read_ = true;
+  std::deque<std::string> candidates_;
+  std::size_t metadata_reads_ = 0;
+  std::string last_read_;
+
+  std::string items_, marker_;
+  std::uint32_t shown_ = 0;
+};
+
+} // namespace
+
+step show_queues(request& r) {
+  const auto listing = std::make_shared<queue_listing>(r);
+  if (const auto& why = r.query.failure()) return *why;
+  return listing->fill_page();
+}
+
+} // namespace burrow::zaqar

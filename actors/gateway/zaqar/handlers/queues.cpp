@@ -1,0 +1,187 @@
+// Requests on one queue as a whole (proto/api/zaqar.md sections 3 and 6). A queue exists while it has settings or
+// messages, so creating one stores its settings, even if they are empty.
+#include "actors/gateway/text/json_write.hpp"
+#include "actors/gateway/zaqar/document.hpp"
+#include "actors/gateway/zaqar/handlers/handlers.hpp"
+#include "actors/gateway/zaqar/message_json.hpp"
+#include "actors/gateway/zaqar/metadata_patch.hpp"
+
+namespace burrow::zaqar {
+namespace {
+
+constexpr std::string_view patch_media_type = "application/openstack-messaging-v2.0-json-patch";
+
+struct patch_attempt {
+  const request& r;
+  std::shared_ptr<const metadata_patch> patch;
+  unsigned number = 1;
+
+  [[nodiscard]] step read() const {
+    return perform<queue::settings_answer>(r.ref(), queue::get_settings{},
+                                           [*this](const queue::settings_answer& current) {
+                                             return current.revision == 0 ? store_if_it_has_messages() : store(current);
+                                           });
+  }
+
+  /// Another API or a dead letter may have created the queue, without settings.
+  [[nodiscard]] step store_if_it_has_messages() const {
+    return perform<queue::stats_answer>(r.ref(), queue::queue_stats{}, [*this](const queue::stats_answer& stats) -> step {
+      if (!stats.queue_exists && !stats.summary.has_settings) return not_found("The queue does not exist.");
+      return store({});
+    });
+  }
+
+  [[nodiscard]] step store(const queue::settings_answer& current) const {
+    const auto stored = metadata_of(current.value);
+    auto wanted = patched(stored, *patch);
+    if (const auto* const why = std::get_if<refusal>(&wanted)) return *why;
+    auto change = change_between(stored, std::move(std::get<metadata>(wanted)));
+    if (const auto* const why = std::get_if<refusal>(&change)) return *why;
+    queue::configure merge;
+    merge.action = queue::configure_action::merge;
+    merge.to = std::move(std::get<queue::settings_change>(change));
+    merge.guard.if_match = {current.revision};
+    merge.fallback = r.with.defaults;
+    return perform<queue::settings_reply>(r.ref(), std::move(merge), [*this](const queue::settings_reply& reply) -> step {
+      if (reply.problem == errc::ok) return json_response(200, shown_metadata(metadata_of(reply.value)));
+      if (reply.problem != errc::etag_mismatch) return refusal_of(error{reply.problem});
+      if (number == attempts_max) return refusal_of(error{errc::busy, "Other clients keep changing the queue. Retry."});
+      return patch_attempt{r, patch, number + 1}.read();
+    });
+  }
+};
+
+std::string stats_of_message(const request& r, const queue::message& m, instant now) {
+  return "{\"age\": " + std::to_string(seconds_between(m.created, now)) + R"(, "created": ")" + iso_time(m.created) +
+         R"(Z", "href": ")" + r.queue_path() + "/messages/" + id_of(m) + "\"}";
+}
+
+/// Adds the oldest message to `fields`, and then the newest.
+step add_end_of_queue(const request& r, std::string fields, bool newest) {
+  queue::list_messages end;
+  end.limit = 1;
+  end.match_hidden = true;
+  end.lifo = newest;
+  return perform<queue::messages_answer>(
+      r.ref(), std::move(end), [&r, before = std::move(fields), newest](const queue::messages_answer& found) -> step {
+        auto all = before;
+        if (!found.items.empty())
+          all += (newest ? ", \"newest\": " : ", \"oldest\": ") + stats_of_message(r, found.items.front(), found.now);
+        if (!newest) return add_end_of_queue(r, std::move(all), true);
+        return json_response(200, "{\"messages\": {" + all + "}}");
+      });
+}
+
+checked<bool> purges_messages(std::string_view body) {
+  if (body.empty()) return true;
+  auto document = read_object(body);
+  if (auto* const why = std::get_if<refusal>(&document)) return std::move(*why);
+  const auto invalid = invalid_request("resource_types must be a list of messages or subscriptions.");
+  const auto types = as_array(std::get<json_fields>(document)["resource_types"]);
+  if (!types) return invalid;
+  bool messages = false;
+  for (const auto type : *types) {
+    const auto name = as_string(type);
+    if (name != "messages" && name != "subscriptions") return invalid;
+    messages = messages || name == "messages";
+  }
+  return messages;
+}
+
+step purge_and_respond(const request& r, queue::purge what) {
+  return perform<queue::purge_reply>(r.ref(), what, [](const queue::purge_reply&) -> step { return empty_response(); });
+}
+
+void append_strings(std::string& out, const std::set<std::string>& items) {
+  out += '[';
+  for (const auto& item : items) json_string(out.append(out.ends_with('[') ? "" : ", "), item);
+  out += ']';
+}
+
+} // namespace
+
+queue::configure creation(const request& r, queue::settings_change values) {
+  queue::configure create;
+  create.to = std::move(values);
+  create.guard.if_none_match = true;
+  create.fallback = r.with.defaults;
+  return create;
+}
+
+step create_queue(request& r) {
+  auto wanted = read_metadata(r.http.body);
+  if (const auto* const why = std::get_if<refusal>(&wanted)) return *why;
+  auto change = change_between({}, std::move(std::get<metadata>(wanted)));
+  if (const auto* const why = std::get_if<refusal>(&change)) return *why;
+  return perform<queue::settings_reply>(
+      r.ref(), creation(r, std::move(std::get<queue::settings_change>(change))),
+      [&r](const queue::settings_reply& reply) -> step {
+        if (reply.problem != errc::ok && reply.problem != errc::already_exists) return refusal_of(error{reply.problem});
+        return with_location(empty_response(reply.problem == errc::ok ? 201 : 204), r.queue_path());
+      });
+}
+
+step show_queue(request& r) {
+  return perform<queue::settings_answer>(r.ref(), queue::get_settings{}, [](const queue::settings_answer& found) -> step {
+    return json_response(200, shown_metadata(metadata_of(found.value)));
+  });
+}
+
+step patch_queue(request& r) {
+  if (r.http.field("content-type") != patch_media_type) {
+    auto out = error_response(
+        {415, "415 Unsupported Media Type", "Send the patch with Content-Type: " + std::string{patch_media_type}});
+    out.fields.emplace_back("Accept-Patch", patch_media_type);
+    return out;
+  }
+  auto patch = read_patch(r.http.body);
+  if (const auto* const why = std::get_if<refusal>(&patch)) return *why;
+  return patch_attempt{r, std::make_shared<const metadata_patch>(std::move(std::get<metadata_patch>(patch)))}.read();
+}
+
+step delete_queue(request& r) {
+  queue::configure forget;
+  forget.action = queue::configure_action::forget;
+  forget.deletes_queue = true;
+  forget.fallback = r.with.defaults;
+  return perform<queue::settings_reply>(r.ref(), std::move(forget), [&r](const queue::settings_reply& reply) -> step {
+    if (reply.problem != errc::ok) return refusal_of(error{reply.problem});
+    // For a queue without settings, and for machine versions that do not delete the messages with them.
+    return purge_and_respond(r, {.forget_ids = false, .unless_configured = true});
+  });
+}
+
+step show_stats(request& r) {
+  return perform<queue::stats_answer>(r.ref(), queue::queue_stats{}, [&r](const queue::stats_answer& stats) -> step {
+    const auto claimed = stats.summary.claimed, unclaimed = stats.summary.visible + stats.summary.delayed;
+    auto counts = "\"claimed\": " + std::to_string(claimed) + ", \"free\": " + std::to_string(unclaimed) +
+                  ", \"total\": " + std::to_string(claimed + unclaimed);
+    if (claimed + unclaimed > 0) return add_end_of_queue(r, std::move(counts), false);
+    return json_response(200, "{\"messages\": {" + counts + "}}");
+  });
+}
+
+step purge_queue(request& r) {
+  const auto messages = purges_messages(r.http.body);
+  if (const auto* const why = std::get_if<refusal>(&messages)) return *why;
+  if (!std::get<bool>(messages)) return empty_response();
+  return purge_and_respond(r, {});
+}
+
+step share_queue(request& r) {
+  // An operator may be barred from reading bodies, and a URL would not be.
+  if (r.with.authenticates && r.http.tenant.empty())
+    return refusal{403, "403 Forbidden", "Only an owner of the project can create a pre-signed URL."};
+  const auto read = read_grant(r.http.body, r.account, r.queue_path(), r.http.received);
+  if (const auto* const why = std::get_if<refusal>(&read)) return *why;
+  const auto& grant = std::get<url_grant>(read);
+  std::string body = "{\"paths\": ";
+  append_strings(body, grant.paths);
+  append_strings(body.append(", \"methods\": "), grant.methods);
+  json_string(body.append(", \"project\": "), grant.project);
+  json_string(body.append(", \"expires\": "), iso_time(grant.expires));
+  json_string(body.append(", \"signature\": "), r.with.urls.sign(grant));
+  return json_response(200, body + '}');
+}
+
+} // namespace burrow::zaqar

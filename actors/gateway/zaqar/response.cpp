@@ -1,0 +1,111 @@
+#include "actors/gateway/zaqar/response.hpp"
+
+#include "actors/gateway/text/json_scan.hpp"
+#include "actors/gateway/text/json_write.hpp"
+
+#include <algorithm>
+
+namespace burrow::zaqar {
+namespace {
+
+/// python-zaqarclient takes every status but 400, 401, 403, 404, 409, 500 and 503 for success, and would drop the
+/// message. It never causes 405, 406 or 415.
+int status_known_to_clients(problem_type type) {
+  if (type == problem_type::queue_paused) return 503;
+  if (type == problem_type::dead_letter_loop) return 400;
+  switch (const int status = facts_of(type).status) {
+  case 401:
+  case 403:
+  case 404:
+  case 405:
+  case 406:
+  case 409:
+  case 415:
+  case 500: return status;
+  case 412: return 409;
+  case 421:
+  case 428: return 403;
+  case 429:
+  case 503:
+  case 504: return 503;
+  default: return 400;
+  }
+}
+
+/// A description may quote the request, which need not be UTF-8.
+std::string as_utf8(std::string text) {
+  const auto is_beyond_ascii = [](char c) { return static_cast<unsigned char>(c) > 0x7F; };
+  if (!utf8_is_valid(text)) std::ranges::replace_if(text, is_beyond_ascii, '?');
+  return text;
+}
+
+} // namespace
+
+refusal invalid_body(std::string description) { return {400, "Invalid request body", std::move(description)}; }
+refusal invalid_request(std::string description) { return {400, "Invalid API request", std::move(description)}; }
+refusal invalid_parameter(std::string description) { return {400, "Invalid parameter", std::move(description)}; }
+refusal not_found(std::string description) { return {404, "404 Not Found", std::move(description)}; }
+
+refusal refusal_of(const problem& why) {
+  const auto& facts = facts_of(why.type);
+  refusal out{status_known_to_clients(why.type), std::string{facts.title}, why.detail, std::max(facts.retry_after, 1)};
+  if (why.type == problem_type::commit_unknown)
+    out.description = "The request may or may not have taken effect. A retry can repeat it.";
+  if (why.type == problem_type::receipt_required)
+    out.description = "This queue deletes only claimed messages. Claim the message, then pass claim_id.";
+  if (out.description.empty()) out.description = out.title + '.';
+  return out;
+}
+
+refusal refusal_of(const error& why) {
+  const auto type = problem_of(why.code);
+  return refusal_of(problem{type, type == problem_type::internal ? std::string{} : why.context, {}});
+}
+
+http_response json_response(int status, std::string body) {
+  http_response out = empty_response(status);
+  out.fields.emplace_back("Content-Type", "application/json");
+  out.body = std::move(body);
+  return out;
+}
+
+http_response empty_response(int status) {
+  http_response out;
+  out.status = status;
+  return out;
+}
+
+http_response error_response(const refusal& why) {
+  std::string body = "{\"title\": ";
+  json_string(body, why.title);
+  if (!why.description.empty()) {
+    body += ", \"description\": ";
+    json_string(body, as_utf8(why.description));
+  }
+  body += '}';
+  auto out = json_response(why.status, std::move(body));
+  if (why.status == 503) out.fields.emplace_back("Retry-After", std::to_string(why.retry_after_s));
+  return out;
+}
+
+http_response with_location(http_response response, std::string path) {
+  response.fields.emplace_back("Location", std::move(path));
+  return response;
+}
+
+http_response page_response(std::string_view name, std::string_view items, std::string_view next,
+                            std::string_view more_fields) {
+  std::string body = "{";
+  body.reserve(items.size() + next.size() + 96);
+  json_string(body, name);
+  body.append(": [").append(items).append("], \"links\": [");
+  if (!next.empty()) {
+    body += "{\"rel\": \"next\", \"href\": ";
+    json_string(body, next);
+    body += '}';
+  }
+  body.append("]").append(more_fields).append("}");
+  return json_response(200, std::move(body));
+}
+
+} // namespace burrow::zaqar

@@ -1,0 +1,39 @@
+// Responses of the Zaqar API, and how the errors of the server map to the few statuses that its clients know.
+#pragma once
+
+#include "actors/gateway/api/problem.hpp"
+
+#include <string>
+#include <variant>
+
+namespace burrow::zaqar {
+
+struct refusal {
+  int status = 400;
+  std::string title;
+  std::string description; ///< empty: the response has none
+  int retry_after_s = 1;   ///< of a 503
+};
+
+template <class Value>
+using checked = std::variant<Value, refusal>;
+
+// 400, with the titles that Zaqar uses.
+[[nodiscard]] refusal invalid_body(std::string description);
+[[nodiscard]] refusal invalid_request(std::string description);
+[[nodiscard]] refusal invalid_parameter(std::string description);
+[[nodiscard]] refusal not_found(std::string description = {});
+
+[[nodiscard]] refusal refusal_of(const problem& why);
+[[nodiscard]] refusal refusal_of(const error& why);
+
+[[nodiscard]] http_response json_response(int status, std::string body);
+[[nodiscard]] http_response empty_response(int status = 204);
+[[nodiscard]] http_response error_response(const refusal& why);
+[[nodiscard]] http_response with_location(http_response response, std::string path);
+/// `items` are the elements of the array `name`; `next` is the path of the next page, or empty; `more_fields` start
+/// with a comma.
+[[nodiscard]] http_response page_response(std::string_view name, std::string_view items, std::string_view next = {},
+                                          std::string_view more_fields = {});
+
+} // namespace burrow::zaqar

@@ -1,0 +1,153 @@
+#include "actors/gateway/zaqar/signed_url.hpp"
+
+#include "actors/gateway/text/json_write.hpp"
+#include "actors/gateway/zaqar/document.hpp"
+#include "cluster/base/bytes.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <initializer_list>
+
+namespace burrow::zaqar {
+namespace {
+
+/// Reads a time from left to right.
+class time_reader {
+ public:
+  explicit time_reader(std::string_view text)
+      : rest_(text) {}
+
+  /// Fails unless the next `size` characters are a number up to `high`.
+  int number(std::size_t size, int high) {
+    const auto digits = rest_.substr(0, size);
+    const auto value = digits.size() == size && !digits.starts_with('-') ? as_integer(digits) : std::nullopt;
+    rest_.remove_prefix(digits.size());
+    failed_ = failed_ || !value || *value > high;
+    return static_cast<int>(value.value_or(0));
+  }
+  bool skip(char c) {
+    const bool found = rest_.starts_with(c);
+    if (found) rest_.remove_prefix(1);
+    return found;
+  }
+  void expect(char c) { failed_ = !skip(c) || failed_; }
+  void skip_digits() { rest_.remove_prefix(std::min(rest_.size(), rest_.find_first_not_of("0123456789"))); }
+  [[nodiscard]] bool at_end() const { return rest_.empty(); }
+  [[nodiscard]] bool failed() const { return failed_; }
+
+ private:
+  std::string_view rest_;
+  bool failed_ = false;
+};
+
+/// Seconds since midnight in UTC, which a zone can make negative.
+int read_time_of_day(time_reader& in) {
+  int seconds = in.number(2, 23) * 3600;
+  in.expect(':');
+  seconds += in.number(2, 59) * 60;
+  if (in.skip(':')) seconds += in.number(2, 59);
+  if (in.skip('.')) in.skip_digits();
+  const int sign = in.skip('+') ? 1 : in.skip('-') ? -1 : 0;
+  if (sign == 0) {
+    in.skip('Z');
+    return seconds;
+  }
+  int offset = in.number(2, 23) * 3600;
+  if (in.skip(':') || !in.at_end()) offset += in.number(2, 59) * 60;
+  return seconds - sign * offset;
+}
+
+/// An array of some of the `allowed` strings. If it is absent, null or empty: the first of them.
+std::optional<std::set<std::string>> read_choices(std::string_view json,
+                                                  std::initializer_list<std::string_view> allowed) {
+  const auto items = as_array(json.empty() || json == "null" ? std::string_view{"[]"} : json);
+  if (!items) return std::nullopt;
+  std::set<std::string> out;
+  for (const auto item : *items) {
+    auto text = as_string(item);
+    if (!text || std::ranges::find(allowed, std::string_view{*text}) == allowed.end()) return std::nullopt;
+    out.insert(std::move(*text));
+  }
+  if (out.empty()) out.emplace(*allowed.begin());
+  return out;
+}
+
+std::set<std::string> header_set(const http_request& head, std::string_view lower) {
+  std::set<std::string> out;
+  for (const auto part : split_list(head.field(lower))) out.emplace(part);
+  return out;
+}
+
+} // namespace
+
+std::optional<instant> parse_iso_time(std::string_view text) {
+  namespace chrono = std::chrono;
+  constexpr std::int64_t year_10000_s = 253'402'300'800;
+  time_reader in{text};
+  const chrono::year year{in.number(4, 9999)};
+  in.expect('-');
+  const chrono::month month{static_cast<unsigned>(in.number(2, 12))};
+  in.expect('-');
+  const chrono::year_month_day date{year, month, chrono::day{static_cast<unsigned>(in.number(2, 31))}};
+  const int time_of_day = in.skip('T') || in.skip(' ') ? read_time_of_day(in) : 0;
+  if (in.failed() || !in.at_end() || !date.ok()) return std::nullopt;
+  const auto seconds = std::int64_t{chrono::sys_days{date}.time_since_epoch().count()} * 86'400 + time_of_day;
+  if (seconds <= 0 || seconds >= year_10000_s) return std::nullopt;
+  return instant{seconds * 1000};
+}
+
+std::string iso_time(instant at) {
+  std::string quoted;
+  json_time(quoted, at);
+  return quoted.substr(1, std::string_view{"YYYY-MM-DDTHH:MM:SS"}.size());
+}
+
+checked<url_grant> read_grant(std::string_view body, std::string project, const std::string& queue_path, instant now) {
+  auto document = read_object(body);
+  if (auto* const why = std::get_if<refusal>(&document)) return std::move(*why);
+  const auto& fields = std::get<json_fields>(document);
+  for (const auto& field : fields.all)
+    if (field.first != "paths" && field.first != "methods" && field.first != "expires")
+      return invalid_request("The body can have only the fields paths, methods and expires.");
+  const auto paths = read_choices(fields["paths"], {"messages", "claims", "subscriptions"});
+  if (!paths) return invalid_request("paths must be a list of messages, claims or subscriptions.");
+  auto methods = read_choices(fields["methods"], {"GET", "HEAD", "OPTIONS", "POST", "PUT", "PATCH", "DELETE"});
+  if (!methods) return invalid_request("methods must be a list of HTTP methods in upper case.");
+  url_grant out{std::move(project), {}, std::move(*methods), instant{now.ms / 1000 * 1000} + std::chrono::hours{24}};
+  for (const auto& path : *paths) out.paths.insert(queue_path + '/' + path);
+  if (const auto json = fields["expires"]; !json.empty() && json != "null") {
+    const auto expires = parse_iso_time(as_string(json).value_or(""));
+    if (!expires || *expires <= now)
+      return invalid_request("expires must be a future time in ISO 8601, such as 2030-01-31T12:00:00Z.");
+    out.expires = *expires;
+  }
+  return out;
+}
+
+std::string url_signer::signed_text(const url_grant& grant) const {
+  std::string text;
+  byte_writer out{text};
+  out.u8(authenticates_ ? 1 : 0);
+  out.u64(static_cast<std::uint64_t>(grant.expires.ms));
+  for (const auto* const list : {&grant.paths, &grant.methods}) {
+    out.varint(list->size());
+    for (const auto& item : *list) out.sized(item);
+  }
+  return text;
+}
+
+std::string url_signer::sign(const url_grant& grant) const { return seals_.sign(grant.project, signed_text(grant)); }
+
+bool url_signer::allows(const http_request& head) const {
+  const auto expires = parse_iso_time(head.field("url-expires"));
+  if (!expires || *expires <= head.received) return false;
+  const url_grant grant{std::string{head.field("x-project-id")}, header_set(head, "url-paths"),
+                        header_set(head, "url-methods"), *expires};
+  const auto covers_request = [&](std::string_view path) {
+    return head.path.starts_with(path) && (head.path.size() == path.size() || head.path[path.size()] == '/');
+  };
+  return grant.methods.contains(std::string{head.method_text}) && std::ranges::any_of(grant.paths, covers_request) &&
+         seals_.has_signed(grant.project, signed_text(grant), head.field("url-signature"));
+}
+
+} // namespace burrow::zaqar
