@@ -60,7 +60,7 @@ if(BURROW_SANITIZE)
   set(sanitizers ASAN_OPTIONS=detect_leaks=1:strict_string_checks=1:check_initialization_order=1
     UBSAN_OPTIONS=print_stacktrace=1)
   burrow_cpp_tests(asan 3 ${sanitizers} BURROW_SEED_PERCENT=10)
-  foreach(dialect native sqs)
+  foreach(dialect native sqs zaqar)
     burrow_test(conformance_${dialect} PART asan COST 200 ALONE
       ENVIRONMENT ${sanitizers} BURROW_BINARY=${PROJECT_BINARY_DIR}/burrow
       COMMAND test/support/no_sanitizer_report.sh test/conformance/${dialect}/run)
@@ -137,6 +137,7 @@ foreach(corner ${corners})
     burrow_test(${dialect}:${corner} PART ${conformance_part} COST 120 HEAVY
       COMMAND test/conformance/${dialect}/run --matrix ${corner})
   endforeach()
+  burrow_test(zaqar:${corner} PART ${conformance_part} COST 20 COMMAND test/conformance/zaqar/run --matrix ${corner})
   burrow_test(chaos:${corner} PART ${chaos_part} COST 100 ALONE
     COMMAND python3 test/chaos/run.py --short --seconds 2 --seed 1 --matrix ${corner})
 endforeach()

@@ -79,6 +79,18 @@ queue::take draw_any_take(random& chance) {
   return what;
 }
 
+/// Turns a claim into a named one, and an extension or release of one message into that of its whole claim.
+void use_claim_name(queue::command& c, random& chance) {
+  auto* const take = std::get_if<queue::take>(&c.what);
+  if (take != nullptr && take->action == queue::take_action::claim && take->limit <= queue::named_claim_messages_max) {
+    take->named = true;
+    take->grace = some_ms(chance, 0, 5'000);
+  }
+  const auto* const change = std::get_if<queue::change>(&c.what);
+  if (change == nullptr || (c.queue.tenant != changing_tenant && c.queue.tenant != lossy_tenant)) return;
+  c.what = queue::renew{*change->targets.front().guard.receipt, *change->hide, some_ms(chance, 0, 5'000)};
+}
+
 } // namespace
 
 queue::configure clients::draw_changing_settings(const queue_ref& queue, random& chance) const {
@@ -127,8 +139,10 @@ void clients::draw_changing(operation& op, shard_memory& s, random& chance) {
   if (what < 35) return draw_changing_insert(op, queue, false, chance);
   if (what < 60) {
     op.command = queue::command{queue, {}, draw_any_take(chance)};
+    if (plan_.named_claims) use_claim_name(*op.command, chance);
   } else if (what < 68 && !s.receipts.empty()) {
     draw_receipt(op, s, chance);
+    if (plan_.named_claims) use_claim_name(*op.command, chance);
   } else if (what < 74) {
     op.command = queue::command{queue, {}, queue::remove{{{"m" + std::to_string(chance.below(5)), {}}}}};
   } else if (what < 84) {

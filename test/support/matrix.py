@@ -235,14 +235,17 @@ def _with_corner(arguments):
 
 
 class Node(burrow_node.Node):
-    """`http`, and with `sqs=True` also `sqs`, are the ports for clients. The admin listener is plain and direct."""
+    """`http`, and `sqs` and `zaqar` if asked for, are the ports for clients. The admin listener is plain and direct."""
 
-    def __init__(self, arguments=(), sqs=False):
+    def __init__(self, arguments=(), sqs=False, zaqar=False):
         super().__init__(arguments=_with_corner(arguments), https=certificates() if corner.tls else None)
         self.keys, self.proxies = Keys(self) if corner.keys else None, []
         self.sqs = self.own_sqs = free_ports(1)[0] if sqs else None
         if sqs:
             self.arguments += ['--sqs', f'{corner.scheme}://{HOST}:{self.own_sqs}']
+        self.zaqar = self.own_zaqar = free_ports(1)[0] if zaqar else None
+        if zaqar:
+            self.arguments += ['--zaqar', f'{corner.scheme}://{HOST}:{self.own_zaqar}']
 
     def start(self, ready_seconds=30):
         self._stop_proxies()
@@ -251,6 +254,8 @@ class Node(burrow_node.Node):
         self.http = _publish(self.https if corner.tls else self.http, self.keys, self.proxies)
         if self.own_sqs:
             self.sqs = _publish(self.own_sqs, self.keys, self.proxies)
+        if self.own_zaqar:
+            self.zaqar = _publish(self.own_zaqar, self.keys, self.proxies)
         return seconds
 
     def client(self, timeout=60):
@@ -271,9 +276,9 @@ class Node(burrow_node.Node):
 
 
 class Cluster(burrow_cluster.Cluster):
-    """Three nodes on loopback. Each member's `front` is its port for clients."""
+    """Three nodes on loopback. Each member's `front` is its port for clients, and `zaqar` that of the Zaqar API."""
 
-    def __init__(self, arguments=()):
+    def __init__(self, arguments=(), zaqar=False):
         super().__init__(arguments=_with_corner(arguments))
         self.keys, self.proxies = Keys(self.members[0]) if corner.keys else None, []
         listeners[self.members[0].admin] = Listener(None, self.keys)
@@ -287,6 +292,10 @@ class Cluster(burrow_cluster.Cluster):
             if corner.keys:
                 member.arguments += ['--secret-key-file', certificates() + '/secret-keys']
             member.front = _publish(port, self.keys, self.proxies)
+            if zaqar:
+                port, = free_ports(1)
+                member.arguments += ['--zaqar', f'{corner.scheme}://{HOST}:{port}']
+                member.zaqar = _publish(port, self.keys, self.proxies)
 
     def __exit__(self, *error):
         for proxy in self.proxies:

@@ -57,6 +57,15 @@ void check_targets(const state_hashes::told& t, const std::vector<queue::target>
   }
 }
 
+void check_renewal(const state_hashes::told& t, claim_id claim, const ledger& book, findings& found) {
+  for (const auto& done : std::get<queue::targets_reply>(t.reply).items) {
+    if (!done.item) continue;
+    const auto* const ours = book.find(t.command.queue, done.item->place);
+    if (ours == nullptr || ours->claim != claim || ours->until <= t.at)
+      found.add("claims", name_of(t, done.item->place) + " is renewed by a claim that does not hold it");
+  }
+}
+
 } // namespace
 
 void live_claims::logged(const state_hashes::told& t, const ledger& book, findings& found) {
@@ -70,6 +79,8 @@ void live_claims::logged(const state_hashes::told& t, const ledger& book, findin
       check_order(t, reply, book, found);
   } else if (const auto* const change = std::get_if<queue::change>(&what)) {
     check_targets(t, change->targets, std::get<queue::targets_reply>(t.reply), book, found);
+  } else if (const auto* const renew = std::get_if<queue::renew>(&what)) {
+    check_renewal(t, renew->claim, book, found);
   } else if (const auto* const remove = std::get_if<queue::remove>(&what)) {
     check_targets(t, remove->targets, std::get<queue::targets_reply>(t.reply), book, found);
   }

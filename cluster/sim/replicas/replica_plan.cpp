@@ -50,6 +50,7 @@ replica_plan draw_replica_plan(std::uint64_t seed) {
   random shared(seed ^ 0xF119);
   if (shared.chance(200)) p.flight = shared.between(1, 8);
   if (seed >= first_changing_seed && seed % 4 != 0) p.changing = random(seed ^ 0xC4A6E).between(200, 900);
+  p.named_claims = p.changing > 0 && seed % 4 == 3;
   if (seed >= first_by_ref_seed && seed % 4 != 0)
     p.by_ref_above = static_cast<std::uint32_t>(random(seed ^ 0xB0D1E5).between(1, 40));
   return p;
@@ -63,7 +64,7 @@ std::string replica_plan::text() const {
          n(catch_up) + (wild_clock ? ", a wild clock" : "") + (repeats > 0 ? ", " + n(repeats) + " repeatable" : "") +
          (rot > 0 ? ", bits flip" : "") + (forget > 0 ? ", disks forget" : "") +
          (moving > 0 ? ", " + n(moving) + " moving" : "") + (ordered > 0 ? ", " + n(ordered) + " ordered" : "") +
-         (changing > 0 ? ", " + n(changing) + " changing" : "") +
+         (changing > 0 ? ", " + n(changing) + " changing" : "") + (named_claims ? ", named claims" : "") +
          (by_ref_above > 0 ? ", bodies above " + n(by_ref_above) + " bytes by reference" : "") +
          (flight > 0 ? ", " + n(flight) + " unwritten beside others" : "") +
          (through_codec > 0 ? ", through the codec" : "") + ", " + base.text();

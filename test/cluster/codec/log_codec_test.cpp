@@ -186,9 +186,14 @@ queue::action any_action(dice& r, std::vector<raft::body_part>& bodies) {
     out.idempotency_key = text(r, 10);
     if (r.chance(300)) out.bounds = any_bounds(r);
     out.step = static_cast<std::uint32_t>(r.next());
+    out.named = out.limit <= queue::named_claim_messages_max;
+    out.grace = maybe_time(r).value_or(duration{0});
     return out;
   }
-  case 2: return queue::change{any_targets(r), maybe_time(r), maybe_time(r)};
+  case 2:
+    if (r.chance(300))
+      return queue::renew{{r.next()}, maybe_time(r).value_or(duration{0}), maybe_time(r).value_or(duration{0})};
+    return queue::change{any_targets(r), maybe_time(r), maybe_time(r)};
   case 3: return queue::remove{any_targets(r)};
   case 4: return queue::purge{r.chance(500), r.chance(500)};
   case 5:

@@ -43,6 +43,10 @@ public:
  }
 
  void with_sqs(std::uint64_t seed) { draw_.with_sqs(seed + 2); }
+ void with_named_claims(std::uint64_t seed) {
+   draw_.with_named_claims(seed + 3);
+   has_named_claims_ = true;
+ }
 
  std::string run(std::size_t entries) {
    for (std::size_t n = 0; n < entries; ++n) {
@@ -256,8 +260,14 @@ private:
     taken.order = static_cast<take_order>(chance_.below(3));
     if (chance_.chance(300)) taken.idempotency_key = std::string(1, static_cast<char>('A' + chance_.below(3)));
     const query queues{{}, list_queues{"ann", {}, {}, 1000, chance_.chance(500)}};
-    for (const auto& q : {query{ref, all}, query{ref, taken}, query{ref, queue_stats{}}, query{ref, get_settings{}},
-                          query{ref, list_tasks{}}, queues, query{{}, list_tenants{}}}) {
+    std::vector<query> asked{{ref, all}, {ref, taken}, {ref, queue_stats{}}, {ref, get_settings{}}, {ref, list_tasks{}},
+                             queues, {{}, list_tenants{}}};
+    for (const auto claim : model_.claims_on_record(ref)) asked.push_back({ref, get_claim{claim}});
+    if (has_named_claims_) {
+      all.filter = {{}, {}, chance_.chance(500), chance_.chance(500)};
+      asked.push_back({ref, all});
+    }
+    for (const auto& q : asked) {
       // What is about to move within the shard is counted here or there by whoever counts several queues.
       const instant at = q.queue.queue.empty() ? now_ : later;
       const auto wanted = test::to_text(model_.ask(at, q));
@@ -294,6 +304,7 @@ private:
   std::uint64_t switch_at_ = 0; ///< index of the entry from which on a later machine is in force; 0 = none
   std::uint16_t switch_to_ = version_supported, version_before_ = version_first;
   std::uint64_t index_ = 0;
+  bool has_named_claims_ = false;
   instant now_;
   decltype(test::map_view::pairs) before_; ///< the state before this entry
   apply_meta stage_meta_{};
@@ -301,10 +312,12 @@ private:
   std::optional<test::map_view> stage_;
 };
 
-void run_lives(std::uint64_t first, std::uint64_t count, bool cold, bool groups = false, bool sqs = false) {
+void run_lives(std::uint64_t first, std::uint64_t count, bool cold, bool groups = false, bool sqs = false,
+               bool named_claims = false) {
   for (const auto seed : burrow::test::seeds(count, first)) {
     life one(seed, cold, groups);
     if (sqs) one.with_sqs(seed);
+    if (named_claims) one.with_named_claims(seed);
     auto wrong = one.run(150);
     if (wrong.empty()) wrong = one.rebuilt();
     CHECK_MESSAGE(wrong.empty(), "BURROW_SEED=" << seed << " burrow_unit -tc='*reference model*': " << wrong);
@@ -328,6 +341,12 @@ TEST_CASE("retention, deleted queues and SQS rules work as the reference model s
   run_lives(3000, 30, false, false, true);
   run_lives(4000, 20, false, true, true);
   run_lives(5000, 10, true, true, true);
+}
+
+TEST_CASE("named claims and list filters work as the reference model says") {
+  run_lives(6000, 20, false, false, false, true);
+  run_lives(7000, 10, false, true, false, true);
+  run_lives(8000, 10, true, true, true, true);
 }
 
 TEST_CASE("lives that once went wrong go right") {

@@ -130,7 +130,7 @@ query some_query(random& chance) {
   drawing d{chance};
   query out{{"t" + d.text(), "q" + d.text()}, queue_stats{}};
   const auto limit = static_cast<std::uint32_t>(chance.below(257));
-  switch (chance.below(14)) {
+  switch (chance.below(15)) {
   case 0: {
     list_messages list;
     list.limit = limit;
@@ -143,6 +143,7 @@ query some_query(random& chance) {
     if (d.yes()) list.taking = static_cast<take_action>(chance.below(3));
     list.order = static_cast<take_order>(chance.below(3));
     list.idempotency_key = d.text();
+    if (d.yes()) list.filter = {{d.text(), d.text()}, d.text(), d.yes(), d.yes()};
     out.what = list;
     break;
   }
@@ -158,6 +159,7 @@ query some_query(random& chance) {
   case 10: out.what = get_task{{d.number()}}; break;
   case 11: out.what = list_leaving{d.shard(), {d.number(), d.number()}, limit % 257, chance.below(1000)}; break;
   case 12: out.what = look_ahead{{d.number()}}; break;
+  case 13: out.what = get_claim{{d.number()}}; break;
   default: out.what = names_taken{{d.text(), d.text()}};
   }
   return out;
@@ -200,6 +202,7 @@ answer some_answer(random& chance) {
     messages_answer out{d.messages(), {d.number()}, d.yes(), d.yes(), std::nullopt, d.time(), d.yes(), d.yes(),
                         d.digit(), d.problem(), d.yes()};
     if (d.yes()) out.revision = d.number();
+    if (d.yes()) out.claim = claim_view{d.time(), d.time()};
     return out;
   }
   case 1: {

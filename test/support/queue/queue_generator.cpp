@@ -1,6 +1,7 @@
 #include "test/support/queue/queue_generator.hpp"
 
 #include "cluster/queue/retries/retry_cache.hpp"
+#include "test/support/queue/queue_generator_claims.hpp"
 #include "test/support/queue/queue_generator_sqs.hpp"
 
 namespace burrow::test {
@@ -30,6 +31,7 @@ struct queue_generator::drawing {
         else c.what = queue::clock{};
     }
     if (sqs) make_like_sqs(c, model_, *sqs);
+    if (named_claims) use_named_claims(c, model_, *named_claims);
     maybe_again(c);
     maybe_numbered(c);
     return c;
@@ -43,7 +45,7 @@ struct queue_generator::drawing {
   }
   std::uint32_t bodies = 0; ///< drawn for this entry
   std::optional<random> groups; ///< draws what only lives with groups have
-  std::optional<random> sqs;
+  std::optional<random> sqs, named_claims;
 
   void give_group(insert_item& item, bool keyed) {
     if (!groups || groups->chance(250)) return;
@@ -337,6 +339,7 @@ queue_generator::queue_generator(random& chance, const queue_model& model)
 queue_generator::~queue_generator() = default;
 void queue_generator::with_groups(std::uint64_t seed) { drawing_->groups.emplace(seed); }
 void queue_generator::with_sqs(std::uint64_t seed) { drawing_->sqs.emplace(seed); }
+void queue_generator::with_named_claims(std::uint64_t seed) { drawing_->named_claims.emplace(seed); }
 void queue_generator::begin_entry() { drawing_->bodies = 0; }
 command queue_generator::next() { return drawing_->next(); }
 void queue_generator::remember(const command& c, const reply& r) { drawing_->remember(c, r); }

@@ -22,6 +22,8 @@ public:
   void with_groups(std::uint64_t seed);
   /// Commands use what version 5 adds for SQS. That is drawn from a sequence of its own.
   void with_sqs(std::uint64_t seed);
+  /// Commands use named claims. That is drawn from a sequence of its own.
+  void with_named_claims(std::uint64_t seed);
   void begin_entry();
   [[nodiscard]] queue::command next();
   /// What may be undone later.

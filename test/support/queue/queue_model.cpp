@@ -252,6 +252,7 @@ reply queue_model::unclaim(turn& t, const queue::unclaim& what) {
     if (at->m.claims == 0 && !at->m.dead_letter) at->m.first_claimed = no_instant;
     ++at->m.revision;
   }
+  if (out.changed) t.memory.keys.erase(claim_key(what.claim));
   return out;
 }
 
@@ -269,6 +270,7 @@ reply queue_model::run_anew(const command& c, const apply_meta& meta, const repl
   else if (const auto* k = std::get_if<queue::take>(&c.what)) out = keyed_take(t, *k, std::get<take_reply>(real));
   else if (const auto* x = std::get_if<queue::change>(&c.what)) out = targets(t, x->targets, x);
   else if (const auto* r = std::get_if<queue::remove>(&c.what)) out = targets(t, r->targets, nullptr);
+  else if (const auto* n = std::get_if<queue::renew>(&c.what)) out = renew(t, *n);
   else if (const auto* u = std::get_if<queue::unclaim>(&c.what)) out = unclaim(t, *u);
   else if (const auto* s = std::get_if<queue::configure>(&c.what))
     out = configure(t, *s, std::get<settings_reply>(real));

@@ -86,6 +86,12 @@ struct queue_model_state {
   [[nodiscard]] queue::answer stats(instant now, const queue_ref& ref) const;
   [[nodiscard]] queue::answer list(instant now, const queue::list_queues& what) const;
   [[nodiscard]] queue::answer tenants() const;
+  // Named claims (queue_model_claims.cpp) are kept among the keys; `taken.now` is the time of the last renewal.
+  [[nodiscard]] static std::string claim_key(claim_id claim);
+  /// Including those that have expired or whose queue was deleted.
+  [[nodiscard]] std::vector<claim_id> claims_on_record(const queue_ref& ref) const;
+  [[nodiscard]] const kept_key* named_claim(instant now, const queue_ref& ref, claim_id claim) const;
+  [[nodiscard]] queue::answer show_claim(instant now, const queue_ref& ref, claim_id claim) const;
   [[nodiscard]] queue::answer list_tasks(const queue_ref& ref) const;
   static queue::task_view shown_task(const model_task& t);
   /// How a take goes through a queue with groups.
@@ -187,6 +193,8 @@ private:
   queue::take_reply claim_again(turn& t, kept_key& first);
   void forget_old(instant now);
   queue::reply targets(turn& t, const std::vector<queue::target>& list, const queue::change* change);
+  queue::reply renew(turn& t, const queue::renew& what);
+  void outlive_claim(turn& t, entry& e, duration hide, duration grace);
   queue::reply unclaim(turn& t, const queue::unclaim& what);
   queue::reply configure(turn& t, const queue::configure& what, const queue::settings_reply& real);
   static std::function<bool(const queue::message&)> range_of(turn& t, const queue::take& what, bool lifo,

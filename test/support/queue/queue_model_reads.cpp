@@ -103,6 +103,9 @@ answer queue_model_state::list(instant now, const queue_ref& ref, const list_mes
   if (list)
     for (const auto& m : in_order(*list, a.lifo, what.taking && by_priority(rules, *list))) {
       const bool next = met.insert(m.attributes.group).second || m.attributes.group.empty();
+      const auto& filter = what.filter;
+      if (!filter.not_sender.empty() && m.attributes.sender == filter.not_sender) continue;
+      if (m.hidden_until != no_instant && (m.claimed ? filter.skips_claimed : filter.skips_delayed)) continue;
       if (what.match_hidden || (m.hidden_until == no_instant && (next || !in_line))) a.items.push_back(m);
     }
   if (a.items.size() > what.limit) {
@@ -166,6 +169,7 @@ answer queue_model_state::list(instant now, const list_queues& what) const {
 
 answer queue_model_state::ask_settled(instant now, const query& question) const {
   if (const auto* what = std::get_if<list_messages>(&question.what)) return list(now, question.queue, *what);
+  if (const auto* what = std::get_if<get_claim>(&question.what)) return show_claim(now, question.queue, what->claim);
   if (std::holds_alternative<queue_stats>(question.what)) return stats(now, question.queue);
   if (std::holds_alternative<get_settings>(question.what)) {
     const auto kept = settings.find(question.queue);

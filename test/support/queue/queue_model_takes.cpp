@@ -9,6 +9,7 @@ void queue_model::grant(turn& t, entry& e, const queue::take& what, claim_id cla
   if (sqs_rules{*this}.is_spent(t.ref, e) && e.m.hidden_until == no_instant)
     wrong += "a message is claimed once too often\n";
   if (what.ttl) sqs_rules{*this}.set_ttl(e.m, t.now(), *what.ttl);
+  if (what.named) outlive_claim(t, e, *what.hide, what.grace);
   if (version >= 5 && e.m.first_claimed == no_instant) e.m.first_claimed = t.now();
   e.m.hidden_until = t.now() + *what.hide;
   e.m.claimed = true;
@@ -119,6 +120,12 @@ take_reply queue_model::take(turn& t, const queue::take& what, const take_reply&
   const auto [problem, from_line, by_place] = rules_for(t.ref, what, out.lifo);
   out.problem = problem;
   if (problem != errc::ok) return out;
+  // Only the machine knows whether a fair group over a lowered limit is still in line.
+  const bool finds = rules.grouping() == group_mode::fair ? real.problem == errc::dedupe_full : can_take(t.ref);
+  if (what.named && finds && what.bounds.keys_max > 0 && t.memory.keys.size() >= what.bounds.keys_max) {
+    out.problem = errc::dedupe_full;
+    return out;
+  }
   const auto in_range =
       from_line ? range_of(t, without_cursor(what), out.lifo, false) : range_of(t, what, out.lifo, priorities);
   const bool went_far = claims && sqs_rules{*this}.divert(t);
@@ -129,6 +136,10 @@ take_reply queue_model::take(turn& t, const queue::take& what, const take_reply&
   take_matches(t, rest, real, in_range, out);
   if (stops) out.more = real.more;
   if (went_far && out.count == 0) out.more = true;
+  if (what.named && out.count > 0) {
+    const claim_id claim = out.items.front().claim;
+    t.memory.keys[claim_key(claim)] = {{}, t.now() + *what.hide, {}, true, false, claim, out, {}};
+  }
   out.queue_exists = !t.list.empty();
   out.visible_left = !takeable(t.ref, t.list, true).empty();
   return out;

@@ -86,6 +86,7 @@ struct answer_writer {
   std::ostream& out;
   void operator()(const messages_answer& a) const {
     if (a.remembered) out << "remembered ";
+    if (a.claim) out << "claim " << left(a.claim->renewed, a.now) << " to " << left(a.claim->expires, a.now) << ' ';
     out << "list" << (a.problem == errc::ok ? "" : " " + problem(a.problem)) << (a.queue_exists ? "" : " gone")
         << (a.more ? " more" : "");
     lines(out, a.items, a.now);

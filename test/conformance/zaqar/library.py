@@ -1,0 +1,46 @@
+"""Debian's python-zaqarclient, which the openstack command, Horizon, Heat and Aodh use."""
+import logging
+import uuid
+
+from zaqarclient.queues import client
+from zaqarclient.transport import errors
+
+import matrix
+from zaqar_client import Failed, Zaqar, eq
+
+
+def connect(z):
+    auth = {'backend': 'noauth', 'options': {'os_project_id': z.project}}
+    if matrix.corner.tls:
+        auth['options']['os_cacert'] = matrix.certificates() + '/http-ca.pem'
+    library = client.Client(f'{matrix.corner.scheme}://127.0.0.1:{z.ports[0]}', 2, {'auth_opts': auth})
+    library.client_uuid = str(uuid.uuid4())
+    if z.token:  # its own way to a token leads through Keystone
+        library.transport().client.session.headers['X-Auth-Token'] = z.token
+    return library
+
+
+def python_zaqarclient_works(node):
+    logging.disable(logging.CRITICAL)
+    z = Zaqar([node.zaqar])
+    library = connect(z)
+    queue = library.queue('q', force_create=True)
+    queue.metadata(new_meta={'colour': 'green', '_default_message_ttl': 600})
+    eq((z.get(z.queue)['colour'], [q.name for q in library.queues()[0]]), ('green', ['q']))
+    queue.post([{'body': n} for n in range(4)])
+    eq([(m.body, m.ttl) for m in queue.messages(echo=True)], [(n, 600) for n in range(4)])
+    claim = queue.claim(ttl=100, grace=60, limit=2)
+    first, _ = claim
+    claim.update(ttl=200, grace=60)
+    first.delete()
+    claim.delete()
+    eq([m.body for m in queue.pop(count=2)], [1, 2])
+    eq((queue.stats['messages']['total'], list(library.subscriptions('q'))), (1, []))
+    z.configure(max_messages=1)
+    try:
+        queue.post([{'body': 'one too many'}])
+    except errors.ServiceUnavailableError:
+        queue.delete()
+        eq(z.names(), [])
+    else:
+        raise Failed('the library took a refused post for success')
