@@ -98,7 +98,7 @@ struct query {
   queue_ref queue;
   std::variant<list_messages, get_message, queue_stats, look, list_queues, list_tenants, tenant_total, registry_get,
                get_settings, list_tasks, get_task, list_leaving, look_ahead, names_taken, get_claim>
-    what;
+      what;
 };
 
 struct claim_view {

@@ -2,9 +2,12 @@
 
 #include "actors/common/actor_metrics.hpp"
 #include "actors/common/cluster_metrics.hpp"
+#include "actors/gateway/access/keystone/metrics.hpp"
 #include "actors/gateway/server/gateway_metrics.hpp"
 #include "actors/transport/metrics.hpp"
 #include "node/base/node_metrics.hpp"
+#include "node/base/scrape/metric_page.hpp"
+#include "node/base/resources/resource_metrics.hpp"
 
 #include <prometheus/registry.h>
 
@@ -30,7 +33,9 @@ std::vector<metric_line> metric_lines() {
   const actor_metrics actors(registry);
   const cluster_metrics cluster(registry);
   const gateway_metrics http(registry);
+  const keystone::metrics tokens(registry);
   const node_metrics node(registry);
+  const resource_metrics resources(registry);
   const transport::metrics between(registry);
   std::vector<metric_line> out;
   for (const auto& family : registry->Collect()) {
@@ -39,6 +44,9 @@ std::vector<metric_line> metric_lines() {
       for (const auto& label : family.metric.front().label) labels += (labels.empty() ? "" : ", ") + label.name;
     out.push_back({family.name, kind_of(family.type), labels, family.help});
   }
+  for (const auto& row : scraped_metrics())
+    out.push_back({std::string(row.name), row.is_counter() ? "counter" : "gauge", std::string(row.labels),
+                   std::string(row.help)});
   std::sort(out.begin(), out.end(), [](const auto& a, const auto& b) { return a.name < b.name; });
   return out;
 }

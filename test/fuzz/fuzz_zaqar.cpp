@@ -87,6 +87,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   auto request = request_in(text);
   check_request(*spoken, request);
   check_as_metadata(request.body);
-  if (const auto time = zaqar::parse_iso_time(text)) BURROW_ASSERT(zaqar::parse_iso_time(zaqar::iso_time(*time)) == time);
+  if (const auto time = zaqar::parse_iso_time(text))
+    BURROW_ASSERT(zaqar::parse_iso_time(zaqar::iso_time(*time)) == time);
   return 0;
 }

@@ -165,7 +165,8 @@ bool sealer::has_signed(std::string_view tenant, std::string_view text, std::str
   return std::ranges::any_of(keys_->all, [&](const auto& key) {
     std::string expected;
     append_hex(expected, key.made.of(covered));
-    return signature.size() == expected.size() && CRYPTO_memcmp(signature.data(), expected.data(), expected.size()) == 0;
+    return signature.size() == expected.size() &&
+           CRYPTO_memcmp(signature.data(), expected.data(), expected.size()) == 0;
   });
 }
 

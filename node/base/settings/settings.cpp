@@ -6,7 +6,9 @@
 #include "actors/gateway/api/names.hpp"
 #include "actors/gateway/access/proxies.hpp"
 #include "actors/gateway/server/tls_ciphers.hpp"
+#include "node/base/resources/sizing.hpp"
 #include "node/base/settings/brand.hpp"
+#include "node/base/settings/keystone_settings.hpp"
 #include "node/base/settings/plain_text.hpp"
 #include "node/base/settings/settings_file.hpp"
 #include "node/base/text.hpp"
@@ -34,29 +36,9 @@ namespace po = boost::program_options;
 
 error invalid(std::string text) { return {errc::config_invalid, std::move(text)}; }
 
-/// Nothing, or what is wrong with the text.
-std::string set_value(const setting_row& row, settings& into, const std::string& text) {
-  if (const auto* target = std::get_if<std::string settings::*>(&row.target)) {
-    into.*(*target) = row.key == "log.level" || row.key == "auth" ? lower_case(text) : text;
-    return {};
-  }
-  if (const auto* target = std::get_if<bool settings::*>(&row.target)) {
-    const auto word = lower_case(text);
-    if (word != "true" && word != "false") return fmt::format("{} must be true or false, not \"{}\"", row.key, text);
-    into.*(*target) = word == "true";
-    return {};
-  }
-  const auto number = row.measure == unit::bytes     ? parse_size(text)
-                      : row.measure == unit::seconds ? parse_seconds(text)
-                                                     : parse_number(text);
-  if (!number || *number < row.low || *number > row.high)
-    return fmt::format("{} must be {}, not \"{}\"", row.key, range_of(row), text);
-  into.*std::get<std::uint64_t settings::*>(row.target) = *number;
-  return {};
-}
-
 hash_sign hash_in(const setting_row& row) {
-  constexpr std::string_view of_plain_words[] = {"http", "admin", "sqs", "zaqar", "cluster", "join", "auth", "log.level"};
+  constexpr std::string_view of_plain_words[] = {"http",    "admin", "sqs",  "zaqar",
+                                                 "cluster", "join",  "auth", "log.level"};
   if (row.key == "accept_loss") return hash_sign::text;
   return row.measure != unit::text || std::ranges::count(of_plain_words, row.key) > 0 ? hash_sign::comment
                                                                                       : hash_sign::either;
@@ -217,7 +199,8 @@ void check_files(const settings& s, std::vector<mistake>& out) {
        {std::pair{"cluster_certificate", &s.cluster_certificate}, std::pair{"cluster_key", &s.cluster_key},
         std::pair{"cluster_ca", &s.cluster_ca}, std::pair{"secret_key_file", &s.secret_key_file},
         std::pair{"tls.certificate", &s.tls_certificate}, std::pair{"tls.key", &s.tls_key},
-        std::pair{"tls.client_ca", &s.tls_client_ca}})
+        std::pair{"tls.client_ca", &s.tls_client_ca}, std::pair{"keystone.ca", &s.keystone_ca},
+        std::pair{"keystone.password_file", &s.keystone_password_file}})
     if (const auto file = check_is_file(*path); !file)
       out.push_back({{name}, fmt::format("{} is {}", one_line(*path, 200), file.error().context)});
 }
@@ -252,8 +235,10 @@ std::vector<mistake> check(const settings& s) {
     out.push_back({{"proxy.trusted"}, known.error().context});
   if (s.data.empty()) out.push_back({{"data"}, "must not be empty"});
   if (s.disk_stop >= s.disk_low) out.push_back({{"disk.stop", "disk.low"}, "must be below disk.low"});
-  if (s.auth != "none" && s.auth != "keys")
-    out.push_back({{"auth"}, fmt::format("must be none or keys, not \"{}\"", one_line(s.auth, 40))});
+  for (auto& [key, text] : keystone_mistakes(s)) out.push_back({{key}, std::move(text)});
+  if (s.auth != "none" && s.auth != "keys" && !uses_keystone(s))
+    out.push_back(
+        {{"auth"}, fmt::format("must be none, keys, keystone or keys,keystone, not \"{}\"", one_line(s.auth, 40))});
   constexpr std::string_view levels[] = {"debug", "info", "warn", "error"};
   if (std::ranges::count(levels, s.log_level) == 0)
     out.push_back({{"log.level"}, fmt::format("must be debug, info, warn or error, not \"{}\"", s.log_level)});
@@ -310,6 +295,7 @@ class settings_reader {
   }
 
   result<loaded_settings> finish() {
+    resolve_automatic_settings(out_, detect_resources());
     for (const auto& wrong : check(out_.values)) {
       // What could not be read has its shipped value, and is no reason to complain of another.
       if (std::ranges::any_of(wrong.keys, [&](auto key) { return unread_.contains(key); })) continue;

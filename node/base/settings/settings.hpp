@@ -27,6 +27,11 @@ struct settings {
   std::string zaqar; ///< empty: the dialect is off
   std::string auth = "none";
   std::uint64_t auth_stale = 30;
+  std::string keystone_url, keystone_ca, keystone_password_file, keystone_operators;
+  std::string keystone_user = "burrow", keystone_project = "service", keystone_domain = "default";
+  std::string keystone_roles = "admin:owner, member:owner, heat_stack_user:owner, reader:reader";
+  std::uint64_t keystone_cache = 300, keystone_stale = 1800;
+  bool keystone_ec2 = false;
   bool insecure_http = false;
   std::string tls_certificate, tls_key, tls_client_ca, tls_ciphers;
   std::string cluster;
@@ -39,6 +44,8 @@ struct settings {
   std::uint64_t drain = 10;
   std::uint64_t shards = limits::shards_default;
 
+  /// load_settings() replaces these, and the settings that follow from them (resources/sizing.hpp).
+  std::uint64_t cores = 2, memory = 8 * limits::gib;
   std::uint64_t http_threads = 1;
   std::uint64_t http_connections = limits::http_connections_max;
   std::uint64_t http_idle = 75;
@@ -75,6 +82,7 @@ struct settings {
   std::uint64_t backup_rate = 64 * limits::mib;
   std::string log_level = "info";
   bool log_access = false;
+  std::uint64_t metrics_queues = 1000, metrics_accounts = 1000;
 };
 
 inline constexpr const char* cluster_default = "127.0.0.1:7700";
@@ -102,6 +110,8 @@ struct setting_row {
 [[nodiscard]] std::string variable_of(const setting_row& row);
 /// The value as it would be written in the file: sizes as `64 MiB` where that is exact.
 [[nodiscard]] std::string value_of(const setting_row& row, const settings& from);
+/// Parses `text` into the row's setting. Returns what is wrong with it, or an empty string.
+[[nodiscard]] std::string set_value(const setting_row& row, settings& into, const std::string& text);
 /// The lines of a file for what is not as shipped, but for what concerns one directory or one start.
 [[nodiscard]] std::string settings_text(const settings& from);
 /// The allowed range in words; empty for text.

@@ -27,9 +27,11 @@ const setting_row setting_rows[] = {
      "Addresses of the OpenStack Zaqar v2 API, such as 127.0.0.1:8888. Setting this enables it."},
     {"auth", unit::text, &own::auth, 0, 0, true,
      "Authentication mode. With none, accounts are only namespaces, and any client that reaches a port has full access "
-     "to all of them. With keys, every request needs a key (see burrow key)."},
+     "to all of them. With keys, every request needs a key (see burrow key). With keystone, it needs an OpenStack "
+     "token. keys,keystone accepts both."},
     {"insecure_http", unit::flag, &own::insecure_http, 0, 0, true,
-     "Allow non-loopback addresses without auth = keys or without https://. Without keys, any client has full access "
+     "Allow non-loopback addresses without authentication or without https://. With auth = none, any client has full "
+     "access "
      "to all accounts. Without TLS, keys and messages can be read in transit."},
     {"cluster", unit::text, &own::cluster, 0, 0, true,
      "HOST:PORT of the control transport. The peer transport uses the next port. Both are opened only if cluster, join "
@@ -74,15 +76,44 @@ const setting_row setting_rows[] = {
     {"auth.stale", unit::seconds, &own::auth_stale, 5, 3600, true,
      "Time without contact to any other node after which this node refuses all keys, because it may have missed "
      "revocations."},
+    {"keystone.url", unit::text, &own::keystone_url, 0, 0, true,
+     "URL of Keystone's v3 API, such as https://keystone.example.com:5000/v3. http:// is allowed only for loopback."},
+    {"keystone.ca", unit::text, &own::keystone_ca, 0, 0, true,
+     "CA (PEM) that signed Keystone's certificate. By default the system's CAs are trusted."},
+    {"keystone.user", unit::text, &own::keystone_user, 0, 0, true,
+     "Name of the Keystone user that validates tokens. It needs the role service in keystone.project."},
+    {"keystone.project", unit::text, &own::keystone_project, 0, 0, true, "Name of the project of keystone.user."},
+    {"keystone.domain", unit::text, &own::keystone_domain, 0, 0, true,
+     "Id of the domain of keystone.user and keystone.project."},
+    {"keystone.password_file", unit::text, &own::keystone_password_file, 0, 0, true,
+     "File with the password of keystone.user. It is read for each sign-in, so a new password needs no restart."},
+    {"keystone.roles", unit::text, &own::keystone_roles, 0, 0, true,
+     "Comma-separated KEYSTONE_ROLE:ROLE pairs. A token gets the strongest of its roles in the account of its "
+     "project."},
+    {"keystone.operators", unit::text, &own::keystone_operators, 0, 0, true,
+     "Id of the project whose admins are operators of Burrow. By default no token is an operator's."},
+    {"keystone.cache", unit::seconds, &own::keystone_cache, 1, 3600, true,
+     "Time for which a validated token is accepted without asking Keystone again. A revocation can take this long."},
+    {"keystone.stale", unit::seconds, &own::keystone_stale, 0, 86'400, true,
+     "Time since its last validation for which a token is accepted while Keystone is unavailable."},
+    {"keystone.ec2", unit::flag, &own::keystone_ec2, 0, 0, true,
+     "Accept SQS requests that are signed with Keystone's EC2 credentials."},
     {"sqs.account", unit::text, &own::sqs_account, 0, 0, true,
      "Account that SQS clients use with auth = none, regardless of their credentials."},
     {"sqs.region", unit::text, &own::sqs_region, 0, 0, true, "Region in queue ARNs."},
     {"sqs.url", unit::text, &own::sqs_url, 0, 0, true,
      "Prefix of queue URLs, such as https://sqs.example.com. Set it if clients connect through a proxy."},
-    {"http.threads", unit::count, &own::http_threads, 1, 64, true, "Number of threads for HTTP input and output."},
+    {"resources.cores", unit::count, &own::cores, 1, 4096, true,
+     "Number of cores that the automatic thread counts assume. With auto, it is the lower of the CPU affinity mask and "
+     "the cgroup's CPU quota."},
+    {"resources.memory", unit::bytes, &own::memory, 128 * mib, gib * 1024 * 1024, true,
+     "Memory that the node may use. Buffers and caches are sized for it, and inserts get 503 overloaded when the node "
+     "is close to it. With auto, it is the cgroup's limit or the machine's memory."},
+    {"http.threads", unit::count, &own::http_threads, 1, 64, true,
+     "Number of threads for HTTP input and output. With auto, it is half of resources.cores, at most 16."},
     {"http.connections", unit::count, &own::http_connections, 1, 1'000'000, true,
      "Maximum number of open connections. The node lowers it if the open file limit would leave too few files for the "
-     "store."},
+     "store. With auto, it is one per 128 KiB of resources.memory, at most 20000."},
     {"http.idle", unit::seconds, &own::http_idle, 1, 86'400, true,
      "Time that an idle connection stays open. Keep it longer than the idle timeout of the clients' connection pools."},
     {"http.metrics", unit::flag, &own::http_metrics, 0, 0, true,
@@ -115,7 +146,8 @@ const setting_row setting_rows[] = {
      "Ignore unknown query parameters on requests that change data, as the 2011 service did. A mistyped DELETE with "
      "?limt=1 then deletes all messages."},
     {"actors.threads", unit::count, &own::actor_threads, 1, 256, true,
-     "Number of threads that run queue and replica actors."},
+     "Number of threads that run queue and replica actors. With auto, it is 2 up to three cores, and otherwise half of "
+     "resources.cores, from 3 to 16."},
     {"actors.passivate", unit::seconds, &own::passivate, 1, 86'400, true,
      "Idle time after which a queue actor stops. The next request starts it again."},
     {"leaders.follow", unit::flag, &own::leaders_follow, 0, 0, true,
@@ -142,8 +174,8 @@ const setting_row setting_rows[] = {
      "Maximum request and response bytes per second per account, across all nodes. It is enforced like "
      "limits.requests."},
     {"limits.idempotency_keys", unit::count, &own::idempotency_keys, 1, 1'000'000'000, true,
-     "Maximum number of idempotency keys that a queue keeps. At the limit, a request with a new key gets 429 "
-     "dedupe-full."},
+     "Maximum number of idempotency keys and Zaqar claims that a queue keeps. At the limit, a request with a new key "
+     "gets 429 dedupe-full, and a Zaqar claim 503."},
     {"limits.producers", unit::count, &own::producers, 1, 1'000'000'000, true,
      "Maximum number of producers that a queue tracks. At the limit, a message from a new producer gets 429 "
      "dedupe-full."},
@@ -153,11 +185,14 @@ const setting_row setting_rows[] = {
      "Maximum number of requests in progress per account. Further requests of that account get 503 overloaded."},
 
     {"store.block_cache", unit::bytes, &own::block_cache, mib, 1024 * gib, true,
-     "Memory for caching blocks read from disk. A larger cache serves deep backlogs faster."},
+     "Memory for caching blocks read from disk. A larger cache serves deep backlogs faster. With auto, it is 1/32 of "
+     "resources.memory, at most 32 MiB."},
     {"store.write_buffer", unit::bytes, &own::write_buffer, 8 * mib, 64 * gib, true,
-     "Memory for recent writes. A larger buffer produces fewer and larger files."},
+     "Memory for recent writes. A larger buffer produces fewer and larger files. With auto, it is 1/16 of "
+     "resources.memory, at most 64 MiB."},
     {"store.wal", unit::bytes, &own::wal, 8 * mib, 64 * gib, true,
-     "Size limit of the write-ahead log, and therefore of the data that a restart must replay."},
+     "Size limit of the write-ahead log, and therefore of the data that a restart must replay. With auto, it is 1/8 "
+     "of resources.memory, at most 128 MiB."},
     {"disk.low", unit::bytes, &own::disk_low, mib, gib * 1024 * 1024, true,
      "Free disk space below which inserts get 503 no-space. Takes and deletes still work."},
     {"disk.low_per_cent", unit::per_cent, &own::disk_low_per_cent, 0, 90, true,
@@ -168,6 +203,11 @@ const setting_row setting_rows[] = {
      "file exists. Use this under a supervisor that always restarts, and put the file on another disk or a tmpfs."},
     {"backup.rate", unit::bytes, &own::backup_rate, 0, 1024 * gib, true,
      "Maximum bytes per second that a backup reads and writes, so that it does not delay requests. 0 means no limit."},
+    {"metrics.queues", unit::count, &own::metrics_queues, 0, 10'000, true,
+     "Maximum number of queues for which this node exports metrics, at nine series each. If it leads more, it exports "
+     "the deepest queues of each account."},
+    {"metrics.accounts", unit::count, &own::metrics_accounts, 0, 10'000, true,
+     "Maximum number of accounts for which this node exports metrics. The others are summed up as ~other."},
     {"log.level", unit::text, &own::log_level, 0, 0, true,
      "Minimum level of log messages: debug, info, warn or error."},
     {"log.access", unit::flag, &own::log_access, 0, 0, true,
@@ -208,7 +248,7 @@ std::string settings_text(const settings& from) {
   const settings shipped;
   for (const auto& row : settings_table()) {
     const auto value = value_of(row, from);
-    const bool here_only = row.key == "data" || row.key == "accept_loss";
+    const bool here_only = row.key == "data" || row.key == "accept_loss" || row.key.starts_with("resources.");
     if (!here_only && value != value_of(row, shipped)) out += fmt::format("{} = \"{}\"\n", row.key, value);
   }
   return out;

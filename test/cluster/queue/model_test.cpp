@@ -260,8 +260,8 @@ private:
     taken.order = static_cast<take_order>(chance_.below(3));
     if (chance_.chance(300)) taken.idempotency_key = std::string(1, static_cast<char>('A' + chance_.below(3)));
     const query queues{{}, list_queues{"ann", {}, {}, 1000, chance_.chance(500)}};
-    std::vector<query> asked{{ref, all}, {ref, taken}, {ref, queue_stats{}}, {ref, get_settings{}}, {ref, list_tasks{}},
-                             queues, {{}, list_tenants{}}};
+    std::vector<query> asked{{ref, all},          {ref, taken}, {ref, queue_stats{}}, {ref, get_settings{}},
+                             {ref, list_tasks{}}, queues,       {{}, list_tenants{}}};
     for (const auto claim : model_.claims_on_record(ref)) asked.push_back({ref, get_claim{claim}});
     if (has_named_claims_) {
       all.filter = {{}, {}, chance_.chance(500), chance_.chance(500)};

@@ -19,7 +19,8 @@ void use_named_claims(queue::command& c, const queue_model& model, random& chanc
       std::holds_alternative<queue::change>(c.what) || std::holds_alternative<queue::remove>(c.what);
   const auto claims = model.claims_on_record(c.queue);
   if (!is_replaceable || claims.empty() || chance.chance(300)) return;
-  c.what = queue::renew{claims[chance.below(claims.size())], chance.chance(400) ? duration{0} : some_time(), some_time()};
+  c.what =
+      queue::renew{claims[chance.below(claims.size())], chance.chance(400) ? duration{0} : some_time(), some_time()};
 }
 
 } // namespace burrow::test

@@ -153,6 +153,7 @@ class queue_model : public queue_model_state {
 private:
   struct turn;
   struct sqs_rules;
+  struct claim_rules;
   queue::reply run_anew(const queue::command& c, const queue::apply_meta& meta, const queue::reply& real);
   queue::reply tell_again(const queue::command& c, const queue::apply_meta& meta, const queue::reply& first);
   [[nodiscard]] bool is_doomed(const queue_ref& ref, const queue::message& m) const;
@@ -193,8 +194,6 @@ private:
   queue::take_reply claim_again(turn& t, kept_key& first);
   void forget_old(instant now);
   queue::reply targets(turn& t, const std::vector<queue::target>& list, const queue::change* change);
-  queue::reply renew(turn& t, const queue::renew& what);
-  void outlive_claim(turn& t, entry& e, duration hide, duration grace);
   queue::reply unclaim(turn& t, const queue::unclaim& what);
   queue::reply configure(turn& t, const queue::configure& what, const queue::settings_reply& real);
   static std::function<bool(const queue::message&)> range_of(turn& t, const queue::take& what, bool lifo,

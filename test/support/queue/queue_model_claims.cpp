@@ -46,18 +46,18 @@ answer queue_model_state::show_claim(instant now, const queue_ref& ref, claim_id
   return a;
 }
 
-void queue_model::outlive_claim(turn& t, entry& e, duration hide, duration grace) {
+void queue_model::claim_rules::outlive_claim(turn& t, entry& e, duration hide, duration grace) const {
   if (e.m.expires == no_instant || e.m.expires > t.now() + hide) return;
-  const duration most = std::chrono::seconds(rules_of(t.ref).max_ttl_s.value_or(0));
+  const duration most = std::chrono::seconds(model.rules_of(t.ref).max_ttl_s.value_or(0));
   const duration ttl = most.count() > 0 ? std::min(most, hide + grace) : hide + grace;
-  if (t.now() + ttl > e.m.expires) sqs_rules{*this}.set_ttl(e.m, t.now(), ttl);
+  if (t.now() + ttl > e.m.expires) sqs_rules{model}.set_ttl(e.m, t.now(), ttl);
 }
 
-reply queue_model::renew(turn& t, const queue::renew& what) {
+reply queue_model::claim_rules::renew(turn& t, const queue::renew& what) const {
   targets_reply out;
   out.now = t.now();
   out.queue_exists = !t.list.empty();
-  if (named_claim(t.now(), t.ref, what.claim) == nullptr) {
+  if (model.named_claim(t.now(), t.ref, what.claim) == nullptr) {
     out.items.push_back({errc::message_not_found, std::nullopt});
     return out;
   }
@@ -66,14 +66,14 @@ reply queue_model::renew(turn& t, const queue::renew& what) {
     const auto at = t.at(taken.place);
     if (at == t.list.end() || !is_member(*at, what.claim)) continue;
     if (what.hide.count() > 0) outlive_claim(t, *at, what.hide, what.grace);
-    const bool leaves = change(t, *at, std::nullopt, what.hide);
+    const bool leaves = model.change(t, *at, std::nullopt, what.hide);
     out.items.push_back({errc::ok, at->m});
     if (leaves) t.list.erase(at);
   }
   record.taken.now = t.now();
   record.expires = t.now() + what.hide;
   if (what.hide.count() == 0) t.memory.keys.erase(claim_key(what.claim));
-  out.visible_left = !takeable(t.ref, t.list, true).empty();
+  out.visible_left = !model.takeable(t.ref, t.list, true).empty();
   return out;
 }
 

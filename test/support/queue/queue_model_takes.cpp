@@ -9,7 +9,7 @@ void queue_model::grant(turn& t, entry& e, const queue::take& what, claim_id cla
   if (sqs_rules{*this}.is_spent(t.ref, e) && e.m.hidden_until == no_instant)
     wrong += "a message is claimed once too often\n";
   if (what.ttl) sqs_rules{*this}.set_ttl(e.m, t.now(), *what.ttl);
-  if (what.named) outlive_claim(t, e, *what.hide, what.grace);
+  if (what.named) claim_rules{*this}.outlive_claim(t, e, *what.hide, what.grace);
   if (version >= 5 && e.m.first_claimed == no_instant) e.m.first_claimed = t.now();
   e.m.hidden_until = t.now() + *what.hide;
   e.m.claimed = true;

@@ -141,6 +141,11 @@ io_task<bool> http_exchange::read_request() {
     }
     const bool just_checked = check_headers();
     const bool head_arrived = parser_->head_done() && !std::exchange(has_headers, true);
+    if (head_arrived && access_.is_pending()) {
+      connection_.enter(connection::phase::busy);
+      co_await access_.finish_admit(*dialect_);
+      if (connection_.is_closed()) co_return false;
+    }
     if (head_arrived && is_refused() && !parser_->done() && !drops_body(request_, *parser_)) {
       keep_ = false; // the body of a refused request is not read, but discarded with the connection
       co_return true;
@@ -277,9 +282,11 @@ io_task<void> http_exchange::ask_elsewhere() {
       });
     };
     if (!metrics) return shared.options.admin(request_, std::move(hand_back));
-    net::post(shared.background, [hand_back = std::move(hand_back), &shared] {
+    const bool with_names = listener_.admin || access_.credential() != nullptr;
+    net::post(shared.background, [hand_back = std::move(hand_back), &shared, with_names] {
+      if (shared.options.before_metrics) shared.options.before_metrics();
       auto page = shared.metrics.page();
-      if (shared.options.more_metrics) page += shared.options.more_metrics();
+      if (shared.options.more_metrics) page += shared.options.more_metrics(with_names);
       hand_back({200, {{"Content-Type", "text/plain; version=0.0.4; charset=utf-8"}}, std::move(page), false});
     });
   });

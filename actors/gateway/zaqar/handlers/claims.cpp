@@ -69,8 +69,9 @@ step create_claim(request& r) {
   return perform<queue::take_reply>(
       r.ref(), std::move(take), [&r](const queue::take_reply& reply, message_bodies bodies) -> step {
         if (reply.problem == errc::dedupe_full)
-          return refusal{503, "Queue has too many claims",
-                         "A claim counts until it expires or is released. Release finished claims, or shorten their ttl."};
+          return refusal{
+              503, "Queue has too many claims",
+              "A claim counts until it expires or is released. Release finished claims, or shorten their ttl."};
         if (reply.problem != errc::ok) return refusal_of(error{reply.problem});
         if (reply.items.empty()) return empty_response();
         return with_location(messages_response(201, message_objects(r.queue_path(), reply.items, bodies, reply.now)),

@@ -46,11 +46,11 @@ step refuse_wrong_claim(const request& r, const std::string& id, std::optional<c
         if (!found.item) return empty_response();
         if (!found.item->claimed) return cannot_delete(400, "The message is not claimed. The claim may have expired.");
         if (!claim) return cannot_delete(400, unknown_claim);
-        return perform<queue::messages_answer>(
-            r.ref(), queue::get_claim{*claim}, [](const queue::messages_answer& named) -> step {
-              if (!named.claim) return cannot_delete(400, unknown_claim);
-              return cannot_delete(403, "Another claim holds the message.");
-            });
+        return perform<queue::messages_answer>(r.ref(), queue::get_claim{*claim},
+                                               [](const queue::messages_answer& named) -> step {
+                                                 if (!named.claim) return cannot_delete(400, unknown_claim);
+                                                 return cannot_delete(403, "Another claim holds the message.");
+                                               });
       });
 }
 
@@ -61,11 +61,11 @@ step pop(request& r) {
   take.bytes_max = limits::list_bytes_max;
   take.fallback = r.with.defaults;
   if (const auto& why = r.query.failure()) return *why;
-  return perform<queue::take_reply>(r.ref(), std::move(take),
-                                    [](const queue::take_reply& reply, message_bodies bodies) -> step {
-                                      if (reply.problem != errc::ok) return refusal_of(error{reply.problem});
-                                      return messages_response(200, message_objects({}, reply.items, bodies, reply.now));
-                                    });
+  return perform<queue::take_reply>(
+      r.ref(), std::move(take), [](const queue::take_reply& reply, message_bodies bodies) -> step {
+        if (reply.problem != errc::ok) return refusal_of(error{reply.problem});
+        return messages_response(200, message_objects({}, reply.items, bodies, reply.now));
+      });
 }
 
 } // namespace

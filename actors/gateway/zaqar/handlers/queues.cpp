@@ -25,10 +25,12 @@ struct patch_attempt {
 
   /// Another API or a dead letter may have created the queue, without settings.
   [[nodiscard]] step store_if_it_has_messages() const {
-    return perform<queue::stats_answer>(r.ref(), queue::queue_stats{}, [*this](const queue::stats_answer& stats) -> step {
-      if (!stats.queue_exists && !stats.summary.has_settings) return not_found("The queue does not exist.");
-      return store({});
-    });
+    return perform<queue::stats_answer>(r.ref(), queue::queue_stats{},
+                                        [*this](const queue::stats_answer& stats) -> step {
+                                          if (!stats.queue_exists && !stats.summary.has_settings)
+                                            return not_found("The queue does not exist.");
+                                          return store({});
+                                        });
   }
 
   [[nodiscard]] step store(const queue::settings_answer& current) const {
@@ -42,12 +44,14 @@ struct patch_attempt {
     merge.to = std::move(std::get<queue::settings_change>(change));
     merge.guard.if_match = {current.revision};
     merge.fallback = r.with.defaults;
-    return perform<queue::settings_reply>(r.ref(), std::move(merge), [*this](const queue::settings_reply& reply) -> step {
-      if (reply.problem == errc::ok) return json_response(200, shown_metadata(metadata_of(reply.value)));
-      if (reply.problem != errc::etag_mismatch) return refusal_of(error{reply.problem});
-      if (number == attempts_max) return refusal_of(error{errc::busy, "Other clients keep changing the queue. Retry."});
-      return patch_attempt{r, patch, number + 1}.read();
-    });
+    return perform<queue::settings_reply>(
+        r.ref(), std::move(merge), [*this](const queue::settings_reply& reply) -> step {
+          if (reply.problem == errc::ok) return json_response(200, shown_metadata(metadata_of(reply.value)));
+          if (reply.problem != errc::etag_mismatch) return refusal_of(error{reply.problem});
+          if (number == attempts_max)
+            return refusal_of(error{errc::busy, "Other clients keep changing the queue. Retry."});
+          return patch_attempt{r, patch, number + 1}.read();
+        });
   }
 };
 
@@ -113,18 +117,20 @@ step create_queue(request& r) {
   if (const auto* const why = std::get_if<refusal>(&wanted)) return *why;
   auto change = change_between({}, std::move(std::get<metadata>(wanted)));
   if (const auto* const why = std::get_if<refusal>(&change)) return *why;
-  return perform<queue::settings_reply>(
-      r.ref(), creation(r, std::move(std::get<queue::settings_change>(change))),
-      [&r](const queue::settings_reply& reply) -> step {
-        if (reply.problem != errc::ok && reply.problem != errc::already_exists) return refusal_of(error{reply.problem});
-        return with_location(empty_response(reply.problem == errc::ok ? 201 : 204), r.queue_path());
-      });
+  return perform<queue::settings_reply>(r.ref(), creation(r, std::move(std::get<queue::settings_change>(change))),
+                                        [&r](const queue::settings_reply& reply) -> step {
+                                          if (reply.problem != errc::ok && reply.problem != errc::already_exists)
+                                            return refusal_of(error{reply.problem});
+                                          return with_location(empty_response(reply.problem == errc::ok ? 201 : 204),
+                                                               r.queue_path());
+                                        });
 }
 
 step show_queue(request& r) {
-  return perform<queue::settings_answer>(r.ref(), queue::get_settings{}, [](const queue::settings_answer& found) -> step {
-    return json_response(200, shown_metadata(metadata_of(found.value)));
-  });
+  return perform<queue::settings_answer>(r.ref(), queue::get_settings{},
+                                         [](const queue::settings_answer& found) -> step {
+                                           return json_response(200, shown_metadata(metadata_of(found.value)));
+                                         });
 }
 
 step patch_queue(request& r) {
