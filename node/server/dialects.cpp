@@ -9,12 +9,13 @@
 
 namespace burrow {
 
-std::vector<configured_dialect> configured_dialects(const settings& s){return {
-    {describe_native({.unknown_parameters = s.unknown_parameters}), s.http, {}},
-    {sqs::describe({.account = s.sqs_account, .region = s.sqs_region, .url = s.sqs_url}), s.sqs,
-     fmt::format("account {}, region {}", s.auth != "none" ? "of the key" : s.sqs_account, s.sqs_region)},
+std::vector<configured_dialect> configured_dialects(const settings& s) {
+  return {
+      {describe_native({.unknown_parameters = s.unknown_parameters}), s.http, {}},
+      {sqs::describe({.account = s.sqs_account, .region = s.sqs_region, .url = s.sqs_url}), s.sqs,
+       fmt::format("account {}, region {}", s.auth != "none" ? "of the key" : s.sqs_account, s.sqs_region)},
       {zaqar::describe(), s.zaqar, {}},
-};
+  };
 }
 
 } // namespace burrow
