@@ -11,6 +11,7 @@
 #include "node/admin/identity/key_secrets.hpp"
 #include "node/admin/doctor/identity_doctor.hpp"
 #include "node/admin/doctor/keystone_doctor.hpp"
+#include "node/admin/doctor/upgrade_doctor.hpp"
 #include "node/admin/doctor/zone_doctor.hpp"
 #include "node/base/node_process.hpp"
 
@@ -85,7 +86,7 @@ std::optional<std::vector<finding>> own_findings(const admin_context& admin) {
   if (!known) return std::nullopt;
   auto facts = machine_facts(admin.facts.with.values);
   facts.running = true;
-  facts.format = admin.facts.identity.format;
+  facts.format = admin.facts.version->in_force();
   for (const auto& shard : known->shards) {
     if (shard.replica.damaged) facts.damaged[shard.shard.value] = shard.why;
     if (shard.replica.quarantined) facts.quarantined[shard.shard.value] = shard.why;
@@ -106,6 +107,8 @@ std::optional<std::vector<finding>> own_findings(const admin_context& admin) {
     facts.with_others = admin.facts.linked && !admin.facts.linked().empty();
   }
   auto out = diagnose(facts);
+  const auto uptime = std::chrono::steady_clock::now() - admin.facts.started;
+  out.push_back(diagnose_upgrade(admin.facts.version->in_force(), uptime / std::chrono::seconds(1)));
   std::ranges::move(secrets_locked(*admin.facts.identities), std::back_inserter(out));
   const auto sent = bytes_to_other_zones(metrics, admin.facts.with.values.zone);
   std::ranges::move(diagnose_zones(ask_queue_zones(admin.system, admin.facts.placement), sent),

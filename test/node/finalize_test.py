@@ -1,0 +1,158 @@
+#!/usr/bin/env python3
+"""`burrow upgrade` on one node and on three. A golden directory stands for the data of 0.1.0; upgrade_test.py runs that
+release itself."""
+import json
+import os
+import shutil
+import signal
+import sys
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
+from burrow_cluster import Cluster  # noqa: E402
+from burrow_node import ROOT, Checks, Client, Node  # noqa: E402
+from cli_run import cli  # noqa: E402
+from waiting import wait  # noqa: E402
+
+MANUAL, SOON = ['--upgrade-finalize', 'manual'], ['--upgrade-finalize-after', '1']
+checks = Checks()
+
+
+def copy_old_data(node):
+    shutil.copytree(ROOT + '/test/golden/format-1-queue-v4', node.data)
+
+
+def admin(node, path):
+    return Client(node.admin).call('GET', path)
+
+
+def state(node):
+    return admin(node, '/admin/v1/upgrade').json()
+
+
+def gauges(node):
+    lines = dict(line.rsplit(' ', 1) for line in admin(node, '/metrics').body.decode().splitlines() if line)
+    return int(lines['burrow_cluster_version']), int(lines['burrow_upgrade_pending'])
+
+
+def machines(node):
+    return {m['version'] for m in admin(node, '/admin/v1/status').json()['shards']['machine_versions']}
+
+
+def audited(node):
+    with open(node.data + '/audit.log', encoding='utf-8') as file:
+        return [line for line in file if 'upgrade-finalize' in line]
+
+
+def use_version_5(node):
+    """The distinct outcomes of a request that needs version 5, on several shards."""
+    settings = {'dialect_data': {'properties': {'name': 'value'}}}
+    responses = [node.client().call('PUT', f'/v1.0/account{n}/new/~settings', settings) for n in range(8)]
+    return {'accepted' if r.status < 300 else (r.status, b'burrow upgrade finalize' in r.body) for r in responses}
+
+
+def write_everywhere(node):
+    statuses = {node.client().call('PUT', f'/v1.0/account{n}/jobs/m', 'x').status for n in range(16)}
+    checks.check('ordinary requests work', statuses <= {201, 204}, statuses)
+
+
+def check_pending(name, node):
+    now = state(node)
+    checks.check(f'{name} can go back', (now['finalized'], now['version'], now['can_go_back_to']) == (False, 4, '0.1.0'), now)
+    checks.check('its shards stay at version 4', max(machines(node)) == 4 and gauges(node) == (4, 1), machines(node))
+    outcomes = use_version_5(node)
+    checks.check('a new feature gets 503 with the command to run', outcomes == {(503, True)}, outcomes)
+
+
+def check_finalized(name, node):
+    outcomes = use_version_5(node)
+    checks.check(f'{name} serves new features', outcomes == {'accepted'}, outcomes)
+    checks.check('and reports version 5', state(node)['finalized'] and gauges(node) == (5, 0), state(node))
+
+
+def new_node():
+    with Node() as node:
+        node.start()
+        check_finalized('a new node', node)
+        checks.check('it has nothing left to do', state(node)['complete'], state(node))
+
+
+def single_node():
+    with Node(arguments=MANUAL + SOON) as node:
+        copy_old_data(node)
+        node.start()
+        write_everywhere(node)
+        node.kill()
+        node.start()
+        wait(lambda: state(node)['nodes'][0]['uptime_s'] >= 2, 'the time after which auto would finalize')
+        check_pending('a single node with upgrade.finalize = manual', node)
+        checks.check('status says so', 'can go back to   0.1.0' in cli(node, 'upgrade', 'status').stdout)
+        checks.check('doctor mentions it', 'not finalized' in cli(node, 'doctor', '--output', 'json').stdout)
+        unasked = cli(node, 'upgrade', 'finalize')
+        checks.check('finalize warns of the missing backup and needs a confirmation',
+                     unasked.returncode == 5 and 'no backup' in unasked.stderr and not state(node)['finalized'], unasked)
+        for run in 'the first', 'a second':
+            done = cli(node, 'upgrade', 'finalize', '--yes', '--output', 'json')
+            checks.check(f'{run} finalize succeeds', done.returncode == 0 and json.loads(done.stdout)['complete'], done)
+        checks.check('idle shards have switched', 4 not in machines(node), machines(node))
+        checks.check('the audit log has it', audited(node))
+        backup = os.path.join(node.scratch, 'backup')
+        outcomes = [cli(node, 'backup', verb, backup) for verb in ('create', 'verify')]
+        checks.check('a backup without a restart verifies', all(done.returncode == 0 for done in outcomes), outcomes)
+        node.kill()
+        node.start()
+        check_finalized('after kill -9 the node', node)
+
+
+def automatic():
+    with Node(arguments=SOON) as node:
+        copy_old_data(node)
+        node.start()
+        wait(lambda: state(node)['complete'], 'the automatic finalization')
+        check_finalized('a node with upgrade.finalize = auto', node)
+        checks.check('the audit log names the setting', 'upgrade.finalize = auto' in audited(node)[0], audited(node))
+
+
+def new_cluster():
+    with Cluster(3, arguments=['--shards', '4']) as c:
+        c.form()
+        for m in c.members:
+            c.wait(m.ready, 60, f'{m.name} to be ready')
+            check_finalized(f'{m.name} of a new cluster', m)
+
+
+def upgraded_cluster():
+    """n3 alone is manual, which holds the whole cluster back."""
+    with Cluster(4, arguments=SOON) as c:
+        copy_old_data(c[0])
+        c[0].start(*MANUAL)
+        c.wait(c[0].ready, 60, 'n1 to be ready')
+        c[1].start('--join', c[0].address)
+        c[2].start('--join', c[0].address, *MANUAL)
+        c.wait(lambda: c.settled(3), 60, 'three voters')
+        c[0].kill(signal.SIGTERM)
+        c[0].start()
+        c.wait(lambda: all(m.ready() for m in c.members[:3]) and not state(c[1])['obstacle'], 60, 'all nodes')
+        write_everywhere(c[1])
+        c.wait(lambda: all((n['uptime_s'] or 0) >= 3 for n in state(c[1])['nodes']), 60, 'the time for auto')
+        check_pending('a cluster with one manual node', c[1])
+        c[2].kill(signal.SIGTERM)
+        c.wait(lambda: 'down' in (state(c[1])['obstacle'] or ''), 60, 'n3 to be seen as down')
+        refused = cli(c[1], 'upgrade', 'finalize', '--yes')
+        direct = Client(c[0].admin).call('POST', '/admin/v1/upgrade', {'version': 5})
+        checks.check('finalize is refused while a node is down',
+                     (refused.returncode, direct.status) == (5, 409) and 'n3 is down' in refused.stderr, (refused, direct.body))
+        c[2].start(*MANUAL)
+        c.wait(lambda: c[2].ready() and not state(c[2])['obstacle'] and not state(c[1])['obstacle'], 60, 'n3')
+        done = cli(c[1], 'upgrade', 'finalize', '--yes')
+        checks.check('finalize waits for every node and shard', done.returncode == 0 and
+                     all(gauges(m) == (5, 0) and 4 not in machines(m) for m in c.members[:3]), done)
+        c[3].start('--join', c[0].address)
+        c.wait(c[3].ready, 60, 'n4 to be ready')
+        check_finalized('a node that joins later', c[3])
+
+
+if __name__ == '__main__':
+    for case in new_node, single_node, automatic, new_cluster, upgraded_cluster:
+        case()
+    sys.exit(checks.finish())
