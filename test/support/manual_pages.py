@@ -68,7 +68,7 @@ def replaced(text, replacements):
 def pasted(checks, script, scratch, what, seconds=120, **environment):
     """Checks that every command of the script succeeds; returns the finished process."""
     env = {k: v for k, v in os.environ.items() if not k.startswith(('BURROW_', 'AWS_')) and not k.lower().endswith('_proxy')}
-    env.update({'HOME': scratch, 'AWS_EC2_METADATA_DISABLED': 'true', **environment})
+    env.update({'HOME': scratch, 'XDG_CONFIG_HOME': scratch + '/.config', 'AWS_EC2_METADATA_DISABLED': 'true', **environment})
     program = f'burrow() {{ {shlex.quote(os.path.abspath(BINARY))} "$@"; }}\n'
     done = run('bash', '-euc', PRELUDE + program + script, cwd=scratch, env=env, timeout=seconds)
     checks.check(what, done.returncode == 0, f'{script}\n{done.stdout}{done.stderr}')
