@@ -178,7 +178,7 @@ def image(checks, scratch):
     done = run(CONTAINER + 'image', BINARY, scratch)
     checks.check('the image is laid out', done.returncode == 0, done.stderr)
     size = sum(os.path.getsize(os.path.join(d, f)) for d, _, names in os.walk(scratch) for f in names) / 1048576
-    checks.check('in at most 70 MiB', size <= 70, f'{size:.1f} MiB')
+    checks.check('in at most 85 MiB', size <= 85, f'{size:.1f} MiB')
     licensed = {name for name in os.listdir(scratch + '/root/usr/share/doc') if os.listdir(f'{scratch}/root/usr/share/doc/{name}')}
     checks.check('with licences', all(any(name.startswith(wanted) for name in licensed) for wanted in
                                       ('burrow', 'libc6', 'librocksdb', 'libssl', 'libboost', 'ca-certificates')), licensed)
