@@ -46,9 +46,7 @@ function(burrow_cpp_tests part slowdown)
 endfunction()
 
 if(BURROW_SANITIZE STREQUAL "thread")
-  # These fail: CAF's library is not instrumented, so TSan does not see what orders two turns of an actor and reports
-  # races between them. A suppression would hide our own races too. The fix is to call __tsan_release where a message is
-  # enqueued and __tsan_acquire where the actor resumes.
+  # These suites run actors on real threads. support/caf_under_tsan.cpp shows TSan how CAF orders them.
   foreach(suite threads gateway transport)
     burrow_test(${suite} PART tsan COST 60 COMMAND burrow_${suite}_test --no-colors=1
       ENVIRONMENT TSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}/support/tsan.supp:second_deadlock_stack=1)
@@ -100,12 +98,14 @@ burrow_test(replica_world PART suites COMMAND burrow_sim --world replicas --from
 burrow_test(settings_world PART suites COMMAND burrow_sim --world replicas --from 1000000001 --count 100)
 # Seeds from 3000000000 on also fetch bodies from followers.
 burrow_test(bodies_world PART suites COMMAND burrow_sim --world replicas --from 3000000001 --count 40)
+# Odd seeds from 5000000000 on also finalize an upgrade.
+burrow_test(upgrade_world PART suites COMMAND burrow_sim --world replicas --from 5000000001 --count 60)
 burrow_test(mutations_apply PART suites COMMAND python3 test/mutations/run.py --dry-run)
 burrow_test(sim_mutations_apply PART suites COMMAND python3 test/sim/mutations/run.py --dry-run)
 
 # Every test/node/NAME_test.py is a quick suite unless it is listed here.
 set(timing_suites fairness rates weights)
-set(other_suites package upgrade zone_leaders)
+set(other_suites horizon keystone package prometheus upgrade zone_leaders)
 file(GLOB node_suites CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/node node/*_test.py)
 list(TRANSFORM node_suites REPLACE "_test\\.py$" "")
 list(REMOVE_ITEM node_suites ${timing_suites} ${other_suites})
@@ -155,7 +155,7 @@ foreach(suite ${timing_suites})
   burrow_test(${suite} PART timing COST 40 ALONE COMMAND python3 test/node/${suite}_test.py)
 endforeach()
 
-foreach(suite backup bad_input cli cluster floods identity isolation zone_bodies zone_leaders)
+foreach(suite backup bad_input cli cluster floods identity isolation metrics zone_bodies zone_leaders)
   burrow_test(${suite} PART timing COST 150 ALONE ENVIRONMENT ${environment_${suite}}
     COMMAND python3 test/node/${suite}_test.py --timing)
 endforeach()
@@ -165,11 +165,16 @@ burrow_test(dashboard PART timing COST 20 ALONE
   COMMAND test/dashboard/browser_test.py --timing large first_look many_messages)
 
 burrow_test(all PART scenarios COST 900 ALONE COMMAND python3 test/chaos/run.py)
-foreach(suite account_limits addresses pinned_leader production queue_work zone_bodies)
+foreach(suite account_limits addresses pinned_leader production queue_work resources zone_bodies)
   burrow_test(${suite} PART scenarios COST 90 COMMAND python3 test/node/${suite}_test.py --full)
 endforeach()
+burrow_test(prometheus PART scenarios COST 240 COMMAND python3 test/node/prometheus_test.py)
 burrow_test(zone_leaders PART scenarios COST 150 COMMAND python3 test/node/zone_leaders_test.py)
+# The first run builds the last release from git.
+burrow_test(upgrade PART scenarios COST 200 TIMEOUT 3000 ALONE COMMAND python3 test/node/upgrade_test.py)
 burrow_test(loop PART crash COST 300 COMMAND python3 test/node/crash_loop.py --rounds 100 --seconds 1200)
+burrow_test(keystone PART clients COST 150 COMMAND python3 test/node/keystone_test.py)
+burrow_test(horizon PART clients COST 150 HEAVY COMMAND python3 test/node/horizon_test.py)
 burrow_test(javascript PART clients COST 30 COMMAND test/conformance/sqs/run --only javascript)
 burrow_test(install PART package COST 900 ALONE COMMAND python3 test/node/package_test.py)
 burrow_test(chart PART kubernetes COST 300 ALONE COMMAND python3 test/deploy/kubernetes_test.py)

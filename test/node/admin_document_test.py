@@ -148,6 +148,7 @@ def lone(node):
             ('DELETE', '/admin/v1/backup', None, None, 202), ('POST', '/admin/v1/cluster', 'x=y', None, 415),
             ('POST', '/admin/v1/cluster', '[]', JSON, 400), ('POST', '/admin/v1/cluster', '{"action": "burn"}', JSON, 400),
             ('POST', '/admin/v1/cluster', '{"action": "rebalance"}', JSON, 409), ('POST', '/admin/v1/leave', '{}', None, 415),
+            ('POST', '/admin/v1/upgrade', '{}', JSON, 400), ('POST', '/admin/v1/upgrade', '{"version": 5}', JSON, 200),
             ('POST', '/admin/v1/leave', '{}', JSON, 409)):
         answer = t.call(method, path, body, headers)
         checks.check(f'{method} {path} {body or ""} is {status}', answer.status == status,

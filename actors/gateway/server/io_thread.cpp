@@ -80,7 +80,7 @@ void io_thread::start_dispatcher() {
 void io_thread::dispatcher_lost() {
   if (stopping_) return;
   start_dispatcher();
-  for (const auto& c : all()) c->dispatcher_lost();
+  for (const auto& c : all()) c->pipeline().calls().dispatcher_lost();
 }
 
 void io_thread::adopt(tcp_socket socket, const listener_options& from) {
@@ -206,6 +206,7 @@ void io_thread::refresh_certificate() {
     const auto read = shared.options.tls->refresh();
     shared.metrics.certificate_expires(shared.options.tls->expires_s());
     if (!read) shared.metrics.certificate_reload_failed();
+    if (read && *read) shared.metrics.certificate_reloaded();
     if ((!read || *read) && shared.options.tls_changed) shared.options.tls_changed(read);
   });
 }

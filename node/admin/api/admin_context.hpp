@@ -10,6 +10,8 @@
 #include "actors/membership/status_server.hpp"
 #include "node/admin/tasks/backup_task.hpp"
 #include "node/admin/doctor/doctor.hpp"
+#include "node/admin/doctor/recent_counters.hpp"
+#include "node/admin/metrics/scrape.hpp"
 #include "node/admin/identity/identity_events.hpp"
 #include "node/admin/common/job_runner.hpp"
 #include "node/admin/common/node_history.hpp"
@@ -19,6 +21,7 @@
 #include "node/admin/common/shard_questions.hpp"
 #include "node/admin/identity/sign_outs.hpp"
 #include "node/admin/tasks/tenant_removal.hpp"
+#include "node/admin/tasks/upgrade_task.hpp"
 #include "node/base/files/data_directory.hpp"
 
 #include <nlohmann/json.hpp>
@@ -38,6 +41,7 @@ struct admin_facts {
   std::shared_ptr<audit_log> audit;
   std::shared_ptr<node_metrics> metrics;
   placement::node_entry self;
+  std::shared_ptr<const cluster_version> version; ///< current, unlike identity.format
   // Of a member of a cluster; null: a lone node.
   caf::actor placement{}, router{}, status_server{};
   std::shared_ptr<status_source> source{};
@@ -78,6 +82,9 @@ struct admin_context {
   std::unique_ptr<partial_redrives> redrives;
   std::unique_ptr<node_history> history;
   std::unique_ptr<sign_outs> sessions;
+  std::unique_ptr<metrics_scrape> scrape; ///< still usable after stop()
+  recent_counters trouble;                ///< samples of trouble_counters()
+  std::unique_ptr<upgrade_task> upgrade;
   std::shared_ptr<identity_events> key_events = std::make_shared<identity_events>();
   // The previous sample of /admin/v1/status. Only the operators' thread uses these.
   std::uint64_t last_commands = 0;
@@ -89,6 +96,8 @@ struct admin_context {
 [[nodiscard]] nlohmann::ordered_json counters_of(const admin_facts& of);
 /// This node's part of /admin/v1/load. Any thread.
 [[nodiscard]] nlohmann::ordered_json own_load(const admin_context& admin);
+/// The counters whose growth the doctor warns about, by name. Any thread.
+[[nodiscard]] recent_counters::values trouble_counters(const admin_facts& of);
 /// This node's part of /admin/v1/doctor; nothing if the actors do not respond. Any thread.
 [[nodiscard]] std::optional<std::vector<finding>> own_findings(const admin_context& admin);
 

@@ -4,12 +4,10 @@
 #include "node/admin/api/admin_request.hpp"
 #include "node/admin/common/admin_json.hpp"
 #include "node/admin/common/shard_questions.hpp"
+#include "node/base/scrape/resource_usage.hpp"
 #include "node/version.hpp"
 
-#include "cluster/codec/log_codec.hpp"
 #include "cluster/placement/safety.hpp"
-#include "cluster/queue/version.hpp"
-#include "cluster/storage/keys.hpp"
 
 #include <caf/all.hpp>
 #include <fmt/format.h>
@@ -50,24 +48,11 @@ shard_counts count(const node_status& known) {
   return out;
 }
 
-/// As stored, at most a moment ago; a shard without a state will begin with the first.
-std::uint16_t machine_version(const store& data, shard_id shard) {
-  const auto found = data.get(family::raft_state, keys::raft_state(shard), read_tier::disk);
-  const auto record =
-      found && found->found ? codec::decode_replica(shard, found->value) : result<codec::replica_record>(errc::corrupt);
-  if (!record) return queue::version_first;
-  const auto key = keys::queue(shard, record->generation, keys::applied_relative);
-  const auto state = data.get(family::queue, key, read_tier::disk);
-  const auto applied =
-      state && state->found ? codec::decode_applied(shard, state->value) : result<codec::applied_record>(errc::corrupt);
-  return applied ? applied->machine_version : queue::version_first;
-}
-
-/// How many shards here run which version of the queue machine: after an upgrade all go over to the latest.
+/// How many shards here run which version of the queue machine.
 json machine_versions(const store& data, const node_status& known) {
   std::map<std::uint16_t, std::size_t> machines;
   for (const auto& shard : known.shards)
-    if (shard.running) ++machines[machine_version(data, shard.shard)];
+    if (shard.running) ++machines[stored_machine_version(data, shard.shard)];
   json out = json::array();
   for (const auto& [version, count] : machines) out.push_back({{"version", version}, {"shards", count}});
   return out;
@@ -161,6 +146,7 @@ http_response serve_status(admin_context& admin, const admin_request& request) {
   out["backlog"] = backlog(ask_usage(admin.system, admin.reach(), "", accounts_counted_max));
   out["disk"] = {{"free", space.free}, {"total", space.total}, {"low", known->disk_low}, {"stop", known->disk_stop},
                  {"tables", inner.table_bytes}, {"wal", inner.wal_bytes}};
+  out["disk"]["used"] = read_disk_usage(s.data).used;
   out["last_backup"] = admin.backup->last();
   return json_response(200, out);
 }

@@ -43,6 +43,8 @@ struct settings {
   std::uint64_t drain = 10;
   std::uint64_t shards = limits::shards_default;
 
+  /// load_settings() replaces these, and the settings that follow from them (resources/sizing.hpp).
+  std::uint64_t cores = 2, memory = 8 * limits::gib;
   std::uint64_t http_threads = 1;
   std::uint64_t http_connections = limits::http_connections_max;
   std::uint64_t http_idle = 75;
@@ -77,8 +79,11 @@ struct settings {
   std::uint64_t disk_stop = limits::disk_stop_bytes;
   std::string disk_failure_marker;
   std::uint64_t backup_rate = 64 * limits::mib;
+  std::string upgrade_finalize = "auto";
+  std::uint64_t upgrade_finalize_after = 86'400;
   std::string log_level = "info";
   bool log_access = false;
+  std::uint64_t metrics_queues = 1000, metrics_accounts = 1000;
 };
 
 inline constexpr const char* cluster_default = "127.0.0.1:7700";
@@ -106,6 +111,8 @@ struct setting_row {
 [[nodiscard]] std::string variable_of(const setting_row& row);
 /// The value as it would be written in the file: sizes as `64 MiB` where that is exact.
 [[nodiscard]] std::string value_of(const setting_row& row, const settings& from);
+/// Parses `text` into the row's setting. Returns what is wrong with it, or an empty string.
+[[nodiscard]] std::string set_value(const setting_row& row, settings& into, const std::string& text);
 /// The lines of a file for what is not as shipped, but for what concerns one directory or one start.
 [[nodiscard]] std::string settings_text(const settings& from);
 /// The allowed range in words; empty for text.
