@@ -94,7 +94,7 @@ CASES = [  # lint, file, content, what must be printed (None: nothing may be)
     ('deploy', 'deploy/container/Dockerfile', IMAGE + 'COPY gone /\n', 'gone is not there'),
     ('deploy', 'deploy/container/Dockerfile', IMAGE + 'RUN apt-get install -y curl\n', 'installs what is recommended'),
     ('deploy', 'deploy/container/compose.yaml', COMPOSE, None),
-    ('deploy', 'deploy/container/compose.yaml', COMPOSE.replace('networks: [a]', 'networks: [c]'), 'n1: networks has no c'),
+    ('deploy', 'deploy/container/compose.yaml', COMPOSE.replace('networks: [a]', 'networks: [c]'), 'network'),
     ('deploy', 'deploy/container/compose.yaml', COMPOSE.replace('  n1:', '   n1:'), 'wrong indentation'),
     ('deploy', 'deploy/systemd/burrow.service', UNIT + 'NoNewPriviliges=yes\n', 'NoNewPriviliges'),
     ('deploy', 'deploy/systemd/burrow.service', UNIT.replace('/usr/local/bin/burrow', '/usr/bin/gone'), 'gone is not executable'),

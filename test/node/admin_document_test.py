@@ -11,6 +11,7 @@ sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 for folder in ('../support', '../conformance/native'):
     sys.path.insert(0, os.path.join(HERE, folder))
+import yaml
 from jsonschema import Draft4Validator, Draft202012Validator  # noqa: E402
 
 from burrow_cluster import Cluster  # noqa: E402
@@ -29,7 +30,7 @@ def is_valid(doc):
     """As OpenAPI 3.1 wants it: see test/conformance/native/documents.py for the envelope."""
     checks.check('it says OpenAPI 3.1', re.fullmatch(r'3\.1\.\d+', doc['openapi']), doc['openapi'])
     with open(ENVELOPE, encoding='utf-8') as f:
-        envelope = json.load(f)
+        envelope = yaml.safe_load(f)
     bare = without_schemas(copy.deepcopy(doc))
     bare['openapi'], bare['components']['schemas'] = '3.0.3', {}
     errors = [f'{e.json_path}: {e.message}'[:200] for e in Draft4Validator(envelope).iter_errors(bare)]

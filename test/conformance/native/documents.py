@@ -1,9 +1,9 @@
 """What a service says of itself: /openapi.json and /problems/{slug} (native.md section 17; checks 34 and 35)."""
 import copy
 import html.parser
-import json
 import re
 
+import yaml
 from jsonschema import Draft4Validator, Draft202012Validator
 
 from document import document_of
@@ -12,7 +12,7 @@ from matrix import Client, Node
 
 # The packaged schema of OpenAPI 3.0. What 3.1 changed of the envelope (webhooks, paths that may be left out, new members
 # of info) is not used here; schemas became JSON Schema 2020-12, which they are checked against by themselves.
-ENVELOPE = '/usr/share/openapi-specification/schemas/v3.0/schema.json'
+ENVELOPE = '/usr/share/openapi-specification/schemas/v3.0/schema.yaml'
 NAMES = ('ttl hide limit marker match_hidden detail wait persistent order priority cursor on_empty receipt prefix '
          'include_empty match_meta').split()
 
@@ -60,7 +60,7 @@ def valid(t):
     that(re.fullmatch(r'3\.1\.\d+', doc['openapi']), doc['openapi'])
     that(doc['info']['title'] and doc['info']['version'], doc['info'])
     with open(ENVELOPE) as f:
-        envelope = json.load(f)
+        envelope = yaml.safe_load(f)
     bare = without_schemas(copy.deepcopy(doc))
     bare['openapi'], bare['components']['schemas'] = '3.0.3', {}
     errors = [f'{e.json_path}: {e.message}'[:300] for e in Draft4Validator(envelope).iter_errors(bare)]
