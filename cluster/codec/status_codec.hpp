@@ -13,7 +13,7 @@
 namespace burrow::codec {
 
 /// Version 0.1.0 drops a question of more than 64 bytes, so those that it has to answer must stay within that.
-inline constexpr std::size_t status_what_max = 2048;
+inline constexpr std::size_t status_what_max = 16 * limits::kib;
 /// Leaves room in an order for what is around the text.
 inline constexpr std::size_t status_text_max = limits::control_order_bytes_max - limits::kib;
 

@@ -102,10 +102,7 @@ std::optional<std::vector<finding>> own_findings(const admin_context& admin) {
   add_certificate_facts(admin, metrics, facts);
   const auto last = admin.backup->last();
   if (last.is_object()) facts.backup_unix = last.value("unix", std::int64_t{0});
-  if (admin.facts.placement) {
-    facts.member = true;
-    facts.with_others = admin.facts.linked && !admin.facts.linked().empty();
-  }
+  facts.member = admin.facts.placement != nullptr;
   auto out = diagnose(facts);
   const auto uptime = std::chrono::steady_clock::now() - admin.facts.started;
   out.push_back(diagnose_upgrade(admin.facts.version->in_force(), uptime / std::chrono::seconds(1)));

@@ -51,7 +51,7 @@ struct doctor_facts {
   std::string https_problem;         ///< why the files cannot be used
   bool https_reload_failing = false; ///< the current files are not the ones in use
   // Of a member of a cluster.
-  bool member = false, with_others = false; ///< and other nodes are there
+  bool member = false;
   std::optional<std::int64_t> certificate_until_unix; ///< of its certificate or the CA, what ends first
   std::string certificate_problem;                    ///< why the files are of no use
   bool certificate_reloads_failed = false;            ///< the current files are not the ones in use
