@@ -11,6 +11,7 @@ sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 for folder in ('../support', '../conformance/native'):
     sys.path.insert(0, os.path.join(HERE, folder))
+import yaml
 from jsonschema import Draft4Validator, Draft202012Validator  # noqa: E402
 
 from burrow_cluster import Cluster  # noqa: E402
@@ -29,7 +30,7 @@ def is_valid(doc):
     """As OpenAPI 3.1 wants it: see test/conformance/native/documents.py for the envelope."""
     checks.check('it says OpenAPI 3.1', re.fullmatch(r'3\.1\.\d+', doc['openapi']), doc['openapi'])
     with open(ENVELOPE, encoding='utf-8') as f:
-        envelope = json.load(f)
+        envelope = yaml.safe_load(f)
     bare = without_schemas(copy.deepcopy(doc))
     bare['openapi'], bare['components']['schemas'] = '3.0.3', {}
     errors = [f'{e.json_path}: {e.message}'[:200] for e in Draft4Validator(envelope).iter_errors(bare)]
@@ -190,9 +191,12 @@ def members():
         for path, status in (('/admin/v1/history?of=node:n3&span=86400', 200), ('/admin/v1/doctor?node=n3', 200), ('/admin/v1/doctor?node=n9', 404),
                              ('/admin/v1/events?about=n3', 200)):
             checks.check(f'GET {path}', t.call('GET', path).status == status)
-        for path, body in (('/admin/v1/leave', {}), ('/admin/v1/backup', {'directory': os.path.join(c.directory, 'b')})):
-            answer = t.call('POST', path, json.dumps(body), JSON)
-            checks.check(f'POST {path} of a member is 409', answer.status == 409, answer.body[:200])
+        target = os.path.join(c.directory, 'b')
+        for path, body, status in (('leave', {}, 409), ('backup', {'directory': target}, 202), ('restore', {'tenant': 7}, 400),
+                                   ('restore', {'from': target, 'tenant': 'nobody'}, 202)):
+            answer = t.call('POST', '/admin/v1/' + path, json.dumps(body), JSON)
+            checks.check(f'POST {path} of a member is {status}', answer.status == status, answer.body[:200])
+            c.wait(lambda: t.call('GET', '/admin/v1/backup').json()['state'] != 'running', 60, 'the job to end')
         c[0].kill()
         c.wait(lambda: any(m['answers'] == 'dead' for m in c[1].ask('/admin/v1/members')['members']), 30, 'n1 to be dead')
         readings(t)

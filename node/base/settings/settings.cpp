@@ -7,6 +7,7 @@
 #include "actors/gateway/access/proxies.hpp"
 #include "actors/gateway/server/tls_ciphers.hpp"
 #include "node/base/resources/sizing.hpp"
+#include "node/base/settings/backup_settings.hpp"
 #include "node/base/settings/brand.hpp"
 #include "node/base/settings/keystone_settings.hpp"
 #include "node/base/settings/plain_text.hpp"
@@ -229,6 +230,7 @@ std::vector<mistake> check(const settings& s) {
   check_sqs(s, out);
   check_names(s, out);
   if (in_cluster(s)) check_cluster(s, out);
+  for (auto& [key, text] : backup_mistakes(s)) out.push_back({{key}, std::move(text)});
   for (auto& [key, text] : dashboard_mistakes(s)) out.push_back({{key}, std::move(text)});
   if (const auto known = parse_host_names(s.http_names); !known) out.push_back({{"http.names"}, known.error().context});
   if (const auto known = trusted_proxies::of(s.proxy_trusted); !known)

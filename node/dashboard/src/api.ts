@@ -3,9 +3,10 @@
 export namespace admin {
   export type Usage = { exact: boolean; next: string | null; accounts: ({ account: Name; queues: Count; messages: Count; bytes: Count; })[]; };
   export type Accounts = { exact: boolean; next: string | null; accounts: ({ account: Name; queues: Count; messages: Count; bytes: Count; tenant: boolean; suspended: boolean; deleted: boolean; limits: { requests: number | null; bytes: number | null; queues: number | null; stored_bytes: number | null; }; refused: { rights: number; rate: number; limit: number; }; })[]; };
-  export type LastBackup = { created: Time; unix: Count; directory: string; bytes: Count; seconds: Number; not_whole: (Count)[]; } | null;
-  export type Backup = { state: "none" | "running" | "done" | "failed" | "cancelled"; directory?: string; created?: Time; bytes?: Count; bytes_done?: Count; files?: Count; seconds?: Number; not_whole?: (Count)[]; why?: string; readable_secrets?: number; last: LastBackup; };
-  export type BackupOrder = { directory: string; };
+  export type LastBackup = { id?: string; created: Time; unix: Count; directory: string; bytes: Count; seconds: Number; not_whole: (Count)[]; } | null;
+  export type Backup = { state: "none" | "running" | "done" | "failed" | "cancelled"; kind?: "backup" | "restore"; id?: string; node?: string; tenant?: string; as?: string; queues?: Count; messages?: Count; expired?: Count; bytes_copied?: Count; directory?: string; created?: Time; bytes?: Count; bytes_done?: Count; files?: Count; seconds?: Number; not_whole?: (Count)[]; why?: string; readable_secrets?: number; schedule?: { to: string; every_s: Count; keep: Count; }; last: LastBackup; };
+  export type BackupOrder = { directory?: string; incremental?: boolean; full?: boolean; partial?: boolean; };
+  export type RestoreRequest = { from?: string; id?: string; tenant: string; as?: string; ttl?: "keep" | "restart"; };
   export type Load = { at: Time; complete: boolean; can_lose: string; can_lose_text?: string; hint: string; nodes: ({ node: Name; zone: string; state: NodeState; load: NodeLoad | null; })[]; };
   export type NodeState = "ok" | "suspect" | "dead" | "left" | "unknown" | "draining" | "leaving";
   export type NodeLoad = { uptime_s: Number; replicas: Count; leads: Count; requests: Count; requests_failed: Count; connections: Count; waiters: Count; queues: Count; inserted?: number; taken?: Count; deleted?: Count; expired?: Count; dead?: number; crossed_zones?: number; zone_bytes?: Record<string, Count>; cpu_s: Number; resident: Count; disk_free: Count; disk_total: Count; disk_used?: number; syncs: Count; sync_s: Number; latency: ([number | null, Count])[]; shards: ([Count, Count])[]; };
@@ -61,6 +62,9 @@ export namespace admin {
   export type PurgeTask = { task: Name; account: Name; queue: Name; older_than_s: Count; state: "running" | "done" | "cancelled" | "failed"; removed: Count; skipped: number; started: Time; finished: MaybeTime; };
   export type Purges = { tasks: (PurgeTask)[]; };
   export type PurgeBegun = { begun: boolean; messages?: Count; claimed?: number; exact?: boolean; task?: PurgeTask; };
+  export type Upgrade = { version: number; supported: number; finalized: boolean; complete: boolean; can_go_back_to: string | null; obstacle: string | null; automatic_in_s: number | null; waiting: (string)[]; shards_behind: number; nodes: (UpgradeNode)[]; last_backup: LastBackup; };
+  export type UpgradeNode = { name: Name; program: string; alive: boolean; supported: Count; version: MaybeCount; uptime_s: MaybeCount; finalize: string | null; };
+  export type FinalizeOrder = { version: number; };
 }
 
 export namespace native {
@@ -79,10 +83,10 @@ export namespace native {
   export type MessageAll = { id: Id; ttl: Seconds; hide: Seconds; body: string; body_encoding?: "base64"; };
   export type Trace = { traceparent: string; tracestate?: string; };
   export type DeadLetter = { queue: Id; id: Id; reason: string; claims: Count; at: Time; };
-  export type MessageFull = { id: Id; ttl: Seconds; hide: Seconds; body: string; body_encoding?: "base64"; content_type: string; created: Time; expires: Time | null; claims: Count; claims_total: Count; receipt?: string; cursor: string; priority: number; group: string | null; persistent: boolean | null; meta: Record<string, string>; sender: string | null; producer: string | null; trace: Trace | null; etag: string; dead_letter: DeadLetter | null; };
+  export type MessageFull = { id: Id; ttl: Seconds; hide: Seconds; body: string; body_encoding?: "base64"; dialect_data?: string; content_type: string; created: Time; expires: Time | null; claims: Count; claims_total: Count; receipt?: string; cursor: string; priority: number; group: string | null; persistent: boolean | null; meta: Record<string, string>; sender: string | null; producer: string | null; trace: Trace | null; etag: string; dead_letter: DeadLetter | null; };
   export type Message = MessageAttributes | MessageAll | MessageFull;
   export type Messages = (string | MessageBody | Message)[];
-  export type Entry = { id?: Id; body?: unknown; body_base64?: string | null; content_type?: string | null; ttl?: number | null; hide?: number | null; meta?: Record<string, string> | null; priority?: number | null; group?: string | null; persistent?: boolean | null; traceparent?: string | null; tracestate?: string | null; producer?: string; sequence?: number; };
+  export type Entry = { id?: Id; body?: unknown; body_base64?: string | null; content_type?: string | null; ttl?: number | null; hide?: number | null; meta?: Record<string, string> | null; priority?: number | null; group?: string | null; persistent?: boolean | null; traceparent?: string | null; tracestate?: string | null; dialect_data?: string | null; producer?: string; sequence?: number; };
   export type Batch = { atomic?: boolean | null; messages: (Entry)[]; };
   export type Receipt = { id: string; receipt?: string | null; };
   export type Acknowledge = { hide?: number | null; messages: (Receipt)[]; };

@@ -1,11 +1,11 @@
-import { admin, again, ask } from "../ask";
+import { admin, ask } from "../ask";
 import type { admin as api } from "../api";
-import { confirm } from "../dialog";
 import { h, Rows, say, tone } from "../dom";
 import { me } from "../me";
 import { burrow, command, link, Part, type Place } from "../place";
 import { dashboardOf } from "../reach";
-import { age, count, diskPerCent, rate, size, when } from "../text";
+import { age, count, diskPerCent, rate, size } from "../text";
+import { backups } from "./backups";
 import { change } from "./change";
 import { safety } from "./overview";
 import { shards } from "./shards";
@@ -163,19 +163,6 @@ export function cluster(at: Place) {
     };
   }
 
-  const backup = <p />,
-    start = (
-      <button type="button" onClick={() => begin()}>
-        Back up…
-      </button>
-    ),
-    backups = (
-      <section hidden={true}>
-        <h2>Backup</h2>
-        {backup}
-        {start}
-      </section>
-    );
   const rebalance = (
     <button
       type="button"
@@ -185,25 +172,6 @@ export function cluster(at: Place) {
       Rebalance…
     </button>
   );
-  const begin = () => {
-    const where = (
-      <input type="text" placeholder="/var/backups/burrow/monday" aria-label="New directory" />
-    ) as HTMLInputElement;
-    return confirm({
-      title: "Back up this node",
-      button: "Start backup",
-      text:
-        "The backup is a point-in-time copy, and the node keeps serving requests. " +
-        "The directory is on the node's host and must not exist yet.",
-      form: <label>Directory{where}</label>,
-      line: () => burrow("backup", "create", where.value || "/var/backups/burrow/monday"),
-      order: async () => {
-        await ask(admin("backup"), { method: "POST", body: { directory: where.value } });
-        again();
-        return "Backup started";
-      },
-    });
-  };
 
   const part = new Part(<div>{zones.root}</div>);
   at.keep(2, part, async () => {
@@ -215,23 +183,9 @@ export function cluster(at: Place) {
     const names = [...new Set(members.map(m => m.zone))].sort();
     zones.set(names.map(zone => [zone, members.filter(m => m.zone === zone)]));
     rebalance.hidden = members.length < 2;
-    backups.hidden = members.length !== 1; // a cluster relies on its copies
     const [lose, kind] = safety(load);
     say(safe, `${lose}${seen.complete ? "" : " The metadata shard has no leader, so this page may be out of date."}`);
     tone(safe, kind);
-  });
-  const below = new Part(<div>{backups}</div>);
-  at.keep(5, below, async () => {
-    const b = await ask<api.Backup>(admin("backup"));
-    say(
-      backup,
-      b.state === "running"
-        ? `In progress: ${size(b.bytes_done)} of ${size(b.bytes)}`
-        : b.last
-          ? `Last backup: ${when(b.last.created)}, ${size(b.last.bytes)} in ${b.last.directory}`
-          : "No backups yet.",
-    );
-    start.hidden = b.state === "running";
   });
   return (
     <div>
@@ -243,7 +197,7 @@ export function cluster(at: Place) {
       {safe}
       {part.root}
       {shards(at, () => members.filter(m => m.answers === "ok" && m.role === "storage").map(m => m.node))}
-      {below.root}
+      {backups(at)}
       <p class="as soft">CLI equivalent: {command(burrow("members"))}</p>
     </div>
   );
