@@ -11,7 +11,7 @@ sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 for folder in ('../support', '../conformance/native'):
     sys.path.insert(0, os.path.join(HERE, folder))
-import yaml
+import yaml  # noqa: E402
 from jsonschema import Draft4Validator, Draft202012Validator  # noqa: E402
 
 from burrow_cluster import Cluster  # noqa: E402
