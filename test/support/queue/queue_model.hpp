@@ -86,6 +86,12 @@ struct queue_model_state {
   [[nodiscard]] queue::answer stats(instant now, const queue_ref& ref) const;
   [[nodiscard]] queue::answer list(instant now, const queue::list_queues& what) const;
   [[nodiscard]] queue::answer tenants() const;
+  // Named claims (queue_model_claims.cpp) are kept among the keys; `taken.now` is the time of the last renewal.
+  [[nodiscard]] static std::string claim_key(claim_id claim);
+  /// Including those that have expired or whose queue was deleted.
+  [[nodiscard]] std::vector<claim_id> claims_on_record(const queue_ref& ref) const;
+  [[nodiscard]] const kept_key* named_claim(instant now, const queue_ref& ref, claim_id claim) const;
+  [[nodiscard]] queue::answer show_claim(instant now, const queue_ref& ref, claim_id claim) const;
   [[nodiscard]] queue::answer list_tasks(const queue_ref& ref) const;
   static queue::task_view shown_task(const model_task& t);
   /// How a take goes through a queue with groups.
@@ -147,6 +153,7 @@ class queue_model : public queue_model_state {
 private:
   struct turn;
   struct sqs_rules;
+  struct claim_rules;
   queue::reply run_anew(const queue::command& c, const queue::apply_meta& meta, const queue::reply& real);
   queue::reply tell_again(const queue::command& c, const queue::apply_meta& meta, const queue::reply& first);
   [[nodiscard]] bool is_doomed(const queue_ref& ref, const queue::message& m) const;

@@ -48,6 +48,14 @@ struct queue_model::sqs_rules {
   void set_ttl(queue::message& m, instant now, duration ttl) const;
 };
 
+/// What named claims change (queue_model_claims.cpp).
+struct queue_model::claim_rules {
+  queue_model& model;
+
+  queue::reply renew(turn& t, const queue::renew& what) const;
+  void outlive_claim(turn& t, entry& e, duration hide, duration grace) const;
+};
+
 inline std::string key_of(const std::string& key, std::uint32_t step) {
   return step == 0 ? key : key + ':' + std::to_string(step);
 }
