@@ -20,8 +20,8 @@ admin_context::admin_context(caf::actor_system& actors, caf::actor node_supervis
   const auto ask_others = [this](const std::string& question) { return others->ask_all(question); };
   facts.identities->watch([to = key_events](const std::string& text) { to->note(text); });
   others = std::make_unique<other_nodes>(system, facts.identity.node, facts.placement, facts.status_server);
-  backup = std::make_unique<backup_task>(jobs, backup_options{s.data, facts.store, s.node, facts.identity,
-                                                              s.backup_rate, s.disk_low, facts.audit, facts.metrics});
+  backup = std::make_unique<backup_task>(
+      jobs, backup_options{s.data, facts.store, s.node, s.backup_rate, s.disk_low, facts.audit, facts.metrics});
   backups =
       std::make_unique<cluster_backups>(jobs, system, *others, *backup,
                                         cluster_backup_options{s, facts.identity, facts.store, reach(), supervisor,

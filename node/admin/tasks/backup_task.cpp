@@ -2,6 +2,7 @@
 
 #include "actors/common/whole_file.hpp"
 #include "actors/gateway/text/json_document.hpp"
+#include "cluster/storage/keys.hpp"
 #include "cluster/storage/rocks/apply_marker.hpp"
 #include "node/base/files/accepted_loss.hpp"
 #include "node/base/files/durable_file.hpp"
@@ -30,6 +31,12 @@ void remove_all(const std::string& path) {
 }
 
 std::int64_t unix_now() { return std::time(nullptr); }
+
+result<codec::node_record> stored_identity(const store& data) {
+  const auto found = data.get(family::raft_state, keys::node_wide("node"), read_tier::disk);
+  if (!found) return found.error();
+  return codec::decode_node(found->value);
+}
 
 bool is_last_backup(const json& value) {
   const auto is_valid = [&](const char* name) { return !value.contains(name) || value[name].is_number(); };
@@ -115,7 +122,12 @@ result<void> backup_task::prepare(const order& what, backup_manifest& manifest) 
                                     {{"directory", what.directory}}}); !noted) return noted;
   const auto copy = o_.data + '/' + checkpoint_name;
   if (auto made = make_empty_directory(copy); !made) return error{errc::io_failed, made.error().context};
+  // Finalizing an upgrade changes the node record, and the manifest must have the one in the checkpoint.
+  const auto record = stored_identity(*o_.store);
+  if (!record) return error{errc::io_failed, "cannot read the node record"};
   if (auto made = o_.store->checkpoint(copy); !made) return made;
+  if (const auto after = stored_identity(*o_.store); !after || *after != *record)
+    return error{errc::io_failed, "the upgrade was finalized while the backup started; repeat the command"};
   // What else a node cannot go on without: which shards are not found whole, which entries ended it, who did what.
   for (const auto* name : {accepted_loss::file_name, apply_marker::file_name, audit_file}) {
     std::error_code wrong;
@@ -127,7 +139,7 @@ result<void> backup_task::prepare(const order& what, backup_manifest& manifest) 
   manifest.commit = version_commit;
   manifest.created = time_text(unix_now());
   manifest.node = o_.node;
-  manifest.identity = o_.identity;
+  manifest.identity = *record;
   manifest.not_whole = what.not_whole;
   const auto names = files_below(copy);
   if (!names) return names.error();

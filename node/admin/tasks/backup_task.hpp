@@ -22,7 +22,6 @@ struct backup_options {
   std::string data; ///< the node's directory
   std::shared_ptr<rocks_store> store;
   std::string node;
-  codec::node_record identity;
   std::uint64_t bytes_per_s = 0; ///< 0 = as fast as it goes
   std::uint64_t reserve = 0;     ///< what has to stay free where the copy goes
   std::shared_ptr<audit_log> audit;
