@@ -5,6 +5,7 @@
 #include "actors/common/operation.hpp"
 #include "actors/gateway/zaqar/query_string.hpp"
 #include "actors/gateway/zaqar/signed_url.hpp"
+#include "cluster/identity/credential.hpp"
 
 #include <functional>
 #include <memory>
@@ -50,6 +51,8 @@ struct step {
   std::shared_ptr<operation> what;
   std::function<step(const operation_result&)> then;
   bool allow_cached_settings = false;
+  /// A right that this operation needs beyond that of its route. Not for the first step.
+  std::optional<identity::right> need;
 };
 
 using handler = step (*)(request&);

@@ -63,6 +63,7 @@ bool take_step(step next, conversation& talk, plan& made) {
   }
   made.what = std::move(next.what);
   made.options.allow_cached_settings = next.allow_cached_settings;
+  if (next.need) made.needs = identity::demand{*next.need, talk.asked.account, talk.asked.queue};
   talk.then = std::move(next.then);
   return true;
 }

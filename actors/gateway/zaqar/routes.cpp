@@ -8,6 +8,7 @@ namespace {
 using identity::right;
 
 // The busiest routes come first. Sharing needs an owner, because a URL outlives the key that created it.
+// Workers of any role begin with a PUT of their queue; it needs an owner only if it creates the queue.
 // clang-format off
 constexpr std::array route_table = {
     route{"POST",   "/v2/queues/@/messages",                right::insert, post_messages,   "zaqar_post"},
@@ -22,7 +23,7 @@ constexpr std::array route_table = {
     route{"DELETE", "/v1.1/queues/@/messages",              right::take,   pop_as_in_v1_1,  "zaqar_delete"},
     route{"GET",    "/v2/queues",                           right::read,   show_queues},
     route{"GET",    "/v2/queues/@",                         right::read,   show_queue},
-    route{"PUT",    "/v2/queues/@",                         right::manage, create_queue},
+    route{"PUT",    "/v2/queues/@",                         right::known,  create_queue},
     route{"PATCH",  "/v2/queues/@",                         right::manage, patch_queue},
     route{"DELETE", "/v2/queues/@",                         right::manage, delete_queue},
     route{"GET",    "/v2/queues/@/stats",                   right::read,   show_stats},

@@ -2,28 +2,35 @@
 import logging
 import uuid
 
-from zaqarclient.queues import client
+from zaqarclient.queues.v2 import client
 from zaqarclient.transport import errors
 
 import matrix
 from zaqar_client import Failed, Zaqar, eq
 
 
-def connect(z):
-    auth = {'backend': 'noauth', 'options': {'os_project_id': z.project}}
-    if matrix.corner.tls:
-        auth['options']['os_cacert'] = matrix.certificates() + '/http-ca.pem'
-    library = client.Client(f'{matrix.corner.scheme}://127.0.0.1:{z.ports[0]}', 2, {'auth_opts': auth})
-    library.client_uuid = str(uuid.uuid4())
-    if z.token:  # its own way to a token leads through Keystone
-        library.transport().client.session.headers['X-Auth-Token'] = z.token
-    return library
+class Library(client.Client):
+    """Sends a key as its token. The library's own way to get a token leads through Keystone."""
+
+    def __init__(self, z):
+        auth = {'backend': 'noauth', 'options': {'os_project_id': z.project}}
+        super().__init__(f'{matrix.corner.scheme}://127.0.0.1:{z.ports[0]}', 2, {'auth_opts': auth})
+        self.client_uuid, self.token = str(uuid.uuid4()), z.token
+
+    def _request_and_transport(self):
+        request, transport = super()._request_and_transport()
+        transport.client.session.trust_env = False
+        if self.token:
+            request.headers['X-Auth-Token'] = self.token
+        if matrix.corner.tls:
+            request.cert = matrix.certificates() + '/http-ca.pem'
+        return request, transport
 
 
 def python_zaqarclient_works(node):
     logging.disable(logging.CRITICAL)
     z = Zaqar([node.zaqar])
-    library = connect(z)
+    library = Library(z)
     queue = library.queue('q', force_create=True)
     queue.metadata(new_meta={'colour': 'green', '_default_message_ttl': 600})
     eq((z.get(z.queue)['colour'], [q.name for q in library.queues()[0]]), ('green', ['q']))
