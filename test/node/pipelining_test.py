@@ -12,6 +12,7 @@ import matrix  # noqa: E402
 from burrow_cluster import Cluster  # noqa: E402
 from burrow_node import SHIM, Checks, Client, Node, operator_token  # noqa: E402
 from pipelined import Pipeline, request  # noqa: E402
+from ports import free_ports  # noqa: E402
 
 QUEUE = '/v1.0/shop/q'
 SLOW = {'LD_PRELOAD': SHIM, 'BURROW_SYNC_DELAY_MS': '20'}
@@ -74,7 +75,8 @@ def worker_rounds(checks, node):
 
 
 def rights_and_rates(checks):
-    with Node(arguments=['--auth', 'keys']) as node:
+    zaqar, = free_ports(1)
+    with Node(arguments=['--auth', 'keys', '--zaqar', f'127.0.0.1:{zaqar}']) as node:
         node.start()
         keys = matrix.Keys(node)
         keys.order('tenants', action='create', tenant='shop')
@@ -92,6 +94,11 @@ def rights_and_rates(checks):
                      got == [201, 403, 201, 401, 201, 403, 201, 403, 201, 201] and stored == list('024689'), f'{got} {stored}')
         denied = node.client().call('POST', QUEUE + '/~ack?take=true&hide=60', {'messages': [{'id': '0'}]}, key('producer'))
         checks.check('a producer cannot acknowledge and take', denied.status == 403, denied.body)
+        with Pipeline(socket.create_connection(('127.0.0.1', zaqar), 60)) as line:
+            client_id = {'Client-ID': '3381af92-2b9e-11e3-b191-71861300734c'}
+            got = [a.status for a in line.exchange([request('PUT', QUEUE + '/m', b'x', owner),
+                                                    request('PUT', '/v2/queues/z', b'', {**owner, **client_id})])]
+        checks.check("a request of another dialect that was read ahead acts on its key's account", got == [201, 201], got)
     with Node(arguments=['--limits-requests', '5']) as node:
         node.start()
         with connect(node) as line:

@@ -83,6 +83,14 @@ TEST_CASE("a pipelined body is charged to its account's buffers") {
   CHECK(world.get("/v1.0/a/q/large").status == 404);
 }
 
+TEST_CASE("small pipelined requests are merged only while their account has buffers for them") {
+  auto options = options_for_tests();
+  options.buffered_bytes_max = 1;
+  gateway_world world{std::move(options)};
+  CHECK(pipelined_statuses(world, std::vector(3, request_with("PUT /v1.0/a/q/m", "x"))) == "201 204 204");
+  CHECK(world.service->submitted == 3);
+}
+
 const std::string ack_and_take =
     request_with("POST /v1.0/a/q/~ack?take=true&hide=60", R"({"messages": [{"id": "done"}]})");
 

@@ -102,4 +102,7 @@ def ends(t):
         eq(statuses(line.exchange([put('d', Connection='close'), put('late')])), [201])
     with pipeline(t) as line:
         eq(statuses(line.exchange([put('e'), put('f'), put('bad', Host='twice'), put('late')])), [201, 201, 400])
-    eq(t.ids(), list('abcdef'))
+    with pipeline(t) as line:
+        last = request('GET', t.q + '/g', headers={'Connection': 'close'})
+        eq(statuses(line.exchange([put('g'), last, put('late')])), [201, 200])
+    eq(t.ids(), list('abcdefg'))

@@ -243,9 +243,13 @@ std::size_t http_exchange::merge_ahead(operation& first) {
   if (dialect_->is_signed(request_) || !is_for_dialect(request_, access_.pages())) return 0;
   if (foreign_page_problem(request_, *dialect_, home_.shared().options)) return 0;
   accept_request();
+  if (!access_.verify_signature()) return 0; // as in ask_dialect(): it also names the tenant, which the plan needs
   plan_call();
   auto& made = call_->made;
-  if (!is_mergeable(made) || !can_merge(first, *made.what) || !access_.authorize(made)) return 0;
+  if (!is_mergeable(made) || !can_merge(first, *made.what)) return 0;
+  // Only one request per connection is free of charge. If the account has no room, this one just waits for its turn.
+  const auto uncharged = std::min(body_read_, limits::http_uncharged_bytes) + arena_.text.size() + sizeof(*this);
+  if (!held_.take(access_.payer(*dialect_), uncharged) || !access_.authorize(made)) return 0;
   const auto items = item_count(*made.what);
   merge_into(first, *made.what);
   return items;

@@ -15,11 +15,12 @@ http_pipeline::http_pipeline(io_thread& home, connection& owner, const connectio
     , current_(std::make_unique<http_exchange>(home, owner, peer)) {}
 
 io_task<void> http_pipeline::serve() {
-  while (current_->keeps_alive() && !connection_.is_closed()) {
+  bool open = current_->keeps_alive();
+  while (open && !connection_.is_closed()) {
     const bool served = co_await current_->serve();
     merged_.clear();
-    if (!served || !current_->keeps_alive()) break;
-    if (next_) current_ = std::move(next_);
+    open = served && current_->keeps_alive();
+    if (open && next_) current_ = std::move(next_); // it is served even if it has asked to close
   }
   next_.reset();
 }
