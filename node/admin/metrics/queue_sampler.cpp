@@ -1,12 +1,16 @@
 #include "node/admin/metrics/queue_sampler.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace burrow {
 namespace {
 
 /// Time alone can change a queue without a log entry, for example when a message expires.
 constexpr duration shard_listing_age_max = std::chrono::seconds(60);
+/// An overloaded shard may not respond. Its previous figures are kept for this long, because missing series would look
+/// like empty queues to an autoscaler.
+constexpr duration silent_shard_kept = std::chrono::minutes(5);
 /// A busy queue is often empty. Its series stay for this long, so that they do not come and go between scrapes.
 constexpr duration empty_queue_kept = std::chrono::minutes(10);
 /// A replica does nothing else while it reads a page.
@@ -31,6 +35,15 @@ void keep_emptied_queues(std::vector<queue_figures>& listed, const std::vector<q
   for (const auto& one : before)
     if (!names.contains(one.name) && now < one.last_used + empty_queue_kept)
       listed.push_back({.name = one.name, .shard = one.shard, .last_used = one.last_used});
+}
+
+void reuse_details(queue_figures& figures, const std::vector<queue_figures>& before) {
+  const auto previous = std::ranges::find(before, figures.name, &queue_figures::name);
+  if (previous == before.end() || !previous->has_details) return;
+  figures.has_details = true;
+  figures.oldest_visible = figures.counts.visible > 0 ? previous->oldest_visible : no_instant;
+  figures.minute = previous->minute;
+  figures.holds_dead_letters = previous->holds_dead_letters;
 }
 
 shard_question accounts_page(shard_id shard, const tenant_id& after) {
@@ -138,7 +151,10 @@ queue_sample queue_sampler::take(const node_status& own, const job& self) {
     trim_queues(figures.queues, most_.queues);
     current[shard] = {std::move(figures), applied[shard], now};
   }
-  cache_ = std::move(current);
+  for (auto& [shard, cached] : cache_)
+    if (applied.contains(shard) && !current.contains(shard) && now < cached.listed_at + silent_shard_kept)
+      current[shard] = std::move(cached);
+  auto before = std::exchange(cache_, std::move(current));
 
   queue_sample out;
   std::vector<queue_figures*> selected;
@@ -148,7 +164,10 @@ queue_sample queue_sampler::take(const node_status& own, const job& self) {
   }
   select_queues(selected, most_.queues);
   if (!self.is_cancelled()) read_details(selected);
-  for (const auto* const one : selected) out[one->shard].queues.push_back(*one);
+  for (auto* const one : selected) {
+    if (!one->has_details) reuse_details(*one, before[one->shard].figures.queues);
+    out[one->shard].queues.push_back(*one);
+  }
   limit_accounts(out, most_.accounts);
   return out;
 }
