@@ -20,13 +20,21 @@ void note_order(audit_log& to, const answered_request& r) {
             {{"method", std::string(r.method)}, {"path", std::string(r.path)}}});
 }
 
+void note_operation(audit_log& to, const audited_operation& done) {
+  auto line = audit_line_of(done);
+  if (!line) return;
+  // A tenant's flood must not reduce an operator's action to a summary, nor its refused requests its own purges.
+  if (done.request.admin || (done.key != nullptr && done.key->role == identity::role::operator_))
+    return to.later(std::move(*line));
+  const auto allowance = done.what.queue.tenant + (line->outcome == "refused" ? "/refused" : "");
+  to.later_limited(allowance, std::move(*line));
+}
+
 } // namespace
 
 void audit_requests(gateway_options& of, const std::shared_ptr<audit_log>& to) {
   of.administrative = [to](const answered_request& r) { note_order(*to, r); };
-  of.audited = [to](const audited_operation& done) {
-    if (auto line = audit_line_of(done)) to->later_limited(done.what.queue.tenant, std::move(*line));
-  };
+  of.audited = [to](const audited_operation& done) { note_operation(*to, done); };
   of.refused = [to](identity::refusal why, std::string_view client, const identity::credential* who) {
     to->count("refused", std::string(to_string(why)), audit_name(who != nullptr ? who->id : "", client));
   };
