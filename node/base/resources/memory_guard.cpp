@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <sstream>
 #include <thread>
@@ -27,26 +28,29 @@ std::uint64_t anonymous_memory_bytes() {
 }
 
 memory_guard::memory_guard(std::uint64_t limit_bytes, std::function<std::uint64_t()> measure)
-    : limit_bytes_(limit_bytes)
+    : short_bytes_(limit_bytes / 100 * 65)
+    , full_bytes_(limit_bytes / 100 * 70)
     , measure_(std::move(measure)) {}
 
-bool memory_guard::check_short(clock::time_point now) {
-  const std::lock_guard lock(mutex_);
-  if (now - measured_at_ < memory_measured_every) return short_;
+std::uint64_t memory_guard::used_bytes(clock::time_point now) {
+  const std::unique_lock lock(mutex_, std::try_to_lock);
+  if (!lock.owns_lock() || now - measured_at_ < memory_measured_every) return used_bytes_;
   measured_at_ = now;
-  const auto threshold = limit_bytes_ / 100 * (short_ ? 55 : 65);
-  short_ = measure_() > threshold;
-  if (short_ && now - released_at_ >= memory_released_every) {
+  used_bytes_ = measure_();
+  if (used_bytes_ > short_bytes_ && now - released_at_ >= memory_released_every) {
     released_at_ = now;
     release_free_memory();
-    short_ = measure_() > threshold;
+    used_bytes_ = measure_();
   }
-  return short_;
+  return used_bytes_;
 }
+
+bool memory_guard::check_short(clock::time_point now) { return used_bytes(now) > short_bytes_; }
 
 void memory_guard::wait_for_room() {
   const auto until = clock::now() + memory_wait_max;
-  while (check_short() && clock::now() < until) std::this_thread::sleep_for(memory_measured_every);
+  for (auto now = clock::now(); now < until && used_bytes(now) > full_bytes_; now = clock::now())
+    std::this_thread::sleep_for(memory_measured_every);
 }
 
 } // namespace burrow

@@ -2,6 +2,7 @@
 // at once, and some memory (copies in transit, table indexes, fragmentation) has none. So the total is measured.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -19,18 +20,21 @@ class memory_guard {
 
   explicit memory_guard(std::uint64_t limit_bytes, std::function<std::uint64_t()> measure = anonymous_memory_bytes);
 
-  /// Measures at most once per 5 ms. Memory becomes short at 65 % of the limit, and stays so until it is below 55 %.
-  /// The rest is for work that was already admitted, and for the kernel's socket buffers.
+  /// Memory is short above 65 % of the limit. The rest is for work that was already admitted, and for the kernel's
+  /// socket buffers.
   [[nodiscard]] bool check_short(clock::time_point now = clock::now());
-  /// Blocks while memory is short, but at most 100 ms: only takes can drain the backlog that may be the cause.
+  /// Blocks above 70 % of the limit, but at most 100 ms: only takes can drain the backlog that may be the cause.
   void wait_for_room();
 
  private:
-  const std::uint64_t limit_bytes_;
+  /// Measures at most once per 5 ms, and never waits for another thread's measurement.
+  [[nodiscard]] std::uint64_t used_bytes(clock::time_point now);
+
+  const std::uint64_t short_bytes_, full_bytes_;
   const std::function<std::uint64_t()> measure_;
-  std::mutex mutex_;
+  std::atomic<std::uint64_t> used_bytes_{0};
+  std::mutex mutex_; ///< guards what follows
   clock::time_point measured_at_, released_at_;
-  bool short_ = false;
 };
 
 } // namespace burrow

@@ -65,6 +65,7 @@ void resolve_automatic_settings(loaded_settings& loaded, const machine_resources
   for (const auto& one : automatic_settings) {
     const auto& row = *std::ranges::find_if(settings_table(), [&](const auto& r) { return is_row_of(r, one); });
     if (loaded.is_set(row.key) && values.*one.target != automatic_value) continue;
+    loaded.sources[static_cast<std::size_t>(&row - settings_table().data())] = "default"; // which `auto` is
     const auto detected =
         one.target == &settings::cores ? machine.cores : machine.memory_bytes / limits::mib * limits::mib;
     values.*one.target = std::clamp(one.derive != nullptr ? one.derive(values) : detected, row.low, row.high);

@@ -116,6 +116,7 @@ TEST_CASE("an explicit value overrides auto, and auto overrides an earlier value
   const auto loaded = load_settings({"--resources-cores=8", "--resources-memory=8GiB", "--http-threads=auto"},
                                     {"BURROW_HTTP_THREADS=1"});
   CHECK(loaded.value().values.http_threads == 4);
+  CHECK_FALSE(loaded.value().is_set("http.threads"));
   CHECK(load_settings({"--resources-cores=auto"}, {}).value().values.cores == detect_resources().cores);
   CHECK_FALSE(load_settings({"--http-threads=0"}, {}).ok());
   CHECK_FALSE(load_settings({"--shards=auto"}, {}).ok());
@@ -127,7 +128,7 @@ TEST_CASE("a cluster before version 5 runs no more gateways than a shard remembe
   CHECK(http_threads_before_version_5(16, 64) == 1);
 }
 
-TEST_CASE("memory is short from 65 % of the limit until it is below 55 %") {
+TEST_CASE("memory is short above 65 % of the limit") {
   std::uint64_t used = 0;
   memory_guard guard(1000, [&used] { return used; });
   auto now = memory_guard::clock::now();
@@ -137,7 +138,6 @@ TEST_CASE("memory is short from 65 % of the limit until it is below 55 %") {
   };
   CHECK_FALSE(is_short_at(640));
   CHECK(is_short_at(660));
-  CHECK(is_short_at(560));
-  CHECK_FALSE(is_short_at(540));
+  CHECK_FALSE(is_short_at(640));
   CHECK(anonymous_memory_bytes() > 0);
 }

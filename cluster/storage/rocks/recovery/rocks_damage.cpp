@@ -15,6 +15,12 @@ constexpr std::size_t merged_at_least = 4;
 /// A merge is not to be interrupted, and the end of a node waits for it.
 constexpr std::uint64_t merged_bytes_max = std::uint64_t{512} << 20;
 
+/// Another compaction may fail at the same time. The last phrase is about the header of a blob file.
+bool is_about_blob(const std::string& text) {
+  return text.find("blob") != std::string::npos || text.find("Blob") != std::string::npos ||
+         text.find("Column family ID mismatch") != std::string::npos;
+}
+
 } // namespace
 
 std::optional<std::uint64_t> table_named_in(const std::string& text) {
@@ -36,7 +42,7 @@ void damage_listener::OnBackgroundError(rocksdb::BackgroundErrorReason reason, r
   if (reason != rocksdb::BackgroundErrorReason::kCompaction || !rocks_unreadable(*error)) return;
   auto text = error->ToString();
   const auto table = table_named_in(text);
-  if (!table && expects_blob_errors_) *error = rocksdb::Status::OK(); // the reclaimer finds the blob
+  if (!table && expects_blob_errors_ && is_about_blob(text)) *error = rocksdb::Status::OK(); // the reclaimer finds it
   if (!table) return; // not of a block: something is wrong with the order of keys or tables
   *error = rocksdb::Status::OK();
   const std::lock_guard lock(mutex_);
