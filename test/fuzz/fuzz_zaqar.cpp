@@ -46,14 +46,14 @@ void check_operation(const operation& what) {
   for (const auto& body : what.bodies) BURROW_ASSERT(json_is_valid(body.view()));
 }
 
-/// Posts and patches read the settings first. Every other operation fails.
+/// Most requests that change something read the settings first. Every other operation fails.
 void check_request(const dialect& spoken, http_request& request) {
   static_cast<void>(spoken.demand_of(request));
   auto made = spoken.begin(request);
   operation_result outcome;
   for (bool goes_on = !made.answer; goes_on; goes_on = spoken.goes_on(request, made, outcome)) {
     check_operation(*made.what);
-    queue::settings_answer settings{{}, 1};
+    queue::settings_answer settings{{}, request.method_text == "PUT" ? 0U : 1U};
     settings.value.rules.default_hide_s = 5;
     outcome.what = error{errc::unknown_outcome};
     if (std::holds_alternative<queue::get_settings>(made.what->what)) outcome.what = settings;

@@ -10,7 +10,7 @@ REQUESTS = {
     'insert': [('POST', Q + '/messages')],
     'take': [('POST', Q + '/claims'), ('PATCH', Q + '/claims/c'), ('DELETE', Q + '/claims/c'), ('DELETE', Q + '/messages/m'),
              ('DELETE', Q + '/messages?pop=1'), ('DELETE', '/v1.1/queues/q/messages?pop=1')],
-    'manage': [('PUT', Q), ('PATCH', Q), ('POST', Q + '/purge'), ('POST', Q + '/share'), ('DELETE', Q)]}
+    'manage': [('PUT', '/v2/queues/new'), ('PATCH', Q), ('POST', Q + '/purge'), ('POST', Q + '/share'), ('DELETE', Q)]}
 
 
 def with_key(z, **fields):
@@ -25,6 +25,8 @@ def each_role_has_its_rights(z):
         for right, requests in REQUESTS.items():
             for method, path in requests:
                 eq(client.send(method, path).status == 403, right not in rights, f'{role}: {method} {path}')
+        z.send('PUT', Q)
+        client.call(204, 'PUT', Q)
 
 
 def strangers_are_refused(z):

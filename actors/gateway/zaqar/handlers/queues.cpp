@@ -96,6 +96,16 @@ step purge_and_respond(const request& r, queue::purge what) {
   return perform<queue::purge_reply>(r.ref(), what, [](const queue::purge_reply&) -> step { return empty_response(); });
 }
 
+step create_as_owner(const request& r, const queue::settings_change& values) {
+  auto next =
+      perform<queue::settings_reply>(r.ref(), creation(r, values), [&r](const queue::settings_reply& reply) -> step {
+        if (reply.problem != errc::ok && reply.problem != errc::already_exists) return refusal_of(error{reply.problem});
+        return with_location(empty_response(reply.problem == errc::ok ? 201 : 204), r.queue_path());
+      });
+  next.need = identity::right::manage;
+  return next;
+}
+
 void append_strings(std::string& out, const std::set<std::string>& items) {
   out += '[';
   for (const auto& item : items) json_string(out.append(out.ends_with('[') ? "" : ", "), item);
@@ -117,13 +127,12 @@ step create_queue(request& r) {
   if (const auto* const why = std::get_if<refusal>(&wanted)) return *why;
   auto change = change_between({}, std::move(std::get<metadata>(wanted)));
   if (const auto* const why = std::get_if<refusal>(&change)) return *why;
-  return perform<queue::settings_reply>(r.ref(), creation(r, std::move(std::get<queue::settings_change>(change))),
-                                        [&r](const queue::settings_reply& reply) -> step {
-                                          if (reply.problem != errc::ok && reply.problem != errc::already_exists)
-                                            return refusal_of(error{reply.problem});
-                                          return with_location(empty_response(reply.problem == errc::ok ? 201 : 204),
-                                                               r.queue_path());
-                                        });
+  return perform<queue::settings_answer>(
+      r.ref(), queue::get_settings{},
+      [&r, values = std::move(std::get<queue::settings_change>(change))](const queue::settings_answer& found) -> step {
+        if (found.revision != 0) return with_location(empty_response(), r.queue_path());
+        return create_as_owner(r, values);
+      });
 }
 
 step show_queue(request& r) {
