@@ -69,7 +69,9 @@ ttl_choice ttl_with_grace(const work& w, const queue_record& q, const message& m
 void name_claim(work& w, queue_state& q, const std::vector<message>& taken, duration hide) {
   remembered_claim record;
   record.claim = taken.front().claim;
-  for (const auto& m : taken) record.places.push_back(m.place);
+  // A take of hidden messages at given places can take one of them twice.
+  for (const auto& m : taken)
+    if (std::ranges::find(record.places, m.place) == record.places.end()) record.places.push_back(m.place);
   keyed_request key; // a claim's id is new, so there is nothing to look up
   key.rest = key_of_claim(record.claim);
   key.window = hide;

@@ -110,6 +110,16 @@ TEST_CASE_FIXTURE(named_claims_fixture, "a named claim ends with its queue and w
   CHECK(!show(id).claim);
 }
 
+TEST_CASE_FIXTURE(named_claims_fixture, "a named claim that took a message twice holds it once") {
+  put(named({"a"}));
+  auto twice = named_take(2);
+  twice.match_hidden = true;
+  twice.only.assign(2, read("a").place);
+  const auto id = run_one<queue::take_reply>(twice).items.at(0).claim;
+  CHECK(renew(id, 0s).items.size() == 1);
+  CHECK(check() == "");
+}
+
 TEST_CASE_FIXTURE(named_claims_fixture, "a named claim beyond the limit of keys takes nothing") {
   put(named({"a", "b"}));
   const auto id = claim_by_name(1);

@@ -138,7 +138,11 @@ take_reply queue_model::take(turn& t, const queue::take& what, const take_reply&
   if (went_far && out.count == 0) out.more = true;
   if (what.named && out.count > 0) {
     const claim_id claim = out.items.front().claim;
-    t.memory.keys[claim_key(claim)] = {{}, t.now() + *what.hide, {}, true, false, claim, out, {}};
+    auto& record = t.memory.keys[claim_key(claim)] = {{}, t.now() + *what.hide, {}, true, false, claim, out, {}};
+    std::set<place> seen;
+    record.taken.items.clear();
+    for (const auto& m : out.items)
+      if (seen.insert(m.place).second) record.taken.items.push_back(m);
   }
   out.queue_exists = !t.list.empty();
   out.visible_left = !takeable(t.ref, t.list, true).empty();
