@@ -16,12 +16,13 @@ groups:
           summary: '{{ $value }} shards have no leader, so their queues are unavailable.'
           runbook_url: alerts.md#burrowshardwithoutleader
 
+      # With service discovery, nodes that are gone have no series at all.
       - alert: BurrowClusterUnreachable
-        expr: max by (cluster) (up{job="burrow"}) == 0
-        for: 2m
+        expr: max by (cluster) (up{job="burrow"}) == 0 or absent(up{job="burrow"})
+        for: 1m
         labels: {severity: critical}
         annotations:
-          summary: 'Prometheus cannot scrape any node.'
+          summary: 'No node can be scraped: the cluster is down, has lost its majority, or is unreachable.'
           runbook_url: alerts.md#burrowclusterunreachable
 
       - alert: BurrowZoneDown

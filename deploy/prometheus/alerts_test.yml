@@ -7,6 +7,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'burrow_shards_without_leader{instance="n1"}', values: '0 0 65 65 65 0'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
     promql_expr_test:
       - expr: &firing count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 2m
@@ -22,6 +23,7 @@ tests:
       - {series: 'burrow_member_up{instance="n1", member="n2", member_zone="b"}', values: '0x10'}
       - {series: 'burrow_member_up{instance="n2", member="n2", member_zone="b"}', values: '1x10'}
       - {series: 'burrow_member_up{instance="n3", member="n2", member_zone="b"}', values: '1x10'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
     promql_expr_test:
       - {expr: *firing, eval_time: 10m, exp_samples: []}
 
@@ -31,8 +33,16 @@ tests:
       - {series: 'up{instance="n1", job="burrow"}', values: '0x5'}
       - {series: 'up{instance="n2", job="burrow"}', values: '0x5'}
     promql_expr_test:
+      - {expr: *firing, eval_time: 0m, exp_samples: []}
+      - {expr: *firing, eval_time: 2m, exp_samples: [{labels: '{alertname="BurrowClusterUnreachable"}', value: 1}]}
+
+  - name: all targets disappear
+    interval: 1m
+    input_series:
+      - {series: 'up{instance="n1", job="burrow"}', values: '1 1 stale'}
+    promql_expr_test:
       - {expr: *firing, eval_time: 1m, exp_samples: []}
-      - {expr: *firing, eval_time: 3m, exp_samples: [{labels: '{alertname="BurrowClusterUnreachable"}', value: 1}]}
+      - {expr: *firing, eval_time: 4m, exp_samples: [{labels: '{alertname="BurrowClusterUnreachable"}', value: 1}]}
 
   - name: a zone is down, and later the lack of redundancy is reported
     interval: 1m
@@ -59,6 +69,7 @@ tests:
     input_series:
       - {series: 'burrow_member_up{instance="n1", member="n1", member_zone="a"}', values: '1x10'}
       - {series: 'burrow_member_up{instance="n1", member="n4", member_zone="a"}', values: '0x10'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
     promql_expr_test:
       - {expr: *firing, eval_time: 6m, exp_samples: [{labels: '{alertname="BurrowNodeDown"}', value: 1}]}
 
@@ -69,6 +80,7 @@ tests:
       - {series: 'burrow_cluster_can_lose{instance="n1", failure="node"}', values: '0x30'}
       - {series: 'burrow_shards_in_one_zone{instance="n1"}', values: '65x30'}
       - {series: 'burrow_member_up{instance="n1", member="n1", member_zone="a"}', values: '1x30'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
     promql_expr_test:
       - {expr: *firing, eval_time: 30m, exp_samples: []}
 
@@ -101,6 +113,7 @@ tests:
       - {series: 'burrow_member_up{instance="n1", member="n2", member_zone="b"}', values: '1x10'}
       - {series: 'burrow_member_up{instance="n1", member="n3", member_zone="c"}', values: '1x10'}
       - {series: 'burrow_shards_in_one_zone{instance="n1"}', values: '2x10'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
     promql_expr_test:
       - {expr: *firing, eval_time: 6m, exp_samples: [{labels: '{alertname="BurrowShardsInOneZone"}', value: 1}]}
 
@@ -108,6 +121,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'burrow_replica_lag_entries{instance="n1"}', values: '2000+1000x25 25000-2000x10'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
     promql_expr_test:
       - {expr: *firing, eval_time: 21m, exp_samples: [{labels: '{alertname="BurrowReplicaLagRising"}', value: 1}]}
       - {expr: *firing, eval_time: 33m, exp_samples: []}
@@ -125,6 +139,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'burrow_node_starting{instance="n1"}', values: '1x11 0'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
     promql_expr_test:
       - {expr: *firing, eval_time: 9m, exp_samples: []}
       - {expr: *firing, eval_time: 11m, exp_samples: [{labels: '{alertname="BurrowNodeStuckStarting"}', value: 1}]}
@@ -134,6 +149,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'process_start_time_seconds{instance="n1", job="burrow"}', values: '0+60x6'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
     promql_expr_test:
       - {expr: *firing, eval_time: 3m, exp_samples: []}
       - {expr: *firing, eval_time: 6m, exp_samples: [{labels: '{alertname="BurrowNodeRestarting"}', value: 1}]}
@@ -143,6 +159,7 @@ tests:
     input_series:
       - {series: 'burrow_shards_damaged{instance="n1"}', values: '0 1x3'}
       - {series: 'burrow_shards_quarantined{instance="n1"}', values: '0x4'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
     promql_expr_test:
       - {expr: *firing, eval_time: 0m, exp_samples: []}
       - {expr: *firing, eval_time: 3m, exp_samples: [{labels: '{alertname="BurrowShardOutOfService"}', value: 1}]}
@@ -152,6 +169,7 @@ tests:
     input_series:
       - {series: 'burrow_disk_used_ratio{instance="n1"}', values: '0.4+0.002x280'}
       - {series: 'burrow_disk_low{instance="n1"}', values: '0x269 1x10'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
     promql_expr_test:
       - {expr: *firing, eval_time: 40m, exp_samples: []}
       - {expr: *firing, eval_time: 90m, exp_samples: [{labels: '{alertname="BurrowDiskFillingUp"}', value: 1}]}
@@ -171,6 +189,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'burrow_inserts_paused{instance="n1", reason="memory"}', values: '1x15'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
     promql_expr_test:
       - {expr: *firing, eval_time: 12m, exp_samples: [{labels: '{alertname="BurrowInsertsPaused"}', value: 1}]}
 
@@ -180,6 +199,7 @@ tests:
       - {series: 'burrow_log_sync_seconds_bucket{instance="n1", le="0.1"}', values: '0+90x20'}
       - {series: 'burrow_log_sync_seconds_bucket{instance="n1", le="0.3"}', values: '0+100x20'}
       - {series: 'burrow_log_sync_seconds_bucket{instance="n1", le="+Inf"}', values: '0+100x20'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
     promql_expr_test:
       - {expr: *firing, eval_time: 12m, exp_samples: [{labels: '{alertname="BurrowSlowSync"}', value: 1}]}
 
@@ -188,6 +208,7 @@ tests:
     input_series:
       - {series: 'burrow_time_seconds{instance="n1"}', values: '0.5+60x15'}
       - {series: 'burrow_time_seconds{instance="n2"}', values: '0.1+60x15'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
     promql_expr_test:
       - {expr: *firing, eval_time: 11m, exp_samples: [{labels: '{alertname="BurrowClockOffset"}', value: 1}]}
 
@@ -196,6 +217,7 @@ tests:
     input_series:
       - {series: 'burrow_http_certificate_expiry_seconds{instance="n1"}', values: '432000x19 9000000'}
       - {series: 'burrow_certificate_expiry_seconds{instance="n1"}', values: '0x20'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
     promql_expr_test:
       - {expr: *firing, eval_time: 16m, exp_samples: [{labels: '{alertname="BurrowCertificateExpiring"}', value: 1}]}
       - {expr: *firing, eval_time: 20m, exp_samples: []}
@@ -204,6 +226,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'burrow_certificate_reload_failing{instance="n1"}', values: '1x19 0'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
     promql_expr_test:
       - {expr: *firing, eval_time: 16m, exp_samples: [{labels: '{alertname="BurrowCertificateReloadFailing"}', value: 1}]}
       - {expr: *firing, eval_time: 20m, exp_samples: []}
@@ -213,6 +236,7 @@ tests:
     input_series:
       - {series: 'burrow_http_insert_seconds_bucket{instance="n1", le="0.1"}', values: '0+50x20 1100+100x10'}
       - {series: 'burrow_http_insert_seconds_count{instance="n1"}', values: '0+100x31'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
     promql_expr_test:
       - {expr: *firing, eval_time: 15m, exp_samples: [{labels: '{alertname="BurrowSlowInserts"}', value: 1}]}
       - {expr: *firing, eval_time: 28m, exp_samples: []}
@@ -222,6 +246,7 @@ tests:
     input_series:
       - {series: 'burrow_http_requests_total{instance="n1", route="queue", status="5xx"}', values: '0+10x15'}
       - {series: 'burrow_http_requests_total{instance="n1", route="queue", status="2xx"}', values: '0+90x15'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
     promql_expr_test:
       - {expr: *firing, eval_time: 12m, exp_samples: [{labels: '{alertname="BurrowServerErrors"}', value: 1}]}
 
@@ -232,6 +257,7 @@ tests:
       - {series: 'burrow_queue_last_minute_messages{instance="n1", account="shop", queue="orders", event="claimed"}', values: '0x19 50x20'}
       - {series: 'burrow_queue_oldest_visible_age_seconds{instance="n1", account="shop", queue="orders"}', values: '0+60x19 60x20'}
       - {series: 'burrow_queue_dead_letters{instance="n1", account="shop", queue="orders"}', values: '0x40'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
     promql_expr_test:
       - {expr: *firing, eval_time: 14m, exp_samples: []}
       - {expr: *firing, eval_time: 16m, exp_samples: [{labels: '{alertname="BurrowQueueHasNoConsumer"}', value: 1}]}
@@ -252,6 +278,7 @@ tests:
       - {series: 'burrow_queue_last_minute_messages{instance="n1", account="shop", queue="orders", event="claimed"}', values: '5x40'}
       - {series: 'burrow_queue_oldest_visible_age_seconds{instance="n1", account="shop", queue="orders"}', values: '900+30x40'}
       - {series: 'burrow_queue_dead_letters{instance="n1", account="shop", queue="orders"}', values: '0x40'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
     promql_expr_test:
       - {expr: *firing, eval_time: 18m, exp_samples: [{labels: '{alertname="BurrowQueueFallingBehind"}', value: 1}]}
 
@@ -262,6 +289,7 @@ tests:
       - {series: 'burrow_queue_last_minute_messages{instance="n1", account="shop", queue="dead", event="claimed"}', values: '0x51'}
       - {series: 'burrow_queue_oldest_visible_age_seconds{instance="n1", account="shop", queue="dead"}', values: '0+60x51'}
       - {series: 'burrow_queue_dead_letters{instance="n1", account="shop", queue="dead"}', values: '0 3x17 stale 3x31'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
     promql_expr_test:
       - {expr: *firing, eval_time: 3m, exp_samples: [{labels: '{alertname="BurrowDeadLettersArriving"}', value: 1}]}
       - {expr: *firing, eval_time: 20m, exp_samples: []}
@@ -272,5 +300,6 @@ tests:
     input_series:
       - {series: 'burrow_account_refused_total{instance="n1", account="shop", reason="rate"}', values: '0+60x20'}
       - {series: 'burrow_account_refused_total{instance="n1", account="bank", reason="rights"}', values: '0+60x20'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
     promql_expr_test:
       - {expr: *firing, eval_time: 18m, exp_samples: [{labels: '{alertname="BurrowAccountLimited"}', value: 1}]}

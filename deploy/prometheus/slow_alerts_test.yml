@@ -8,6 +8,7 @@ tests:
     input_series:
       - {series: 'burrow_build_info{instance="n1", version="1"}', values: '1x320'}
       - {series: 'burrow_build_info{instance="n2", version="2"}', values: '1x320'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x2500'}
     promql_expr_test:
       - expr: &firing count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 23h
@@ -18,6 +19,7 @@ tests:
     interval: 5m
     input_series:
       - {series: 'burrow_backup_last_success_timestamp_seconds{instance="n1"}', values: '60x340'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x2500'}
     promql_expr_test:
       - {expr: *firing, eval_time: 26h, exp_samples: []}
       - {expr: *firing, eval_time: 27h, exp_samples: [{labels: '{alertname="BurrowBackupTooOld"}', value: 1}]}
@@ -27,6 +29,7 @@ tests:
     input_series:
       - {series: 'burrow_backup_last_success_timestamp_seconds{instance="n1"}', values: '0x360'}
       - {series: 'process_start_time_seconds{instance="n1", job="burrow"}', values: '7200x360'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x2500'}
     promql_expr_test:
       - {expr: *firing, eval_time: 27h, exp_samples: []}
       - {expr: *firing, eval_time: 29h, exp_samples: [{labels: '{alertname="BurrowBackupTooOld"}', value: 1}]}
@@ -35,6 +38,7 @@ tests:
     interval: 5m
     input_series:
       - {series: 'burrow_store_set_aside_timestamp_seconds{instance="n1"}', values: '1x320'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x2500'}
     promql_expr_test:
       - {expr: *firing, eval_time: 1h, exp_samples: [{labels: '{alertname="BurrowStoreSetAside"}', value: 1}]}
       - {expr: *firing, eval_time: 25h, exp_samples: []}
@@ -43,6 +47,7 @@ tests:
     interval: 5m
     input_series:
       - {series: 'burrow_upgrade_pending{instance="n1"}', values: '1x2500'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x2500'}
     promql_expr_test:
       - {expr: *firing, eval_time: 7d, exp_samples: []}
       - {expr: *firing, eval_time: 8d2h, exp_samples: [{labels: '{alertname="BurrowUpgradeNotFinalized"}', value: 1}]}
