@@ -8,10 +8,19 @@ namespace {
 constexpr int attempts_max = 3;
 constexpr duration attempt_pause{1'000};
 
-std::string unused_id(instant now, const hash128& cluster, const listing& existing) {
-  // This ends, because each step passes one of the existing manifests.
-  while (existing.contains(manifest_name(make_id(now, cluster)))) now = now + std::chrono::seconds{1};
-  return make_id(now, cluster);
+/// The id of the first second from `now` on that sorts after the cluster's other backups, even if a clock was ahead.
+std::string next_id(instant now, const hash128& cluster, const listing& existing) {
+  constexpr std::int64_t year_10000_s = 253'402'300'800;
+  const auto ids = backup_ids(existing, cluster);
+  auto low = now.ms / 1000;
+  for (auto high = year_10000_s - 1; !ids.empty() && low < high;) {
+    const auto middle = low + (high - low) / 2;
+    if (make_id({middle * 1000}, cluster) > ids.back())
+      high = middle;
+    else
+      low = middle + 1;
+  }
+  return make_id({low * 1000}, cluster);
 }
 
 /// The latest backup of this cluster. If its manifest is damaged, the next backup is a full one.
@@ -75,7 +84,7 @@ result<manifest> create_backup(cluster_access& cluster, target& to, const create
   const auto previous = previous_backup(to, *existing, options);
   if (!previous) return previous.error();
   manifest out;
-  out.id = unused_id(cluster.now(), options.cluster, *existing);
+  out.id = next_id(cluster.now(), options.cluster, *existing);
   out.program = options.program;
   out.cluster = options.cluster;
   out.routing = options.routing;
@@ -96,7 +105,7 @@ result<std::vector<std::string>> prune(target& in, const prune_options& options)
   bool all_readable = true;
   for (auto id = ids.rbegin(); id != ids.rend(); ++id) {
     unused->erase(manifest_name(*id));
-    if (options.keep > 0 && complete >= options.keep && *id != options.never_remove) {
+    if (options.keep > 0 && complete >= options.keep) {
       if (auto gone = in.remove(manifest_name(*id)); !gone) return gone.error();
       removed.push_back(*id);
       continue;

@@ -22,7 +22,6 @@ struct create_options {
 struct prune_options {
   hash128 cluster;            ///< objects of other clusters are never touched
   std::size_t keep = 0;       ///< complete backups; 0 keeps all
-  std::string never_remove{}; ///< the id of the latest backup, which is not the highest if a clock was set back
 };
 
 /// Removes old manifests, and then the objects that no manifest names, so it can stop at any point. Partial and

@@ -52,7 +52,7 @@ result<void> backup_driver::run_backup() {
   for (const auto& body : world_.moves_.seen()) (world_.moves_.is_gone(body) ? removed : stored).insert(body);
   const auto created = backup::create_backup(*this, target_, options_);
   ++(created ? world_.met_.backups : world_.met_.backups_failed);
-  static_cast<void>(backup::prune(target_, {options_.cluster, created ? 2U : 0U, created ? created->id : ""}));
+  static_cast<void>(backup::prune(target_, {options_.cluster, created ? 2U : 0U}));
   is_faulty_ = is_dead_ = false;
   check_target();
   if (!created) return created.error();

@@ -17,8 +17,11 @@ constexpr const char* invalid_path_detail = "The path must have at most 4000 byt
 
 bool is_path_text(const std::string& path) { return path.find('\0') == std::string::npos && path.size() <= 4000; }
 
+bool is_copying_store(const admin_context& admin) { return admin.backup->status()["state"] == "running"; }
+
 http_response backup_response(const admin_context& admin, int status) {
-  auto out = admin.backups->status(admin.single_backup_began);
+  // A copy of the store must not depend on shard 0, which may be the reason for it.
+  auto out = is_copying_store(admin) ? nlohmann::ordered_json() : admin.backups->status(admin.single_backup_began);
   if (out.is_null())
     out = admin.backup->status();
   else
@@ -63,8 +66,6 @@ result<void> start_single_node_backup(admin_context& admin, const admin_request&
   if (begun) admin.single_backup_began = read_clocks().wall;
   return begun;
 }
-
-bool is_copying_store(const admin_context& admin) { return admin.backup->status()["state"] == "running"; }
 
 http_response start_response(const admin_context& admin, const admin_request& request, const char* event,
                              const std::string& directory, const result<void>& begun) {
@@ -112,8 +113,9 @@ http_response serve_backup_create(admin_context& admin, const admin_request& req
 }
 
 http_response serve_backup_cancel(admin_context& admin, const admin_request& request) {
-  admin.backup->cancel(request.client, request.request_id);
-  if (const auto sent = admin.backups->cancel(request.client, request.request_id); !sent)
+  if (is_copying_store(admin))
+    admin.backup->cancel(request.client, request.request_id);
+  else if (const auto sent = admin.backups->cancel(request.client, request.request_id); !sent)
     return admin_error(request, problem_type::unavailable, sent.error().context);
   return backup_response(admin, 202);
 }

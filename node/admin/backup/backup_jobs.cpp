@@ -39,8 +39,7 @@ result<nlohmann::ordered_json> cluster_backups::run_backup(leased_job& work, bac
 
   // After a failure this only removes the objects that were left behind.
   const bool is_scheduled_target = is_configured_target(request.target);
-  const backup::prune_options pruning{options.cluster, created && is_scheduled_target ? o_.values.backup_keep : 0,
-                                      created ? created->id : ""};
+  const backup::prune_options pruning{options.cluster, created && is_scheduled_target ? o_.values.backup_keep : 0};
   const auto pruned = work.keep_lease() ? backup::prune(to, pruning) : std::vector<std::string>{};
   if (!created) return created.error();
   if (!pruned) spdlog::warn("cannot remove old backups: {}", pruned.error().context);

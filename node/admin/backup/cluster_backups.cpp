@@ -211,7 +211,7 @@ duration cluster_backups::watch_once() {
 duration cluster_backups::follow_schedule(backup_registry::values& values, const node_status& own) {
   const duration every = std::chrono::seconds(o_.values.backup_every);
   const auto interval = std::clamp(every / 4, busy_watch_interval, schedule_watch_interval);
-  if (!shards_led(own).contains({0})) return interval;
+  if (!shards_led(own).contains({0}) || o_.version->in_force() < queue::version_backups) return interval;
   const auto now = read_clocks().wall;
   const instant last{static_cast<std::int64_t>(parse_number(values[backup::scheduled_key]).value_or(0))};
   const auto latest_end = std::max(backup::decode_lease(values[backup::lease_key]).until, schedule_failed_);

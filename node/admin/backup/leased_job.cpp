@@ -112,15 +112,15 @@ result<void> leased_job::wait_until(job::clock::time_point deadline) {
 
 result<void> leased_job::pause(duration length) { return wait_until(job::clock::now() + length); }
 
-result<void> leased_job::report(const backup::job_progress& progress) {
+result<void> leased_job::report(const backup::job_progress& amounts) {
   {
     const std::lock_guard lock(mutex_);
-    status_["bytes"] = std::max(progress.total, progress.done);
-    status_["bytes_done"] = progress.done;
-    status_["bytes_copied"] = progress.transferred;
+    status_["bytes"] = std::max(amounts.total, amounts.done);
+    status_["bytes_done"] = amounts.done;
+    status_["bytes_copied"] = amounts.transferred;
   }
   if (auto allowed = guard ? guard() : result<void>{}; !allowed) return allowed;
-  const auto bytes = progress.transferred - std::exchange(transferred_, progress.transferred);
+  const auto bytes = amounts.transferred - std::exchange(transferred_, amounts.transferred);
   if (parts_.bytes_per_s == 0) return check_running();
   // Only a short delay is made up for, so that a stall is not followed by a burst.
   paced_ = std::max(paced_, job::clock::now() - cancel_check_interval) +

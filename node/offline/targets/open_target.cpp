@@ -35,11 +35,13 @@ result<void> make_private_folder(const fs::path& path) {
 /// An object's name is `FOLDER/FILE`.
 class directory_target final : public backup::target {
  public:
-  directory_target(fs::path root, std::uint64_t reserve)
-      : root_(std::move(root))
-      , reserve_(reserve) {}
+  explicit directory_target(target_options options)
+      : root_(options.location)
+      , reserve_(options.reserve)
+      , keep_going_(std::move(options.keep_going)) {}
 
   result<void> put(const std::string& name, std::string_view bytes) override {
+    if (!keep_going_()) return abandoned();
     std::error_code cause;
     const auto available = fs::space(root_, cause).available;
     if (cause) return file_error("read the free space of", root_, cause);
@@ -53,6 +55,7 @@ class directory_target final : public backup::target {
   }
 
   result<std::string> get(const std::string& name) override {
+    if (!keep_going_()) return abandoned();
     std::error_code cause;
     if (const auto size = fs::file_size(root_ / name, cause); !cause && size > backup::object_bytes_max)
       return error{errc::corrupt, name + " is larger than any object of a backup"};
@@ -75,6 +78,7 @@ class directory_target final : public backup::target {
   }
 
   result<void> remove(const std::string& name) override {
+    if (!keep_going_()) return abandoned();
     const auto folder = (root_ / name).parent_path();
     std::error_code cause;
     if (!fs::exists(folder, cause)) return {};
@@ -84,12 +88,15 @@ class directory_target final : public backup::target {
   }
 
  private:
+  static error abandoned() { return {errc::io_failed, "the node is stopping, or has lost the lease for its backup"}; }
+
   /// A failed sync of the target is no reason to stop the node, which `sync_failed` means elsewhere.
   static result<void> as_io_error(const result<void>& done) {
     return done ? done : error{errc::io_failed, done.error().context};
   }
 
   result<void> list_folder(const std::string& folder, backup::listing& objects) const {
+    if (!keep_going_()) return abandoned();
     std::error_code cause;
     for (fs::directory_iterator at(root_ / folder, cause), end; !cause && at != end; at.increment(cause)) {
       std::error_code vanished;
@@ -102,6 +109,7 @@ class directory_target final : public backup::target {
 
   const fs::path root_;
   const std::uint64_t reserve_;
+  const std::function<bool()> keep_going_;
 };
 
 } // namespace
@@ -137,7 +145,7 @@ result<std::unique_ptr<backup::target>> open_target(target_options options) {
   if (!fs::is_directory(options.location, cause))
     return error{errc::config_invalid,
                  fmt::format("cannot open {}: {}", options.location, cause ? cause.message() : "not a directory")};
-  return std::unique_ptr<backup::target>(std::make_unique<directory_target>(options.location, options.reserve));
+  return std::unique_ptr<backup::target>(std::make_unique<directory_target>(std::move(options)));
 }
 
 } // namespace burrow

@@ -12,7 +12,7 @@ struct target_options {
   std::string location;      ///< a directory, or s3://BUCKET/PREFIX
   std::string s3_config{};   ///< the file with the server's address and credentials
   std::uint64_t reserve = 0; ///< bytes that must stay free in a directory's file system
-  /// Called about once per second during a request to S3. Returning false aborts the request.
+  /// Called before each operation on a directory, and repeatedly during a request to S3. Returning false aborts it.
   std::function<bool()> keep_going = [] { return true; };
 };
 

@@ -98,7 +98,7 @@ TEST_CASE_FIXTURE(filled_cluster, "every backup verifies wherever a backup or a 
       return left >= 0 ? fault::none : left == -1 ? fault::response_lost : fault::request_lost;
     };
     const auto created = backup::create_backup(cluster, cluster.target, cluster.options);
-    finished = created && backup::prune(cluster.target, {cluster.options.cluster, 1, created->id});
+    finished = created && backup::prune(cluster.target, {cluster.options.cluster, 1});
     cluster.target.next_fault = [] { return fault::none; };
     CHECK_FALSE(ids().empty());
     check_all_verify();
@@ -118,7 +118,7 @@ TEST_CASE_FIXTURE(filled_cluster, "pruning counts only complete backups and spar
   cluster.options.partial = true;
   const auto partial = cluster.back_up();
   cluster.target.objects["notes.txt"] = "kept";
-  CHECK(backup::prune(cluster.target, {own, 1, partial.id}).value() == std::vector{oldest.id});
+  CHECK(backup::prune(cluster.target, {own, 1}).value() == std::vector{oldest.id});
   CHECK(ids() == std::vector{foreign.id, complete.id, partial.id});
   CHECK(cluster.target.objects.contains("notes.txt"));
   check_all_verify();
@@ -141,6 +141,13 @@ TEST_CASE_FIXTURE(filled_cluster, "a manifest survives encoding and no changed d
   auto later = created;
   later.shards[0].applied.machine_version = 999;
   CHECK(backup::decode_manifest(backup::encode(later)).code() == errc::config_invalid);
+}
+
+TEST_CASE_FIXTURE(filled_cluster, "a new backup is the latest even after one from a clock that was ahead") {
+  auto ahead = cluster.back_up();
+  ahead.id = backup::make_id(ahead.created + 24h, ahead.cluster);
+  cluster.target.objects[backup::manifest_name(ahead.id)] = backup::encode(ahead);
+  CHECK(cluster.back_up().id == backup::make_id(ahead.created + 24h + 1s, ahead.cluster));
 }
 
 TEST_CASE("a backup lease excludes other nodes until it expires or finishes") {
