@@ -74,6 +74,8 @@ void actor_world::make_client() {
           }
           return;
         }
+        // As in a dispatcher, a second handle must not replace one that still has requests: its end would go unnoticed.
+        if (handles_.contains(m.queue)) return;
         client_self_->monitor(*m.handle);
         handles_[m.queue] = *m.handle;
         deliver(m.queue);
