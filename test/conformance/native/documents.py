@@ -14,7 +14,7 @@ from matrix import Client, Node
 # of info) is not used here; schemas became JSON Schema 2020-12, which they are checked against by themselves.
 ENVELOPE = '/usr/share/openapi-specification/schemas/v3.0/schema.yaml'
 NAMES = ('ttl hide limit marker match_hidden detail wait persistent order priority cursor on_empty receipt prefix '
-         'include_empty match_meta').split()
+         'include_empty match_meta take').split()
 
 
 def without_schemas(value):
@@ -109,8 +109,9 @@ def both_ways(t):
     for (template, method), names in read.items():
         eq(names - set(NAMES), set(), f'{method} {template}')
         # A value that is broken is refused where it is read, and only there.
+        enabling = 'take=true&' if 'take' in names else ''
         for name in NAMES:
-            answer = t.call(method.upper(), f'{path_in(t, template)}?{name}=%zz', b'')
+            answer = t.call(method.upper(), f'{path_in(t, template)}?{enabling}{name}=%zz', b'')
             said = answer.status == 400 and (method == 'head' or answer.json().get('parameter') == name)
             eq(said, name in names, f'{method} {template} reads {name}')
 
