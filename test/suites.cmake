@@ -178,8 +178,8 @@ burrow_test(backup_speed PART timing COST 150 ALONE COMMAND python3 test/node/ba
 # The first run builds the last release from git.
 burrow_test(upgrade PART scenarios COST 200 TIMEOUT 3000 ALONE COMMAND python3 test/node/upgrade_test.py)
 burrow_test(loop PART crash COST 300 COMMAND python3 test/node/crash_loop.py --rounds 100 --seconds 1200)
-burrow_test(keystone PART clients COST 150 COMMAND python3 test/node/keystone_test.py)
-burrow_test(horizon PART clients COST 150 HEAVY COMMAND python3 test/node/horizon_test.py)
+burrow_test(keystone PART clients COST 150 COMMAND test/node/keystone_test.py)
+burrow_test(horizon PART clients COST 150 HEAVY COMMAND test/node/horizon_test.py)
 burrow_test(javascript PART clients COST 30 COMMAND test/conformance/sqs/run --only javascript)
 burrow_test(install PART package COST 900 ALONE COMMAND python3 test/node/package_test.py)
 burrow_test(chart PART kubernetes COST 300 ALONE COMMAND python3 test/deploy/kubernetes_test.py)

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 """Debian's Horizon in Chromium, with the plug-in installed as openstack.md says. What the panel does is checked through
 the native API. BURROW_PICTURES names a directory for screenshots. Prints `N passed, N failed`."""
 import os
