@@ -55,11 +55,14 @@ class Move:
         self.url = self.source.get_queue_url(QueueName=self.name)['QueueUrl']
 
     def run(self) -> None:
-        """Returns when the source has no visible message, apart from those that Burrow refused."""
-        while len(self.refused) < REFUSED_MAX and (messages := self.receive()):
+        """Returns when the source has no visible message, or when too many are refused."""
+        fruitless = 0
+        while max(len(self.refused), fruitless) < REFUSED_MAX and (messages := self.receive()):
             if any(message['MessageId'] in self.first_sent for message in messages):
                 raise SameQueue
-            self.delete(self.send(messages))
+            confirmed = self.send(messages)
+            self.delete(confirmed)
+            fruitless = 0 if confirmed else fruitless + 1
             if sys.stderr.isatty():
                 print(f'{self.name}: {self.moved} messages\r', end='', file=sys.stderr, flush=True)
 
@@ -71,18 +74,18 @@ class Move:
         received = self.source.receive_message(
             QueueUrl=self.url, MaxNumberOfMessages=10, WaitTimeSeconds=1, VisibilityTimeout=VISIBILITY_SECONDS,
             AttributeNames=['All'], MessageAttributeNames=['All']).get('Messages', [])
-        messages = [{**message, 'Id': str(number)} for number, message in enumerate(received)]
-        return messages if any(message['MessageId'] not in self.refused for message in messages) else []
+        return [{**message, 'Id': str(number)} for number, message in enumerate(received)]
 
     def send(self, messages: list[Message]) -> list[Message]:
-        """Returns the messages that Burrow confirmed."""
-        if not self.is_fifo and sum(map(size_of, messages)) <= BATCH_BYTES_MAX:
+        """Returns the messages that Burrow confirmed. One that was refused before is not sent again."""
+        all_new = self.refused.isdisjoint(message['MessageId'] for message in messages)
+        if all_new and not self.is_fifo and sum(map(size_of, messages)) <= BATCH_BYTES_MAX:
             return self.send_batch(messages)
         confirmed, blocked = [], set()
         for message in messages:
             # In a FIFO queue, no message may overtake a refused one of its group.
             group = message.get('Attributes', {}).get('MessageGroupId') if self.is_fifo else message['Id']
-            if group not in blocked and self.send_batch([message]):
+            if group not in blocked and message['MessageId'] not in self.refused and self.send_batch([message]):
                 confirmed.append(message)
             else:
                 blocked.add(group)

@@ -238,8 +238,9 @@ void placement_shell::order(const std::vector<step>& steps) {
 void placement_shell::admit(join_in& m, const join_request& q) {
   if (!lead_->read || writing_)
     return answer_join(m, no_admission(standing::member, "the cluster's metadata is being updated", o_.cluster));
+  const auto needed = std::max(version_told_, lead_->map.version);
   auto decision = placement::decide_join(
-      {o_.cluster, o_.shards, o_.shards_per_tenant, lead_->map, lead_->nodes, nodes_in(seen_), version_told_}, q);
+      {o_.cluster, o_.shards, o_.shards_per_tenant, lead_->map, lead_->nodes, nodes_in(seen_), needed}, q);
   if (decision.write.empty()) return answer_join(m, std::move(decision.answer));
   auto nodes = lead_->nodes;
   std::erase_if(nodes, [&](const node_entry& n) {

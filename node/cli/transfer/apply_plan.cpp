@@ -185,7 +185,8 @@ void plan_queues(const definitions& current, const definitions& wanted, const ap
   for (const auto& entry : *current.queues) {
     if (wanted.queues->contains(entry.first)) continue;
     if (options.prune)
-      plan.steps.push_back({"delete", "queue", entry.first, "its settings; messages are kept", "DELETE",
+      plan.steps.push_back({"delete", "queue", entry.first,
+                            "its settings; messages are kept, but SQS clients no longer see the queue", "DELETE",
                             settings_path(entry.first), nullptr});
     else
       ++plan.not_in_file;

@@ -54,7 +54,9 @@ int write_messages(const cli_context& context, cli_client& client, const std::st
   const auto reply = client.call("GET", path + "/~stats");
   const auto stats = reply ? parse_answer(*reply) : std::nullopt;
   if (!stats) return reply ? exit_failed : client.code();
-  const auto total = count_in(*stats, "visible") + count_in(*stats, "delayed") + count_in(*stats, "claimed");
+  std::uint64_t total = 0;
+  // A moving message returns to its old position if its destination refuses it.
+  for (const auto* const state : {"visible", "delayed", "claimed", "moving"}) total += count_in(*stats, state);
   progress_bar bar("exporting", !context.quiet, "messages");
   // The messages that exist now come first in the list, so this count ends an export that producers would outrun.
   for (const auto most = at.written + total; at.written < most;) {
