@@ -15,9 +15,12 @@ spec:
       metadata:
         serverAddress: http://prometheus-operated.monitoring.svc:9090
         # Claimed messages count too, so that busy workers are not stopped. After a leader change two nodes can report
-        # the queue for one scrape interval, hence the max. An empty queue may have no series.
+        # the queue for one scrape interval, hence the max. An empty queue may have no series, so the result is 0 as
+        # long as some node reports queues.
         query: >-
           sum(max by (state) (burrow_queue_messages{account="shop",queue="orders",state=~"visible|claimed"}))
-          or vector(0)
+          or 0 * max(burrow_queue_sample_age_seconds)
+        # If Prometheus cannot scrape Burrow, keep the current number of workers.
+        ignoreNullValues: "false"
         # Messages per worker.
         threshold: "100"

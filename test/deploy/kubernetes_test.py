@@ -39,9 +39,10 @@ EVERY_OPTION = {
     'settings': {'limits.queues': 2000000, 'log.access': True, 'dashboard.name': 'a "b": $(POD_IP)'},
     'storage': {'className': 'fast'}, 'service': {'type': 'LoadBalancer', 'port': 443, 'annotations': {'a': 'b'}},
     'networkPolicy': {'clients': [{'podSelector': {}}], 'operators': [{'ipBlock': {'cidr': '10.0.0.0/8'}}]},
-    'serviceMonitor': {'enabled': True, 'labels': {'a': 'b'}}, 'podLabels': {'a': '1'}, 'podAnnotations': {'a': 'b'},
+    'serviceMonitor': {'enabled': True, 'privateCa': False, 'labels': {'a': 'b'}}, 'podLabels': {'a': '1'}, 'podAnnotations': {'a': 'b'},
     'prometheusRule': {'rules': 'groups: [{name: a, rules: []}]'}, 'nodeSelector': {'a': 'b'},
-    'tolerations': [{'operator': 'Exists'}], 'priorityClassName': 'high'}
+    'tolerations': [{'operator': 'Exists'}], 'priorityClassName': 'high', 'extraEnv': [{'name': 'A', 'value': 'b'}],
+    'extraVolumes': [{'name': 'more', 'emptyDir': {}}], 'extraVolumeMounts': [{'name': 'more', 'mountPath': '/more'}]}
 # `kubectl exec` would go through a kubelet.
 KUBECTL = '''kubectl() {
   if [ "${3:-}" = exec ]; then "$PODS/exec-$4" "${@:6}"; else command kubectl "$@"; fi

@@ -84,10 +84,17 @@ serviceMonitor:
   keySecret: ""
   # Name to verify in the HTTPS certificate. Default: FULLNAME.NAMESPACE.svc.
   serverName: ""
+  # Verify it with ca.crt of secrets.tls. Set this to false for a public CA; ACME issuers write no ca.crt.
+  privateCa: true
 prometheusRule:
   # Contents of a rule file: --set-file prometheusRule.rules=deploy/prometheus/alerts.yml
   rules: ""
   labels: {}
+
+# Added to the container and the pod as they are, for example for the credentials or the directory of backups.
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
 
 clusterDomain: cluster.local
 podAnnotations: {}

@@ -19,13 +19,17 @@ spec:
       interval: {{ quote .interval }}
       tlsConfig:
         serverName: {{ .serverName | default (include "burrow.serviceHost" $) | quote }}
+        {{- if .privateCa }}
         ca:
           secret: {name: {{ include "burrow.tlsSecret" $ }}, key: ca.crt}
+        {{- end }}
       authorization:
         credentials: {name: {{ .keySecret | default (printf "%s-monitor" $name) | quote }}, key: token}
       relabelings:
         # The alert rules select this job.
         - {action: replace, targetLabel: job, replacement: burrow}
+        # They group by this label, so that a healthy release does not hide the outage of another.
+        - {action: replace, targetLabel: cluster, replacement: {{ printf "%s/%s" $.Release.Namespace $name | quote }}}
         # A pod keeps its name across restarts, but not its address.
         - {action: replace, targetLabel: instance, sourceLabels: [__meta_kubernetes_pod_name]}
 {{- end }}

@@ -102,6 +102,9 @@ spec:
             # A subdirectory, because the volume's root belongs to root and contains lost+found.
             - name: BURROW_DATA
               value: /var/lib/burrow/data
+            {{- range .Values.extraEnv }}
+            - {{ toJson . }}
+            {{- end }}
           ports:
             - {name: https, containerPort: 8443}
             - {name: admin, containerPort: 8444}
@@ -138,6 +141,9 @@ spec:
             - {name: tls, mountPath: /etc/burrow/tls, readOnly: true}
             - {name: nodes, mountPath: /etc/burrow/nodes, readOnly: true}
             - {name: run, mountPath: /run/burrow}
+            {{- range .Values.extraVolumeMounts }}
+            - {{ toJson . }}
+            {{- end }}
       volumes:
         - name: config
           configMap: {name: {{ $name }}}
@@ -158,6 +164,9 @@ spec:
             sources:
               - serviceAccountToken: {path: token, expirationSeconds: 600}
               - configMap: {name: kube-root-ca.crt}
+        {{- end }}
+        {{- range .Values.extraVolumes }}
+        - {{ toJson . }}
         {{- end }}
   volumeClaimTemplates:
     - metadata:
