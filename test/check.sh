@@ -9,6 +9,8 @@ set -uo pipefail
 cd "$(dirname "$0")/.." || exit
 export BURROW_QUIET=1 BURROW_NEED_TESTS=1
 unset BURROW_BINARY BURROW_SEED BURROW_SEED_PERCENT BURROW_CHAOS_SEED
+# Debian 13 keeps /tmp in memory, but the tests of syncs, disk space and memory need a disk.
+if [ -z "${TMPDIR:-}" ] && [ "$(stat --file-system --format=%T /tmp)" = tmpfs ]; then export TMPDIR=/var/tmp; fi
 quick=(lint build suites node chaos)
 long=(asan fuzz sim mutations timing scenarios crash matrix bench clients package kubernetes)
 by_name=(tsan debian13)
