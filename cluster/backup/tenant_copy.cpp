@@ -12,6 +12,7 @@ error undecodable(shard_id shard) { return {errc::corrupt, about(shard) + "a rec
 
 result<void> tenant_copy::load(target& from, const manifest& backup, const read_observer& observer) {
   using namespace queue;
+  const auto is_own = [prefix = tenant_ + '\0'](std::string_view key) { return key.substr(1).starts_with(prefix); };
   for (const auto shard : shards_) {
     const auto* const copy = backup.find(shard);
     if (copy == nullptr)
@@ -20,12 +21,12 @@ result<void> tenant_copy::load(target& from, const manifest& backup, const read_
     const auto wanted = [&](std::string_view key, std::string_view value) {
       switch (key.front()) {
       case key::queue_family:
-        if (key::queue_of(key).tenant != tenant_) return false;
+        if (!is_own(key)) return false;
         own.add(key, value);
         ++queues_;
         body_bytes_ += decode_queue(value).value_or(queue_record{}).bytes;
         return true;
-      case key::settings_family: return key::queue_of(key).tenant == tenant_;
+      case key::settings_family: return is_own(key);
       case key::leaving_family:
         return decode_leaving(key::move_of(key), value).value_or(leaving_message{}).from.tenant == tenant_;
       case key::source_family:

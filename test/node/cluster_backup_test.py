@@ -113,7 +113,7 @@ def failures():
         def checkpoints():
             return [m.name for m in c.members if m.alive() and os.path.exists(m.data + '/backup-checkpoint')]
 
-        fails('a directory with other files is refused', burrow(c[0], 'backup', 'create', c.directory), 5, 'other files')
+        fails('a directory with other files is refused', burrow(c[0], 'backup', 'create', c.directory), 2, 'other files')
         begin_copying(c[0])
         fails('a second backup is refused on another node', burrow(c[1], 'backup', 'create', target), 5, 'one backup')
         burrow(c[1], 'backup', 'cancel')
@@ -205,7 +205,7 @@ def s3():
         closed = re.sub(r'127\.0\.0\.1:\d+', f'127.0.0.1:{free_ports(1)[0]}', good)
         for what, text, code, message in (('a wrong secret', good.replace('example-secret', 'wrong'), 1, 'HTTP 403'),
                                           ('an unreachable server', closed, 1, 'the request to http://127.0.0.1'),
-                                          ('an invalid file', 'secret', 5, 'line 1')):
+                                          ('an invalid file', 'secret', 2, 'line 1')):
             with open(config, 'w') as f:
                 f.write(text)
             fails(f'{what} is reported', burrow(c[0], 'backup', 'create'), code, message)

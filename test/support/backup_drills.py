@@ -61,7 +61,7 @@ def contents(member, account, queue):
 def job_after_running(cluster, member):
     def finished():
         job = member.ask('/admin/v1/backup')
-        return job and job['state'] != 'running' and job
+        return job and job['state'] not in ('running', 'none') and job  # none: shard 0 has no leader
     return cluster.wait(finished, 120, 'the backup job to end')
 
 

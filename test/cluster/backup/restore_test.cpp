@@ -55,6 +55,17 @@ TEST_CASE_FIXTURE(tenant_fixture, "a tenant restore routes a dead-letter rule wi
   CHECK(std::get<queue::settings_answer>(settings).value.rules.dead_letter.value().shard == direct_cluster::source);
 }
 
+TEST_CASE_FIXTURE(tenant_fixture, "a tenant restore keeps the labels and properties of its own queues") {
+  queue::configure command;
+  command.to.values.labels = {{"team", "billing"}};
+  command.to.values.properties = {{"policy", "{}"}};
+  for (const auto& name : {jobs, direct_cluster::queue_on(direct_cluster::source, "shopping")})
+    cluster.run(direct_cluster::source, {name, {}, command});
+  CHECK(restore(cluster.back_up())->queues == 1);
+  const auto settings = cluster.ask({restored_jobs, queue::get_settings{}}).first;
+  CHECK(std::get<queue::settings_answer>(settings).value == command.to.values);
+}
+
 TEST_CASE_FIXTURE(tenant_fixture, "expired messages are counted and restored only with a new ttl") {
   cluster.insert(jobs, "short", 20s);
   cluster.insert(jobs, "long", 1h);
