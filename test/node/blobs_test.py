@@ -150,9 +150,10 @@ def rollback(old):
         node.kill()
         node.by = []
         node.start()
-        for n in range(128):
-            node.client().call('DELETE', f'{QUEUE}/m{n}')
-        wait(lambda: blob_mib(node.data) < 12, 'the new release to free their space')
+        client = node.client()
+        for n in *range(128), *range(1000, 1200):
+            client.call('DELETE', f'{QUEUE}/m{n}')
+        checks.check('the new release frees their space', wait(lambda: blob_mib(node.data) < 4, 'the space to return'))
 
 
 if __name__ == '__main__':

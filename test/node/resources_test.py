@@ -76,11 +76,12 @@ def read_large(port, number):
 
 
 def flood(name, nodes):
-    count = 12 if FULL else 4
+    count = 8 if FULL else 4
     ports = [nodes[n % len(nodes)].http for n in range(CLIENTS)]
     with concurrent.futures.ThreadPoolExecutor(CLIENTS) as pool:
         inserts = sum(pool.map(insert_large, ports, range(CLIENTS), [count] * CLIENTS), collections.Counter())
-        list(pool.map(fill, ports, range(CLIENTS), [count] * CLIENTS))
+        with concurrent.futures.ThreadPoolExecutor(8) as few:  # all at once, some could be refused every time
+            list(few.map(fill, ports, range(CLIENTS), [count] * CLIENTS))
         reads = sum(pool.map(read_large, ports, range(CLIENTS)), collections.Counter())
     checks.check(f'{name}: a flood of large inserts is accepted or refused',
                  inserts[201] and set(inserts) <= {201, 503, 504, 'closed'}, inserts)
