@@ -110,7 +110,9 @@ def many_queues(count=100_000):
         node.start()
         for account in range(10):
             urls = f'http://127.0.0.1:{node.http}/v1.0/a{account}/q[1-{count // 10}]/1'
-            subprocess.run(['curl', '-sSf', '--parallel', '-X', 'PUT', '-d', 'x', urls], capture_output=True, check=True)
+            # A busy node may respond with 503 while this many queues are being created.
+            subprocess.run(['curl', '--fail', '--no-progress-meter', '--parallel', '--retry', '10', '-X', 'PUT', '-d', 'x',
+                            urls], stdout=subprocess.DEVNULL, check=True)
         seconds, begin = [], time.monotonic()
 
         def scrape():
