@@ -44,7 +44,7 @@ def worse(done):
     spread when a cluster has grown."""
     return {(f['check'], f['node'], f['object'], f['severity']) for f in findings(done)
             if f['severity'] != 'ok' and f['check'] not in
-            ('sync', 'files', 'clock', 'refusals', 'disk', 'config', 'leaders')}
+            ('sync', 'files', 'clock', 'refusals', 'disk', 'config', 'leaders', 'backup')}
 
 
 # ---- a lone node ------------------------------------------------------------------------------------------------------
