@@ -38,7 +38,7 @@ void backup_driver::run_if_due() {
   if (world_.now_ < due_) return;
   is_faulty_ = true;
   static_cast<void>(run_backup());
-  due_ = world_.now_ + chance_.between(200, 3000) * ms;
+  due_ = world_.now_ + chance_.between(100, 1000) * ms;
 }
 
 void backup_driver::run_last() {
@@ -112,9 +112,9 @@ void backup_driver::check_restore(const backup::manifest& backup) {
 // ---- the cluster, as the coordinator sees it
 
 void backup_driver::delay() {
-  if (!is_faulty_) return;
-  is_dead_ = is_dead_ || chance_.chance(3);
-  world_.run_for(chance_.chance(5) ? (backup::hold_length.count() + 1000) * ms : chance_.below(150 * ms));
+  if (!is_faulty_ || is_dead_) return;
+  is_dead_ = chance_.chance(3) || world_.steps_ > world_.plan_.base.steps;
+  world_.run_for(chance_.chance(5) ? (backup::hold_length.count() + 1000) * ms : chance_.below(80 * ms));
   if (chance_.chance(20)) world_.fault();
 }
 

@@ -8,12 +8,25 @@ namespace {
 /// Three of four seeds from here on change settings. Kept seeds lie below or are the fourth, so their runs stay the
 /// same.
 constexpr std::uint64_t first_changing_seed = 1'000'000'000;
-/// One of four seeds from here on takes backups while messages move.
-constexpr std::uint64_t first_backup_seed = 6'000'000'000;
+/// The first million seeds from here on take backups, and one of four after them.
+constexpr std::uint64_t first_backup_seed = 6'000'000'000, backup_only_seeds = 1'000'000;
 /// Likewise for seeds that fetch bodies by reference.
 constexpr std::uint64_t first_by_ref_seed = 3'000'000'000;
 /// Likewise for seeds that upgrade the cluster.
 constexpr std::uint64_t first_upgrade_seed = 5'000'000'000;
+
+/// A cut is tested only by messages that move between shards while it is made.
+void add_backups(replica_plan& p) {
+  p.backups = true;
+  p.finalize_at = 0;
+  p.shards = std::clamp<std::size_t>(p.shards, 2, 3);
+  p.clients = 6;
+  p.think = 20 * ms;
+  p.moving = 1000;
+  p.ordered = 0;
+  p.changing = std::min<std::uint64_t>(p.changing, 100);
+  p.base.steps = 25'000;
+}
 
 } // namespace
 
@@ -53,11 +66,6 @@ replica_plan draw_replica_plan(std::uint64_t seed) {
   if (p.rot > 0 || p.forget > 0) p.base.decay = 0; // one kind of loss at a time
   random last(seed ^ 0x7D7);                       // likewise
   if (last.chance(250)) p.ordered = last.between(100, 600);
-  if (seed >= first_backup_seed && seed % 4 == 2) {
-    p.backups = true;
-    p.shards = std::max<std::size_t>(p.shards, 2);
-    p.moving = 900;
-  }
   random shared(seed ^ 0xF119);
   if (shared.chance(200)) p.flight = shared.between(1, 8);
   if (seed >= first_changing_seed && seed % 4 != 0) p.changing = random(seed ^ 0xC4A6E).between(200, 900);
@@ -65,6 +73,7 @@ replica_plan draw_replica_plan(std::uint64_t seed) {
   if (seed >= first_by_ref_seed && seed % 4 != 0)
     p.by_ref_above = static_cast<std::uint32_t>(random(seed ^ 0xB0D1E5).between(1, 40));
   if (seed >= first_upgrade_seed && seed % 2 != 0) p.finalize_at = random(seed ^ 0xF1A4).between(1, p.base.steps);
+  if (seed >= first_backup_seed && (seed < first_backup_seed + backup_only_seeds || seed % 4 == 2)) add_backups(p);
   return p;
 }
 
