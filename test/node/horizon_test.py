@@ -79,12 +79,12 @@ def use_the_panel(panel, native, zaqar, queue):
 
     panel.act('Post Messages')
     panel.type(f'{DIALOG} textarea', '[{"body": {"task": "resize"}, "ttl": 3600}]')
-    panel.submit('Submit', 'post')
+    panel.submit('Post', 'post')
     checks.check('a message is posted', wait(lambda: b'resize' in stored().body, 'the message'))
 
     panel.act('View Messages')
     checks.check('and shown', panel.shows(DIALOG, 'resize'))
-    panel.submit('Close', 'view')
+    panel.submit('Cancel', 'view')
 
     panel.act('Update')
     panel.click(f'{DIALOG} .nav-item a, {DIALOG} .nav-item button', 'Queue Metadata')
@@ -109,7 +109,7 @@ def use_the_panel(panel, native, zaqar, queue):
 
     panel.act('Purge')
     panel.click(f'{DIALOG} label', 'All')
-    panel.submit('Submit', 'purge')
+    panel.submit('Purge', 'purge')
     checks.check('the queue is purged', wait(lambda: b'resize' not in stored().body, 'the purge'))
 
     panel.act('Delete')
@@ -119,7 +119,8 @@ def use_the_panel(panel, native, zaqar, queue):
     for i in range(21):
         zaqar.call('PUT', f'/v2/queues/q{i:02}')
     panel.open()
-    checks.check('more than one page of queues is listed', panel.shows('tfoot', '21 items'))
+    panel.click('tfoot a translate', 'Next')
+    checks.check('more than one page of queues is listed', panel.shows('tbody', 'q20'))
     panel.browser.picture('horizon-list')
 
 

@@ -16,7 +16,7 @@ from ports import free_ports  # noqa: E402
 from waiting import wait  # noqa: E402
 
 checks = Checks()
-[ZAQAR] = free_ports(1)
+ZAQAR, SQS = free_ports(2)
 
 
 def paste(cloud, node, text, what, user='alice', project='alpha'):
@@ -119,7 +119,8 @@ def no_secrets(cloud, node):
 
 def main():
     with Cloud() as cloud, Node(https=cloud.certs, arguments=[
-            '--config', f'{cloud.directory}/etc/burrow.conf', '--log-access', '--log-level=debug']) as node:
+            '--config', f'{cloud.directory}/etc/burrow.conf', f'--sqs=127.0.0.1:{SQS}', '--log-access',
+            '--log-level=debug']) as node:
         for step in (follow_the_manual, tokens_and_roles, signatures, no_secrets):
             step(cloud, node)
     return checks.finish()
