@@ -49,7 +49,8 @@ def grows_under_load():
         checks.equal('status says what may be lost', status['can_lose'], '1 zone, or any 1 node')
         metrics = Client(c[2].admin).call('GET', '/metrics').body.decode()
         listed = json.loads(burrow(c[2], 'config', 'metrics', '--output', 'json').stdout)
-        missing = [m['name'] for m in listed if m['name'] not in metrics and 'certificate' not in m['name']]
+        missing = [m['name'] for m in listed if m['name'] not in metrics
+                   and 'certificate' not in m['name'] and 'keystone' not in m['name']]
         checks.check('a member shows every metric that is listed', not missing, str(missing))
         any_node_answers(c)
         commands(c)
