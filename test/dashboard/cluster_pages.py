@@ -44,6 +44,16 @@ def queue_leader(b, c, check):
     b.until(lambda: 'To other zones' in card(b, 'n2'), 'the bytes between zones')
 
 
+def merged_audit(b, c, check):
+    """The browser is at n3."""
+    c[0].client().call('DELETE', '/v1.0/shop/audited?match_hidden=true')
+    b.open('#events')
+    b.until(lambda: 'queue-purge queue=shop/audited' in b.text('table'), 'the purge through n1', 30)
+    row = b.js('return [...document.querySelectorAll("tr")].find(r => r.textContent.includes("shop/audited")).innerText')
+    check("the events include another node's audit log", 'n1' in row.split(), row)
+    b.open('#cluster')
+
+
 def cluster(b, check, c):
     c.wait(lambda: c.settled(3), 60, 'three voters')
     b.url = f'http://127.0.0.1:{c[2].admin}'
@@ -54,6 +64,8 @@ def cluster(b, check, c):
     b.again()
     change_leader(b, c, check)
     queue_leader(b, c, check)
+    merged_audit(b, c, check)
+    b.until(lambda: card(b, 'n2'), 'the nodes')
     b.js('''[...document.querySelectorAll(".node")].find(n => n.querySelector("h3").textContent === "n2")
         .querySelector("button").click()''')
     b.click('Drain n2', 'dialog')
