@@ -104,7 +104,11 @@ bool is_json(std::string_view content_type) {
 }
 
 body_rule native_dialect::body_limit(const http_request& head) const {
-  if (head.path.ends_with("/~settings")) return {limits::settings_bytes_max, problem_type::request_too_large};
+  if (head.path.ends_with("/~settings")) {
+    // A PUT can carry dialect_data. Its values are often JSON themselves, so their quotes are escaped.
+    const std::size_t dialect_data = head.method == http_method::put ? 2 * queue::properties_bytes_max : 0;
+    return {limits::settings_bytes_max + dialect_data, problem_type::request_too_large};
+  }
   const bool raw = head.path.ends_with("/~messages") ? !is_json(head.field("content-type"))
                                                      : head.method == http_method::put || head.path.ends_with("/~raw");
   if (!raw) return {limits::http_json_bytes_max, problem_type::request_too_large};

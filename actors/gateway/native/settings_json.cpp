@@ -94,7 +94,7 @@ public:
     if (name == "dialect_data" && !patch_) return dialect_data = value, true;
     for (const auto& row : queue::setting_rows)
       if (row.name == name && !row.is_nested()) return read_row(row, value);
-    fault(pointer(name), no_such(name));
+    if (faults_ < faults_max) fault(pointer(name), no_such(name));
     return true;
   }
 

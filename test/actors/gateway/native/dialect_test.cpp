@@ -357,7 +357,7 @@ TEST_CASE("how much body a request may bring follows from its head") {
   CHECK(n.limit("POST", "/v1.0/a/q/~messages", "application/json") == limits::http_json_bytes_max);
   CHECK(n.limit("POST", "/v1.0/a/q/~messages", "text/plain") == raw);
   CHECK(n.limit("POST", "/v1.0/a/q/~ack", "") == limits::http_json_bytes_max);
-  CHECK(n.limit("PUT", "/v1.0/a/q/~settings", "") == limits::settings_bytes_max);
+  CHECK(n.limit("PATCH", "/v1.0/a/q/~settings", "") == limits::settings_bytes_max);
   CHECK(n.made.body_limit(n.request("PUT", "/v1.0/a/q/m")).asked_max == limits::body_bytes_max);
   CHECK(n.made.body_limit(n.request("POST", "/v1.0/a/q/~ack")).asked_max == 0);
 }
