@@ -61,8 +61,9 @@ std::optional<std::uint64_t> cli_client::retry_delay(const result<http_reply>& r
       reply ? reply->status == 504 : reached_ && (reply.code() == errc::unavailable || reply.code() == errc::timed_out);
   if (unknown && retries_ == retries::all) return 1;
   if (!reply || retries_ == retries::none || (reply->status != 429 && reply->status != 503)) return std::nullopt;
-  // This one lasts until an operator acts.
-  if (reply->body.find("/problems/unavailable") != std::string::npos) return std::nullopt;
+  // `unavailable` lasts until an operator acts, unless it comes from a node that is starting.
+  const auto problem = parse_json(reply->body);
+  if (text_of(problem, "type") == "/problems/unavailable" && !problem.contains("reasons")) return std::nullopt;
   const auto after = parse_number(reply->field("retry-after"));
   return after ? std::optional{std::clamp<std::uint64_t>(*after, 1, 60)} : std::nullopt;
 }

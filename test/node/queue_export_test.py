@@ -9,6 +9,7 @@ import sys
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
+from burrow_cluster import Cluster  # noqa: E402
 from burrow_node import ROOT, Checks, Node  # noqa: E402
 from cli_run import cli, command_line  # noqa: E402
 from cluster_load import stored  # noqa: E402
@@ -111,6 +112,23 @@ def killed_import(node):
     checks.check('a killed import of a pipe resumes by its id', bodies(node, 'piped') == [str(n) for n in range(LINES)], done)
 
 
+def restarted_node():
+    """The node keeps its ports, and the import waits for it."""
+    with Cluster(1, arguments=['--shards', '4']) as c:
+        c.grow()
+        arguments, env = command_line(c[0], ['queue', 'import', 'shop/restarted', '-', '--quiet'])
+        with subprocess.Popen(arguments, env=env, stdin=subprocess.PIPE, text=True) as process:
+            process.stdin.write(numbered(0, 1000))
+            process.stdin.flush()
+            wait(lambda: bodies(c[0], 'restarted'), 'the first batch')
+            c[0].kill()
+            process.stdin.write(numbered(1000, LINES))
+            process.stdin.close()
+            c[0].start()
+        checks.check('an import outlasts kill -9 of its node',
+                     process.returncode == 0 and bodies(c[0], 'restarted') == [str(n) for n in range(LINES)])
+
+
 def resumed_export(node):
     path = node.scratch + '/resumed.jsonl'
     whole = cli(node, 'queue', 'export', 'shop/numbers').stdout.encode()
@@ -150,5 +168,6 @@ if __name__ == '__main__':
         single.start()
         for case in attributes, sqs_attributes, resumed_import, killed_import, resumed_export, bad_files:
             case(single)
+    restarted_node()
     rate_limited()
     sys.exit(checks.finish())
