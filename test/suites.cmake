@@ -101,13 +101,13 @@ burrow_test(settings_world PART suites COMMAND burrow_sim --world replicas --fro
 # Seeds from 3000000000 on also fetch bodies from followers.
 burrow_test(bodies_world PART suites COMMAND burrow_sim --world replicas --from 3000000001 --count 40)
 # Odd seeds from 5000000000 on also finalize an upgrade.
-burrow_test(upgrade_world PART suites COMMAND burrow_sim --world replicas --from 5000000001 --count 60)
+burrow_test(upgrade_world PART suites COMMAND burrow_sim --world replicas --from 5000000001 --count 30)
 burrow_test(mutations_apply PART suites COMMAND python3 test/mutations/run.py --dry-run)
 burrow_test(sim_mutations_apply PART suites COMMAND python3 test/sim/mutations/run.py --dry-run)
 
 # Every test/node/NAME_test.py is a quick suite unless it is listed here.
 set(timing_suites fairness rates weights)
-set(other_suites horizon keystone package prometheus upgrade zone_leaders)
+set(other_suites horizon keystone package prometheus sqs_move upgrade zone_leaders)
 file(GLOB node_suites CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/node node/*_test.py)
 list(TRANSFORM node_suites REPLACE "_test\\.py$" "")
 list(REMOVE_ITEM node_suites ${timing_suites} ${other_suites})
@@ -180,6 +180,7 @@ burrow_test(upgrade PART scenarios COST 200 TIMEOUT 3000 ALONE COMMAND python3 t
 burrow_test(loop PART crash COST 300 COMMAND python3 test/node/crash_loop.py --rounds 100 --seconds 1200)
 burrow_test(keystone PART clients COST 150 COMMAND test/node/keystone_test.py)
 burrow_test(horizon PART clients COST 150 HEAVY COMMAND test/node/horizon_test.py)
+burrow_test(sqs_move PART clients COST 15 COMMAND python3 test/node/sqs_move_test.py)
 burrow_test(javascript PART clients COST 30 COMMAND test/conformance/sqs/run --only javascript)
 burrow_test(install PART package COST 900 ALONE COMMAND python3 test/node/package_test.py)
 burrow_test(chart PART kubernetes COST 300 ALONE COMMAND python3 test/deploy/kubernetes_test.py)

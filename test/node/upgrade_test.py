@@ -40,6 +40,11 @@ class SpreadWriters(Writers):
         account, queue = home_of(name)
         return 'PUT', f'/v1.0/{account}/{queue}/{name}', f'body of {name}'
 
+    def note(self, what, detail):
+        """These clients have no load balancer, so they also reach a node that is not ready yet."""
+        if what != 503 or b'it is starting' not in detail:
+            super().note(what, detail)
+
 
 def succeeds(what, done):
     return checks.check(what, done.returncode == 0, done.stdout[-500:] + done.stderr[-500:])
