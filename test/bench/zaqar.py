@@ -113,22 +113,23 @@ def cpu_seconds(pids):
     return ticks / os.sysconf('SC_CLK_TCK')
 
 
-def load(api, port, workload, seconds):
+def load(api, port, workload, seconds, may_fail):
     """Confirmed messages, and the seconds that they took."""
     output = subprocess.run(['wrk', '-t1', '-c64', f'-d{seconds}s', '--timeout', '60s', '-s', os.path.join(HERE, 'zaqar.lua'),
                              f'http://127.0.0.1:{port}', '--', api, workload], capture_output=True, text=True, check=True).stdout
     confirmed, failed, elapsed = map(float, output.splitlines()[-1].split())
-    if failed or not confirmed:
+    if (failed and not may_fail) or not confirmed:
         raise RuntimeError(f'{api} {workload}: {failed:.0f} requests failed\n{output}')
     return confirmed, elapsed
 
 
 def measure(server, workload, seconds):
     """Messages per second, and the server's CPU microseconds per message."""
+    may_fail = server == 'rival'  # Zaqar responds to a few concurrent posts with 503; they do not count
     with SERVERS[server]() as (api, port, pids):
-        stored = load(api, port, 'batch', 3 * seconds)[0] if workload == 'work' else float('inf')
+        stored = load(api, port, 'batch', 3 * seconds, may_fail)[0] if workload == 'work' else float('inf')
         before = cpu_seconds(pids)
-        confirmed, elapsed = load(api, port, workload, seconds)
+        confirmed, elapsed = load(api, port, workload, seconds, may_fail)
         if confirmed >= stored:
             raise RuntimeError(f'{server}: the queue ran empty')
         return confirmed / elapsed, (cpu_seconds(pids) - before) * 1e6 / confirmed
