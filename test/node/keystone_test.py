@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 """Keystone over time and under failure: expiry, revocation, outages, wrong settings, three nodes, EC2 secrets, operators,
 the dashboard and openstacksdk. Keystone is real; a relay in front of it produces hangs and errors.
 
@@ -9,6 +9,7 @@ import contextlib
 import datetime
 import http.client
 import os
+import re
 import socket
 import subprocess
 import sys
@@ -26,7 +27,7 @@ from stand_in import StandIn  # noqa: E402
 from waiting import wait  # noqa: E402
 
 checks = Checks()
-[ZAQAR] = free_ports(1)
+ZAQAR, SQS = free_ports(2)
 SDK_PROGRAM = '''
 import openstack
 queues = openstack.connect().message
@@ -44,7 +45,7 @@ class Site:
     @contextlib.contextmanager
     def node(self, *flags):
         """A running node. Later flags override earlier ones."""
-        with Node(arguments=[*self.flags, *flags]) as node:
+        with Node(arguments=[*self.flags, f'--sqs=127.0.0.1:{SQS}', *flags]) as node:
             node.start()
             yield node
 
@@ -90,14 +91,14 @@ def revocation(site):
     cloud = site.cloud
     with site.node('--keystone-cache=2') as node, concurrent.futures.ThreadPoolExecutor() as pool:
         token, kept = site.alice(), site.alice()
-        polls = [pool.submit(with_token(node.http, one, timeout=100).call, 'POST', f'{site.alpha}/idle?wait=90&hide=30')
+        polls = [pool.submit(with_token(node.http, one, timeout=100).call, 'POST', f'{site.alpha}/idle?wait=90&hide=30&detail=id')
                  for one in (token, kept)]
         wait(lambda: cloud.requests(token) >= 2, 'the token of a long poll to be validated again')
         cloud.revoke(token)
         checks.check('a revocation closes the long poll', isinstance(polls[0].exception(), (OSError, http.client.HTTPException)))
         checks.check('and the token is refused', site.put(node, token).status == 401)
         with_token(node.http, kept).call('PUT', f'{site.alpha}/idle/1', 'x')
-        checks.check('the long poll of another token goes on', polls[1].result().status == 200)
+        checks.check('the long poll of another token goes on', polls[1].result().status == 200, polls[1].result().body)
 
         # A new password revokes the service user's token too.
         cloud.call('PATCH', f'/users/{cloud.users["burrow"]}', {'user': {'password': 'changed'}})
@@ -119,13 +120,13 @@ def outage(site):
         site.await_status('tokens work once Keystone is up', node, known, 201)
         await_finding('and the finding ends', node, 'signed in as burrow')
         operator = Client(node.admin, token=operator_token(node.data))
-        for failure, rule in (('fails', 500), ('talks nonsense', lambda _: ('text/html', '<html>')), ('hangs', 60)):
+        for failure, rule in (('fails', 500), ('talks nonsense', lambda _: ('text/html', '<html>')), ('hangs', 60.0)):
             relay.rules['/v3'] = rule
             new = [site.alice() for _ in range(20)]
             with concurrent.futures.ThreadPoolExecutor(len(new)) as pool:
                 waiting = [pool.submit(site.put, node, token) for token in new]
                 served = operator.call('GET', f'{site.alpha}/q').status
-                checks.check(f'Keystone {failure}: keys work', served == 200 and (rule != 60 or not waiting[0].done()))
+                checks.check(f'Keystone {failure}: keys work', served == 200 and (failure != 'hangs' or not waiting[0].done()))
                 checks.check('new tokens get 503', {one.result().status for one in waiting} == {503})
             checks.check('a known token keeps working', site.put(node, known).status == 201)
         metrics = operator.call('GET', '/metrics').body
@@ -139,6 +140,27 @@ def outage(site):
         site.await_status('after a restart the token works', node, known, 201)
         relay.rules['/v3'] = 500
         site.await_status('but not beyond keystone.stale', node, known, 503)
+
+
+def flood(site):
+    relay = StandIn(site.cloud.port, prefix='/identity')
+    with contextlib.closing(relay), site.node(f'--keystone-url={relay.url}/v3', '--keystone-cache=1') as node:
+        def misses():
+            metrics = Client(node.admin, token=operator_token(node.data)).call('GET', '/metrics').body.decode()
+            return int(re.search(r'burrow_keystone_checks_total{result="miss"} (\d+)', metrics)[1])
+
+        token = site.alice()
+        site.put(node, token)
+        validated = time.monotonic()
+        site.cloud.revoke(token)
+        wait(lambda: time.monotonic() > validated + 1, 'keystone.cache to pass')
+        relay.rules['/v3'] = 2.0  # seconds per validation, so the queue holds more than it can serve in its time limit
+        with concurrent.futures.ThreadPoolExecutor(100) as pool:
+            invalid = [pool.submit(site.put, node, f'gAAAA{i:0178}') for i in range(100)]
+            wait(lambda: misses() > 100, 'the invalid tokens to be queued')
+            status = site.put(node, token).status
+            checks.check('invalid tokens in the queue do not keep a revoked one valid', status in (401, 503), status)
+            checks.check('and are all refused', {one.result().status for one in invalid} <= {401, 503})
 
 
 def settings(site):
@@ -178,6 +200,11 @@ def three_nodes(site):
             lambda: bob.call('PUT', f'/v1.0/{site.cloud.projects["beta"]}/q/1', 'x').status < 300, 'a write'))
 
 
+def tenant_numbers(node):
+    listed = Client(node.admin, token=operator_token(node.data)).call('GET', '/admin/v1/tenants').json()
+    return [tenant['number'] for tenant in listed['tenants']]
+
+
 def tenants(site):
     project = site.cloud.projects['alpha']
     with site.node('--auth=keystone') as node:
@@ -190,16 +217,20 @@ def tenants(site):
         command(node, 'tenant', 'resume', project)
     with site.node() as node:
         with_token(node.http, token).call('GET', f'{site.alpha}/q')
-        first = command(node, 'tenant', 'show', project, '--output', 'json')
+        first = tenant_numbers(node)
         command(node, 'tenant', 'delete', project, '--yes')
         site.await_status('a deleted tenant is created again by the next token', node, token, 201)
-        second = command(node, 'tenant', 'show', project, '--output', 'json')
-        checks.check('as another one', '"number"' in first and '"number"' in second and first != second, first + second)
+        second = tenant_numbers(node)
+        checks.check('as another one', len(first) == len(second) == 1 and first != second, (first, second))
+
+
+def allow_reading_secrets(cloud):
+    cloud.write('policy.yaml', blocks(PAGE, 'yaml')[0].replace('USER_ID', cloud.users['burrow']))
 
 
 def ec2_secrets(site):
     cloud = site.cloud
-    cloud.write('policy.yaml', blocks(PAGE, 'yaml')[0].replace('USER_ID', cloud.users['burrow']))
+    allow_reading_secrets(cloud)
     credential = cloud.ec2_credential('alice', 'alpha')
     with site.node('--keystone-ec2') as node:
         before = cloud.requests('/ec2tokens')
@@ -218,6 +249,35 @@ def ec2_secrets(site):
     with site.node() as node:
         checks.check('without keystone.ec2, none are accepted',
                      sqs(node.http, cloud.ec2_credential('alice', 'alpha'), 'ListQueues').status == 403)
+
+
+def ec2_failures(site):
+    cloud = site.cloud
+    allow_reading_secrets(cloud)
+    cloud.add_user('erin', 'alpha', 'member')
+    credential = cloud.ec2_credential('erin', 'alpha')
+    relay = StandIn(cloud.port, prefix='/identity')
+    with contextlib.closing(relay), site.node('--keystone-ec2', f'--keystone-url={relay.url}/v3', '--keystone-cache=1') as node:
+        def await_status(what, status):
+            checks.check(what, wait(lambda: sqs(node.http, credential, 'ListQueues').status == status, what))
+
+        await_status('EC2 credentials work', 200)
+        signed_in = time.monotonic()
+        relay.rules['/ec2tokens'] = 500
+        await_status('an error for one signature does not extend the cached secret', 503)
+        relay.rules['/v3'] = relay.rules['/ec2tokens'] = 'cut'
+        await_status('an outage does', 200)
+        relay.rules.clear()
+        wait(lambda: time.monotonic() > signed_in + 10, 'the service token to be old enough to be suspected')
+        other = cloud.ec2_credential('alice', 'alpha')
+        sign_ins = cloud.requests('POST /v3/auth/tokens')
+        checks.check('a wrong signature causes no sign-in',
+                     sqs(node.http, {**other, 'secret': 'x'}, 'ListQueues').status == 403 and
+                     cloud.requests('POST /v3/auth/tokens') == sign_ins)
+        cloud.revoke(cloud.last_validated_token())  # the probe has just validated the service token
+        checks.check('a revoked service token does', sqs(node.http, other, 'ListQueues').status == 200)
+        cloud.call('PATCH', f'/users/{cloud.users["erin"]}', {'user': {'enabled': False}})
+        await_status('a disabled user is refused', 403)
 
 
 def sign_in(url, token):
@@ -258,7 +318,8 @@ def openstacksdk(site):
 
 
 def main():
-    cases = [expiry, outage, settings, three_nodes, tenants, ec2_secrets, operators, openstacksdk, revocation]
+    cases = [expiry, outage, flood, settings, three_nodes, tenants, ec2_secrets, ec2_failures, operators, openstacksdk,
+             revocation]
     with Cloud() as cloud:
         site = Site(cloud)
         for case in cases:

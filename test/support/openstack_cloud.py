@@ -150,6 +150,10 @@ class Cloud:
         with open(f'{self.directory}/requests.log') as log:
             return sum(text in line for line in log)
 
+    def last_validated_token(self):
+        with open(f'{self.directory}/requests.log') as log:
+            return [line.split()[2] for line in log if line.startswith('GET /v3/auth/tokens')][-1]
+
     def environment(self, user, project):
         """For the `openstack` command and other clients."""
         return {'OS_AUTH_URL': self.url, 'OS_USERNAME': user, 'OS_PASSWORD': self.password, 'OS_PROJECT_NAME': project,

@@ -39,6 +39,11 @@ check_result authenticator::check_signature(request_signature& signature, const 
     next.candidates = signature.candidates(request);
     std::erase_if(next.candidates, [](const signed_parts& one) { return !can_verify(one); });
     if (next.candidates.empty()) return {advice.next == cache::action::wait ? outcome{refusal::token} : advice.known};
+    // Keystone rejects a presigned URL after 15 minutes. That must not decide for other requests.
+    if (next.candidates.front().parameters.contains("X-Amz-Expires")) {
+      next.is_shared = false;
+      if (advice.next == cache::action::refresh) advice.next = cache::action::none;
+    }
   }
   return follow(advice, std::move(next), request.client);
 }
@@ -91,10 +96,18 @@ void authenticator::start_queued() {
     const auto next = queue_.pop();
     lock.unlock();
     if (!next) return;
-    if (parts_.clock().steady - next->queued_at < queue_time_max)
+    const auto now = parts_.clock();
+    if (now.steady - next->queued_at < queue_time_max) {
       start(*next);
-    else
-      finish(*next, {});
+      continue;
+    }
+    // A client can cause this delay with invalid tokens. While Keystone responds, it must not extend an old grant.
+    if (next->is_shared && health().is == service_health::state::ok) {
+      lock.lock();
+      if (cache_.find(next->key, now.steady, now.wall).is_stale) cache_.forget(next->key);
+      lock.unlock();
+    }
+    finish(*next, {});
   }
 }
 
@@ -123,9 +136,15 @@ void authenticator::finish(const job& done, outcome validated) {
 outcome authenticator::record(const job& done, outcome validated) {
   const bool has_secret = validated.granted && !validated.granted->ec2_secret.empty();
   const bool is_token = done.candidates.empty();
-  if (is_token || has_secret || validated.why == identity::refusal::unknown ||
-      (done.is_shared && validated.is_failure()))
-    return cache_.record(done.key, std::move(validated), parts_.clock().steady);
+  // The client's own request may have caused a failure, so it extends the grant only if Keystone is down.
+  if (!is_token && validated.is_failure() && (!done.is_shared || health().is == service_health::state::ok))
+    return validated;
+  if (is_token || has_secret || validated.is_failure() || validated.why == identity::refusal::unknown) {
+    // An operator is admitted even if the tenant of their project could not be created. The next request retries that.
+    const bool lacks_tenant = validated.granted && !validated.granted->member && options_.roles.role_for({"admin"});
+    const auto age = lacks_tenant ? options_.cache * 4 / 5 : duration{0};
+    return cache_.record(done.key, std::move(validated), parts_.clock().steady - age);
+  }
   // Anything else describes only this signature. Anyone can send a wrong one, so that must not affect the cached
   // secret.
   if (done.is_shared || validated.granted) cache_.forget(done.key);

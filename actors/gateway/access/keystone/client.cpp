@@ -12,8 +12,8 @@ using health_state = service_health::state;
 constexpr duration probe_interval{30'000}, probe_interval_after_failure{3000};
 /// Keystone can lock a user out after too many wrong passwords.
 constexpr duration sign_in_pause_after_rejection{10'000};
-/// A wrong EC2 signature is 401, as an expired service token is. This limits the sign-ins that a client can cause.
-constexpr duration sign_in_pause_for_signatures{10'000};
+/// A wrong EC2 signature is 401, as an expired service token is. A token is not suspected while it is this new.
+constexpr duration new_token_time{10'000};
 constexpr const char* tokens_path = "/auth/tokens?nocatalog";
 
 std::string unexpected_status(int status) { return "unexpected response with status " + std::to_string(status); }
@@ -65,9 +65,19 @@ void client::start(call next) {
 
 void client::handle_response(call sent, const std::string& used_token, const result<outbound_response>& response) {
   const int status = response ? response->status : 0;
-  const bool blames_signature = sent.kind == call_kind::ec2_signature && used_token == token_ &&
-                                clock::now() - signed_in_at_ < sign_in_pause_for_signatures;
-  const bool token_expired = (status == 401 && !blames_signature) || (status == 404 && sent.kind == call_kind::probe);
+  const bool may_blame_signature = status == 401 && sent.kind == call_kind::ec2_signature && used_token == token_;
+  if (may_blame_signature && !sent.is_repeated && clock::now() - signed_in_at_ >= new_token_time) {
+    // Anyone can send a wrong signature, so only a probe may discard the service token.
+    auto decide = [this, sent, used_token, rejection = *response](const outbound_response& probed) mutable {
+      if (probed.status != 200) return sent.done({});
+      if (used_token == token_) return sent.done(rejection);
+      sent.is_repeated = true;
+      start(std::move(sent));
+    };
+    return start({call_kind::probe, {options_.url + tokens_path}, std::move(decide)});
+  }
+  const bool token_expired =
+      (status == 401 && !may_blame_signature) || (status == 404 && sent.kind == call_kind::probe);
   if (token_expired && !sent.is_repeated) {
     if (used_token == token_) token_.clear();
     sent.is_repeated = true;

@@ -108,7 +108,7 @@ std::string sign_in_body(const options& with, std::string_view password) {
 }
 
 bool can_verify(const signed_parts& request) {
-  // Signatures of the older kinds are in base64, so they never equal 64 hexadecimal digits.
+  if (request.parameters.contains("SignatureVersion")) return false; // selects an older kind of signature
   return is_lower_hex(request.signature, 64) && (request.method == "GET" || request.parameters.empty());
 }
 

@@ -16,7 +16,7 @@
 namespace burrow {
 namespace {
 
-/// Above the time that a validation can take in its queue and at Keystone.
+/// Above the time that a validation can take in its queue and at Keystone, so exceeding it counts as an outage.
 constexpr duration keystone_wait_max{15'000};
 
 /// The secret of the key that a signature names. The signature is refused if there is none.
@@ -163,7 +163,9 @@ void request_access::admit_again(const dialect& spoken) {
   if (!identity::is_keystone_id(admitted_.who->id)) return accept_verdict(gate.admit(request_, what), what);
   // The token's validation may have left the cache, and this check cannot wait for another one.
   accept_verdict(gate.admit_signer(admitted_.who, what), what);
-  if (!is_refused() && is_revoked()) admitted_.why = identity::refusal::token;
+  if (is_refused()) return;
+  keystone::check_result again;
+  if (const auto why = gate.admit(request_, what, &again).why; why != identity::refusal::keystone) admitted_.why = why;
 }
 
 void request_access::take_viewer() {

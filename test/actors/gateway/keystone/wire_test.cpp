@@ -103,6 +103,7 @@ TEST_CASE("keystone: it is not asked about a request of which it would verify on
   CHECK(verifiable("GET", "Action=PurgeQueue&Action=ListQueues", digits).empty());
   CHECK(verifiable("GET", "SignatureVersion=2", std::string(43, 'a') + "=").empty());
   CHECK(verifiable("GET", "", digits, "host, Signature=x;x-amz-target").empty());
+  CHECK(verifiable("GET", "SignatureVersion=0", digits).empty());
   CHECK(verifiable("GET", "", digits, "host;host").empty());
 }
 
