@@ -1,5 +1,5 @@
-// What `burrow apply` has to do. Two things it never does, because an old file must not undo a decision about
-// security or delete messages: enable a key, and delete a tenant.
+// What `burrow apply` has to do. An old file must not undo a decision about security or delete messages, so it never
+// enables a key, resumes a tenant or deletes a tenant.
 #include "node/base/text.hpp"
 #include "node/cli/transfer/definitions.hpp"
 
@@ -7,6 +7,8 @@
 
 #include <algorithm>
 #include <ctime>
+#include <limits>
+#include <tuple>
 #include <utility>
 
 namespace burrow {
@@ -63,8 +65,9 @@ void plan_tenant(const apply_json* current, const apply_json& wanted, apply_plan
   after["action"] = current != nullptr ? "set" : "create";
   if (current == nullptr || !detail.empty())
     add(current != nullptr ? "change" : "create", std::move(detail), std::move(after));
-  const char* const verb = is_suspended ? "suspend" : "resume";
-  if (was_suspended != is_suspended) add("change", verb, {{"action", verb}, {"tenant", name}});
+  if (is_suspended && !was_suspended) add("change", "suspend", {{"action", "suspend"}, {"tenant", name}});
+  if (was_suspended && !is_suspended)
+    plan.warnings.push_back(fmt::format("tenant {0} is suspended; to resume it, run burrow tenant resume {0}", name));
 }
 
 void plan_tenants(const definitions& current, const definitions& wanted, const apply_options& options,
@@ -116,9 +119,10 @@ void plan_new_key(const apply_json& key, const apply_options& options, apply_pla
     if (*expires <= options.now_unix) return;
     body["expires_s"] = *expires - options.now_unix;
   }
-  if (!options.creates_secrets && !body.contains("certificate"))
+  // This includes keys for certificates: one that was deleted to revoke it would work again at once.
+  if (!options.creates_secrets)
     return plan.warnings.push_back(
-        fmt::format("key for {} does not exist; pass --keys-to DIR to create it with a new secret", key_name(key)));
+        fmt::format("key for {} does not exist; pass --keys-to DIR to create it", key_name(key)));
   plan.steps.push_back({"create", "key", key_name(key), "", "POST", "/admin/v1/keys", std::move(body)});
 }
 
@@ -142,6 +146,25 @@ void plan_existing_key(const apply_json& current, const apply_json& wanted, appl
   plan.warnings.push_back(fmt::format("key {0} is disabled; to enable it, run burrow key enable {0}", id));
 }
 
+using keys_by_rights = std::multimap<std::string, const apply_json*>;
+
+/// Removes and returns the key that `wanted` describes, or null. A rotation leaves several keys with equal rights: then
+/// it is one in the same state, and of those the one that expires last.
+const apply_json* take_matching_key(keys_by_rights& keys, const apply_json& wanted, std::int64_t now_unix) {
+  const auto expiry = [](const apply_json& key) {
+    constexpr auto never = std::numeric_limits<std::int64_t>::max();
+    return key.at("expires").is_string() ? unix_time_of(key.at("expires").get<std::string>()).value_or(never) : never;
+  };
+  const auto rank = [&](const keys_by_rights::value_type& entry) {
+    const auto& key = *entry.second;
+    return std::tuple{expiry(key) > now_unix, key.at("disabled") == wanted.at("disabled"), expiry(key)};
+  };
+  const auto equal = keys.equal_range(key_rights(wanted).dump());
+  const auto best = std::ranges::max_element(equal.first, equal.second, {}, rank);
+  if (best == equal.second || expiry(*best->second) <= now_unix) return nullptr;
+  return keys.extract(best).mapped();
+}
+
 void plan_keys(const definitions& current, const definitions& wanted, const apply_options& options, apply_plan& plan) {
   if (!wanted.keys || !current.keys) return;
   std::map<std::string, const apply_json*> unmatched;
@@ -157,14 +180,13 @@ void plan_keys(const definitions& current, const definitions& wanted, const appl
   // A disabled key is never created, so it must not take the place of an enabled one with the same rights.
   std::stable_partition(without_id.begin(), without_id.end(),
                         [](const apply_json* key) { return key->at("disabled") == false; });
-  std::multimap<std::string, const apply_json*> by_rights;
+  keys_by_rights by_rights;
   for (const auto& entry : unmatched) by_rights.emplace(key_rights(*entry.second).dump(), entry.second);
   for (const auto* const key : without_id) {
-    const auto found = by_rights.extract(key_rights(*key).dump());
-    if (found.empty())
-      plan_new_key(*key, options, plan);
+    if (const auto* const found = take_matching_key(by_rights, *key, options.now_unix))
+      plan_existing_key(*found, *key, plan);
     else
-      plan_existing_key(*found.mapped(), *key, plan);
+      plan_new_key(*key, options, plan);
   }
   if (!options.prune) plan.not_in_file += by_rights.size();
   if (!options.prune) return;

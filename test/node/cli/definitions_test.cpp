@@ -70,6 +70,20 @@ TEST_CASE("apply disables keys, but neither enables one nor creates a disabled o
   CHECK(plan.warnings.size() == 1);
 }
 
+TEST_CASE("apply keeps the working one of several keys with equal rights") {
+  const std::string rotated = R"("keys": [{"id": "a", "disabled": true}, {"id": "b", "expires": "2001-01-01T00:00:00Z"},
+                                 {"id": "c", "expires": "2002-01-01T00:00:00Z"}, {"id": "d"}])";
+  CHECK(steps_text(plan_between(rotated, R"("keys": [{}])", true)) == "delete a; delete b; delete c; ");
+  CHECK(steps_text(plan_between(rotated, R"("keys": [{"disabled": true}, {}])")).empty());
+}
+
+TEST_CASE("apply does not resume a tenant") {
+  const auto plan =
+      plan_between(R"("tenants": [{"tenant": "a", "suspended": true}])", R"("tenants": [{"tenant": "a"}])");
+  CHECK(plan.steps.empty());
+  CHECK(plan.warnings.size() == 1);
+}
+
 TEST_CASE("apply prunes only the sections of the file, and operator keys last") {
   const std::string current =
       R"("queues": [{"queue": "a/b"}], "keys": [{"id": "own", "role": "operator"}, {"id": "k", "tenant": "z"}])";
