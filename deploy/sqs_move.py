@@ -36,8 +36,8 @@ def entry_of(message: Message, is_fifo: bool) -> Message:
 
 
 def size_of(message: Message) -> int:
-    values = message.get('MessageAttributes', {}).values()
-    return len(message['Body'].encode()) + sum(len(v.get('StringValue') or v.get('BinaryValue') or '') for v in values)
+    """An upper limit of what SQS counts."""
+    return len(message['Body'].encode()) + len(repr(message.get('MessageAttributes', {})).encode())
 
 
 @dataclasses.dataclass
@@ -135,6 +135,9 @@ def move_messages(source: Any, target: Any, names: list[str], dry_run: bool) -> 
             move.run()
         except SameQueue:
             sys.exit(f'sqs-import: {name}: --from and --to are the same queue')
+        except target.exceptions.ClientError as why:
+            print(f'sqs-import: {name}: {why}', file=sys.stderr)
+            emptied = False
         remaining = move.remaining()
         emptied = emptied and not remaining and not move.refused
         left = f'; about {remaining} remain at the source (delayed, in flight or refused)' if remaining else ''
