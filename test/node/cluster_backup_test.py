@@ -6,6 +6,7 @@ usage: cluster_backup_test.py [--full] [DRILL...]
 import glob
 import os
 import re
+import shutil
 import sys
 
 sys.dont_write_bytecode = True
@@ -178,6 +179,51 @@ def schedule():
         checks.check('the oldest backups are pruned', not os.path.exists(f'{target}/{min(seen)}'))
 
 
+def rolled_back_disk():
+    """The same cluster id and log indices then stand for other bodies."""
+    with Cluster(1, SMALL) as c:
+        node, target, image = c[0], c.directory + '/backups', c.directory + '/image'
+
+        def restart(change_disk):
+            node.kill()
+            change_disk()
+            node.start()
+            c.wait(node.ready, 60, 'the node')
+        c.grow()
+        fill(node, 'shop/orders', 100)
+        restart(lambda: shutil.copytree(node.data, image))
+        fill(node, 'shop/orders', 500, size=2000, first=100)
+        as_json(node, 'backup', 'create', target, '--incremental')
+        restart(lambda: (shutil.rmtree(node.data), os.rename(image, node.data)))
+        fill(node, 'shop/orders', 2000, size=2000, first=100)
+        as_json(node, 'backup', 'create', target)
+        done = burrow(None, 'backup', 'verify', target)
+        checks.check('a backup after a rollback verifies', done.returncode == 0, done.stdout)
+
+
+def interrupted_restore():
+    with Cluster(1, [*SMALL, '--backup-rate', '1MiB']) as c:
+        c.grow()
+        node, target = c[0], c.directory + '/backups'
+        fill(node, 'shop/orders', 2000, size=2000)
+        as_json(node, 'backup', 'create', target, '--incremental')
+        orders = contents(node, 'shop', 'orders')
+        for account, purges in (('continued', False), ('purged', True)):
+            restore = ('restore', '--from', target, '--tenant', 'shop', '--as', account)
+            as_json(node, *restore, '--no-wait')
+            c.wait(lambda: node.ask('/admin/v1/backup')['bytes_done'] > 0, 60, 'the first messages')
+            node.kill()
+            node.start()
+            c.wait(node.ready, 60, 'the node')
+            if len(names_stored(node.endpoint, account, 'orders')) == len(orders):
+                checks.skip('an interrupted restore', 'it finished before the node was killed')
+                continue
+            if purges:
+                burrow(node, 'queue', 'purge', account + '/orders', '--yes')
+            as_json(node, *restore)
+            checks.check(f'an interrupted restore that is {account} ends complete', contents(node, account, 'orders') == orders)
+
+
 def full_target():
     with Cluster(1, [*SMALL, '--disk-low', '1000000GiB']) as c:
         c[0].start()
@@ -214,7 +260,7 @@ def s3():
 def main():
     drills = [restore_to_one]
     if '--full' in sys.argv:
-        drills += [restore_to_six, undo_a_purge, failures, schedule, full_target, s3]
+        drills += [restore_to_six, undo_a_purge, failures, schedule, rolled_back_disk, interrupted_restore, full_target, s3]
     for drill in [globals()[name] for name in sys.argv[1:] if name != '--full'] or drills:
         drill()
     return checks.finish()

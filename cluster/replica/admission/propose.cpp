@@ -48,7 +48,10 @@ void replica::impl::propose(proposal what) {
   // Alone, it leads as soon as its vote is on disk, so what comes before that waits.
   if (!leads && !is_alone()) return refuse(errc::not_leader);
   const auto& command = what.what.what;
-  const bool grows = queue::kind_of(command).store == queue::store_effect::grows;
+  // A move frees space at its source. Arrivals from shard 0 are a tenant restore, which does not.
+  const auto* const arrival = std::get_if<queue::arrive>(&command);
+  const bool grows =
+      arrival != nullptr ? arrival->from.value == 0 : queue::kind_of(command).store == queue::store_effect::grows;
   // Deletions go on from the reserve; what would fill a majority's disks is refused.
   if (grows && (disk_is_low || reports.most_are_low())) return refuse(errc::no_space);
   if (auto fine = check(what); !fine) return refuse(fine.error());

@@ -73,7 +73,7 @@ http_response start_response(const admin_context& admin, const admin_request& re
   const auto& why = begun.error();
   if (why == errc::busy)
     return admin_error(request, problem_type::backup_running,
-                       "Only one backup or restore can run at a time. Wait for it or cancel it.");
+                       "Only one backup can run at a time, and none during a tenant restore. Wait for it or cancel it.");
   const bool failed = why == errc::io_failed || why == errc::sync_failed;
   static_cast<void>(admin.facts.audit->write({event,
                                               request.client,

@@ -14,14 +14,29 @@
 namespace burrow {
 namespace {
 
+constexpr int registry_tries_max = 20;
+constexpr duration registry_pause{500};
+
 /// Repeats a write to the registry while shard 0 elects a leader.
 result<void> write_patiently(leased_job& work, const backup_registry& registry, const char* key,
                              const std::string& value) {
-  constexpr int tries_max = 20;
   auto written = registry.write(key, value);
-  for (int tries = 1; !written && tries < tries_max && work.pause(duration{500}); ++tries)
+  for (int tries = 1; !written && tries < registry_tries_max && work.pause(registry_pause); ++tries)
     written = registry.write(key, value);
   return written;
+}
+
+/// The ids of the latest backups, one per line. They are rolled back with the data if a disk image is restored.
+constexpr const char* sealed_key = "backup/sealed";
+constexpr std::size_t sealed_bytes_max = 4096;
+
+/// A cluster that was rolled back or cloned keeps its id and its lives, but has other bodies at the same log indices.
+/// So it may share objects only with a backup that it remembers.
+result<bool> remembers_latest(backup::target& in, const hash128& cluster, const std::string& sealed) {
+  const auto objects = in.list();
+  if (!objects) return objects.error();
+  const auto ids = backup::backup_ids(*objects, cluster);
+  return !ids.empty() && sealed.find(ids.back()) != std::string::npos;
 }
 
 } // namespace
@@ -34,15 +49,29 @@ result<nlohmann::ordered_json> cluster_backups::run_backup(leased_job& work, bac
   options.program = version_text;
   for (std::uint16_t n = 0; n <= o_.identity.shards; ++n) options.shards.push_back({n});
   options.partial = request.partial;
-  options.full = request.full;
+  auto values = registry_.read();
+  for (int tries = 0; !values && tries < registry_tries_max && work.pause(registry_pause); ++tries)
+    values = registry_.read();
+  if (!values) return values.error();
+  const auto& sealed = (*values)[sealed_key];
+  const auto is_continued = remembers_latest(to, options.cluster, sealed);
+  if (!is_continued) return is_continued.error();
+  const bool is_scheduled_target = is_configured_target(request.target);
+  if (!*is_continued && is_scheduled_target && values->contains(backup::scheduled_key))
+    spdlog::warn("{} does not end with this cluster's previous backup; check that every node has it mounted",
+                 request.target);
+  options.full = request.full || !*is_continued;
   const auto created = backup::create_backup(work, to, options);
 
-  // After a failure this only removes the objects that were left behind.
-  const bool is_scheduled_target = is_configured_target(request.target);
+  // A target that timed out may still store the manifest, so its objects are left to the next backup.
+  if (created.code() == errc::io_failed) return created.error();
+  // After another failure this only removes the objects that were left behind.
   const backup::prune_options pruning{options.cluster, created && is_scheduled_target ? o_.values.backup_keep : 0};
   const auto pruned = work.keep_lease() ? backup::prune(to, pruning) : std::vector<std::string>{};
   if (!created) return created.error();
   if (!pruned) spdlog::warn("cannot remove old backups: {}", pruned.error().context);
+  const auto remembered = (created->id + '\n' + sealed).substr(0, sealed_bytes_max);
+  static_cast<void>(write_patiently(work, registry_, sealed_key, remembered)); // or else the next backup is a full one
 
   json missing = json::array();
   for (const auto shard : created->missing) missing.push_back(shard.value);
@@ -73,15 +102,17 @@ result<backup::restore_record> cluster_backups::begin_restore(const std::string&
                                                               const tenant_restore_request& request) {
   auto values = registry_.read();
   if (!values) return values.error();
-  const auto previous = backup::decode_restore_record((*values)[backup::restore_key]);
-  const auto wanted = hash_of(id + '\n' + request.tenant, request.as);
-  if (!previous.is_continued_by(wanted)) {
-    const auto usage = ask_usage_of(system_, o_.shards, request.as);
-    if (!usage.exact) return error{errc::unavailable, "a shard did not respond; retry later"};
-    if (const auto found = usage.accounts.find(request.as); found != usage.accounts.end() && found->second.messages > 0)
-      return error{errc::config_invalid, fmt::format("account {} holds {}; restore into an empty account with --as",
-                                                     request.as, human_count(found->second.messages, "message"))};
-  }
+  auto previous = backup::decode_restore_record((*values)[backup::restore_key]);
+  const auto wanted = hash_of(fmt::format("{} {} {}", id, request.restarts_ttl, request.tenant), request.as);
+  const auto usage = ask_usage_of(system_, o_.shards, request.as);
+  if (!usage.exact) return error{errc::unavailable, "a shard did not respond; retry later"};
+  const auto found = usage.accounts.find(request.as);
+  const std::uint64_t messages = found == usage.accounts.end() ? 0 : found->second.messages;
+  if (messages > 0 && !previous.is_continued_by(wanted))
+    return error{errc::config_invalid, fmt::format("account {} holds {}; restore into an empty account with --as",
+                                                   request.as, human_count(messages, "message"))};
+  // The operator may have emptied the account to start again. Continuing would skip what was restored before.
+  if (messages == 0) previous.finished = true;
   return previous.followed_by(wanted, read_clocks().wall);
 }
 

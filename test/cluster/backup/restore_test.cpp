@@ -100,6 +100,22 @@ TEST_CASE_FIXTURE(tenant_fixture, "an interrupted tenant restore continues witho
   CHECK((cluster.bodies_in(restored_jobs) == body_list{bodies[1], bodies[2]}));
 }
 
+TEST_CASE("a nearly full disk refuses a tenant restore but not a move") {
+  memory_store data;
+  replica_options options;
+  options.shard = {1};
+  options.self = {1};
+  replica shard(options, data, load_replica(data, options).value(), {});
+  shard.disk_low(true);
+  for (const auto from : {shard_id{0}, shard_id{2}})
+    shard.propose({}, {{from.value + 1U}, {{}, {}, queue::arrive{from, {}, {}}}, {}});
+  std::vector<std::uint64_t> refused;
+  for (const auto& effect : shard.take_effects())
+    if (const auto* const reply = std::get_if<reply_effect>(&effect); reply && reply->outcome.code() == errc::no_space)
+      refused.push_back(reply->to.value);
+  CHECK(refused == std::vector<std::uint64_t>{1});
+}
+
 TEST_CASE("only the latest unfinished tenant restore is continued") {
   const instant now{5000};
   auto first = backup::restore_record{}.followed_by({1, 1}, now);
