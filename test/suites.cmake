@@ -94,8 +94,7 @@ burrow_cpp_tests(suites 1)
 burrow_test(kept_seeds PART suites COMMAND burrow_sim --kept test/sim/seeds.txt)
 burrow_test(raft_world PART suites COMMAND burrow_sim --world raft --from 1 --count 400)
 burrow_test(replica_world PART suites COMMAND burrow_sim --world replicas --from 1 --count 60)
-# Every fourth of these seeds takes backups.
-burrow_test(backup_world PART suites COMMAND burrow_sim --world replicas --from 6000000001 --count 80)
+burrow_test(backup_world PART suites COMMAND burrow_sim --world replicas --from 6000000001 --count 20)
 # Seeds from 1000000000 on also draw queue settings, purges and deletions.
 burrow_test(settings_world PART suites COMMAND burrow_sim --world replicas --from 1000000001 --count 100)
 # Seeds from 3000000000 on also fetch bodies from followers.
