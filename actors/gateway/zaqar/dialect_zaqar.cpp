@@ -47,6 +47,9 @@ std::optional<refusal> check_headers_and_name(request& r, const route_match& mat
 step first_step(request& r, const route_match& match) {
   if (match.row == nullptr && match.allowed.empty()) return not_found();
   if (is_presigned(r.http) && !r.with.urls.allows(r.http)) return not_found();
+  // The signature became valid only after the headers were checked, so the tenant's state and limits were not.
+  if (is_presigned(r.http) && r.with.authenticates && r.http.tenant.empty())
+    return refusal_of(error{errc::busy, "This node has only just learned of the project. Retry."});
   if (r.http.path != "/")
     if (const auto why = check_headers_and_name(r, match)) return *why;
   if (match.row != nullptr) return match.row->handle(r);

@@ -111,11 +111,14 @@ std::optional<std::uint32_t> seconds_in(const metadata& from, std::string_view k
   return value ? std::optional{static_cast<std::uint32_t>(*value)} : std::nullopt;
 }
 
-/// The three keys of the rule are valid.
-queue::dead_letter_rule dead_letter_rule_in(const metadata& from) {
-  queue::dead_letter_rule rule;
+/// The three keys of the rule are valid. What they do not describe is kept from the `earlier` rule.
+queue::dead_letter_rule dead_letter_rule_in(const metadata& from, const std::optional<queue::dead_letter_rule>& earlier,
+                                            bool ttl_differs) {
+  auto rule = earlier.value_or(queue::dead_letter_rule{});
   rule.queue = as_string(value_of(from, dead_queue_key)).value_or("");
   rule.max_claims = static_cast<std::uint16_t>(as_integer(value_of(from, claim_count_key)).value_or(1));
+  if (earlier && !ttl_differs) return rule;
+  rule.resets_ttl = true;
   // A rule that keeps the ttl needs its target to exist, whereas Zaqar creates it. The longest ttl loses no message
   // earlier than Zaqar would.
   rule.fallback_ttl_s = as_integer(value_of(from, dead_ttl_key)).value_or(message_ttl_max_s);
@@ -172,7 +175,8 @@ checked<metadata> read_metadata(std::string_view body) {
   return from_fields(std::get<json_fields>(fields));
 }
 
-checked<queue::settings_change> change_between(const metadata& stored, metadata wanted) {
+checked<queue::settings_change> change_between(const queue::settings& current, metadata wanted) {
+  const auto stored = metadata_of(current);
   for (const auto& key : reserved_keys) {
     const auto found = wanted.find(key.name);
     if (found != wanted.end() && (found->second == "null" || found->second == key.means_unset)) wanted.erase(found);
@@ -197,7 +201,8 @@ checked<queue::settings_change> change_between(const metadata& stored, metadata 
   }
   if (rule_differs) {
     change.named |= bit_of(queue::setting::dead_letter);
-    if (has_dead_letter_rule(wanted)) change.values.rules.dead_letter = dead_letter_rule_in(wanted);
+    if (has_dead_letter_rule(wanted))
+      change.values.rules.dead_letter = dead_letter_rule_in(wanted, current.rules.dead_letter, differs(dead_ttl_key));
   }
   if (differs(post_size_key)) set_property(change, post_size_property, value_of(wanted, post_size_key));
   // After a change of the rule, the property may still hold half of an earlier one, which `stored` does not show.

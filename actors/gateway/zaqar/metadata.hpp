@@ -30,8 +30,8 @@ using metadata = std::map<std::string, std::string, std::less<>>;
 
 /// The body of a PUT; it may be empty.
 [[nodiscard]] checked<metadata> read_metadata(std::string_view body);
-/// The change of settings that turns `stored` into `wanted`. Only what differs is validated and changed, because
+/// The change of settings that gives a queue the metadata `wanted`. Only what differs is validated and changed, because
 /// another API may have set a value that this one would refuse.
-[[nodiscard]] checked<queue::settings_change> change_between(const metadata& stored, metadata wanted);
+[[nodiscard]] checked<queue::settings_change> change_between(const queue::settings& current, metadata wanted);
 
 } // namespace burrow::zaqar

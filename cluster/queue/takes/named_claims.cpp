@@ -34,9 +34,14 @@ std::vector<held> members_of(work& w, const queue_state& q, const remembered_cla
   return members;
 }
 
-/// Records are kept by the queue's name, so they may belong to an earlier queue of that name.
-bool is_of_deleted_queue(const queue_state& q, claim_id claim) {
-  return q.record.has_settings() ? q.record.incarnation.created > claim.value : !q.exists();
+/// The `request` of a claim on a queue without settings. Part of the disk format.
+constexpr hash128 claimed_without_settings{0, 1};
+
+/// Records are kept by the queue's name, so they may belong to an earlier queue of that name. Deleting a queue without
+/// settings cannot be told from deleting its last message, so its claims stay until they expire.
+bool is_of_deleted_queue(const queue_state& q, const remembered_key& record, claim_id claim) {
+  if (record.request == claimed_without_settings) return false;
+  return !q.record.has_settings() || q.record.incarnation.created > claim.value;
 }
 
 std::optional<live_claim> find_live_claim(work& w, queue_state& q, claim_id claim) {
@@ -45,7 +50,7 @@ std::optional<live_claim> find_live_claim(work& w, queue_state& q, claim_id clai
   const auto* const record = std::get_if<remembered_claim>(&found.key.record->answer);
   if (record == nullptr) return std::nullopt;
   found.members = members_of(w, q, *record);
-  if (!w.ok() || (found.members.empty() && is_of_deleted_queue(q, claim))) return std::nullopt;
+  if (!w.ok() || (found.members.empty() && is_of_deleted_queue(q, *found.key.record, claim))) return std::nullopt;
   return found;
 }
 
@@ -76,7 +81,7 @@ void name_claim(work& w, queue_state& q, const std::vector<message>& taken, dura
   key.rest = key_of_claim(record.claim);
   key.window = hide;
   ++w.memory(q).keys;
-  remember(w, q, key, {}, std::move(record));
+  remember(w, q, key, q.record.has_settings() ? hash128{} : claimed_without_settings, std::move(record));
 }
 
 void forget_named_claim(work& w, queue_state& q, claim_id claim) {
@@ -117,7 +122,7 @@ targets_reply run(work& w, queue_state& q, const renew& what) {
   if (releases)
     forget(w, q, found->key);
   else
-    remember(w, q, found->key, {}, found->key.record->answer);
+    remember(w, q, found->key, found->key.record->request, found->key.record->answer);
   out.visible_left = q.record.takeable() > 0;
   return out;
 }

@@ -67,6 +67,8 @@ def a_presigned_url_follows_its_tenant(z):
 
 def quotas_are_503(z):
     z.call(503, 'POST', Q + '/messages', {'messages': [{'body': 'x' * 60000}] * 2})
+    z.call(400, 'POST', '/v2/queues/new/messages', {'messages': [{'body': 'x' * 70000}]})
+    that('new' not in z.names(), 'a refused post created its queue')
     z.post(1, 2, 3)
     first, _ = z.claim(1)
     z.claim(1)
@@ -82,7 +84,7 @@ def a_rate_limit_is_503(z):
 
 def run(report):
     arguments = ['--auth', 'keys', '--limits-requests', '0', '--limits-stored-bytes', '100KiB',
-                 '--limits-idempotency-keys', '2']
+                 '--limits-idempotency-keys', '2', '--limits-max-body', '64KiB']
     with Node(arguments, zaqar=True) as node:
         node.keys = Keys(node)
         node.start()

@@ -109,6 +109,27 @@ def dead_letters(z):
 
 
 @check
+def dead_letters_are_claimed_and_deleted_in_a_queue_without_settings(z):
+    dead = '/v2/queues/dead'
+    z.create({'_dead_letter_queue': 'dead', '_max_claim_count': 1})
+    z.post(1, 2, 3)
+    z.call(204, 'DELETE', z.claim()[0])
+    until(lambda: z.counts(dead) == (3, 0, 3), 'the dead letters')
+    claim, (first, *others) = z.claim(queue=dead)
+    z.call(204, 'DELETE', first['href'])
+    z.call(204, 'DELETE', dead + '/messages?ids=' + ','.join(m['id'] for m in others))
+    eq((z.counts(dead), z.get(claim)['messages']), ((0, 0, 0), []))
+    z.call(204, 'PATCH', claim, {})
+
+
+@check
+def a_patch_keeps_what_the_metadata_do_not_show_of_a_rule(z):
+    z.configure(dead_letter={'queue': 'dead', 'max_claims': 4, 'expired': True})
+    z.patch(200, ('replace', '_max_claim_count', 5))
+    eq(z.native(200, 'GET', 'q/~settings').json()['dead_letter'], {'queue': 'dead', 'max_claims': 5, 'expired': True})
+
+
+@check
 def half_of_a_dead_letter_rule_moves_nothing(z):
     z.create({'_dead_letter_queue': 'dead', '_max_claim_count': 1})
     eq(z.patch(200, ('remove', '_dead_letter_queue'))['_max_claim_count'], 1)

@@ -28,7 +28,8 @@ const queue_model_state::kept_key* queue_model_state::named_claim(instant now, c
   const messages list = of(ref) != nullptr ? *of(ref) : messages{};
   if (std::ranges::any_of(list, [&](const entry& e) { return is_member(e, claim); })) return record;
   const auto kept = settings.find(ref);
-  const bool queue_was_deleted = kept == settings.end() ? list.empty() : kept->second.created > claim.value;
+  const bool had_settings = record->request == hash128{};
+  const bool queue_was_deleted = had_settings && (kept == settings.end() || kept->second.created > claim.value);
   return queue_was_deleted ? nullptr : record;
 }
 

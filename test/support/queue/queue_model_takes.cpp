@@ -139,6 +139,7 @@ take_reply queue_model::take(turn& t, const queue::take& what, const take_reply&
   if (what.named && out.count > 0) {
     const claim_id claim = out.items.front().claim;
     auto& record = t.memory.keys[claim_key(claim)] = {{}, t.now() + *what.hide, {}, true, false, claim, out, {}};
+    if (!settings.contains(t.ref)) record.request = {0, 1};
     std::set<place> seen;
     record.taken.items.clear();
     for (const auto& m : out.items)

@@ -3,6 +3,8 @@
 #include "actors/gateway/zaqar/message_json.hpp"
 #include "cluster/base/limits.hpp"
 
+#include <algorithm>
+
 namespace burrow::zaqar {
 namespace {
 
@@ -19,6 +21,24 @@ step respond_to_removal(const queue::targets_reply& reply) {
 
 bool failed_with(const queue::targets_reply& reply, errc code) {
   return !reply.items.empty() && reply.items.front().problem == code;
+}
+
+/// A message that has never moved is stored at the place in its id, which saves the queue a lookup by name. For any
+/// other message the guard fails with receipt_stale, and the removal is repeated without it.
+queue::remove with_places_guessed(queue::remove removal) {
+  for (auto& message : removal.targets)
+    if (const auto id = message_id::parse26(message.id)) message.guard.receipt_place = place{id->low};
+  return removal;
+}
+
+template <class Then>
+step remove_by_ids(const request& r, const queue::remove& removal, Then then) {
+  return perform<queue::targets_reply>(
+      r.ref(), with_places_guessed(removal), [&r, removal, then](const queue::targets_reply& reply) -> step {
+        const auto is_stale = [](const auto& item) { return item.problem == errc::receipt_stale; };
+        if (std::ranges::none_of(reply.items, is_stale)) return then(reply);
+        return perform<queue::targets_reply>(r.ref(), removal, then);
+      });
 }
 
 /// The removal depends on the version that was read, so a claim in between makes it read again.
@@ -83,8 +103,8 @@ step delete_message(request& r) {
   queue::target message{*id, {}};
   message.guard.receipt = claim;
   message.guard.held = true;
-  return perform<queue::targets_reply>(
-      r.ref(), queue::remove{{std::move(message)}}, [&r, name = *id, claim](const queue::targets_reply& reply) {
+  return remove_by_ids(
+      r, queue::remove{{std::move(message)}}, [&r, name = *id, claim](const queue::targets_reply& reply) {
         return failed_with(reply, errc::receipt_stale) ? refuse_wrong_claim(r, name, claim) : respond_to_removal(reply);
       });
 }
@@ -97,7 +117,7 @@ step delete_messages(request& r) {
   for (auto& id : requested_ids(r)) removal.targets.push_back({std::move(id), {}});
   if (const auto& why = r.query.failure()) return *why;
   if (removal.targets.empty()) return empty_response();
-  return perform<queue::targets_reply>(r.ref(), std::move(removal), respond_to_removal);
+  return remove_by_ids(r, removal, respond_to_removal);
 }
 
 step pop_as_in_v1_1(request& r) {

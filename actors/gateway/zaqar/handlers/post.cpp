@@ -75,7 +75,11 @@ class posting : public std::enable_shared_from_this<posting> {
     out.atomic = messages_.size() > 1; // one message needs no rollback
     out.fallback = r_.with.defaults;
     out.items.reserve(messages_.size());
+    const std::size_t body_max = settings.rules.max_body.value_or(out.fallback.body_bytes_max);
     for (const auto& one : messages_) {
+      // The queue would refuse it too, but only after it has been created.
+      if (body_max > 0 && one.body.size() > body_max)
+        return invalid_request("A message exceeds this queue's limit of " + std::to_string(body_max) + " bytes.");
       auto& item = out.items.emplace_back();
       item.body = static_cast<std::uint32_t>(out.items.size() - 1);
       item.body_size = static_cast<std::uint32_t>(one.body.size());

@@ -34,10 +34,9 @@ struct patch_attempt {
   }
 
   [[nodiscard]] step store(const queue::settings_answer& current) const {
-    const auto stored = metadata_of(current.value);
-    auto wanted = patched(stored, *patch);
+    auto wanted = patched(metadata_of(current.value), *patch);
     if (const auto* const why = std::get_if<refusal>(&wanted)) return *why;
-    auto change = change_between(stored, std::move(std::get<metadata>(wanted)));
+    auto change = change_between(current.value, std::move(std::get<metadata>(wanted)));
     if (const auto* const why = std::get_if<refusal>(&change)) return *why;
     queue::configure merge;
     merge.action = queue::configure_action::merge;
