@@ -99,6 +99,12 @@ def rights_and_rates(checks):
             got = [a.status for a in line.exchange([request('PUT', QUEUE + '/m', b'x', owner),
                                                     request('PUT', '/v2/queues/z', b'', {**owner, **client_id})])]
         checks.check("a request of another dialect that was read ahead acts on its key's account", got == [201, 201], got)
+        keys.order('tenants', action='create', tenant='small', stored_bytes=1000)
+        senders = [{'Authorization': 'Bearer ' + keys.token('/')}, key('owner', 'small')]
+        with connect(node) as line:
+            got = [a.status for a in line.exchange([request('PUT', f'/v1.0/small/q/{n}', b'x' * 2000, who)
+                                                    for n, who in enumerate(senders)])]
+        checks.check("a request behind an operator's keeps its tenant's quota", got == [201, 429], got)
     with Node(arguments=['--limits-requests', '5']) as node:
         node.start()
         with connect(node) as line:

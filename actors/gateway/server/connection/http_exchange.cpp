@@ -250,6 +250,9 @@ std::size_t http_exchange::merge_ahead(operation& first) {
   // Only one request per connection is free of charge. If the account has no room, this one just waits for its turn.
   const auto uncharged = std::min(body_read_, limits::http_uncharged_bytes) + arena_.text.size() + sizeof(*this);
   if (!held_.take(access_.payer(*dialect_), uncharged) || !access_.authorize(made)) return 0;
+  // authorize() has set the tenant's quotas. They apply to the whole operation, and an operator's request has none.
+  const auto* const insert = std::get_if<queue::insert>(&made.what->what);
+  if (insert != nullptr && insert->fallback != std::get<queue::insert>(first.what).fallback) return 0;
   const auto items = item_count(*made.what);
   merge_into(first, *made.what);
   return items;
