@@ -23,7 +23,7 @@ class on_demand {
     std::shared_ptr<const Value> value; ///< null: there is none
     job::clock::time_point began{};
   };
-  /// Returns null if it fails. Only one call runs at a time.
+  /// Returns null if it fails, which keeps the previous value. Only one call runs at a time.
   using computation = std::function<std::shared_ptr<const Value>(const job&)>;
 
   /// After a computation, the next one does not start for `pause_factor` times its duration.
@@ -56,9 +56,10 @@ class on_demand {
     auto value = compute_(self);
     const auto ended = job::clock::now();
     const std::lock_guard lock(mutex_);
+    running_.reset();
+    if (!value) return;
     latest_ = {std::move(value), began};
     pause_until_ = ended + std::min<job::clock::duration>((ended - began) * pause_factor_, pause_max);
-    running_.reset();
   }
 
   job_runner& jobs_;

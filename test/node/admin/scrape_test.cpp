@@ -102,6 +102,20 @@ TEST_CASE("scrape: a slow computation yields the previous value, and runs only o
   jobs.stop();
 }
 
+TEST_CASE("scrape: a failed computation keeps the previous value") {
+  const auto patiently = job::clock::now() + std::chrono::minutes(1);
+  int runs = 0;
+  job_runner jobs(4);
+  on_demand<int> value(jobs, 0, [&](const job&) { return ++runs == 2 ? nullptr : std::make_shared<const int>(runs); });
+  for (const int expected : {1, 1, 3}) {
+    value.refresh();
+    const auto sample = value.await(patiently);
+    REQUIRE(sample.value);
+    CHECK(*sample.value == expected);
+  }
+  jobs.stop();
+}
+
 TEST_CASE("scrape: disk use is rounded up and ignores reserved blocks, as in df") {
   CHECK(used_per_cent(0, 0) == 0);
   CHECK(used_per_cent(1, 999) == 1);
