@@ -20,8 +20,8 @@ struct create_options {
 [[nodiscard]] result<manifest> create_backup(cluster_access& cluster, target& to, const create_options& options);
 
 struct prune_options {
-  hash128 cluster;            ///< objects of other clusters are never touched
-  std::size_t keep = 0;       ///< complete backups; 0 keeps all
+  hash128 cluster;      ///< objects of other clusters are never touched
+  std::size_t keep = 0; ///< complete backups; 0 keeps all
 };
 
 /// Removes old manifests, and then the objects that no manifest names, so it can stop at any point. Partial and

@@ -140,6 +140,7 @@ def failures():
 
 def damaged_backup(target, data):
     body = max(glob.glob(target + '/bodies/*'), key=os.path.getsize)
+    fails('one folder is not a backup', burrow(None, 'backup', 'verify', glob.glob(target + '/2*')[0]), 3, '--id')
     with open(body, 'r+b') as f:
         f.write(b'damage')
     fails('verify names a damaged object', burrow(None, 'backup', 'verify', target), 5, os.path.basename(body))

@@ -39,6 +39,12 @@ result<void> check(const proposal& p) {
   return {};
 }
 
+/// Unlike a move, a restore frees no space elsewhere. It arrives from shard 0 (cluster/backup/tenant_restore.hpp).
+bool is_tenant_restore(const queue::action& command) {
+  const auto* const arrival = std::get_if<queue::arrive>(&command);
+  return arrival != nullptr && arrival->from.value == 0;
+}
+
 } // namespace
 
 void replica::impl::propose(proposal what) {
@@ -48,12 +54,9 @@ void replica::impl::propose(proposal what) {
   // Alone, it leads as soon as its vote is on disk, so what comes before that waits.
   if (!leads && !is_alone()) return refuse(errc::not_leader);
   const auto& command = what.what.what;
-  // A move frees space at its source. Arrivals from shard 0 are a tenant restore, which does not.
-  const auto* const arrival = std::get_if<queue::arrive>(&command);
-  const bool grows =
-      arrival != nullptr ? arrival->from.value == 0 : queue::kind_of(command).store == queue::store_effect::grows;
+  const bool grows = queue::kind_of(command).store == queue::store_effect::grows;
   // Deletions go on from the reserve; what would fill a majority's disks is refused.
-  if (grows && (disk_is_low || reports.most_are_low())) return refuse(errc::no_space);
+  if ((grows || is_tenant_restore(command)) && (disk_is_low || reports.most_are_low())) return refuse(errc::no_space);
   if (auto fine = check(what); !fine) return refuse(fine.error());
   if (const auto needed = queue::version_needed(command); needed > queue::version_first && version.in_force < needed) {
     // Which one is in force is found out in a moment, and then whoever was refused has tried again.

@@ -56,7 +56,7 @@ bool is_single_node_backup(const admin_context& admin, const std::string& direct
     return false;
   if (!admin.facts.placement) return true;
   const auto seen = admin.cluster();
-  return seen && seen->view.nodes.size() == 1;
+  return seen && seen->view.nodes.size() <= 1; // none until it has founded its cluster
 }
 
 result<void> start_single_node_backup(admin_context& admin, const admin_request& request,
@@ -73,7 +73,7 @@ http_response start_response(const admin_context& admin, const admin_request& re
   const auto& why = begun.error();
   if (why == errc::busy)
     return admin_error(request, problem_type::backup_running,
-                       "Only one backup can run at a time, and none during a tenant restore. Wait for it or cancel it.");
+                       "Only one backup can run at a time, and none during a restore. Wait for it or cancel it.");
   const bool failed = why == errc::io_failed || why == errc::sync_failed;
   static_cast<void>(admin.facts.audit->write({event,
                                               request.client,

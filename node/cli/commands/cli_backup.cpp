@@ -33,6 +33,16 @@ std::string absolute_target(const std::string& location) {
 
 bool is_cluster_backup(const std::string& location) { return is_s3(location) || is_directory_target(location); }
 
+bool is_folder_of_backup(const std::string& location) {
+  std::error_code wrong;
+  return std::filesystem::exists(location + "/manifest.json", wrong);
+}
+
+int refuse_folder_of_backup() {
+  return cli_error(exit_not_found,
+                   "this folder is only a part of a cluster backup; pass its parent, and the folder's name as --id");
+}
+
 void print_restore_state(const cli_json& s) {
   const auto account = one_line(s.value("as", "?"), 80);
   if (s.value("state", "") == "running")
@@ -64,6 +74,7 @@ int print_state(const cli_context& context, const cli_json& s) {
   if (state == "done")
     fmt::print("done      {} in {} into {}, as of {}\n", human_size(s.value("bytes", std::uint64_t{0})),
                human_time(s.value("seconds", 0.0)), s.value("directory", "?"), s.value("created", "?"));
+  if (state == "running" && s.contains("node")) fmt::print("node      {}\n", s.value("node", ""));
   if (s.contains("id"))
     fmt::print("id        {}, with {}; {} were copied\n", s.value("id", ""),
                human_count(count_in(s, "messages"), "message"), human_size(count_in(s, "bytes_copied")));
@@ -162,6 +173,7 @@ cli_json facts(const backup_manifest& m) {
 
 int verify(const cli_context& context) {
   if (is_cluster_backup(context.words[0])) return verify_cluster_backup(context);
+  if (is_folder_of_backup(context.words[0])) return refuse_folder_of_backup();
   std::optional<result<backup_verdict>> verdict;
   {
     progress_bar bar("verify", !context.quiet);
@@ -213,6 +225,7 @@ int restore_directory(const cli_context& context) {
     return cli_error(exit_refused, fmt::format("{} is inside the backup; choose another directory", data));
   const auto mode = keys == "keep" ? restored_keys::on : restored_keys::off;
   if (is_cluster_backup(from)) return restore_cluster_backup(context, mode);
+  if (is_folder_of_backup(from)) return refuse_folder_of_backup();
   std::optional<result<restored_backup>> done;
   {
     progress_bar bar("restore", !context.quiet);
