@@ -66,7 +66,12 @@ checked<metadata_patch> read_patch(std::string_view body) {
 }
 
 checked<metadata> patched(metadata current, const metadata_patch& patch) {
+  const auto defaults_text = shown_metadata({});
+  const auto defaults = as_object(defaults_text).value_or(json_fields{});
   for (const auto& [what, key, value] : patch) {
+    // Writing back a default that was only shown must not make it a setting, which would apply to dead letters and to
+    // the other APIs.
+    if (what == patch_operation::kind::replace && !current.contains(key) && defaults[key] == value) continue;
     if (what != patch_operation::kind::add && !current.contains(key) && !has_default(key))
       return refusal{409, "Resource conflict", "The metadata have no key " + key.substr(0, 255) + '.'};
     if (what == patch_operation::kind::remove)

@@ -130,6 +130,17 @@ def a_patch_keeps_what_the_metadata_do_not_show_of_a_rule(z):
 
 
 @check
+def writing_back_the_defaults_does_not_change_the_ttl_of_dead_letters(z):
+    dead = '/v2/queues/dead'
+    z.create({'_dead_letter_queue': 'dead', '_max_claim_count': 1, '_dead_letter_queue_messages_ttl': 86400})
+    z.create(queue=dead)
+    z.patch(200, *(('replace', key, value) for key, value in z.get(dead).items()), queue=dead)
+    z.post(1)
+    z.call(204, 'DELETE', z.claim()[0])
+    eq(until(lambda: z.messages(queue=dead), 'the dead letter')[0]['ttl'], 86400)
+
+
+@check
 def half_of_a_dead_letter_rule_moves_nothing(z):
     z.create({'_dead_letter_queue': 'dead', '_max_claim_count': 1})
     eq(z.patch(200, ('remove', '_dead_letter_queue'))['_max_claim_count'], 1)
