@@ -224,6 +224,23 @@ def tenants(site):
         checks.check('as another one', len(first) == len(second) == 1 and first != second, (first, second))
 
 
+def presigned(site):
+    project = site.cloud.projects['alpha']
+    with site.node(f'--zaqar=127.0.0.1:{ZAQAR}') as node, socket.create_connection(('127.0.0.1', ZAQAR)) as sender:
+        url = with_token(ZAQAR, site.alice()).call('POST', '/v2/queues/shared/share', {'methods': ['POST']}).json()
+        body = '{"messages": [{"body": 1}]}'
+        headers = {'URL-Signature': url['signature'], 'URL-Expires': url['expires'], 'URL-Methods': 'POST',
+                   'URL-Paths': url['paths'][0], 'X-Project-ID': project, 'Client-ID': project}
+        checks.check('a pre-signed URL needs no token', Client(ZAQAR).call('POST', url['paths'][0], body, headers).status == 201)
+        headers.update({'Host': 'localhost', 'Expect': '100-continue', 'Content-Length': len(body)})
+        lines = [f'POST {url["paths"][0]} HTTP/1.1', *(f'{name}: {value}' for name, value in headers.items()), '', '']
+        sender.sendall('\r\n'.join(lines).encode())
+        admitted = b' 100 ' in sender.recv(4096)
+        command(node, 'tenant', 'suspend', project)
+        sender.sendall(body.encode())
+        checks.check('a suspension stops one whose body is still arriving', admitted and b' 403 ' in sender.recv(4096))
+
+
 def allow_reading_secrets(cloud):
     cloud.write('policy.yaml', blocks(PAGE, 'yaml')[0].replace('USER_ID', cloud.users['burrow']))
 
@@ -318,8 +335,8 @@ def openstacksdk(site):
 
 
 def main():
-    cases = [expiry, outage, flood, settings, three_nodes, tenants, ec2_secrets, ec2_failures, operators, openstacksdk,
-             revocation]
+    cases = [expiry, outage, flood, settings, three_nodes, tenants, presigned, ec2_secrets, ec2_failures, operators,
+             openstacksdk, revocation]
     with Cloud() as cloud:
         site = Site(cloud)
         for case in cases:

@@ -323,7 +323,7 @@ problem problem_of(const identity::verdict& why, identity::right need) {
             {}};
   case identity::refusal::token:
     return {problem_type::unauthorized,
-            "The request has no valid Keystone token. It may have expired or been revoked.",
+            "The request has no valid Keystone token. It may be expired or revoked, or have access rules.",
             {}};
   case identity::refusal::unscoped:
     return {problem_type::unauthorized, "The token is not scoped to a project. Request a project-scoped token.", {}};

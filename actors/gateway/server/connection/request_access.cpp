@@ -33,6 +33,13 @@ signing_secret secret_for(const gate& by, request_signature& signature) {
   return out;
 }
 
+/// Whether the tenant of a pre-signed URL is in service. `owner` may be null.
+identity::refusal judge_tenant(const gate& by, const identity::tenant* owner) {
+  if (!by.knows_all()) return identity::refusal::stale;
+  if (owner == nullptr || owner->deleted) return identity::refusal::ownerless;
+  return owner->suspended ? identity::refusal::suspended : identity::refusal::none;
+}
+
 /// What a request needs of its sender, unless it is signed.
 identity::demand demand_of_unsigned(const http_request& head, const gate& by, const dialect& spoken) {
   if (!is_of_admin(head.path)) return spoken.demand_of(head);
@@ -121,10 +128,7 @@ bool request_access::conclude_admit(const identity::demand& what) {
   } else if (gate.is_on() && !what.account.empty()) {
     // A pre-signed URL, which the dialect has verified. It needs no credential, but its tenant must be in service.
     auto owner = gate.tenant_named(what.account);
-    admitted_.why = !gate.knows_all()          ? identity::refusal::stale
-                    : !owner || owner->deleted ? identity::refusal::ownerless
-                    : owner->suspended         ? identity::refusal::suspended
-                                               : identity::refusal::none;
+    admitted_.why = judge_tenant(gate, owner.get());
     if (admitted_.why != identity::refusal::none) return false;
     owner_ = std::move(owner);
   }
@@ -156,9 +160,14 @@ void request_access::accept_verdict(identity::verdict found, const identity::dem
 }
 
 void request_access::admit_again(const dialect& spoken) {
-  // A signed request has no credential yet: verify_signature() checks it.
-  if (!admitted_.who || is_refused()) return;
+  if (is_refused()) return;
   const auto& gate = home_.gate();
+  if (!admitted_.who && owner_) { // a pre-signed URL
+    const auto now = gate.tenant_named(owner_->name);
+    admitted_.why = judge_tenant(gate, now && now->number == owner_->number ? now.get() : nullptr);
+  }
+  // A signed request has no credential yet: verify_signature() checks it.
+  if (!admitted_.who) return;
   const auto what = demand_of_unsigned(request_, gate, spoken);
   if (!identity::is_keystone_id(admitted_.who->id)) return accept_verdict(gate.admit(request_, what), what);
   // The token's validation may have left the cache, and this check cannot wait for another one.
