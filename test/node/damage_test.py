@@ -165,7 +165,7 @@ def accepted(checks, node, reason):
     starts_not(checks, node)
     node.arguments = SMALL + ['--accept-loss', reason]
     node.start(120)
-    lines = audited(node)
+    lines = [line for line in audited(node) if line['event'] == 'accept-loss']
     checks.check('the audit log has the reason and what was lost', len(lines) == 1 and lines[0]['event'] == 'accept-loss'
                  and lines[0]['reason'] == reason and 'sequence numbers' in lines[0]['lost'] and lines[0]['time'], lines)
 

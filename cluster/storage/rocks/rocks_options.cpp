@@ -111,7 +111,7 @@ std::vector<rocksdb::ColumnFamilyDescriptor> rocks_families(const rocks_options&
   // must not create blob files while tables still refer to those that it set aside.
   body.enable_blob_files = mode == recovery::to_a_point;
   body.min_blob_size = options.blob_bytes_min;
-  body.blob_file_size = body.target_file_size_base;
+  body.blob_file_size = 64 * mib; // well above the size below which reclaim_plan.cpp merges files
   body.blob_compression_type = rocksdb::kLZ4Compression;
   body.table_properties_collector_factories.push_back(note_blob_bytes());
   auto state = family_options(options, table_options(cache, 4 * kib));

@@ -134,7 +134,8 @@ result<scan_page> scan_once(const rocks_store::implementation& self, rocksdb::Re
   options.iterate_lower_bound = &from;
   if (!request.to.empty()) options.iterate_upper_bound = &to;
   // Only whether there is anything: RocksDB's own way, since it leaps over what was erased.
-  // It can miss keys behind a damaged block, so it is only for callers that want to erase the range.
+  // It can miss keys behind a damaged block, so it is only for callers that want to erase the range, and for the
+  // second attempt after a damaged blob.
   const bool rough = request.items_max == 0 || skips_erased;
   options.ignore_range_deletions = !rough;
   // An iterator per scan costs about 3 µs. One that stayed open would pin memtables and tables.

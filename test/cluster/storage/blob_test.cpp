@@ -134,6 +134,16 @@ TEST_CASE("the space of a drained backlog of small bodies returns") {
   CHECK(s.mib_on_disk() == 0);
 }
 
+TEST_CASE("the blob files of many small flushes are merged") {
+  blob_store s;
+  s.body_bytes = 4096;
+  for (std::uint64_t n = 0; n < 260; ++n) s.fill(1, n, n + 1);
+  REQUIRE(s.files().size() == 260);
+  REQUIRE(s.reclaim() == errc::ok);
+  CHECK(s.files().size() < 10);
+  for (std::uint64_t n = 0; n < 260; ++n) CHECK(s.has(1, n));
+}
+
 TEST_CASE("reclaiming space does not copy a younger backlog") {
   blob_store s;
   s.fill(1, 0, 8 * bodies_per_mib);

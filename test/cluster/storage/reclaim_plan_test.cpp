@@ -37,3 +37,10 @@ TEST_CASE("one step copies no more than its limit") {
   CHECK(blob_files_to_empty(files, 100 * mib) == 1);
   CHECK(blob_files_to_empty(files, 10 * mib) == 0);
 }
+
+TEST_CASE("small blob files are merged once there are hundreds, and large ones never") {
+  const blob_file_garbage tiny{4096, 0}, full{64 * mib, 0};
+  CHECK(blob_files_to_empty(std::vector(256, tiny), gib) == 0);
+  CHECK(blob_files_to_empty(std::vector(257, tiny), gib) == 257);
+  CHECK(blob_files_to_empty(std::vector(5000, full), gib) == 0);
+}

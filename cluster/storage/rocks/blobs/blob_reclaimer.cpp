@@ -13,7 +13,7 @@ namespace {
 using key_span = std::pair<std::string, std::string>;
 
 /// The counters do not survive a restart, so each shard starts as if it had erased this much.
-constexpr std::uint64_t assumed_at_start_bytes = 64 * limits::mib;
+constexpr std::uint64_t assumed_at_start_bytes = 1 * limits::gib;
 /// Stands for all that a shard has; the estimate is capped by that.
 constexpr std::uint64_t whole_shard_bytes = std::uint64_t{1} << 44U;
 constexpr std::uint64_t copied_per_run_bytes_max = 1 * limits::gib;

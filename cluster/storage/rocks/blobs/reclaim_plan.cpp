@@ -3,6 +3,18 @@
 #include <algorithm>
 
 namespace burrow {
+namespace {
+
+/// Each flush writes a file, so a quiet queue without consumers collects tiny ones, and each file that was read stays
+/// open. Once there are too many for their bytes, removing a file counts as freeing this much.
+std::uint64_t bonus_per_file(const std::vector<blob_file_garbage>& files) {
+  constexpr std::uint64_t small_files_max = 256, expected_file_bytes = 8 * limits::mib;
+  std::uint64_t live = 0;
+  for (const auto& file : files) live += file.live_bytes;
+  return files.size() > small_files_max + live / expected_file_bytes ? expected_file_bytes : 0;
+}
+
+} // namespace
 
 std::vector<shard_id> shards_to_compact(const std::vector<shard_garbage>& shards, std::uint64_t family_table_bytes) {
   std::vector<shard_id> due;
@@ -19,10 +31,11 @@ std::vector<shard_id> shards_to_compact(const std::vector<shard_garbage>& shards
 }
 
 std::size_t blob_files_to_empty(const std::vector<blob_file_garbage>& files, std::uint64_t copied_bytes_max) {
+  const auto bonus = bonus_per_file(files);
   std::size_t best = 0;
   std::uint64_t freed = 0, written = 0, best_gain = reclaimed_bytes_min - 1;
   for (std::size_t i = 0; i < files.size(); ++i) {
-    freed += files[i].is_draining ? 0 : files[i].garbage_bytes;
+    freed += bonus + (files[i].is_draining ? 0 : files[i].garbage_bytes);
     written += files[i].live_bytes + files[i].table_bytes;
     if (freed <= written + best_gain) continue;
     best_gain = freed - written;

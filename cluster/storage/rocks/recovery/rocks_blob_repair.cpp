@@ -109,6 +109,10 @@ result<void> set_blob_files_aside(const rocks_options& options) {
   for (const std::filesystem::directory_iterator end; !failed && at != end; at.increment(failed))
     if (at->path().extension() == ".blob") paths.push_back(at->path());
   if (paths.empty()) return {}; // if the database cannot be listed, its repair fails
+  // The bodies of a file that cannot be opened would be taken for damaged, and erased.
+  for (const auto& path : paths)
+    if (::access(path.c_str(), R_OK) != 0)
+      return error{errc::io_failed, "cannot read " + path.string() + "; check its owner and permissions"};
   if (!failed) std::filesystem::create_directory(aside, failed);
   for (const auto& path : paths)
     if (!failed) std::filesystem::rename(path, aside / path.filename(), failed);
