@@ -1,5 +1,6 @@
 #include "node/admin/api/admin_context.hpp"
 
+#include "cluster/placement/announced.hpp"
 #include "node/base/node_process.hpp"
 
 #include <caf/all.hpp>
@@ -77,7 +78,15 @@ void admin_context::stop() {
 }
 
 std::optional<cluster_groups> admin_context::cluster() const {
-  if (facts.placement) return others->groups();
+  if (facts.placement) {
+    auto seen = others->groups();
+    if (!seen) return seen;
+    // The registry learns a restarted node's release only some seconds later.
+    seen->view.nodes = placement::with_announced(std::move(seen->view.nodes), seen->members);
+    for (auto& entry : seen->view.nodes)
+      if (entry.node == facts.self.node) entry.version = facts.self.version;
+    return seen;
+  }
   const auto known = ask_status(system, supervisor);
   if (!known) return std::nullopt;
   cluster_groups out;
