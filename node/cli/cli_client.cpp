@@ -26,11 +26,18 @@ int exit_of(int status) {
   }
 }
 
+/// Such a 503 is not an outage, and waiting does not end it.
+bool needs_finalized_upgrade(const cli_json& problem) {
+  return text_of(problem, "type") == "/problems/unavailable" &&
+         text_of(problem, "detail").find("burrow upgrade finalize") != std::string::npos;
+}
+
 } // namespace
 
 std::string explain(const http_reply& reply) {
   const auto problem = parse_json(reply.body);
   if (!problem.is_object()) return fmt::format("the node responded with status {}", reply.status);
+  if (needs_finalized_upgrade(problem)) return one_line(text_of(problem, "detail"), 400);
   std::string text = problem.value("title", fmt::format("the node responded with status {}", reply.status));
   if (const auto detail = problem.value("detail", ""); !detail.empty() && detail != text) text += ": " + detail;
   if (problem.contains("errors") && problem.at("errors").is_array())
@@ -89,7 +96,8 @@ std::optional<http_reply> cli_client::call(std::string_view method, const std::s
     return std::nullopt;
   }
   if (reply->status < 400 || (allow_404_ && reply->status == 404)) return std::move(*reply);
-  code_ = cli_error(exit_of(reply->status), explain(*reply));
+  const int code = needs_finalized_upgrade(parse_json(reply->body)) ? exit_refused : exit_of(reply->status);
+  code_ = cli_error(code, explain(*reply));
   return std::nullopt;
 }
 

@@ -136,6 +136,11 @@ def upgraded_cluster():
         write_everywhere(c[1])
         c.wait(lambda: all((n['uptime_s'] or 0) >= 3 for n in state(c[1])['nodes']), 60, 'the time for auto')
         check_pending('a cluster with one manual node', c[1])
+        early = cli(c[1], 'backup', 'create', os.path.join(c.directory, 'backups'))
+        checks.check('a backup is refused, without advice to wait',
+                     early.returncode == 5 and 'upgrade finalize' in early.stderr and 'Try again' not in early.stderr, early)
+        doctor = cli(c[1], 'doctor', '--output', 'json').stdout
+        checks.check('doctor does not recommend it', 'only after burrow upgrade finalize' in doctor, doctor)
         c[2].kill(signal.SIGTERM)
         c.wait(lambda: 'down' in (state(c[1])['obstacle'] or ''), 60, 'n3 to be seen as down')
         refused = cli(c[1], 'upgrade', 'finalize', '--yes')

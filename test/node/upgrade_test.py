@@ -174,6 +174,9 @@ def replace(c, member, program):
     member.program = program
     member.start()
     c.wait(member.ready, 120, f'{member.name} to be ready with {program}')
+    if program == BINARY:
+        own = next(m for m in member.ask('/admin/v1/members')['members'] if m['node'] == member.name)
+        checks.check('it reports its new release at once', own['version'] != '0.1.0', own)
     succeeds('and the drain is undone', cli(other, 'node', 'drain', member.name, '--undo'))
 
 
@@ -182,6 +185,8 @@ def upgrade(c):
     refused = cli(c[0], 'upgrade', 'finalize', '--yes')
     checks.check('finalize names a node that runs the old program',
                  refused.returncode == 5 and 'n2 runs 0.1.0' in refused.stderr, refused.stderr)
+    old = cli(c[1], 'upgrade', 'status', program=BINARY)
+    checks.check('status recognizes an old node', old.returncode == 3 and 'this node runs 0.1.0' in old.stderr, old)
     sqs_while_mixed(c[0], c[1])
     replace(c, c[1], BINARY)
     replace(c, c[2], BINARY)

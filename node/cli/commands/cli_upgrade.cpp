@@ -19,8 +19,11 @@ std::optional<cli_json> read_upgrade(cli_client& client, int& code) {
   const auto reply = client.call("GET", upgrade_route);
   code = reply ? exit_failed : client.code();
   if (reply && reply->status == 404) {
-    code = cli_error(exit_not_found, "this endpoint is not the admin port of an upgraded node; select one with "
-                                     "--endpoint http://HOST:PORT");
+    const auto status = client.call("GET", "/admin/v1/status");
+    code = cli_error(exit_not_found,
+                     status && status->status == 200
+                         ? "this node runs 0.1.0; upgrade it, or select an upgraded node with --endpoint"
+                         : "this endpoint is not an admin port; select one with --endpoint http://HOST:PORT");
     return std::nullopt;
   }
   return reply ? parse_answer(*reply) : std::nullopt;
