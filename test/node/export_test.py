@@ -108,6 +108,8 @@ def bad_files(node):
         done = cli(node, 'apply', '-f', '-', '--yes', stdin=text)
         checks.check(f'a bad file changes nothing: {error}',
                      done.returncode == 2 and error in done.stderr and exported(node) == before, done)
+    done = cli(node, 'apply', '-f', node.scratch + '/missing.json')
+    checks.check('a missing file is named once', done.returncode == 2 and done.stderr.count('missing.json') == 1, done)
     loop = [{'queue': f'shop/{a}', 'settings': {'dead_letter': {'queue': b, 'max_claims': 1}}} for a, b in ('xy', 'yx')]
     done = apply(node, {'burrow_definitions': 1, 'queues': loop}, '--yes')
     checks.check('a refused step is named', done.returncode == 5 and 'shop/y; 1 of 2 changes' in done.stderr, done)

@@ -135,23 +135,33 @@ def resumed_export(node):
     write(path + '.partial', whole[:len(whole) // 2] + b'\0' * 100)
     refused = cli(node, 'queue', 'export', 'shop/numbers', '--out', path)
     checks.check('an unfinished export is not overwritten', refused.returncode == 5 and '--resume' in refused.stderr, refused)
+    for other in 'shop/piped', 'shop/none':
+        wrong = cli(node, 'queue', 'export', other, '--out', path, '--resume')
+        checks.check(f'it cannot be resumed from {other}',
+                     wrong.returncode == 2 and 'another queue' in wrong.stderr and not os.path.exists(path), wrong)
     node.client().call('DELETE', '/v1.0/shop/numbers?limit=10')
     done = cli(node, 'queue', 'export', 'shop/numbers', '--out', path, '--resume')
     checks.check('it resumes after its last whole line', done.returncode == 0 and not os.path.exists(path + '.partial') and
                  [json.loads(line)['body'] for line in read(path).splitlines()] == [str(n) for n in range(LINES)], done)
     empty = cli(node, 'queue', 'export', 'shop/none')
     checks.check('an empty queue has an empty export', (empty.returncode, empty.stdout) == (0, ''), empty)
+    checks.check('with a warning', 'shop/none is empty or does not exist' in empty.stderr, empty)
 
 
 def bad_files(node):
     path = node.scratch + '/bad.jsonl'
-    for line in b'{"body": "cut', b'[]', b'{}', b'{"body": "\xff"}', b'{"body": "x"}\0}', b'{"body": "x"} {"body": "y"}':
+    syntax = b'{"body": "cut', b'[]', b'{}', b'{"body": "\xff"}', b'{"body": "x"}\0}', b'{"body": "x"} {"body": "y"}'
+    fields = b'"ttl": "soon"', b'"hide": -1', b'"priority": 10', b'"id": 7', b'"persistent": 1', b'"meta": {"a": 1}'
+    for line in *syntax, b'{"body_base64": "!!"}', *(b'{"body": "x", %s}' % field for field in fields):
         write(path, numbered(0, 200).encode() + line)
         done = cli(node, 'queue', 'import', 'shop/bad', path)
         checks.check(f'nothing is imported from a file that ends with {line}',
                      done.returncode == 2 and 'line 201' in done.stderr and not bodies(node, 'bad'), done)
-    done = cli(node, 'queue', 'import', 'shop/bad', '-', stdin='{"body": "x", "priority": 10}')
-    checks.check('the node explains a bad value', done.returncode == 2 and 'priority' in done.stderr, done)
+    done = cli(node, 'queue', 'import', 'shop/bad', '-', stdin='{"body": "x", "meta": {"no spaces": "x"}}')
+    checks.check('the node explains a bad value', done.returncode == 2 and 'meta' in done.stderr, done)
+    cli(node, 'queue', 'import', 'shop/bad', '-', stdin='{"body": "x"}')
+    done = cli(node, 'queue', 'purge', 'shop/bad', '--yes')
+    checks.check('a purge counts one message in the singular', 'holds 1 message,' in done.stderr, done)
 
 
 def rate_limited():

@@ -263,9 +263,9 @@ int purge(const cli_context& context) {
   if (!queue) return code;
   std::uint64_t count = 0;
   for (const auto* key : {"visible", "delayed", "claimed"}) count += queue->stats.value(key, std::uint64_t{0});
-  const auto what =
-      fmt::format("{} holds {} messages, {}; all of them will be deleted permanently.", one_line(context.words[0], 60),
-                  human_count(count), human_size(queue->stats.value("bytes", std::uint64_t{0})));
+  const auto what = fmt::format(
+      "{} holds {}, {}; {} will be deleted permanently.", one_line(context.words[0], 60), human_count(count, "message"),
+      human_size(queue->stats.value("bytes", std::uint64_t{0})), count == 1 ? "it" : "all of them");
   if (!context.quiet) fmt::print(stderr, "{}\n", what);
   if (!cli_confirm(context, "")) return exit_refused;
   queue->client.allow_404();

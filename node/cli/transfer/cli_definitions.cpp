@@ -149,14 +149,10 @@ int export_definitions(const cli_context& context) {
   return written ? exit_done : cli_error(exit_failed, written.error().context);
 }
 
+/// The error does not name the file.
 result<definitions> read_definitions_file(const std::string& path) {
-  if (path != "-") {
-    const auto text = read_text_file(path);
-    if (!text) return text.error();
-    return parse_definitions(*text);
-  }
-  const auto bytes = read_to_end(STDIN_FILENO);
-  if (!bytes) return bytes.error();
+  const auto bytes = path == "-" ? read_to_end(STDIN_FILENO) : read_whole_file(path);
+  if (!bytes) return error{errc::io_failed, "cannot be read: " + bytes.error().context};
   return parse_definitions(plain_text(*bytes));
 }
 

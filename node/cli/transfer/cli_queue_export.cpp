@@ -59,7 +59,8 @@ int write_messages(const cli_context& context, cli_client& client, const std::st
   for (const auto* const state : {"visible", "delayed", "claimed", "moving"}) total += count_in(*stats, state);
   progress_bar bar("exporting", !context.quiet, "messages");
   // The messages that exist now come first in the list, so this count ends an export that producers would outrun.
-  for (const auto most = at.written + total; at.written < most;) {
+  // The first page is requested even from an empty queue, so that the node checks the cursor of a resumed export.
+  for (const auto most = at.written + std::max<std::uint64_t>(total, 1); at.written < most;) {
     const auto target = fmt::format("{}?detail=full&match_hidden=true&on_empty=200&limit=1000{}{}", path,
                                     at.cursor.empty() ? "" : "&cursor=", url_segment(at.cursor));
     const auto listed = client.call("GET", target);
@@ -94,7 +95,12 @@ int export_to_file(const cli_context& context, cli_client& client, const std::st
     if (!found) return cli_error(exit_failed, fmt::format("cannot resume {}: {}", partial, found.error().context));
     at = *found;
   }
+  const auto resumed = at.written;
   int code = write_messages(context, client, path, file.get(), at);
+  if (code == exit_usage && resumed > 0 && at.written == resumed)
+    return cli_error(code, fmt::format("{} was exported from another queue or cluster; resume it with that queue, or "
+                                       "delete it",
+                                       partial));
   if (std::ferror(file.get()) != 0) code = export_file_error(partial);
   if (code != exit_done) {
     if (at.written == 0) fs::remove(partial, failed);
@@ -119,6 +125,8 @@ int export_messages(const cli_context& context) {
   export_position at;
   code = context.has("out") ? export_to_file(context, *client, *path, at)
                             : write_messages(context, *client, *path, stdout, at);
+  if (code == exit_done && at.written == 0)
+    fmt::print(stderr, "warning: {} is empty or does not exist\n", one_line(context.words[0], 80));
   if (code == exit_done && !context.quiet) fmt::print(stderr, "exported {}\n", human_count(at.written, "message"));
   return code;
 }

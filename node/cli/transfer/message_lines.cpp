@@ -2,11 +2,13 @@
 
 #include "actors/gateway/text/base64.hpp"
 #include "actors/gateway/text/json_document.hpp"
+#include "cluster/base/limits.hpp"
 #include "node/base/text.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 namespace burrow {
@@ -41,6 +43,28 @@ http_client::fields raw_headers(const line_json& message) {
   return out;
 }
 
+/// Checks the types, ranges and Base64 of a line's fields. Returns an empty string if they are valid.
+std::string field_mistake(const line_json& message) {
+  for (const auto* const name : {"id", "content_type", "group", "body_base64", "dialect_data"})
+    if (has_value(message, name) && !message.at(name).is_string()) return fmt::format("{} must be a string", name);
+  for (const auto* const name : {"body_base64", "dialect_data"})
+    if (has_value(message, name) && !base64_decoded(message.at(name).get_ref<const std::string&>()))
+      return fmt::format("{} must be padded Base64", name);
+  constexpr std::array<std::pair<const char*, std::uint64_t>, 3> ranges = {
+      {{"ttl", limits::ttl_s_max}, {"hide", limits::hide_s_max}, {"priority", limits::priorities_max - 1}}};
+  for (const auto& [name, most] : ranges)
+    if (has_value(message, name) &&
+        (!message.at(name).is_number_unsigned() || message.at(name).get<std::uint64_t>() > most))
+      return fmt::format("{} must be a whole number from 0 to {}", name, most);
+  if (has_value(message, "persistent") && !message.at("persistent").is_boolean())
+    return "persistent must be true or false";
+  if (!has_value(message, "meta")) return {};
+  const auto& meta = message.at("meta");
+  const bool has_strings =
+      meta.is_object() && std::all_of(meta.begin(), meta.end(), [](const line_json& one) { return one.is_string(); });
+  return has_strings ? "" : "meta must be an object of strings";
+}
+
 } // namespace
 
 std::string message_line(line_json message) {
@@ -66,7 +90,7 @@ std::string message_line_mistake(std::string_view line) {
   if (!message.is_object()) return "expected one JSON object in UTF-8";
   if (message.contains("body") == message.contains("body_base64")) return "expected either body or body_base64";
   if (message.contains("body_encoding")) return "expected body_base64 in place of body_encoding";
-  return {};
+  return field_mistake(message);
 }
 
 std::string batch_entry_of(std::string_view line, const std::string& producer, std::uint64_t sequence) {
