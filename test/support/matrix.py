@@ -154,7 +154,10 @@ class Keys:
                 if account not in self.tokens:
                     owned = account and self.order('tenants', action='create', tenant=account).status != 400
                     fields = {'tenant': account, 'role': 'owner'} if owned else {'role': 'operator'}
-                    self.tokens[account] = self.order('keys', action='create', **fields).json()['token']
+                    created = self.order('keys', action='create', **fields)
+                    if 'token' not in created.json():
+                        raise RuntimeError(f'no key for {fields}: {created.body!r}\n{self.node.log_tail()}')
+                    self.tokens[account] = created.json()['token']
         return self.tokens[account]
 
 
