@@ -101,6 +101,15 @@ def await_members(c, addresses):
            f'every node to list {addresses}')
 
 
+def await_stored_addresses(c):
+    """`burrow members` shows a new address before the map that contains it has been stored."""
+    def stored(m):
+        with open(os.path.join(m.data, 'CLUSTER'), 'rb') as file:
+            return file.read()
+    c.wait(lambda: all(other.address.encode() in stored(m) for m in c.members for other in c.members), PATIENCE,
+           'every node to store the new addresses')
+
+
 def kill_all(c, number=signal.SIGKILL):
     for m in c.members:
         m.send(number)
@@ -138,6 +147,7 @@ def new_addresses(tls):
         checks.check(f'{label}: the node no longer counts as starting',
                      b'\nburrow_node_starting 0' in call(c[0], c[0].admin, '/metrics').body)
         await_members(c, [m.address for m in c.members])
+        await_stored_addresses(c)
         kill_all(c, signal.SIGTERM)
         check_equal(f'{label}: a stuck lookup does not keep a node from stopping', c[0].process.returncode, 0)
         for m in c.members:

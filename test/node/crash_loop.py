@@ -165,8 +165,11 @@ def run_round(node, ledger, options, rng, odd):
     stop = threading.Event()
     threads = [threading.Thread(target=worker, args=(node, ledger, stop, random.Random(rng.random()), odd), daemon=True)
                for _ in range(options.workers)]
+    before, deadline = ledger.answered, time.monotonic() + 30
     for t in threads:
         t.start()
+    while ledger.answered == before and time.monotonic() < deadline:
+        time.sleep(0.01)
     time.sleep(rng.uniform(0.1, 1.5))
     node.kill()
     stop.set()
