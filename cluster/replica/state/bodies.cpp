@@ -86,7 +86,7 @@ std::optional<response_bodies::outcome> response_bodies::fill(body_load load, st
     if (found[i].present()) continue;
     auto key = keys::body(in_.options.shard, in_.record.generation, ref.index, ref.n);
     const bool is_for_reader = !items.empty() || load.bodies.size() - i > looked_up_max;
-    const auto got = is_for_reader ? errc::not_here : in_.source.get(family::body, key, read_tier::memory);
+    auto got = is_for_reader ? errc::not_here : in_.source.get(family::body, key, read_tier::memory);
     if (got) {
       if (got->found) found[i] = shared_bytes(std::move(got->value));
       if (auto damage = check_body(ref, found[i], load)) return outcome{std::move(load.what), damage};

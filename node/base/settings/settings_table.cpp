@@ -204,7 +204,7 @@ const setting_row setting_rows[] = {
     {"backup.to", unit::text, &own::backup_to, 0, 0, true,
      "Target of scheduled backups, and the default for burrow backup create: s3://BUCKET/PREFIX, or the absolute path "
      "of a directory that all nodes share."},
-    {"backup.every", unit::seconds, &own::backup_every, 0, 365 * 86'400, true,
+    {"backup.every", unit::seconds, &own::backup_every, 0, std::uint64_t{365} * 86'400, true,
      "Interval between backups to backup.to. 0 disables the schedule. Use the same value on every node."},
     {"backup.keep", unit::count, &own::backup_keep, 0, 10'000, true,
      "Number of complete backups to keep in backup.to. Older ones are deleted after each backup. 0 keeps all."},

@@ -38,8 +38,7 @@ class direct_cluster final : public backup::cluster_access {
   /// A queue of the tenant that belongs on this shard.
   static queue_ref queue_on(shard_id shard, const tenant_id& tenant = "shop") {
     for (int n = 0;; ++n)
-      if (const queue_ref name{tenant, "q" + std::to_string(n)}; placement::shard_of(name, routing) == shard)
-        return name;
+      if (queue_ref name{tenant, "q" + std::to_string(n)}; placement::shard_of(name, routing) == shard) return name;
   }
   memory_store& store_of(shard_id shard) { return nodes_[shard.value].data; }
 
