@@ -40,8 +40,17 @@ def files(node, extension):
     return sorted(glob.glob(os.path.join(node.data, 'rocks', '*' + extension)))
 
 
+def contents(node, extension):
+    """The bytes of each file. A running node may delete one after it was listed."""
+    for path in files(node, extension):
+        try:
+            yield read(path)
+        except FileNotFoundError:
+            continue
+
+
 def count(node, extension, needle):
-    return sum(read(path).count(needle.encode()) for path in files(node, extension))
+    return sum(data.count(needle.encode()) for data in contents(node, extension))
 
 
 def is_in_a_table(node):
@@ -80,7 +89,7 @@ def until_quiet(node):
     sizes = []
 
     def is_quiet():
-        sizes.append(sum(written(path) for path in files(node, '.log')))
+        sizes.append(sum(len(data.rstrip(b'\0')) for data in contents(node, '.log')))
         return len(sizes) > 10 and len(set(sizes[-10:])) == 1
     until(is_quiet, 'the WAL does not grow')
 
