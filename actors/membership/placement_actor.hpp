@@ -66,7 +66,7 @@ struct placement_options {
   std::function<void(const node_status&)> status;  ///< once every `every`; may be null
   std::function<void(node_id)> lost;               ///< a node is suspect, dead or gone; may be null
   traffic_options traffic;
-  std::shared_ptr<cluster_metrics> metrics; ///< may be null
+  std::shared_ptr<cluster_metrics> metrics;       ///< may be null
   std::shared_ptr<const cluster_version> version; ///< may be null
 };
 

@@ -16,7 +16,7 @@ constexpr std::size_t gathered_items_max = 128; ///< the first load waits for al
 constexpr std::size_t gathered_bytes_max = 256 * limits::kib;
 
 class reader {
-public:
+ public:
   static constexpr const char* actor_name = "reader";
 
   reader(shell<reader>* self, reader_options options)
@@ -45,25 +45,25 @@ public:
     };
   }
 
-private:
- /// The takes of one entry ask for bodies that lie side by side: loads that wait together are read in one pass.
- void gather(load m) {
-   if (gathered_.empty()) self_->send(self_, flush_atom_v);
-   for (const auto& item : m.what.items) gathered_bytes_ += item.expected_bytes;
-   std::ranges::move(m.what.items, std::back_inserter(items_));
-   gathered_.push_back({std::move(m.from), m.start, m.what.id, m.what.items.size()});
-   const bool is_of_bodies = !items_.empty() && items_.back().where == family::body;
-   if (!is_of_bodies || items_.size() >= gathered_items_max || gathered_bytes_ >= gathered_bytes_max) read_gathered();
- }
- void read_gathered() {
-   if (std::exchange(gathered_bytes_, 0) >= gathered_bytes_max && wait_for_memory_) wait_for_memory_();
-   auto values = read_items(*data_, std::exchange(items_, {}));
-   auto next = std::make_move_iterator(values.begin());
-   for (const auto& one : std::exchange(gathered_, {})) {
-     const auto first = std::exchange(next, next + static_cast<std::ptrdiff_t>(one.count));
-     self_->send(one.from, loaded{one.start, one.id, std::make_shared<std::vector<loaded_item>>(first, next)});
-   }
- }
+ private:
+  /// The takes of one entry ask for bodies that lie side by side: loads that wait together are read in one pass.
+  void gather(load m) {
+    if (gathered_.empty()) self_->send(self_, flush_atom_v);
+    for (const auto& item : m.what.items) gathered_bytes_ += item.expected_bytes;
+    std::ranges::move(m.what.items, std::back_inserter(items_));
+    gathered_.push_back({std::move(m.from), m.start, m.what.id, m.what.items.size()});
+    const bool is_of_bodies = !items_.empty() && items_.back().where == family::body;
+    if (!is_of_bodies || items_.size() >= gathered_items_max || gathered_bytes_ >= gathered_bytes_max) read_gathered();
+  }
+  void read_gathered() {
+    if (std::exchange(gathered_bytes_, 0) >= gathered_bytes_max && wait_for_memory_) wait_for_memory_();
+    auto values = read_items(*data_, std::exchange(items_, {}));
+    auto next = std::make_move_iterator(values.begin());
+    for (const auto& one : std::exchange(gathered_, {})) {
+      const auto first = std::exchange(next, next + static_cast<std::ptrdiff_t>(one.count));
+      self_->send(one.from, loaded{one.start, one.id, std::make_shared<std::vector<loaded_item>>(first, next)});
+    }
+  }
 
   // ---- installs ---------------------------------------------------------------------------------------------------
 

@@ -40,7 +40,7 @@ struct gate_options {
   std::function<std::optional<identity::right>(const http_request&)> account_right{};
   /// Where it is noted who would be refused, were `keys` true; null: nowhere.
   std::shared_ptr<keyless_accounts> keyless{};
-  std::shared_ptr<const ended_sessions> signed_out{}; ///< null: there are none
+  std::shared_ptr<const ended_sessions> signed_out{};  ///< null: there are none
   std::shared_ptr<keystone::authenticator> keystone{}; ///< null: auth does not include keystone
   bool keystone_only = false;                          ///< auth = keystone: of all keys, only `local` is accepted
 };

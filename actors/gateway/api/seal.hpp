@@ -36,32 +36,32 @@ struct place_cursor {
 };
 
 class sealer {
-public:
- /// Which life of a name an account is in, if there was an earlier one: what was sealed in another does not open. 0:
- /// the first, or a name that nobody has.
- using life_of = std::function<std::uint64_t(std::string_view tenant)>;
- /// At least one key; the last one seals.
- explicit sealer(const std::vector<seal_key>& given, life_of lives = nullptr);
- ~sealer();
- sealer(const sealer&) = delete;
- sealer& operator=(const sealer&) = delete;
+ public:
+  /// Which life of a name an account is in, if there was an earlier one: what was sealed in another does not open. 0:
+  /// the first, or a name that nobody has.
+  using life_of = std::function<std::uint64_t(std::string_view tenant)>;
+  /// At least one key; the last one seals.
+  explicit sealer(const std::vector<seal_key>& given, life_of lives = nullptr);
+  ~sealer();
+  sealer(const sealer&) = delete;
+  sealer& operator=(const sealer&) = delete;
 
- [[nodiscard]] std::string seal(const queue_ref& queue, const receipt& what) const;
- [[nodiscard]] std::string seal(const queue_ref& queue, const place_cursor& what) const;
- /// A cursor of a list of queues (`tenant` set) or of tenants (empty): the last name shown.
- [[nodiscard]] std::string seal_name(std::string_view tenant, std::string_view last) const;
+  [[nodiscard]] std::string seal(const queue_ref& queue, const receipt& what) const;
+  [[nodiscard]] std::string seal(const queue_ref& queue, const place_cursor& what) const;
+  /// A cursor of a list of queues (`tenant` set) or of tenants (empty): the last name shown.
+  [[nodiscard]] std::string seal_name(std::string_view tenant, std::string_view last) const;
 
- /// Nothing if it was changed, is another queue's, or its key is gone.
- [[nodiscard]] std::optional<receipt> open_receipt(const queue_ref& queue, std::string_view text) const;
- [[nodiscard]] std::optional<place_cursor> open_cursor(const queue_ref& queue, std::string_view text) const;
- [[nodiscard]] std::optional<std::string> open_name(std::string_view tenant, std::string_view text) const;
+  /// Nothing if it was changed, is another queue's, or its key is gone.
+  [[nodiscard]] std::optional<receipt> open_receipt(const queue_ref& queue, std::string_view text) const;
+  [[nodiscard]] std::optional<place_cursor> open_cursor(const queue_ref& queue, std::string_view text) const;
+  [[nodiscard]] std::optional<std::string> open_name(std::string_view tenant, std::string_view text) const;
 
- /// A signature of `text` for this tenant, as 64 hexadecimal digits. It does not carry the text or name its key.
- [[nodiscard]] std::string sign(std::string_view tenant, std::string_view text) const;
- /// Whether any of the keys made this signature.
- [[nodiscard]] bool has_signed(std::string_view tenant, std::string_view text, std::string_view signature) const;
+  /// A signature of `text` for this tenant, as 64 hexadecimal digits. It does not carry the text or name its key.
+  [[nodiscard]] std::string sign(std::string_view tenant, std::string_view text) const;
+  /// Whether any of the keys made this signature.
+  [[nodiscard]] bool has_signed(std::string_view tenant, std::string_view text, std::string_view signature) const;
 
-private:
+ private:
   struct keys;
   enum class kind : std::uint8_t { of_receipt = 1, of_place = 2, of_name = 3, of_signature = 4 };
   [[nodiscard]] std::string sealed(kind what, std::string_view tenant, std::string_view queue,

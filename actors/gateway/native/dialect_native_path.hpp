@@ -12,7 +12,7 @@ namespace burrow {
 struct native_dialect::target_path {
   place_kind kind = place_kind::nowhere;
   queue_ref queue;
-  std::string message; ///< or the slug of a problem, or a task
+  std::string message;       ///< or the slug of a problem, or a task
   std::string_view bad_name; ///< why a segment is no name; empty = all are
 
   static target_path of(std::string_view path);

@@ -55,15 +55,19 @@ gateway_metrics::gateway_metrics(std::shared_ptr<prometheus::Registry> registry,
     , routes_(all_routes(dialect_routes))
     , requests_(routes_.size())
     , insert_seconds_(&insert_histogram(*registry_)) {
-  auto& requests = prometheus::BuildCounter().Name("burrow_http_requests_total")
-                     .Help("Requests answered, by route and class of status.").Register(*registry_);
+  auto& requests = prometheus::BuildCounter()
+                       .Name("burrow_http_requests_total")
+                       .Help("Requests answered, by route and class of status.")
+                       .Register(*registry_);
   for (std::size_t r = 0; r < routes_.size(); ++r) {
     for (std::size_t c = 0; c < requests_[r].size(); ++c) {
       requests_[r][c] = &requests.Add({{"route", std::string{routes_[r]}}, {"status", std::to_string(c + 1) + "xx"}});
     }
   }
-  auto& refused = prometheus::BuildCounter().Name("burrow_http_refused_total")
-                    .Help("Requests and connections turned away by a bound of the gateway.").Register(*registry_);
+  auto& refused = prometheus::BuildCounter()
+                      .Name("burrow_http_refused_total")
+                      .Help("Requests and connections turned away by a bound of the gateway.")
+                      .Register(*registry_);
   constexpr std::array<const char*, 6> reasons = {"connections", "buffers",   "malformed",
                                                   "too_slow",    "too_large", "handshake"};
   for (std::size_t i = 0; i < reasons.size(); ++i) refused_[i] = &refused.Add({{"reason", reasons[i]}});
@@ -80,13 +84,16 @@ gateway_metrics::gateway_metrics(std::shared_ptr<prometheus::Registry> registry,
                     .Register(*registry_);
   for (std::size_t i = 0; i < rate_limited_.size(); ++i)
     rate_limited_[i] = &rates.Add({{"reason", std::string{to_string(static_cast<identity::rate_kind>(i))}}});
-  seconds_ = &prometheus::BuildHistogram().Name("burrow_http_request_seconds")
-                .Help("From the last byte of a request to its answer being handed to the socket.")
-                .Register(*registry_)
-                .Add({}, prometheus::Histogram::BucketBoundaries{0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1,
-                                                                 0.25, 0.5, 1, 2.5, 10, 30, 120});
-  auto& bytes = prometheus::BuildCounter().Name("burrow_http_bytes_total").Help("Bytes of requests and answers.")
-                  .Register(*registry_);
+  seconds_ = &prometheus::BuildHistogram()
+                  .Name("burrow_http_request_seconds")
+                  .Help("From the last byte of a request to its answer being handed to the socket.")
+                  .Register(*registry_)
+                  .Add({}, prometheus::Histogram::BucketBoundaries{0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1,
+                                                                   0.25, 0.5, 1, 2.5, 10, 30, 120});
+  auto& bytes = prometheus::BuildCounter()
+                    .Name("burrow_http_bytes_total")
+                    .Help("Bytes of requests and answers.")
+                    .Register(*registry_);
   bytes_in_ = &bytes.Add({{"direction", "in"}});
   bytes_out_ = &bytes.Add({{"direction", "out"}});
   accepted_ = plain_counter(*registry_, "burrow_http_accepted_total", "Connections accepted.");

@@ -52,7 +52,7 @@ struct admin_facts {
   std::shared_ptr<recent_takers> takers{};
   std::shared_ptr<recent_refusals> refusals{};
   std::shared_ptr<ended_sessions> signed_out{};
-  std::shared_ptr<rate_keeper> rates{}; ///< null: accounts have none
+  std::shared_ptr<rate_keeper> rates{};                      ///< null: accounts have none
   std::shared_ptr<const keystone::authenticator> keystone{}; ///< null: auth does not include keystone
 };
 

@@ -90,8 +90,7 @@ std::optional<std::vector<finding>> own_findings(const admin_context& admin) {
   for (const auto& shard : known->shards) {
     if (shard.replica.damaged) facts.damaged[shard.shard.value] = shard.why;
     if (shard.replica.quarantined) facts.quarantined[shard.shard.value] = shard.why;
-    facts.time_ahead_s = std::max(facts.time_ahead_s,
-                                  std::chrono::duration<double>(shard.replica.time_ahead).count());
+    facts.time_ahead_s = std::max(facts.time_ahead_s, std::chrono::duration<double>(shard.replica.time_ahead).count());
   }
   facts.unchecked = admin.facts.loss->pending();
   auto recent = admin.trouble.increases(read_clocks().steady, trouble_counters(admin.facts));

@@ -52,7 +52,9 @@ std::string audit_user() {
   return known ? fmt::format("user {}", found->pw_name) : fmt::format("user {}", uid);
 }
 
-audit_log::audit_log(std::string directory) : directory_(std::move(directory)), thread_([this] { run(); }) {}
+audit_log::audit_log(std::string directory)
+    : directory_(std::move(directory))
+    , thread_([this] { run(); }) {}
 
 audit_log::~audit_log() { stop(); }
 

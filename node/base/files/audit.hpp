@@ -25,10 +25,10 @@ inline constexpr const char* audit_file = "audit.log";
 inline constexpr std::string_view bodies_read_event = "bodies-read";
 
 struct audit_event {
-  std::string event;             ///< `backup-create`, `request`, ...
-  std::string who;               ///< a client's address, or the user of a command
-  std::string outcome;           ///< `begins`, `started`, `done`, `refused`, `failed`, `unknown`, or a status
-  std::string request_id{};      ///< empty = there was no request
+  std::string event;        ///< `backup-create`, `request`, ...
+  std::string who;          ///< a client's address, or the user of a command
+  std::string outcome;      ///< `begins`, `started`, `done`, `refused`, `failed`, `unknown`, or a status
+  std::string request_id{}; ///< empty = there was no request
   std::vector<std::pair<std::string, std::string>> facts{}; ///< follow in this order
 };
 
@@ -43,7 +43,7 @@ struct audit_event {
 
 /// The log of a running node. write() syncs; later() does not wait: a thread of its own writes what waits.
 class audit_log {
-public:
+ public:
   explicit audit_log(std::string directory);
   ~audit_log();
   audit_log(const audit_log&) = delete;

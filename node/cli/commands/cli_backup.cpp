@@ -166,9 +166,14 @@ int cancel(const cli_context& context) {
 }
 
 cli_json facts(const backup_manifest& m) {
-  return {{"created", m.created}, {"node", m.node}, {"node_id", fmt::format("{:016x}", m.identity.node.value)},
-          {"cluster_id", hex_id(m.identity.cluster)}, {"version", m.version}, {"shards", m.identity.shards},
-          {"files", m.files.size()}, {"bytes", m.bytes()}};
+  return {{"created", m.created},
+          {"node", m.node},
+          {"node_id", fmt::format("{:016x}", m.identity.node.value)},
+          {"cluster_id", hex_id(m.identity.cluster)},
+          {"version", m.version},
+          {"shards", m.identity.shards},
+          {"files", m.files.size()},
+          {"bytes", m.bytes()}};
 }
 
 int verify(const cli_context& context) {
@@ -216,8 +221,8 @@ int restore_directory(const cli_context& context) {
   if (keys != "off" && keys != "keep")
     return cli_error(exit_usage, fmt::format("--keys must be off or keep, not \"{}\"", one_line(keys, 40)));
   std::error_code wrong;
-  if (std::filesystem::exists(data, wrong) && !(std::filesystem::is_directory(data, wrong) &&
-                                                std::filesystem::is_empty(data, wrong)))
+  if (std::filesystem::exists(data, wrong) &&
+      !(std::filesystem::is_directory(data, wrong) && std::filesystem::is_empty(data, wrong)))
     return cli_error(
         exit_refused,
         fmt::format("{} exists and is not an empty directory; restore into a new or empty directory", data));
