@@ -47,6 +47,15 @@ std::vector<std::string_view> all_routes(std::span<const std::string_view> diale
   return out;
 }
 
+prometheus::Histogram& request_histogram(prometheus::Registry& registry) {
+  return prometheus::BuildHistogram()
+      .Name("burrow_http_request_seconds")
+      .Help("From the last byte of a request to its answer being handed to the socket.")
+      .Register(registry)
+      .Add({}, prometheus::Histogram::BucketBoundaries{0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5,
+                                                       1, 2.5, 10, 30, 120});
+}
+
 } // namespace
 
 gateway_metrics::gateway_metrics(std::shared_ptr<prometheus::Registry> registry,
@@ -84,12 +93,7 @@ gateway_metrics::gateway_metrics(std::shared_ptr<prometheus::Registry> registry,
                     .Register(*registry_);
   for (std::size_t i = 0; i < rate_limited_.size(); ++i)
     rate_limited_[i] = &rates.Add({{"reason", std::string{to_string(static_cast<identity::rate_kind>(i))}}});
-  seconds_ = &prometheus::BuildHistogram()
-                  .Name("burrow_http_request_seconds")
-                  .Help("From the last byte of a request to its answer being handed to the socket.")
-                  .Register(*registry_)
-                  .Add({}, prometheus::Histogram::BucketBoundaries{0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1,
-                                                                   0.25, 0.5, 1, 2.5, 10, 30, 120});
+  seconds_ = &request_histogram(*registry_);
   auto& bytes = prometheus::BuildCounter()
                     .Name("burrow_http_bytes_total")
                     .Help("Bytes of requests and answers.")
