@@ -157,7 +157,7 @@ foreach(suite ${timing_suites})
   burrow_test(${suite} PART timing COST 40 ALONE COMMAND python3 test/node/${suite}_test.py)
 endforeach()
 
-foreach(suite backup bad_input cli cluster connections floods identity isolation metrics zone_bodies zone_leaders)
+foreach(suite backup bad_input cli cluster floods identity isolation metrics zone_bodies zone_leaders)
   burrow_test(${suite} PART timing COST 150 ALONE ENVIRONMENT ${environment_${suite}}
     COMMAND python3 test/node/${suite}_test.py --timing)
 endforeach()

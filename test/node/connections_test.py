@@ -13,7 +13,7 @@ import time
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, os.path.join(HERE, '../support')]
-from burrow_node import Checks, Client, Node, latency  # noqa: E402
+from burrow_node import Checks, Client, Node  # noqa: E402
 from ports import free_ports  # noqa: E402
 
 MIB = 1048576
@@ -126,8 +126,7 @@ def removed(checks):
                 more = max(more, memory(node) - before)
             in_a_row = max(b - a for a, b in zip(answered, answered[1:]))
             checks.check('30 clients are sent 8 MiB each, and others are served in between',
-                         stored == {201} and answered[-1] == 30 and in_a_row <= latency(12, 29),
-                         f'{stored} {answered[-1]} {in_a_row}')
+                         stored == {201} and answered[-1] == 30 and in_a_row <= 12, f'{stored} {answered[-1]} {in_a_row}')
             checks.check('many at once bring less each', more < 300 * MIB, f'{more / MIB:.0f} MiB more')
             other.close()
         checks.check('the node is up', node.process.poll() is None, node.log_tail())

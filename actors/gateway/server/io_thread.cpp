@@ -125,23 +125,24 @@ void io_thread::withdraw(call_ptr what) { outbox_.withdraw.push_back(std::move(w
 void io_thread::unclaim(call_ptr what) { outbox_.unclaim.push_back(std::move(what)), flush_soon(); }
 
 void io_thread::deliver(std::vector<call_ptr> done) {
-  const bool is_answering = !answers_.empty();
   answers_.push_front({std::move(done)});
-  if (!is_answering) answer_some();
+  if (!std::exchange(answering_, true)) answer_some();
 }
 
 /// Sockets are read in between, so the log writer has the next batch while this one is answered. Deliveries take turns:
 /// one answer of a quiet queue does not wait for hundreds of a busy one, nor for several of 8 MiB.
 void io_thread::answer_some() {
   const auto until = std::chrono::steady_clock::now() + answers_for;
-  do {
+  while (!answers_.empty()) {
     auto next = std::move(answers_.front());
     answers_.pop_front();
     auto one = std::move(next.calls[next.answered++]);
     if (next.answered < next.calls.size()) answers_.push_back(std::move(next));
     resume(std::move(one));
-  } while (!answers_.empty() && std::chrono::steady_clock::now() < until);
-  if (!answers_.empty()) net::post(io_, [this] { answer_some(); });
+    // Pause after the last response too: more deliveries may already be queued ahead of the sockets.
+    if (std::chrono::steady_clock::now() >= until) return net::post(io_, [this] { answer_some(); });
+  }
+  answering_ = false;
 }
 
 void io_thread::resume(call_ptr one) {

@@ -130,6 +130,7 @@ private:
     std::size_t answered = 0;
   };
   std::deque<delivery> answers_; ///< with calls that are not answered yet
+  bool answering_ = false;       ///< answer_some() is running or posted
   std::deque<std::unique_ptr<resumer>> yielded_;
   bool flushing_ = false, stopping_ = false;
   std::string date_;
