@@ -59,9 +59,9 @@ def order_of_the_checks(z):
              'Client_ID': 'x', 'X_Project_ID': 'a/b'}
     z.call(404, 'GET', '/v2/nothing', Client_ID=None)
     titles = []
-    for mended in [*wrong, None]:
+    for corrected in [*wrong, None]:
         titles.append(z.send('POST', '/v2/queues/bad!', '', **wrong).json()['title'])
-        wrong.pop(mended, None)
+        wrong.pop(corrected, None)
     eq(titles, ['404 Not Found', 'Invalid Content-Type', '406 Not Acceptable', 'Wrong UUID value', 'Invalid project',
                 'Invalid queue identification'])
     eq(z.call(405, 'POST', Q).headers['allow'], 'GET, PUT, PATCH, DELETE')
