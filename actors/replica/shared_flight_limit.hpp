@@ -1,5 +1,4 @@
-// The flight_limit of a node: its replicas and the log writer run on several threads. Calls are a few comparisons under
-// a lock.
+// The flight_limit of a node: its replicas and the log writer run on several threads. Calls take a lock briefly.
 #pragma once
 
 #include "cluster/replica/admission/flight_limit.hpp"
@@ -10,9 +9,9 @@ namespace burrow {
 
 class shared_flight_limit final : public flight_limit {
  public:
-  [[nodiscard]] std::optional<std::size_t> of(const tenant_id& tenant, duration now) override {
+  [[nodiscard]] std::optional<std::size_t> of(const tenant_id& tenant, shard_backlog backlog, duration now) override {
     const std::scoped_lock lock(guard_);
-    return rule_.of(tenant, now);
+    return rule_.of(tenant, backlog, now);
   }
   void synced(std::chrono::microseconds took) override {
     const std::scoped_lock lock(guard_);

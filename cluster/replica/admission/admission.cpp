@@ -3,6 +3,8 @@
 #include "cluster/base/limits.hpp"
 #include "cluster/queue/shares.hpp"
 
+#include <algorithm>
+
 namespace burrow {
 namespace {
 
@@ -44,6 +46,13 @@ result<void> admission::add(proposal& what, std::optional<std::size_t> unwritten
   ++waiting_;
   bytes_ += size;
   return {};
+}
+
+std::size_t admission::backlog_of(const tenant_id& tenant) const {
+  const auto at = tenants_.find(tenant);
+  if (at == tenants_.end()) return 0;
+  const auto& l = at->second;
+  return (l.waiting.size() + l.unwritten) / std::max<std::uint32_t>(1, l.weight);
 }
 
 bool admission::may_go(const line& l) const {

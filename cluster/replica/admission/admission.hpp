@@ -40,6 +40,8 @@ public:
   /// Gives up everything that waits.
   [[nodiscard]] std::vector<proposal> drop_all();
 
+  /// The tenant's commands that wait or are not on disk yet, divided by its weight.
+  [[nodiscard]] std::size_t backlog_of(const tenant_id& tenant) const;
   [[nodiscard]] std::size_t waiting() const { return waiting_; }
   [[nodiscard]] std::size_t waiting_bytes() const { return bytes_; }
   [[nodiscard]] std::size_t in_flight() const { return flight_; }

@@ -14,7 +14,7 @@ constexpr int syncs_remembered = 8;
 
 } // namespace
 
-std::optional<std::size_t> flight_rule::of(const tenant_id& tenant, duration now) {
+std::optional<std::size_t> flight_rule::of(const tenant_id& tenant, shard_backlog backlog, duration now) {
   if (tenant.empty()) return std::nullopt; // the cluster's own
   if (last_.tenant != tenant) {
     std::swap(last_, other_);
@@ -22,7 +22,8 @@ std::optional<std::size_t> flight_rule::of(const tenant_id& tenant, duration now
   }
   last_.at = now;
   if (other_.tenant.empty() || now - other_.at >= stays_for) return std::nullopt;
-  return least_ + static_cast<std::size_t>(std::max(sync_ - usual_sync, 0us) / command_takes);
+  const auto per_shard = least_ + static_cast<std::size_t>(std::max(sync_ - usual_sync, 0us) / command_takes);
+  return shares_.share(tenant, backlog, per_shard, now);
 }
 
 void flight_rule::synced(std::chrono::microseconds took) { sync_ += (took - sync_) / syncs_remembered; }

@@ -38,6 +38,7 @@ class proposal_queue {
   /// The outcome is unknown to whoever waits for an entry that may not be applied here, or for any.
   void give_up(bool all);
 
+  [[nodiscard]] std::size_t backlog_of(const tenant_id& tenant) const { return waiting_.backlog_of(tenant); }
   [[nodiscard]] std::size_t waiting() const { return waiting_.waiting(); }
   [[nodiscard]] std::size_t commands() const { return waiting_.in_flight(); } ///< in entries
   [[nodiscard]] std::size_t bytes() const { return bytes_; }                  ///< of entries

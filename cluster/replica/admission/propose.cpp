@@ -71,7 +71,9 @@ void replica::impl::propose(proposal what) {
       return refuse(errc::not_leader);
   }
   active = now.steady;
-  const auto most = options.flights ? options.flights->of(what.what.queue.tenant, now.steady) : std::nullopt;
+  const auto& tenant = what.what.queue.tenant;
+  const shard_backlog backlog{options.shard, proposals.backlog_of(tenant)};
+  const auto most = options.flights ? options.flights->of(tenant, backlog, now.steady) : std::nullopt;
   if (auto taken = proposals.add(what, most); !taken) refuse(taken.error());
 }
 

@@ -142,3 +142,17 @@ TEST_CASE("giving up returns everything that waits, and nothing in flight") {
   CHECK(a.waiting() == 0);
   CHECK(a.in_flight() == 4);
 }
+
+TEST_CASE("a tenant's backlog is what waits or is not on disk yet, divided by its weight") {
+  admission a(small);
+  for (std::uint64_t n = 1; n <= 5; ++n) add(a, "a", n);
+  CHECK(take(a).size() == 4);
+  CHECK(a.backlog_of("a") == 5);
+  a.written("a");
+  CHECK(a.backlog_of("a") == 4);
+  CHECK(a.backlog_of("b") == 0);
+  auto heavy = of("a", 6);
+  heavy.weight = 2;
+  REQUIRE(a.add(heavy).ok());
+  CHECK(a.backlog_of("a") == 2);
+}
