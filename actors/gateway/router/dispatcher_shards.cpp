@@ -6,19 +6,23 @@
 namespace burrow {
 
 void dispatcher_state::ask(shard_id shard, decltype(queue::query::what) what, job_ptr job) {
-  questions_.emplace(next_++, question_entry{shard, std::move(what), std::move(job), now() + options_.patience});
-  ask_all_unsent();
+  const auto number = next_++;
+  const auto added =
+      questions_.emplace(number, question_entry{shard, std::move(what), std::move(job), now() + options_.patience});
+  // Only this one: a listing asks every shard of an account, so a scan per question would take quadratic time.
+  send_question(number, added.first->second);
   tick_soon();
 }
 
 void dispatcher_state::ask_all_unsent() {
-  bool here = false;
-  for (auto& [number, q] : questions_) {
-    if (q.sent || (may_lead_elsewhere() && ask_elsewhere(number, q))) continue;
-    here = true;
-    if (q.shard.value < replicas_.size() && replicas_[q.shard.value]) ask_replica(number, q);
-  }
-  if (here && replicas_.empty() && !std::exchange(replicas_asked_, true))
+  for (auto& [number, q] : questions_)
+    if (!q.sent) send_question(number, q);
+}
+
+void dispatcher_state::send_question(std::uint64_t number, question_entry& q) {
+  if (may_lead_elsewhere() && ask_elsewhere(number, q)) return;
+  if (q.shard.value < replicas_.size() && replicas_[q.shard.value]) ask_replica(number, q);
+  if (replicas_.empty() && !std::exchange(replicas_asked_, true))
     self_->send(options_.supervisor, get_replicas{caf::actor_cast<caf::actor>(self_)});
 }
 

@@ -113,6 +113,7 @@ private:
   void undo_claims(const operation_result& outcome, const operation& of);
   void queue_lost(known_queue& q, bool passivated);
   void ask_all_unsent();
+  void send_question(std::uint64_t number, question_entry& q);
   void ask_replica(std::uint64_t number, question_entry& q);
   void answer(std::uint64_t number, result<queue::answer> outcome);
   void forget_replicas();
