@@ -52,6 +52,9 @@ class table {
   [[nodiscard]] tenant_ptr named(std::string_view name) const;
   [[nodiscard]] const digest& about() const { return about_; }
   [[nodiscard]] std::uint64_t version_of(std::uint16_t index) const { return pages_[index].version; }
+  [[nodiscard]] std::size_t records_in(std::uint16_t index) const {
+    return pages_[index].tenants.size() + pages_[index].credentials.size();
+  }
   /// A page as it was applied, its records in order.
   [[nodiscard]] page page_at(std::uint16_t index) const;
 

@@ -5,6 +5,7 @@
 #include "node/admin/api/admin_handlers.hpp"
 #include "node/admin/api/admin_request.hpp"
 #include "node/admin/common/admin_json.hpp"
+#include "node/admin/doctor/capacity_doctor.hpp"
 #include "node/admin/doctor/cluster_doctor.hpp"
 #include "node/admin/common/cluster_names.hpp"
 #include "node/admin/identity/identity_api.hpp"
@@ -132,6 +133,7 @@ http_response serve_doctor(admin_context& admin, const admin_request& request) {
   auto ending = keys_ending(*admin.facts.identities, read_clocks().wall);
   std::ranges::move(secrets_readable(*admin.facts.identities), std::back_inserter(ending));
   for (auto& one : tenants_missing(admin)) ending.push_back(std::move(one));
+  std::ranges::move(admin.facts.identities->read(diagnose_identity_space), std::back_inserter(ending));
   if (!admin.facts.placement) own->insert(own->end(), ending.begin(), ending.end());
   if (!admin.facts.placement || is_own) return json_response(200, to_json(*own));
   const auto seen = admin.cluster();
@@ -163,6 +165,7 @@ http_response serve_doctor(admin_context& admin, const admin_request& request) {
     for (const auto node : admin.facts.linked()) facts.linked.insert(node);
   if (wanted.empty()) {
     auto all = diagnose_cluster(facts);
+    std::ranges::move(diagnose_cluster_size(facts.view), std::back_inserter(all));
     all.insert(all.end(), ending.begin(), ending.end());
     return json_response(200, to_json(all));
   }
