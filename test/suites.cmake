@@ -167,9 +167,11 @@ burrow_test(dashboard PART timing COST 20 ALONE
   COMMAND test/dashboard/browser_test.py --timing large first_look many_messages)
 
 burrow_test(all PART scenarios COST 900 ALONE COMMAND python3 test/chaos/run.py)
-foreach(suite account_limits addresses pinned_leader production queue_work resources zone_bodies)
+foreach(suite account_limits addresses pinned_leader production queue_work resources shards_per_account zone_bodies)
   burrow_test(${suite} PART scenarios COST 90 COMMAND python3 test/node/${suite}_test.py --full)
 endforeach()
+burrow_test(account_limits_all_shards PART scenarios COST 90
+  COMMAND python3 test/node/account_limits_test.py --all-shards)
 burrow_test(prometheus PART scenarios COST 240 COMMAND python3 test/node/prometheus_test.py)
 burrow_test(zone_leaders PART scenarios COST 150 COMMAND python3 test/node/zone_leaders_test.py)
 burrow_test(cluster_backup PART scenarios COST 200 COMMAND python3 test/node/cluster_backup_test.py --full)

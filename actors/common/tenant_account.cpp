@@ -1,5 +1,5 @@
-// An account spans four shards that apply independently. The full limit on each would allow four times too much, and a
-// quarter on each would reject an account with one large queue.
+// An account spans several shards that apply independently. The full limit on each would allow several times too much,
+// and an equal part on each would reject an account with one large queue.
 #include "actors/common/tenant_account.hpp"
 
 #include "cluster/base/assert.hpp"

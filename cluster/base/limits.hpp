@@ -142,6 +142,8 @@ inline constexpr duration delta_delay_max = 50ms;
 inline constexpr duration tick = 50ms;
 inline constexpr duration clock_delay_max = 10s;
 inline constexpr std::uint16_t shards_default = 64;
+/// The default. More lets one account use more nodes, but all accounts pay for it: listings and limit checks read
+/// every shard of the account, and its commands are spread over more log entries, each with its own Raft messages.
 inline constexpr std::uint16_t shards_per_tenant = 4;
 inline constexpr std::size_t readers = 2; ///< at least; a node with many cores has more
 

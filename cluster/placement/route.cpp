@@ -26,7 +26,7 @@ std::vector<shard_id> shards_of(std::string_view tenant, const routing& how) {
   std::vector<std::pair<std::uint64_t, shard_id>> scored;
   scored.reserve(how.shards);
   for (std::uint16_t n = 1; n <= how.shards; ++n) scored.emplace_back(score(tenant, {}, {n}), shard_id{n});
-  const auto count = std::min<std::size_t>(how.per_tenant, how.shards);
+  const std::size_t count = how.tenant_shards();
   // Equal hashes are settled by the number, so that the choice never depends on the order of a sort.
   std::partial_sort(scored.begin(), scored.begin() + static_cast<std::ptrdiff_t>(count), scored.end(),
                     [](const auto& a, const auto& b) {

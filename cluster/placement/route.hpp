@@ -12,6 +12,9 @@ namespace burrow::placement {
 struct routing {
   std::uint16_t shards = 64;    ///< of the cluster, fixed when it is formed
   std::uint16_t per_tenant = 4; ///< how many of them one tenant uses, at most
+
+  /// How many shards each tenant has.
+  [[nodiscard]] constexpr std::uint16_t tenant_shards() const { return per_tenant < shards ? per_tenant : shards; }
 };
 
 /// The tenant's shards: the first `per_tenant` by hash(tenant, shard), best first. O(shards log shards).

@@ -385,6 +385,7 @@ result<std::unique_ptr<node>> node::open(const loaded_settings& with) {
   if (in_cluster(with.values)) cluster = std::make_unique<cluster_services>(with.values, registry);
   auto data = data_directory::open(with.values, cluster ? cluster->former() : node_former{});
   if (!data) return data.error();
+  if (auto same = check_shards_per_account(with, data->identity); !same) return same.error();
   if (cluster)
     if (auto fine = cluster->know(*data); !fine) return fine.error();
   auto made = std::make_unique<running_node>(begin, with, std::move(*data), std::move(registry), std::move(cluster));

@@ -1,5 +1,6 @@
 #include "node/server/check_member.hpp"
 
+#include "cluster/placement/route.hpp"
 #include "cluster/placement/safety.hpp"
 #include "node/base/files/cluster_files.hpp"
 
@@ -29,6 +30,16 @@ result<void> check_member(const settings& with) {
   return error{errc::config_invalid, fmt::format("data: {} belongs to a cluster of {} nodes; start it with --cluster "
                                                  "HOST:PORT, as before",
                                                  with.data, nodes)};
+}
+
+result<void> check_shards_per_account(const loaded_settings& with, const codec::node_record& stored) {
+  const placement::routing actual{stored.shards, stored.shards_per_tenant};
+  const placement::routing wanted{stored.shards, static_cast<std::uint16_t>(with.values.shards_per_account)};
+  if (!with.is_set("shards_per_account") || wanted.tenant_shards() == actual.tenant_shards()) return {};
+  return error{errc::config_invalid,
+               fmt::format("shards_per_account: the cluster in {} was formed with {}, which cannot be changed to {}. "
+                           "Remove the setting, or form a new cluster with the same value on every node",
+                           with.values.data, actual.tenant_shards(), wanted.per_tenant)};
 }
 
 } // namespace burrow

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "cluster/base/result.hpp"
+#include "cluster/codec/log_codec.hpp"
 #include "node/base/settings/settings.hpp"
 
 namespace burrow {
@@ -11,5 +12,9 @@ namespace burrow {
 /// has to: nobody else can lead it.
 /// Errors: config_invalid (and why), corrupt, io_failed.
 [[nodiscard]] result<void> check_member(const settings& with);
+
+/// The cluster's own value always applies. A node that was given another one must not appear to use it.
+/// Errors: config_invalid.
+[[nodiscard]] result<void> check_shards_per_account(const loaded_settings& with, const codec::node_record& stored);
 
 } // namespace burrow

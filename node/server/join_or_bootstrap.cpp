@@ -105,11 +105,13 @@ private:
 
 /// A new cluster starts finalized, unless one of its founders runs another release.
 formed new_cluster(const hash128& cluster, const node_entry& self, std::vector<node_entry> nodes,
-                   std::uint16_t shards) {
+                   const settings& with) {
+  const auto shards = static_cast<std::uint16_t>(with.shards);
+  const auto per_account = static_cast<std::uint16_t>(with.shards_per_account);
   const bool same_release = std::ranges::all_of(nodes, [&](const node_entry& n) { return n.version == self.version; });
   const auto version = same_release ? queue::version_supported : std::uint16_t{0};
   formed out;
-  out.record = {self.node, cluster, shards, limits::shards_per_tenant, keys::format_of_machine(version)};
+  out.record = {self.node, cluster, shards, per_account, keys::format_of_machine(version)};
   nodes.insert(nodes.begin(), self);
   if (auto map = first_map_of(nodes, shards)) {
     map->version = version;
@@ -263,7 +265,7 @@ private:
       } else if (const auto* const a = std::get_if<join_answer_effect>(&e)) {
         in_->answer(a->question, a->answer);
       } else if (const auto* const c = std::get_if<create_effect>(&e)) {
-        done_ = new_cluster(c->cluster, self_, c->others, static_cast<std::uint16_t>(with_.shards));
+        done_ = new_cluster(c->cluster, self_, c->others, with_);
       } else {
         ask(std::get<join_effect>(e).address, std::nullopt);
       }
@@ -330,7 +332,7 @@ result<formed> form(const settings& with, node_id self, peer_transport& transpor
     out.record = {self,
                   {random_number(), random_number()},
                   static_cast<std::uint16_t>(with.shards),
-                  limits::shards_per_tenant,
+                  static_cast<std::uint16_t>(with.shards_per_account),
                   keys::format_latest};
     return out;
   }

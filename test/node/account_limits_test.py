@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
-"""An account's limits on six nodes, where no node holds all of its shards. usage: account_limits_test.py [--full]
+"""An account's limits on six nodes, where no node holds all of its shards.
+
+usage: account_limits_test.py [--full] [--all-shards]     --all-shards gives each account all of 64 shards
 """
 import concurrent.futures
 import os
@@ -13,7 +15,8 @@ from burrow_node import Checks  # noqa: E402
 
 BYTES_MAX, QUEUES_MAX, BODY = 8 << 20, 50, b'x' * 65536
 FITS = BYTES_MAX // len(BODY)
-ARGUMENTS = ['--shards', '8', '--limits-stored-bytes', str(BYTES_MAX), '--limits-queues', str(QUEUES_MAX)]
+SHARDS = ['--shards-per-account', '64'] if '--all-shards' in sys.argv else ['--shards', '8']
+ARGUMENTS = [*SHARDS, '--limits-stored-bytes', str(BYTES_MAX), '--limits-queues', str(QUEUES_MAX)]
 
 
 class Account:

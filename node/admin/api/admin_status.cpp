@@ -7,6 +7,7 @@
 #include "node/base/scrape/resource_usage.hpp"
 #include "node/version.hpp"
 
+#include "cluster/placement/route.hpp"
 #include "cluster/placement/safety.hpp"
 
 #include <caf/all.hpp>
@@ -140,6 +141,8 @@ http_response serve_status(admin_context& admin, const admin_request& request) {
       {"running", shards.running},         {"damaged", shards.damaged},
       {"quarantined", shards.quarantined}, {"out_of_service", shards.off},
       {"time_ahead", shards.ahead},        {"machine_versions", machine_versions(*admin.facts.store, *known)}};
+  const placement::routing routing{admin.facts.identity.shards, admin.facts.identity.shards_per_tenant};
+  out["shards"]["per_account"] = routing.tenant_shards();
   out["actors"] = {{"tenants", known->tenants}, {"queues", known->queue_actors}, {"restarts", known->restarts}};
   out["traffic"] = {{"commands", shards.commands}, {"entries", shards.entries},
                     {"commands_per_s", span > 0 ? grown / span : 0}, {"over_s", span}};

@@ -85,7 +85,7 @@ result<void> identify(data_directory& out, const settings& with, const node_form
   out.identity = {drawn,
                   {random_number(), random_number()},
                   static_cast<std::uint16_t>(with.shards),
-                  limits::shards_per_tenant,
+                  static_cast<std::uint16_t>(with.shards_per_account),
                   keys::format_latest};
   if (form) {
     auto formed = form(drawn);

@@ -235,6 +235,9 @@ std::vector<mistake> check(const settings& s) {
   if (const auto known = parse_host_names(s.http_names); !known) out.push_back({{"http.names"}, known.error().context});
   if (const auto known = trusted_proxies::of(s.proxy_trusted); !known)
     out.push_back({{"proxy.trusted"}, known.error().context});
+  // The default is exempt, so that a cluster with fewer shards needs no second setting.
+  if (s.shards_per_account > std::max<std::uint64_t>(s.shards, limits::shards_per_tenant))
+    out.push_back({{"shards_per_account", "shards"}, fmt::format("must not exceed shards, which is {}", s.shards)});
   if (s.data.empty()) out.push_back({{"data"}, "must not be empty"});
   if (s.disk_stop >= s.disk_low) out.push_back({{"disk.stop", "disk.low"}, "must be below disk.low"});
   for (auto& [key, text] : keystone_mistakes(s)) out.push_back({{key}, std::move(text)});

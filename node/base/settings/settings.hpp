@@ -43,6 +43,7 @@ struct settings {
   std::string accept_loss;
   std::uint64_t drain = 10;
   std::uint64_t shards = limits::shards_default;
+  std::uint64_t shards_per_account = limits::shards_per_tenant;
 
   /// load_settings() replaces these, and the settings that follow from them (resources/sizing.hpp).
   std::uint64_t cores = 2, memory = 8 * limits::gib;

@@ -61,6 +61,9 @@ const setting_row setting_rows[] = {
     {"shards", unit::count, &own::shards, 1, 1024, true,
      "Number of shards of a new cluster. It cannot change later. With an existing data directory, the value is only "
      "compared with the stored one."},
+    {"shards_per_account", unit::count, &own::shards_per_account, 1, limits::shards_max, true,
+     "Number of shards over which a new cluster spreads the queues of one account; at most shards. It cannot change "
+     "later. If it is set, the node does not start in a cluster that has another value."},
 
     {"tls.certificate", unit::text, &own::tls_certificate, 0, 0, true,
      "Certificate (PEM) for https:// addresses, followed by any intermediate certificates."},

@@ -27,9 +27,11 @@ void print_status(const cli_json& s) {
   const auto free = number(s, "disk", "free"), total = number(s, "disk", "total");
   fmt::print("node      {}   zone {}   {}   up {}   version {}\n", s.value("node", "?"), s.value("zone", "?"),
              s.value("state", "?"), human_time(static_cast<double>(s.value("uptime_s", 0))), s.value("version", "?"));
-  fmt::print("shards    {}   leads {}   damaged {}   accounts active {}   queues active {}\n",
+  const auto per_account = number(s, "shards", "per_account"); // 0.1.0 does not report it
+  fmt::print("shards    {}   leads {}   damaged {}   accounts active {}   queues active {}{}\n",
              number(s, "shards", "count"), number(s, "shards", "leads"), number(s, "shards", "damaged"),
-             number(s, "actors", "tenants"), number(s, "actors", "queues"));
+             number(s, "actors", "tenants"), number(s, "actors", "queues"),
+             per_account == 0 ? std::string{} : fmt::format("   shards per account {}", per_account));
   print_shards(s.at("shards"));
   if (const auto c = s.find("cluster"); c != s.end() && c->is_object()) {
     const auto known = [&](const char* key) {

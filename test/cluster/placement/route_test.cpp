@@ -57,3 +57,10 @@ TEST_CASE("queues spread evenly over their tenant's shards, and tenants over all
   CHECK(tenants.size() == 64);
   for (const auto& [shard, count] : tenants) CHECK(count > 180);
 }
+
+TEST_CASE("a tenant that has all shards spreads its queues over all of them") {
+  std::map<std::uint16_t, int> queues;
+  for (int n = 0; n < 6400; ++n) ++queues[shard_of({"one", "q" + std::to_string(n)}, {64, 64}).value];
+  CHECK(queues.size() == 64);
+  for (const auto& [shard, count] : queues) CHECK(count > 55);
+}

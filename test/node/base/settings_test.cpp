@@ -122,3 +122,12 @@ TEST_CASE("names of hosts may have spaces around their commas") {
   CHECK_FALSE(parse_host_names("queue example"));
   CHECK_FALSE(parse_host_names("a,,b"));
 }
+
+TEST_CASE("shards_per_account must not exceed shards, unless it is the default") {
+  CHECK(refusal_of_arguments({"--shards-per-account", "64"}).empty());
+  CHECK(refusal_of_arguments({"--shards-per-account", "256", "--shards", "256"}).empty());
+  CHECK(refusal_of_arguments({"--shards", "1"}).empty());
+  CHECK(refusal_of_arguments({"--shards-per-account", "65"}) ==
+        "shards_per_account: must not exceed shards, which is 64");
+  CHECK(refusal_of_arguments({"--shards-per-account", "0"}).find("1 to 1024") != std::string::npos);
+}

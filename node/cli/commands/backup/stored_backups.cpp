@@ -69,6 +69,7 @@ cli_json manifest_facts(const backup::manifest& manifest) {
           {"cluster_id", hex_id(manifest.cluster)},
           {"version", manifest.program},
           {"shards", manifest.routing.shards},
+          {"shards_per_account", manifest.routing.tenant_shards()},
           {"missing_shards", missing},
           {"messages", manifest.messages()},
           {"bytes", manifest.bytes()}};
