@@ -55,10 +55,17 @@ std::optional<sealed_parts> parts_of(const std::string& sealed) {
 } // namespace
 
 std::string secret_keys::seal(const identity::credential& of, std::string_view secret, std::string_view nonce) const {
+  return seal_bound(bound_to(of), secret, nonce);
+}
+
+std::optional<std::string> secret_keys::open(const identity::credential& of) const {
+  return open_bound(bound_to(of), of.sealed);
+}
+
+std::string secret_keys::seal_bound(std::string_view binding, std::string_view secret, std::string_view nonce) const {
   BURROW_ASSERT(nonce.size() == secret_nonce_bytes && !secret.empty());
   if (all_.empty()) return {};
   const auto& key = all_.back();
-  const auto binding = bound_to(of);
   std::string text(secret.size(), '\0'), tag(tag_bytes, '\0');
   const cipher_context made{EVP_CIPHER_CTX_new()};
   int size = 0;
@@ -76,12 +83,11 @@ std::string secret_keys::seal(const identity::credential& of, std::string_view s
   return out.append(nonce).append(text).append(tag);
 }
 
-std::optional<std::string> secret_keys::open(const identity::credential& of) const {
-  const auto parts = parts_of(of.sealed);
+std::optional<std::string> secret_keys::open_bound(std::string_view binding, const std::string& sealed) const {
+  const auto parts = parts_of(sealed);
   if (!parts) return std::nullopt;
   const auto key = std::ranges::find(all_, parts->number, &secret_key::number);
   if (key == all_.end()) return std::nullopt;
-  const auto binding = bound_to(of);
   std::string out(parts->text.size(), '\0'), tag(parts->tag);
   const cipher_context made{EVP_CIPHER_CTX_new()};
   int size = 0;

@@ -30,6 +30,9 @@ class secret_keys {
   [[nodiscard]] std::string seal(const identity::credential& of, std::string_view secret, std::string_view nonce) const;
   /// Nothing: the key that sealed it is not here, or it was sealed for another id or tenant.
   [[nodiscard]] std::optional<std::string> open(const identity::credential& of) const;
+  /// The same for any other secret. It opens only with the same `binding`.
+  [[nodiscard]] std::string seal_bound(std::string_view binding, std::string_view secret, std::string_view nonce) const;
+  [[nodiscard]] std::optional<std::string> open_bound(std::string_view binding, const std::string& sealed) const;
   /// Sealed by another key than the one that seals now.
   [[nodiscard]] bool is_old(const identity::credential& of) const;
   /// Which key sealed it; nothing if none did.

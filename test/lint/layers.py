@@ -37,7 +37,7 @@ FOLDERS = {
 # its row does not name. Only the plug-in itself, its list in PLUGIN_LISTS and tests may include a plug-in's headers.
 PLUGINS = '*'
 SUBFOLDERS = {
-    'actors/gateway': ['text', 'api', 'access', PLUGINS, 'router', 'server'],
+    'actors/gateway': ['text', 'webhooks', 'api', 'access', PLUGINS, 'router', 'server', 'delivery'],
     'node/admin': ['common', 'doctor', 'tasks', 'backup', 'queues', 'metrics', 'identity', 'api'],
 }
 PLUGIN_LISTS = {'actors/gateway': 'node/server/dialects.cpp'}

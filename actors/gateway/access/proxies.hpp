@@ -3,9 +3,9 @@
 #pragma once
 
 #include "actors/gateway/api/http.hpp"
+#include "actors/gateway/text/ip_network.hpp"
 #include "cluster/base/result.hpp"
 
-#include <array>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,14 +22,7 @@ class trusted_proxies {
   [[nodiscard]] std::string client_of(const http_request& head, std::string_view proxy) const;
 
  private:
-  using address_bytes = std::array<unsigned char, 16>; ///< those of IPv4 behind ::ffff:
-  struct network {
-    address_bytes begin{};
-    unsigned bits = 0;
-  };
-  [[nodiscard]] static bool read(std::string_view text, address_bytes& out);
-
-  std::vector<network> all_;
+  std::vector<ip_network> all_;
 };
 
 } // namespace burrow

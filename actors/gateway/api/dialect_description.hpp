@@ -4,6 +4,7 @@
 
 #include "actors/gateway/api/dialect.hpp"
 #include "actors/gateway/api/seal.hpp"
+#include "actors/gateway/webhooks/policy.hpp"
 
 #include <functional>
 #include <memory>
@@ -25,6 +26,7 @@ struct dialect_environment {
   bool keys = false;             ///< requests must authenticate
   bool rates = false;            ///< accounts have rate limits
   bool partial_redrives = false; ///< the node runs plans that have a `part`
+  std::shared_ptr<const burrow::webhooks::policy> webhooks = burrow::webhooks::policy::standard();
 };
 
 /// Maps the name of a queue to the name that a client may see.

@@ -130,7 +130,8 @@ dialect_set create_dialects(const gateway_options& options) {
                                         .public_metrics = options.public_metrics,
                                         .keys = options.gate.keys,
                                         .rates = options.gate.rates != nullptr,
-                                        .partial_redrives = options.redrive_part != nullptr};
+                                        .partial_redrives = options.redrive_part != nullptr,
+                                        .webhooks = options.webhooks};
   dialect_set out;
   for (const auto& one : options.dialects) {
     const auto uses_it = [&](const listener_options& where) { return where.dialect == one.get(); };

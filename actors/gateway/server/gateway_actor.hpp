@@ -106,6 +106,7 @@ struct gateway_options {
   std::function<std::string(bool with_names)> more_metrics{};
   /// Called before the registry is read for /metrics. May block briefly; may be null.
   std::function<void()> before_metrics{};
+  std::shared_ptr<const burrow::webhooks::policy> webhooks = burrow::webhooks::policy::standard();
 };
 
 /// Creates the dialects for one thread. `options` must outlive the result.

@@ -1,10 +1,13 @@
 #include "actors/transport/outbound/http_pool.hpp"
 
 #include <curl/curl.h>
+#include <netdb.h>
+#include <sys/socket.h>
 
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <charconv>
 #include <chrono>
 #include <map>
 #include <mutex>
@@ -20,7 +23,8 @@ using curl_multi_ptr = std::unique_ptr<CURLM, decltype(&::curl_multi_cleanup)>;
 class outbound_transfer {
  public:
   outbound_transfer(outbound_request request, http_pool::completion done, const http_pool_options& options)
-      : request_(std::move(request))
+      : options_(options)
+      , request_(std::move(request))
       , done_(std::move(done))
       , bytes_left_(options.response_bytes_max) {
     if (!handle_) return;
@@ -34,7 +38,7 @@ class outbound_transfer {
   [[nodiscard]] CURLcode setup() const { return setup_; }
 
   void complete(CURLcode code) {
-    if (code != CURLE_OK) return done_(error_of(code));
+    if (code != CURLE_OK && !is_truncated_) return done_(error_of(code));
     long status = 0;
     curl_easy_getinfo(handle(), CURLINFO_RESPONSE_CODE, &status);
     response_.status = static_cast<int>(status);
@@ -59,17 +63,23 @@ class outbound_transfer {
 #if LIBCURL_VERSION_NUM >= 0x075700
     set(CURLOPT_QUICK_EXIT, 1L); // otherwise a timeout waits for a hanging name resolution, and stalls the pool
 #endif
-    if (options.ca_file.empty()) return;
-    set(CURLOPT_CAINFO, options.ca_file.c_str());
+    if (options.check_address) {
+      set(CURLOPT_OPENSOCKETFUNCTION, open_socket);
+      set(CURLOPT_OPENSOCKETDATA, this);
+    }
+    // With a CA directory, libcurl parses the whole bundle again for each connection, which stalls the pool.
+    const char* const bundle = options.ca_file.empty() ? curl_version_info(CURLVERSION_NOW)->cainfo : options.ca_file.c_str();
+    if (bundle == nullptr) return;
+    set(CURLOPT_CAINFO, bundle);
     set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
   }
 
   void set_request_options() {
     add_header("Expect:"); // suppresses the header
-    for (const auto& [name, value] : request_.headers) add_header(name + ": " + value);
+    for (const auto& [name, value] : request_.headers) add_header(value.empty() ? name + ";" : name + ": " + value);
     set(CURLOPT_HTTPHEADER, headers_.get());
     set(CURLOPT_USERAGENT, "burrow");
-    if (!request_.body.empty()) {
+    if (request_.is_post || !request_.body.empty()) {
       set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request_.body.size()));
       set(CURLOPT_POSTFIELDS, request_.body.data());
     }
@@ -92,6 +102,27 @@ class outbound_transfer {
     return true;
   }
 
+  [[nodiscard]] result<void> check_address(const curl_sockaddr& to) const {
+    std::array<char, NI_MAXHOST> host{};
+    std::array<char, NI_MAXSERV> service{};
+    if (::getnameinfo(&to.addr, to.addrlen, host.data(), host.size(), service.data(), service.size(),
+                      NI_NUMERICHOST | NI_NUMERICSERV) != 0)
+      return error{errc::unavailable, "the host has no IP address"};
+    std::uint16_t port = 0;
+    std::from_chars(service.data(), service.data() + service.size(), port);
+    return options_.check_address(host.data(), port);
+  }
+
+  static curl_socket_t open_socket(void* data, curlsocktype /*purpose*/, curl_sockaddr* to) {
+    auto& self = *static_cast<outbound_transfer*>(data);
+    if (const auto allowed = self.check_address(*to); !allowed) {
+      self.refusal_ = allowed.error();
+      return CURL_SOCKET_BAD;
+    }
+    self.has_allowed_address_ = true;
+    return ::socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
+  }
+
   // Returning 0 from these two fails the transfer with CURLE_WRITE_ERROR.
   static std::size_t store_header(char* bytes, std::size_t /*one*/, std::size_t size, void* data) {
     auto& self = *static_cast<outbound_transfer*>(data);
@@ -111,12 +142,16 @@ class outbound_transfer {
 
   static std::size_t store_body(char* bytes, std::size_t /*one*/, std::size_t size, void* data) {
     auto& self = *static_cast<outbound_transfer*>(data);
-    if (!self.reserve(size)) return 0;
+    if (!self.reserve(size)) {
+      self.is_truncated_ = self.options_.truncates_body;
+      return 0;
+    }
     self.response_.body.append(bytes, size);
     return size;
   }
 
   [[nodiscard]] error error_of(CURLcode code) const {
+    if (refusal_ && !has_allowed_address_) return *refusal_;
     switch (code) {
     case CURLE_OPERATION_TIMEDOUT:
       return {errc::timed_out, "no response within " + std::to_string(request_.timeout.count()) + " ms"};
@@ -126,10 +161,13 @@ class outbound_transfer {
     }
   }
 
+  const http_pool_options& options_;
   const outbound_request request_;
   const http_pool::completion done_;
   std::size_t bytes_left_;
   outbound_response response_;
+  std::optional<error> refusal_; ///< of the last address that was refused
+  bool has_allowed_address_ = false, is_truncated_ = false;
   std::array<char, CURL_ERROR_SIZE> detail_{};
   CURLcode setup_ = CURLE_FAILED_INIT;
   std::unique_ptr<curl_slist, decltype(&::curl_slist_free_all)> headers_{nullptr, ::curl_slist_free_all};

@@ -7,6 +7,7 @@
 #include "cluster/base/result.hpp"
 #include "cluster/base/time.hpp"
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
@@ -21,8 +22,9 @@ using outbound_headers = std::vector<std::pair<std::string, std::string>>;
 struct outbound_request {
   std::string url;
   outbound_headers headers{};
-  std::string body{};     ///< empty: the method is GET; otherwise it is POST
+  std::string body{};     ///< a request with a body is a POST
   duration timeout{5000}; ///< for the whole request, including name resolution and the connection
+  bool is_post = false;   ///< even without a body; otherwise that is a GET
 };
 
 struct outbound_response {
@@ -38,13 +40,18 @@ struct http_pool_options {
   std::string ca_file{}; ///< empty: trust the system's CAs
   std::size_t idle_connections_max = 16;
   std::size_t response_bytes_max = std::size_t{1} << 20U; ///< of headers and body together
+  bool truncates_body = false; ///< a longer body is cut off, and is no error
+  /// Called on the pool's thread with the numeric address of each connection, before it is opened. An error prevents
+  /// the connection, and is the request's error if no address was allowed. Null allows all.
+  std::function<result<void>(std::string_view address, std::uint16_t port)> check_address{};
 };
 
 /// Thread-safe. Callbacks run on the pool's thread, one at a time, and must not block. The caller limits the number of
 /// requests in flight.
 class http_pool {
  public:
-  /// Errors: timed_out, too_large, malformed (a header contains a line break), unavailable. They never quote a header.
+  /// Errors: timed_out, too_large, malformed (a header contains a line break), unavailable, and those of
+  /// `check_address`. They never quote a header.
   using completion = std::function<void(result<outbound_response>)>;
 
   /// Errors: unavailable, if libcurl cannot be initialized.

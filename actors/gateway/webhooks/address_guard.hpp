@@ -1,0 +1,41 @@
+// Decides which addresses a webhook may connect to (webhooks.allow). It judges addresses and never names, so neither a
+// name that changes its address nor an unusual spelling gets around it.
+#pragma once
+
+#include "actors/gateway/text/ip_network.hpp"
+
+#include <cstdint>
+#include <set>
+#include <string_view>
+#include <vector>
+
+namespace burrow::webhooks {
+
+/// Whether the address is reachable on the internet. IPv4 inside IPv6 (mapped, NAT64, 6to4) is judged as IPv4.
+[[nodiscard]] bool is_public(const ip_address& address);
+
+class address_guard {
+ public:
+  /// `none`, or a comma-separated list of `public`, addresses and networks. Error: config_invalid.
+  [[nodiscard]] static result<address_guard> parse(std::string_view setting);
+
+  /// A link-local address needs an entry inside the link-local range, because that range holds the metadata services
+  /// of clouds. An IPv6 entry allows no IPv4 address.
+  [[nodiscard]] bool allows(const ip_address& address) const;
+  [[nodiscard]] bool allows_nothing() const { return !public_ && networks_.empty(); }
+
+ private:
+  bool public_ = false;
+  std::vector<ip_network> networks_;
+};
+
+/// Where the cluster's own nodes listen. The cluster map names only some listeners of other nodes, so each known port
+/// counts on each known host.
+struct cluster_listeners {
+  std::set<ip_address> hosts; ///< loopback and unspecified addresses always count
+  std::set<std::uint16_t> ports;
+
+  [[nodiscard]] bool contains(const ip_address& address, std::uint16_t port) const;
+};
+
+} // namespace burrow::webhooks
