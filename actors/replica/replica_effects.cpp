@@ -81,6 +81,7 @@ void replica_shell::carry_out(bodies_effect& e) {
 }
 
 void replica_shell::carry_out(notify_effect& e) {
+  if (!std::holds_alternative<queue::became_visible>(e.what)) return;
   auto& seen = std::get<queue::became_visible>(e.what);
   const auto at = watchers_.find(seen.queue);
   if (at != watchers_.end())

@@ -30,6 +30,10 @@ std::string_view to_string(errc code) {
     case errc::invalid_parameter: return "invalid-parameter";
     case errc::invalid_name: return "invalid-name";
     case errc::invalid_cursor: return "invalid-cursor";
+    case errc::subscription_not_found: return "subscription-not-found";
+    case errc::subscription_exists: return "subscription-exists";
+    case errc::too_many_subscriptions: return "too-many-subscriptions";
+    case errc::too_many_copies: return "too-many-copies";
     case errc::not_leader: return "not-leader";
     case errc::busy: return "busy";
     case errc::transferring: return "transferring";

@@ -36,6 +36,10 @@ enum class errc : std::uint16_t {
   invalid_parameter = 23,
   invalid_name = 24,
   invalid_cursor = 25,
+  subscription_not_found = 26,
+  subscription_exists = 27,
+  too_many_subscriptions = 28, ///< of one queue
+  too_many_copies = 29,        ///< an atomic insert and its copies can never fit into one entry
   // Answers of the replica and the actors.
   not_leader = 40,      ///< nothing was done; try the leader
   busy = 41,            ///< a bound is reached; nothing was done (503 overloaded)

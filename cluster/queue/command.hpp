@@ -10,6 +10,7 @@
 #include "cluster/queue/message.hpp"
 #include "cluster/queue/moves/moves.hpp"
 #include "cluster/queue/settings.hpp"
+#include "cluster/queue/subscriptions/subscription.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -30,19 +31,6 @@ struct request_id {
 
 /// ttl as a request gives it. 0 ms means never.
 using ttl_choice = std::optional<duration>;
-
-/// What the proposing gateway knows and apply may not look up: server-wide defaults, used where the queue's own
-/// settings are silent, and what is left of the account's quota elsewhere.
-struct defaults {
-  duration ttl{0};  ///< 0 = never
-  duration hide{0};
-  std::uint32_t body_bytes_max = 0;
-  std::uint64_t claimed_max = 0;       ///< 0 = no bound
-  /// In the log: of this shard, 0 = no bound. On the way there: of the account (actors/common/tenant_account.hpp).
-  std::uint64_t tenant_bytes_max = 0;
-  std::uint64_t tenant_queues_max = 0;
-  bool operator==(const defaults&) const = default;
-};
 
 /// What bounds the memory of a queue for repeated requests. Only a command with a key or a sequence carries it.
 struct dedupe_bounds {
@@ -92,6 +80,9 @@ struct insert {
   hash128 request_hash;        ///< of what makes two requests the same (native.md section 10)
   defaults fallback;
   dedupe_bounds bounds;
+  /// The queue's subscriptions, as far as the leader knew. It only sizes the command's share of an entry (shares.hpp)
+  /// and of the account: apply makes a copy for each subscription that exists.
+  std::uint8_t copies = 0;
   bool operator==(const insert&) const = default;
 };
 
@@ -223,7 +214,7 @@ struct configure {
   defaults fallback;
   /// The resulting default_ttl also applies to stored messages that have no ttl of their own (version_retention).
   bool applies_retention = false;
-  /// With `forget`: messages, deduplication ids and tasks are removed with the settings (version_existence).
+  /// With `forget`: messages, deduplication ids, tasks and subscriptions are removed too (version_existence).
   bool deletes_queue = false;
   bool operator==(const configure&) const = default;
 };
@@ -287,8 +278,9 @@ struct hold_arrivals {
   bool operator==(const hold_arrivals&) const = default;
 };
 
-using action = std::variant<insert, take, change, remove, purge, unclaim, clock, registry_put, set_version, configure,
-                            redrive, cancel_task, redrive_step, arrive, left, begin_life, hold_arrivals, renew>;
+using action =
+    std::variant<insert, take, change, remove, purge, unclaim, clock, registry_put, set_version, configure, redrive,
+                 cancel_task, redrive_step, arrive, left, begin_life, hold_arrivals, renew, subscribe>;
 
 struct command {
   queue_ref queue; ///< both empty for commands of the whole shard
@@ -391,6 +383,6 @@ struct refused_reply {
 };
 
 using reply = std::variant<insert_reply, take_reply, targets_reply, purge_reply, done_reply, settings_reply, task_reply,
-                           arrive_reply, refused_reply>;
+                           arrive_reply, refused_reply, subscription_reply>;
 
 } // namespace burrow::queue

@@ -15,7 +15,12 @@ struct became_visible {
   std::uint64_t left = ~std::uint64_t{0}; ///< of all that can be taken, when the entry ends: it may have claimed some
 };
 
-using effect = std::variant<became_visible>;
+/// A subscription of this queue was created, changed, paused, resumed or deleted, or has expired.
+struct subscriptions_changed {
+  queue_ref source;
+};
+
+using effect = std::variant<became_visible, subscriptions_changed>;
 
 /// What one entry did to the messages of a queue, counted where it happens: for rates, no part of the state.
 struct activity {
@@ -41,7 +46,7 @@ struct queue_activity {
 /// What a tenant holds on this shard after the entry.
 struct tenant_usage {
   tenant_id tenant;
-  std::uint64_t queues = 0, bytes = 0;
+  std::uint64_t queues = 0, bytes = 0, subscriptions = 0;
 };
 
 } // namespace burrow::queue

@@ -20,6 +20,7 @@ struct body_ref {
   std::uint32_t n = 0;
   std::uint32_t size = 0;
   hash128 hash;
+  bool shared = false; ///< other messages of the shard may refer to it too (subscriptions/shared_bodies.hpp)
   bool operator==(const body_ref&) const = default;
 };
 

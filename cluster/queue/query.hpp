@@ -53,7 +53,8 @@ struct list_queues {
   std::string after;  ///< strictly beyond this name; empty = from the start
   std::string prefix;
   std::uint32_t limit = 1000;
-  bool include_empty = false;
+  bool include_empty = false; ///< also queues that have only settings or subscriptions
+  bool skips_delivery_queues = false;
 };
 /// GET on /v1.0: tenants with messages on this shard, in byte order.
 struct list_tenants {
@@ -98,7 +99,8 @@ struct names_taken {
 struct query {
   queue_ref queue;
   std::variant<list_messages, get_message, queue_stats, look, list_queues, list_tenants, tenant_total, registry_get,
-               get_settings, list_tasks, get_task, list_leaving, look_ahead, names_taken, get_claim>
+               get_settings, list_tasks, get_task, list_leaving, look_ahead, names_taken, get_claim,
+               list_subscriptions, list_shard_subscriptions>
       what;
 };
 
@@ -132,6 +134,8 @@ struct queue_summary {
   instant oldest_visible_created; ///< no_instant = none
   bool has_settings = false;
   std::uint64_t blocked = 0; ///< visible ones that takes do not get, since others of their group come first
+  bool is_delivery_queue = false;
+  std::uint32_t subscriptions = 0; ///< of which it is the source
 };
 struct stats_answer {
   queue_summary summary;
@@ -151,7 +155,7 @@ struct queues_answer {
 };
 struct tenant_summary {
   tenant_id name;
-  std::uint64_t queues = 0, messages = 0, bytes = 0;
+  std::uint64_t queues = 0, messages = 0, bytes = 0, subscriptions = 0;
 };
 struct tenants_answer {
   std::vector<tenant_summary> items;
@@ -195,6 +199,6 @@ struct names_answer {
 
 using answer = std::variant<messages_answer, message_answer, stats_answer, look_answer, queues_answer, tenants_answer,
                             registry_answer, settings_answer, tasks_answer, task_answer, leaving_answer,
-                            look_ahead_answer, names_answer>;
+                            look_ahead_answer, names_answer, subscriptions_answer>;
 
 } // namespace burrow::queue

@@ -53,7 +53,7 @@ struct moved_message {
   std::optional<duration> ttl; ///< its ttl begins anew: the target's default_ttl or, if it has none, this (0 = never)
   bool keeps_ttl_start = false; ///< that ttl counts from what.ttl_start() and not from the arrival
   bool needs_queue = false;     ///< the target refuses it unless `to` has settings
-  instant delayed_until{};      ///< only for a message that is restored from a backup; no_instant = visible
+  instant delayed_until{};      ///< of a restored message or a subscription's copy; no_instant = visible
   bool operator==(const moved_message&) const = default;
 };
 

@@ -10,6 +10,7 @@ std::size_t work_of(const take& command) {
   return std::max<std::size_t>(command.limit, command.only.size()) + (command.attempt ? attempt_messages_max : 0);
 }
 
+std::size_t work_of(const insert& command) { return command.items.size() * (1 + std::size_t{command.copies}); }
 std::size_t work_of(const renew&) { return named_claim_messages_max; }
 std::size_t work_of(const unclaim& command) { return command.places.size(); }
 std::size_t work_of(const redrive& command) { return 1 + command.ids.size(); }

@@ -57,6 +57,7 @@ inline constexpr auto one_message = [](const auto&) -> std::size_t { return 1; }
 inline constexpr auto whole_entry = [](const auto&) -> std::size_t { return limits::entry_messages_max; };
 inline constexpr auto per_item = [](const auto& command) -> std::size_t { return command.items.size(); };
 inline constexpr auto per_target = [](const auto& command) -> std::size_t { return command.targets.size(); };
+[[nodiscard]] std::size_t work_of(const insert& command);
 [[nodiscard]] std::size_t work_of(const take& command);
 [[nodiscard]] std::size_t work_of(const renew& command);
 [[nodiscard]] std::size_t work_of(const unclaim& command);
@@ -77,7 +78,7 @@ inline constexpr auto any_version = [](const auto&) -> std::uint16_t { return ve
 
 // clang-format off
 //               operation      access  scope       rank           retry         store      work         version
-BURROW_OPERATION(insert,        writes, on_queue,   refused_first, deduplicated, grows,     per_item,    version_of);
+BURROW_OPERATION(insert,        writes, on_queue,   refused_first, deduplicated, grows,     work_of,     version_of);
 BURROW_OPERATION(take,          writes, on_queue,   refused_next,  deduplicated, no_growth, work_of,     version_of);
 BURROW_OPERATION(change,        writes, on_queue,   refused_last,  deduplicated, no_growth, per_target,  version_of);
 BURROW_OPERATION(remove,        writes, on_queue,   refused_last,  deduplicated, no_growth, per_target,  version_of);
@@ -85,6 +86,7 @@ BURROW_OPERATION(renew,         writes, on_queue,   refused_last,  deduplicated,
 BURROW_OPERATION(purge,         writes, on_queue,   refused_next,  deduplicated, no_growth, one_message, version_of);
 BURROW_OPERATION(unclaim,       writes, on_queue,   refused_last,  deduplicated, no_growth, work_of,     any_version);
 BURROW_OPERATION(configure,     writes, on_queue,   refused_next,  deduplicated, no_growth, one_message, version_of);
+BURROW_OPERATION(subscribe,     writes, on_queue,   refused_next,  deduplicated, no_growth, one_message, version_of);
 BURROW_OPERATION(redrive,       writes, on_queue,   refused_first, deduplicated, grows,     work_of,     any_version);
 BURROW_OPERATION(cancel_task,   writes, on_queue,   refused_next,  deduplicated, no_growth, one_message, any_version);
 BURROW_OPERATION(redrive_step,  writes, on_queue,   refused_next,  runs_again,   no_growth, whole_entry, any_version);
@@ -104,6 +106,7 @@ BURROW_OPERATION(list_tasks,    reads,  on_queue,   refused_next,  runs_again,  
 BURROW_OPERATION(get_task,      reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  any_version);
 BURROW_OPERATION(list_queues,   reads,  on_account, refused_next,  runs_again,   no_growth, not_logged,  any_version);
 BURROW_OPERATION(list_tenants,  reads,  on_account, refused_next,  runs_again,   no_growth, not_logged,  any_version);
+BURROW_OPERATION(list_subscriptions, reads, on_queue, refused_next, runs_again,  no_growth, not_logged,  version_of);
 // clang-format on
 
 /// The columns of a row that do not depend on the operation's type.

@@ -35,7 +35,7 @@ std::uint16_t version_needed(const settings_change& change) {
 }
 
 std::uint16_t version_of(const insert& command) {
-  std::uint16_t version = version_first;
+  std::uint16_t version = version_if(command.copies > 0, version_subscriptions);
   for (const auto& item : command.items) {
     version =
         std::max({version, version_if(item.once != once_in::always, version_groups), version_for(item.attributes)});
@@ -60,6 +60,8 @@ std::uint16_t version_of(const take& command) {
   return std::max(version_if(command.attempt, version_groups), version_if(names, version_named_claims));
 }
 std::uint16_t version_of(const renew&) { return version_named_claims; }
+std::uint16_t version_of(const subscribe&) { return version_subscriptions; }
+std::uint16_t version_of(const list_subscriptions&) { return version_subscriptions; }
 std::uint16_t version_of(const get_claim&) { return version_named_claims; }
 std::uint16_t version_of(const list_messages& read) {
   return version_if(read.filter != message_filter{}, version_list_filters);

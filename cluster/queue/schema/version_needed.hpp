@@ -25,9 +25,11 @@ inline constexpr std::uint16_t version_trailers = 5, version_properties = 5;
 [[nodiscard]] std::uint16_t version_of(const remove& command);
 [[nodiscard]] std::uint16_t version_of(const purge& command);
 [[nodiscard]] std::uint16_t version_of(const renew& command);
+[[nodiscard]] std::uint16_t version_of(const subscribe& command);
 /// A query is never logged, but the node that runs it must know all of it.
 [[nodiscard]] std::uint16_t version_of(const list_messages& read);
 [[nodiscard]] std::uint16_t version_of(const get_claim& read);
+[[nodiscard]] std::uint16_t version_of(const list_subscriptions& read);
 
 /// The error for a command that needs a version which the cluster has not enabled.
 [[nodiscard]] error upgrade_required(std::uint16_t version);
