@@ -11,10 +11,13 @@
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/type_id.hpp>
 #include <caf/atom.hpp>
+#include <caf/fwd.hpp>
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -109,10 +112,15 @@ struct account_opened {
   shard_id shard;
   errc problem = errc::ok; ///< unavailable: the shard will not tell; any other: ask again
 };
-/// replica actor → watchers: leadership of the shard began (true) or ended.
+/// replica actor → watchers and the webhook directory: leadership of the shard began (true) or ended.
 struct leadership {
   shard_id shard;
   bool leads = false;
+};
+/// replica actor → webhook directory: queue::subscriptions_changed.
+struct subscriptions_notice {
+  shard_id shard;
+  queue_ref source;
 };
 
 // ---- replica actor <-> log writer, readers, ticker ----------------------------------------------------------------
@@ -254,11 +262,24 @@ struct node_status {
 
 // ---- supervision ------------------------------------------------------------------------------------------------
 
+struct queue_settings;
+struct services;
+/// Starts a tenant's webhook sender as a monitored child of its supervisor.
+using sender_spawner = std::function<caf::actor(caf::event_based_actor& supervisor, const tenant_id&,
+                                                const std::shared_ptr<const queue_settings>&, const services&)>;
+/// `resolve` finds the tenant's webhook sender under this name, which no queue can have.
+inline constexpr std::string_view webhook_sender_name = "\nwebhooks";
+/// To the node supervisor: start delivering webhooks (gateway/delivery).
+struct use_webhooks {
+  caf::actor directory;
+  sender_spawner spawn_sender;
+};
 /// node supervisor → replica, tenant and queue actors: the node's helpers as they are now, after one was restarted.
 struct services {
   caf::actor log_writer, ticker;
   caf::actor router; ///< shard_calls.hpp; null on a lone node: calls between shards stay here
   std::vector<caf::actor> readers;
+  use_webhooks webhooks{}; ///< empty until the node serves requests
 };
 /// log writer → replica actors: too much waits for the disk (or no longer): new proposals are answered `busy`.
 struct writer_state {
@@ -300,7 +321,8 @@ inline constexpr stop_atom stop_atom_v{};
   X(disk_state) X(load) X(loaded) X(recover) X(recovered) X(wake_at) X(get_status) X(node_status)                      \
   X(get_replica_state) X(replica_state) X(services) X(writer_state) X(tenant_resolve) X(tenant_resolved)               \
   X(tenant_idle) X(make_room) X(account_open) X(account_opened) X(peer_said) X(node_suspect) X(wake_group)             \
-  X(pin_session) X(host_shard) X(use_router) X(wake_shard) X(change_group) X(routed_work)
+  X(pin_session) X(host_shard) X(use_router) X(wake_shard) X(change_group) X(routed_work) X(use_webhooks)          \
+  X(subscriptions_notice)
 
 #define BURROW_UNSAFE(name) CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::name)
 BURROW_MESSAGE_TYPES(BURROW_UNSAFE)

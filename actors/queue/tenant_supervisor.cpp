@@ -169,6 +169,16 @@ private:
       return found->second.handle;
     }
     if (now() < closed_until_) return errc::busy;
+    const auto& spawn_sender = o_.helpers.webhooks.spawn_sender;
+    auto handle = name == webhook_sender_name && spawn_sender ? spawn_sender(*self_, o_.tenant, o_.common, o_.helpers)
+                                                              : spawn_queue(name);
+    names_.emplace(handle.id(), name);
+    children_.emplace(name, child_actor{handle, turns_.insert(turns_.end(), name)});
+    idle_since_.reset();
+    return handle;
+  }
+
+  caf::actor spawn_queue(const std::string& name) {
     queue_actor_options child;
     child.queue = {o_.tenant, name};
     child.shard = placement::shard_of(child.queue, o_.routing);
@@ -177,11 +187,7 @@ private:
     child.ticker = o_.helpers.ticker;
     child.supervisor = me();
     child.common = o_.common;
-    auto handle = spawn_queue_actor(*self_, std::move(child));
-    names_.emplace(handle.id(), name);
-    children_.emplace(name, child_actor{handle, turns_.insert(turns_.end(), name)});
-    idle_since_.reset();
-    return handle;
+    return spawn_queue_actor(*self_, std::move(child));
   }
 
   /// Whoever looks at many queues, or at none that exist, must not keep the tenant from its own: idle actors end.

@@ -1,6 +1,7 @@
 // One tenant's queue actors: starts them when they are asked for, bounds their number (idle ones make room), counts
 // their failures. A tenant whose actors keep failing is answered `busy` for a while; nobody else notices. Before the
 // first queue it has the tenant's shards tell its account what they hold. Not on the path of messages.
+// The tenant's webhook sender is one more child, under the name webhook_sender_name.
 #pragma once
 
 #include "actors/common/supervisor.hpp"

@@ -19,6 +19,8 @@ replica_shell::~replica_shell() {
     if (c.account) accounts_.done(std::move(c.account), c.share);
   accounts_.settle();
   if (o_.leader) o_.leader(o_.shard.shard, std::nullopt); // who leads it is not known here any more
+  const auto& directory = o_.helpers.webhooks.directory;
+  if (leads_ && directory) caf::anon_send(directory, leadership{o_.shard.shard, false});
   if (!o_.metrics) return;
   if (damaged_) o_.metrics->shard_off(quarantined_, -1);
   o_.metrics->shard_time_ahead(o_.shard.shard, duration{0});
@@ -256,6 +258,8 @@ void replica_shell::down(const caf::down_msg& m) {
 void replica_shell::set_services(const services& m) {
   const auto before = reader();
   const auto ticker_before = o_.helpers.ticker;
+  if (leads_ && m.webhooks.directory && m.webhooks.directory != o_.helpers.webhooks.directory)
+    self_->send(m.webhooks.directory, leadership{o_.shard.shard, true});
   o_.helpers = m;
   if (reader() != before) {
     if (recovering_) ask_recovery();

@@ -81,8 +81,14 @@ void replica_shell::carry_out(bodies_effect& e) {
 }
 
 void replica_shell::carry_out(notify_effect& e) {
-  if (!std::holds_alternative<queue::became_visible>(e.what)) return;
+  const auto& directory = o_.helpers.webhooks.directory;
+  if (auto* const changed = std::get_if<queue::subscriptions_changed>(&e.what)) {
+    if (directory) self_->send(directory, subscriptions_notice{o_.shard.shard, std::move(changed->source)});
+    return;
+  }
   auto& seen = std::get<queue::became_visible>(e.what);
+  if (directory && queue::looks_like_delivery_queue(seen.queue.queue))
+    self_->send(directory, became_takeable{seen.queue, std::min(seen.count, seen.left)});
   const auto at = watchers_.find(seen.queue);
   if (at != watchers_.end())
     self_->send(at->second, became_takeable{std::move(seen.queue), std::min(seen.count, seen.left)});
@@ -92,6 +98,7 @@ void replica_shell::carry_out(const role_effect& e) {
   leads_ = e.leads;
   if (o_.leader) o_.leader(o_.shard.shard, e.leads ? std::optional(o_.shard.self) : std::nullopt);
   for (const auto& [queue, watcher] : watchers_) self_->send(watcher, leadership{o_.shard.shard, e.leads});
+  if (const auto& directory = o_.helpers.webhooks.directory) self_->send(directory, leadership{o_.shard.shard, e.leads});
 }
 
 /// A shard whose replica is not known, or has just ended, does not answer: the core asks again.

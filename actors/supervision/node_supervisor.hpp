@@ -81,8 +81,8 @@ struct node_supervisor_options {
   std::function<void(const error&)> fatal;
 };
 
-/// Understands resolve, get_replicas, get_status, host_shard, know_version, use_router, wake_shard; `stop_atom` drains
-/// replicas and the log writer and ends the tree.
+/// Understands resolve, get_replicas, get_status, host_shard, know_version, use_router, use_webhooks, wake_shard;
+/// `stop_atom` drains replicas and the log writer and ends the tree.
 [[nodiscard]] caf::actor spawn_node_supervisor(caf::actor_system& system, node_supervisor_options options);
 
 } // namespace burrow

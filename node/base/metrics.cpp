@@ -4,6 +4,7 @@
 #include "actors/common/cluster_metrics.hpp"
 #include "actors/gateway/access/keystone/metrics.hpp"
 #include "actors/common/cluster_version.hpp"
+#include "actors/gateway/delivery/metrics.hpp"
 #include "actors/gateway/server/gateway_metrics.hpp"
 #include "actors/transport/metrics.hpp"
 #include "node/base/node_metrics.hpp"
@@ -39,6 +40,7 @@ std::vector<metric_line> metric_lines() {
   const node_metrics node(registry);
   const resource_metrics resources(registry);
   const transport::metrics between(registry);
+  const webhooks::metrics deliveries(registry);
   std::vector<metric_line> out;
   for (const auto& family : registry->Collect()) {
     std::string labels;

@@ -25,6 +25,7 @@
 #include "node/server/log_notices.hpp"
 #include "node/server/seal_keys.hpp"
 #include "node/server/setup/store_actors.hpp"
+#include "node/server/setup/webhook_service.hpp"
 #include "node/server/startup.hpp"
 
 #include <fmt/format.h>
@@ -98,6 +99,7 @@ private:
   caf::actor supervisor_;
   std::optional<damage_watch> damage_watch_;
   std::unique_ptr<keystone_service> keystone_; ///< null: auth does not include keystone
+  std::optional<webhook_service> webhooks_;
   std::unique_ptr<admin_api> admin_;
   std::unique_ptr<startup_server> startup_; ///< has the ports until the gateway starts
   std::mutex gateway_mutex_; ///< guards the pointer while the cluster's side may use it
@@ -243,14 +245,9 @@ result<void> running_node::start_gateway(std::vector<seal_key> keys) {
   options.zone = s.zone;
   options.routing = routing();
   options.seal_keys = std::move(keys);
-  options.defaults.ttl = std::chrono::seconds(s.default_ttl);
-  options.defaults.hide = std::chrono::seconds(s.default_hide);
-  options.defaults.body_bytes_max = static_cast<std::uint32_t>(s.max_body);
-  options.defaults.claimed_max = s.max_claimed;
-  options.defaults.tenant_bytes_max = s.stored_bytes;
-  options.defaults.tenant_queues_max = s.queues;
-  options.waiters_max = s.waiters;
-  options.dedupe = {std::chrono::seconds(limits::dedupe_window_default_s), s.idempotency_keys, s.producers};
+  set_account_limits(s, options);
+  webhooks_.emplace(*system_, s, identities_->keys(), cluster_ ? cluster_->listeners() : nullptr);
+  options.webhooks = webhooks_->rules();
   options.public_metrics = s.http_metrics;
   options.content_length_on_204 = s.content_length_on_204;
   options.admin = [this](const http_request& request, std::function<void(http_response)> done) {
@@ -284,6 +281,7 @@ result<void> running_node::start_gateway(std::vector<seal_key> keys) {
                                          : facts_.dialects[one.setting];
     urls.push_back(fmt::format("{}:{}", one.url, ports[i]));
   }
+  if (auto started = webhooks_->start(supervisor_, ports, registry_); !started) return started;
   // Whoever waits for the node to be ready finds the key there.
   if (auto written = write_operator_key(with_.values.data, facts_.admin, operator_); !written) return written;
   gateway_->set_not_ready({});
@@ -346,6 +344,7 @@ result<void> running_node::start(std::unique_ptr<startup_server> startup) {
 
 void running_node::stop() {
   if (std::exchange(stopped_, true)) return;
+  webhooks_.reset();
   if (cluster_) cluster_->hand_over(*system_);
   if (gateway_) gateway_->drain(std::chrono::seconds(with_.values.drain));
   keystone_.reset();

@@ -15,6 +15,7 @@
 #include "node/base/node_process.hpp"
 #include "node/offline/recover.hpp"
 #include "node/server/placement_setup.hpp"
+#include "node/server/setup/listener_table.hpp"
 #include "node/server/transport_targets.hpp"
 
 #include <caf/all.hpp>
@@ -63,7 +64,8 @@ cluster_services::cluster_services(const settings& with, std::shared_ptr<prometh
     : with_(with)
     , registry_(std::move(registry))
     , targets_(std::make_shared<transport_targets>())
-    , joins_(std::make_shared<join_handler>()) {}
+    , joins_(std::make_shared<join_handler>())
+    , listeners_(std::make_shared<listener_table>()) {}
 
 cluster_services::~cluster_services() { stop(); }
 
@@ -230,7 +232,8 @@ result<void> cluster_services::start(caf::actor_system& system, const caf::actor
     caf::anon_send(control, control_order_send{to, order_kind, std::move(order)});
   };
   start_identities(system, std::move(identities));
-  o.introduce = [to = membership_, spreader = identities_](const std::vector<placement::node_entry>& nodes) {
+  o.introduce = [to = membership_, spreader = identities_, listeners = listeners_](const auto& nodes) {
+    listeners->set_nodes(nodes);
     introduce(to, nodes);
     caf::anon_send(spreader, mapped_nodes_of(nodes));
   };

@@ -19,6 +19,7 @@
 
 namespace burrow {
 
+class listener_table;
 class loop_unit;
 class transport_targets;
 
@@ -58,6 +59,7 @@ public:
   /// Asks other nodes how they are; this one is asked through `source`.
   [[nodiscard]] const caf::actor& status_server() const { return looks_; }
   [[nodiscard]] const std::shared_ptr<status_source>& source() const { return source_; }
+  [[nodiscard]] const std::shared_ptr<listener_table>& listeners() const { return listeners_; }
   /// Nodes that the peer transport has a connection with. Any thread.
   [[nodiscard]] std::function<std::set<node_id>()> linked() const;
 
@@ -82,6 +84,7 @@ private:
   std::shared_ptr<prometheus::Registry> registry_;
   std::shared_ptr<transport_targets> targets_;
   std::shared_ptr<join_handler> joins_;
+  std::shared_ptr<listener_table> listeners_;
   std::shared_ptr<peer_transport> transport_;
   loop_unit* on_transport_ = nullptr; ///< the actors on its thread
   std::shared_ptr<leaders> table_;

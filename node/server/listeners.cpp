@@ -58,6 +58,18 @@ result<std::vector<shown_listener>> set_listeners(const settings& s, gateway_opt
   return shown;
 }
 
+void set_account_limits(const settings& s, gateway_options& out) {
+  out.defaults.ttl = std::chrono::seconds(s.default_ttl);
+  out.defaults.hide = std::chrono::seconds(s.default_hide);
+  out.defaults.body_bytes_max = static_cast<std::uint32_t>(s.max_body);
+  out.defaults.claimed_max = s.max_claimed;
+  out.defaults.tenant_bytes_max = s.stored_bytes;
+  out.defaults.tenant_queues_max = s.queues;
+  out.waiters_max = s.waiters;
+  out.dedupe = {std::chrono::seconds(limits::dedupe_window_default_s), s.idempotency_keys, s.producers};
+  out.subscriptions_max = s.subscriptions;
+}
+
 result<void> check_listeners(const settings& s) {
   gateway_options unused;
   const auto usable = set_listeners(s, unused);

@@ -16,8 +16,10 @@ struct shown_listener {
 };
 /// Puts the dialects and listeners into `out`, and returns how each listener is shown. Errors: config_invalid.
 [[nodiscard]] result<std::vector<shown_listener>> set_listeners(const settings& s, gateway_options& out);
-/// The same without effect, before anything else of a node starts: a certificate that cannot be used is told then, and
-/// not when the node has become a member of a cluster.
+/// Puts the defaults and limits of accounts into `out`.
+void set_account_limits(const settings& s, gateway_options& out);
+/// set_listeners() without effect, before anything else of a node starts: a certificate that cannot be used is told
+/// then, and not when the node has become a member of a cluster.
 [[nodiscard]] result<void> check_listeners(const settings& s);
 
 } // namespace burrow

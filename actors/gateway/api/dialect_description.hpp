@@ -27,6 +27,7 @@ struct dialect_environment {
   bool rates = false;            ///< accounts have rate limits
   bool partial_redrives = false; ///< the node runs plans that have a `part`
   std::shared_ptr<const burrow::webhooks::policy> webhooks = burrow::webhooks::policy::standard();
+  std::uint64_t subscriptions_max = queue::subscriptions_per_account_default; ///< of an account; 0 = no limit
 };
 
 /// Maps the name of a queue to the name that a client may see.

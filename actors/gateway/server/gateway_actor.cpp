@@ -131,7 +131,8 @@ dialect_set create_dialects(const gateway_options& options) {
                                         .keys = options.gate.keys,
                                         .rates = options.gate.rates != nullptr,
                                         .partial_redrives = options.redrive_part != nullptr,
-                                        .webhooks = options.webhooks};
+                                        .webhooks = options.webhooks,
+                                        .subscriptions_max = options.subscriptions_max};
   dialect_set out;
   for (const auto& one : options.dialects) {
     const auto uses_it = [&](const listener_options& where) { return where.dialect == one.get(); };

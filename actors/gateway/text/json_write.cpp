@@ -1,6 +1,8 @@
 #include "actors/gateway/text/json_write.hpp"
 
+#include "actors/gateway/text/base64.hpp"
 #include "actors/gateway/text/json_plain.hpp"
+#include "actors/gateway/text/json_scan.hpp"
 
 #include <cmath>
 #include <utility>
@@ -48,6 +50,18 @@ void append_rate(std::string& out, double x) {
   auto rest = thousandths % 1000;
   for (auto digit = 100; digit > 0 && (rest > 0 || digit == 100); rest %= digit, digit /= 10)
     append_number(out, rest / digit);
+}
+
+void json_of_bytes(std::string& out, std::string_view bytes) {
+  if (json_is_valid(bytes)) {
+    out += bytes;
+  } else if (utf8_is_valid(bytes)) {
+    json_string(out, bytes);
+  } else {
+    out += R"({"base64": ")";
+    base64_append(out, bytes);
+    out += "\"}";
+  }
 }
 
 void json_time(std::string& out, instant t) {

@@ -14,6 +14,8 @@ namespace burrow {
 void json_string(std::string& out, std::string_view text);
 /// null for an empty text.
 void json_string_or_null(std::string& out, std::string_view text);
+/// Any bytes as a JSON value: JSON as it is, other UTF-8 as a string, and anything else as {"base64": "..."}.
+void json_of_bytes(std::string& out, std::string_view bytes);
 /// UTC with milliseconds, as a string literal; null for no_instant.
 void json_time(std::string& out, instant t);
 

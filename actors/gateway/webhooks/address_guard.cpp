@@ -102,9 +102,9 @@ bool address_guard::allows(const ip_address& address) const {
   });
 }
 
-bool cluster_listeners::contains(const ip_address& address, std::uint16_t port) const {
+bool reaches_host(const ip_address& address, const std::set<ip_address>& hosts) {
   const auto plain = unwrapped(address);
-  return ports.contains(port) && (special().this_host.contains(plain) || hosts.contains(plain) || hosts.contains(address));
+  return special().this_host.contains(plain) || hosts.contains(plain) || hosts.contains(address);
 }
 
 } // namespace burrow::webhooks

@@ -4,7 +4,6 @@
 
 #include "actors/gateway/text/ip_network.hpp"
 
-#include <cstdint>
 #include <set>
 #include <string_view>
 #include <vector>
@@ -29,13 +28,7 @@ class address_guard {
   std::vector<ip_network> networks_;
 };
 
-/// Where the cluster's own nodes listen. The cluster map names only some listeners of other nodes, so each known port
-/// counts on each known host.
-struct cluster_listeners {
-  std::set<ip_address> hosts; ///< loopback and unspecified addresses always count
-  std::set<std::uint16_t> ports;
-
-  [[nodiscard]] bool contains(const ip_address& address, std::uint16_t port) const;
-};
+/// Whether a connection to `address` ends on this machine, by a loopback or unspecified address, or on one of `hosts`.
+[[nodiscard]] bool reaches_host(const ip_address& address, const std::set<ip_address>& hosts);
 
 } // namespace burrow::webhooks

@@ -4,6 +4,7 @@
 
 #include "actors/gateway/webhooks/address_guard.hpp"
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>

@@ -1,6 +1,7 @@
 #include "actors/gateway/webhooks/target.hpp"
 
 #include "actors/gateway/text/json_scan.hpp"
+#include "cluster/queue/subscriptions/subscription.hpp"
 
 #include <arpa/inet.h>
 #include <curl/curl.h>
@@ -27,7 +28,7 @@ std::string lower_case(std::string_view text) {
 }
 
 result<void> check_url_text(std::string_view url) {
-  if (url.size() > url_bytes_max) return invalid(fmt::format("The URL is longer than {} bytes.", url_bytes_max));
+  if (url.size() > queue::webhook_url_bytes_max) return invalid(fmt::format("The URL is longer than {} bytes.", queue::webhook_url_bytes_max));
   if (!std::ranges::all_of(url, [](char c) { return c > 0x20 && c < 0x7F && c != '\\'; }))
     return invalid("The URL contains a space, backslash, control or non-ASCII character. Percent-encode it.");
   return {};
@@ -127,13 +128,13 @@ bool has_header(const header_list& headers, std::string_view lower_name) {
 }
 
 result<void> check_headers(const header_list& headers) {
-  if (headers.size() > headers_max) return invalid(fmt::format("A webhook can have at most {} headers.", headers_max));
+  if (headers.size() > queue::webhook_headers_max) return invalid(fmt::format("A webhook can have at most {} headers.", queue::webhook_headers_max));
   std::size_t bytes = 0;
   std::set<std::string> seen;
   for (const auto& [name, value] : headers) {
     bytes += name.size() + value.size();
-    if (bytes > header_bytes_max)
-      return invalid(fmt::format("The headers of a webhook can have at most {} bytes.", header_bytes_max));
+    if (bytes > queue::webhook_headers_bytes_max)
+      return invalid(fmt::format("The headers of a webhook can have at most {} bytes.", queue::webhook_headers_bytes_max));
     if (!is_header_name(name)) return invalid("A header name is empty or contains a character that HTTP forbids.");
     const auto lower = lower_case(name);
     if (is_reserved_header(lower)) return invalid(fmt::format("The header {} cannot be set.", name));
@@ -145,8 +146,8 @@ result<void> check_headers(const header_list& headers) {
 }
 
 result<void> check_post_data(std::string_view text) {
-  if (text.size() > post_data_bytes_max)
-    return invalid(fmt::format("post_data is longer than {} bytes.", post_data_bytes_max));
+  if (text.size() > queue::webhook_post_data_bytes_max)
+    return invalid(fmt::format("post_data is longer than {} bytes.", queue::webhook_post_data_bytes_max));
   std::size_t count = 0;
   for (auto at = text.find(message_placeholder); at != std::string_view::npos;
        at = text.find(message_placeholder, at + message_placeholder.size()))

@@ -14,9 +14,7 @@
 
 namespace burrow::webhooks {
 
-inline constexpr std::size_t url_bytes_max = 2048;
-inline constexpr std::size_t headers_max = 32, header_bytes_max = 8192;
-inline constexpr std::size_t post_data_bytes_max = 16'384, placeholders_max = 4;
+inline constexpr std::size_t placeholders_max = 4;
 /// Stands for the message in `post_data`. The quotes are part of it.
 inline constexpr std::string_view message_placeholder = "\"$zaqar_message$\"";
 

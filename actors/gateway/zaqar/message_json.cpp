@@ -1,9 +1,7 @@
 #include "actors/gateway/zaqar/message_json.hpp"
 
 #include "actors/gateway/api/names.hpp"
-#include "actors/gateway/text/base64.hpp"
 #include "actors/gateway/text/hex.hpp"
-#include "actors/gateway/text/json_scan.hpp"
 #include "actors/gateway/text/json_write.hpp"
 #include "actors/gateway/zaqar/metadata.hpp"
 #include "cluster/base/assert.hpp"
@@ -15,19 +13,6 @@ namespace burrow::zaqar {
 namespace {
 
 constexpr int claim_digits = 16;
-
-/// Other APIs store any bytes.
-void append_body(std::string& out, std::string_view body) {
-  if (json_is_valid(body)) {
-    out += body;
-  } else if (utf8_is_valid(body)) {
-    json_string(out, body);
-  } else {
-    out += R"({"base64": ")";
-    base64_append(out, body);
-    out += "\"}";
-  }
-}
 
 /// python-zaqarclient raises an error if a message has any other field.
 void append_message(std::string& out, std::string_view queue_path, const queue::message& m, std::string_view stored,
@@ -44,7 +29,7 @@ void append_message(std::string& out, std::string_view queue_path, const queue::
   out += ", \"age\": ";
   append_number(out, seconds_between(m.ttl_start(), now));
   out += ", \"body\": ";
-  append_body(out, m.client_body(stored));
+  json_of_bytes(out, m.client_body(stored));
   out += '}';
 }
 

@@ -10,6 +10,7 @@
 #include "node/base/settings/backup_settings.hpp"
 #include "node/base/settings/brand.hpp"
 #include "node/base/settings/keystone_settings.hpp"
+#include "node/base/settings/webhook_settings.hpp"
 #include "node/base/settings/plain_text.hpp"
 #include "node/base/settings/settings_file.hpp"
 #include "node/base/text.hpp"
@@ -201,7 +202,7 @@ void check_files(const settings& s, std::vector<mistake>& out) {
         std::pair{"cluster_ca", &s.cluster_ca}, std::pair{"secret_key_file", &s.secret_key_file},
         std::pair{"tls.certificate", &s.tls_certificate}, std::pair{"tls.key", &s.tls_key},
         std::pair{"tls.client_ca", &s.tls_client_ca}, std::pair{"keystone.ca", &s.keystone_ca},
-        std::pair{"keystone.password_file", &s.keystone_password_file}})
+        std::pair{"keystone.password_file", &s.keystone_password_file}, std::pair{"webhooks.ca", &s.webhooks_ca}})
     if (const auto file = check_is_file(*path); !file)
       out.push_back({{name}, fmt::format("{} is {}", one_line(*path, 200), file.error().context)});
 }
@@ -238,6 +239,7 @@ std::vector<mistake> check(const settings& s) {
   if (s.data.empty()) out.push_back({{"data"}, "must not be empty"});
   if (s.disk_stop >= s.disk_low) out.push_back({{"disk.stop", "disk.low"}, "must be below disk.low"});
   for (auto& [key, text] : keystone_mistakes(s)) out.push_back({{key}, std::move(text)});
+  for (auto& [key, text] : webhook_mistakes(s)) out.push_back({{key}, std::move(text)});
   if (s.auth != "none" && s.auth != "keys" && !uses_keystone(s))
     out.push_back(
         {{"auth"}, fmt::format("must be none, keys, keystone or keys,keystone, not \"{}\"", one_line(s.auth, 40))});

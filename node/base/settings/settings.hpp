@@ -32,6 +32,7 @@ struct settings {
   std::string keystone_roles = "admin:owner, member:owner, heat_stack_user:owner, reader:reader";
   std::uint64_t keystone_cache = 300, keystone_stale = 1800;
   bool keystone_ec2 = false;
+  std::string webhooks_allow = "public", webhooks_ca, webhooks_mail_url;
   bool insecure_http = false;
   std::string tls_certificate, tls_key, tls_client_ca, tls_ciphers;
   std::string cluster;
@@ -65,6 +66,7 @@ struct settings {
   std::uint64_t max_claimed = limits::claimed_default_max;
   std::uint64_t stored_bytes = limits::stored_bytes_per_tenant_max;
   std::uint64_t queues = limits::queues_per_tenant_max;
+  std::uint64_t subscriptions = 1000;
   std::uint64_t requests = 1000;
   std::uint64_t bytes = 64 * limits::mib;
   std::uint64_t idempotency_keys = limits::dedupe_keys_max;

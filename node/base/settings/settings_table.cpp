@@ -98,6 +98,13 @@ const setting_row setting_rows[] = {
      "Time since its last validation for which a token is accepted while Keystone is unavailable."},
     {"keystone.ec2", unit::flag, &own::keystone_ec2, 0, 0, true,
      "Accept SQS requests that are signed with Keystone's EC2 credentials."},
+    {"webhooks.allow", unit::text, &own::webhooks_allow, 0, 0, true,
+     "Addresses that webhooks may be sent to: a comma-separated list of public (the internet) and networks such as "
+     "10.0.0.0/8. none disables webhooks. The listeners of the cluster's own nodes are never allowed."},
+    {"webhooks.ca", unit::text, &own::webhooks_ca, 0, 0, true,
+     "CAs (PEM) to trust for https:// webhooks, in place of the system's."},
+    {"webhooks.mail_url", unit::text, &own::webhooks_mail_url, 0, 0, true,
+     "URL of an HTTP relay that sends the mail of Zaqar's mailto: subscriptions. Without it they are refused."},
     {"sqs.account", unit::text, &own::sqs_account, 0, 0, true,
      "Account that SQS clients use with auth = none, regardless of their credentials."},
     {"sqs.region", unit::text, &own::sqs_region, 0, 0, true, "Region in queue ARNs."},
@@ -167,6 +174,8 @@ const setting_row setting_rows[] = {
      "Maximum bytes stored per account. Further inserts get 429 quota-exceeded. 0 means no limit."},
     {"limits.queues", unit::count, &own::queues, 0, 1'000'000'000, true,
      "Maximum number of queues per account. Creating another gets 429 quota-exceeded. 0 means no limit."},
+    {"limits.subscriptions", unit::count, &own::subscriptions, 0, 1'000'000, true,
+     "Maximum number of subscriptions per account. Creating another gets 429 quota-exceeded. 0 means no limit."},
     {"limits.requests", unit::count, &own::requests, 0, 1'000'000'000, true,
      "Maximum requests per second per account, across all nodes. Further requests get 429 rate-limited. 0 means no "
      "limit. With auth = none, it applies only if set explicitly."},

@@ -1,0 +1,81 @@
+#include "actors/gateway/delivery/client.hpp"
+
+#include <chrono>
+
+namespace burrow::webhooks {
+
+client::client(client_options options)
+    : options_(std::move(options))
+    , metrics_(options_.registry) {}
+
+result<std::shared_ptr<client>> client::start(client_options options) {
+  auto out = std::make_shared<client>(std::move(options));
+  const auto rules = out->options_.rules;
+  http_pool_options pool{.ca_file = out->options_.ca_file,
+                         .idle_connections_max = slot_limits{}.per_node,
+                         .response_bytes_max = std::size_t{64} * 1024,
+                         .truncates_body = true};
+  if (!rules->mail_url().empty()) {
+    auto relay = http_pool::start(pool);
+    if (!relay) return relay.error();
+    out->relay_pool_ = std::move(*relay);
+  }
+  pool.check_address = [rules](std::string_view text, std::uint16_t port) -> result<void> {
+    const auto address = parse_ip_address(text);
+    if (!address) return error{errc::invalid_parameter, "The URL's host has no IP address."};
+    return rules->check_address(*address, port);
+  };
+  auto guarded = http_pool::start(std::move(pool));
+  if (!guarded) return guarded.error();
+  out->pool_ = std::move(*guarded);
+  return out;
+}
+
+account_slots client::join(account who, std::function<void()> wake) {
+  {
+    const std::lock_guard lock{mutex_};
+    wakers_.emplace(who, std::move(wake));
+  }
+  const auto acquire = [this, who] {
+    const std::lock_guard lock{mutex_};
+    return slots_.acquire(who);
+  };
+  const auto release = [this, who] {
+    const std::lock_guard lock{mutex_};
+    wake_all(slots_.release(who));
+  };
+  const auto withdraw = [this, who] {
+    const std::lock_guard lock{mutex_};
+    wake_all(slots_.withdraw(who));
+  };
+  return {acquire, release, withdraw};
+}
+
+void client::leave(account who) {
+  const std::lock_guard lock{mutex_};
+  wake_all(slots_.remove(who));
+  wakers_.erase(who);
+}
+
+void client::wake_all(const slot_scheduler::woken& accounts) {
+  for (const auto who : accounts)
+    if (const auto found = wakers_.find(who); found != wakers_.end()) found->second();
+}
+
+void client::send(sender_effects::request request, std::function<void(attempt_outcome)> done) {
+  metrics_.begin_request();
+  const auto began = std::chrono::steady_clock::now();
+  auto& pool = request.to_relay ? *relay_pool_ : *pool_;
+  pool.send(std::move(request.http), [this, began, done = std::move(done)](result<outbound_response> response) {
+    auto outcome = outcome_of(response, options_.clock().wall);
+    metrics_.end_request(outcome.kind, std::chrono::duration<double>(std::chrono::steady_clock::now() - began).count());
+    done(std::move(outcome));
+  });
+}
+
+void client::stop() {
+  pool_->stop();
+  if (relay_pool_) relay_pool_->stop();
+}
+
+} // namespace burrow::webhooks

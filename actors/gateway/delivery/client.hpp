@@ -1,0 +1,52 @@
+// What the senders of all accounts share: the HTTP connections, the slots and the metrics. Thread-safe.
+#pragma once
+
+#include "actors/gateway/delivery/metrics.hpp"
+#include "actors/gateway/delivery/sender.hpp"
+#include "actors/gateway/delivery/slot_scheduler.hpp"
+
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <unordered_map>
+
+namespace burrow::webhooks {
+
+struct client_options {
+  std::shared_ptr<const policy> rules;
+  std::string ca_file; ///< empty: trust the system's CAs
+  std::function<clock_reading()> clock;
+  std::shared_ptr<prometheus::Registry> registry;
+};
+
+class client {
+ public:
+  using account = slot_scheduler::account;
+
+  /// Errors: unavailable.
+  [[nodiscard]] static result<std::shared_ptr<client>> start(client_options options);
+  explicit client(client_options options);
+
+  /// `wake` is called on any thread when a slot has been reserved for the account. It must not block or call back.
+  [[nodiscard]] account_slots join(account who, std::function<void()> wake);
+  void leave(account who);
+
+  /// `done` is called on another thread, unless the client is stopped first.
+  void send(sender_effects::request request, std::function<void(attempt_outcome)> done);
+  void count(disposition what) { metrics_.count(what); }
+  /// Abandons the requests in flight.
+  void stop();
+
+ private:
+  void wake_all(const slot_scheduler::woken& accounts);
+
+  const client_options options_;
+  metrics metrics_;
+  std::mutex mutex_; ///< guards the next two
+  slot_scheduler slots_;
+  std::unordered_map<account, std::function<void()>> wakers_;
+  /// The mail relay is exempt from the guard. It has its own pool, so that no webhook can reuse its connections.
+  std::unique_ptr<http_pool> pool_, relay_pool_;
+};
+
+} // namespace burrow::webhooks

@@ -1,0 +1,256 @@
+#include "actors/gateway/delivery/consumer.hpp"
+
+#include "actors/gateway/webhooks/retry.hpp"
+#include "cluster/base/limits.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace burrow::webhooks {
+namespace {
+
+/// A request that starts later than this after the claim might outlast it.
+constexpr duration start_within = claim_time - request_timeout - duration{5'000};
+/// Prefetching grows while messages are delivered this soon after their claim. It hides the sync of each claim.
+constexpr duration quick_delivery{500};
+constexpr std::size_t prefetch_max = 248, claimed_max = prefetch_max + requests_per_subscription;
+constexpr std::size_t take_bytes_max = std::size_t{256} * 1024;
+/// After this many failures in a row, requests go one at a time with a pause between them.
+constexpr std::size_t failing_after = 5;
+constexpr duration failing_pause{100};
+/// No notice announces the end of a delay, so the consumer looks for it.
+constexpr duration look_soon{1'000}, look_delay_min{10}, look_delay_max{60'000};
+/// How often the last status is logged, if it changes and if it does not.
+constexpr duration report_changed_every{1'000}, report_same_every{60'000};
+constexpr std::uint16_t status_gone = 410;
+
+queue::target receipt_of(const queue::message& message) {
+  queue::target out;
+  out.id = message.shown_id();
+  out.guard.receipt = message.claim;
+  out.guard.receipt_claims = message.claims;
+  out.guard.receipt_place = message.place;
+  return out;
+}
+
+bool can_be_dead_lettered(const queue::message& message) {
+  return !message.dead_letter || message.dead_letter->hops < limits::dead_letter_hops_max;
+}
+
+} // namespace
+
+consumer::consumer(destination_ptr to, duration now) { update(std::move(to), now); }
+
+/// Unclaiming, unlike releasing, does not count as an attempt.
+template <class Predicate>
+void consumer::unclaim_if(Predicate matches) {
+  std::vector<queue::unclaim> claims;
+  for (const auto& one : claimed_) {
+    if (!matches(one)) continue;
+    if (claims.empty() || claims.back().claim != one.message.claim) claims.push_back({one.message.claim, {}});
+    claims.back().places.push_back(one.message.place);
+  }
+  if (claims.empty()) return;
+  std::erase_if(claimed_, matches);
+  for (auto& claim : claims) commands_.push_back({to_->delivery_queue, {}, std::move(claim)});
+}
+
+void consumer::update(destination_ptr to, duration now) {
+  const auto before = std::exchange(to_, std::move(to));
+  is_retired_ = false;
+  look_at_ = now;
+  if (before && before->view.revision == to_->view.revision) return;
+  failures_ = 0;
+  not_before_ = duration{0};
+  reported_.reset();
+  const auto& last = to_->view.record.last_attempt;
+  if (!to_->problem.empty() && (!last || last->error != to_->problem)) report({.error = to_->problem}, false);
+}
+
+void consumer::retire() { is_retired_ = true; }
+
+bool consumer::is_finished() const {
+  return is_retired_ && in_flight_ == 0 && !take_sent_ && claimed_.empty() && to_remove_.empty() && commands_.empty();
+}
+
+bool consumer::is_failing() const { return failures_ >= failing_after; }
+
+void consumer::notice(bool visible, duration now) {
+  has_visible_ = has_visible_ || visible;
+  look_at_ = std::min(look_at_, now + look_soon);
+}
+
+bool consumer::begin_look(duration now) {
+  if (!is_active() || is_looking_ || has_visible_ || look_at_ > now) return false;
+  look_at_ = duration::max();
+  is_looking_ = true;
+  return true;
+}
+
+void consumer::looked(const queue::look_answer* answer, const clock_reading& at) {
+  is_looking_ = false;
+  if (answer == nullptr || answer->maybe) return notice(answer != nullptr, at.steady);
+  if (answer->next_visible == no_instant) return;
+  look_at_ = std::min(look_at_, at.steady + std::clamp(answer->next_visible - at.wall, look_delay_min, look_delay_max));
+}
+
+std::size_t consumer::room() const {
+  // Messages that wait behind their group must not keep other groups waiting.
+  const auto ready = next_to_send() == claimed_.end() ? 0 : claimed_.size();
+  const auto wanted = concurrency() + prefetch_;
+  return std::min(wanted - std::min(wanted, in_flight_ + ready), claimed_max - std::min(claimed_max, claimed_.size()));
+}
+
+bool consumer::can_take(duration now) const {
+  if (!is_active() || !has_visible_ || take_sent_ || now < not_before_ || room() <= prefetch_ / 2) return false;
+  std::size_t bytes = 0;
+  for (const auto& one : claimed_) bytes += one.body.size();
+  return bytes < take_bytes_max;
+}
+
+queue::take consumer::begin_take(duration now) {
+  has_visible_ = false;
+  take_sent_ = now;
+  queue::take out;
+  out.limit = static_cast<std::uint32_t>(room());
+  out.bytes_max = take_bytes_max;
+  out.hide = claim_time;
+  return out;
+}
+
+void consumer::taken(queue::take_reply* reply, std::vector<shared_bytes> bodies, duration now) {
+  const auto sent = std::exchange(take_sent_, std::nullopt).value_or(now);
+  if (reply == nullptr || reply->problem != errc::ok || bodies.size() != reply->items.size()) return notice(false, now);
+  // With `visible_left` and no message, max_claimed is reached: another take would find none either.
+  notice(reply->more || (reply->visible_left && !reply->items.empty()), now);
+  for (std::size_t i = 0; i < bodies.size(); ++i)
+    claimed_.push_back({std::move(reply->items[i]), std::move(bodies[i]), sent});
+}
+
+std::deque<claimed_message>::const_iterator consumer::next_to_send() const {
+  return std::ranges::find_if(
+      claimed_, [this](const auto& one) { return !groups_in_flight_.contains(one.message.attributes.group); });
+}
+
+bool consumer::can_send(duration now) const {
+  if (!is_active() || in_flight_ >= concurrency() || now < not_before_) return false;
+  const auto next = next_to_send();
+  return next != claimed_.end() && now < next->claimed_at + start_within;
+}
+
+claimed_message consumer::begin_attempt() {
+  const auto next = claimed_.begin() + (next_to_send() - claimed_.cbegin());
+  auto out = std::move(*next);
+  claimed_.erase(next);
+  ++in_flight_;
+  if (to_->view.ordered && !out.message.attributes.group.empty()) groups_in_flight_.insert(out.message.attributes.group);
+  return out;
+}
+
+disposition consumer::attempted(const claimed_message& sent, const destination& sent_to, const attempt_outcome& outcome,
+                                duration now) {
+  --in_flight_;
+  const auto& group = sent.message.attributes.group;
+  const bool is_ordered = groups_in_flight_.erase(group) > 0, delivered = outcome.kind == outcome_kind::delivered;
+  const bool is_current = sent_to.url == to_->url;
+  if (is_current && outcome.status == status_gone) {
+    unreported_.reset();
+    report({.status = status_gone, .error = "the subscription was paused because the receiver is gone"}, true);
+    not_before_ = now + look_soon; // by then the pause is in force
+    claimed_.push_front(sent);
+    unclaim_if([](const auto&) { return true; });
+    return disposition::paused;
+  }
+  if (is_current) {
+    adapt_pace(delivered, now - sent.claimed_at, now);
+    note_outcome(outcome, now);
+  }
+  if (delivered) {
+    to_remove_.push_back(receipt_of(sent.message));
+    return disposition::delivered;
+  }
+  if (is_ordered) unclaim_if([&](const auto& one) { return one.message.attributes.group == group; });
+  return settle_failure(sent.message, outcome);
+}
+
+disposition consumer::settle_failure(const queue::message& message, const attempt_outcome& outcome) {
+  const auto& options = to_->view.record.options;
+  const bool is_last = message.claims >= options.max_attempts;
+  if (is_last && options.dead_letter.empty()) {
+    to_remove_.push_back(receipt_of(message));
+    return disposition::dropped;
+  }
+  if (is_last && can_be_dead_lettered(message)) {
+    hide(message, duration{0}); // the queue's dead-letter rule moves it
+    return disposition::dead_lettered;
+  }
+  const auto random = hash_of(message.id.text26()).low;
+  hide(message, outcome.retry_after.value_or(retry_delay(options.retry, message.claims, random)));
+  return disposition::retried;
+}
+
+void consumer::hide(const queue::message& message, duration delay) {
+  commands_.push_back({to_->delivery_queue, {}, queue::change{{receipt_of(message)}, std::nullopt, delay}});
+}
+
+void consumer::adapt_pace(bool delivered, duration since_claim, duration now) {
+  failures_ = delivered ? 0 : failures_ + 1;
+  if (is_failing()) {
+    prefetch_ = 0;
+    not_before_ = std::max(not_before_, now + failing_pause);
+  } else if (since_claim > quick_delivery) {
+    prefetch_ /= 2;
+  } else if (delivered) {
+    prefetch_ = std::min(prefetch_ + 1, prefetch_max);
+  }
+}
+
+void consumer::note_outcome(const attempt_outcome& outcome, duration now) {
+  const bool is_same = reported_ && reported_->kind == outcome.kind && reported_->status == outcome.status;
+  if (is_same && now < reported_at_ + report_same_every)
+    unreported_.reset();
+  else
+    unreported_ = outcome;
+}
+
+void consumer::report(queue::delivery_attempt attempt, bool pauses) {
+  queue::subscribe change;
+  change.action = queue::subscribe_action::change;
+  change.id = to_->view.record.id;
+  change.attempt = std::move(attempt);
+  if (pauses) {
+    change.paused = true;
+    change.if_revision = to_->view.revision; // a late or repeated pause must not undo a resume
+  }
+  commands_.push_back({to_->view.source, {}, std::move(change)});
+}
+
+std::vector<queue::command> consumer::take_commands(duration now) {
+  const auto is_stale = [&](const claimed_message& one) { return !is_active() || now >= one.claimed_at + start_within; };
+  if (!claimed_.empty() && is_stale(claimed_.front())) {
+    unclaim_if(is_stale);
+    prefetch_ = 0;
+  }
+  // One at a time, so that removals gather into batches.
+  if (!to_remove_.empty() && !std::exchange(is_removing_, true)) {
+    const auto end = to_remove_.begin() + static_cast<std::ptrdiff_t>(std::min(to_remove_.size(), claimed_max));
+    commands_.push_back({to_->delivery_queue, {}, queue::remove{std::vector<queue::target>(to_remove_.begin(), end)}});
+    to_remove_.erase(to_remove_.begin(), end);
+  }
+  if (unreported_ && (!reported_ || now >= reported_at_ + report_changed_every)) {
+    report({.status = unreported_->status, .error = unreported_->error}, false);
+    reported_ = std::exchange(unreported_, std::nullopt);
+    reported_at_ = now;
+  }
+  return std::exchange(commands_, {});
+}
+
+duration consumer::next_wake(duration now) const {
+  auto first = is_active() && !is_looking_ && !has_visible_ ? look_at_ : duration::max();
+  if (not_before_ > now) first = std::min(first, not_before_);
+  if (!claimed_.empty()) first = std::min(first, claimed_.front().claimed_at + start_within);
+  if (unreported_) first = std::min(first, reported_at_ + report_changed_every);
+  return first;
+}
+
+} // namespace burrow::webhooks

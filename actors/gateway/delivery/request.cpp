@@ -1,0 +1,145 @@
+#include "actors/gateway/delivery/request.hpp"
+
+#include "actors/gateway/text/json_write.hpp"
+#include "actors/gateway/webhooks/retry.hpp"
+#include "actors/gateway/webhooks/signature.hpp"
+
+#include <algorithm>
+
+namespace burrow::webhooks {
+namespace {
+
+constexpr const char* json_type = "application/json";
+
+std::string storable_error(std::string_view text) {
+  std::string out{text.substr(0, queue::attempt_error_bytes_max)};
+  std::ranges::replace_if(out, [](char c) { return c < 0x20 || c > 0x7E; }, '?');
+  return out;
+}
+
+result<void> prepare_mail(destination& to, const policy& rules) {
+  const auto& url = to.view.record.options.url;
+  if (auto allowed = rules.check_mailto(url); !allowed) return allowed;
+  to.mail = parse_mailto(url).value();
+  to.url = rules.mail_url();
+  return {};
+}
+
+result<void> prepare_http(destination& to, const policy& rules) {
+  const auto& record = to.view.record;
+  to.url = record.options.url;
+  to.key = rules.open_secret(to.view.source.tenant, record.secret).value_or("");
+  to.previous_key = rules.open_secret(to.view.source.tenant, record.previous_secret).value_or("");
+  if (to.key.empty())
+    return error{errc::unavailable, "The signing secret cannot be decrypted. Rotate the secret, or give every node the "
+                                    "secret_key_file that it was created with."};
+  // The settings may have changed since the subscription was created.
+  return rules.check_url(to.url);
+}
+
+std::string zaqar_notification(const destination& to, const queue::message& message, std::string_view body) {
+  std::string out = R"({"body": )";
+  json_of_bytes(out, body);
+  out += R"(, "ttl": )";
+  append_number(out, seconds_left(message.expires, message.ttl_start()));
+  out += R"(, "queue_name": )";
+  json_string(out, to.view.source.queue);
+  return out + R"(, "Message_Type": "Notification"})";
+}
+
+std::string with_message(std::string_view post_data, std::string_view json) {
+  std::string out;
+  for (auto at = post_data.find(message_placeholder); at != std::string_view::npos;
+       at = post_data.find(message_placeholder)) {
+    out.append(post_data.substr(0, at)).append(json);
+    post_data.remove_prefix(at + message_placeholder.size());
+  }
+  return out.append(post_data);
+}
+
+std::string mail_json(const destination& to, const mail_target& mail, std::string_view text) {
+  std::string out = R"({"account": )";
+  json_string(out, to.view.source.tenant);
+  out += R"(, "to": )";
+  json_string(out, mail.to);
+  out += R"(, "from": )";
+  json_string_or_null(out, mail.from);
+  out += R"(, "subject": )";
+  json_string(out, mail.subject);
+  out += R"(, "text": )";
+  json_string(out, text);
+  return out + '}';
+}
+
+/// The subscription's own headers take precedence.
+void add_default_header(outbound_request& request, const char* lower_name, std::string_view value) {
+  if (!value.empty() && is_header_value(value) && !has_header(request.headers, lower_name))
+    request.headers.emplace_back(lower_name, value);
+}
+
+void add_signature(outbound_request& request, const destination& to, const std::string& id, instant now) {
+  std::vector<std::string> keys{to.key};
+  if (!to.previous_key.empty() && now < to.view.record.previous_secret_expires) keys.push_back(to.previous_key);
+  const auto seconds = now.ms / 1000;
+  request.headers.emplace_back("webhook-timestamp", std::to_string(seconds));
+  request.headers.emplace_back("webhook-signature", signature_header(keys, id, seconds, request.body));
+}
+
+} // namespace
+
+destination_ptr destination_of(queue::subscription_view view, shard_id shard, const policy& rules) {
+  auto out = std::make_shared<destination>();
+  out->view = std::move(view);
+  out->view.record.options.dialect_options = std::string{}; // large, and of no use here
+  out->shard = shard;
+  const auto& source = out->view.source;
+  out->delivery_queue = {source.tenant, queue::delivery_queue_name(source.queue, out->view.record.id)};
+  const auto ready = is_mailto(out->view.record.options.url) ? prepare_mail(*out, rules) : prepare_http(*out, rules);
+  if (!ready) out->problem = storable_error(ready.error().context);
+  return out;
+}
+
+outbound_request request_of(const destination& to, const queue::message& message, std::string_view stored_body,
+                            instant now) {
+  const auto& options = to.view.record.options;
+  const auto body = message.client_body(stored_body);
+  const auto id = message.id.text26();
+  outbound_request out{.url = to.url, .timeout = request_timeout, .is_post = true};
+  if (to.mail) { // the relay is the operator's, so it gets none of the tenant's headers
+    out.headers = {{"content-type", json_type}, {"webhook-id", id}};
+    out.body = mail_json(to, *to.mail, zaqar_notification(to, message, body));
+    return out;
+  }
+  out.headers = options.headers;
+  if (options.format == queue::delivery_format::zaqar) {
+    out.body = zaqar_notification(to, message, body);
+    if (options.post_data) out.body = with_message(*options.post_data, out.body);
+    add_default_header(out, "content-type", json_type);
+  } else {
+    out.body = body;
+    add_default_header(out, "content-type", message.attributes.content_type);
+    add_default_header(out, "content-type", "application/octet-stream");
+  }
+  add_default_header(out, "traceparent", message.attributes.traceparent);
+  add_default_header(out, "tracestate", message.attributes.tracestate);
+  out.headers.emplace_back("webhook-id", id);
+  add_signature(out, to, id, now);
+  return out;
+}
+
+attempt_outcome outcome_of(const result<outbound_response>& response, instant now) {
+  if (!response) {
+    const auto kind = response.code() == errc::timed_out           ? outcome_kind::timeout
+                      : response.code() == errc::invalid_parameter ? outcome_kind::refused
+                                                                   : outcome_kind::connection_error;
+    return {.kind = kind, .error = storable_error(response.error().context)};
+  }
+  const auto status = static_cast<std::uint16_t>(response->status);
+  if (status / 100 == 2) return {.status = status};
+  return {.kind = outcome_kind::http_error,
+          .status = status,
+          .error = status / 100 == 3 ? "redirects are not followed" : "",
+          .retry_after = parse_retry_after(response->header("retry-after"), now)};
+}
+
+} // namespace burrow::webhooks

@@ -1,0 +1,47 @@
+// The HTTP request that delivers one message, and what its response means. Pure.
+#pragma once
+
+#include "actors/gateway/webhooks/policy.hpp"
+#include "actors/gateway/webhooks/target.hpp"
+#include "actors/transport/outbound/http_pool.hpp"
+#include "cluster/queue/subscriptions/subscription.hpp"
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace burrow::webhooks {
+
+inline constexpr duration request_timeout{15'000};
+
+/// A subscription to a URL, with its secrets opened.
+struct destination {
+  queue::subscription_view view{};
+  shard_id shard{};
+  queue_ref delivery_queue{};
+  std::string url{};                 ///< of the relay, if `mail` is set
+  std::optional<mail_target> mail{};
+  std::string key{}, previous_key{}; ///< empty = none
+  /// Why this node cannot deliver at all. The backlog then waits, and uses up no attempts.
+  std::string problem{};
+};
+using destination_ptr = std::shared_ptr<const destination>;
+
+[[nodiscard]] destination_ptr destination_of(queue::subscription_view view, shard_id shard, const policy& rules);
+
+[[nodiscard]] outbound_request request_of(const destination& to, const queue::message& message,
+                                          std::string_view stored_body, instant now);
+
+enum class outcome_kind : std::uint8_t { delivered, http_error, timeout, connection_error, refused };
+
+struct attempt_outcome {
+  outcome_kind kind = outcome_kind::delivered;
+  std::uint16_t status = 0; ///< 0 = there was no response
+  std::string error{};      ///< printable ASCII that fits the subscription's record
+  std::optional<duration> retry_after{};
+};
+
+[[nodiscard]] attempt_outcome outcome_of(const result<outbound_response>& response, instant now);
+
+} // namespace burrow::webhooks

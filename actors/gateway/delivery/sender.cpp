@@ -1,0 +1,196 @@
+#include "actors/gateway/delivery/sender.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace burrow::webhooks {
+namespace {
+
+/// A replica that is restarted does not reply.
+constexpr duration call_timeout{10'000}, call_retry_pause{200};
+
+template <class Action>
+bool has_action(const std::optional<queue::command>& command) {
+  return command && std::holds_alternative<Action>(command->what);
+}
+
+/// Whether the command was, or may have been, left undone.
+bool needs_retry(const result<queue::reply>& outcome) {
+  if (!outcome || std::holds_alternative<queue::refused_reply>(*outcome)) return true;
+  if (const auto* const targets = std::get_if<queue::targets_reply>(&*outcome))
+    return std::ranges::count(targets->items, errc::busy, &queue::target_result::problem) > 0;
+  if (const auto* const done = std::get_if<queue::done_reply>(&*outcome)) return done->problem == errc::busy;
+  const auto* const changed = std::get_if<queue::subscription_reply>(&*outcome);
+  return changed != nullptr && changed->problem == errc::busy;
+}
+
+} // namespace
+
+void sender::assign(const std::string& source, const std::vector<destination_ptr>& destinations, duration now) {
+  if (is_stopping_) return;
+  const auto prefix = queue::delivery_queue_name(source, "");
+  for (auto at = entries_.lower_bound(prefix); at != entries_.end() && at->first.starts_with(prefix); ++at) {
+    if (at->second.state.to()->view.source.queue != source) continue; // another source's name starts like this
+    at->second.state.retire();
+    changed_.insert(&at->second);
+  }
+  for (const auto& to : destinations) {
+    auto found = entries_.find(to->delivery_queue.queue);
+    if (found == entries_.end())
+      found = entries_.emplace(to->delivery_queue.queue, entry{consumer{to, now}}).first;
+    else
+      found->second.state.update(to, now);
+    changed_.insert(&found->second);
+  }
+}
+
+void sender::notice(const std::string& delivery_queue, bool visible, duration now) {
+  const auto found = entries_.find(delivery_queue);
+  if (found == entries_.end()) return;
+  found->second.state.notice(visible, now);
+  changed_.insert(&found->second);
+}
+
+void sender::stop() {
+  is_stopping_ = true;
+  for (auto& named : entries_) {
+    named.second.state.retire();
+    changed_.insert(&named.second);
+  }
+}
+
+void sender::call(entry& owner, std::optional<queue::command> command, duration now) {
+  ++owner.calls;
+  const auto number = ++last_number_;
+  send_call(number, calls_.emplace(number, open_call{&owner, std::move(command), now}).first->second, now);
+}
+
+void sender::send_call(std::uint64_t number, open_call& open, duration now) {
+  open.due = now + call_timeout;
+  wake_at_ = std::min(wake_at_, open.due);
+  const auto& to = *open.owner->state.to();
+  auto& out = effects_.calls[to.shard];
+  if (open.command)
+    out.proposals.push_back({{number}, *open.command, {}, has_action<queue::take>(open.command)});
+  else
+    out.questions.push_back({{number}, {to.delivery_queue, queue::look{}}});
+}
+
+void sender::replied(reply_effect reply, const clock_reading& at) {
+  const auto found = calls_.find(reply.to.value);
+  if (found == calls_.end()) return;
+  if (has_action<queue::take>(found->second.command) || !needs_retry(reply.outcome))
+    return end_call(reply.to.value, &reply, at);
+  found->second.due = at.steady + call_retry_pause;
+  wake_at_ = std::min(wake_at_, found->second.due);
+}
+
+void sender::answered(const answer_effect& answer, const clock_reading& at) {
+  const auto done = calls_.extract(answer.to.value);
+  if (done.empty()) return;
+  auto& owner = *done.mapped().owner;
+  --owner.calls;
+  changed_.insert(&owner);
+  owner.state.looked(answer.outcome ? std::get_if<queue::look_answer>(&*answer.outcome) : nullptr, at);
+}
+
+/// `reply` is null if none came.
+void sender::end_call(std::uint64_t number, reply_effect* reply, const clock_reading& at) {
+  const auto done = calls_.extract(number);
+  const auto& command = done.mapped().command;
+  auto& owner = *done.mapped().owner;
+  --owner.calls;
+  changed_.insert(&owner);
+  auto* const outcome = reply != nullptr && reply->outcome ? &*reply->outcome : nullptr;
+  if (!command) return owner.state.looked(nullptr, at);
+  if (has_action<queue::take>(command)) {
+    owner.state.taken(std::get_if<queue::take_reply>(outcome),
+                      outcome != nullptr ? std::move(reply->bodies) : std::vector<shared_bytes>{}, at.steady);
+    // The first message inherits the take's slot. Otherwise each claim could go stale while it waits for one.
+    return owner.state.can_send(at.steady) ? begin_request(owner, at) : slots_.release();
+  }
+  if (has_action<queue::remove>(command)) owner.state.removed();
+  const auto* const targets = std::get_if<queue::targets_reply>(outcome);
+  owner.state.notice(targets != nullptr && targets->visible_left, at.steady);
+}
+
+void sender::expire_calls(const clock_reading& at) {
+  std::vector<std::uint64_t> failed;
+  for (auto& [number, open] : calls_) {
+    const bool is_repeatable = open.command && !has_action<queue::take>(open.command);
+    if (open.due > at.steady)
+      wake_at_ = std::min(wake_at_, open.due);
+    else if (is_repeatable && at.steady < open.began + claim_time)
+      send_call(number, open, at.steady);
+    else
+      failed.push_back(number);
+  }
+  for (const auto number : failed) end_call(number, nullptr, at);
+}
+
+void sender::begin_request(entry& owner, const clock_reading& at) {
+  auto sent = owner.state.begin_attempt();
+  const auto& to = owner.state.to();
+  const auto number = ++last_number_;
+  effects_.requests.push_back({number, request_of(*to, sent.message, sent.body.view(), at.wall), to->mail.has_value()});
+  sent.body = {};
+  requests_.emplace(number, open_request{&owner, std::move(sent), to});
+}
+
+void sender::responded(std::uint64_t number, const attempt_outcome& outcome, duration now) {
+  const auto done = requests_.extract(number);
+  if (done.empty()) return;
+  const auto& request = done.mapped();
+  effects_.settled.push_back(request.owner->state.attempted(request.sent, *request.to, outcome, now));
+  changed_.insert(request.owner);
+  slots_.release();
+}
+
+/// May erase the entry.
+void sender::advance(entry& one, duration now) {
+  for (auto& command : one.state.take_commands(now)) call(one, std::move(command), now);
+  if (one.state.begin_look(now)) call(one, std::nullopt, now);
+  wake_at_ = std::min(wake_at_, one.state.next_wake(now));
+  if (one.state.is_finished() && one.calls == 0) {
+    std::erase(line_, &one);
+    entries_.erase(entries_.find(one.state.to()->delivery_queue.queue));
+  } else if ((one.state.can_send(now) || one.state.can_take(now)) && !std::exchange(one.is_in_line, true)) {
+    line_.push_back(&one);
+  }
+}
+
+/// A take needs a slot too, which limits the bodies in memory. The subscription with the fewest requests goes first.
+void sender::use_slots(const clock_reading& at) {
+  while (!line_.empty()) {
+    const auto next = std::ranges::min_element(line_, {}, [](const entry* one) { return one->state.in_flight(); });
+    auto& owner = **next;
+    const bool sends = owner.state.can_send(at.steady), needs_slot = sends || owner.state.can_take(at.steady);
+    if (needs_slot && !slots_.acquire()) {
+      waits_for_slot_ = true;
+      return;
+    }
+    line_.erase(next);
+    owner.is_in_line = needs_slot;
+    if (!needs_slot) continue;
+    line_.push_back(&owner);
+    if (sends)
+      begin_request(owner, at);
+    else
+      call(owner, queue::command{owner.state.to()->delivery_queue, {}, owner.state.begin_take(at.steady)}, at.steady);
+  }
+  if (std::exchange(waits_for_slot_, false)) slots_.withdraw();
+}
+
+sender_effects sender::take_effects(const clock_reading& at) {
+  if (wake_at_ <= at.steady) {
+    wake_at_ = duration::max();
+    expire_calls(at);
+    for (auto& named : entries_) changed_.insert(&named.second);
+  }
+  for (auto* const one : std::exchange(changed_, {})) advance(*one, at.steady);
+  use_slots(at);
+  effects_.wake_at = wake_at_;
+  return std::exchange(effects_, {});
+}
+
+} // namespace burrow::webhooks

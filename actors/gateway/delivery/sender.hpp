@@ -1,0 +1,93 @@
+// All webhook subscriptions of one account whose shards lead on this node. It gives the account's slots to their
+// consumers, and matches replies and responses to them. Pure: feed it inputs, then carry out take_effects().
+#pragma once
+
+#include "actors/gateway/delivery/consumer.hpp"
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace burrow::webhooks {
+
+/// The account's side of the slot_scheduler.
+struct account_slots {
+  std::function<bool()> acquire;
+  std::function<void()> release, withdraw;
+};
+
+struct sender_effects {
+  struct shard_calls {
+    std::vector<proposal> proposals;
+    std::vector<question> questions;
+  };
+  struct request {
+    std::uint64_t number = 0; ///< for responded()
+    outbound_request http;
+    bool to_relay = false;
+  };
+  std::map<shard_id, shard_calls> calls;
+  std::vector<request> requests;
+  std::vector<disposition> settled;
+  duration wake_at = duration::max(); ///< steady time by which take_effects() must be called again
+};
+
+class sender {
+ public:
+  explicit sender(account_slots slots)
+      : slots_(std::move(slots)) {}
+
+  /// Replaces the subscriptions of one queue.
+  void assign(const std::string& source, const std::vector<destination_ptr>& destinations, duration now);
+  void notice(const std::string& delivery_queue, bool visible, duration now);
+  void replied(reply_effect reply, const clock_reading& at);
+  void answered(const answer_effect& answer, const clock_reading& at);
+  void responded(std::uint64_t number, const attempt_outcome& outcome, duration now);
+  /// Starts nothing more. What has begun is finished.
+  void stop();
+
+  [[nodiscard]] sender_effects take_effects(const clock_reading& at);
+  [[nodiscard]] bool is_stopped() const { return is_stopping_ && entries_.empty(); }
+
+ private:
+  struct entry {
+    consumer state;
+    std::size_t calls = 0; ///< that point to it
+    bool is_in_line = false;
+  };
+  struct open_call {
+    entry* owner = nullptr;
+    std::optional<queue::command> command{}; ///< nothing: a look
+    duration began{0};
+    duration due{0}; ///< then it has failed, or is sent again
+  };
+  struct open_request {
+    entry* owner = nullptr;
+    claimed_message sent{};
+    destination_ptr to{};
+  };
+
+  void call(entry& owner, std::optional<queue::command> command, duration now);
+  void send_call(std::uint64_t number, open_call& open, duration now);
+  void end_call(std::uint64_t number, reply_effect* reply, const clock_reading& at);
+  void expire_calls(const clock_reading& at);
+  void begin_request(entry& owner, const clock_reading& at);
+  void advance(entry& one, duration now);
+  void use_slots(const clock_reading& at);
+
+  account_slots slots_;
+  std::map<std::string, entry> entries_; ///< by delivery queue
+  std::set<entry*> changed_;
+  std::deque<entry*> line_; ///< those that need a slot
+  std::map<std::uint64_t, open_call> calls_;
+  std::map<std::uint64_t, open_request> requests_;
+  std::uint64_t last_number_ = 0;
+  sender_effects effects_;
+  duration wake_at_ = duration::max();
+  bool waits_for_slot_ = false, is_stopping_ = false;
+};
+
+} // namespace burrow::webhooks

@@ -1,0 +1,48 @@
+// Starts and stops the delivery of webhooks on this node (actors/gateway/delivery).
+#pragma once
+
+#include "actors/gateway/webhooks/policy.hpp"
+#include "node/base/settings/settings.hpp"
+#include "node/server/setup/listener_table.hpp"
+
+#include <caf/actor.hpp>
+#include <caf/fwd.hpp>
+
+#include <memory>
+#include <vector>
+
+namespace prometheus {
+class Registry;
+}
+
+namespace burrow {
+
+namespace webhooks {
+class client;
+}
+
+class webhook_service {
+ public:
+  /// `listeners` is null on a node without a cluster.
+  webhook_service(caf::actor_system& system, const settings& with, std::shared_ptr<const secret_keys> keys,
+                  std::shared_ptr<listener_table> listeners);
+  /// Gives requests in flight a few seconds to finish. The replicas must still be running.
+  ~webhook_service();
+  webhook_service(const webhook_service&) = delete;
+  webhook_service& operator=(const webhook_service&) = delete;
+
+  [[nodiscard]] const std::shared_ptr<const webhooks::policy>& rules() const { return rules_; }
+  /// `own_ports` are those of the gateway. Errors: unavailable.
+  [[nodiscard]] result<void> start(const caf::actor& supervisor, const std::vector<std::uint16_t>& own_ports,
+                                   std::shared_ptr<prometheus::Registry> registry);
+
+ private:
+  caf::actor_system& system_;
+  const std::string ca_file_;
+  const std::shared_ptr<listener_table> listeners_;
+  std::shared_ptr<const webhooks::policy> rules_;
+  std::shared_ptr<webhooks::client> client_;
+  caf::actor directory_;
+};
+
+} // namespace burrow
