@@ -35,6 +35,11 @@ void hide_in(const queue_visibility& visible, queue::settings& value) {
     if (one->rename_queues != nullptr) one->rename_queues(value, shown);
 }
 
+void hide_in(const queue_visibility& visible, queue::subscription_view& view) {
+  for (auto* const name : {&view.record.options.queue, &view.record.options.dead_letter})
+    if (!name->empty() && !identity::matches(visible.patterns, *name)) *name = hidden_queue;
+}
+
 void hide_in(const queue_visibility& /*visible*/, error& why) {
   if (why == errc::dead_letter_loop) why.context = "The dead-letter rules would form a loop or too long a chain.";
 }
@@ -46,7 +51,7 @@ constexpr bool names_no_other_queue =
     std::is_same_v<T, queue::done_reply> || std::is_same_v<T, queue::stats_answer> ||
     std::is_same_v<T, queue::queues_answer> || std::is_same_v<T, queue::tenants_answer>; // see ranged_read
 
-/// A reply or answer: looks into the field that holds its messages, settings or tasks.
+/// A reply or answer: looks into the field that holds its messages, settings, tasks or subscriptions.
 template <class Result>
 void hide_in([[maybe_unused]] const queue_visibility& visible, [[maybe_unused]] Result& found) {
   if constexpr (names_no_other_queue<Result>) {
@@ -135,6 +140,7 @@ class ranged_usage final : public ranged_read {
         ++sum_.queues;
         sum_.messages += one.visible + one.delayed + one.claimed;
         sum_.bytes += one.bytes;
+        sum_.subscriptions += one.subscriptions;
       }
       if (!found.more || found.items.empty()) break;
       begin_page(found.items.back().name);
@@ -173,6 +179,10 @@ bool confine_to_patterns(const std::vector<std::string>& patterns, plan& made, b
     const auto& rule = set->to.values.rules.dead_letter;
     return !rule || covers(rule->queue);
   }
+  if (const auto* const subscribe = std::get_if<queue::subscribe>(&made.what->what)) {
+    const auto& options = subscribe->options;
+    return !options || (covers(options->queue) && covers(options->dead_letter));
+  }
   const auto* const move = std::get_if<queue::redrive>(&made.what->what);
   if (move == nullptr) return true;
   if (!move->to && !made.part) {
@@ -181,6 +191,11 @@ bool confine_to_patterns(const std::vector<std::string>& patterns, plan& made, b
   }
   if (made.part) made.part->patterns = patterns;
   return (!move->to || covers(*move->to)) && (!made.part || covers(made.part->from));
+}
+
+bool reveals_bodies(const operation& what) {
+  const auto* const subscribe = std::get_if<queue::subscribe>(&what.what);
+  return what.want_bodies || (subscribe != nullptr && subscribe->options && !subscribe->options->url.empty());
 }
 
 void apply_bounds(const identity::tenant& owner, operation& what) {

@@ -17,14 +17,15 @@ struct audited_operation {
 /// Called on an Asio thread, so it must not block.
 using operation_sink = std::function<void(const audited_operation&)>;
 
-/// Whether the operation empties or configures a queue, or starts or cancels a task.
+/// Whether the operation empties or configures a queue, starts or cancels a task, or changes subscriptions.
 [[nodiscard]] inline bool is_audited(const operation& what) {
   const auto& body = what.what;
   if (const auto* const take = std::get_if<queue::take>(&body))
     return take->action == queue::take_action::remove && what.in_steps && what.steps_limit == 0;
   return std::holds_alternative<queue::purge>(body) || std::holds_alternative<queue::configure>(body) ||
          std::holds_alternative<queue::redrive>(body) || std::holds_alternative<queue::cancel_task>(body) ||
-         std::holds_alternative<delete_queues>(body) || std::holds_alternative<delete_tenants>(body);
+         std::holds_alternative<delete_queues>(body) || std::holds_alternative<delete_tenants>(body) ||
+         std::holds_alternative<queue::subscribe>(body);
 }
 
 /// Call once for each operation that was submitted. `sink` may be null.

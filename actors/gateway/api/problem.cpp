@@ -28,6 +28,7 @@ constexpr std::array problem_table = {
     problem_facts{404, "queue-not-found", "Queue has no messages", false},
     problem_facts{404, "message-not-found", "No such message", false},
     problem_facts{404, "task-not-found", "No such task", false},
+    problem_facts{404, "subscription-not-found", "No such subscription", false},
     problem_facts{405, "method-not-allowed", "Method not allowed", false},
     problem_facts{406, "not-acceptable", "No acceptable media type", false},
     problem_facts{415, "unsupported-media-type", "Unsupported Content-Type", false},
@@ -36,6 +37,7 @@ constexpr std::array problem_table = {
     problem_facts{409, "durability-unavailable", "Queue does not support this durability", false},
     problem_facts{409, "dead-letter-loop", "Dead-letter rules form a loop", false},
     problem_facts{409, "task-running", "Another task is running", true},
+    problem_facts{409, "subscription-exists", "Target is already subscribed", false},
     problem_facts{409, "idempotency-in-progress", "Original request is still in progress", true, 1},
     problem_facts{412, "receipt-stale", "Receipt is no longer valid", false},
     problem_facts{412, "etag-mismatch", "ETag does not match", false},
@@ -133,6 +135,10 @@ problem_type problem_of(errc code) {
     case errc::dead_letter_loop: return dead_letter_loop;
     case errc::task_running: return task_running;
     case errc::task_not_found: return task_not_found;
+    case errc::subscription_not_found: return subscription_not_found;
+    case errc::subscription_exists: return subscription_exists;
+    case errc::too_many_subscriptions: return quota_exceeded;
+    case errc::too_many_copies: return batch_too_large;
     case errc::invalid_settings: return invalid_settings;
     case errc::invalid_parameter: return invalid_parameter;
     case errc::invalid_name: return invalid_name;

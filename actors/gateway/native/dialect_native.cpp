@@ -4,6 +4,7 @@
 #include "actors/gateway/native/openapi/openapi.hpp"
 #include "actors/gateway/native/problem_pages.hpp"
 #include "actors/gateway/native/settings_json.hpp"
+#include "actors/gateway/native/subscriptions/subscription_requests.hpp"
 
 namespace burrow {
 namespace {
@@ -19,7 +20,18 @@ bool may_match(const http_request& request, place_kind kind) {
 /// Whether the body is a JSON document that the dialect parses. Any other body is a message and keeps its bytes.
 bool has_json_document(const http_request& request, const native_method& method) {
   if (method.body_form == media::batch) return is_json(request.field("content-type"));
-  return method.body_form == media::json || method.body_form == media::merge_patch;
+  return method.body_form == media::json || method.body_form == media::json_or_empty ||
+         method.body_form == media::merge_patch;
+}
+
+/// The place of a path with more than four segments. The fifth is an id.
+place_kind place_below_tail(const std::vector<std::string_view>& segments) {
+  const auto tail = percent_decoded(segments[3]);
+  if (segments.size() == 5 && tail == "~tasks") return place_kind::task;
+  if (tail != "~subscriptions") return place_kind::nowhere;
+  if (segments.size() == 5) return place_kind::subscription;
+  const bool rotates = segments.size() == 6 && !segments[4].empty() && percent_decoded(segments[5]) == "~rotate";
+  return rotates ? place_kind::rotate : place_kind::nowhere;
 }
 
 } // namespace
@@ -35,8 +47,7 @@ native_dialect::target_path native_dialect::target_path::of(std::string_view pat
     out.message = segments[1];
     return out;
   }
-  if (segments.empty() || segments.size() > 5) return out;
-  if (segments.size() == 5 && percent_decoded(segments[3]) != "~tasks") return out;
+  if (segments.empty() || (segments.size() > 4 && place_below_tail(segments) == place_kind::nowhere)) return out;
   if (segments.size() > 1 && segments.back().empty()) return out; // ends in a slash
   const auto name = [&](std::size_t i, std::string& into) {
     auto decoded = percent_decoded(segments[i]);
@@ -58,14 +69,14 @@ native_dialect::target_path native_dialect::target_path::of(std::string_view pat
     out.queue.queue.clear();
     return out;
   }
-  if (depth == 5) {
-    // What is no task's id is the id of no task.
+  if (depth > 4) {
+    // A malformed id is reported as one that does not exist.
     out.message = percent_decoded(segments[4]).value_or("");
-    return out.kind = place_kind::task, out;
+    return out.kind = place_below_tail(segments), out;
   }
   constexpr place_kind by_depth[] = {place_kind::service, place_kind::account, place_kind::queue, place_kind::message};
   out.kind = by_depth[depth - 1];
-  if (last.starts_with('~')) out.kind = last == "~limits" ? place_kind::nowhere : place_of_tail(last);
+  if (last.starts_with('~')) out.kind = last == "~limits" || last == "~rotate" ? place_kind::nowhere : place_of_tail(last);
   out.message = std::move(last);
   return out;
 }
@@ -89,7 +100,8 @@ std::shared_ptr<const dialect_description> describe_native(native_settings own) 
                                                            .account_life = node.account_life,
                                                            .rates = node.rates,
                                                            .waiters_max = node.waiters_max,
-                                                           .partial_redrives = node.partial_redrives});
+                                                           .partial_redrives = node.partial_redrives,
+.subscriptions = {node.webhooks, node.defaults, node.subscriptions_max}});
   };
   for (const auto& route : native_routes()) out->routes.push_back(route.metric);
   out->reserved_paths = {"/v1.0", "/problems", "/openapi.json"};
@@ -103,12 +115,20 @@ bool is_json(std::string_view content_type) {
   return equal_ignoring_case(content_type, "application/json");
 }
 
+bool is_merge_patch(std::string_view type) {
+  type = type.substr(0, type.find(';'));
+  while (type.ends_with(' ')) type.remove_suffix(1);
+  return equal_ignoring_case(type, "application/merge-patch+json");
+}
+
 body_rule native_dialect::body_limit(const http_request& head) const {
   if (head.path.ends_with("/~settings")) {
     // A PUT can carry dialect_data. Its values are often JSON themselves, so their quotes are escaped.
     const std::size_t dialect_data = head.method == http_method::put ? 2 * queue::properties_bytes_max : 0;
     return {limits::settings_bytes_max + dialect_data, problem_type::request_too_large};
   }
+  if (head.method != http_method::put && head.path.find("/~subscriptions") != std::string_view::npos)
+    return {limits::settings_bytes_max, problem_type::request_too_large};
   const bool raw = head.path.ends_with("/~messages") ? !is_json(head.field("content-type"))
                                                      : head.method == http_method::put || head.path.ends_with("/~raw");
   if (!raw) return {limits::http_json_bytes_max, problem_type::request_too_large};
@@ -189,6 +209,14 @@ plan native_dialect::begin_at(http_request& request, const target_path& at) cons
     case place_kind::redrive: return redrive(request, at.queue);
     case place_kind::tasks: return tasks(request, at.queue);
     case place_kind::task: return task(request, at.queue, at.message);
+    case place_kind::subscriptions:
+    case place_kind::subscription:
+    case place_kind::rotate: {
+      parameters none;
+      if (auto p = read_query(request, at.kind, none)) return at_once(request, *p);
+      return begin_subscription_request(options_.subscriptions, request, at.kind, at.queue,
+                                        at.kind == place_kind::subscriptions ? std::string{} : at.message);
+    }
     case place_kind::live:
     case place_kind::ready:
     case place_kind::metrics:

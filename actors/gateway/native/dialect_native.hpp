@@ -5,6 +5,7 @@
 #include "actors/gateway/native/native_routes.hpp"
 #include "actors/gateway/native/parameters.hpp"
 #include "actors/gateway/api/seal.hpp"
+#include "actors/gateway/api/subscription_rules.hpp"
 #include "cluster/base/limits.hpp"
 
 #include <array>
@@ -32,6 +33,7 @@ struct native_options {
   bool rates = false; ///< accounts have rates, and answers tell of them
   std::size_t waiters_max = limits::waiters_per_tenant_max;
   bool partial_redrives = false; ///< somebody carries them out
+  subscription_rules subscriptions{};
 };
 
 /// An entry of a batch that is refused before the operation.
@@ -135,5 +137,6 @@ void change_fields(http_response& out);
 
 /// Whether a Content-Type says application/json, with or without parameters.
 [[nodiscard]] bool is_json(std::string_view content_type);
+[[nodiscard]] bool is_merge_patch(std::string_view type);
 
 } // namespace burrow

@@ -5,6 +5,7 @@
 #include "actors/gateway/native/etags.hpp"
 #include "actors/gateway/native/redrive_json.hpp"
 #include "actors/gateway/native/settings_json.hpp"
+#include "actors/gateway/native/subscriptions/subscription_requests.hpp"
 
 #include <optional>
 
@@ -159,6 +160,8 @@ http_response native_dialect::finish(const http_request& request, const plan& ma
   if (context.acknowledges && !ack_failed) {
     if (outcome.failed() == nullptr) out = listed(request, made, outcome);
     out = acknowledged_and_taken(made, outcome, std::move(out));
+  } else if (is_subscription_plan(made)) {
+    out = subscription_response(options_.subscriptions, request, made, outcome);
   } else if (const auto* failed = outcome.failed()) {
     out = problem_response(request, failed->code == errc::invalid_settings && made.options.rule_kept != 0
                                         ? incomplete_rule(made.options.rule_kept)
@@ -181,7 +184,7 @@ http_response native_dialect::finish(const http_request& request, const plan& ma
     else out = problem_response(request, {problem_type::queue_not_found, {}, {}});
     out.fields.emplace_back("Burrow-Count", std::to_string(purged->count));
   } else if (const auto* const bounds = std::get_if<read_limits>(&made.what->what)) {
-    out = limits_response(*bounds, outcome, options_.waiters_max);
+    out = limits_response(*bounds, outcome, options_);
   } else if (std::holds_alternative<queue::queues_answer>(outcome.what) ||
              std::holds_alternative<queue::tenants_answer>(outcome.what)) {
     out = named(request, made, outcome);

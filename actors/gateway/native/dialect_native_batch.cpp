@@ -230,6 +230,7 @@ http_response inserted(const http_request& request, const plan& made, const queu
     }
     return problem_response(request, rejected(bad));
   }
+  if (reply.problem == errc::too_many_copies) return problem_response(request, too_many_copies_problem());
   if (reply.problem != errc::ok) return problem_response(request, {problem_of(reply.problem), {}, {}});
   std::string results;
   std::size_t failed = 0;

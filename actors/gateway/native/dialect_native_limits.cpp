@@ -15,7 +15,8 @@ plan native_dialect::account_limits(const http_request& request, const tenant_id
   return out;
 }
 
-http_response limits_response(const read_limits& bounds, const operation_result& outcome, std::size_t waiters_max) {
+http_response limits_response(const read_limits& bounds, const operation_result& outcome,
+                              const native_options& options) {
   queue::tenant_summary held;
   if (const auto* const sum = std::get_if<queue::tenants_answer>(&outcome.what); sum != nullptr && !sum->items.empty())
     held = sum->items.front();
@@ -36,8 +37,9 @@ http_response limits_response(const read_limits& bounds, const operation_result&
   const auto& defaults = bounds.fallback;
   limit("requests", bounds.rates[0], bounds.used[0]);
   limit("bytes", bounds.rates[1], bounds.used[1]);
-  limit("waiters", waiters_max);
+  limit("waiters", options.waiters_max);
   limit("queues", defaults.tenant_queues_max, held.queues);
+  limit("subscriptions", options.subscriptions.per_account_max, held.subscriptions);
   limit("stored_bytes", defaults.tenant_bytes_max, held.bytes);
   limit("max_body", defaults.body_bytes_max);
   limit("json_request", limits::http_json_bytes_max);

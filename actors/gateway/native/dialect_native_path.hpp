@@ -12,7 +12,7 @@ namespace burrow {
 struct native_dialect::target_path {
   place_kind kind = place_kind::nowhere;
   queue_ref queue;
-  std::string message;       ///< or the slug of a problem, or a task
+  std::string message;       ///< or the slug of a problem, or the id of a task or subscription
   std::string_view bad_name; ///< why a segment is no name; empty = all are
 
   static target_path of(std::string_view path);
@@ -33,7 +33,7 @@ struct native_dialect::target_path {
 
 /// The answer to ~limits (dialect_native_limits.cpp).
 [[nodiscard]] http_response limits_response(const read_limits& bounds, const operation_result& outcome,
-                                            std::size_t waiters_max);
+                                            const native_options& options);
 
 // The responses to batches (dialect_native_batch.cpp).
 [[nodiscard]] http_response inserted(const http_request& request, const plan& made, const queue::insert_reply& reply);

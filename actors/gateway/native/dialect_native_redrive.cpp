@@ -3,6 +3,7 @@
 #include "actors/gateway/native/dialect_native_path.hpp"
 #include "actors/gateway/native/idempotency.hpp"
 #include "actors/gateway/native/redrive_json.hpp"
+#include "actors/gateway/native/subscriptions/subscription_requests.hpp"
 
 namespace burrow {
 namespace {
@@ -68,8 +69,9 @@ plan native_dialect::task(const http_request& request, const queue_ref& queue, s
   return out;
 }
 
-/// The tasks of a queue are those that it knows, and those that nodes carry out for it.
 bool native_dialect::goes_on(const http_request&, plan& made, operation_result& outcome) const {
+  if (is_subscription_plan(made)) return continue_subscription_request(options_.subscriptions, made, outcome);
+  // The tasks of a queue are those that it knows, and those that nodes carry out for it.
   auto* const known = std::get_if<queue::tasks_answer>(&outcome.what);
   if (known == nullptr || made.part || !options_.partial_redrives) return false;
   made.part = std::make_shared<partial_redrive>();

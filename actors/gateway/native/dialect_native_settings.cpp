@@ -10,12 +10,6 @@
 namespace burrow {
 namespace {
 
-bool is_merge_patch(std::string_view type) {
-  type = type.substr(0, type.find(';'));
-  while (type.ends_with(' ')) type.remove_suffix(1);
-  return equal_ignoring_case(type, "application/merge-patch+json");
-}
-
 std::string settings_etag(std::uint64_t revision, std::string_view tag) {
   return "\"" + std::to_string(revision) + "-" + std::string{tag} + "\"";
 }
@@ -53,6 +47,7 @@ void append_dialect_data(std::string& out, const queue::settings& own, const que
 problem invalid_together(const plan& made, const queue::settings& before) {
   const auto* const change = made.what ? std::get_if<queue::configure>(&made.what->what) : nullptr;
   if (change == nullptr) return too_many_labels();
+  if (queue::looks_like_delivery_queue(made.what->queue.queue)) return fixed_by_subscription();
   const bool merges = change->action == queue::configure_action::merge;
   const auto next = after_change(merges ? before : queue::settings{}, change->to);
   return next.rules.fit_together() ? too_many_labels() : groups_need_one_order();

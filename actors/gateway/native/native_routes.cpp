@@ -97,6 +97,14 @@ constexpr native_answer of_tasks[] = {{200, "Tasks", media::json, "Tasks", out_n
 constexpr native_answer of_task[] = {{200, "The task", media::json, "Task", out_no_store}};
 constexpr native_answer of_task_cancelled[] = {
     {202, "The task starts no further moves", media::json, "Task", out_durability | out_no_store}};
+constexpr native_answer of_subscriptions[] = {
+    {200, "Subscriptions, oldest first", media::json, "Subscriptions", out_no_store}};
+constexpr native_answer of_subscribed[] = {{201, "The subscription, with its secret if the target is a URL",
+                                            media::json, "Subscription", out_location | out_durability | out_no_store}};
+constexpr native_answer of_subscription[] = {{200, "The subscription", media::json, "Subscription", out_no_store}};
+constexpr native_answer of_subscription_changed[] = {
+    {200, "The subscription", media::json, "Subscription", out_durability | out_no_store}};
+constexpr native_answer of_subscription_gone[] = {{204, "Deleted", media::none, {}, out_durability}};
 constexpr native_answer of_openapi[] = {{200, "This document", media::json, "Document", out_etag}, not_modified};
 constexpr native_answer of_problem[] = {
     {200, "The meaning of the problem and what to do about it", media::html, "ProblemPage"}};
@@ -156,6 +164,12 @@ constexpr problem_type for_redrive[] = {
     task_running,           quota_exceeded,    no_space,     idempotency_in_progress,
     idempotency_key_reused, dedupe_full};
 constexpr problem_type for_task[] = {invalid_name, invalid_parameter, task_not_found};
+constexpr problem_type for_subscribe[] = {invalid_name,        invalid_parameter, invalid_json, unsupported_media_type,
+                                          subscription_exists, quota_exceeded,    no_space};
+constexpr problem_type for_subscription[] = {invalid_name, invalid_parameter, subscription_not_found};
+constexpr problem_type for_subscription_change[] = {
+    invalid_name,           invalid_parameter,   invalid_json,   unsupported_media_type,
+    subscription_not_found, subscription_exists, quota_exceeded, no_space};
 constexpr problem_type for_document[] = {invalid_parameter};
 constexpr problem_type for_openapi[] = {invalid_parameter, etag_mismatch};
 constexpr problem_type for_problem[] = {not_found, not_acceptable, invalid_parameter};
@@ -386,6 +400,23 @@ constexpr native_method at_task[] = {
      {},
      of_task_cancelled,
      for_task}};
+// clang-format off
+constexpr native_method at_subscriptions[] = {
+    {get, right::manage, "listSubscriptions", "List the queue's subscriptions",
+     0, in_prefer, media::none, {}, of_subscriptions, for_queue},
+    {post, right::manage, "createSubscription", "Deliver a copy of each new message to a URL or another queue",
+     0, in_prefer, media::json, "SubscriptionChange", of_subscribed, for_subscribe}};
+constexpr native_method at_subscription[] = {
+    {get, right::manage, "getSubscription", "Get a subscription with its backlog and last attempt",
+     0, in_prefer, media::none, {}, of_subscription, for_subscription},
+    {patch, right::manage, "patchSubscription", "Change, pause or resume a subscription; null restores a default",
+     0, in_prefer, media::merge_patch, "SubscriptionChange", of_subscription_changed, for_subscription_change},
+    {delete_, right::manage, "deleteSubscription", "Delete a subscription and its backlog",
+     0, in_prefer, media::none, {}, of_subscription_gone, for_subscription}};
+constexpr native_method at_rotate[] = {
+    {post, right::manage, "rotateSecret", "Replace the secret and return it; the previous one also signs for a day",
+     0, in_prefer, media::json_or_empty, "SecretChange", of_subscription_changed, for_subscription_change}};
+// clang-format on
 constexpr native_method at_openapi[] = {{get,
                                          right::open,
                                          "openapi",
@@ -438,6 +469,10 @@ constexpr native_route routes[] = {
     {place_kind::redrive, "/v1.0/{account}/{queue}/~redrive", "redrive", at_redrive},
     {place_kind::tasks, "/v1.0/{account}/{queue}/~tasks", "tasks", at_tasks},
     {place_kind::task, "/v1.0/{account}/{queue}/~tasks/{task}", "task", at_task},
+    {place_kind::subscriptions, "/v1.0/{account}/{queue}/~subscriptions", "subscriptions", at_subscriptions},
+    {place_kind::subscription, "/v1.0/{account}/{queue}/~subscriptions/{subscription}", "subscriptions",
+     at_subscription},
+    {place_kind::rotate, "/v1.0/{account}/{queue}/~subscriptions/{subscription}/~rotate", "subscriptions", at_rotate},
     {place_kind::openapi, "/openapi.json", "document", at_openapi},
     {place_kind::problem, "/problems/{slug}", "document", at_problem},
     {place_kind::live, "/healthz/live", "health", at_live},

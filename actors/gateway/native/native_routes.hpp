@@ -31,6 +31,9 @@ enum class place_kind : std::uint8_t {
   redrive,
   tasks,
   task,
+  subscriptions,
+  subscription,
+  rotate,
   openapi,
   problem,
   live,
@@ -63,6 +66,7 @@ enum answer_field : std::uint32_t {
 enum class media : std::uint8_t {
   none,
   json,
+  json_or_empty,
   merge_patch, ///< application/json or application/merge-patch+json
   text,
   html,        ///< JSON or HTML
@@ -96,7 +100,7 @@ struct native_method {
 
 struct native_route {
   place_kind kind = place_kind::nowhere;
-  std::string_view path;   ///< with {account}, {queue}, {message}, {task}, {slug}
+  std::string_view path;   ///< with {account}, {queue}, {message}, {task}, {subscription}, {slug}
   std::string_view metric; ///< the label `route`
   std::span<const native_method> methods;
 

@@ -37,7 +37,9 @@ class queue_walk {
     if (!more_) return std::nullopt;
     const auto limit = static_cast<std::uint32_t>(
         of_.dead_letters_to ? limits::list_items_max : std::min(of_.most, std::size_t{limits::list_items_max}));
-    return step{{}, queue::list_queues{of_.tenant, of_.after, of_.prefix, limit, true}};
+    queue::list_queues page{of_.tenant, of_.after, of_.prefix, limit, true};
+    page.skips_delivery_queues = true;
+    return step{{}, std::move(page)};
   }
   [[nodiscard]] std::vector<std::string>& names() { return names_; }
 

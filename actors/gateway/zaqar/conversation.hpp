@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/common/operation.hpp"
+#include "actors/gateway/api/subscription_rules.hpp"
 #include "actors/gateway/zaqar/query_string.hpp"
 #include "actors/gateway/zaqar/signed_url.hpp"
 #include "cluster/identity/credential.hpp"
@@ -23,6 +24,7 @@ struct tools {
   const sealer& seals;
   url_signer urls;
   bool authenticates = false;
+  subscription_rules subscriptions;
 };
 
 /// A request whose headers have passed the checks. It lives until the response, so steps may refer to it.

@@ -79,7 +79,8 @@ class dialect_zaqar final : public dialect {
                {.keys_max = node.dedupe.keys_max},
                seals_,
                url_signer{seals_, node.keys},
-               node.keys} {}
+               node.keys,
+               {node.webhooks, defaults_within(node.defaults), node.subscriptions_max}} {}
 
   [[nodiscard]] std::string_view account_of(const http_request& head) const override {
     if (!head.tenant.empty()) return head.tenant;

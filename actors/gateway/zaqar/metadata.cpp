@@ -71,27 +71,6 @@ std::string rest_of(metadata all) {
   return all.empty() ? std::string{} : object_text(all);
 }
 
-std::optional<refusal> check_retry_policy(std::string_view json) {
-  const auto policy = as_object(json);
-  if (!policy) return invalid_request("_retry_policy must be an object.");
-  for (const std::string_view name :
-       {"retries_with_no_delay", "minimum_delay_retries", "minimum_delay", "maximum_delay", "maximum_delay_retries"}) {
-    if ((*policy)[name].empty()) continue;
-    auto number = read_integer(name, (*policy)[name], {0, limits::ttl_s_max});
-    if (auto* const why = std::get_if<refusal>(&number)) return std::move(*why);
-  }
-  const auto function = (*policy)["retry_backoff_function"];
-  const auto name = as_string(function);
-  if (!function.empty() && name != "linear" && name != "arithmetic" && name != "geometric" && name != "exponential")
-    return invalid_request("retry_backoff_function must be linear, arithmetic, geometric or exponential.");
-  const auto overrides = (*policy)["ignore_subscription_override"];
-  if (!overrides.empty() && overrides != "true" && overrides != "false")
-    return invalid_request("ignore_subscription_override must be true or false.");
-  if (as_integer((*policy)["maximum_delay"]).value_or(30) - as_integer((*policy)["minimum_delay"]).value_or(5) < 10)
-    return invalid_request("maximum_delay must exceed minimum_delay by at least 10.");
-  return std::nullopt;
-}
-
 std::optional<refusal> check_value(std::string_view key, std::string_view json) {
   if (key == "_flavor") return invalid_request("_flavor names an unknown flavor. This server has no flavors.");
   if (key == "_retry_policy") return check_retry_policy(json);
@@ -133,6 +112,27 @@ void set_property(queue::settings_change& change, const char* name, std::string_
 }
 
 } // namespace
+
+std::optional<refusal> check_retry_policy(std::string_view json) {
+  const auto policy = as_object(json);
+  if (!policy) return invalid_request("_retry_policy must be an object.");
+  for (const std::string_view name :
+       {"retries_with_no_delay", "minimum_delay_retries", "minimum_delay", "maximum_delay", "maximum_delay_retries"}) {
+    if ((*policy)[name].empty()) continue;
+    auto number = read_integer(name, (*policy)[name], {0, limits::ttl_s_max});
+    if (auto* const why = std::get_if<refusal>(&number)) return std::move(*why);
+  }
+  const auto function = (*policy)["retry_backoff_function"];
+  const auto name = as_string(function);
+  if (!function.empty() && name != "linear" && name != "arithmetic" && name != "geometric" && name != "exponential")
+    return invalid_request("retry_backoff_function must be linear, arithmetic, geometric or exponential.");
+  const auto overrides = (*policy)["ignore_subscription_override"];
+  if (!overrides.empty() && overrides != "true" && overrides != "false")
+    return invalid_request("ignore_subscription_override must be true or false.");
+  if (as_integer((*policy)["maximum_delay"]).value_or(30) - as_integer((*policy)["minimum_delay"]).value_or(5) < 10)
+    return invalid_request("maximum_delay must exceed minimum_delay by at least 10.");
+  return std::nullopt;
+}
 
 metadata metadata_of(const queue::settings& settings) {
   metadata out;

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -28,6 +29,8 @@ using metadata = std::map<std::string, std::string, std::less<>>;
 /// The limit of one post. Works on cached settings, which lack long properties.
 [[nodiscard]] std::size_t post_bytes_limit(const queue::settings& settings);
 
+/// For the `_retry_policy` of a queue or a subscription.
+[[nodiscard]] std::optional<refusal> check_retry_policy(std::string_view json);
 /// The body of a PUT; it may be empty.
 [[nodiscard]] checked<metadata> read_metadata(std::string_view body);
 /// The change of settings that gives a queue the metadata `wanted`. Only what differs is validated and changed, because

@@ -9,6 +9,7 @@ using identity::right;
 
 // The busiest routes come first. Sharing needs an owner, because a URL outlives the key that created it.
 // Workers of any role begin with a PUT of their queue; it needs an owner only if it creates the queue.
+// Reading subscriptions needs an owner, because their URLs and headers often contain credentials.
 // clang-format off
 constexpr std::array route_table = {
     route{"POST",   "/v2/queues/@/messages",                right::insert, post_messages,   "zaqar_post"},
@@ -29,12 +30,12 @@ constexpr std::array route_table = {
     route{"GET",    "/v2/queues/@/stats",                   right::read,   show_stats},
     route{"POST",   "/v2/queues/@/purge",                   right::manage, purge_queue},
     route{"POST",   "/v2/queues/@/share",                   right::manage, share_queue},
-    route{"GET",    "/v2/queues/@/subscriptions",           right::read,   list_nothing},
-    route{"POST",   "/v2/queues/@/subscriptions",           right::manage, refuse_subscription},
-    route{"GET",    "/v2/queues/@/subscriptions/*",         right::read,   find_nothing},
-    route{"PATCH",  "/v2/queues/@/subscriptions/*",         right::manage, find_nothing},
-    route{"DELETE", "/v2/queues/@/subscriptions/*",         right::manage, delete_nothing},
-    route{"PUT",    "/v2/queues/@/subscriptions/*/confirm", right::manage, find_nothing},
+    route{"GET",    "/v2/queues/@/subscriptions",           right::manage, show_subscriptions},
+    route{"POST",   "/v2/queues/@/subscriptions",           right::manage, create_subscription},
+    route{"GET",    "/v2/queues/@/subscriptions/*",         right::manage, show_subscription},
+    route{"PATCH",  "/v2/queues/@/subscriptions/*",         right::manage, patch_subscription},
+    route{"DELETE", "/v2/queues/@/subscriptions/*",         right::manage, delete_subscription},
+    route{"PUT",    "/v2/queues/@/subscriptions/*/confirm", right::manage, confirm_subscription},
     route{"GET",    "/",                                    right::open,   show_versions},
     route{"GET",    "/v2/",                                 right::known,  show_home},
     route{"GET",    "/v2/ping",                             right::known,  ping},

@@ -50,7 +50,33 @@ void describe_configure(const queue::configure& change, audit_event& line) {
   if (auto text = changes_text(change.to); !text.empty()) line.facts.emplace_back("changes", std::move(text));
 }
 
-void describe_operation(const operation& what, audit_event& line) {
+/// The path and query of a URL often contain a token, so they are not logged.
+std::string_view url_without_path(std::string_view url) {
+  const auto slashes = url.find("://");
+  return url.substr(0, url.find_first_of("/?#", slashes == std::string_view::npos ? 0 : slashes + 3));
+}
+
+void describe_subscribe(const queue::subscribe& command, const operation_result* outcome, audit_event& line) {
+  using action = queue::subscribe_action;
+  line.event = command.action == action::create   ? "subscription-create"
+               : command.action != action::change ? "subscription-delete"
+               : command.secret                   ? "subscription-rotate"
+                                                  : "subscription-change";
+  const auto* const reply = outcome != nullptr ? std::get_if<queue::subscription_reply>(&outcome->what) : nullptr;
+  auto id = command.action == action::erase_all ? "all" : command.id;
+  if (command.action == action::create && reply != nullptr && reply->item) id = reply->item->record.id;
+  if (!id.empty()) line.facts.emplace_back("subscription", std::move(id));
+  if (const auto& options = command.options) {
+    if (!options->url.empty()) line.facts.emplace_back("url", url_without_path(options->url));
+    if (!options->queue.empty()) line.facts.emplace_back("to", options->queue);
+    if (!options->dead_letter.empty()) line.facts.emplace_back("dead_letter", options->dead_letter);
+  }
+  if (command.ttl) line.facts.emplace_back("ttl", std::to_string(*command.ttl / std::chrono::seconds{1}));
+  if (command.paused) line.facts.emplace_back("paused", *command.paused ? "true" : "false");
+  if (command.confirmed) line.facts.emplace_back("confirmed", *command.confirmed ? "true" : "false");
+}
+
+void describe_operation(const operation& what, const operation_result* outcome, audit_event& line) {
   if (!what.queue.queue.empty()) line.facts.emplace_back("queue", what.queue.tenant + '/' + what.queue.queue);
   if (const auto* const change = std::get_if<queue::configure>(&what.what)) {
     describe_configure(*change, line);
@@ -60,6 +86,8 @@ void describe_operation(const operation& what, audit_event& line) {
   } else if (const auto* const cancel = std::get_if<queue::cancel_task>(&what.what)) {
     line.event = "task-cancel";
     line.facts.emplace_back("task", queue::text_of(cancel->task));
+  } else if (const auto* const subscribe = std::get_if<queue::subscribe>(&what.what)) {
+    describe_subscribe(*subscribe, outcome, line);
   } else if (const auto* const queues = std::get_if<delete_queues>(&what.what)) {
     line.event = "account-purge";
     if (!queues->which.prefix.empty()) line.facts.emplace_back("prefix", queues->which.prefix);
@@ -77,6 +105,7 @@ errc problem_of_result(const operation_result* outcome) {
   if (const auto* const reply = std::get_if<queue::settings_reply>(&outcome->what)) return reply->problem;
   if (const auto* const reply = std::get_if<queue::task_reply>(&outcome->what)) return reply->problem;
   if (const auto* const reply = std::get_if<queue::take_reply>(&outcome->what)) return reply->problem;
+  if (const auto* const reply = std::get_if<queue::subscription_reply>(&outcome->what)) return reply->problem;
   return errc::ok;
 }
 
@@ -98,6 +127,10 @@ std::string outcome_word(errc problem) {
 bool is_empty_step(const audited_operation& done) {
   if (const auto* const purge = std::get_if<queue::purge>(&done.what.what))
     return purge->unless_configured && messages_removed(done.outcome) == 0U;
+  // Aodh creates the same subscription again with every alarm. After a lost race the gateway repeats the change.
+  if (const auto* const subscribe = std::get_if<queue::subscribe>(&done.what.what))
+    return problem_of_result(done.outcome) ==
+           (subscribe->action == queue::subscribe_action::create ? errc::subscription_exists : errc::etag_mismatch);
   return std::holds_alternative<queue::configure>(done.what.what) &&
          problem_of_result(done.outcome) == errc::already_exists;
 }
@@ -111,7 +144,7 @@ std::optional<audit_event> audit_line_of(const audited_operation& done) {
                    audit_name(done.key != nullptr ? identity::shown_name(*done.key) : "", done.request.client),
                    outcome_word(problem),
                    done.request.request_id};
-  describe_operation(done.what, line);
+  describe_operation(done.what, done.outcome, line);
   if (const auto count = messages_removed(done.outcome)) line.facts.emplace_back("messages", std::to_string(*count));
   if (problem != errc::ok) line.facts.emplace_back("error", to_string(problem));
   if (!done.what.queue.tenant.empty()) line.facts.emplace_back("tenant", done.what.queue.tenant);

@@ -78,7 +78,7 @@ constexpr named_bit answer_rows[] = {
     {out_link, "Link", text_schema, "`rel=next` points to the next page, if there may be one"},
     {out_etag, "ETag", text_schema, "Weak for a list of messages, otherwise strong"},
     {out_ttl, "Burrow-Ttl", R"({"type": "integer", "minimum": 0})", "The ttl in effect"},
-    {out_location, "Location", text_schema, "URL of the message"},
+    {out_location, "Location", text_schema, "URL of the created resource"},
     {out_durability, "Burrow-Durability", R"({"type": "string", "enum": ["memory", "local", "quorum"]})",
      "Durability level reached before the response was sent"},
     {out_trace, "Burrow-Message-Traceparent", text_schema, "The traceparent of the message, with detail=body"},
@@ -124,6 +124,7 @@ void content(json_out& out, media form, std::string_view schema) {
   out.key("content").open('{');
   switch (form) {
     case media::none: break;
+    case media::json_or_empty:
     case media::json: typed("application/json"); break;
     case media::merge_patch: typed("application/json"), typed("application/merge-patch+json"); break;
     case media::text: out.key("text/plain").raw(R"({"schema": {"type": "string"}})"); break;

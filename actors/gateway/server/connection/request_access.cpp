@@ -341,7 +341,7 @@ bool request_access::authorize(plan& next) {
   }
   const auto& who = *admitted_.who;
   // The operation decides, not the method, so that nothing is claimed or deleted unseen.
-  if (what.want_bodies && !home_.gate().shows_bodies_to(who)) {
+  if (reveals_bodies(what) && !home_.gate().shows_bodies_to(who)) {
     admitted_.why = identity::refusal::bodies;
     return false;
   }

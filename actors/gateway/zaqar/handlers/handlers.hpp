@@ -12,9 +12,7 @@ namespace burrow::zaqar {
 [[nodiscard]] step show_health(request& r);
 [[nodiscard]] step list_nothing(request& r);
 [[nodiscard]] step find_nothing(request& r);
-[[nodiscard]] step delete_nothing(request& r);
 [[nodiscard]] step refuse_pool_change(request& r);
-[[nodiscard]] step refuse_subscription(request& r);
 
 // queues.cpp
 [[nodiscard]] step create_queue(request& r);
@@ -51,5 +49,15 @@ namespace burrow::zaqar {
 [[nodiscard]] step show_claim(request& r);
 [[nodiscard]] step renew_claim(request& r);
 [[nodiscard]] step release_claim(request& r);
+
+// subscriptions.cpp
+[[nodiscard]] step create_subscription(request& r);
+[[nodiscard]] step show_subscriptions(request& r);
+[[nodiscard]] step show_subscription(request& r);
+[[nodiscard]] step patch_subscription(request& r);
+[[nodiscard]] step confirm_subscription(request& r);
+[[nodiscard]] step delete_subscription(request& r);
+/// Deletes all subscriptions of the queue, and continues with `then`.
+[[nodiscard]] step purge_subscriptions(const request& r, step (*then)(const request&));
 
 } // namespace burrow::zaqar

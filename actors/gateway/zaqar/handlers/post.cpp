@@ -119,6 +119,7 @@ class posting : public std::enable_shared_from_this<posting> {
 
   step respond(const queue::insert_reply& reply) {
     if (reply.problem == errc::queue_not_found) return read_settings();
+    if (reply.problem == errc::too_many_copies) return refusal_of(too_many_copies_problem());
     const auto failed = std::ranges::find_if(reply.items, [](const auto& item) { return item.problem != errc::ok; });
     if (failed != reply.items.end()) return refusal_of(error{failed->problem});
     if (reply.problem != errc::ok) return refusal_of(error{reply.problem});

@@ -55,8 +55,9 @@ class queue_listing : public std::enable_shared_from_this<queue_listing> {
  private:
   template <class Then>
   [[nodiscard]] step list_after(const std::string& name, std::uint32_t count, Then then) const {
-    return perform<queue::queues_answer>({r_.account, {}}, queue::list_queues{r_.account, name, {}, count, true},
-                                         std::move(then));
+    queue::list_queues names{r_.account, name, {}, count, true};
+    names.skips_delivery_queues = true;
+    return perform<queue::queues_answer>({r_.account, {}}, std::move(names), std::move(then));
   }
 
   step read_names() {

@@ -75,25 +75,32 @@ step add_end_of_queue(const request& r, std::string fields, bool newest) {
       });
 }
 
-checked<bool> purges_messages(std::string_view body) {
-  if (body.empty()) return true;
+struct purge_scope {
+  bool messages = false, subscriptions = false;
+};
+
+checked<purge_scope> read_purge_scope(std::string_view body) {
+  if (body.empty()) return purge_scope{true, true};
   auto document = read_object(body);
   if (auto* const why = std::get_if<refusal>(&document)) return std::move(*why);
   const auto invalid = invalid_request("resource_types must be a list of messages or subscriptions.");
   const auto types = as_array(std::get<json_fields>(document)["resource_types"]);
   if (!types) return invalid;
-  bool messages = false;
+  purge_scope out;
   for (const auto type : *types) {
     const auto name = as_string(type);
     if (name != "messages" && name != "subscriptions") return invalid;
-    messages = messages || name == "messages";
+    (name == "messages" ? out.messages : out.subscriptions) = true;
   }
-  return messages;
+  return out;
 }
 
 step purge_and_respond(const request& r, queue::purge what) {
   return perform<queue::purge_reply>(r.ref(), what, [](const queue::purge_reply&) -> step { return empty_response(); });
 }
+
+step purge_messages(const request& r) { return purge_and_respond(r, {}); }
+step keep_messages(const request&) { return empty_response(); }
 
 step create_as_owner(const request& r, const queue::settings_change& values) {
   auto next =
@@ -176,10 +183,11 @@ step show_stats(request& r) {
 }
 
 step purge_queue(request& r) {
-  const auto messages = purges_messages(r.http.body);
-  if (const auto* const why = std::get_if<refusal>(&messages)) return *why;
-  if (!std::get<bool>(messages)) return empty_response();
-  return purge_and_respond(r, {});
+  const auto read = read_purge_scope(r.http.body);
+  if (const auto* const why = std::get_if<refusal>(&read)) return *why;
+  const auto scope = std::get<purge_scope>(read);
+  const auto rest = scope.messages ? purge_messages : keep_messages;
+  return scope.subscriptions ? purge_subscriptions(r, rest) : rest(r);
 }
 
 step share_queue(request& r) {

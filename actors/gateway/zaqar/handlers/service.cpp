@@ -1,4 +1,4 @@
-// Discovery and health, and the parts of the API that Burrow has nothing for (proto/api/zaqar.md sections 2 and 7).
+// Discovery and health, and the parts of the API that Burrow has nothing for (proto/api/zaqar.md sections 2 and 8).
 #include "actors/gateway/text/json_write.hpp"
 #include "actors/gateway/zaqar/document.hpp"
 #include "actors/gateway/zaqar/handlers/handlers.hpp"
@@ -101,14 +101,8 @@ step list_nothing(request& r) {
 
 step find_nothing(request&) { return not_found(); }
 
-step delete_nothing(request&) { return empty_response(); }
-
 step refuse_pool_change(request&) {
   return refusal{403, "403 Forbidden", "This server has no pools or flavors. It places queues on its own shards."};
-}
-
-step refuse_subscription(request&) {
-  return invalid_request("This server does not support subscriptions. Claim or pop the messages instead.");
 }
 
 } // namespace burrow::zaqar

@@ -1,0 +1,39 @@
+// ~subscriptions as JSON (native.md section 12.1): the fields of a request, and how a subscription is shown.
+#pragma once
+
+#include "actors/gateway/api/problem.hpp"
+#include "cluster/queue/subscriptions/subscription.hpp"
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <variant>
+#include <vector>
+
+namespace burrow {
+
+/// What a request sets. A field that was null has its default.
+struct subscription_fields {
+  std::optional<std::string> url, queue, dead_letter; ///< empty = none
+  std::optional<std::vector<std::pair<std::string, std::string>>> headers;
+  std::optional<std::uint16_t> max_attempts;
+  std::optional<duration> ttl; ///< 0 = never
+  std::optional<bool> paused;
+  std::optional<std::string> secret;
+
+  [[nodiscard]] bool sets_options() const { return url || queue || dead_letter || headers || max_attempts; }
+  void apply_to(burrow::queue::subscription_options& options) const;
+};
+
+/// Checks types, ranges and names; subscription_rules checks the rest. Errors: invalid_json (not an object, or an
+/// unknown field), invalid_parameter, invalid_name.
+[[nodiscard]] std::variant<subscription_fields, problem> read_subscription_fields(std::string_view text);
+/// An invalid_parameter that names `field`.
+[[nodiscard]] problem invalid_subscription_field(std::string_view field, std::string detail);
+
+/// `secret` is left out if it is empty. `now` decides whether the previous secret still signs.
+void append_subscription(std::string& out, const queue::subscription_view& view, instant now,
+                         std::string_view secret = {});
+
+} // namespace burrow
