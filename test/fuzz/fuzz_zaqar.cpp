@@ -4,6 +4,7 @@
 #include "actors/gateway/zaqar/dialect_zaqar.hpp"
 #include "actors/gateway/zaqar/metadata.hpp"
 #include "actors/gateway/zaqar/signed_url.hpp"
+#include "actors/gateway/zaqar/subscription_json.hpp"
 #include "cluster/base/assert.hpp"
 #include "cluster/codec/log_codec.hpp"
 
@@ -36,7 +37,12 @@ http_request request_in(std::string_view text) {
   return request;
 }
 
-void check_operation(const operation& what) {
+constexpr std::string_view subscription_id = "00000000000000000000000000";
+
+void check_operation(operation what) {
+  if (auto* const subscribe = std::get_if<queue::subscribe>(&what.what)) {
+    if (subscribe->action == queue::subscribe_action::create) subscribe->id = subscription_id; // as the dispatcher does
+  }
   std::visit(
       [&]<class T>(const T& body) {
         if constexpr (std::is_constructible_v<queue::action, const T&>)
@@ -46,7 +52,7 @@ void check_operation(const operation& what) {
   for (const auto& body : what.bodies) BURROW_ASSERT(json_is_valid(body.view()));
 }
 
-/// Most requests that change something read the settings first. Every other operation fails.
+/// Most requests that change something read the settings or a subscription first. Every other operation fails.
 void check_request(const dialect& spoken, http_request& request) {
   static_cast<void>(spoken.demand_of(request));
   auto made = spoken.begin(request);
@@ -57,6 +63,10 @@ void check_request(const dialect& spoken, http_request& request) {
     settings.value.rules.default_hide_s = 5;
     outcome.what = error{errc::unknown_outcome};
     if (std::holds_alternative<queue::get_settings>(made.what->what)) outcome.what = settings;
+    if (std::holds_alternative<queue::list_subscriptions>(made.what->what)) {
+      const queue::subscription stored{std::string{subscription_id}, {.url = "https://receiver.example/"}};
+      outcome.what = queue::subscriptions_answer{{{made.what->queue, stored, 1}}};
+    }
   }
   const auto response = made.answer ? *made.answer : spoken.finish(request, made, outcome);
   BURROW_ASSERT(response.body.empty() || json_is_valid(response.body));
@@ -75,6 +85,18 @@ void check_as_metadata(std::string_view body) {
   for (const auto& [key, value] : *wanted) BURROW_ASSERT(zaqar::has_default(key) || stored.at(key) == value);
 }
 
+void check_as_subscription(std::string_view body) {
+  const auto read = zaqar::read_subscription(body);
+  const auto* const wanted = std::get_if<zaqar::subscription_body>(&read);
+  if (wanted == nullptr || !wanted->subscriber) return;
+  const auto options = zaqar::with_changes({}, *wanted, {});
+  const auto* const valid = std::get_if<queue::subscription_options>(&options);
+  if (valid == nullptr) return;
+  BURROW_ASSERT(json_is_valid(zaqar::subscription_object({.record = {.options = *valid}}, {})));
+  const auto unchanged = zaqar::with_changes(*valid, {}, {});
+  BURROW_ASSERT(std::get<queue::subscription_options>(unchanged) == *valid);
+}
+
 } // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -87,6 +109,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   auto request = request_in(text);
   check_request(*spoken, request);
   check_as_metadata(request.body);
+  check_as_subscription(request.body);
   if (const auto time = zaqar::parse_iso_time(text))
     BURROW_ASSERT(zaqar::parse_iso_time(zaqar::iso_time(*time)) == time);
   return 0;

@@ -12,6 +12,7 @@ from burrow_cluster import Cluster  # noqa: E402
 from burrow_node import Checks, Client, burrow, operator_token  # noqa: E402
 from ports import free_ports  # noqa: E402
 from waiting import wait  # noqa: E402
+from webhook_receiver import Receiver  # noqa: E402
 
 checks = Checks()
 MERGE = {'Content-Type': 'application/merge-patch+json'}
@@ -70,6 +71,19 @@ def native(c, owner):
     recorded(c, 'the purge of an account', event='account-purge', outcome='done', tenant='shop')
 
 
+def subscriptions(c, owner):
+    client = Client(c[1].http, token=owner['token'])
+    with Receiver() as receiver:
+        url = receiver.url('/private')
+        created = succeeds(client, 'POST', '/v1.0/shop/events/~subscriptions', {'url': url, 'headers': {'X-Key': 'private'}})
+        for method, end, body in (('PATCH', '', {'paused': True}), ('POST', '/~rotate', {}), ('DELETE', '', None)):
+            succeeds(client, method, created.headers['location'] + end, body)
+    for verb, more in (('create', {'url': url.removesuffix('/private')}), ('change', {'paused': 'true'}), ('rotate', {}),
+                       ('delete', {})):
+        recorded(c, f'subscription-{verb}', event=f'subscription-{verb}', outcome='done', queue='shop/events',
+                 subscription=created.json()['id'], **more)
+
+
 def sqs(c, owner, port):
     client = boto3.client('sqs', endpoint_url=f'http://127.0.0.1:{port}', region_name='us-east-1',
                           aws_access_key_id=owner['id'], aws_secret_access_key=owner['secret'])
@@ -113,13 +127,14 @@ def reading(c, owner):
 
 
 def main():
-    with Cluster(3, ['--shards', '4', '--auth', 'keys', '--http-dashboard', 'true']) as c:
+    with Cluster(3, ['--shards', '4', '--auth', 'keys', '--http-dashboard', 'true', '--webhooks-allow', '127.0.0.1/32']) as c:
         port, = free_ports(1)
         c[2].arguments += ['--sqs', f'127.0.0.1:{port}']
         c.form()
         c.wait(lambda: all(m.ready() for m in c.members) and c.settled(), 120, 'the cluster to form')
         owner = keys(c)
         native(c, owner)
+        subscriptions(c, owner)
         sqs(c, owner, port)
         sessions(c, owner)
         reading(c, owner)

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """`burrow upgrade` on one node and on three. A golden directory stands for the data of 0.1.0; upgrade_test.py runs that
 release itself."""
+import itertools
 import json
 import os
 import shutil
@@ -14,6 +15,7 @@ from burrow_node import ROOT, Checks, Client, Node  # noqa: E402
 from cli_run import cli  # noqa: E402
 from waiting import wait  # noqa: E402
 
+SOURCES = itertools.count()
 MANUAL, SOON = ['--upgrade-finalize', 'manual'], ['--upgrade-finalize-after', '1']
 checks = Checks()
 
@@ -48,6 +50,7 @@ def use_version_5(node):
     """The distinct outcomes of a request that needs version 5, on several shards."""
     settings = {'dialect_data': {'properties': {'name': 'value'}}}
     responses = [node.client().call('PUT', f'/v1.0/account{n}/new/~settings', settings) for n in range(8)]
+    responses.append(node.client().call('POST', f'/v1.0/account0/source{next(SOURCES)}/~subscriptions', {'queue': 'copies'}))
     return {'accepted' if r.status < 300 else (r.status, b'burrow upgrade finalize' in r.body) for r in responses}
 
 

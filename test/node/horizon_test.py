@@ -14,6 +14,7 @@ from manual_pages import block_with, replaced  # noqa: E402
 from openstack_cloud import PAGE, SUPPORT, Cloud, await_server, with_token  # noqa: E402
 from ports import free_ports  # noqa: E402
 from waiting import wait  # noqa: E402
+from webhook_receiver import Receiver  # noqa: E402
 
 checks = Checks()
 ZAQAR, HORIZON = free_ports(2)
@@ -67,7 +68,17 @@ class Panel:
         self.click(f'{DIALOG} button', button)
 
 
-def use_the_panel(panel, native, zaqar, queue):
+def subscribe(panel, url):
+    panel.act('Create Subscription')
+    panel.type('#subscriptionForm-subscriber', url)
+    panel.submit('Create', 'subscribe')
+    checks.check('a subscription is created', panel.shows('body', f'Subscription {url} was successfully created'))
+    panel.open()
+    panel.click('tbody [hz-expand-detail]', '')
+    checks.check('and listed', panel.shows('tbody', url))
+
+
+def use_the_panel(panel, native, zaqar, queue, receiver):
     def stored():
         return native.call('GET', f'{queue}?limit=10&detail=all')
 
@@ -77,10 +88,13 @@ def use_the_panel(panel, native, zaqar, queue):
     panel.submit('Create', 'create')
     checks.check('a queue is created', panel.shows('tbody', 'jobs') and native.call('GET', f'{queue}/~settings').status == 200)
 
+    subscribe(panel, receiver.url('/hook'))
+
     panel.act('Post Messages')
     panel.type(f'{DIALOG} textarea', '[{"body": {"task": "resize"}, "ttl": 3600}]')
     panel.submit('Post', 'post')
     checks.check('a message is posted', wait(lambda: b'resize' in stored().body, 'the message'))
+    checks.check('and sent to the subscriber', b'resize' in receiver.wait(1, '/hook')[0].body)
 
     panel.act('View Messages')
     checks.check('and shown', panel.shows(DIALOG, 'resize'))
@@ -111,6 +125,7 @@ def use_the_panel(panel, native, zaqar, queue):
     panel.click(f'{DIALOG} label', 'All')
     panel.submit('Purge', 'purge')
     checks.check('the queue is purged', wait(lambda: b'resize' not in stored().body, 'the purge'))
+    checks.check('with its subscription', native.call('GET', f'{queue}/~subscriptions').json() == [])
 
     panel.act('Delete')
     panel.submit('Delete Queue', 'delete')
@@ -125,7 +140,8 @@ def use_the_panel(panel, native, zaqar, queue):
 
 
 def main():
-    with Cloud() as cloud, Node(arguments=[*cloud.register(f'http://127.0.0.1:{ZAQAR}'), f'--zaqar=127.0.0.1:{ZAQAR}']) as node:
+    flags = [f'--zaqar=127.0.0.1:{ZAQAR}', '--webhooks-allow=127.0.0.1/32']
+    with Receiver() as receiver, Cloud() as cloud, Node(arguments=[*cloud.register(f'http://127.0.0.1:{ZAQAR}'), *flags]) as node:
         node.start()
         manage = ['/usr/bin/python3', '-B', f'{SUPPORT}/horizon_server.py', cloud.directory, cloud.url, cloud.ca]
         install_plugin(cloud, manage)
@@ -141,7 +157,7 @@ def main():
                 panel.shows('body', 'Create Queues')
                 token = cloud.token('alice', 'alpha')
                 use_the_panel(panel, with_token(node.http, token), with_token(ZAQAR, token),
-                              f'/v1.0/{cloud.projects["alpha"]}/jobs')
+                              f'/v1.0/{cloud.projects["alpha"]}/jobs', receiver)
         finally:
             horizon.kill()
             horizon.wait()

@@ -23,7 +23,8 @@ KNOWN = set('''invalid-name invalid-parameter invalid-cursor invalid-json invali
     durability-unavailable queue-paused dead-letter-loop task-running receipt-stale etag-mismatch already-exists
     receipt-required body-too-large request-too-large batch-too-large uri-too-long headers-too-large
     idempotency-key-reused batch-rejected rate-limited too-many-waiters dedupe-full quota-exceeded queue-full internal
-    no-leader draining overloaded no-space unavailable commit-unknown cross-origin misdirected-request'''.split())
+    no-leader draining overloaded no-space unavailable commit-unknown cross-origin misdirected-request
+    subscription-not-found subscription-exists'''.split())
 # Those that no check here can bring about, and the test that does.
 ELSEWHERE = {
     'request-timeout': 'test/node/bad_input_test.py',

@@ -6,11 +6,13 @@ Q = Zaqar.queue
 ONE_MESSAGE = {'messages': [{'body': 1}]}
 REQUESTS = {
     'read': [('GET', '/v2/queues'), ('GET', Q), ('GET', Q + '/stats'), ('GET', Q + '/messages'), ('GET', Q + '/messages/m'),
-             ('GET', Q + '/claims/c'), ('GET', Q + '/subscriptions')],
+             ('GET', Q + '/claims/c')],
     'insert': [('POST', Q + '/messages')],
     'take': [('POST', Q + '/claims'), ('PATCH', Q + '/claims/c'), ('DELETE', Q + '/claims/c'), ('DELETE', Q + '/messages/m'),
              ('DELETE', Q + '/messages?pop=1'), ('DELETE', '/v1.1/queues/q/messages?pop=1')],
-    'manage': [('PUT', '/v2/queues/new'), ('PATCH', Q), ('POST', Q + '/purge'), ('POST', Q + '/share'), ('DELETE', Q)]}
+    'manage': [('PUT', '/v2/queues/new'), ('PATCH', Q), ('POST', Q + '/purge'), ('POST', Q + '/share'), ('DELETE', Q),
+               ('GET', Q + '/subscriptions'), ('POST', Q + '/subscriptions'), ('PUT', Q + '/subscriptions/s/confirm'),
+               *((method, Q + '/subscriptions/s') for method in ('GET', 'PATCH', 'DELETE'))]}
 
 
 def with_key(z, **fields):
@@ -46,6 +48,21 @@ def a_key_is_confined_to_its_patterns(z):
     for method, path in (('GET', Q), ('POST', Q + '/share'), ('GET', '/v2/queues/%71')):
         client.call(403, method, path, {}, X_Project_ID=None)
     client.patch(403, ('add', '_dead_letter_queue', 'q'), ('add', '_max_claim_count', 1), queue='/v2/queues/mine-1')
+
+
+def subscriptions_are_confined_to_the_patterns(z):
+    mine, client = '/v2/queues/mine-1', with_key(z, tenant=z.project, role='owner', queues=['mine-*'])
+    inside, outside = client.subscribe('queue:mine-2', queue=mine), z.subscribe('queue:q', queue=mine)
+    native = 'mine-1/~subscriptions'
+    client.call(403, 'POST', mine + '/subscriptions', {'subscriber': 'queue:other'})
+    client.call(403, 'PATCH', inside, {'subscriber': 'queue:other'})
+    client.native(403, 'POST', native, {'queue': 'other'})
+    client.native(403, 'POST', 'q/~subscriptions', {'queue': 'mine-2'})
+    eq([one['queue'] for one in client.native(200, 'GET', native).json()], ['mine-2', '~hidden'])
+    eq(client.get(outside)['subscriber'], 'queue:~hidden')
+    client.call(403, 'PATCH', outside, {'options': {}})
+    eq(client.native(200, 'PATCH', f'{native}/{outside.rsplit("/", 1)[1]}', {'paused': True}).json()['queue'], '~hidden')
+    eq(z.get(outside)['subscriber'], 'queue:q')
 
 
 def an_operator_names_the_project_and_cannot_share(z):
@@ -89,6 +106,7 @@ def run(report):
         node.keys = Keys(node)
         node.start()
         for function in (each_role_has_its_rights, strangers_are_refused, a_key_is_confined_to_its_patterns,
+                         subscriptions_are_confined_to_the_patterns,
                          an_operator_names_the_project_and_cannot_share, a_presigned_url_follows_its_tenant,
                          quotas_are_503, a_rate_limit_is_503):
             report(function, Zaqar([node.zaqar]))

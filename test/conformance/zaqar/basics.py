@@ -1,4 +1,4 @@
-"""Headers, names, discovery, pre-signed URLs, and what has no counterpart (proto/api/zaqar.md sections 1, 2, 6, 7)."""
+"""Headers, names, discovery, pre-signed URLs, and what has no counterpart (proto/api/zaqar.md sections 1, 2, 6, 8)."""
 import datetime
 import re
 
@@ -104,11 +104,6 @@ def projects_share_nothing(z):
 
 @check
 def what_has_no_counterpart(z):
-    eq(z.get(Q + '/subscriptions'), {'subscriptions': [], 'links': []})
-    refusal = z.call(400, 'POST', Q + '/subscriptions', {'subscriber': 'queue:other'}).json()
-    that('does not support subscriptions' in refusal['description'], refusal)
-    for status, method, end in ((404, 'GET', ''), (404, 'PATCH', ''), (204, 'DELETE', ''), (404, 'PUT', '/confirm')):
-        z.call(status, method, Q + '/subscriptions/s' + end)
     for name in ('pools', 'flavors'):
         eq(z.get('/v2/' + name), {name: [], 'links': []})
         for status, method in ((404, 'GET'), (403, 'PUT'), (403, 'PATCH'), (403, 'DELETE')):

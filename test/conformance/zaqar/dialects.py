@@ -2,7 +2,7 @@
 import base64
 
 from sqs_client import Sqs
-from zaqar_client import DEFAULTS, Zaqar, bodies, check, eq
+from zaqar_client import DEFAULTS, Zaqar, bodies, check, eq, until
 
 Q = Zaqar.queue
 
@@ -74,3 +74,19 @@ def with_sqs(node):
     sqs('SendMessage', QueueUrl=fifo, MessageBody='from sqs', MessageGroupId='g', MessageDeduplicationId='1',
         MessageAttributes={'large': {'DataType': 'String', 'StringValue': 'x' * 10000}})
     eq((z.names(), bodies(z.claim(queue='/v2/queues/a.fifo')[1])), (['q'], ['from sqs']))
+
+
+def subscriptions_copy_sqs_sends(node):
+    z, sqs = Zaqar([node.zaqar], 'default'), Sqs(node.sqs).json
+    source, target = (sqs('CreateQueue', QueueName=name)['QueueUrl'] for name in ('fan', 'fan-out'))
+    z.subscribe('queue:fan-out', queue='/v2/queues/fan')
+    attributes = {'kind': {'DataType': 'String', 'StringValue': 'x' * 10000}}
+    sqs('SendMessage', QueueUrl=source, MessageBody='one', MessageAttributes=attributes)
+    sqs('SendMessageBatch', QueueUrl=source, Entries=[{'Id': body, 'MessageBody': body} for body in ('two', 'three')])
+    until(lambda: z.counts('/v2/queues/fan-out')[2] == 3, 'the copies')
+    copies = sqs('ReceiveMessage', QueueUrl=target, MaxNumberOfMessages=10, MessageAttributeNames=['All'])['Messages']
+    eq(([m['Body'] for m in copies], copies[0]['MessageAttributes']), (['one', 'two', 'three'], attributes))
+    eq((sqs('ListQueues', QueueNamePrefix='fan')['QueueUrls'], z.names('name=fan')), ([source, target], ['fan', 'fan-out']))
+    sqs('DeleteQueue', QueueUrl=source)
+    eq(z.native(200, 'GET', 'fan/~subscriptions').json(), [])
+    sqs('DeleteQueue', QueueUrl=target)

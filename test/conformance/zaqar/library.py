@@ -51,3 +51,13 @@ def python_zaqarclient_works(node):
         eq(z.names(), [])
     else:
         raise Failed('the library took a refused post for success')
+
+
+def python_zaqarclient_manages_subscriptions(node):
+    library = Library(Zaqar([node.zaqar]))
+    subscription = library.subscription('q', subscriber='queue:copies', ttl=600, options={'a': 'b'})
+    subscription.update({'ttl': 900})
+    eq([(one.id, one.subscriber, one.ttl, one.options) for one in library.subscriptions('q')],
+       [(subscription.id, 'queue:copies', 900, {'a': 'b'})])
+    subscription.delete()
+    eq(list(library.subscriptions('q')), [])

@@ -112,6 +112,11 @@ class Zaqar:
     def pop(self, count=20, queue=queue):
         return self.call(200, 'DELETE', f'{queue}/messages?pop={count}').json()['messages']
 
+    def subscribe(self, subscriber, queue=queue, **fields):
+        """The subscription's path."""
+        response = self.call(201, 'POST', queue + '/subscriptions', {'subscriber': subscriber, **fields})
+        return f'{response.headers["location"]}/{response.json()["subscription_id"]}'
+
     def counts(self, queue=queue):
         stats = self.get(queue + '/stats')['messages']
         return stats['free'], stats['claimed'], stats['total']

@@ -2,7 +2,10 @@
 // time.
 #include "actors/gateway/zaqar/dialect_zaqar.hpp"
 #include "actors/gateway/zaqar/signed_url.hpp"
+#include "actors/gateway/zaqar/subscription_json.hpp"
+#include "cluster/queue/schema/version_needed.hpp"
 #include "cluster/queue/settings_guard.hpp"
+#include "cluster/queue/version.hpp"
 
 #include <doctest/doctest.h>
 #include <nlohmann/json.hpp>
@@ -127,6 +130,41 @@ TEST_CASE("zaqar: a pre-signed URL ends when it expires and when authentication 
   CHECK(account_granted(false, std::chrono::seconds{86'399}) == "p");
   CHECK(account_granted(false, std::chrono::seconds{86'400}).empty());
   CHECK(account_granted(true, duration{0}).empty());
+}
+
+TEST_CASE("zaqar: a purge works under a leader that does not know subscriptions") {
+  zaqar_exchange x;
+  x.begin("POST", "/v2/queues/q/purge");
+  x.reply(queue::upgrade_required(queue::version_subscriptions));
+  CHECK(!x.pending<queue::purge>().unless_configured);
+  x.reply(queue::purge_reply{});
+  CHECK(x.response.value().status == 204);
+}
+
+TEST_CASE("zaqar: a subscription's retry policy precedes the queue's, unless either says otherwise") {
+  const auto minimum_delay = [](const std::string& own, std::string_view of_queue) {
+    const zaqar::subscription_body body{"https://receiver.example/", {}, R"({"_retry_policy": )" + own + "}"};
+    const auto options = std::get<queue::subscription_options>(zaqar::with_changes({}, body, of_queue));
+    CHECK((options.max_attempts == queue::subscription_options{}.max_attempts) == !options.retry);
+    return options.retry ? options.retry->min_delay_s : 0U;
+  };
+  CHECK(minimum_delay("null", "") == 0);
+  CHECK(minimum_delay("null", R"({"minimum_delay": -1})") == 0);
+  CHECK(minimum_delay("null", R"({"minimum_delay": 2})") == 2);
+  CHECK(minimum_delay(R"({"minimum_delay": 1})", R"({"minimum_delay": 2})") == 1);
+  CHECK(minimum_delay(R"({"minimum_delay": 1})", R"({"ignore_subscription_override": true})") == 5);
+  CHECK(minimum_delay(R"({"ignore_subscription_override": true})", R"({"minimum_delay": 2})") == 2);
+}
+
+TEST_CASE("zaqar: the options of a mailto subscriber reach the sender in its URL, and are not shown there") {
+  for (const std::string subscriber : {"mailto:a@b.example", "mailto:a@b.example?subject=old"}) {
+    queue::subscription_view view;
+    auto& options = view.record.options;
+    options = std::get<0>(zaqar::with_changes({}, {subscriber, {}, R"({"subject": "a&b"})"}, {}));
+    CHECK(options.url == subscriber + (subscriber.ends_with("old") ? "&" : "?") + "subject=a%26b");
+    CHECK(nlohmann::json::parse(zaqar::subscription_object(view, {}))["subscriber"] == subscriber);
+    CHECK(std::get<0>(zaqar::with_changes(options, {{}, {}, "{}"}, {})).url == subscriber);
+  }
 }
 
 TEST_CASE("zaqar: times in ISO 8601") {
