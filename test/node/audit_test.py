@@ -12,7 +12,7 @@ from burrow_cluster import Cluster  # noqa: E402
 from burrow_node import Checks, Client, burrow, operator_token  # noqa: E402
 from ports import free_ports  # noqa: E402
 from waiting import wait  # noqa: E402
-from webhook_receiver import Receiver  # noqa: E402
+from webhook_receiver import ALLOW_RECEIVER, Receiver  # noqa: E402
 
 checks = Checks()
 MERGE = {'Content-Type': 'application/merge-patch+json'}
@@ -127,7 +127,7 @@ def reading(c, owner):
 
 
 def main():
-    with Cluster(3, ['--shards', '4', '--auth', 'keys', '--http-dashboard', 'true', '--webhooks-allow', '127.0.0.1/32']) as c:
+    with Cluster(3, ['--shards', '4', '--auth', 'keys', '--http-dashboard', 'true', *ALLOW_RECEIVER]) as c:
         port, = free_ports(1)
         c[2].arguments += ['--sqs', f'127.0.0.1:{port}']
         c.form()

@@ -14,7 +14,7 @@ from manual_pages import block_with, replaced  # noqa: E402
 from openstack_cloud import PAGE, SUPPORT, Cloud, await_server, with_token  # noqa: E402
 from ports import free_ports  # noqa: E402
 from waiting import wait  # noqa: E402
-from webhook_receiver import Receiver  # noqa: E402
+from webhook_receiver import ALLOW_RECEIVER, Receiver  # noqa: E402
 
 checks = Checks()
 ZAQAR, HORIZON = free_ports(2)
@@ -140,7 +140,7 @@ def use_the_panel(panel, native, zaqar, queue, receiver):
 
 
 def main():
-    flags = [f'--zaqar=127.0.0.1:{ZAQAR}', '--webhooks-allow=127.0.0.1/32']
+    flags = [f'--zaqar=127.0.0.1:{ZAQAR}', *ALLOW_RECEIVER]
     with Receiver() as receiver, Cloud() as cloud, Node(arguments=[*cloud.register(f'http://127.0.0.1:{ZAQAR}'), *flags]) as node:
         node.start()
         manage = ['/usr/bin/python3', '-B', f'{SUPPORT}/horizon_server.py', cloud.directory, cloud.url, cloud.ca]

@@ -63,7 +63,8 @@ std::optional<invalid_option> subscription_rules::check(std::string_view source,
                                                      "lose its target. Delete it and create another."
                                                    : "A subscription needs one target: either a URL or a queue."};
   if (stored != nullptr && stored->url.empty() != wanted.url.empty())
-    return invalid_option{"url", "A subscription cannot switch between a URL and a queue. Delete it and create another."};
+    return invalid_option{"url",
+                          "A subscription cannot switch between a URL and a queue. Delete it and create another."};
   if (wanted.url.empty()) return check_queue_target(source, wanted);
   if (stored == nullptr || stored->url != wanted.url) {
     const bool is_mail = wanted.format == queue::delivery_format::zaqar && webhooks::is_mailto(wanted.url);

@@ -76,7 +76,8 @@ native_dialect::target_path native_dialect::target_path::of(std::string_view pat
   }
   constexpr place_kind by_depth[] = {place_kind::service, place_kind::account, place_kind::queue, place_kind::message};
   out.kind = by_depth[depth - 1];
-  if (last.starts_with('~')) out.kind = last == "~limits" || last == "~rotate" ? place_kind::nowhere : place_of_tail(last);
+  if (last.starts_with('~'))
+    out.kind = last == "~limits" || last == "~rotate" ? place_kind::nowhere : place_of_tail(last);
   out.message = std::move(last);
   return out;
 }
@@ -90,18 +91,19 @@ std::shared_ptr<const dialect_description> describe_native(native_settings own) 
   auto out = std::make_shared<dialect_description>();
   out->name = "http";
   out->create = [own](const dialect_environment& node) {
-    return std::make_unique<native_dialect>(native_options{.zone = node.zone,
-                                                           .seal_keys = node.seal_keys,
-                                                           .defaults = node.defaults,
-                                                           .public_metrics = node.public_metrics,
-                                                           .dedupe = node.dedupe,
-                                                           .unknown_parameters = own.unknown_parameters,
-                                                           .identity = node.keys,
-                                                           .account_life = node.account_life,
-                                                           .rates = node.rates,
-                                                           .waiters_max = node.waiters_max,
-                                                           .partial_redrives = node.partial_redrives,
-.subscriptions = {node.webhooks, node.defaults, node.subscriptions_max}});
+    return std::make_unique<native_dialect>(
+        native_options{.zone = node.zone,
+                       .seal_keys = node.seal_keys,
+                       .defaults = node.defaults,
+                       .public_metrics = node.public_metrics,
+                       .dedupe = node.dedupe,
+                       .unknown_parameters = own.unknown_parameters,
+                       .identity = node.keys,
+                       .account_life = node.account_life,
+                       .rates = node.rates,
+                       .waiters_max = node.waiters_max,
+                       .partial_redrives = node.partial_redrives,
+                       .subscriptions = {node.webhooks, node.defaults, node.subscriptions_max}});
   };
   for (const auto& route : native_routes()) out->routes.push_back(route.metric);
   out->reserved_paths = {"/v1.0", "/problems", "/openapi.json"};

@@ -69,11 +69,11 @@ enum class media : std::uint8_t {
   json_or_empty,
   merge_patch, ///< application/json or application/merge-patch+json
   text,
-  html,        ///< JSON or HTML
-  bytes,       ///< any content type
-  one,         ///< JSON, the id as text, or the bytes of a body
-  events,      ///< JSON, or server-sent events
-  batch,       ///< JSON, or with any other type one message
+  html,   ///< JSON or HTML
+  bytes,  ///< any content type
+  one,    ///< JSON, the id as text, or the bytes of a body
+  events, ///< JSON, or server-sent events
+  batch,  ///< JSON, or with any other type one message
 };
 
 struct native_answer {

@@ -1,12 +1,10 @@
 """~subscriptions (native.md section 12.1; checks 64 to 66). Every URL is that of the check's own receiver."""
 import base64
 import contextlib
-import hashlib
-import hmac
 
 from harness import JSON, Case, check, eq, that, want
 from matrix import Node
-from webhook_receiver import Receiver
+from webhook_receiver import ALLOW_RECEIVER, Receiver
 
 PATIENCE = 60
 NO_BACKLOG = {'waiting': 0, 'retrying': 0, 'in_flight': 0}
@@ -39,13 +37,6 @@ def messages(t, queue):
 def arrived(t, queue, count):
     t.until(lambda: len(messages(t, queue)) >= count, PATIENCE, f'{count} messages in {queue}')
     return messages(t, queue)
-
-
-def is_signed(request, secret):
-    headers = request.headers
-    signed = f'{headers["webhook-id"]}.{headers["webhook-timestamp"]}.'.encode() + request.body
-    digest = hmac.digest(base64.b64decode(secret.removeprefix('whsec_')), signed, hashlib.sha256)
-    return 'v1,' + base64.b64encode(digest).decode() in headers['webhook-signature'].split()
 
 
 @contextlib.contextmanager
@@ -165,14 +156,14 @@ def bounds(t):
 
 @check('a URL gets signed requests; its secret is shown once, and both sign after a rotation', where='own')
 def webhook(_):
-    with own_node('--webhooks-allow', '127.0.0.1/32') as (t, receiver):
+    with own_node(*ALLOW_RECEIVER) as (t, receiver):
         created, path = subscribe(t, url=receiver.url('/first'), headers={'X-Shop': 'eu'}, dead_letter='failed')
         secret = created.pop('secret')
         eq((listed(t), created['max_attempts'], created['dead_letter']), ([created], 30, 'failed'))
         t.put(t.q + '/m', b'a,b', headers={'Content-Type': 'text/csv'})
         request, = receiver.wait(1, '/first')
         eq((request.body, request.headers['content-type'], request.headers['x-shop']), (b'a,b', 'text/csv', 'eu'))
-        that(is_signed(request, secret), request.headers)
+        that(request.is_signed_by(secret), request.headers)
         t.until(lambda: (shown := t.get(path).json())['last_attempt'] and shown['backlog'] == NO_BACKLOG, PATIENCE, 'status')
         eq(t.get(path).json()['last_attempt']['status'] // 100, 2)
 
@@ -182,13 +173,13 @@ def webhook(_):
         eq([changed.get(name) for name in ('headers', 'dead_letter', 'max_attempts', 'secret')], [{}, None, 3, None])
         t.put(t.q + '/n', b'c')
         request, = receiver.wait(1, '/second')
-        that(is_signed(request, secret) and is_signed(request, rotated['secret']), request.headers)
+        that(request.is_signed_by(secret) and request.is_signed_by(rotated['secret']), request.headers)
         that('x-shop' not in request.headers, request.headers)
 
         own = 'whsec_' + base64.b64encode(bytes(range(32))).decode()
         eq(subscribe(t, t.a + '/imported', url=receiver.url('/own'), secret=own)[0]['secret'], own)
         t.put(t.a + '/imported/m')
-        that(is_signed(receiver.wait(1, '/own')[0], own), 'the given secret signs')
+        that(receiver.wait(1, '/own')[0].is_signed_by(own), 'the given secret signs')
         eq(want(t.post(path + '/~rotate', {'secret': own}), 200).json()['secret'], own)
         bad_webhooks(t, receiver, path)
 

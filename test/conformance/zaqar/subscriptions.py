@@ -6,7 +6,6 @@ from zaqar_client import Zaqar, bodies, check, eq, that, until
 
 Q = Zaqar.queue
 ALL = Q + '/subscriptions'
-NODE_ARGUMENTS = ['--webhooks-allow', '127.0.0.1/32']
 
 
 def ids(z, query=''):

@@ -50,9 +50,9 @@ checked<queue::subscription_options> options_for(const request& r, const subscri
   if (body.subscriber && body.subscriber->starts_with(queue_scheme) && !reaches_other_queues(r))
     return refusal{403, "403 Forbidden", "A pre-signed URL cannot subscribe another queue."};
   auto of_queue = metadata_of(settings);
-  auto wanted = with_changes(stored != nullptr ? *stored
-                                               : queue::subscription_options{.format = queue::delivery_format::zaqar},
-                             body, of_queue["_retry_policy"]);
+  auto wanted =
+      with_changes(stored != nullptr ? *stored : queue::subscription_options{.format = queue::delivery_format::zaqar},
+                   body, of_queue["_retry_policy"]);
   if (const auto* const options = std::get_if<queue::subscription_options>(&wanted))
     if (auto why = r.with.subscriptions.check(r.queue, *options, stored))
       return invalid_request(std::move(why->explanation));
@@ -67,11 +67,12 @@ step respond_to_creation(const request& r, const queue::subscription_reply& repl
   json_string(body, reply.item->record.id);
   auto response = with_location(json_response(201, body + '}'), subscriptions_path(r));
   if (has_settings) return response;
-  return perform<queue::settings_reply>(
-      r.ref(), creation(r), [success = std::move(response)](const queue::settings_reply& created) -> step {
-        if (created.problem == errc::ok || created.problem == errc::already_exists) return success;
-        return refusal_of(error{created.problem});
-      });
+  return perform<queue::settings_reply>(r.ref(), creation(r),
+                                        [success = std::move(response)](const queue::settings_reply& created) -> step {
+                                          if (created.problem == errc::ok || created.problem == errc::already_exists)
+                                            return success;
+                                          return refusal_of(error{created.problem});
+                                        });
 }
 
 step respond_to_change(const request& r, const queue::subscription_reply& reply) {
@@ -80,9 +81,9 @@ step respond_to_change(const request& r, const queue::subscription_reply& reply)
 }
 
 step change_and_respond(const request& r, queue::subscribe command) {
-  return perform<queue::subscription_reply>(
-      r.ref(), std::move(command),
-      [&r](const queue::subscription_reply& reply) { return respond_to_change(r, reply); });
+  return perform<queue::subscription_reply>(r.ref(), std::move(command), [&r](const queue::subscription_reply& reply) {
+    return respond_to_change(r, reply);
+  });
 }
 
 /// A PATCH of the subscriber or the options.
