@@ -47,7 +47,10 @@ void append_dialect_data(std::string& out, const queue::settings& own, const que
 problem invalid_together(const plan& made, const queue::settings& before) {
   const auto* const change = made.what ? std::get_if<queue::configure>(&made.what->what) : nullptr;
   if (change == nullptr) return too_many_labels();
-  if (queue::looks_like_delivery_queue(made.what->queue.queue)) return fixed_by_subscription();
+  if (queue::looks_like_delivery_queue(made.what->queue.queue))
+    return {problem_type::invalid_settings,
+            "A delivery queue accepts only a PATCH of default_ttl, paused.take, max_claimed and labels.",
+            {}};
   const bool merges = change->action == queue::configure_action::merge;
   const auto next = after_change(merges ? before : queue::settings{}, change->to);
   return next.rules.fit_together() ? too_many_labels() : groups_need_one_order();

@@ -359,12 +359,6 @@ problem groups_need_one_order() {
   return faulty(errors);
 }
 
-problem fixed_by_subscription() {
-  std::string errors;
-  add_error(errors, "", "A delivery queue accepts only a PATCH of default_ttl, paused.take, max_claimed and labels.");
-  return faulty(errors);
-}
-
 problem incomplete_rule(std::uint8_t members) {
   std::string errors;
   if ((members & rule_queue) != 0) add_error(errors, "/dead_letter/queue", rule_queue_wanted);

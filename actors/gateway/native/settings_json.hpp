@@ -27,8 +27,6 @@ struct settings_read {
 [[nodiscard]] problem too_many_labels();
 /// And when groups were set together with what they do not know.
 [[nodiscard]] problem groups_need_one_order();
-/// And when a change of a delivery queue concerns what its subscription decides.
-[[nodiscard]] problem fixed_by_subscription();
 /// And when these members of a rule (rule_member) were left out, and the queue has none to take them from.
 [[nodiscard]] problem incomplete_rule(std::uint8_t members);
 
