@@ -103,10 +103,15 @@ export namespace native {
   export type RedriveForecast = { messages: Count; skipped: number; exact: boolean; };
   export type Task = { task: string; state: "running" | "done" | "cancelled" | "failed"; moved: Count; skipped: Count; failed: Count; remaining: Count; started: Time; finished: Time | null; };
   export type Tasks = (Task)[];
+  export type SubscriptionChange = { url?: string | null; queue?: string | null; headers?: Record<string, string> | null; dead_letter?: string | null; max_attempts?: number | null; ttl?: number | null; paused?: boolean | null; secret?: string | null; };
+  export type SecretChange = { secret?: string | null; };
+  export type DeliveryAttempt = { time: Time; status: number | null; error: string | null; };
+  export type Subscription = { id: string; source: Id; url: string | null; queue: string | null; headers: Record<string, string>; dead_letter: string | null; max_attempts: number | null; format: "raw" | "zaqar"; paused: boolean; created: Time; expires: Time | null; delivery_queue: Id; backlog: { waiting: Count; retrying: Count; in_flight: Count; }; last_attempt: DeliveryAttempt | null; previous_secret_expires: Time | null; secret?: string; };
+  export type Subscriptions = (Subscription)[];
   export type SettingsSources = Record<string, { value: unknown; from: "queue" | "server" | "shipped"; }>;
   export type Settings = SettingsValues | SettingsSources;
   export type SettingsChange = Record<string, unknown>;
-  export type Problem = { type: string; title: string; status: number; detail?: string; instance?: string; request_id: string; retryable: boolean; parameter?: string; policy?: "requests" | "bytes"; limit?: Count; reasons?: (string)[]; errors?: ({ pointer: string; detail: string; })[]; };
+  export type Problem = { type: string; title: string; status: number; detail?: string; instance?: string; request_id: string; retryable: boolean; parameter?: string; id?: string; policy?: "requests" | "bytes"; limit?: Count; reasons?: (string)[]; errors?: ({ pointer: string; detail: string; })[]; };
   export type ProblemPage = { type: string; title: string; status: number; retryable: boolean; meaning: string; what_to_do: string; };
   export type Document = { openapi: "3.1.0"; };
   export type SettingsValues = { default_ttl: number; default_hide: number; max_ttl: number; max_body: number; max_messages: number; max_bytes: number; max_claimed: number; overflow: "reject" | "drop_oldest"; durability: "memory" | "local" | "quorum"; order: "fifo" | "lifo"; priorities: number; partitions: number; require_receipt: boolean; dead_letter: DeadLetterRule | null; dedupe_window: number; groups: "none" | "fair" | "fifo"; max_group_claimed: number; zone: string | null; paused: { insert: boolean; take: boolean; }; labels: Record<string, string>; };
