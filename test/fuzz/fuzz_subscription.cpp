@@ -24,7 +24,7 @@ void check_fields(const subscription_fields& fields, const queue::subscription_o
   auto command = rules.change(view, view.record.options);
   command.ttl = fields.ttl;
   if (fields.secret)
-    if (const auto secret = rules.policy->import_secret("account", *fields.secret)) command.secret = secret->sealed;
+    if (const auto secret = rules.policy->import_secret(*fields.secret)) command.secret = secret->sealed;
   BURROW_ASSERT(codec::check_limits({view.source, {}, command}).ok());
   std::string shown;
   append_subscription(shown, view, instant{1});

@@ -106,7 +106,7 @@ export namespace native {
   export type SubscriptionChange = { url?: string | null; queue?: string | null; headers?: Record<string, string> | null; dead_letter?: string | null; max_attempts?: number | null; ttl?: number | null; paused?: boolean | null; secret?: string | null; };
   export type SecretChange = { secret?: string | null; };
   export type DeliveryAttempt = { time: Time; status: number | null; error: string | null; };
-  export type Subscription = { id: string; source: Id; url: string | null; queue: string | null; headers: Record<string, string>; dead_letter: string | null; max_attempts: number | null; format: "raw" | "zaqar"; paused: boolean; created: Time; expires: Time | null; delivery_queue: Id; backlog: { waiting: Count; retrying: Count; in_flight: Count; }; last_attempt: DeliveryAttempt | null; previous_secret_expires: Time | null; secret?: string; };
+  export type Subscription = { id: string; source: Id; url: string | null; queue: string | null; headers: Record<string, string>; dead_letter: string | null; max_attempts: number | null; format: "raw" | "zaqar"; paused: boolean; created: Time; expires: Time | null; delivery_queue: Id; backlog: { visible: Count; delayed: Count; claimed: Count; }; last_attempt: DeliveryAttempt | null; previous_secret_expires: Time | null; secret?: string; };
   export type Subscriptions = (Subscription)[];
   export type SettingsSources = Record<string, { value: unknown; from: "queue" | "server" | "shipped"; }>;
   export type Settings = SettingsValues | SettingsSources;

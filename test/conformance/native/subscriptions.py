@@ -7,7 +7,7 @@ from matrix import Node
 from webhook_receiver import ALLOW_RECEIVER, Receiver
 
 PATIENCE = 60
-NO_BACKLOG = {'waiting': 0, 'retrying': 0, 'in_flight': 0}
+NO_BACKLOG = {'visible': 0, 'delayed': 0, 'claimed': 0}
 
 
 def subscribe(t, source=None, **fields):
@@ -93,7 +93,7 @@ def fan_out(t):
 def pause(t):
     created, path = subscribe(t, queue='old', paused=True)
     t.put_all(['a', 'b'])
-    eq(t.get(path).json()['backlog'], {**NO_BACKLOG, 'waiting': 2})
+    eq(t.get(path).json()['backlog'], {**NO_BACKLOG, 'visible': 2})
     eq([m['body'] for m in messages(t, created['delivery_queue'])], ['a', 'b'])
     changed = change(t, path, queue='new')
     eq((changed['queue'], changed['paused']), ('new', True))
@@ -151,7 +151,7 @@ def bounds(t):
     that('64' in want(t.post(t.q + '/~subscriptions', {'queue': 'more'}), 429, 'quota-exceeded').json()['detail'], 'limit')
     that('800' in want(t.batch([{'body': 1}] * 13, atomic=True), 413, 'batch-too-large').json()['detail'], 'limit')
     eq(want(t.batch([{'body': 1}] * 12, atomic=True), 200).json()['failed'], 0)
-    eq({one['backlog']['waiting'] for one in listed(t)}, {12})
+    eq({one['backlog']['visible'] for one in listed(t)}, {12})
 
 
 @check('a URL gets signed requests; its secret is shown once, and both sign after a rotation', where='own')

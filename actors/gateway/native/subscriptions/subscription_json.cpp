@@ -145,9 +145,9 @@ void append_subscription(std::string& out, const queue::subscription_view& view,
   json_time(next_field(out, "created"), record.created);
   json_time(next_field(out, "expires"), record.expires);
   json_string(next_field(out, "delivery_queue"), queue::delivery_queue_name(view.source.queue, record.id));
-  append_number(next_field(out, "backlog").append("{\"waiting\": "), view.visible);
-  append_number(next_field(out, "retrying"), view.delayed);
-  append_number(next_field(out, "in_flight"), view.claimed);
+  append_number(next_field(out, "backlog").append("{\"visible\": "), view.visible);
+  append_number(next_field(out, "delayed"), view.delayed);
+  append_number(next_field(out, "claimed"), view.claimed);
   next_field(out.append("}"), "last_attempt");
   if (record.last_attempt)
     append_last_attempt(out, *record.last_attempt);

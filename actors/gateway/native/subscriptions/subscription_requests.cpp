@@ -59,9 +59,8 @@ problem queue_target_has_no_secret() {
 
 command_or_problem with_new_secret(const subscription_rules& rules, subscription_context& context,
                                    queue::subscribe command) {
-  const auto& tenant = context.source.tenant;
   const auto& own = context.fields.secret;
-  auto secret = own ? rules.policy->import_secret(tenant, *own) : rules.policy->create_secret(tenant);
+  auto secret = own ? rules.policy->import_secret(*own) : rules.policy->create_secret();
   if (!secret) return invalid_subscription_field("secret", secret.error().context);
   context.secret = std::move(secret->text);
   command.secret = std::move(secret->sealed);

@@ -128,7 +128,7 @@ step create_subscription(request& r) {
         const auto& rules = r.with.subscriptions;
         auto command = rules.creation(std::move(std::get<queue::subscription_options>(options)));
         command.ttl = body.ttl.value_or(subscription_ttl_default);
-        if (!command.options->url.empty()) command.secret = rules.policy->create_secret(r.account).sealed;
+        if (!command.options->url.empty()) command.secret = rules.policy->create_secret().sealed;
         return perform<queue::subscription_reply>(
             r.ref(), std::move(command), [&r, exists = found.revision != 0](const queue::subscription_reply& reply) {
               return respond_to_creation(r, reply, exists);
