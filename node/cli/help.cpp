@@ -11,45 +11,45 @@ constexpr std::size_t help_columns = 100;
 
 // usage_test.py checks that this lists every noun and fits one screen.
 constexpr std::string_view overview_text = R"(usage: burrow COMMAND [ARGUMENT...] [FLAG...]; add --help for details
-To get started, run burrow serve, and then: burrow queue put demo/jobs 'first message'
 
-Run a node and use queues:
-  serve       Start a node
-  queue       Send, receive, inspect and redrive messages; configure queues
-  export      Write tenants, keys and queue settings to a file
-  apply       Make the cluster match such a file
-  config      Check and show node settings; list metrics
+Run a node and use queues (try burrow serve, and then burrow queue put demo/jobs 'first message'):
+  serve         Start a node
+  queue         Send, receive, inspect and redrive messages; configure queues
+  subscription  Deliver copies of messages to other queues and to webhooks
+  export        Write tenants, keys, queue settings and subscriptions to a file
+  apply         Make the cluster match such a file
+  config        Check and show node settings; list metrics
 
 Control access:
-  tenant      Manage tenants and their limits
-  key         Create, rotate and revoke keys
-  cert        Create and inspect TLS certificates
-  auth        Allow nodes to start without authentication again
+  tenant        Manage tenants and their limits
+  key           Create, rotate and revoke keys
+  cert          Create and inspect TLS certificates
+  auth          Allow nodes to start without authentication again
 
 Monitor:
-  status      Show the health of a node
-  top         Show live activity
-  doctor      Check for problems and suggest fixes
-  members     List the nodes of the cluster
-  shards      List shards with their leaders and replicas
-  events      Show recent cluster events
-  audit       Show the audit log
+  status        Show the health of a node
+  top           Show live activity
+  doctor        Check for problems and suggest fixes
+  members       List the nodes of the cluster
+  shards        List shards with their leaders and replicas
+  events        Show recent cluster events
+  audit         Show the audit log
 
 Maintain and recover:
-  node        Drain or remove a node
-  shard       Move or repair a shard, or choose its leader
-  rebalance   Show the moves that would balance the cluster
-  upgrade     Show or finalize an upgrade
-  backup      Create, list and verify backups
-  restore     Restore a cluster or one tenant from a backup
-  recover     Form a new cluster from the surviving nodes
+  node          Drain or remove a node
+  shard         Move or repair a shard, or choose its leader
+  rebalance     Show the moves that would balance the cluster
+  upgrade       Show or finalize an upgrade
+  backup        Create, list and verify backups
+  restore       Restore a cluster or one tenant from a backup
+  recover       Form a new cluster from the surviving nodes
 
 Tools:
-  context     Save endpoints and switch between them
-  bench       Measure throughput and latency
-  simulate    Simulate replication under faults
-  completion  Print a shell completion script
-  version     Print the version
+  context       Save endpoints and switch between them
+  bench         Measure throughput and latency
+  simulate      Simulate replication under faults
+  completion    Print a shell completion script
+  version       Print the version
 )";
 
 /// Appends `text` to `line`, breaking before `separator`, which begins with a space. Continuation lines are indented.

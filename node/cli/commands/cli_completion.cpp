@@ -102,7 +102,7 @@ candidates values_of(const std::string& command, const cli_context& context, con
     return out;
   }
   constexpr std::string_view of_files[] = {"config", "data", "file",     "from",   "json",
-                                           "ca",     "out",  "key-file", "tls-ca", "client-certificate"};
+                                           "ca",     "out",  "key-file", "tls-ca", "client-certificate", "secret-file"};
   const bool file = std::find(std::begin(of_files), std::end(of_files), flag) != std::end(of_files);
   return file ? candidates{std::string(files_word)} : candidates{};
 }
@@ -130,11 +130,28 @@ candidates queues_like(const cli_context& context, const std::string& begin) {
   return out;
 }
 
+/// The ids of the subscriptions of the queue that the first argument names.
+candidates subscription_ids(const cli_context& context) {
+  int code = exit_done;
+  const auto endpoint = endpoint_of(context, code);
+  auto client = endpoint ? client_of(context, *endpoint, ask_s) : result<http_client>(errc::unavailable);
+  const auto& name = context.words[0];
+  const auto slash = name.find('/');
+  if (!client || slash == std::string::npos) return {};
+  const auto reply = client->call("GET", fmt::format("/v1.0/{}/{}/~subscriptions", url_segment(name.substr(0, slash)),
+                                                     url_segment(name.substr(slash + 1))));
+  if (!reply || reply->status != 200) return {};
+  candidates out;
+  for (const auto& one : parse_json(reply->body)) out.push_back(text_of(one, "id"));
+  return out;
+}
+
 candidates words_for(const cli_command& command, const cli_context& context, const std::string& begin) {
   const auto& name = command.name;
   const auto& usage = command.usage;
   if (name == "shards" && begin.find_first_not_of("0123456789") == std::string::npos)
     return listed(context, "shards", "shard");
+  if (name.starts_with("subscription ") && context.words.size() == 1) return subscription_ids(context);
   if (usage.find("ACCOUNT/QUEUE") != std::string::npos || name == "queue dead")
     return context.words.empty() ? queues_like(context, begin) : candidates{};
   if (name.starts_with("context ") && name != "context add") return values_of(name, context, "context");

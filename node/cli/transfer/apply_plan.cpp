@@ -1,5 +1,5 @@
 // What `burrow apply` has to do. An old file must not undo a decision about security or delete messages, so it never
-// enables a key, resumes a tenant or deletes a tenant.
+// enables a key, resumes a tenant or a subscription, or deletes a tenant.
 #include "node/base/text.hpp"
 #include "node/cli/transfer/definitions.hpp"
 
@@ -196,10 +196,12 @@ void plan_keys(const definitions& current, const definitions& wanted, const appl
       if ((entry.second->at("role") == "operator") == operators) add_key_step("delete", "delete", *entry.second, plan);
 }
 
-std::string settings_path(const std::string& name) {
+std::string native_path(const std::string& name) {
   const auto slash = name.find('/');
-  return fmt::format("/v1.0/{}/{}/~settings", url_segment(name.substr(0, slash)), url_segment(name.substr(slash + 1)));
+  return fmt::format("/v1.0/{}/{}", url_segment(name.substr(0, slash)), url_segment(name.substr(slash + 1)));
 }
+
+std::string settings_path(const std::string& name) { return native_path(name) + "/~settings"; }
 
 void plan_queues(const definitions& current, const definitions& wanted, const apply_options& options,
                  apply_plan& plan) {
@@ -230,12 +232,112 @@ void plan_queues(const definitions& current, const definitions& wanted, const ap
   }
 }
 
+/// The subscription's own path if it exists, or else the path that creates it.
+std::string subscription_step_path(const apply_json& subscription) {
+  const auto list = native_path(subscription.at("source").get<std::string>()) + "/~subscriptions";
+  return subscription.contains("id") ? list + '/' + url_segment(subscription.at("id").get<std::string>()) : list;
+}
+
+/// The wanted headers, where null stands for the current value. The error names a header that has none.
+result<apply_json> resolve_headers(const apply_json& current, apply_json wanted) {
+  for (const auto& header : wanted.items()) {
+    if (!header.value().is_null()) continue;
+    if (!current.contains(header.key()))
+      return error{errc::invalid_parameter, fmt::format("add the value of the header {} to the file", header.key())};
+    header.value() = current.at(header.key());
+  }
+  return wanted;
+}
+
+/// The error says why the subscription cannot be created.
+result<apply_json> new_subscription_body(const apply_json& wanted, const apply_options& options) {
+  if (wanted.at("url").is_null()) return apply_json{{"queue", wanted.at("queue")}};
+  if (wanted.at("format") != "raw") return error{errc::invalid_parameter, "create it through the Zaqar API"};
+  const auto headers = resolve_headers(apply_json::object(), wanted.at("headers"));
+  if (!headers) return headers.error();
+  // This also keeps a test cluster from calling the real receivers by accident.
+  if (!options.creates_secrets) return error{errc::invalid_parameter, "pass --keys-to DIR to create it"};
+  return apply_json{{"url", wanted.at("url")},
+                    {"headers", *headers},
+                    {"dead_letter", wanted.at("dead_letter")},
+                    {"max_attempts", wanted.at("max_attempts")}};
+}
+
+void plan_new_subscription(const apply_json& wanted, const apply_options& options, apply_plan& plan) {
+  const auto name = subscription_name(wanted);
+  const auto warn = [&](const std::string& advice) {
+    plan.warnings.push_back(fmt::format("subscription {} does not exist; {}", one_line(name, 200), advice));
+  };
+  std::optional<std::int64_t> expires;
+  if (wanted.at("expires").is_string()) {
+    expires = unix_time_of(wanted.at("expires").get<std::string>());
+    if (!expires) return warn("expires must be a time like 2031-04-02T09:00:00Z");
+    if (*expires <= options.now_unix) return;
+  }
+  auto body = new_subscription_body(wanted, options);
+  if (!body) return warn(body.error().context);
+  if (expires) (*body)["ttl"] = *expires - options.now_unix;
+  const bool paused = wanted.at("paused");
+  (*body)["paused"] = paused;
+  plan.steps.push_back(
+      {"create", "subscription", name, paused ? "paused" : "", "POST", subscription_step_path(wanted), std::move(*body)});
+}
+
+void plan_existing_subscription(const apply_json& current, const apply_json& wanted, apply_plan& plan) {
+  const auto name = subscription_name(current);
+  auto before = apply_json::object(), patch = apply_json::object();
+  for (const auto* const field : {"dead_letter", "max_attempts", "paused"}) {
+    if (current.at(field) == wanted.at(field)) continue;
+    before[field] = current.at(field);
+    patch[field] = wanted.at(field);
+  }
+  if (current.at("paused") == true && wanted.at("paused") == false) {
+    before.erase("paused");
+    patch.erase("paused");
+    plan.warnings.push_back(fmt::format("subscription {} is paused; to resume it, run burrow subscription resume {} {}",
+                                        one_line(name, 200), current.at("source").get<std::string>(),
+                                        current.at("id").get<std::string>()));
+  }
+  auto detail = differences(before, patch);
+  const auto headers = resolve_headers(current.at("headers"), wanted.at("headers"));
+  if (!headers) {
+    plan.warnings.push_back(
+        fmt::format("subscription {} keeps its headers; {}", one_line(name, 200), headers.error().context));
+  } else if (!differences(current.at("headers"), *headers).empty()) {
+    patch["headers"] = *headers;
+    detail += detail.empty() ? "headers" : ", headers"; // their values stay out of the plan
+  }
+  if (patch.empty()) return;
+  plan.steps.push_back(
+      {"change", "subscription", name, std::move(detail), "PATCH", subscription_step_path(current), std::move(patch)});
+}
+
+void plan_subscriptions(const definitions& current, const definitions& wanted, const apply_options& options,
+                        apply_plan& plan) {
+  if (!wanted.subscriptions || !current.subscriptions) return;
+  for (const auto& [name, subscription] : *current.subscriptions) {
+    if (wanted.subscriptions->contains(name)) continue;
+    if (options.prune)
+      plan.steps.push_back({"delete", "subscription", name, "with its undelivered messages", "DELETE",
+                            subscription_step_path(subscription), nullptr});
+    else
+      ++plan.not_in_file;
+  }
+  for (const auto& [name, subscription] : *wanted.subscriptions) {
+    if (const auto found = current.subscriptions->find(name); found != current.subscriptions->end())
+      plan_existing_subscription(found->second, subscription, plan);
+    else
+      plan_new_subscription(subscription, options, plan);
+  }
+}
+
 } // namespace
 
 apply_plan plan_apply(const definitions& current, const definitions& wanted, const apply_options& options) {
   apply_plan plan;
   plan_tenants(current, wanted, options, plan);
   plan_queues(current, wanted, options, plan);
+  plan_subscriptions(current, wanted, options, plan); // after the queues, because it inherits their `groups`
   plan_keys(current, wanted, options, plan);
   return plan;
 }

@@ -1,4 +1,4 @@
-// `burrow export` and `burrow apply`: tenants, keys and queue settings as a file.
+// `burrow export` and `burrow apply`: tenants, keys, queue settings and subscriptions as a file.
 #include "actors/common/whole_file.hpp"
 #include "node/base/files/operator_key.hpp"
 #include "node/base/files/private_file.hpp"
@@ -6,6 +6,7 @@
 #include "node/base/settings/plain_text.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
+#include "node/cli/cluster_reader.hpp"
 #include "node/cli/progress.hpp"
 #include "node/cli/transfer/definitions.hpp"
 
@@ -16,7 +17,6 @@
 #include <algorithm>
 #include <ctime>
 #include <filesystem>
-#include <functional>
 
 namespace burrow {
 namespace {
@@ -25,30 +25,23 @@ namespace {
 class definitions_reader {
  public:
   definitions_reader(cli_client& client, bool shows_progress)
-      : client_(client)
+      : cluster_(client)
       , bar_("reading queue settings", shows_progress, "queues") {
-    client_.retry(cli_client::retries::all);
+    client.retry(cli_client::retries::all);
   }
 
   /// Sets `code` on failure.
   std::optional<definitions> read(int& code) {
     definitions out;
-    if (all_nodes_upgraded() && read_identities(out) && read_queues(out)) return out;
-    code = client_.code() != exit_done ? client_.code() : code_;
+    if (all_nodes_upgraded() && read_identities(out) && read_accounts(out) && read_settings(out)) return out;
+    code = code_ != exit_done ? code_ : cluster_.code();
     return std::nullopt;
   }
 
  private:
-  using item_reader = std::function<bool(const cli_json&)>;
-
-  std::optional<cli_json> get(const std::string& target) {
-    const auto reply = client_.call("GET", target);
-    return reply ? parse_answer(*reply) : std::nullopt;
-  }
-
   /// A shard that 0.1.0 leads would leave out the accounts that have no messages.
   bool all_nodes_upgraded() {
-    const auto state = get("/admin/v1/upgrade");
+    const auto state = cluster_.get("/admin/v1/upgrade");
     if (!state) return false;
     for (const auto& node : state->at("nodes")) {
       if (node.at("alive") == false || text_of(node, "program") != "0.1.0") continue;
@@ -56,22 +49,6 @@ class definitions_reader {
       return false;
     }
     return true;
-  }
-
-  /// `target` ends with ? or &.
-  bool each_item(const std::string& target, const char* list, const item_reader& take) {
-    for (std::string after;;) {
-      const auto page = get(after.empty() ? target.substr(0, target.size() - 1) : target + "after=" + after);
-      if (!page) return false;
-      if (!page->value("exact", true)) {
-        code_ = cli_error(exit_unreachable, "some shards did not respond; retry when burrow status shows no problem");
-        return false;
-      }
-      for (const auto& item : page->at(list))
-        if (!take(item)) return false;
-      if (!page->value("next", cli_json()).is_string()) return true;
-      after = url_segment(text_of(*page, "next"));
-    }
   }
 
   bool read_identities(definitions& out) {
@@ -82,55 +59,53 @@ class definitions_reader {
         deleted_.push_back(text_of(tenant, "tenant"));
       else
         tenants.emplace(text_of(tenant, "tenant"), tenant_definition(tenant));
-      return true;
     };
     const auto add_live_key = [&](const cli_json& key) {
       const bool of_service = key.at("role") == "operator" || key.at("role") == "monitor";
       if (of_service || (key.at("tenant").is_string() && tenants.contains(text_of(key, "tenant"))))
         keys.push_back(key_definition(key));
-      return true;
     };
-    return each_item("/admin/v1/tenants?", "tenants", add_live_tenant) &&
-           each_item("/admin/v1/keys?", "keys", add_live_key);
+    return cluster_.each_item("/admin/v1/tenants?", "tenants", add_live_tenant) &&
+           cluster_.each_item("/admin/v1/keys?", "keys", add_live_key);
   }
 
-  bool read_queues(definitions& out) {
-    std::vector<std::string> names;
-    const auto add_account = [&](const cli_json& item) {
-      const auto account = text_of(item, "account");
-      return std::ranges::count(deleted_, account) > 0 || list_configured(account, names);
-    };
-    if (!each_item("/admin/v1/usage?include_empty=true&", "accounts", add_account)) return false;
-    auto& queues = out.queues.emplace();
-    for (const auto& name : names) {
-      const auto path = queue_path(name);
-      const auto all = path ? get(*path + "/~settings?detail=full") : std::nullopt;
-      if (!all) return false;
-      auto& own = queues[name] = cli_json::object();
-      for (const auto& setting : all->items())
-        if (setting.value().at("from") == "queue") own[setting.key()] = setting.value().at("value");
-      bar_.show(queues.size(), names.size());
+  /// Reads the subscriptions, and the names of the queues that have settings.
+  bool read_accounts(definitions& out) {
+    const auto accounts = cluster_.accounts();
+    if (!accounts) return false;
+    auto& subscriptions = out.subscriptions.emplace();
+    for (const auto& account : *accounts) {
+      if (std::ranges::count(deleted_, account) > 0) continue;
+      const auto listing = cluster_.account(account);
+      if (!listing) return false;
+      configured_.insert(configured_.end(), listing->configured.begin(), listing->configured.end());
+      for (const auto& subscription : listing->subscriptions) {
+        const auto item = subscription_definition(subscription);
+        subscriptions.emplace(subscription_name(item), item);
+      }
     }
     return true;
   }
 
-  bool list_configured(const std::string& account, std::vector<std::string>& names) {
-    const auto first = fmt::format("/v1.0/{}?include_empty=true&detail=full&on_empty=200", url_segment(account));
-    for (auto target = first;;) {
-      const auto reply = client_.call("GET", target);
-      const auto page = reply ? parse_answer(*reply) : std::nullopt;
-      if (!reply || !page) return false;
-      for (const auto& item : *page)
-        if (item.at("has_settings") == true) names.push_back(account + '/' + text_of(item, "id"));
-      if (reply->field("link").empty()) return true;
-      target = first + "&cursor=" + url_segment(reply->field("burrow-cursor"));
+  bool read_settings(definitions& out) {
+    auto& queues = out.queues.emplace();
+    for (const auto& name : configured_) {
+      const auto path = queue_path(name);
+      const auto all = path ? cluster_.get(*path + "/~settings?detail=full") : std::nullopt;
+      if (!all) return false;
+      auto& own = queues[name] = cli_json::object();
+      for (const auto& setting : all->items())
+        if (setting.value().at("from") == "queue") own[setting.key()] = setting.value().at("value");
+      bar_.show(queues.size(), configured_.size());
     }
+    return true;
   }
 
-  cli_client& client_;
+  cluster_reader cluster_;
   progress_bar bar_;
-  std::vector<std::string> deleted_; ///< tenants that are being removed
-  int code_ = exit_failed;
+  std::vector<std::string> deleted_;    ///< tenants that are being removed
+  std::vector<std::string> configured_; ///< ACCOUNT/QUEUE
+  int code_ = exit_done;
 };
 
 int export_definitions(const cli_context& context) {
@@ -168,8 +143,23 @@ void print_apply_plan(const cli_context& context, const apply_plan& plan) {
                rows.empty() ? "no changes\n" : table_text({"ACTION", "KIND", "NAME", "DETAIL"}, rows, context.heads));
   for (const auto& warning : plan.warnings) fmt::print(stderr, "warning: {}\n", one_line(warning, 400));
   if (plan.not_in_file > 0 && !context.quiet)
-    fmt::print(stderr, "keys and queues that are not in the file: {}; they are kept unless you pass --prune\n",
+    fmt::print(stderr, "keys, queues and subscriptions not in the file: {}; they are kept unless you pass --prune\n",
                plan.not_in_file);
+}
+
+/// Writes the secret of a new key or webhook into the directory of --keys-to. Returns the exit code.
+int save_new_secret(const cli_context& context, const apply_step& step, const cli_json& created) {
+  const bool is_key = step.kind == "key";
+  if (!created.contains(is_key ? "token" : "secret")) return exit_done;
+  const auto id = text_of(created, "id");
+  const auto file = fmt::format("{}/{}.{}", context.option("keys-to"), url_segment(id), is_key ? "key" : "secret");
+  const auto text = is_key ? text_of_key({"", text_of(created, "token")}) : text_of(created, "secret") + '\n';
+  if (const auto written = write_private_file(file, text); !written)
+    return cli_error(exit_failed, fmt::format("{0}; the {1} {2} was created, but its secret is lost: delete the {1}",
+                                              written.error().context, step.kind, id));
+  if (!context.quiet)
+    fmt::print(stderr, "the {} for {} is in {}\n", is_key ? "key" : "secret", one_line(step.name, 80), file);
+  return exit_done;
 }
 
 /// Returns the exit code.
@@ -182,14 +172,8 @@ int run_apply_step(const cli_context& context, cli_client& client, const apply_s
   if (step.method != "POST") return exit_done;
   const auto done = parse_answer(*reply);
   if (!done) return exit_failed;
-  if (done->contains("token")) {
-    const auto file = fmt::format("{}/{}.key", context.option("keys-to"), url_segment(text_of(*done, "id")));
-    if (const auto written = write_private_file(file, text_of_key({"", text_of(*done, "token")})); !written)
-      return cli_error(exit_failed, fmt::format("{}; the key {} was created, but its secret is lost: delete the key",
-                                                written.error().context, text_of(*done, "id")));
-    if (!context.quiet) fmt::print(stderr, "the key for {} is in {}\n", one_line(step.name, 80), file);
-  }
-  return warn_of_missing(*done);
+  const int code = save_new_secret(context, step, *done);
+  return code != exit_done ? code : warn_of_missing(*done);
 }
 
 /// Stops at the first failure, because later steps may depend on it.
@@ -237,8 +221,8 @@ constexpr cli_flag export_definitions_flags[] = {{"out", "FILE", "Replace this f
 constexpr cli_flag apply_definitions_flags[] = {
     {"file", "FILE", "The definitions, or - for standard input; also -f. Required."},
     {"dry-run", "", "Show the plan and change nothing."},
-    {"prune", "", "Also delete keys and queue settings that are not in the file. Tenants and messages are kept."},
-    {"keys-to", "DIR", "Create missing keys and write their new secrets here. Default: only report them."},
+    {"prune", "", "Also delete keys, queue settings and subscriptions that are not in the file. Tenants and messages are kept, except for the backlog of a deleted subscription."},
+    {"keys-to", "DIR", "Create missing keys and webhooks, and write their new secrets here. Default: only report them."},
 };
 
 } // namespace
@@ -246,9 +230,8 @@ constexpr cli_flag apply_definitions_flags[] = {
 std::vector<cli_command> definition_commands() {
   return {
       {"export", "burrow export [--out FILE]",
-       "Write tenants, their limits, key descriptions and queue settings as JSON. The output contains no secrets and "
-       "no "
-       "messages.",
+       "Write tenants, their limits, key descriptions, queue settings and subscriptions as JSON. The output contains "
+       "no secrets and no messages.",
        "  burrow export --out cluster.json\n", export_definitions_flags, 0, 0, export_definitions},
       {"apply", "burrow apply -f FILE [--dry-run] [--prune] [--keys-to DIR]",
        "Make the cluster match a file of burrow export. The command shows its plan and asks before it changes "

@@ -3,6 +3,7 @@
 #include "actors/gateway/api/names.hpp"
 #include "actors/gateway/text/json_document.hpp"
 #include "actors/gateway/text/json_syntax.hpp"
+#include "actors/gateway/webhooks/retry.hpp"
 #include "cluster/identity/credential.hpp"
 #include "cluster/queue/schema/settings_table.hpp"
 #include "node/base/text.hpp"
@@ -28,6 +29,15 @@ definition key_defaults() {
           {"label", ""},   {"certificate", nullptr}, {"expires", nullptr}, {"disabled", false}};
 }
 definition queue_defaults() { return {{"queue", ""}, {"settings", definition::object()}}; }
+definition subscription_defaults() {
+  return {{"source", ""},           {"url", nullptr},
+          {"queue", nullptr},       {"headers", definition::object()},
+          {"dead_letter", nullptr}, {"max_attempts", webhooks::attempts_default},
+          {"format", "raw"},        {"paused", false},
+          {"expires", nullptr}};
+}
+/// The fields of a subscription that apply only to a URL.
+constexpr const char* webhook_only_fields[] = {"url", "headers", "dead_letter", "max_attempts", "format"};
 
 definition with_defaults(const definition& item, definition out) {
   for (const auto& field : out.items())
@@ -95,6 +105,12 @@ std::string settings_mistake(const definition& settings) {
 
 bool is_definition_name(std::string_view name) { return name_problem(name).empty(); }
 
+bool is_full_queue_name(const std::string& name) {
+  const auto slash = name.find('/');
+  return slash != std::string::npos && is_definition_name(name.substr(0, slash)) &&
+         is_definition_name(name.substr(slash + 1));
+}
+
 std::string add_tenant(definitions& to, definition item) {
   const std::string name = item.at("tenant");
   if (!is_definition_name(name)) return "tenant must be a valid account name";
@@ -114,12 +130,36 @@ std::string add_key(definitions& to, definition item) {
 
 std::string add_queue(definitions& to, definition item) {
   const std::string name = item.at("queue");
-  const auto slash = name.find('/');
-  if (slash == std::string::npos || !is_definition_name(name.substr(0, slash)) ||
-      !is_definition_name(name.substr(slash + 1)))
-    return "queue must be a valid ACCOUNT/QUEUE";
+  if (!is_full_queue_name(name)) return "queue must be a valid ACCOUNT/QUEUE";
   if (const auto why = settings_mistake(item.at("settings")); !why.empty()) return name + ": " + why;
   return to.queues->emplace(name, std::move(item.at("settings"))).second ? "" : name + " is listed twice";
+}
+
+std::string add_subscription(definitions& to, definition item) {
+  if (!is_full_queue_name(item.at("source").get<std::string>())) return "source must be a valid ACCOUNT/QUEUE";
+  if (item.at("url").is_null() == item.at("queue").is_null()) return "specify either url or queue";
+  const auto defaults = subscription_defaults();
+  for (const auto* const field : webhook_only_fields)
+    if (item.at("url").is_null() && item.at(field) != defaults.at(field)) return fmt::format("{} needs url", field);
+  for (const auto* const field : {"queue", "dead_letter"})
+    if (item.at(field).is_string() && !is_definition_name(item.at(field).get<std::string>()))
+      return fmt::format("{} must be a valid queue name, without the account", field);
+  for (const auto& value : item.at("headers"))
+    if (!value.is_string() && !value.is_null()) return "the value of a header must be a string or null";
+  if (item.at("format") != "raw" && item.at("format") != "zaqar") return "format must be raw or zaqar";
+  const auto name = subscription_name(item);
+  return to.subscriptions->emplace(name, std::move(item)).second ? "" : one_line(name, 200) + " is listed twice";
+}
+
+/// Headers often carry credentials, so the file has only their names.
+definition exported_subscription(definition item) {
+  for (auto& value : item.at("headers")) value = nullptr;
+  item.erase("id");
+  if (item.at("url").is_string())
+    item.erase("queue");
+  else
+    for (const auto* const field : webhook_only_fields) item.erase(field);
+  return item;
 }
 
 std::string section_mistake(const definition& file, const char* section, const definition& defaults,
@@ -140,6 +180,20 @@ std::string section_mistake(const definition& file, const char* section, const d
 definition tenant_definition(const definition& tenant) { return with_defaults(tenant, tenant_defaults()); }
 definition key_definition(const definition& key) { return with_defaults(key, key_defaults()); }
 
+definition subscription_definition(const definition& subscription) {
+  auto out = with_defaults(subscription, subscription_defaults());
+  out["source"] = subscription.at("account").get<std::string>() + '/' + subscription.at("source").get<std::string>();
+  if (out.at("max_attempts").is_null()) out["max_attempts"] = webhooks::attempts_default;
+  out["id"] = subscription.at("id");
+  return out;
+}
+
+std::string subscription_name(const definition& subscription) {
+  const auto& url = subscription.at("url");
+  return fmt::format("{} -> {}", subscription.at("source").get<std::string>(),
+                     url.is_string() ? url.get<std::string>() : "queue " + subscription.at("queue").get<std::string>());
+}
+
 std::string definitions_text(const definitions& all) {
   definition out{{"burrow_definitions", definitions_format}};
   if (all.tenants) {
@@ -150,6 +204,10 @@ std::string definitions_text(const definitions& all) {
   if (all.queues) {
     auto& list = out["queues"] = definition::array();
     for (const auto& [name, settings] : *all.queues) list.push_back({{"queue", name}, {"settings", settings}});
+  }
+  if (all.subscriptions) {
+    auto& list = out["subscriptions"] = definition::array();
+    for (const auto& entry : *all.subscriptions) list.push_back(exported_subscription(entry.second));
   }
   return out.dump(2) + '\n';
 }
@@ -163,11 +221,13 @@ result<definitions> parse_definitions(std::string_view text) {
   if (file.contains("tenants")) out.tenants.emplace();
   if (file.contains("keys")) out.keys.emplace();
   if (file.contains("queues")) out.queues.emplace();
+  if (file.contains("subscriptions")) out.subscriptions.emplace();
   const auto list = definition::array();
-  auto why = field_mistake(file, {{"burrow_definitions", 1U}, {"tenants", list}, {"keys", list}, {"queues", list}});
+  auto why = field_mistake(file, {{"burrow_definitions", 1U}, {"tenants", list}, {"keys", list}, {"queues", list}, {"subscriptions", list}});
   if (why.empty()) why = section_mistake(file, "tenants", tenant_defaults(), add_tenant, out);
   if (why.empty()) why = section_mistake(file, "keys", key_defaults(), add_key, out);
   if (why.empty()) why = section_mistake(file, "queues", queue_defaults(), add_queue, out);
+  if (why.empty()) why = section_mistake(file, "subscriptions", subscription_defaults(), add_subscription, out);
   if (!why.empty()) return error{errc::invalid_parameter, std::move(why)};
   return out;
 }

@@ -20,11 +20,17 @@ struct definitions {
   std::optional<std::map<std::string, json>> tenants; ///< by name; each has all fields of tenant_definition()
   std::optional<std::vector<json>> keys;              ///< each has all fields of key_definition()
   std::optional<std::map<std::string, json>> queues;  ///< the queue's own settings, by ACCOUNT/QUEUE
+  /// By subscription_name(); each has all fields of subscription_definition().
+  std::optional<std::map<std::string, json>> subscriptions;
 };
 
 /// The fields that the file keeps of a tenant or key of the admin API, with defaults for those that are missing.
 [[nodiscard]] definitions::json tenant_definition(const definitions::json& tenant);
 [[nodiscard]] definitions::json key_definition(const definitions::json& key);
+/// The same for a subscription of cluster_reader. It keeps the id and the values of headers, which the file omits.
+[[nodiscard]] definitions::json subscription_definition(const definitions::json& subscription);
+/// `ACCOUNT/QUEUE -> TARGET`. This identifies a subscription in any cluster, because a queue has each target once.
+[[nodiscard]] std::string subscription_name(const definitions::json& subscription);
 
 [[nodiscard]] std::string definitions_text(const definitions& all);
 /// Error: invalid_parameter, which names the first wrong item.
@@ -33,7 +39,7 @@ struct definitions {
 /// One request.
 struct apply_step {
   std::string action; ///< create, change or delete
-  std::string kind;   ///< tenant, key or queue
+  std::string kind;   ///< tenant, key, queue or subscription
   std::string name, detail;
   std::string method, path;
   definitions::json body; ///< null if there is none
@@ -42,12 +48,12 @@ struct apply_step {
 struct apply_plan {
   std::vector<apply_step> steps;     ///< in the order in which they must run
   std::vector<std::string> warnings; ///< differences that the steps leave
-  std::size_t not_in_file = 0;       ///< keys and queue settings that --prune would delete
+  std::size_t not_in_file = 0;       ///< keys, queue settings and subscriptions that --prune would delete
 };
 
 struct apply_options {
   bool prune = false;
-  bool creates_secrets = false; ///< whether there is a place for the secrets of new keys
+  bool creates_secrets = false; ///< whether there is a place for the secrets of new keys and webhooks
   std::int64_t now_unix = 0;
 };
 

@@ -12,11 +12,13 @@ import { leader } from "./queue_leader";
 import { settings } from "./queue_settings";
 import { purgeDialog, put } from "./queue_dialogs";
 import { why, type Rules } from "./queue_state";
+import { subscriptions } from "./subscriptions";
 import { purgeTask, redriveTask, type Task } from "./tasks";
 
 const tabs: [string, string][] = [
   ["", "Queue"],
   ["messages", "Messages"],
+  ["subscriptions", "Subscriptions"],
   ["settings", "Settings"],
 ];
 
@@ -62,7 +64,7 @@ export function queue(at: Place) {
   const nav = (
     <nav class="tabs" aria-label="Queue pages">
       {tabs
-        .filter(([id]) => id !== "settings" || may("manage"))
+        .filter(([id]) => id === "" || id === "messages" || may("manage"))
         .map(([id, text]) => (
           <a href={link(["queue", account, name, ...(id ? [id] : [])])} aria-current={id === tab ? "page" : false}>
             {text}
@@ -127,7 +129,9 @@ export function queue(at: Place) {
       ? messages(at, account, name)
       : tab === "settings"
         ? settings(at, account, name)
-        : overview(at, account, name, figures.root);
+        : tab === "subscriptions"
+          ? subscriptions(at, account, name)
+          : overview(at, account, name, figures.root);
   return (
     <div>
       {head}

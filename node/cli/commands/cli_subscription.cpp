@@ -1,0 +1,379 @@
+// `burrow subscription`: copies of a queue's messages for other queues and for webhooks.
+#include "actors/common/whole_file.hpp"
+#include "node/base/files/private_file.hpp"
+#include "node/base/settings/plain_text.hpp"
+#include "node/base/text.hpp"
+#include "node/cli/cli_client.hpp"
+#include "node/cli/cluster_reader.hpp"
+#include "node/cli/progress.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <iterator>
+
+namespace burrow {
+namespace {
+
+constexpr std::uint64_t subscription_ttl_max = 315'360'000, subscription_attempts_max = 1000;
+
+// ---- output
+
+std::string subscription_target(const cli_json& subscription) {
+  return subscription.at("url").is_string() ? text_of(subscription, "url") : "queue " + text_of(subscription, "queue");
+}
+
+std::string subscription_source(const cli_json& subscription) {
+  return text_of(subscription, "account") + '/' + text_of(subscription, "source");
+}
+
+const char* subscription_state(const cli_json& subscription) {
+  if (subscription.at("paused") == true) return "paused";
+  const auto& attempt = subscription.at("last_attempt");
+  return attempt.is_object() && count_in(attempt, "status") / 100 != 2 ? "failing" : "active";
+}
+
+/// The receiver's status, or the reason why there was none.
+std::string last_attempt_result(const cli_json& subscription) {
+  const auto& attempt = subscription.at("last_attempt");
+  if (!attempt.is_object()) return "-";
+  return attempt.at("status").is_number() ? number_of(attempt, "status") : text_of(attempt, "error");
+}
+
+std::uint64_t backlog_size(const cli_json& subscription) {
+  const auto& backlog = subscription.at("backlog");
+  return count_in(backlog, "waiting") + count_in(backlog, "retrying") + count_in(backlog, "in_flight");
+}
+
+void print_subscription(const cli_json& subscription) {
+  const auto line = [](const char* name, const std::string& value) {
+    fmt::print("{:16}{}\n", name, one_line(value, 2048));
+  };
+  const auto& backlog = subscription.at("backlog");
+  line("id", text_of(subscription, "id"));
+  line("source", subscription_source(subscription));
+  line("target", subscription_target(subscription));
+  line("state", subscription_state(subscription));
+  line("backlog", fmt::format("{} waiting, {} retrying, {} in flight", human_count(count_in(backlog, "waiting")),
+                              human_count(count_in(backlog, "retrying")), human_count(count_in(backlog, "in_flight"))));
+  if (const auto& attempt = subscription.at("last_attempt"); attempt.is_object())
+    line("last attempt", fmt::format("{} at {}", last_attempt_result(subscription), text_of(attempt, "time")));
+  if (subscription.at("url").is_string()) {
+    const bool keeps_failed = subscription.at("dead_letter").is_string();
+    line("on failure", fmt::format("{} after {}", keeps_failed ? "move to " + text_of(subscription, "dead_letter") : "drop",
+                                   human_count(count_in(subscription, "max_attempts"), "attempt")));
+    std::vector<std::string> names; // the values are often credentials
+    for (const auto& header : subscription.at("headers").items()) names.push_back(header.key());
+    if (!names.empty()) line("headers", fmt::format("{}", fmt::join(names, ", ")));
+    line("format", text_of(subscription, "format"));
+  }
+  line("delivery queue", text_of(subscription, "account") + '/' + text_of(subscription, "delivery_queue"));
+  line("created", text_of(subscription, "created"));
+  if (subscription.at("expires").is_string()) line("expires", text_of(subscription, "expires"));
+  if (subscription.at("previous_secret_expires").is_string())
+    line("old secret", "signs until " + text_of(subscription, "previous_secret_expires"));
+}
+
+/// Prints the subscription in a response. A new secret is printed too, or written to --out.
+int print_subscription_reply(const cli_context& context, const http_reply& reply) {
+  const auto fields = parse_answer(reply);
+  if (!fields) return exit_failed;
+  auto subscription = cli_json::object({{"account", context.words[0].substr(0, context.words[0].find('/'))}});
+  subscription.update(*fields);
+  const bool saves_secret = subscription.contains("secret") && context.has("out");
+  if (saves_secret) {
+    if (const auto written = write_private_file(context.option("out"), text_of(subscription, "secret") + '\n'); !written)
+      return cli_error(exit_failed,
+                       fmt::format("{}; subscription {} has a new secret, which is lost: run burrow subscription rotate",
+                                   written.error().context, text_of(subscription, "id")));
+    subscription.erase("secret");
+  }
+  if (print_json_list(context, subscription)) return exit_done;
+  print_subscription(subscription);
+  if (saves_secret) fmt::print("secret          in {}\n", context.option("out"));
+  if (subscription.contains("secret"))
+    fmt::print("secret          {}   (shown only once)\n", text_of(subscription, "secret"));
+  return exit_done;
+}
+
+void print_subscription_list(const cli_context& context, const std::vector<cli_json>& subscriptions) {
+  if (print_json_list(context, cli_json(subscriptions))) return;
+  std::vector<std::vector<std::string>> rows;
+  for (const auto& one : subscriptions)
+    rows.push_back({one_line(subscription_source(one), 60), text_of(one, "id"), subscription_state(one),
+                    human_count(backlog_size(one)), one_line(last_attempt_result(one), 30),
+                    one_line(subscription_target(one), 80)});
+  if (!rows.empty())
+    fmt::print("{}", table_text({"SOURCE", "ID", "STATE", "BACKLOG", "LAST STATUS", "TARGET"}, rows, context.heads));
+  else if (!context.quiet)
+    fmt::print(stderr, "no subscriptions\n");
+}
+
+// ---- requests. A function that returns false or nothing has printed the error.
+
+/// The path of the subscription that the arguments name, or of the queue's list if they have no id.
+std::optional<std::string> subscription_path(const cli_context& context) {
+  const auto queue = queue_path(context.words[0]);
+  if (!queue) return std::nullopt;
+  if (context.words.size() == 1) return *queue + "/~subscriptions";
+  if (!context.words[1].empty()) return *queue + "/~subscriptions/" + url_segment(context.words[1]);
+  cli_error(exit_usage, "ID is empty; burrow subscription list shows the ids");
+  return std::nullopt;
+}
+
+/// Sends one request and prints the subscription that it returns. `body` is null if there is none.
+int request_subscription(const cli_context& context, const char* method, const cli_json& body, const char* suffix = "") {
+  const auto path = subscription_path(context);
+  if (!path) return exit_usage;
+  int code = exit_done;
+  auto client = cli_client::make(context, code);
+  if (!client) return code;
+  const auto reply = body.is_null() ? client->call(method, *path) : client->send_json(method, *path + suffix, body);
+  return reply ? print_subscription_reply(context, *reply) : client->code();
+}
+
+bool add_subscription_headers(const cli_context& context, cli_json& body) {
+  if (!context.has("header")) return true;
+  auto headers = cli_json::object();
+  for (const auto& [flag, text] : context.options) {
+    if (flag != "header" || text.empty()) continue;
+    const auto colon = text.find(':');
+    if (colon == 0 || colon == std::string::npos) {
+      cli_error(exit_usage, "--header must be 'NAME: VALUE'");
+      return false;
+    }
+    headers[text.substr(0, colon)] = text.substr(std::min(text.find_first_not_of(' ', colon + 1), text.size()));
+  }
+  body["headers"] = std::move(headers);
+  return true;
+}
+
+bool add_subscription_secret(const cli_context& context, cli_json& body) {
+  if (!context.has("secret-file")) return true;
+  const auto path = context.option("secret-file");
+  const auto bytes = path == "-" ? read_to_end(STDIN_FILENO) : read_whole_file(path);
+  if (!bytes) {
+    cli_error(exit_usage, fmt::format("--secret-file: cannot read {}: {}", path, bytes.error().context));
+    return false;
+  }
+  const auto text = plain_text(*bytes);
+  body["secret"] = text.substr(0, text.find_last_not_of(" \n") + 1);
+  return true;
+}
+
+/// The fields that the flags of `create` and `set` name. The node checks their values.
+std::optional<cli_json> subscription_fields(const cli_context& context) {
+  auto body = cli_json::object();
+  for (const char* flag : {"url", "queue"})
+    if (context.has(flag)) body[flag] = context.option(flag);
+  if (const auto queue = context.option("dead-letter"); context.has("dead-letter"))
+    body["dead_letter"] = queue.empty() ? cli_json() : cli_json(queue);
+  if (context.has("max-attempts")) body["max_attempts"] = context.number("max-attempts", 0, 1, subscription_attempts_max);
+  if (const auto ttl = context.seconds("ttl", 0, 0, subscription_ttl_max); context.has("ttl"))
+    body["ttl"] = ttl == 0 ? cli_json() : cli_json(ttl);
+  if (context.has("paused")) body["paused"] = true;
+  if (!add_subscription_headers(context, body) || !add_subscription_secret(context, body)) return std::nullopt;
+  return body;
+}
+
+/// The subscriptions of the queue or account that the arguments name, or else of all accounts.
+std::optional<std::vector<cli_json>> subscriptions_in_scope(const cli_context& context, cli_client& client, int& code) {
+  cluster_reader reader(client);
+  const auto fail = [&] {
+    code = reader.code();
+    return std::nullopt;
+  };
+  if (const auto slash = context.words.empty() ? std::string::npos : context.words[0].find('/');
+      slash != std::string::npos) {
+    code = exit_usage;
+    if (!queue_path(context.words[0])) return std::nullopt;
+    auto found = reader.subscriptions(context.words[0].substr(0, slash), context.words[0].substr(slash + 1));
+    if (!found) return fail();
+    return found;
+  }
+  if (!context.words.empty() && context.words[0].empty()) {
+    code = cli_error(exit_usage, "ACCOUNT is empty");
+    return std::nullopt;
+  }
+  const auto accounts = context.words.empty() ? reader.accounts() : std::optional{context.words};
+  if (!accounts) return fail();
+  std::vector<cli_json> all;
+  progress_bar bar("reading subscriptions", !context.quiet && accounts->size() > 1, "accounts");
+  std::uint64_t done = 0;
+  for (const auto& account : *accounts) {
+    auto listing = reader.account(account);
+    if (!listing) return fail();
+    std::ranges::move(listing->subscriptions, std::back_inserter(all));
+    bar.show(++done, accounts->size());
+  }
+  return all;
+}
+
+// ---- commands
+
+int create_subscription(const cli_context& context) {
+  if (context.has("url") == context.has("queue"))
+    return cli_error(exit_usage, "specify either --url URL or --queue QUEUE");
+  for (const char* flag : {"header", "dead-letter", "max-attempts", "secret-file", "out"})
+    if (context.has(flag) && context.has("queue"))
+      return cli_error(exit_usage, fmt::format("--{} needs --url; it does not apply to a queue", flag));
+  const auto body = subscription_fields(context);
+  return body ? request_subscription(context, "POST", *body) : exit_usage;
+}
+
+int set_subscription(const cli_context& context) {
+  const auto body = subscription_fields(context);
+  if (!body) return exit_usage;
+  if (body->empty()) return cli_error(exit_usage, "nothing to change; see burrow subscription set --help");
+  return request_subscription(context, "PATCH", *body);
+}
+
+int show_subscription(const cli_context& context) { return request_subscription(context, "GET", nullptr); }
+
+int rotate_subscription(const cli_context& context) {
+  auto body = cli_json::object();
+  return add_subscription_secret(context, body) ? request_subscription(context, "POST", body, "/~rotate") : exit_usage;
+}
+
+int list_subscriptions_command(const cli_context& context) {
+  int code = exit_done;
+  auto client = cli_client::make(context, code);
+  if (!client) return code;
+  const auto all = subscriptions_in_scope(context, *client, code);
+  if (!all) return code;
+  print_subscription_list(context, *all);
+  return exit_done;
+}
+
+int set_all_paused(const cli_context& context, bool paused) {
+  int code = exit_done;
+  auto client = cli_client::make(context, code);
+  if (!client) return code;
+  auto all = subscriptions_in_scope(context, *client, code);
+  if (!all) return code;
+  std::erase_if(*all, [&](const cli_json& one) { return one.at("paused") == paused; });
+  const auto question = fmt::format("This {} {}.", paused ? "pauses" : "resumes", human_count(all->size(), "subscription"));
+  if (!all->empty() && !cli_confirm(context, question)) return exit_refused;
+  client->retry(cli_client::retries::all);
+  client->allow_404(); // it has expired or was deleted meanwhile
+  std::vector<cli_json> changed;
+  for (auto& one : *all) {
+    const auto path = fmt::format("/v1.0/{}/{}/~subscriptions/{}", url_segment(text_of(one, "account")),
+                                  url_segment(text_of(one, "source")), url_segment(text_of(one, "id")));
+    const auto reply = client->send_json("PATCH", path, {{"paused", paused}});
+    if (!reply)
+      return cli_error(client->code(), fmt::format("{} of {} subscriptions were changed. Fix the cause and repeat the command",
+                                                   changed.size(), all->size()));
+    if (reply->status == 404) continue;
+    one["paused"] = paused;
+    changed.push_back(std::move(one));
+  }
+  print_subscription_list(context, changed);
+  return exit_done;
+}
+
+int set_subscription_paused(const cli_context& context, bool paused) {
+  if (context.has("all") == (context.words.size() == 2))
+    return cli_error(exit_usage, "specify either ACCOUNT/QUEUE and ID, or --all");
+  if (context.has("all")) return set_all_paused(context, paused);
+  return request_subscription(context, "PATCH", {{"paused", paused}});
+}
+
+int pause_subscription(const cli_context& context) { return set_subscription_paused(context, true); }
+int resume_subscription(const cli_context& context) { return set_subscription_paused(context, false); }
+
+int delete_subscription(const cli_context& context) {
+  const auto path = subscription_path(context);
+  if (!path) return exit_usage;
+  int code = exit_done;
+  auto client = cli_client::make(context, code);
+  if (!client) return code;
+  const auto reply = client->call("GET", *path);
+  if (!reply) return client->code();
+  const auto subscription = parse_answer(*reply);
+  if (!subscription) return exit_failed;
+  const auto what = fmt::format("the subscription of {} and its {}", one_line(subscription_target(*subscription), 80),
+                                human_count(backlog_size(*subscription), "undelivered message"));
+  if (!cli_confirm(context, fmt::format("This deletes {}.", what))) return exit_refused;
+  if (!client->call("DELETE", *path)) return client->code();
+  const cli_json outcome{{"id", text_of(*subscription, "id")}, {"deleted", true}};
+  if (!print_json_list(context, outcome) && !context.quiet) fmt::print("deleted {}\n", what);
+  return exit_done;
+}
+
+constexpr cli_flag subscription_secret_flag{
+    "secret-file", "FILE", "Use the whsec_ secret in this file, or - for standard input. Default: generate a secret."};
+constexpr cli_flag subscription_out_flag{"out", "FILE", "Write the secret to a private file. Default: print it."};
+constexpr cli_flag subscription_create_flags[] = {
+    {"url", "URL", "POST each message to this http:// or https:// URL. Required without --queue."},
+    {"queue", "QUEUE", "Copy each message to this queue of the same account. Required without --url."},
+    {"header", "HEADER", "Add 'NAME: VALUE' to each request. Repeat for more headers. Default: none."},
+    {"dead-letter", "QUEUE", "Move a message here after its last failed attempt. Default: drop the message."},
+    {"max-attempts", "N", "Attempts per message, 1 to 1000. Default: 30."},
+    {"ttl", "DURATION", "Delete the subscription after this time, such as 12h. Default: never."},
+    {"paused", "", "Collect messages, but deliver none until the subscription is resumed."},
+    subscription_secret_flag,
+    subscription_out_flag,
+};
+constexpr cli_flag subscription_set_flags[] = {
+    {"url", "URL", "New URL of a webhook. Default: unchanged."},
+    {"header", "HEADER", "Replace all headers with 'NAME: VALUE'. Repeat for more; '' removes all. Default: unchanged."},
+    {"dead-letter", "QUEUE", "Queue for failed messages; '' drops them. Default: unchanged."},
+    {"max-attempts", "N", "Attempts per message, 1 to 1000. Default: unchanged."},
+    {"ttl", "DURATION", "Time from now until the subscription is deleted; 0 means never. Default: unchanged."},
+};
+constexpr cli_flag subscription_rotate_flags[] = {subscription_secret_flag, subscription_out_flag};
+constexpr cli_flag subscription_pause_flags[] = {
+    {"all", "", "Apply to all subscriptions of the queue, of the account, or of the cluster."}};
+
+std::string subscription_example(const char* verb, const char* flags = "") {
+  return fmt::format("  burrow subscription {} shop/orders 01JG8Z3V5T9KQ2M7X4C6B1N0RD{}\n", verb, flags);
+}
+
+} // namespace
+
+std::vector<cli_command> subscription_commands() {
+  return {
+      {"subscription create",
+       "burrow subscription create ACCOUNT/QUEUE --queue QUEUE [--ttl DURATION] [--paused]\n"
+       "burrow subscription create ACCOUNT/QUEUE --url URL [--header HEADER]... [--dead-letter QUEUE] "
+       "[--max-attempts N] [--ttl DURATION] [--paused] [--secret-file FILE] [--out FILE]",
+       "Deliver a copy of each new message to a queue or a URL. The secret that signs the requests to a URL is shown "
+       "only once.",
+       "  burrow subscription create shop/orders --queue audit\n"
+       "  burrow subscription create shop/orders --url https://erp.example/hook --dead-letter orders-failed\n",
+       subscription_create_flags, 1, 1, create_subscription},
+      {"subscription list", "burrow subscription list [ACCOUNT | ACCOUNT/QUEUE]",
+       "List subscriptions with their state and backlog. Without an argument, list those of all accounts.",
+       "  burrow subscription list shop/orders\n  burrow subscription list --output json\n", {}, 0, 1,
+       list_subscriptions_command},
+      {"subscription show", "burrow subscription show ACCOUNT/QUEUE ID",
+       "Show a subscription with its backlog and its last attempt.", subscription_example("show"), {}, 2, 2,
+       show_subscription},
+      {"subscription set",
+       "burrow subscription set ACCOUNT/QUEUE ID [--url URL] [--header HEADER]... [--dead-letter QUEUE] "
+       "[--max-attempts N] [--ttl DURATION]",
+       "Change a subscription. It keeps its backlog and its secret.", subscription_example("set", " --max-attempts 10"),
+       subscription_set_flags, 2, 2, set_subscription},
+      {"subscription pause",
+       "burrow subscription pause ACCOUNT/QUEUE ID\nburrow subscription pause [ACCOUNT | ACCOUNT/QUEUE] --all",
+       "Stop deliveries. New messages are added to the backlog.", subscription_example("pause"),
+       subscription_pause_flags, 0, 2, pause_subscription},
+      {"subscription resume",
+       "burrow subscription resume ACCOUNT/QUEUE ID\nburrow subscription resume [ACCOUNT | ACCOUNT/QUEUE] --all",
+       "Resume deliveries, starting with the backlog.",
+       subscription_example("resume") + "  burrow subscription resume --all     # after a restore\n",
+       subscription_pause_flags, 0, 2, resume_subscription},
+      {"subscription rotate", "burrow subscription rotate ACCOUNT/QUEUE ID [--secret-file FILE] [--out FILE]",
+       "Replace the secret of a webhook. For the next 24 hours, requests are signed with both secrets.",
+       subscription_example("rotate", " --out hook.secret"), subscription_rotate_flags, 2, 2, rotate_subscription},
+      {"subscription delete", "burrow subscription delete ACCOUNT/QUEUE ID",
+       "Delete a subscription and its undelivered messages.", subscription_example("delete"), {}, 2, 2,
+       delete_subscription},
+  };
+}
+
+} // namespace burrow

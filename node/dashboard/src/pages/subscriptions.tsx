@@ -1,0 +1,241 @@
+// The Subscriptions tab of a queue.
+import { again, ask, queuePath } from "../ask";
+import type { native } from "../api";
+import { confirm, order } from "../dialog";
+import { h, Rows, say, tone } from "../dom";
+import { burrow, command, empty, link, Part, type Place } from "../place";
+import { count, full, many, when } from "../text";
+
+type Subscription = native.Subscription;
+interface Source {
+  account: string;
+  name: string; // ACCOUNT/QUEUE
+  path: string; // of its list of subscriptions
+}
+
+const pathOf = (source: Source, s: Subscription) => `${source.path}/${encodeURIComponent(s.id)}`;
+const targetOf = (s: Subscription) => s.url ?? `queue ${s.queue}`;
+const backlogOf = ({ backlog }: Subscription) => backlog.waiting + backlog.retrying + backlog.in_flight;
+const isFailing = ({ last_attempt: last }: Subscription) => !!last && Math.floor((last.status ?? 0) / 100) !== 2;
+
+const showSecret = (secret: string, text: string) =>
+  confirm({
+    title: "New secret",
+    button: "I have saved the secret",
+    text: (
+      <div>
+        <p>{text} It will not be shown again.</p>
+        {command(secret)}
+      </div>
+    ),
+  });
+
+async function create(source: Source) {
+  const field = (placeholder: string) =>
+    (<input type="text" placeholder={placeholder} spellcheck={false} />) as HTMLInputElement;
+  const url = field("https://"),
+    queue = field(""),
+    dead = field("empty to drop them");
+  const forUrl = (
+      <div>
+        <label>URL{url}</label>
+        <label>Queue for messages that cannot be delivered{dead}</label>
+      </div>
+    ),
+    forQueue = <label hidden={true}>Queue in this account{queue}</label>;
+  const kind = (
+    <select
+      onInput={() => {
+        forUrl.hidden = !toUrl();
+        forQueue.hidden = toUrl();
+      }}
+    >
+      <option value="url">A URL (webhook)</option>
+      <option value="queue">Another queue</option>
+    </select>
+  ) as HTMLSelectElement;
+  const toUrl = (): boolean => kind.value === "url";
+  let secret: string | undefined;
+  await confirm({
+    title: `New subscription to ${source.name}`,
+    button: "Create subscription",
+    text: "The target gets a copy of each message that is sent from now on.",
+    form: (
+      <div class="form">
+        <label>Deliver to{kind}</label>
+        {forUrl}
+        {forQueue}
+      </div>
+    ),
+    line: () =>
+      burrow(
+        "subscription",
+        "create",
+        source.name,
+        ...(toUrl() ? ["--url", url.value.trim() || "URL"] : ["--queue", queue.value || "QUEUE"]),
+        ...(toUrl() && dead.value ? ["--dead-letter", dead.value] : []),
+      ),
+    order: async () => {
+      const body = toUrl() ? { url: url.value.trim(), dead_letter: dead.value || null } : { queue: queue.value };
+      const created = await ask<Subscription>(source.path, { method: "POST", body });
+      secret = created.secret;
+      again();
+      return `Subscribed ${targetOf(created)}`;
+    },
+  });
+  if (secret) await showSecret(secret, "The receiver needs this secret to verify the requests.");
+}
+
+async function rotate(source: Source, s: Subscription) {
+  let secret: string | undefined;
+  await confirm({
+    title: "Rotate the secret",
+    button: "Rotate secret",
+    text: `Requests to ${targetOf(s)} are signed with both the new and the current secret for the next 24 hours.`,
+    line: () => burrow("subscription", "rotate", source.name, s.id),
+    order: async () => {
+      secret = (await ask<Subscription>(`${pathOf(source, s)}/~rotate`, { method: "POST", body: {} })).secret;
+      again();
+    },
+  });
+  if (secret) await showSecret(secret, "Give this secret to the receiver within 24 hours.");
+}
+
+const remove = (source: Source, s: Subscription) =>
+  confirm({
+    title: "Delete the subscription",
+    button: "Delete subscription",
+    danger: true,
+    text: `This deletes the subscription of ${targetOf(s)} and its ${many(backlogOf(s), "undelivered message")}.`,
+    line: () => burrow("subscription", "delete", source.name, s.id),
+    order: async () => {
+      await ask(pathOf(source, s), { method: "DELETE" });
+      again();
+      return `Deleted the subscription of ${targetOf(s)}`;
+    },
+  });
+
+/** The second line of a target: where failed messages go, and what ends soon. */
+const notesOf = (s: Subscription) =>
+  [
+    s.url !== null &&
+      `after ${many(s.max_attempts ?? 0, "attempt")}, ${s.dead_letter ? `moved to ${s.dead_letter}` : "dropped"}`,
+    s.format === "zaqar" && "Zaqar format",
+    s.expires && `expires ${full(s.expires)}`,
+    s.previous_secret_expires && `old secret signs until ${full(s.previous_secret_expires)}`,
+  ]
+    .filter(Boolean)
+    .join(" · ");
+
+function row(source: Source, first: Subscription, deleted: () => void) {
+  let s = first;
+  // A URL is never a link: a tenant chose it, and an operator may be reading.
+  const target = s.queue === null ? <span /> : <a href={link(["queue", source.account, s.queue])} />;
+  const [notes, attemptTime, backlogParts] = [0, 1, 2].map(() => <small />);
+  const state = <td class="text" />,
+    attempt = <span />,
+    backlog = <a href={link(["queue", source.account, s.delivery_queue, "messages"])} />;
+  const setPaused = (paused: boolean) =>
+    order(pathOf(source, s), { method: "PATCH", body: { paused } }, `${paused ? "Paused" : "Resumed"} ${targetOf(s)}`);
+  const toggle = <button type="button" onClick={() => setPaused(!s.paused).then(again)} />,
+    rotating = <button type="button" hidden={s.url === null} onClick={() => rotate(source, s)} />,
+    deleting = <button type="button" class="danger" onClick={() => remove(source, s).then(done => done && deleted())} />;
+  const name = (element: HTMLElement, text: string) => {
+    say(element, text);
+    element.setAttribute("aria-label", `${text} (${targetOf(s)})`);
+  };
+  const element = (
+    <tr>
+      <td class="text">
+        {target}
+        {notes}
+      </td>
+      {state}
+      <td class="text">
+        {attempt}
+        {attemptTime}
+      </td>
+      <td>
+        {backlog}
+        {backlogParts}
+      </td>
+      <td>
+        <div class="actions">
+          {toggle}
+          {rotating}
+          {deleting}
+        </div>
+      </td>
+    </tr>
+  );
+  const fill = (now: Subscription) => {
+    s = now;
+    const last = s.last_attempt;
+    say(target, targetOf(s));
+    say(notes, notesOf(s));
+    say(state, s.paused ? "paused" : isFailing(s) ? "failing" : "active");
+    tone(state, s.paused ? "warn" : isFailing(s) ? "bad" : "ok");
+    say(attempt, !last ? "–" : last.status ? `HTTP ${last.status}` : (last.error ?? "no response"));
+    say(attemptTime, last ? when(last.time) : "");
+    name(backlog, many(backlogOf(s), "message"));
+    say(backlogParts, s.backlog.retrying ? `${count(s.backlog.retrying)} to retry` : "");
+    name(toggle, s.paused ? "Resume" : "Pause");
+    name(rotating, "Rotate…");
+    name(deleting, "Delete…");
+  };
+  return { element, fill };
+}
+
+export function subscriptions(at: Place, account: string, queue: string) {
+  const source = { account, name: `${account}/${queue}`, path: `${queuePath(account, queue)}/~subscriptions` };
+  const add = (
+    <button type="button" onClick={() => create(source)}>
+      New subscription…
+    </button>
+  );
+  const rows = new Rows<Subscription>(
+    <tbody />,
+    s => s.id,
+    s => row(source, s, () => add.focus()),
+  );
+  const table = (
+    <table class="subscriptions" aria-label="Subscriptions">
+      <thead>
+        <tr>
+          {["Target", "State", "Last attempt", "Backlog", "Actions"].map((text, i) => (
+            <th class={i < 3 ? "text" : ""} scope="col">
+              {text}
+            </th>
+          ))}
+        </tr>
+      </thead>
+      {rows.root}
+    </table>
+  );
+  const none = empty(
+    "This queue has no subscriptions. A subscription delivers a copy of each new message to another queue or a URL.",
+    burrow("subscription", "create", source.name, "--queue", "audit"),
+  );
+  const part = new Part(
+    <div class="log">
+      {table}
+      {none}
+    </div>,
+  );
+  at.keep(2, part, async () => {
+    const all = await ask<Subscription[]>(source.path);
+    rows.set(all);
+    table.hidden = !all.length;
+    none.hidden = all.length > 0;
+  });
+  return (
+    <div>
+      <div class="title">
+        <h2>Subscriptions</h2>
+        <div class="actions">{add}</div>
+      </div>
+      {part.root}
+      <p class="as soft">CLI equivalent: {command(burrow("subscription", "list", source.name))}</p>
+    </div>
+  );
+}
