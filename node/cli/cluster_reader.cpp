@@ -1,6 +1,7 @@
 #include "node/cli/cluster_reader.hpp"
 
 #include "actors/gateway/api/names.hpp"
+#include "cluster/queue/subscriptions/subscription.hpp"
 #include "node/base/text.hpp"
 
 #include <fmt/format.h>
@@ -53,9 +54,9 @@ std::optional<account_listing> cluster_reader::account(const std::string& name) 
   // Other queues may have such a name too; the subscriptions say which ones are delivery queues.
   std::set<std::string> configured, possible_sources;
   const auto add = [&](const cli_json& item) {
-    const auto queue = text_of(item, "id");
-    if (item.at("has_settings") == true) configured.insert(queue);
-    if (const auto at = queue.rfind('@'); at != std::string::npos) possible_sources.insert(queue.substr(0, at));
+    const auto id = text_of(item, "id");
+    if (item.at("has_settings") == true) configured.insert(id);
+    if (queue::looks_like_delivery_queue(id)) possible_sources.insert(id.substr(0, id.rfind('@')));
   };
   if (!each_queue(name, add)) return std::nullopt;
   account_listing out;

@@ -21,6 +21,7 @@ from browser import Browser  # noqa: E402
 from cluster_pages import cluster  # noqa: E402
 from large_pages import TIMING, first_look, foreign, keyboard, large, many_messages, many_tabs  # noqa: E402
 from stand_in import StandIn  # noqa: E402
+from subscription_pages import subscriptions  # noqa: E402
 from working_day import readme  # noqa: E402
 
 MERGE = {'Content-Type': 'application/merge-patch+json'}
@@ -351,13 +352,12 @@ def main():
 
     def part(name, *arguments):
         if not wanted or name.__name__ in wanted:
-            at = time.monotonic()
-            out = name(*arguments)
+            at, out = time.monotonic(), name(*arguments)
             print(f'     {name.__name__}: {time.monotonic() - at:.1f} s')
             return out
         return None
 
-    with Node() as node:
+    with Node(arguments=['--webhooks-allow', '127.0.0.1/32']) as node:
         node.start()
         client = node.client()
         with Browser(f'http://127.0.0.1:{node.admin}') as b, contextlib.ExitStack() as stack:
@@ -378,6 +378,7 @@ def main():
             part(keyboard, b, check, client)
             part(many_messages, b, check, client, batch)
             part(many_tabs, b, check)
+            part(subscriptions, b, check, client)
             s.close()
             if not wanted or 'signed_in' in wanted:
                 brand = ('--dashboard-name=Acme', '--dashboard-bodies=false', '--dashboard-accent=8a3b12',
@@ -386,8 +387,7 @@ def main():
                     guarded.start()
                     b.url = f'http://127.0.0.1:{guarded.admin}'
                     made = part(signed_in, b, guarded.data)
-                    told = Client(guarded.admin).call('GET', '/admin/v1/queues')
-                    check('without a cookie nobody gets anything', told.status == 401, told.status)
+                    check('without a cookie nobody gets anything', Client(guarded.admin).call('GET', '/admin/v1/queues').status == 401)
                     part(tenant, b, guarded, made)
             part(cluster, b, check, three)
             if 'readme' in wanted:

@@ -7,6 +7,7 @@ other blocks, the `burrow` commands and their flags must exist. production_test.
 import glob
 import os
 import re
+import socket
 import subprocess
 import sys
 import tempfile
@@ -14,10 +15,11 @@ import time
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'support'))
-from burrow_node import ROOT, Checks, Node  # noqa: E402
+from burrow_node import ROOT, Checks, Client, Node  # noqa: E402
 from cli_help import commands, help_of  # noqa: E402
 from manual_pages import blocks, pasted, read, replaced  # noqa: E402
 from ports import free_ports  # noqa: E402
+from waiting import wait  # noqa: E402
 
 MANUAL = 'deploy/manual/'
 HTTP_API = MANUAL + 'http-api.md'
@@ -104,6 +106,36 @@ def security(node, checks, scratch):
     checks.check('and create both keys', 'till-7' in done.stdout and os.path.exists(scratch + '/anna.key'), done.stdout)
 
 
+def is_listening(port):
+    with socket.socket() as probe:
+        return probe.connect_ex(('127.0.0.1', port)) == 0
+
+
+def subscriptions(node, checks, scratch):
+    """The only URL is that of the page's own receiver, on a port of this test."""
+    page, (port,), output = MANUAL + 'subscriptions.md', free_ports(1), scratch + '/received'
+    local = {'9000': str(port), 'shop': 'mall'}
+    *setup, operate, remove, resume = (replaced(block, local) for block in blocks(page, 'sh'))
+    with open(output, 'w') as out:
+        receiver = subprocess.Popen([sys.executable, '-c', replaced(blocks(page, 'python')[0], local)], cwd=scratch,
+                                    stdout=out, stderr=subprocess.DEVNULL)
+    try:
+        wait(lambda: is_listening(port), 'the receiver')
+        done = session(node, checks, scratch, ''.join(setup), 'the examples of subscriptions.md run')
+        checks.check('and copy a message to a queue', '\n{"order": 1}\n' in done.stdout, done.stdout)
+        checks.check('its receiver accepts a delivery', until(lambda: '{"order": 2}' in read(output), 30))
+        forged = {'webhook-id': 'x', 'webhook-timestamp': str(int(time.time())), 'webhook-signature': 'v1,AAAA'}
+        checks.check('and rejects a wrong signature', Client(port).call('POST', '/hook', b'x', forged).status == 401)
+        old_secret = read(scratch + '/hook.secret')
+        done = session(node, checks, scratch, operate + 'burrow queue put mall/orders rotated; echo "$ID"', 'it is operated')
+        checks.check('and verifies with the new secret', read(scratch + '/hook.secret') != old_secret
+                     and until(lambda: 'rotated' in read(output), 30))
+        session(node, checks, scratch, f'ID={done.stdout.split()[-1]}\n{remove}{resume}', 'and deleted')
+    finally:
+        receiver.kill()
+        receiver.wait()
+
+
 def backup(node, checks, scratch):
     local = {'sudo -u burrow ': '', 'sudo ': '', '-o burrow -g burrow ': '', '/var/backups/burrow': scratch + '/backups',
              '/var/lib/burrow': node.data}
@@ -133,9 +165,10 @@ def commands_exist(checks):
 def main():
     checks = Checks()
     commands_exist(checks)
-    with tempfile.TemporaryDirectory() as scratch, Node(arguments=['--sqs', f'127.0.0.1:{free_ports(1)[0]}']) as node:
+    arguments = ['--sqs', f'127.0.0.1:{free_ports(1)[0]}', '--webhooks-allow', '127.0.0.1/32']
+    with tempfile.TemporaryDirectory() as scratch, Node(arguments=arguments) as node:
         node.start()
-        for test in (first_message, api_examples, api_tables, api_worker, monitoring, security, backup):
+        for test in (first_message, api_examples, api_tables, api_worker, monitoring, security, subscriptions, backup):
             test(node, checks, scratch)
     return checks.finish()
 

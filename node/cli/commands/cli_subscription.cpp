@@ -1,5 +1,6 @@
 // `burrow subscription`: copies of a queue's messages for other queues and for webhooks.
 #include "actors/common/whole_file.hpp"
+#include "cluster/base/limits.hpp"
 #include "node/base/files/private_file.hpp"
 #include "node/base/settings/plain_text.hpp"
 #include "node/base/text.hpp"
@@ -17,8 +18,6 @@
 
 namespace burrow {
 namespace {
-
-constexpr std::uint64_t subscription_ttl_max = 315'360'000, subscription_attempts_max = 1000;
 
 // ---- output
 
@@ -171,8 +170,8 @@ std::optional<cli_json> subscription_fields(const cli_context& context) {
     if (context.has(flag)) body[flag] = context.option(flag);
   if (const auto queue = context.option("dead-letter"); context.has("dead-letter"))
     body["dead_letter"] = queue.empty() ? cli_json() : cli_json(queue);
-  if (context.has("max-attempts")) body["max_attempts"] = context.number("max-attempts", 0, 1, subscription_attempts_max);
-  if (const auto ttl = context.seconds("ttl", 0, 0, subscription_ttl_max); context.has("ttl"))
+  if (context.has("max-attempts")) body["max_attempts"] = context.number("max-attempts", 0, 1, limits::dead_letter_claims_max);
+  if (const auto ttl = context.seconds("ttl", 0, 0, limits::ttl_s_max); context.has("ttl"))
     body["ttl"] = ttl == 0 ? cli_json() : cli_json(ttl);
   if (context.has("paused")) body["paused"] = true;
   if (!add_subscription_headers(context, body) || !add_subscription_secret(context, body)) return std::nullopt;

@@ -3,9 +3,9 @@
 #include "actors/gateway/api/names.hpp"
 #include "actors/gateway/text/json_document.hpp"
 #include "actors/gateway/text/json_syntax.hpp"
-#include "actors/gateway/webhooks/retry.hpp"
 #include "cluster/identity/credential.hpp"
 #include "cluster/queue/schema/settings_table.hpp"
+#include "cluster/queue/subscriptions/subscription.hpp"
 #include "node/base/text.hpp"
 
 #include <fmt/format.h>
@@ -32,7 +32,7 @@ definition queue_defaults() { return {{"queue", ""}, {"settings", definition::ob
 definition subscription_defaults() {
   return {{"source", ""},           {"url", nullptr},
           {"queue", nullptr},       {"headers", definition::object()},
-          {"dead_letter", nullptr}, {"max_attempts", webhooks::attempts_default},
+          {"dead_letter", nullptr}, {"max_attempts", queue::subscription_options{}.max_attempts},
           {"format", "raw"},        {"paused", false},
           {"expires", nullptr}};
 }
@@ -183,7 +183,7 @@ definition key_definition(const definition& key) { return with_defaults(key, key
 definition subscription_definition(const definition& subscription) {
   auto out = with_defaults(subscription, subscription_defaults());
   out["source"] = subscription.at("account").get<std::string>() + '/' + subscription.at("source").get<std::string>();
-  if (out.at("max_attempts").is_null()) out["max_attempts"] = webhooks::attempts_default;
+  if (out.at("max_attempts").is_null()) out["max_attempts"] = subscription_defaults().at("max_attempts");
   out["id"] = subscription.at("id");
   return out;
 }

@@ -32,6 +32,11 @@ TEST_CASE("a definitions file with a mistake is refused with its place") {
       {R"("tenants": [{"tenant": "a", "queues": -1}])", "non-negative integer"},
       {R"("tenants": [{"tenant": "a", "weight": 0}])", "weight must be"},
       {R"("tenants": [7])", "expected an object"},
+      {R"("subscriptions": [{"source": "a/b"}])", "either url or queue"},
+      {R"("subscriptions": [{"source": "a/b", "queue": "a/c"}])", "without the account"},
+      {R"("subscriptions": [{"source": "a/b", "queue": "c", "max_attempts": 3}])", "max_attempts needs url"},
+      {R"("subscriptions": [{"source": "a/b", "url": "u", "headers": {"A": 1}}])", "a string or null"},
+      {R"("subscriptions": [{"source": "a/b", "queue": "c"}, {"source": "a/b", "queue": "c"}])", "listed twice"},
       {R"("keys": [{"secret": "x"}])", "unknown field"},
       {R"("keys": [{"role": "boss"}])", "role must be"},
       {R"("queues": [{"queue": "a/../b"}])", "ACCOUNT/QUEUE"},
@@ -90,4 +95,39 @@ TEST_CASE("apply prunes only the sections of the file, and operator keys last") 
   CHECK(plan_between(current, R"("keys": [])").not_in_file == 2);
   CHECK(steps_text(plan_between(current, R"("keys": [])")).empty());
   CHECK(steps_text(plan_between(current, R"("keys": [])", true)) == "delete k; delete own; ");
+}
+
+TEST_CASE("apply creates a webhook only with all that it needs") {
+  const auto plan = plan_between(R"("subscriptions": [])", R"("subscriptions": [
+      {"source": "a/b", "queue": "c", "expires": "2001-09-09T01:47:40.000Z"},
+      {"source": "a/b", "queue": "expired", "expires": "2001-01-01T00:00:00Z"},
+      {"source": "a/b", "url": "https://h/1", "headers": {"A": "b"}},
+      {"source": "a/b", "url": "https://h/2", "headers": {"A": null}},
+      {"source": "a/b", "url": "https://h/3", "format": "zaqar"}])");
+  REQUIRE(steps_text(plan) == "create a/b -> https://h/1; create a/b -> queue c; ");
+  CHECK(plan.steps[0].path == "/v1.0/a/b/~subscriptions");
+  CHECK(plan.steps[1].body.at("ttl").get<int>() == 60);
+  CHECK(plan.warnings.size() == 2);
+}
+
+TEST_CASE("apply changes a subscription without resuming it or showing its headers") {
+  const auto item = subscription_definition(definitions::json::parse(R"({"account": "a", "source": "b", "id": "x",
+      "url": "https://h/", "headers": {"A": "hush"}, "dead_letter": "d", "max_attempts": 30, "paused": true})"));
+  definitions current;
+  current.subscriptions.emplace().emplace(subscription_name(item), item);
+  const auto text = definitions_text(current);
+  CHECK(text.find("hush") == std::string::npos);
+  const auto same = parse_definitions(text);
+  const auto other = parse_sections(
+      R"("subscriptions": [{"source": "a/b", "url": "https://h/", "headers": {"A": null, "B": "new"}}])");
+  REQUIRE(same.ok());
+  REQUIRE(other.ok());
+  CHECK(plan_apply(current, *same, {}).steps.empty());
+
+  const auto plan = plan_apply(current, *other, {});
+  REQUIRE(plan.steps.size() == 1);
+  CHECK(plan.steps[0].path == "/v1.0/a/b/~subscriptions/x");
+  CHECK(plan.steps[0].body.dump() == R"({"dead_letter":null,"headers":{"A":"hush","B":"new"}})");
+  CHECK(plan.steps[0].detail == R"(dead_letter: "d" -> unset, headers)");
+  CHECK(plan.warnings.size() == 1);
 }
