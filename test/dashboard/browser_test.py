@@ -22,6 +22,7 @@ from cluster_pages import cluster  # noqa: E402
 from large_pages import TIMING, first_look, foreign, keyboard, large, many_messages, many_tabs  # noqa: E402
 from stand_in import StandIn  # noqa: E402
 from subscription_pages import subscriptions  # noqa: E402
+from webhook_receiver import ALLOW_RECEIVER  # noqa: E402
 from working_day import readme  # noqa: E402
 
 MERGE = {'Content-Type': 'application/merge-patch+json'}
@@ -355,9 +356,8 @@ def main():
             at, out = time.monotonic(), name(*arguments)
             print(f'     {name.__name__}: {time.monotonic() - at:.1f} s')
             return out
-        return None
 
-    with Node(arguments=['--webhooks-allow', '127.0.0.1/32']) as node:
+    with Node(arguments=ALLOW_RECEIVER) as node:
         node.start()
         client = node.client()
         with Browser(f'http://127.0.0.1:{node.admin}') as b, contextlib.ExitStack() as stack:
@@ -366,6 +366,7 @@ def main():
             part(every_page, b)
             for way in (queues, messages, put_and_purge, settings, dead_letters, search):
                 part(way, b, client)
+            part(subscriptions, b, check, client)
             three = stack.enter_context(Cluster(3, ['--shards', '4']))
             if not wanted or 'cluster' in wanted:
                 three.grow()  # it settles while the next parts wait
@@ -378,7 +379,6 @@ def main():
             part(keyboard, b, check, client)
             part(many_messages, b, check, client, batch)
             part(many_tabs, b, check)
-            part(subscriptions, b, check, client)
             s.close()
             if not wanted or 'signed_in' in wanted:
                 brand = ('--dashboard-name=Acme', '--dashboard-bodies=false', '--dashboard-accent=8a3b12',

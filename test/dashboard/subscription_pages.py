@@ -77,7 +77,7 @@ def appearance(b, check):
 
 def subscriptions(b, check, client):
     with Receiver() as receiver:
-        receiver.status = 503
+        receiver.replies['/hook'] = 503
         secret = create(b, check, client, receiver.url('/hook'))
         b.complaints()  # the 400 for the missing URL
         client.call('PUT', '/v1.0/news/posts/1', b'x')

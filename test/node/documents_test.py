@@ -20,6 +20,7 @@ from cli_help import commands, help_of  # noqa: E402
 from manual_pages import blocks, pasted, read, replaced  # noqa: E402
 from ports import free_ports  # noqa: E402
 from waiting import wait  # noqa: E402
+from webhook_receiver import ALLOW_RECEIVER  # noqa: E402
 
 MANUAL = 'deploy/manual/'
 HTTP_API = MANUAL + 'http-api.md'
@@ -165,7 +166,7 @@ def commands_exist(checks):
 def main():
     checks = Checks()
     commands_exist(checks)
-    arguments = ['--sqs', f'127.0.0.1:{free_ports(1)[0]}', '--webhooks-allow', '127.0.0.1/32']
+    arguments = ['--sqs', f'127.0.0.1:{free_ports(1)[0]}', *ALLOW_RECEIVER]
     with tempfile.TemporaryDirectory() as scratch, Node(arguments=arguments) as node:
         node.start()
         for test in (first_message, api_examples, api_tables, api_worker, monitoring, security, subscriptions, backup):

@@ -16,9 +16,9 @@ from burrow_node import BINARY, Checks, Node  # noqa: E402
 from cli_run import cli  # noqa: E402
 from manual_pages import read, run as run_program  # noqa: E402
 from waiting import wait  # noqa: E402
-from webhook_receiver import Receiver  # noqa: E402
+from webhook_receiver import ALLOW_RECEIVER, Receiver  # noqa: E402
 
-ARGUMENTS = ['--shards', '4', '--webhooks-allow', '127.0.0.1/32']
+ARGUMENTS = ['--shards', '4', *ALLOW_RECEIVER]
 CREDENTIAL = 'Bearer do-not-show'
 checks = Checks()
 
@@ -94,6 +94,19 @@ def operate(node, receiver, hook):
     checks.check('and then deletes', subscription(node, 'list', 'shop/mail') == [])
 
 
+def dead_letters(node, receiver):
+    receiver.replies['/down'] = 503
+    hook = subscription(node, 'create', 'shop/mail', '--url', receiver.url('/down'), '--dead-letter', 'dead', '--max-attempts', '1')
+    run(node, 'queue', 'put', 'shop/mail', 'letter')
+    wait(lambda: shown(node, hook)['last_attempt'] and cli(node, 'queue', 'peek', 'shop/dead').returncode == 0, 'the dead letter')
+    line = run(node, 'subscription', 'list', 'shop/mail', '--no-headers').split()
+    checks.check('the list shows a failing webhook', (line[2], line[4]) == ('failing', '503'), line)
+    receiver.replies['/down'] = 204
+    run(node, 'queue', 'redrive', 'shop/dead', '--wait')
+    checks.check('a redrive sends its dead letters again', receiver.wait(2, '/down')[1].body == b'letter')
+    run(node, 'subscription', 'delete', 'shop/mail', hook['id'], '--yes')
+
+
 def mistakes(node, receiver, hook):
     url, missing = receiver.url('/erp'), '0' * 26
     before = exported(node)
@@ -167,7 +180,7 @@ def check_restored(kind, node, receiver, path, account='mall'):
     run(node, 'queue', 'put', f'{account}/orders', kind)
     restored = subscription(node, 'list', account)
     checks.check(f'{kind}: subscriptions are paused and keep their copies',
-                 [(one['paused'], one['backlog']['waiting']) for one in restored] == [(True, 1)] * 2, restored)
+                 [(one['paused'], one['backlog']['visible']) for one in restored] == [(True, 1)] * 2, restored)
     checks.check(f'{kind}: resume --all resumes them', len(subscription(node, 'resume', account, '--all', '--yes')) == 2)
     copied = run(node, 'queue', 'take', f'{account}/audit', '--wait', '30', '--ack', '--body')
     wait(lambda: any(request.body == kind.encode() for request in receiver.wait(1, path)), 'the webhook')
@@ -178,8 +191,8 @@ def restore_single_node(node, receiver):
     subscribe_both_kinds(node, receiver, '/single')
     run(node, 'backup', 'create', node.scratch + '/backup')
     with Node(arguments=ARGUMENTS) as copy:
-        text = run(node, 'restore', '--from', node.scratch + '/backup', '--data', copy.data)
-        checks.check('restore says how to resume', 'burrow subscription resume --all' in text, text)
+        done = cli(node, 'restore', '--from', node.scratch + '/backup', '--data', copy.data)
+        checks.check('restore says how to resume', done.returncode == 0 and 'subscription resume --all' in done.stderr, done)
         copy.start()
         check_restored('single node', copy, receiver, '/single')
     checks.check('the original is not paused', not any(one['paused'] for one in subscription(node, 'list', 'mall')))
@@ -207,6 +220,7 @@ def main():
             other.start()
             hook = create_and_list(node, receiver)
             operate(node, receiver, hook)
+            dead_letters(node, receiver)
             mistakes(node, receiver, hook)
             export_and_apply(node, other, receiver)
             restore_single_node(node, receiver)

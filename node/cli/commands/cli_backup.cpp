@@ -52,6 +52,7 @@ void print_restore_state(const cli_json& s) {
              human_count(count_in(s, "queues"), "queue"), account, s.value("created", "?"));
   if (const auto expired = count_in(s, "expired"); expired > 0)
     fmt::print("expired   {} left out; --ttl restart would restore them\n", human_count(expired, "message"));
+  fmt::print(stderr, "any subscriptions are paused; resume them with: burrow subscription resume {} --all\n", account);
 }
 
 /// What a task says of itself, to people; the exit code.
@@ -255,7 +256,7 @@ int restore_directory(const cli_context& context) {
              r.manifest.created, data, out.value("restored_node_id", ""));
   for (const auto& one : r.damaged) fmt::print("damaged   {}\n", one);
   if (r.keys_off > 0) fmt::print("keys      {} disabled; enable them with: burrow key enable --restored\n", r.keys_off);
-  if (!context.quiet) fmt::print(stderr, "start the node with: burrow serve --data {}\n", data);
+  print_steps_after_restore(context);
   return code;
 }
 

@@ -44,7 +44,7 @@ std::string last_attempt_result(const cli_json& subscription) {
 
 std::uint64_t backlog_size(const cli_json& subscription) {
   const auto& backlog = subscription.at("backlog");
-  return count_in(backlog, "waiting") + count_in(backlog, "retrying") + count_in(backlog, "in_flight");
+  return count_in(backlog, "visible") + count_in(backlog, "delayed") + count_in(backlog, "claimed");
 }
 
 void print_subscription(const cli_json& subscription) {
@@ -56,8 +56,8 @@ void print_subscription(const cli_json& subscription) {
   line("source", subscription_source(subscription));
   line("target", subscription_target(subscription));
   line("state", subscription_state(subscription));
-  line("backlog", fmt::format("{} waiting, {} retrying, {} in flight", human_count(count_in(backlog, "waiting")),
-                              human_count(count_in(backlog, "retrying")), human_count(count_in(backlog, "in_flight"))));
+  line("backlog", fmt::format("{} waiting, {} delayed, {} being sent or retried", human_count(count_in(backlog, "visible")),
+                              human_count(count_in(backlog, "delayed")), human_count(count_in(backlog, "claimed"))));
   if (const auto& attempt = subscription.at("last_attempt"); attempt.is_object())
     line("last attempt", fmt::format("{} at {}", last_attempt_result(subscription), text_of(attempt, "time")));
   if (subscription.at("url").is_string()) {

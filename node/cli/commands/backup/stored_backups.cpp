@@ -89,6 +89,12 @@ int backup_exit_code(const error& why) {
   return why == errc::config_invalid ? exit_not_found : exit_failed;
 }
 
+void print_steps_after_restore(const cli_context& context) {
+  if (context.quiet) return;
+  fmt::print(stderr, "start the node with: burrow serve --data {}\n", context.option("data"));
+  fmt::print(stderr, "any subscriptions are paused; resume them with: burrow subscription resume --all\n");
+}
+
 int list_cluster_backups(const cli_context& context) {
   const auto target = open_target({context.words[0], context.option("s3-config")});
   const auto objects = target ? (*target)->list() : target.error();
@@ -190,7 +196,7 @@ int restore_cluster_backup(const cli_context& context, restored_keys keys) {
   if (!restored->sealing_keys.empty())
     fmt::print("secrets   secret_key_file must contain the old cluster's key {}\n",
                fmt::join(restored->sealing_keys, ", "));
-  if (!context.quiet) fmt::print(stderr, "start the node with: burrow serve --data {}\n", data);
+  print_steps_after_restore(context);
   return exit_code_of(manifest);
 }
 

@@ -16,4 +16,7 @@ int verify_cluster_backup(const cli_context& context);
 int preview_cluster_restore(const cli_context& context);
 int restore_cluster_backup(const cli_context& context, restored_keys keys);
 
+/// Tells the user of a restored data directory what to do next, unless --quiet is set.
+void print_steps_after_restore(const cli_context& context);
+
 } // namespace burrow

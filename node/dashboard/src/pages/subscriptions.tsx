@@ -15,7 +15,7 @@ interface Source {
 
 const pathOf = (source: Source, s: Subscription) => `${source.path}/${encodeURIComponent(s.id)}`;
 const targetOf = (s: Subscription) => s.url ?? `queue ${s.queue}`;
-const backlogOf = ({ backlog }: Subscription) => backlog.waiting + backlog.retrying + backlog.in_flight;
+const backlogOf = ({ backlog }: Subscription) => backlog.visible + backlog.delayed + backlog.claimed;
 const isFailing = ({ last_attempt: last }: Subscription) => !!last && Math.floor((last.status ?? 0) / 100) !== 2;
 
 const showSecret = (secret: string, text: string) =>
@@ -178,7 +178,7 @@ function row(source: Source, first: Subscription, deleted: () => void) {
     say(attempt, !last ? "–" : last.status ? `HTTP ${last.status}` : (last.error ?? "no response"));
     say(attemptTime, last ? when(last.time) : "");
     name(backlog, many(backlogOf(s), "message"));
-    say(backlogParts, s.backlog.retrying ? `${count(s.backlog.retrying)} to retry` : "");
+    say(backlogParts, s.backlog.claimed ? `${count(s.backlog.claimed)} being sent or retried` : "");
     name(toggle, s.paused ? "Resume" : "Pause");
     name(rotating, "Rotate…");
     name(deleting, "Delete…");
