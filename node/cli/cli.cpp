@@ -228,11 +228,11 @@ std::vector<cli_command> all_commands() {
   std::vector<cli_command> all;
   all.push_back({"serve", "burrow serve [flag...]", "Start a node.", "", {}, 0, 0, {}});
   for (auto* part :
-       {queue_commands,     queue_settings_commands, redrive_commands,      survey_commands,       inspect_commands,
-        tail_commands,      tenant_commands,         key_commands,          status_commands,       top_commands,
-        doctor_commands,    config_commands,         context_commands,      bench_commands,        simulate_commands,
-        backup_commands,    shard_commands,          recover_commands,      cluster_commands,      change_commands,
-        upgrade_commands,   definition_commands,     queue_export_commands, queue_import_commands, cert_commands,
+       {queue_commands,        queue_settings_commands, redrive_commands,      survey_commands,       inspect_commands,
+        tail_commands,         tenant_commands,         key_commands,          status_commands,       top_commands,
+        doctor_commands,       config_commands,         context_commands,      bench_commands,        simulate_commands,
+        backup_commands,       shard_commands,          recover_commands,      cluster_commands,      change_commands,
+        upgrade_commands,      definition_commands,     queue_export_commands, queue_import_commands, cert_commands,
         subscription_commands, completion_commands})
     for (auto& command : part()) all.push_back(std::move(command));
   all.push_back({"version",

@@ -120,6 +120,7 @@ def mistakes(node, receiver, hook):
             (2, '--max-attempts must be 1 to 1000', 'create', 'shop/x', '--url', url, '--max-attempts', '0'),
             (2, 'cannot read', 'create', 'shop/x', '--url', url, '--secret-file', node.scratch + '/missing'),
             (5, 'subscription', 'create', 'shop/orders', '--url', url),
+            (2, '--out', 'create', 'shop/x', '--url', url, '--out', node.scratch + '/missing/secret'),
             (2, 'nothing to change', 'set', 'shop/orders', hook['id']),
             (2, 'ID is empty', 'delete', 'shop/orders', '', '--yes'),
             (2, 'or --all', 'pause', 'shop/orders'),

@@ -101,8 +101,8 @@ candidates values_of(const std::string& command, const cli_context& context, con
       for (const auto& [name, saved] : all->by_name) out.push_back(name);
     return out;
   }
-  constexpr std::string_view of_files[] = {"config", "data", "file",     "from",   "json",
-                                           "ca",     "out",  "key-file", "tls-ca", "client-certificate", "secret-file"};
+  constexpr std::string_view of_files[] = {
+      "config", "data", "file", "from", "json", "ca", "out", "key-file", "tls-ca", "client-certificate", "secret-file"};
   const bool file = std::find(std::begin(of_files), std::end(of_files), flag) != std::end(of_files);
   return file ? candidates{std::string(files_word)} : candidates{};
 }

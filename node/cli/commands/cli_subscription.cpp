@@ -1,115 +1,23 @@
 // `burrow subscription`: copies of a queue's messages for other queues and for webhooks.
 #include "actors/common/whole_file.hpp"
 #include "cluster/base/limits.hpp"
-#include "node/base/files/private_file.hpp"
 #include "node/base/settings/plain_text.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
 #include "node/cli/cluster_reader.hpp"
+#include "node/cli/commands/subscription/subscription_output.hpp"
 #include "node/cli/progress.hpp"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <unistd.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <iterator>
 
 namespace burrow {
 namespace {
-
-// ---- output
-
-std::string subscription_target(const cli_json& subscription) {
-  return subscription.at("url").is_string() ? text_of(subscription, "url") : "queue " + text_of(subscription, "queue");
-}
-
-std::string subscription_source(const cli_json& subscription) {
-  return text_of(subscription, "account") + '/' + text_of(subscription, "source");
-}
-
-const char* subscription_state(const cli_json& subscription) {
-  if (subscription.at("paused") == true) return "paused";
-  const auto& attempt = subscription.at("last_attempt");
-  return attempt.is_object() && count_in(attempt, "status") / 100 != 2 ? "failing" : "active";
-}
-
-/// The receiver's status, or the reason why there was none.
-std::string last_attempt_result(const cli_json& subscription) {
-  const auto& attempt = subscription.at("last_attempt");
-  if (!attempt.is_object()) return "-";
-  return attempt.at("status").is_number() ? number_of(attempt, "status") : text_of(attempt, "error");
-}
-
-std::uint64_t backlog_size(const cli_json& subscription) {
-  const auto& backlog = subscription.at("backlog");
-  return count_in(backlog, "visible") + count_in(backlog, "delayed") + count_in(backlog, "claimed");
-}
-
-void print_subscription(const cli_json& subscription) {
-  const auto line = [](const char* name, const std::string& value) {
-    fmt::print("{:16}{}\n", name, one_line(value, 2048));
-  };
-  const auto& backlog = subscription.at("backlog");
-  line("id", text_of(subscription, "id"));
-  line("source", subscription_source(subscription));
-  line("target", subscription_target(subscription));
-  line("state", subscription_state(subscription));
-  line("backlog", fmt::format("{} waiting, {} delayed, {} being sent or retried", human_count(count_in(backlog, "visible")),
-                              human_count(count_in(backlog, "delayed")), human_count(count_in(backlog, "claimed"))));
-  if (const auto& attempt = subscription.at("last_attempt"); attempt.is_object())
-    line("last attempt", fmt::format("{} at {}", last_attempt_result(subscription), text_of(attempt, "time")));
-  if (subscription.at("url").is_string()) {
-    const bool keeps_failed = subscription.at("dead_letter").is_string();
-    line("on failure", fmt::format("{} after {}", keeps_failed ? "move to " + text_of(subscription, "dead_letter") : "drop",
-                                   human_count(count_in(subscription, "max_attempts"), "attempt")));
-    std::vector<std::string> names; // the values are often credentials
-    for (const auto& header : subscription.at("headers").items()) names.push_back(header.key());
-    if (!names.empty()) line("headers", fmt::format("{}", fmt::join(names, ", ")));
-    line("format", text_of(subscription, "format"));
-  }
-  line("delivery queue", text_of(subscription, "account") + '/' + text_of(subscription, "delivery_queue"));
-  line("created", text_of(subscription, "created"));
-  if (subscription.at("expires").is_string()) line("expires", text_of(subscription, "expires"));
-  if (subscription.at("previous_secret_expires").is_string())
-    line("old secret", "signs until " + text_of(subscription, "previous_secret_expires"));
-}
-
-/// Prints the subscription in a response. A new secret is printed too, or written to --out.
-int print_subscription_reply(const cli_context& context, const http_reply& reply) {
-  const auto fields = parse_answer(reply);
-  if (!fields) return exit_failed;
-  auto subscription = cli_json::object({{"account", context.words[0].substr(0, context.words[0].find('/'))}});
-  subscription.update(*fields);
-  const bool saves_secret = subscription.contains("secret") && context.has("out");
-  if (saves_secret) {
-    if (const auto written = write_private_file(context.option("out"), text_of(subscription, "secret") + '\n'); !written)
-      return cli_error(exit_failed,
-                       fmt::format("{}; subscription {} has a new secret, which is lost: run burrow subscription rotate",
-                                   written.error().context, text_of(subscription, "id")));
-    subscription.erase("secret");
-  }
-  if (print_json_list(context, subscription)) return exit_done;
-  print_subscription(subscription);
-  if (saves_secret) fmt::print("secret          in {}\n", context.option("out"));
-  if (subscription.contains("secret"))
-    fmt::print("secret          {}   (shown only once)\n", text_of(subscription, "secret"));
-  return exit_done;
-}
-
-void print_subscription_list(const cli_context& context, const std::vector<cli_json>& subscriptions) {
-  if (print_json_list(context, cli_json(subscriptions))) return;
-  std::vector<std::vector<std::string>> rows;
-  for (const auto& one : subscriptions)
-    rows.push_back({one_line(subscription_source(one), 60), text_of(one, "id"), subscription_state(one),
-                    human_count(backlog_size(one)), one_line(last_attempt_result(one), 30),
-                    one_line(subscription_target(one), 80)});
-  if (!rows.empty())
-    fmt::print("{}", table_text({"SOURCE", "ID", "STATE", "BACKLOG", "LAST STATUS", "TARGET"}, rows, context.heads));
-  else if (!context.quiet)
-    fmt::print(stderr, "no subscriptions\n");
-}
 
 // ---- requests. A function that returns false or nothing has printed the error.
 
@@ -123,10 +31,23 @@ std::optional<std::string> subscription_path(const cli_context& context) {
   return std::nullopt;
 }
 
+/// Checked before the request, because a secret is returned only once.
+bool can_save_secret(const cli_context& context) {
+  if (!context.has("out")) return true;
+  const std::filesystem::path file = context.option("out");
+  const auto directory = file.parent_path() / ".";
+  std::error_code ignored;
+  if (file.has_filename() && !std::filesystem::is_directory(file, ignored) && ::access(directory.c_str(), W_OK) == 0)
+    return true;
+  cli_error(exit_usage, fmt::format("--out: cannot create the file \"{}\"; check its directory", file.string()));
+  return false;
+}
+
 /// Sends one request and prints the subscription that it returns. `body` is null if there is none.
-int request_subscription(const cli_context& context, const char* method, const cli_json& body, const char* suffix = "") {
+int request_subscription(const cli_context& context, const char* method, const cli_json& body,
+                         const char* suffix = "") {
   const auto path = subscription_path(context);
-  if (!path) return exit_usage;
+  if (!path || !can_save_secret(context)) return exit_usage;
   int code = exit_done;
   auto client = cli_client::make(context, code);
   if (!client) return code;
@@ -170,7 +91,8 @@ std::optional<cli_json> subscription_fields(const cli_context& context) {
     if (context.has(flag)) body[flag] = context.option(flag);
   if (const auto queue = context.option("dead-letter"); context.has("dead-letter"))
     body["dead_letter"] = queue.empty() ? cli_json() : cli_json(queue);
-  if (context.has("max-attempts")) body["max_attempts"] = context.number("max-attempts", 0, 1, limits::dead_letter_claims_max);
+  if (context.has("max-attempts"))
+    body["max_attempts"] = context.number("max-attempts", 0, 1, limits::dead_letter_claims_max);
   if (const auto ttl = context.seconds("ttl", 0, 0, limits::ttl_s_max); context.has("ttl"))
     body["ttl"] = ttl == 0 ? cli_json() : cli_json(ttl);
   if (context.has("paused")) body["paused"] = true;
@@ -254,7 +176,8 @@ int set_all_paused(const cli_context& context, bool paused) {
   auto all = subscriptions_in_scope(context, *client, code);
   if (!all) return code;
   std::erase_if(*all, [&](const cli_json& one) { return one.at("paused") == paused; });
-  const auto question = fmt::format("This {} {}.", paused ? "pauses" : "resumes", human_count(all->size(), "subscription"));
+  const auto question =
+      fmt::format("This {} {}.", paused ? "pauses" : "resumes", human_count(all->size(), "subscription"));
   if (!all->empty() && !cli_confirm(context, question)) return exit_refused;
   client->retry(cli_client::retries::all);
   client->allow_404(); // it has expired or was deleted meanwhile
@@ -264,8 +187,9 @@ int set_all_paused(const cli_context& context, bool paused) {
                                   url_segment(text_of(one, "source")), url_segment(text_of(one, "id")));
     const auto reply = client->send_json("PATCH", path, {{"paused", paused}});
     if (!reply)
-      return cli_error(client->code(), fmt::format("{} of {} subscriptions were changed. Fix the cause and repeat the command",
-                                                   changed.size(), all->size()));
+      return cli_error(client->code(),
+                       fmt::format("{} of {} subscriptions were changed. Fix the cause and repeat the command",
+                                   changed.size(), all->size()));
     if (reply->status == 404) continue;
     one["paused"] = paused;
     changed.push_back(std::move(one));
@@ -319,7 +243,9 @@ constexpr cli_flag subscription_create_flags[] = {
 };
 constexpr cli_flag subscription_set_flags[] = {
     {"url", "URL", "New URL of a webhook. Default: unchanged."},
-    {"header", "HEADER", "Replace all headers with 'NAME: VALUE'. Repeat for more; '' removes all. Default: unchanged."},
+    {"queue", "QUEUE", "New target of a subscription that copies to a queue. Default: unchanged."},
+    {"header", "HEADER",
+     "Replace all headers with 'NAME: VALUE'. Repeat for more; '' removes all. Default: unchanged."},
     {"dead-letter", "QUEUE", "Queue for failed messages; '' drops them. Default: unchanged."},
     {"max-attempts", "N", "Attempts per message, 1 to 1000. Default: unchanged."},
     {"ttl", "DURATION", "Time from now until the subscription is deleted; 0 means never. Default: unchanged."},
@@ -345,15 +271,24 @@ std::vector<cli_command> subscription_commands() {
        "  burrow subscription create shop/orders --queue audit\n"
        "  burrow subscription create shop/orders --url https://erp.example/hook --dead-letter orders-failed\n",
        subscription_create_flags, 1, 1, create_subscription},
-      {"subscription list", "burrow subscription list [ACCOUNT | ACCOUNT/QUEUE]",
+      {"subscription list",
+       "burrow subscription list [ACCOUNT | ACCOUNT/QUEUE]",
        "List subscriptions with their state and backlog. Without an argument, list those of all accounts.",
-       "  burrow subscription list shop/orders\n  burrow subscription list --output json\n", {}, 0, 1,
+       "  burrow subscription list shop/orders\n  burrow subscription list --output json\n",
+       {},
+       0,
+       1,
        list_subscriptions_command},
-      {"subscription show", "burrow subscription show ACCOUNT/QUEUE ID",
-       "Show a subscription with its backlog and its last attempt.", subscription_example("show"), {}, 2, 2,
+      {"subscription show",
+       "burrow subscription show ACCOUNT/QUEUE ID",
+       "Show a subscription with its backlog and its last attempt.",
+       subscription_example("show"),
+       {},
+       2,
+       2,
        show_subscription},
       {"subscription set",
-       "burrow subscription set ACCOUNT/QUEUE ID [--url URL] [--header HEADER]... [--dead-letter QUEUE] "
+       "burrow subscription set ACCOUNT/QUEUE ID [--url URL | --queue QUEUE] [--header HEADER]... [--dead-letter QUEUE] "
        "[--max-attempts N] [--ttl DURATION]",
        "Change a subscription. It keeps its backlog and its secret.", subscription_example("set", " --max-attempts 10"),
        subscription_set_flags, 2, 2, set_subscription},
@@ -369,8 +304,13 @@ std::vector<cli_command> subscription_commands() {
       {"subscription rotate", "burrow subscription rotate ACCOUNT/QUEUE ID [--secret-file FILE] [--out FILE]",
        "Replace the secret of a webhook. For the next 24 hours, requests are signed with both secrets.",
        subscription_example("rotate", " --out hook.secret"), subscription_rotate_flags, 2, 2, rotate_subscription},
-      {"subscription delete", "burrow subscription delete ACCOUNT/QUEUE ID",
-       "Delete a subscription and its undelivered messages.", subscription_example("delete"), {}, 2, 2,
+      {"subscription delete",
+       "burrow subscription delete ACCOUNT/QUEUE ID",
+       "Delete a subscription and its undelivered messages.",
+       subscription_example("delete"),
+       {},
+       2,
+       2,
        delete_subscription},
   };
 }

@@ -279,8 +279,8 @@ void plan_new_subscription(const apply_json& wanted, const apply_options& option
   if (expires) (*body)["ttl"] = *expires - options.now_unix;
   const bool paused = wanted.at("paused");
   (*body)["paused"] = paused;
-  plan.steps.push_back(
-      {"create", "subscription", name, paused ? "paused" : "", "POST", subscription_step_path(wanted), std::move(*body)});
+  plan.steps.push_back({"create", "subscription", name, paused ? "paused" : "", "POST", subscription_step_path(wanted),
+                        std::move(*body)});
 }
 
 void plan_existing_subscription(const apply_json& current, const apply_json& wanted, apply_plan& plan) {
@@ -316,7 +316,8 @@ void plan_subscriptions(const definitions& current, const definitions& wanted, c
                         apply_plan& plan) {
   if (!wanted.subscriptions || !current.subscriptions) return;
   for (const auto& [name, subscription] : *current.subscriptions) {
-    if (wanted.subscriptions->contains(name)) continue;
+    // OpenStack services create their subscriptions at run time, and apply could not bring them back.
+    if (wanted.subscriptions->contains(name) || subscription.at("format") == "zaqar") continue;
     if (options.prune)
       plan.steps.push_back({"delete", "subscription", name, "with its undelivered messages", "DELETE",
                             subscription_step_path(subscription), nullptr});

@@ -221,8 +221,11 @@ constexpr cli_flag export_definitions_flags[] = {{"out", "FILE", "Replace this f
 constexpr cli_flag apply_definitions_flags[] = {
     {"file", "FILE", "The definitions, or - for standard input; also -f. Required."},
     {"dry-run", "", "Show the plan and change nothing."},
-    {"prune", "", "Also delete keys, queue settings and subscriptions that are not in the file. Tenants and messages are kept, except for the backlog of a deleted subscription."},
-    {"keys-to", "DIR", "Create missing keys and webhooks, and write their new secrets here. Default: only report them."},
+    {"prune", "",
+     "Also delete keys, queue settings and subscriptions that are not in the file. Tenants and messages are kept, "
+     "except for the backlog of a deleted subscription."},
+    {"keys-to", "DIR",
+     "Create missing keys and webhooks, and write their new secrets here. Default: only report them."},
 };
 
 } // namespace

@@ -223,7 +223,8 @@ result<definitions> parse_definitions(std::string_view text) {
   if (file.contains("queues")) out.queues.emplace();
   if (file.contains("subscriptions")) out.subscriptions.emplace();
   const auto list = definition::array();
-  auto why = field_mistake(file, {{"burrow_definitions", 1U}, {"tenants", list}, {"keys", list}, {"queues", list}, {"subscriptions", list}});
+  auto why = field_mistake(
+      file, {{"burrow_definitions", 1U}, {"tenants", list}, {"keys", list}, {"queues", list}, {"subscriptions", list}});
   if (why.empty()) why = section_mistake(file, "tenants", tenant_defaults(), add_tenant, out);
   if (why.empty()) why = section_mistake(file, "keys", key_defaults(), add_key, out);
   if (why.empty()) why = section_mistake(file, "queues", queue_defaults(), add_queue, out);

@@ -131,3 +131,10 @@ TEST_CASE("apply changes a subscription without resuming it or showing its heade
   CHECK(plan.steps[0].detail == R"(dead_letter: "d" -> unset, headers)");
   CHECK(plan.warnings.size() == 1);
 }
+
+TEST_CASE("apply does not prune subscriptions of the Zaqar API") {
+  const auto plan = plan_between(
+      R"("subscriptions": [{"source": "a/b", "url": "https://h/", "format": "zaqar"}, {"source": "a/b", "queue": "c"}])",
+      R"("subscriptions": [])", true);
+  CHECK(steps_text(plan) == "delete a/b -> queue c; ");
+}

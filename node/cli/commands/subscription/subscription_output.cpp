@@ -1,0 +1,107 @@
+#include "node/cli/commands/subscription/subscription_output.hpp"
+
+#include "node/base/files/private_file.hpp"
+#include "node/base/text.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+namespace burrow {
+namespace {
+
+std::string subscription_source(const cli_json& subscription) {
+  return text_of(subscription, "account") + '/' + text_of(subscription, "source");
+}
+
+const char* subscription_state(const cli_json& subscription) {
+  if (subscription.at("paused") == true) return "paused";
+  const auto& attempt = subscription.at("last_attempt");
+  return attempt.is_object() && count_in(attempt, "status") / 100 != 2 ? "failing" : "active";
+}
+
+/// The receiver's status, or the reason why there was none.
+std::string last_attempt_result(const cli_json& subscription) {
+  const auto& attempt = subscription.at("last_attempt");
+  if (!attempt.is_object()) return "-";
+  return attempt.at("status").is_number() ? number_of(attempt, "status") : text_of(attempt, "error");
+}
+
+void print_subscription(const cli_json& subscription) {
+  const auto line = [](const char* name, const std::string& value) {
+    fmt::print("{:16}{}\n", name, one_line(value, 2048));
+  };
+  const auto& backlog = subscription.at("backlog");
+  line("id", text_of(subscription, "id"));
+  line("source", subscription_source(subscription));
+  line("target", subscription_target(subscription));
+  line("state", subscription_state(subscription));
+  line("backlog",
+       fmt::format("{} waiting, {} delayed, {} being sent or retried", human_count(count_in(backlog, "visible")),
+                   human_count(count_in(backlog, "delayed")), human_count(count_in(backlog, "claimed"))));
+  if (const auto& attempt = subscription.at("last_attempt"); attempt.is_object())
+    line("last attempt", fmt::format("{} at {}", last_attempt_result(subscription), text_of(attempt, "time")));
+  if (subscription.at("url").is_string()) {
+    const bool keeps_failed = subscription.at("dead_letter").is_string();
+    line("on failure",
+         fmt::format("{} after {}", keeps_failed ? "move to " + text_of(subscription, "dead_letter") : "drop",
+                     human_count(count_in(subscription, "max_attempts"), "attempt")));
+    std::vector<std::string> names; // the values are often credentials
+    for (const auto& header : subscription.at("headers").items()) names.push_back(header.key());
+    if (!names.empty()) line("headers", fmt::format("{}", fmt::join(names, ", ")));
+    line("format", text_of(subscription, "format"));
+  }
+  line("delivery queue", text_of(subscription, "account") + '/' + text_of(subscription, "delivery_queue"));
+  line("created", text_of(subscription, "created"));
+  if (subscription.at("expires").is_string()) line("expires", text_of(subscription, "expires"));
+  if (subscription.at("previous_secret_expires").is_string())
+    line("old secret", "signs until " + text_of(subscription, "previous_secret_expires"));
+}
+
+} // namespace
+
+std::string subscription_target(const cli_json& subscription) {
+  return subscription.at("url").is_string() ? text_of(subscription, "url") : "queue " + text_of(subscription, "queue");
+}
+
+std::uint64_t backlog_size(const cli_json& subscription) {
+  const auto& backlog = subscription.at("backlog");
+  return count_in(backlog, "visible") + count_in(backlog, "delayed") + count_in(backlog, "claimed");
+}
+
+int print_subscription_reply(const cli_context& context, const http_reply& reply) {
+  const auto fields = parse_answer(reply);
+  if (!fields) return exit_failed;
+  auto subscription = cli_json::object({{"account", context.words[0].substr(0, context.words[0].find('/'))}});
+  subscription.update(*fields);
+  const bool saves_secret = subscription.contains("secret") && context.has("out");
+  if (saves_secret) {
+    if (const auto written = write_private_file(context.option("out"), text_of(subscription, "secret") + '\n');
+        !written)
+      return cli_error(
+          exit_failed,
+          fmt::format("{}; subscription {} has a new secret, which is lost: run burrow subscription rotate",
+                      written.error().context, text_of(subscription, "id")));
+    subscription.erase("secret");
+  }
+  if (print_json_list(context, subscription)) return exit_done;
+  print_subscription(subscription);
+  if (saves_secret) fmt::print("secret          in {}\n", context.option("out"));
+  if (subscription.contains("secret"))
+    fmt::print("secret          {}   (shown only once)\n", text_of(subscription, "secret"));
+  return exit_done;
+}
+
+void print_subscription_list(const cli_context& context, const std::vector<cli_json>& subscriptions) {
+  if (print_json_list(context, cli_json(subscriptions))) return;
+  std::vector<std::vector<std::string>> rows;
+  for (const auto& one : subscriptions)
+    rows.push_back({one_line(subscription_source(one), 60), text_of(one, "id"), subscription_state(one),
+                    human_count(backlog_size(one)), one_line(last_attempt_result(one), 30),
+                    one_line(subscription_target(one), 80)});
+  if (!rows.empty())
+    fmt::print("{}", table_text({"SOURCE", "ID", "STATE", "BACKLOG", "LAST STATUS", "TARGET"}, rows, context.heads));
+  else if (!context.quiet)
+    fmt::print(stderr, "no subscriptions\n");
+}
+
+} // namespace burrow

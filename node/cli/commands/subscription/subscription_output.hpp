@@ -1,0 +1,21 @@
+// How `burrow subscription` prints the subscriptions of the native API.
+#pragma once
+
+#include "node/cli/cli_client.hpp"
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace burrow {
+
+/// The URL, or `queue NAME`.
+[[nodiscard]] std::string subscription_target(const cli_json& subscription);
+[[nodiscard]] std::uint64_t backlog_size(const cli_json& subscription);
+
+/// Prints the subscription in a response. A new secret is printed too, or written to --out. Returns the exit code.
+int print_subscription_reply(const cli_context& context, const http_reply& reply);
+/// Takes the items of cluster_reader::subscriptions().
+void print_subscription_list(const cli_context& context, const std::vector<cli_json>& subscriptions);
+
+} // namespace burrow
