@@ -288,7 +288,8 @@ std::vector<cli_command> subscription_commands() {
        2,
        show_subscription},
       {"subscription set",
-       "burrow subscription set ACCOUNT/QUEUE ID [--url URL | --queue QUEUE] [--header HEADER]... [--dead-letter QUEUE] "
+       "burrow subscription set ACCOUNT/QUEUE ID [--url URL | --queue QUEUE] [--header HEADER]... [--dead-letter "
+       "QUEUE] "
        "[--max-attempts N] [--ttl DURATION]",
        "Change a subscription. It keeps its backlog and its secret.", subscription_example("set", " --max-attempts 10"),
        subscription_set_flags, 2, 2, set_subscription},
