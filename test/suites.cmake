@@ -167,7 +167,7 @@ burrow_test(dashboard PART timing COST 20 ALONE
   COMMAND test/dashboard/browser_test.py --timing large first_look many_messages)
 
 burrow_test(all PART scenarios COST 900 ALONE COMMAND python3 test/chaos/run.py)
-foreach(suite account_limits addresses pinned_leader production queue_work resources zone_bodies)
+foreach(suite account_limits addresses pinned_leader production queue_work resources webhooks zone_bodies)
   burrow_test(${suite} PART scenarios COST 90 COMMAND python3 test/node/${suite}_test.py --full)
 endforeach()
 burrow_test(prometheus PART scenarios COST 240 COMMAND python3 test/node/prometheus_test.py)
@@ -180,6 +180,7 @@ burrow_test(loop PART crash COST 300 COMMAND python3 test/node/crash_loop.py --r
 burrow_test(keystone PART clients COST 150 COMMAND test/node/keystone_test.py)
 burrow_test(horizon PART clients COST 150 HEAVY COMMAND test/node/horizon_test.py)
 burrow_test(sqs_move PART clients COST 15 COMMAND python3 test/node/sqs_move_test.py)
+burrow_test(standardwebhooks PART clients COST 10 COMMAND python3 test/node/webhooks_test.py --library)
 burrow_test(javascript PART clients COST 30 COMMAND test/conformance/sqs/run --only javascript)
 burrow_test(install PART package COST 900 ALONE COMMAND python3 test/node/package_test.py)
 burrow_test(chart PART kubernetes COST 300 ALONE COMMAND python3 test/deploy/kubernetes_test.py)

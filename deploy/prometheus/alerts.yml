@@ -297,6 +297,13 @@ groups:
           summary: '{{ $labels.account }}/{{ $labels.queue }} has received dead letters, and now has {{ $value }}.'
           runbook_url: alerts.md#burrowdeadlettersarriving
 
+      - alert: BurrowWebhooksDropped
+        expr: sum by (cluster) (increase(burrow_webhook_given_up_total{action="dropped"}[15m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: 'Webhook messages were dropped after their last attempt.'
+          runbook_url: alerts.md#burrowwebhooksdropped
+
       # A rate, not a share: counting all requests by account would add a shared lookup to each of them.
       - alert: BurrowAccountLimited
         expr: sum by (cluster, account, reason) (rate(burrow_account_refused_total{reason=~"rate|limit"}[5m])) > 0.1

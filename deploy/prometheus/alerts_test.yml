@@ -295,6 +295,16 @@ tests:
       - {expr: *firing, eval_time: 20m, exp_samples: []}
       - {expr: *firing, eval_time: 34m, exp_samples: []}
 
+  - name: a webhook message is dropped; dead letters have their own alert
+    interval: 1m
+    input_series:
+      - {series: 'burrow_webhook_given_up_total{instance="n1", action="dropped"}', values: '0x5 1x40'}
+      - {series: 'burrow_webhook_given_up_total{instance="n1", action="dead_letter"}', values: '0+1x45'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 8m, exp_samples: [{labels: '{alertname="BurrowWebhooksDropped"}', value: 1}]}
+      - {expr: *firing, eval_time: 30m, exp_samples: []}
+
   - name: an account is over its rate
     interval: 1m
     input_series:

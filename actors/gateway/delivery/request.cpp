@@ -28,8 +28,8 @@ result<void> prepare_mail(destination& to, const policy& rules) {
 result<void> prepare_http(destination& to, const policy& rules) {
   const auto& record = to.view.record;
   to.url = record.options.url;
-  to.key = rules.open_secret(to.view.source.tenant, record.secret).value_or("");
-  to.previous_key = rules.open_secret(to.view.source.tenant, record.previous_secret).value_or("");
+  to.key = rules.open_secret(record.secret).value_or("");
+  to.previous_key = rules.open_secret(record.previous_secret).value_or("");
   if (to.key.empty())
     return error{errc::unavailable, "The signing secret cannot be decrypted. Rotate the secret, or give every node the "
                                     "secret_key_file that it was created with."};

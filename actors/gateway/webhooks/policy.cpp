@@ -3,7 +3,6 @@
 #include "actors/gateway/webhooks/signature.hpp"
 #include "actors/gateway/webhooks/target.hpp"
 #include "actors/identity/secret_keys.hpp"
-#include "cluster/base/bytes.hpp"
 
 #include <fmt/format.h>
 #include <openssl/rand.h>
@@ -18,13 +17,8 @@ std::string secure_random(std::size_t size) {
   return out;
 }
 
-std::string binding_of(std::string_view tenant) {
-  std::string out;
-  byte_writer to{out};
-  to.sized("burrow webhook secret");
-  to.sized(tenant);
-  return out;
-}
+/// It does not name the tenant, so that a tenant that is restored under another name keeps its secrets.
+constexpr std::string_view secret_binding = "burrow webhook secret";
 
 } // namespace
 
@@ -65,20 +59,20 @@ result<void> policy::check_address(const ip_address& address, std::uint16_t port
   return {};
 }
 
-new_secret policy::seal(std::string_view tenant, std::string_view key) const {
-  return {secret_text(key), options_.keys->seal_bound(binding_of(tenant), key, secure_random(secret_nonce_bytes))};
+new_secret policy::seal(std::string_view key) const {
+  return {secret_text(key), options_.keys->seal_bound(secret_binding, key, secure_random(secret_nonce_bytes))};
 }
 
-new_secret policy::create_secret(std::string_view tenant) const { return seal(tenant, secure_random(key_bytes)); }
+new_secret policy::create_secret() const { return seal(secure_random(key_bytes)); }
 
-result<new_secret> policy::import_secret(std::string_view tenant, std::string_view text) const {
-  if (const auto key = parse_secret(text)) return seal(tenant, *key);
+result<new_secret> policy::import_secret(std::string_view text) const {
+  if (const auto key = parse_secret(text)) return seal(*key);
   return error{errc::invalid_parameter, fmt::format("A secret must be whsec_ followed by {} to {} bytes in base64.",
                                                     key_bytes_min, key_bytes_max)};
 }
 
-std::optional<std::string> policy::open_secret(std::string_view tenant, const std::string& sealed) const {
-  return options_.keys->open_bound(binding_of(tenant), sealed);
+std::optional<std::string> policy::open_secret(const std::string& sealed) const {
+  return options_.keys->open_bound(secret_binding, sealed);
 }
 
 } // namespace burrow::webhooks

@@ -44,13 +44,13 @@ class policy {
   [[nodiscard]] result<void> check_address(const ip_address& address, std::uint16_t port) const;
   [[nodiscard]] const std::string& mail_url() const { return options_.mail_url; }
 
-  [[nodiscard]] new_secret create_secret(std::string_view tenant) const;
-  [[nodiscard]] result<new_secret> import_secret(std::string_view tenant, std::string_view text) const;
-  /// The signing key. Nothing if it was sealed for another tenant, or with a key that this node lacks.
-  [[nodiscard]] std::optional<std::string> open_secret(std::string_view tenant, const std::string& sealed) const;
+  [[nodiscard]] new_secret create_secret() const;
+  [[nodiscard]] result<new_secret> import_secret(std::string_view text) const;
+  /// The signing key. Nothing if it was sealed with a key that this node lacks.
+  [[nodiscard]] std::optional<std::string> open_secret(const std::string& sealed) const;
 
  private:
-  [[nodiscard]] new_secret seal(std::string_view tenant, std::string_view key) const;
+  [[nodiscard]] new_secret seal(std::string_view key) const;
 
   policy_options options_;
 };

@@ -1,0 +1,67 @@
+#!/usr/bin/env python3
+"""Webhook deliveries per second: one node works off a backlog of 1 KiB messages, and nginx on loopback receives them.
+
+usage: test/bench/webhooks.py [--messages 50000] [--subscriptions 1] [--rounds 3]
+"""
+import argparse
+import os
+import statistics
+import sys
+import tempfile
+import time
+
+sys.dont_write_bytecode = True
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
+from burrow_node import Node  # noqa: E402
+from floors import NGINX, NGINX_CONFIG, server  # noqa: E402
+from ports import free_ports  # noqa: E402
+from resource_usage import series  # noqa: E402
+from waiting import wait  # noqa: E402
+from webhook_receiver import ALLOW_RECEIVER  # noqa: E402
+from workloads import cpu_seconds  # noqa: E402
+
+SOURCE = '/v1.0/bench/orders'
+
+
+def measure(port, messages, subscriptions):
+    """Deliveries per second, and the node's CPU for each in microseconds."""
+    with Node(arguments=ALLOW_RECEIVER) as node:
+        node.start()
+        client = node.client()
+        ids = [client.call('POST', SOURCE + '/~subscriptions', {'url': f'http://127.0.0.1:{port}/{n}', 'paused': True}).json()['id']
+               for n in range(subscriptions)]
+        batch = min(100, 500 // (1 + subscriptions))
+        for _ in range(messages // subscriptions // batch):
+            client.call('POST', SOURCE + '/~messages', {'messages': [{'body': 'x' * 1022}] * batch})
+
+        def backlog():
+            return sum(sum(one['backlog'].values()) for one in client.call('GET', SOURCE + '/~subscriptions').json())
+        total, began, cpu = backlog(), time.monotonic(), cpu_seconds(node.process)
+        for one in ids:
+            client.call('PATCH', f'{SOURCE}/~subscriptions/{one}', {'paused': False})
+        wait(lambda: backlog() == 0, 'the deliveries')
+        figures = total / (time.monotonic() - began), (cpu_seconds(node.process) - cpu) * 1e6 / total
+        results = series(node, 'burrow_webhook_requests_total')
+        if not results['delivered'] == sum(results.values()) == total:
+            raise RuntimeError(f'{total} messages, but these requests: {results}')
+        return figures
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    for name, default in ('--messages', 50000), ('--subscriptions', 1), ('--rounds', 3):
+        parser.add_argument(name, type=int, default=default)
+    arguments = parser.parse_args()
+    port, = free_ports(1)
+    with tempfile.TemporaryDirectory(prefix='burrow-nginx-') as scratch:
+        os.chmod(scratch, 0o755)
+        with open(scratch + '/conf', 'w') as f:
+            f.write(NGINX_CONFIG.format(scratch=scratch, port=port, status=200))
+        with server([NGINX, '-c', scratch + '/conf', '-e', scratch + '/log'], port, scratch + '/out'):
+            rounds = [measure(port, arguments.messages, arguments.subscriptions) for _ in range(arguments.rounds)]
+    rate, cpu = map(statistics.median, zip(*rounds))
+    print(f'{rate:.0f} deliveries per second, {cpu:.0f} us of the node\'s CPU each (median of {arguments.rounds})')
+
+
+if __name__ == '__main__':
+    main()
