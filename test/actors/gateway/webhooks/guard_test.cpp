@@ -20,21 +20,58 @@ bool fails_with(const result<void>& outcome, std::string_view words) {
 }
 
 TEST_CASE("webhook guard: public excludes both ends of each special range, and not their neighbours") {
-  for (const std::string text :
-       {"0.0.0.0", "0.255.255.255", "10.0.0.0", "10.255.255.255", "100.64.0.0", "100.127.255.255", "127.0.0.0",
-        "127.255.255.255", "168.63.129.16", "169.254.0.0", "169.254.255.255", "172.16.0.0", "172.31.255.255",
-        "192.0.0.0", "192.0.0.255", "192.0.2.0", "192.0.2.255", "192.88.99.1", "192.168.0.0", "192.168.255.255",
-        "198.18.0.0", "198.19.255.255", "198.51.100.7", "203.0.113.7", "224.0.0.0", "239.255.255.255", "240.0.0.0",
-        "255.255.255.255", "::", "::1", "::8.8.8.8", "::ffff:0:8.8.8.8", "64:ff9b:1::1", "100::1", "2001::1",
-        "2001:1ff::1", "2001:db8::1", "3fff::1", "4000::1", "fc00::", "fdff::1", "fe80::1%eth0", "febf::1", "fec0::1",
-        "ff02::1"}) {
+  for (const std::string text : {"0.0.0.0",
+                                 "0.255.255.255",
+                                 "10.0.0.0",
+                                 "10.255.255.255",
+                                 "100.64.0.0",
+                                 "100.127.255.255",
+                                 "127.0.0.0",
+                                 "127.255.255.255",
+                                 "168.63.129.16",
+                                 "169.254.0.0",
+                                 "169.254.255.255",
+                                 "172.16.0.0",
+                                 "172.31.255.255",
+                                 "192.0.0.0",
+                                 "192.0.0.255",
+                                 "192.0.2.0",
+                                 "192.0.2.255",
+                                 "192.88.99.1",
+                                 "192.168.0.0",
+                                 "192.168.255.255",
+                                 "198.18.0.0",
+                                 "198.19.255.255",
+                                 "198.51.100.7",
+                                 "203.0.113.7",
+                                 "224.0.0.0",
+                                 "239.255.255.255",
+                                 "240.0.0.0",
+                                 "255.255.255.255",
+                                 "::",
+                                 "::1",
+                                 "::8.8.8.8",
+                                 "::ffff:0:8.8.8.8",
+                                 "64:ff9b:1::1",
+                                 "100::1",
+                                 "2001::1",
+                                 "2001:1ff::1",
+                                 "2001:db8::1",
+                                 "3fff::1",
+                                 "4000::1",
+                                 "fc00::",
+                                 "fdff::1",
+                                 "fe80::1%eth0",
+                                 "febf::1",
+                                 "fec0::1",
+                                 "ff02::1"}) {
     CAPTURE(text);
     CHECK_FALSE(allowed_by("public", text));
   }
   for (const std::string text :
        {"1.0.0.0", "9.255.255.255", "11.0.0.0", "100.63.255.255", "100.128.0.0", "126.255.255.255", "128.0.0.0",
-        "169.253.255.255", "169.255.0.0", "172.15.255.255", "172.32.0.0", "192.0.1.0", "192.167.255.255",
-        "192.169.0.0", "198.17.255.255", "198.20.0.0", "223.255.255.255", "2001:200::1", "2a00::1"}) {
+        "169.253.255.255", "169.255.0.0", "172.15.255.255", "172.32.0.0", "192.0.1.0", "192.167.255.255", "192.169.0.0",
+        "198.17.255.255", "198.20.0.0", "223.255.255.255", "2001:200::1", "2a00::1"}) {
     CAPTURE(text);
     CHECK(allowed_by("public", text));
   }
@@ -46,7 +83,8 @@ TEST_CASE("webhook guard: IPv4 inside IPv6 is judged as IPv4") {
     CHECK_FALSE(allowed_by("public, ::/0", text));
     CHECK(allowed_by("10.0.0.0/8", text));
   }
-  for (const std::string text : {"::ffff:11.0.0.1", "64:ff9b::11.0.0.1", "2002:b00:1::5"}) CHECK(allowed_by("public", text));
+  for (const std::string text : {"::ffff:11.0.0.1", "64:ff9b::11.0.0.1", "2002:b00:1::5"})
+    CHECK(allowed_by("public", text));
 }
 
 TEST_CASE("webhook guard: a link-local address needs an entry within its range") {
@@ -64,15 +102,16 @@ TEST_CASE("webhook guard: the setting is none, or a list") {
   CHECK_FALSE(allowed_by("10.0.0.0/8", "11.0.0.1"));
   CHECK(allowed_by(" public , fd00::/8 ", "fd00::1"));
   CHECK_FALSE(allowed_by("10.0.0.0/25", "10.0.0.128"));
-  for (const char* const wrong : {"", "all", "public,", "none, public", "10.0.0.0/33", "10.0.0/8", "::/129", "10.0.0.0/"})
+  for (const char* const wrong :
+       {"", "all", "public,", "none, public", "10.0.0.0/33", "10.0.0/8", "::/129", "10.0.0.0/"})
     CHECK(address_guard::parse(wrong).code() == errc::config_invalid);
 }
 
 TEST_CASE("webhook guard: every spelling of a literal address is judged, and names are not") {
   const policy rules{{}};
-  for (const std::string host : {"127.0.0.1", "127.1", "2130706433", "0x7f000001", "0x7f.0.0.1", "0177.0.0.1", "0",
-                                 "%31%32%37.0.0.1", "[::1]", "[0:0:0:0:0:0:0:1]", "[::ffff:127.0.0.1]",
-                                 "[::FFFF:7F00:1]", "[fe80::1%25eth0]"}) {
+  for (const std::string host :
+       {"127.0.0.1", "127.1", "2130706433", "0x7f000001", "0x7f.0.0.1", "0177.0.0.1", "0", "%31%32%37.0.0.1", "[::1]",
+        "[0:0:0:0:0:0:0:1]", "[::ffff:127.0.0.1]", "[::FFFF:7F00:1]", "[fe80::1%25eth0]"}) {
     CAPTURE(host);
     CHECK(fails_with(rules.check_url("http://" + host + ":81/x"), "webhooks.allow"));
   }
@@ -96,7 +135,8 @@ TEST_CASE("webhook guard: no setting allows the cluster's listeners") {
 }
 
 TEST_CASE("webhook target: a URL is plain http or https") {
-  for (const std::string url : {"", "a.invalid", "ftp://a.invalid/", "file:///x", "http://", "http:///x", "http://u:p@a.invalid/",
+  for (const std::string url :
+       {"", "a.invalid", "ftp://a.invalid/", "file:///x", "http://", "http:///x", "http://u:p@a.invalid/",
         "http://a.invalid\\@b.invalid/", "http://a.invalid/a b", "http://a.invalid/\r\nX: y", "http://a.invalid:0/",
         "http://a.invalid:65536/", "http://[::1/", "http://\xC3\xA4.invalid/"}) {
     CAPTURE(url);
@@ -109,7 +149,8 @@ TEST_CASE("webhook target: a URL is plain http or https") {
 
 TEST_CASE("webhook target: headers cannot add or replace what the sender sets") {
   CHECK(check_headers({{"Authorization", "Bearer a\tb"}, {"Content-Type", "text/plain"}, {"X-Empty", ""}}).ok());
-  for (const std::string name : {"HOST", "content-length", "Transfer-Encoding", "Webhook-Id", "", "a b", "a:b", "a\r\nb"})
+  for (const std::string name :
+       {"HOST", "content-length", "Transfer-Encoding", "Webhook-Id", "", "a b", "a:b", "a\r\nb"})
     CHECK_FALSE(check_headers({{name, "x"}}).ok());
   for (const auto& value : {std::string{"a\r\nb: c"}, std::string{"a\nb"}, std::string{"a\0b", 3}})
     CHECK(fails_with(check_headers({{"X-A", value}}), "control character"));
@@ -129,7 +170,8 @@ TEST_CASE("webhook target: post_data and mailto have limits") {
   CHECK(mail.to == "ops@a.invalid");
   CHECK(mail.subject == "a&b=");
   CHECK(mail.from == "me@a.invalid");
-  for (const char* const wrong : {"mailto:", "mailto:ops", "mailto:a@b%0Abcc:c", "mailto:a@b?subject=%0D%0Ax", "mailto:a@b%FF"})
+  for (const char* const wrong :
+       {"mailto:", "mailto:ops", "mailto:a@b%0Abcc:c", "mailto:a@b?subject=%0D%0Ax", "mailto:a@b%FF"})
     CHECK_FALSE(parse_mailto(wrong).ok());
   CHECK(fails_with(policy::standard()->check_mailto("mailto:a@b"), "webhooks.mail_url"));
 }

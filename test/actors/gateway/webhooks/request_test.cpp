@@ -27,7 +27,8 @@ std::string header_in(const outbound_request& request, std::string_view name) {
 
 std::vector<std::int64_t> delays_in_seconds(const std::optional<queue::retry_policy>& rules, std::uint32_t attempts) {
   std::vector<std::int64_t> out;
-  for (std::uint32_t attempt = 1; attempt < attempts; ++attempt) out.push_back(retry_delay(rules, attempt, 0).count() / 1000);
+  for (std::uint32_t attempt = 1; attempt < attempts; ++attempt)
+    out.push_back(retry_delay(rules, attempt, 0).count() / 1000);
   return out;
 }
 
@@ -37,7 +38,8 @@ TEST_CASE("webhook signature: a known vector") {
   CHECK(signature_header(std::vector{key}, "m1", 1'800'000'000, R"({"n":1})") ==
         "v1,AMlJ6KpbVLZ00RM1RvokDya2E2x6KhXH6YGJgHezeVY=");
   CHECK(parse_secret(secret_text(key)) == key);
-  for (const auto& wrong : {secret_text(key).substr(1), secret_text(key) + " ", secret_text(key.substr(9)), secret_text(key + key + "x")})
+  for (const auto& wrong :
+       {secret_text(key).substr(1), secret_text(key) + " ", secret_text(key.substr(9)), secret_text(key + key + "x")})
     CHECK_FALSE(parse_secret(wrong).has_value());
 }
 
@@ -59,7 +61,8 @@ TEST_CASE("webhook signature: the previous secret signs until its time is up") {
   const auto to = destination_of(view, {1}, rules);
   const queue::message message;
   const auto by = [&](const new_secret& secret) {
-    return signature_header(std::vector{parse_secret(secret.text).value_or("")}, message.id.text26(), 1'800'000'000, "x");
+    return signature_header(std::vector{parse_secret(secret.text).value_or("")}, message.id.text26(), 1'800'000'000,
+                            "x");
   };
   CHECK(header_in(request_of(*to, message, "x", signed_at), "webhook-signature") == by(current) + " " + by(previous));
   CHECK(header_in(request_of(*to, message, "x", signed_at + duration{1}), "webhook-signature") == by(current));
@@ -88,7 +91,8 @@ TEST_CASE("webhook request: Zaqar's format is JSON for any body, and a body is n
   const auto notification = [](const std::string& body) {
     return R"({"body": )" + body + R"(, "ttl": 300, "queue_name": "orders", "Message_Type": "Notification"})";
   };
-  CHECK(request_of(*destination_of(view, {1}, rules), message, "\xFF", signed_at).body == notification(R"({"base64": "/w=="})"));
+  CHECK(request_of(*destination_of(view, {1}, rules), message, "\xFF", signed_at).body ==
+        notification(R"({"base64": "/w=="})"));
   view.record.options.post_data = R"(["$zaqar_message$", "$zaqar_message$"])";
   const auto once = notification(std::string{message_placeholder});
   CHECK(request_of(*destination_of(view, {1}, rules), message, message_placeholder, signed_at).body ==
@@ -97,21 +101,24 @@ TEST_CASE("webhook request: Zaqar's format is JSON for any body, and a body is n
 
 TEST_CASE("webhook request: only 2xx is success, and an error fits the record") {
   CHECK(outcome_of(outbound_response{299}, signed_at).kind == outcome_kind::delivered);
-  for (const int status : {301, 404, 500}) CHECK(outcome_of(outbound_response{status}, signed_at).kind == outcome_kind::http_error);
+  for (const int status : {301, 404, 500})
+    CHECK(outcome_of(outbound_response{status}, signed_at).kind == outcome_kind::http_error);
   const auto failed = outcome_of(error{errc::unavailable, "a\n\xFF" + std::string(300, 'x')}, signed_at);
   CHECK(failed.kind == outcome_kind::connection_error);
   CHECK(failed.error == "a??" + std::string(197, 'x'));
 }
 
 TEST_CASE("webhook retries: the delay doubles from 5 s to an hour, plus jitter") {
-  CHECK(delays_in_seconds({}, 13) == std::vector<std::int64_t>{5, 10, 20, 40, 80, 160, 320, 640, 1280, 2560, 3600, 3600});
+  CHECK(delays_in_seconds({}, 13) ==
+        std::vector<std::int64_t>{5, 10, 20, 40, 80, 160, 320, 640, 1280, 2560, 3600, 3600});
   CHECK(retry_delay({}, 1000, 0) == duration{3'600'000});
   CHECK(retry_delay({}, 1, 1999) == duration{5'999});
 }
 
 TEST_CASE("webhook retries: Zaqar's policy") {
   queue::retry_policy rules;
-  CHECK(delays_in_seconds(rules, attempts_of(rules)) == std::vector<std::int64_t>{0, 0, 0, 5, 5, 5, 5, 10, 15, 20, 25, 30, 30, 30});
+  CHECK(delays_in_seconds(rules, attempts_of(rules)) ==
+        std::vector<std::int64_t>{0, 0, 0, 5, 5, 5, 5, 10, 15, 20, 25, 30, 30, 30});
   rules = {0, 0, 5, 30, 0, queue::backoff_function::arithmetic};
   CHECK(delays_in_seconds(rules, attempts_of(rules)) == std::vector<std::int64_t>{5, 8, 13, 20, 30});
   rules = {0, 0, 2, 32, 1, queue::backoff_function::exponential};
@@ -125,7 +132,8 @@ TEST_CASE("webhook retries: Retry-After is seconds or a date, within limits") {
   CHECK(parse_retry_after("0", signed_at) == duration{1'000});
   CHECK(parse_retry_after("999999999999", signed_at) == duration{3'600'000});
   CHECK(parse_retry_after("Fri, 15 Jan 2027 08:01:00 GMT", signed_at) == duration{60'000});
-  for (const char* const wrong : {"", "-1", "1.5", "soon GMT"}) CHECK_FALSE(parse_retry_after(wrong, signed_at).has_value());
+  for (const char* const wrong : {"", "-1", "1.5", "soon GMT"})
+    CHECK_FALSE(parse_retry_after(wrong, signed_at).has_value());
 }
 
 } // namespace

@@ -41,7 +41,8 @@ struct sender_bench {
 
   template <class Action>
   [[nodiscard]] bool has() const {
-    return std::ranges::any_of(proposals, [](const auto& one) { return std::holds_alternative<Action>(one.what.what); });
+    return std::ranges::any_of(proposals,
+                               [](const auto& one) { return std::holds_alternative<Action>(one.what.what); });
   }
 
   /// Removes the oldest proposal of this kind.
