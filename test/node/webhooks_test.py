@@ -50,7 +50,7 @@ class Hook:
         for first in range(0, count, 200):
             messages = [{'body': n, **fields} for n in range(first, min(count, first + 200))]
             results = call(self.node, 'POST', self.source + '/~messages', {'messages': messages})
-            assert 'failed' not in json.dumps(results), results
+            assert results['failed'] == 0, results
 
     def wait(self, count):
         return self.receiver.wait(count, self.path)
@@ -98,7 +98,7 @@ def request_format(node, receiver):
 def backlog(node, receiver):
     hook = Hook(node, receiver, 'many', paused=True)
     hook.send(600)
-    checks.check('a paused subscription collects copies', hook.show()['backlog']['waiting'] == 600 and not hook.requests())
+    checks.check('a paused subscription collects copies', hook.show()['backlog']['visible'] == 600 and not hook.requests())
     call(node, 'PATCH', hook.resource, {'paused': False})
     hook.wait_until_empty()
     checks.check('and then delivers each once', sorted(json.loads(r.body) for r in hook.requests()) == list(range(600)))
@@ -135,7 +135,7 @@ def failures(node, receiver):
 def gone(node, receiver):
     hook = Hook(node, receiver, 'gone', 410, max_attempts=1)
     hook.send()
-    shown = wait(lambda: (now := hook.show())['paused'] and now['backlog']['waiting'] == 1 and now, 'the pause')
+    shown = wait(lambda: (now := hook.show())['paused'] and now['backlog']['visible'] == 1 and now, 'the pause')
     checks.check('410 pauses the subscription and keeps the message', shown['last_attempt']['status'] == 410)
     count = len(hook.requests())
     hook.reply(204)
