@@ -195,13 +195,15 @@ void consumer::hide(const queue::message& message, duration delay) {
 }
 
 void consumer::adapt_pace(bool delivered, duration since_claim, duration now) {
+  const auto& options = to_->view.record.options;
   failures_ = delivered ? 0 : failures_ + 1;
   if (is_failing()) {
     prefetch_ = 0;
     not_before_ = std::max(not_before_, now + failing_pause);
   } else if (since_claim > quick_delivery) {
     prefetch_ /= 2;
-  } else if (delivered) {
+  } else if (delivered && (options.max_attempts > 1 || options.dead_letter.empty())) {
+    // Otherwise a crash would turn all prefetched messages into dead letters without a request.
     prefetch_ = std::min(prefetch_ + 1, prefetch_max);
   }
 }
