@@ -12,6 +12,7 @@ COMPOSE = '---\nservices:\n  n1:\n    image: burrow\n    networks: [a]\nnetworks
 UNIT = '[Service]\nExecStart=/usr/local/bin/burrow serve\n'
 GATEWAY = [f'actors/gateway/{folder}/y.hpp' for folder in ('api', 'sqs', 'server')]
 API, SQS, SERVER = (f'#include "{header}"\n' for header in GATEWAY)
+SHARED_TYPE = ('cluster/base/shared.hpp', OK + 'namespace a {\nstruct shared {};\n}\n')
 CASES = [  # lint, file, content, what must be printed (None: nothing may be)
     ('layers', 'cluster/queue/a.cpp', '#include "actors/common/x.hpp"\n', 'a.cpp:1: cluster/ may not include actors/'),
     ('layers', 'cluster/queue/a.cpp', '\n#include "cluster/raft/x.hpp"\n', 'a.cpp:2: cluster/queue may not include cluster/raft'),
@@ -65,6 +66,8 @@ CASES = [  # lint, file, content, what must be printed (None: nothing may be)
     ('tidy', 'cluster/queue/a.cpp', 'std::mutex m;\n', 'no threads'),
     ('tidy', 'cluster/queue/a.cpp', 'void f() { throw 1; }\n', 'nothing throws'),
     ('tidy', 'cluster/queue/a.cpp', 'std::unordered_map<int, int> m_;\nvoid f() {\n  for (auto& x : m_) g(x);\n}\n', 'a.cpp:3: iterates'),
+    ('tidy', 'node/a.cpp', 'namespace a {\nclass shared final : b {};\n}\n', 'a.cpp:2: a::shared is also defined in'),
+    ('tidy', 'node/a.cpp', 'namespace a {\nstruct shared;\nstruct b { struct shared {}; };\nnamespace { struct shared {}; }\n}\n', None),
     ('tidy', 'actors/a.cpp', 'void f() { assert(1); }\n', 'use BURROW_ASSERT'),
     ('tidy', 'actors/a.cpp', '// TO' 'DO later\n', 'needs its issue'),
     ('tidy', 'actors/a.cpp', '// TO' 'DO(#12): later\n', None),
@@ -106,7 +109,7 @@ CASES = [  # lint, file, content, what must be printed (None: nothing may be)
 def run(lint, path, content):
     with tempfile.TemporaryDirectory() as root:
         headers = ['actors/common/x.hpp', 'cluster/raft/x.hpp', 'cluster/queue/x.hpp'] + GATEWAY
-        for p, text in [(header, OK) for header in headers] + [(path, content)]:
+        for p, text in [(header, OK) for header in headers] + [SHARED_TYPE, (path, content)]:
             os.makedirs(os.path.dirname(os.path.join(root, p)), exist_ok=True)
             with open(os.path.join(root, p), 'w') as f:
                 f.write(text)

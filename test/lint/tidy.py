@@ -42,6 +42,7 @@ BANNED = [(re.compile(a), re.compile(b), re.compile(c), d) for a, b, c, d in [
 ]]
 TODO = re.compile(r'\b(TODO|FIXME|XXX|HACK)\b(?!\(#\d+\))')
 UNORDERED = re.compile(r'\bstd::unordered_(?:map|set|multimap|multiset)<[^;{}()]*>\s+(\w+)\s*[;={]')
+DEFINITION = re.compile(r'(?:enum\s+class|class|struct|union|enum)\s+([\w:]*\w)(?:\s+final)?(?:\s*:[^:].*)?', re.S)
 WRITTEN = re.compile(r'//[^\n]*|/\*.*?\*/|R"\(.*?\)"|"(?:\\.|[^"\\\n])*"|(?<![0-9a-fA-F])\'(?:\\.|[^\'\\\n])+\'', re.S)
 
 
@@ -139,6 +140,32 @@ def is_large(functions, members):
     return functions > CLASS_FUNCTIONS_MAX or (functions > 0 and members > CLASS_MEMBERS_MAX)
 
 
+def linked_types(text):
+    """(qualified name, line) of each class or enum that is defined directly in a named namespace."""
+    code, scopes, start = without_directives(blank(text)), [], 0
+    for mark in re.finditer(r'[{};]', code):
+        head, start = code[start:mark.start()].strip(), mark.end()
+        if mark[0] == '}':
+            del scopes[-1:]
+        elif mark[0] == '{':
+            defined = DEFINITION.fullmatch(head)
+            if defined and all(scopes):
+                yield '::'.join([*scopes, defined[1]]), code.count('\n', 0, mark.start()) + 1
+            namespace = re.fullmatch(r'namespace\s+([\w:]+)', head)
+            scopes.append(namespace and namespace[1])
+
+
+def duplicate_types(paths, root):
+    """The linker merges the inline functions of two types with one name, without an error."""
+    first = {}
+    for path in paths:
+        if path.endswith(('.cpp', '.hpp')) and not path.startswith('test/'):
+            with open(os.path.join(root, path), errors='replace') as f:
+                for name, line in linked_types(f.read()):
+                    if first.setdefault(name, path) != path:
+                        yield f'{path}:{line}: {name} is also defined in {first[name]}'
+
+
 def python_functions(text):
     lines, open_at = text.split('\n') + ['end'], None
     for number, line in enumerate(lines, 1):
@@ -221,6 +248,7 @@ def main():
     paths = [p for p in files_of(root) if p.endswith(CODE) or p.endswith('CMakeLists.txt')]
     for path in paths:
         found += [f'{path}:{number}: {what}' for number, what in findings(path, root, allowed)]
+    found += duplicate_types(paths, root)
     found += [f'{allow_path}:{allow[e]}: {e} no longer needs its exception' for e in sorted(set(allow) - used)]
     print('\n'.join(found) if found else f'tidy: {len(paths)} files in order')
     return 1 if found else 0

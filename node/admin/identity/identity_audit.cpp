@@ -9,7 +9,7 @@ std::string tenant_name_of(const identity_store& known, const identity::credenti
   return owner ? owner->name : std::string{};
 }
 
-audit_facts audit_facts_of(const key_order& change, const identity_store& known) {
+audit_facts audit_facts_of(const key_change& change, const identity_store& known) {
   audit_facts out{{"id", change.id}, {"made", change.made ? change.made->id : std::string{}}};
   const auto existing = known.read([&](const identity::table& all) { return all.find(change.id); });
   const auto* const key = change.made ? &*change.made : existing.get();

@@ -8,7 +8,7 @@ namespace burrow {
 using audit_facts = std::vector<std::pair<std::string, std::string>>;
 
 /// Call it before the change, because the facts of an existing key are read from `known`.
-[[nodiscard]] audit_facts audit_facts_of(const key_order& change, const identity_store& known);
+[[nodiscard]] audit_facts audit_facts_of(const key_change& change, const identity_store& known);
 [[nodiscard]] audit_facts audit_facts_of(const tenant_order& change);
 
 /// Empty for operator and monitor keys.

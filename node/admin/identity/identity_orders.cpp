@@ -24,7 +24,7 @@ bool is_one_of(const std::string& action, std::initializer_list<std::string_view
 }
 
 /// An id and a secret of deployments and tests: nothing that a stranger could guess, or that reads like another's.
-void check_import(order_reader& order, const key_order& what) {
+void check_import(order_reader& order, const key_change& what) {
   if (!identity::is_secret(what.secret))
     order.wrong(fmt::format("A secret must have {} to {} characters: letters, digits and -._~+/=.",
                             identity::secret_bytes_min, identity::secret_bytes_max));
@@ -76,7 +76,7 @@ identity::credential described(order_reader& order, const identity_store& known,
   return out;
 }
 
-void draw(key_order& what, instant now, const std::string& who) {
+void draw(key_change& what, instant now, const std::string& who) {
   auto& key = *what.made;
   key.id = identity::make_id(random_bytes(identity::id_chance_bytes));
   const auto secret = identity::make_secret(random_bytes(identity::secret_chance_bytes));
@@ -88,7 +88,7 @@ void draw(key_order& what, instant now, const std::string& who) {
 }
 
 /// Gives the key a certificate for its secret. Its id follows from the subject, so no other key can have that.
-void certify(order_reader& order, key_order& what, const identity_store& known) {
+void certify(order_reader& order, key_change& what, const identity_store& known) {
   if (!order.has("certificate")) return;
   const auto subject = order.text("certificate");
   if (what.action != "create" || !is_name_text(subject) || subject.size() > identity::certificate_bytes_max)
@@ -156,8 +156,8 @@ void order_reader::wrong(std::string why, problem_type type) {
   if (!mistake_) mistake_ = problem{type, std::move(why), {}};
 }
 
-key_order read_key_order(order_reader& order, const identity_store& known, instant now, const std::string& who) {
-  key_order out;
+key_change read_key_order(order_reader& order, const identity_store& known, instant now, const std::string& who) {
+  key_change out;
   out.action = order.text("action");
   out.id = order.text("id");
   out.overlap = std::chrono::seconds(order.number("overlap_s", key_life_s_max).value_or(0));
@@ -229,7 +229,7 @@ result<identity_changes::round> enable_restored(identity_changes table, std::uin
       });
 }
 
-result<std::vector<std::string>> carry_out(identity_changes table, const key_order& what, instant now) {
+result<std::vector<std::string>> carry_out(identity_changes table, const key_change& what, instant now) {
   if (what.made) {
     auto made = table.change(what.made->id, [&](identity::page& page) -> result<void> {
       auto* const old = page.find_credential(what.made->id);

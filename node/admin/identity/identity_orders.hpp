@@ -32,14 +32,14 @@ class order_reader {
   std::optional<problem> mistake_;
 };
 
-struct key_order {
+struct key_change {
   std::string action, id; ///< of the key that it is about; of `create` the new one's
   std::optional<identity::credential> made;
   std::string secret;    ///< of `made`; empty: it has a certificate
   bool replaces = false; ///< the certificate was that of a tenant's key which is gone with its tenant
   duration overlap{0};
 };
-[[nodiscard]] key_order read_key_order(order_reader& order, const identity_store& known, instant now,
+[[nodiscard]] key_change read_key_order(order_reader& order, const identity_store& known, instant now,
                                        const std::string& who);
 
 struct tenant_order {
@@ -56,7 +56,7 @@ struct tenant_order {
 
 /// Names of nodes that do not know of the change yet. Errors: those of identity_changes::change(), and
 /// message_not_found (no such key), account_not_found (no such tenant), already_exists.
-[[nodiscard]] result<std::vector<std::string>> carry_out(identity_changes table, const key_order& what, instant now);
+[[nodiscard]] result<std::vector<std::string>> carry_out(identity_changes table, const key_change& what, instant now);
 [[nodiscard]] result<std::vector<std::string>> carry_out(identity_changes table, const tenant_order& what, instant now);
 /// What an operator is told of such an error.
 [[nodiscard]] problem problem_of_order(const error& why);
