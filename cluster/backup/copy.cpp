@@ -223,16 +223,6 @@ error with_shard(shard_id shard, const error& problem) {
 
 } // namespace
 
-log_index stored_index(const store& data, shard_id shard) {
-  const auto record = data.get(family::raft_state, keys::raft_state(shard), read_tier::disk);
-  const auto replica = record ? codec::decode_replica(shard, record->value) : record.error();
-  if (!replica) return {};
-  const auto stored =
-      data.get(family::queue, keys::queue(shard, replica->generation, keys::applied_relative), read_tier::disk);
-  const auto applied = stored ? codec::decode_applied(shard, stored->value) : stored.error();
-  return applied ? applied->index : log_index{};
-}
-
 result<void> copy_shards(cluster_access& cluster, const cut& from, target& to, const copy_options& options,
                          job_progress& progress, manifest& out) {
   // All shards are opened first, so that the total is known early.

@@ -7,9 +7,6 @@
 
 namespace burrow::backup {
 
-/// Reads how far a shard's stored state has come, from a node's own store. Returns 0 if it cannot be read.
-[[nodiscard]] log_index stored_index(const store& data, shard_id shard);
-
 struct copy_options {
   std::size_t object_bytes = std::size_t{8} << 20; ///< an object is closed once it has this size
   const manifest* previous = nullptr;              ///< the backup whose bodies may be shared

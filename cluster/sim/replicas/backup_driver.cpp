@@ -3,6 +3,7 @@
 #include "cluster/backup/restore.hpp"
 #include "cluster/backup/tenant_copy.hpp"
 #include "cluster/backup/verify.hpp"
+#include "cluster/replica/log/stored_applied.hpp"
 #include "cluster/sim/replicas/replica_world.hpp"
 
 #include <algorithm>
@@ -151,9 +152,9 @@ backup::holders backup_driver::checkpoint(std::uint64_t, const backup::barriers&
     delay();
     for (const auto& [shard, barrier] : reached) {
       if (is_dead_ || world_.leading(shard.value - 1U) != &node) continue;
-      for (int waits = 0; waits < 300 && backup::stored_index(*node.store, shard) < barrier; ++waits)
+      for (int waits = 0; waits < 300 && stored_applied(*node.store, shard).index < barrier; ++waits)
         world_.run_for(10 * ms);
-      if (node.up && backup::stored_index(*node.store, shard) >= barrier) holders.emplace(shard, node.id);
+      if (node.up && stored_applied(*node.store, shard).index >= barrier) holders.emplace(shard, node.id);
     }
     if (const auto pinned = node.store->pin()) checkpoints_[node.id] = {node.life, *pinned};
   }

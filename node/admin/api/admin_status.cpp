@@ -8,6 +8,7 @@
 #include "node/version.hpp"
 
 #include "cluster/placement/safety.hpp"
+#include "cluster/replica/log/stored_applied.hpp"
 
 #include <caf/all.hpp>
 #include <fmt/format.h>
@@ -52,7 +53,7 @@ shard_counts count(const node_status& known) {
 json machine_versions(const store& data, const node_status& known) {
   std::map<std::uint16_t, std::size_t> machines;
   for (const auto& shard : known.shards)
-    if (shard.running) ++machines[stored_machine_version(data, shard.shard)];
+    if (shard.running) ++machines[stored_applied(data, shard.shard).machine_version];
   json out = json::array();
   for (const auto& [version, count] : machines) out.push_back({{"version", version}, {"shards", count}});
   return out;

@@ -2,6 +2,7 @@
 
 #include "cluster/backup/copy.hpp"
 #include "cluster/codec/status_codec.hpp"
+#include "cluster/replica/log/stored_applied.hpp"
 #include "node/offline/backup_manifest.hpp"
 
 #include <spdlog/spdlog.h>
@@ -131,7 +132,7 @@ result<std::string> checkpoint_server::create(std::uint64_t cut_id, byte_reader&
     const log_index barrier{in.u64()};
     if (!led.contains(shard)) continue;
     // A replica writes its state within limits::delta_delay_max.
-    const auto is_stored = [&] { return backup::stored_index(*store_, shard) >= barrier; };
+    const auto is_stored = [&] { return stored_applied(*store_, shard).index >= barrier; };
     while (!is_stored() && std::chrono::steady_clock::now() < deadline)
       std::this_thread::sleep_for(std::chrono::milliseconds(5));
     if (is_stored()) byte_writer(shards).u16(shard.value);

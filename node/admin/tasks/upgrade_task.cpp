@@ -1,9 +1,8 @@
 #include "node/admin/tasks/upgrade_task.hpp"
 
 #include "actors/replica/replica_actor.hpp"
-#include "cluster/codec/log_codec.hpp"
 #include "cluster/queue/version.hpp"
-#include "cluster/storage/keys.hpp"
+#include "cluster/replica/log/stored_applied.hpp"
 
 #include <caf/all.hpp>
 #include <spdlog/spdlog.h>
@@ -32,18 +31,6 @@ upgrade_node upgrade_node_of(const placement::node_entry& entry, const std::vect
 
 } // namespace
 
-std::uint16_t stored_machine_version(const store& data, shard_id shard) {
-  const auto found = data.get(family::raft_state, keys::raft_state(shard), read_tier::disk);
-  if (!found || !found->found) return queue::version_first;
-  const auto record = codec::decode_replica(shard, found->value);
-  if (!record) return queue::version_first;
-  const auto key = keys::queue(shard, record->generation, keys::applied_relative);
-  const auto state = data.get(family::queue, key, read_tier::disk);
-  if (!state || !state->found) return queue::version_first;
-  const auto applied = codec::decode_applied(shard, state->value);
-  return applied ? applied->machine_version : queue::version_first;
-}
-
 upgrade_task::upgrade_task(job_runner& jobs, caf::actor_system& system, const other_nodes& others,
                            upgrade_options options)
     : jobs_(jobs)
@@ -65,7 +52,7 @@ std::optional<upgrade_report> upgrade_task::own_report() const {
   if (!known) return std::nullopt;
   upgrade_report out{o_.version->in_force(), uptime_s(), o_.finalize_after_s, {}};
   for (const auto& replica : known->shards) {
-    const auto version = stored_machine_version(*o_.data, replica.shard);
+    const auto version = stored_applied(*o_.data, replica.shard).machine_version;
     // A shard at the first version has not been used, and switches with its first write.
     if (replica.running && version > queue::version_first && version < queue::version_supported)
       out.shards_behind.push_back(replica.shard.value);

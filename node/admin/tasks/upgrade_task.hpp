@@ -24,9 +24,6 @@ namespace burrow {
 /// The query for another node's upgrade_report.
 inline constexpr std::string_view upgrade_asked = "upgrade";
 
-/// The machine version in a replica's stored state; the first one if it has no state.
-[[nodiscard]] std::uint16_t stored_machine_version(const store& data, shard_id shard);
-
 struct upgrade_options {
   placement::node_entry self;
   caf::actor supervisor;

@@ -6,6 +6,7 @@
 #include "cluster/backup/memory_target.hpp"
 #include "cluster/backup/verify.hpp"
 #include "cluster/queue/version.hpp"
+#include "cluster/replica/log/stored_applied.hpp"
 #include "cluster/storage/memory_store.hpp"
 #include "test/support/cluster/direct_shard.hpp"
 
@@ -50,7 +51,7 @@ class direct_cluster final : public backup::cluster_access {
   void pass(duration time) {
     for (auto& one : nodes_) {
       one.replica.pass(time);
-      one.history.try_emplace(backup::stored_index(one.data, one.shard), one.data.pin().value());
+      one.history.try_emplace(stored_applied(one.data, one.shard).index, one.data.pin().value());
     }
   }
 
