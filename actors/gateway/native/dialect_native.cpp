@@ -174,8 +174,6 @@ plan native_dialect::begin_at(http_request& request, const target_path& at) cons
       out.answer = service_document(request, at);
       return out;
     case place_kind::service:
-      if (!options_.single_node) return at_once(request, {problem_type::operation_disabled, {}, {}});
-      return list_names(request, at);
     case place_kind::account: return list_names(request, at);
     case place_kind::queue: return on_queue(request, at.queue);
     case place_kind::message: return on_message(request, at.queue, at.message);
@@ -207,8 +205,7 @@ http_response native_dialect::service_document(const http_request& request, cons
   const bool metrics = request.admin || options_.public_metrics;
   auto& [text, etag] = documents_[metrics ? 1 : 0];
   if (text.empty()) {
-    text = openapi_document(
-        {options_.single_node, metrics, options_.unknown_parameters, options_.identity, options_.rates});
+    text = openapi_document({metrics, options_.unknown_parameters, options_.identity, options_.rates});
     etag = "\"" + std::to_string(hash_of(text).low) + "\"";
   }
   const auto& prefix = request.forwarded.prefix;

@@ -23,7 +23,6 @@ struct native_options {
   std::string zone;
   std::vector<seal_key> seal_keys;
   queue::defaults defaults;
-  bool single_node = true;
   bool public_metrics = false;
   queue::dedupe_bounds dedupe{};
   bool unknown_parameters = false; ///< compat.unknown_parameters

@@ -34,10 +34,10 @@ ELSEWHERE = {
     'no-leader': 'test/actors/gateway/service_test.cpp',
     'commit-unknown': 'test/actors/gateway/service_test.cpp',
     'internal': 'test/actors/gateway/service_test.cpp',
-    'operation-disabled': 'test/actors/gateway/native/document_test.cpp',
 }
 # Of what this version does not have yet.
 LATER = set('''unauthorized forbidden rate-limited'''.split())
+RESERVED = {'operation-disabled'}  # no request causes it
 SEEN = set()  # the problems that answers have had
 PROBLEM_MEMBERS = {'type', 'title', 'status', 'detail', 'instance', 'request_id', 'retryable'}
 
@@ -115,7 +115,7 @@ def problem_rules(answer, path, instance=True):
 
 def missing_problems(root):
     """Problem types that no check has produced and that no other test is known to."""
-    out = sorted(KNOWN - SEEN - LATER - set(ELSEWHERE))
+    out = sorted(KNOWN - SEEN - LATER - RESERVED - set(ELSEWHERE))
     for slug, path in ELSEWHERE.items():
         with open(os.path.join(root, path)) as f:
             if slug not in f.read():

@@ -21,7 +21,7 @@ using field_list = std::vector<std::pair<std::string, std::string>>;
 }
 
 struct native {
-  explicit native(bool single_node = true) : made(options(single_node)) {}
+  native() : made(options()) {}
 
   /// The request stays here, since what is made of it looks into it.
   http_request& request(std::string_view method, std::string target, const field_list& fields = {}, std::string body = {}) {
@@ -65,14 +65,13 @@ struct native {
     return made.finish(r, plan, what);
   }
 
-  static native_options options(bool single_node) {
+  static native_options options() {
     native_options out;
     out.dedupe.window = std::chrono::seconds{600};
     out.zone = "b";
     out.seal_keys = {{1, std::string(32, 'k')}};
     out.defaults.ttl = std::chrono::seconds{345600};
     out.defaults.body_bytes_max = 1 << 20;
-    out.single_node = single_node;
     return out;
   }
 
@@ -82,7 +81,7 @@ struct native {
     http_request request;
   };
   native_dialect made;
-  sealer seals{options(true).seal_keys};
+  sealer seals{options().seal_keys};
   std::list<text> texts;
 };
 

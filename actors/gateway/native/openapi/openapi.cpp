@@ -272,7 +272,6 @@ void components(json_out& out, bool with_identity) {
 }
 
 bool is_served(const native_route& route, const openapi_options& options) {
-  if (route.kind == place_kind::service) return options.accounts;
   return route.kind != place_kind::metrics || options.metrics;
 }
 

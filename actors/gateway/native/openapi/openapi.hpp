@@ -9,7 +9,6 @@
 namespace burrow {
 
 struct openapi_options {
-  bool accounts = true; ///< /v1.0 itself is on
   bool metrics = false; ///< /metrics is served here
   bool unknown_parameters = false; ///< they are ignored by what changes something, too
   bool identity = false;           ///< requests need a credential

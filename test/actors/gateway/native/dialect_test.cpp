@@ -97,7 +97,7 @@ TEST_CASE("what may change something refuses a name that no request has, and say
       {"POST", "/v1.0/a/q/~redrive?limt=1", "takes no parameters."},
   };
   native n;
-  auto options = native::options(true);
+  auto options = native::options();
   options.unknown_parameters = true;
   const native_dialect of_2011{options};
   for (const auto& [method, target, meant] : all) {
@@ -306,12 +306,6 @@ TEST_CASE("a cursor of another direction or queue is refused") {
       "/v1.0/a?cursor=" + fifo}) {
     CHECK(n.begin("GET", target).answer->body.find("/problems/invalid-cursor") != std::string::npos);
   }
-}
-
-TEST_CASE("without a single node the service's own list is switched off") {
-  native n{false};
-  CHECK(n.begin("GET", "/v1.0").answer->body.find("/problems/operation-disabled") != std::string::npos);
-  CHECK_FALSE(n.begin("GET", "/v1.0/a").answer.has_value());
 }
 
 TEST_CASE("a batch goes on with its good entries, unless it is atomic") {

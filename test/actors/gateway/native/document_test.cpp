@@ -16,7 +16,7 @@ namespace {
 using json = nlohmann::json;
 
 TEST_CASE("the OpenAPI document has every row of the route table that is on, and no other") {
-  const auto full = json::parse(openapi_document({true, true}));
+  const auto full = json::parse(openapi_document({.metrics = true}));
   CHECK(full["openapi"] == "3.1.0");
   std::size_t operations = 0;
   for (const auto& route : native_routes()) {
@@ -28,14 +28,13 @@ TEST_CASE("the OpenAPI document has every row of the route table that is on, and
   }
   CHECK(full["paths"].size() == native_routes().size());
   CHECK(operations > 30);
-  const auto bare = json::parse(openapi_document({false, false}));
-  CHECK_FALSE(bare["paths"].contains("/v1.0"));
+  const auto bare = json::parse(openapi_document({}));
   CHECK_FALSE(bare["paths"].contains("/metrics"));
-  CHECK(bare["paths"].size() == full["paths"].size() - 2);
+  CHECK(bare["paths"].size() == full["paths"].size() - 1);
 }
 
 TEST_CASE("the document is that of the listener, and its ETag that of the document") {
-  native n, many{false};
+  native n;
   const auto plain = n.begin("GET", "/openapi.json");
   const auto etag = field_of(*plain.answer, "ETag");
   CHECK(plain.answer->status == 200);
@@ -46,8 +45,6 @@ TEST_CASE("the document is that of the listener, and its ETag that of the docume
   const auto admin = n.made.begin(request);
   CHECK(field_of(*admin.answer, "ETag") != etag);
   CHECK(json::parse(admin.answer->body)["paths"].contains("/metrics"));
-  CHECK_FALSE(json::parse(many.begin("GET", "/openapi.json").answer->body)["paths"].contains("/v1.0"));
-  CHECK(many.begin("GET", "/v1.0").answer->body.find("/problems/operation-disabled") != std::string::npos);
 }
 
 TEST_CASE("every route has a metric label, and the routes of a tail lead to it") {
