@@ -59,7 +59,7 @@ constexpr std::array problem_table = {
     problem_facts{503, "draining", "Node is stopping", true, 1},
     problem_facts{503, "overloaded", "Node is short of resources", true, 1},
     problem_facts{503, "no-space", "Not enough disk space", true, 10},
-    problem_facts{503, "unavailable", "Queue is out of service", true, 5},
+    problem_facts{503, "unavailable", "Service is unavailable", true, 5},
     problem_facts{504, "commit-unknown", "Outcome is unknown", true},
     problem_facts{400, "malformed", "Request is malformed", false},
     problem_facts{404, "node-not-found", "No such node", false},
@@ -158,6 +158,12 @@ problem_type problem_of(errc code) {
     case errc::sync_failed: return internal;
   }
   return internal;
+}
+
+problem problem_from(const error& failure) {
+  // The title of this type also covers a node that is starting, and Keystone.
+  const bool is_shard = failure.code == errc::unavailable && failure.context.empty();
+  return {problem_of(failure.code), is_shard ? "The queue's shard is out of service." : failure.context, {}};
 }
 
 http_response problem_response(const http_request& request, const problem& what) {

@@ -94,6 +94,9 @@ struct problem {
   std::string members; ///< more JSON members, each with a comma before it
 };
 
+/// The problem for an operation that failed.
+[[nodiscard]] problem problem_from(const error& failure);
+
 /// application/problem+json, or the detail alone for a client that takes only text/plain.
 [[nodiscard]] http_response problem_response(const http_request& request, const problem& what);
 /// The short form inside a batch's result: {"type", "title"}, and "detail" if there is one.

@@ -162,7 +162,7 @@ http_response native_dialect::finish(const http_request& request, const plan& ma
   } else if (const auto* failed = outcome.failed()) {
     out = problem_response(request, failed->code == errc::invalid_settings && made.options.rule_kept != 0
                                         ? incomplete_rule(made.options.rule_kept)
-                                        : problem{problem_of(failed->code), failed->context, {}});
+                                        : problem_from(*failed));
   } else if (made.streams) {
     out.fields = {{"Content-Type", "text/event-stream"}, {"Cache-Control", "no-store"}};
   } else if (const auto* reply = std::get_if<queue::task_reply>(&outcome.what)) {

@@ -97,7 +97,8 @@ constexpr std::array pages = {
     problem_page{"The node is short of memory or processing time. Nothing was changed.", wait_and_repeat},
     problem_page{"There is not enough disk space for inserts. Nothing was changed. Takes and deletes still work.",
                  wait_and_repeat},
-    problem_page{"The queue's shard is out of service until an operator intervenes. Nothing was changed.",
+    problem_page{"Something that the request needs is unavailable, such as the queue's shard or Keystone. `detail` "
+                 "names it. Nothing was changed.",
                  wait_and_repeat},
     problem_page{"The request may or may not have taken effect, because the leader was lost or the request timed out.",
                  "Retry the request with the same id, idempotency key or receipt."},

@@ -58,8 +58,9 @@ refusal refusal_of(const problem& why) {
 }
 
 refusal refusal_of(const error& why) {
-  const auto type = problem_of(why.code);
-  return refusal_of(problem{type, type == problem_type::internal ? std::string{} : why.context, {}});
+  auto cause = problem_from(why);
+  if (cause.type == problem_type::internal) cause.detail.clear();
+  return refusal_of(cause);
 }
 
 http_response json_response(int status, std::string body) {

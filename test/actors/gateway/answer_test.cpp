@@ -303,5 +303,16 @@ TEST_CASE("statistics of an empty queue are 200") {
   CHECK(body["leader_zone"] == "b");
 }
 
+TEST_CASE("the problem unavailable blames the queue only if its shard is the cause") {
+  native n;
+  const auto outage = problem_response(n.request("GET", "/v1.0/a/q"), {problem_type::unavailable, "No Keystone.", {}});
+  CHECK(json::parse(outage.body)["title"] == "Service is unavailable");
+  operation_result damaged;
+  damaged.what = error{errc::unavailable};
+  const auto body = json::parse(n.answer("GET", "/v1.0/a/q", std::move(damaged)).body);
+  CHECK(body["type"] == "/problems/unavailable");
+  CHECK(body["detail"] == "The queue's shard is out of service.");
+}
+
 } // namespace
 } // namespace burrow::test
