@@ -217,6 +217,14 @@ groups:
           summary: '{{ $labels.instance }} cannot load its changed certificate files.'
           runbook_url: alerts.md#burrowcertificatereloadfailing
 
+      - alert: BurrowKeystoneDown
+        expr: burrow_keystone_up == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} cannot validate Keystone tokens.'
+          runbook_url: alerts.md#burrowkeystonedown
+
   - name: burrow-clients
     rules:
       - record: cluster:burrow_slow_inserts:ratio_rate5m

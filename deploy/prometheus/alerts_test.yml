@@ -193,6 +193,16 @@ tests:
     promql_expr_test:
       - {expr: *firing, eval_time: 12m, exp_samples: [{labels: '{alertname="BurrowInsertsPaused"}', value: 1}]}
 
+  - name: a node cannot reach Keystone, first briefly and then for long
+    interval: 1m
+    input_series:
+      - {series: 'burrow_keystone_up{instance="n1"}', values: '1 0 0 0 1 0x8 1'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 8m, exp_samples: []}
+      - {expr: *firing, eval_time: 11m, exp_samples: [{labels: '{alertname="BurrowKeystoneDown"}', value: 1}]}
+      - {expr: *firing, eval_time: 14m, exp_samples: []}
+
   - name: syncs are slow
     interval: 1m
     input_series:
