@@ -116,9 +116,12 @@ private:
                  "pass the node's settings: burrow doctor --config FILE");
     for (const auto& taken : f.ports_taken)
       say(severity::bad, "ports", taken, "cannot listen on this address",
-          "find the process that uses it with ss -ltnp, or change the http or admin setting");
-    if (f.ports_taken.empty())
-      say(severity::ok, "ports", f.with.http + ", " + f.with.admin, f.running ? "serving" : "free");
+          "find the process that uses it with ss -ltnp, or change the setting that names it");
+    if (!f.ports_taken.empty()) return;
+    auto listeners = f.with.http;
+    for (const auto* const addresses : {&f.with.admin, &f.with.sqs, &f.with.zaqar})
+      if (!addresses->empty()) listeners += ", " + *addresses;
+    say(severity::ok, "ports", std::move(listeners), f.running ? "serving" : "free");
   }
 
   void certificates() {

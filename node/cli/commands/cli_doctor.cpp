@@ -37,7 +37,7 @@ void print_finding(const cli_context& context, const cli_json& one, bool with_no
   const auto node = with_node ? text_of(one, "node") + " " : std::string{};
   print_unescaped(stdout, fmt::format("{}{:<5}{}", begin, one_line(how, 8), context.color ? "\033[0m" : ""));
   fmt::print(" {:<12} {}{}: {}\n", text_of(one, "check"), node == "- " ? "" : node,
-             one_line(text_of(one, "object"), 60), one_line(text_of(one, "evidence"), 300));
+             one_line(text_of(one, "object"), 160), one_line(text_of(one, "evidence"), 300));
   if (!advice.empty()) fmt::print("                   do: {}\n", one_line(advice, 300));
 }
 

@@ -44,6 +44,19 @@ TEST_CASE("a healthy node has nothing to remark, and every check is there") {
     CHECK_MESSAGE(std::any_of(all.begin(), all.end(), [&](const auto& f) { return f.check == check; }), check);
 }
 
+TEST_CASE("the ports check names every listener that is configured") {
+  auto f = healthy();
+  const auto listed = [&f] {
+    const auto all = diagnose(f);
+    return std::ranges::find(all, std::string("ports"), &finding::check)->object;
+  };
+  const auto always = f.with.http + ", " + f.with.admin;
+  CHECK(listed() == always);
+  f.with.sqs = "127.0.0.1:9324";
+  f.with.zaqar = "127.0.0.1:8888";
+  CHECK(listed() == always + ", 127.0.0.1:9324, 127.0.0.1:8888");
+}
+
 TEST_CASE("each thing that is wrong is found, and says what to do") {
   const auto wrong = [](std::string_view check, severity how, auto change) {
     auto f = healthy();
