@@ -1,4 +1,4 @@
-// An unreadable block must not affect a shard whose keys were erased and written again afterwards.
+// An unreadable block or blob must not affect a shard whose keys were erased and written again afterwards.
 #include "cluster/storage/keys.hpp"
 #include "cluster/storage/rocks/rocks_internal.hpp"
 #include "test/support/storage/rocks_directory.hpp"
@@ -34,7 +34,17 @@ void erase_bodies(store& s, const std::string& from, const std::string& to) {
   REQUIRE(s.write(batch).ok());
 }
 
-/// One table holds both shards, with an unreadable block in each.
+struct bodies_in_tables {
+  static constexpr const char* extension = ".sst";
+  static rocks_options options(const std::string& directory) { return store_without_blobs(directory); }
+};
+struct bodies_in_blob_files {
+  static constexpr const char* extension = ".blob";
+  static rocks_options options(const std::string& directory) { return small_store(directory); }
+};
+
+/// One file holds the bodies of both shards, with an unreadable one in each.
+template <class Layout>
 struct two_damaged_shards {
   temp_directory directory;
   std::unique_ptr<rocks_store> opened;
@@ -45,14 +55,14 @@ struct two_damaged_shards {
     write_bodies(*opened, kept_shard, "old");
     REQUIRE(opened->flush_idle().ok());
     opened.reset();
-    REQUIRE(flip_in_any(directory.database(), ".sst", "old 3/11 "));
-    REQUIRE(flip_in_any(directory.database(), ".sst", "old 4/11 "));
+    REQUIRE(flip_in_any(directory.database(), Layout::extension, "old 3/11 "));
+    REQUIRE(flip_in_any(directory.database(), Layout::extension, "old 4/11 "));
     reopen();
     REQUIRE(scan(replaced_shard).code() == errc::corrupt);
   }
   void reopen() {
     opened.reset();
-    opened = rocks_store::open(store_without_blobs(directory.path())).value();
+    opened = rocks_store::open(Layout::options(directory.path())).value();
   }
   void replace_shard() const {
     erase_bodies(*opened, whole_shard(replaced_shard).from, whole_shard(replaced_shard).to);
@@ -72,8 +82,8 @@ void check_is_new_copy(const result<scan_page>& page) {
 
 } // namespace
 
-TEST_CASE("a shard that replaced a damaged one is readable, also after a restart") {
-  two_damaged_shards s;
+TEST_CASE_TEMPLATE("a shard that replaced a damaged one is readable, also after a restart", Layout, bodies_in_tables, bodies_in_blob_files) {
+  two_damaged_shards<Layout> s;
   s.replace_shard();
   for (int start = 0; start < 2; ++start) {
     check_is_new_copy(s.scan(replaced_shard));
@@ -86,8 +96,8 @@ TEST_CASE("a shard that replaced a damaged one is readable, also after a restart
   }
 }
 
-TEST_CASE("a snapshot of the new shard is readable after another shard was erased") {
-  const two_damaged_shards s;
+TEST_CASE_TEMPLATE("a snapshot of the new shard is readable after another shard was erased", Layout, bodies_in_tables, bodies_in_blob_files) {
+  const two_damaged_shards<Layout> s;
   s.replace_shard();
   const auto snapshot = s.opened->pin().value();
   erase_bodies(*s.opened, whole_shard(9).from, whole_shard(9).to);
@@ -121,8 +131,8 @@ TEST_CASE("a range deletion that was split between tables counts only within the
   CHECK(s->scan(family::body, whole_shard(replaced_shard), read_tier::disk).code() == errc::corrupt);
 }
 
-TEST_CASE("an unreadable block is an error while a reader may need its keys") {
-  two_damaged_shards s;
+TEST_CASE_TEMPLATE("an unreadable block is an error while a reader may need its keys", Layout, bodies_in_tables, bodies_in_blob_files) {
+  two_damaged_shards<Layout> s;
   SUBCASE("the reader's snapshot is older than the erasure") {
     const auto before = s.opened->pin().value();
     s.replace_shard();
@@ -138,7 +148,7 @@ TEST_CASE("an unreadable block is an error while a reader may need its keys") {
     write_bodies(*s.opened, replaced_shard, "newest");
     REQUIRE(s.opened->flush_idle().ok());
     REQUIRE(s.opened->close().ok());
-    REQUIRE(flip_in_any(s.directory.database(), ".sst", "newest 3/7 "));
+    REQUIRE(flip_in_any(s.directory.database(), Layout::extension, "newest 3/7 "));
     s.reopen();
     CHECK(s.scan(replaced_shard).code() == errc::corrupt);
   }
