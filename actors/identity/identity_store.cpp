@@ -125,4 +125,9 @@ bool identity_store::is_fresh(duration now) const {
   return freshness_.is_good(leads_metadata, now);
 }
 
+bool identity_store::is_behind() const {
+  const std::shared_lock lock(mutex_);
+  return freshness_.is_behind();
+}
+
 } // namespace burrow

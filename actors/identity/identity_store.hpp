@@ -66,6 +66,8 @@ class identity_store {
   [[nodiscard]] bool leads() const { return !leads_ || leads_(); }
   /// False: this node may not know which credentials are still good.
   [[nodiscard]] bool is_fresh(duration now) const;
+  /// Whether this node knows that it lacks a change, as opposed to merely having no contact.
+  [[nodiscard]] bool is_behind() const;
 
  private:
   [[nodiscard]] std::string value_of(std::uint16_t index) const;

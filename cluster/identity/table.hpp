@@ -94,6 +94,8 @@ class freshness {
   void caught_up(const digest& own);
   /// `leads`: shard 0 leads here, so whatever changes is known here first.
   [[nodiscard]] bool is_good(bool leads, duration now) const;
+  /// Whether another node has reported a change that this one still lacks.
+  [[nodiscard]] bool is_behind() const { return behind_since_.has_value(); }
   static constexpr duration behind_max{5'000};
 
  private:

@@ -22,7 +22,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: 'No node can be scraped: the cluster is down, has lost its majority, or is unreachable.'
+          summary: 'No node can be scraped: the cluster is down or unreachable.'
           runbook_url: alerts.md#burrowclusterunreachable
 
       - alert: BurrowZoneDown

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Keys while shard 0, which holds them, has no leader, on four nodes: those that exist are good for as long as that
 lasts, new ones get 503. Then on a node that is cut off from all others: it refuses every key with 503, in both
-dialects, until it hears them again. usage: lost_leader_keys_test.py"""
+dialects, until it hears them again. Only a monitor key still gets its metrics.
+usage: lost_leader_keys_test.py"""
 import json
 import os
 import re
@@ -40,7 +41,9 @@ def form(c):
     c.wait(lambda: order(c[0], 'tenant', 'create', 'shop')[0] == 0, 30, 'a tenant')  # leaders may still move
     code, key, wrong = order(c[0], 'key', 'create', 'shop')
     checks.check('a key', code == 0, (key, wrong))
-    return key
+    code, monitor, wrong = order(c[0], 'key', 'create', '--role', 'monitor')
+    checks.check('a monitor key', code == 0, (monitor, wrong))
+    return key, monitor
 
 
 def without_leader(c, key):
@@ -65,13 +68,24 @@ def without_leader(c, key):
     return alive, lost
 
 
-def cut_off(c, alive, lost, key):
+def scraped_alone(c, last, monitor):
+    client = Client(last.admin, token=monitor['token'])
+
+    def reports_outage():
+        page = client.call('GET', '/metrics').body.decode()
+        return 'burrow_nodes{state="down"} 3' in page and re.search(r'^burrow_shards_without_leader [1-9]', page, re.M)
+    c.wait(reports_outage, 60, 'a monitor key to read that the other nodes are down')
+    checks.check('a monitor key gets the metrics, but not the status', client.call('GET', '/admin/v1/status').status == 503)
+
+
+def cut_off(c, alive, lost, key, monitor):
     last, other = alive
     other.kill()
     c.wait(lambda: ask(last, key['token']) == 503 and refused(last) > 0, 3 * STALE_S, 'a lone node to refuse keys')
     got = [signed_request.send(last.http, 'ListQueues', *who)
            for who in ((key['id'], key['secret']), ('AKIAIOSFODNN7EXAMPLE', 'x'))]
     checks.check('it refuses signatures likewise, also of keys that it does not know', got == [503, 503], got)
+    scraped_alone(c, last, monitor)
     for m in [other, *lost]:
         m.start()
     c.wait(lambda: all(m.ready() and ask(m, key['token']) == 200 for m in c.members), 60, 'all to take the key')
@@ -82,8 +96,8 @@ def cut_off(c, alive, lost, key):
 def main():
     arguments = ['--auth', 'keys', '--auth-stale', str(STALE_S), '--sqs', '127.0.0.1:0']
     with Cluster(4, arguments, zones=('a', 'b', 'c', 'd')) as c:
-        key = form(c)
-        cut_off(c, *without_leader(c, key), key)
+        key, monitor = form(c)
+        cut_off(c, *without_leader(c, key), key, monitor)
     return checks.finish()
 
 

@@ -56,6 +56,18 @@ bool is_of_a_page(const http_request& head) {
   return said;
 }
 
+/// A node whose table may be stale can neither accept a key nor deny it: the key may have been revoked, or be new.
+/// The exception is a monitor key that reads the metrics of a node without contact. The last node of a cluster could
+/// otherwise not report that the others are down.
+identity::verdict unless_stale(identity::verdict found, const http_request& head, const identity_store& known,
+                               duration now) {
+  if (known.is_fresh(now)) return found;
+  const bool is_scrape =
+      found.why == identity::refusal::none && found.who->role == identity::role::monitor && head.path == "/metrics";
+  if (is_scrape && !known.is_behind()) return found;
+  return {identity::refusal::stale, nullptr};
+}
+
 std::string day_of(instant at) {
   const auto t = static_cast<std::time_t>(at.ms / 1000);
   std::tm parts{};
@@ -150,9 +162,7 @@ identity::verdict gate::identify(const http_request& head, const sent_credential
   const auto now = o_.clock();
   auto found = o_.identities->read([&](const auto& all) { return identity::identify(all, sent.id, hash, now.wall); });
   if (found.why == identity::refusal::none) found.who->used.note(now.wall);
-  // What it does not know this node may not deny, either: it may be new.
-  if (!o_.identities->is_fresh(now.steady)) return {identity::refusal::stale, nullptr};
-  return found;
+  return unless_stale(std::move(found), head, *o_.identities, now.steady);
 }
 
 identity::verdict gate::identify_by_certificate(const http_request& head, const clock_reading& now) const {
@@ -163,8 +173,7 @@ identity::verdict gate::identify_by_certificate(const http_request& head, const 
   auto found = o_.identities->read(
       [&](const auto& all) { return identity::identify_certificate(all, shown.id, shown.subject, now.wall); });
   if (found.why == identity::refusal::none) found.who->used.note(now.wall);
-  if (!o_.identities->is_fresh(now.steady)) return {identity::refusal::stale, nullptr};
-  return found;
+  return unless_stale(std::move(found), head, *o_.identities, now.steady);
 }
 
 identity::verdict gate::admit(const http_request& head, const identity::demand& what,

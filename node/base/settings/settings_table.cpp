@@ -75,7 +75,7 @@ const setting_row setting_rows[] = {
      "allowed, and those with forward secrecy and AEAD are preferred. ECDHE+AESGCM:ECDHE+CHACHA20 forbids the rest."},
     {"auth.stale", unit::seconds, &own::auth_stale, 5, 3600, true,
      "Time without contact to any other node after which this node refuses all keys, because it may have missed "
-     "revocations."},
+     "revocations. A monitor key can still read /metrics."},
     {"keystone.url", unit::text, &own::keystone_url, 0, 0, true,
      "URL of Keystone's v3 API, such as https://keystone.example.com:5000/v3. http:// is allowed only for loopback."},
     {"keystone.ca", unit::text, &own::keystone_ca, 0, 0, true,
