@@ -5,6 +5,15 @@
 #include "cluster/queue/schema/operation_traits.hpp"
 
 namespace burrow {
+namespace {
+
+/// An arrival frees space at its source, so a full disk accepts it. But it writes as much as an insert, and its source
+/// sends it again.
+bool adds_bodies(const queue::action& command) {
+  return queue::kind_of(command).store == queue::store_effect::grows || std::holds_alternative<queue::arrive>(command);
+}
+
+} // namespace
 
 replica_shell::replica_shell(shell<replica_shell>* self, replica_actor_options options)
   : self_(self), o_(std::move(options)), accounts_(o_.shard.shard) {
@@ -123,9 +132,7 @@ void replica_shell::take_in(const clock_reading& at, const shard_work& with, pro
   if (why == errc::ok && disk_.stop) why = errc::no_space;
   if (why == errc::ok && writer_.busy) why = errc::busy;
   // A retry may already be stored, so it needs its real result.
-  if (why == errc::ok && writer_.under_pressure && !p.what.request.again &&
-      queue::kind_of(p.what.what).store == queue::store_effect::grows)
-    why = errc::busy;
+  if (why == errc::ok && writer_.under_pressure && !p.what.request.again && adds_bodies(p.what.what)) why = errc::busy;
   if (why != errc::ok) return callers_.results_for(with.from).replies.push_back({p.from, why, {}});
   if (!is_doubtful(at, with, p)) propose(at, with.from, with.account, with.queue_exists, p);
 }

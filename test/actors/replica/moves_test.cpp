@@ -185,3 +185,19 @@ TEST_CASE("a redrive brings messages back from another shard, but for a name tha
   CHECK(m.bodies_of(m.jobs) == std::multiset<std::string>{"a", "c", "new"});
   CHECK(m.bodies_of(m.dead) == std::multiset<std::string>{"b"});
 }
+
+TEST_CASE("a message waits at its source while its target is under pressure") {
+  moving_world m({.seed = 9});
+  m.w.put(m.jobs, "poison");
+  m.w.run(100ms);
+  caf::anon_send(m.w.replica_of(m.dead), writer_state{.busy = false, .under_pressure = true});
+  m.claim(1, 200ms);
+  m.w.run(3s);
+  CHECK(m.stats_of(m.jobs).moving == 1);
+  CHECK(m.bodies_of(m.dead).empty());
+
+  caf::anon_send(m.w.replica_of(m.dead), writer_state{});
+  m.w.run(3s);
+  CHECK(m.stats_of(m.jobs).moving == 0);
+  CHECK(m.bodies_of(m.dead) == std::multiset<std::string>{"poison"});
+}
