@@ -69,6 +69,8 @@ def logs(checks):
                      [(x['event'], x['method'], x['path'], x['outcome'], x['request_id'], x['who']) for x in lines]
                      == [('request', 'PATCH', '/v1.0/shop/orders/~settings', '200', 's1', '127.0.0.1'),
                          ('request', 'DELETE', '/v1.0/shop/orders', '204', 's2', '127.0.0.1')], repr(lines))
+        events = [x['event'] for x in map(json.loads, open(path)) if x.get('request_id') == 's2']
+        checks.check('the request id links a purge to its request', events == ['queue-purge', 'request'], events)
         node.kill()
         node.arguments = []
         node.start()

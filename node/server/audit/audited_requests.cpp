@@ -7,6 +7,7 @@ namespace {
 
 /// Orders that an operator gave by the native API on an admin listener: settings, tasks, and what empties a queue or an
 /// account. Messages put, taken and acknowledged there are no administration.
+/// The operation gets its own line as on any listener. This one stays, because consumers of 0.1.0 match it.
 void note_order(audit_log& to, const answered_request& r) {
   const bool empties =
       r.method == "DELETE" && !r.limited && (r.route == "queue" || r.route == "account" || r.route == "accounts");
