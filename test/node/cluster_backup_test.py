@@ -4,6 +4,7 @@
 usage: cluster_backup_test.py [--full] [DRILL...]
 """
 import glob
+import json
 import os
 import re
 import shutil
@@ -11,6 +12,8 @@ import sys
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'support'))
+import burrow_node  # noqa: E402
+import signed_request  # noqa: E402
 from backup_drills import as_json, burrow, call, contents, fill, follow_manual, job_after_running, s3_server  # noqa: E402
 from burrow_cluster import Cluster  # noqa: E402
 from burrow_node import Checks, Client  # noqa: E402
@@ -76,6 +79,51 @@ def restore_to_one():
 
 def restore_to_six():
     lose_and_restore(6)
+
+
+def as_operator(member, *words):
+    """Runs the CLI with this member's operator.key."""
+    process = burrow_node.burrow(member, *words, '--output=json', f'--endpoint=http://127.0.0.1:{member.admin}')
+    output, errors = process.communicate(timeout=120)
+    if process.returncode != 0:
+        raise RuntimeError(f'{words} exited with {process.returncode}: {output}{errors}')
+    return json.loads(output)
+
+
+def restore_with_keys():
+    with Cluster(3, SMALL) as old, Cluster(3) as new:
+        target = old.directory + '/backups'
+        burrow(None, 'cert', 'ca', '--out', old.directory + '/certs').check_returncode()
+        for member in old.members + new.members:
+            member.arguments += ['--auth', 'keys', '--secret-key-file', old.directory + '/certs/secret-keys',
+                                 '--sqs', '127.0.0.1:0']
+        start(old)
+        as_operator(old[0], 'tenant', 'create', 'shop')
+        owner, disabled = (as_operator(old[0], 'key', 'create', 'shop') for _ in range(2))
+        as_operator(old[1], 'key', 'disable', disabled['id'])
+        old[0].token = owner['token']
+        fill(old[0], 'shop/orders', 100)
+        orders = contents(old[0], 'shop', 'orders')
+        as_operator(old[1], 'backup', 'create', target)
+        for member in old.members:
+            member.kill()
+
+        def statuses(key):
+            """Of a request with the token and of a signed one, on each node."""
+            return {(Client(m.http, token=key['token']).call('GET', '/v1.0/shop/orders?limit=1').status,
+                     signed_request.send(m.http, 'ListQueues', key['id'], key['secret'])) for m in new.members}
+
+        restored = as_json(None, 'restore', '--from', target, '--data', new[0].data)
+        checks.check('a restore disables the keys, and names the secret that they need',
+                     restored['keys_off'] == 1 and len(restored['sealing_keys']) == 1, restored)
+        new.grow()
+        new.wait(lambda: all(m.ready() for m in new.members) and new.settled(), 180, 'the new cluster')
+        checks.check('no node accepts a restored key', statuses(owner) == {(401, 403)}, statuses(owner))
+        as_operator(new[2], 'key', 'enable', '--restored')
+        new.wait(lambda: statuses(owner) == {(200, 200)}, 60, 'every node to accept the enabled key')
+        checks.check('a key that was disabled stays so', statuses(disabled) == {(401, 403)}, statuses(disabled))
+        new[1].token = owner['token']
+        checks.check('the tenant has its messages', len(orders) == 100 and contents(new[1], 'shop', 'orders') == orders)
 
 
 def undo_a_purge():
@@ -261,7 +309,8 @@ def s3():
 def main():
     drills = [restore_to_one]
     if '--full' in sys.argv:
-        drills += [restore_to_six, undo_a_purge, failures, schedule, rolled_back_disk, interrupted_restore, full_target, s3]
+        drills += [restore_to_six, restore_with_keys, undo_a_purge, failures, schedule, rolled_back_disk,
+                   interrupted_restore, full_target, s3]
     for drill in [globals()[name] for name in sys.argv[1:] if name != '--full'] or drills:
         drill()
     return checks.finish()
