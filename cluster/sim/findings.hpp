@@ -31,7 +31,7 @@ struct replica_coverage {
                 clock_jumps = 0, bodies_gone = 0, disks_low = 0, calls = 0, moves_left = 0, arrivals = 0,
                 arrivals_repeated = 0, moves_resent = 0, repeats = 0, bits_flipped = 0, disks_forgot = 0,
                 replicas_lost = 0, borders_missed = 0, blocks_unreadable = 0, settings_changed = 0, long_regroups = 0;
-  std::uint64_t backups = 0, backups_failed = 0, backed_up_in_transit = 0;
+  std::uint64_t backups = 0, backups_failed = 0, backed_up_in_transit = 0, restored_messages = 0;
   std::uint64_t bodies_from_zone = 0, bodies_from_leader = 0, bodies_missed = 0, bodies_wrong = 0,
                 body_reads_during_installs = 0, body_fetches_failed = 0;
   std::uint64_t entries_before_finalize = 0, entries_with_mixed_versions = 0;
@@ -94,6 +94,7 @@ inline constexpr coverage_field coverage_fields[] = {
     {"backups", &coverage::backups},
     {"backups_failed", &coverage::backups_failed},
     {"backed_up_in_transit", &coverage::backed_up_in_transit},
+    {"restored_messages", &coverage::restored_messages},
     {"entries_before_finalize", &coverage::entries_before_finalize},
     {"entries_with_mixed_versions", &coverage::entries_with_mixed_versions},
     {"bodies_from_zone", &coverage::bodies_from_zone},

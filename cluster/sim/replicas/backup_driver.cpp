@@ -1,10 +1,10 @@
 #include "cluster/sim/replicas/backup_driver.hpp"
 
-#include "cluster/backup/restore.hpp"
 #include "cluster/backup/tenant_copy.hpp"
 #include "cluster/backup/verify.hpp"
 #include "cluster/replica/log/stored_applied.hpp"
 #include "cluster/sim/replicas/replica_world.hpp"
+#include "cluster/sim/replicas/restored_world.hpp"
 
 #include <algorithm>
 
@@ -60,7 +60,7 @@ result<void> backup_driver::run_backup() {
   for (const auto& copy : created->shards)
     world_.shards_[copy.shard.value - 1U].states.has({}, copy.applied.index, copy.applied.state_hash, world_.found_);
   check_messages(*created, stored, removed);
-  check_restore(*created);
+  world_.met_.restored_messages += drain_restored(target_, *created, chance_, world_.found_);
   return {};
 }
 
@@ -94,20 +94,6 @@ void backup_driver::check_messages(const backup::manifest& backup, const std::se
   if (!done) return fail(done.error().context);
   for (const auto& body : stored_before)
     if (!world_.moves_.is_gone(body) && !found.contains(body)) fail("a message is missing from " + backup.id);
-}
-
-void backup_driver::check_restore(const backup::manifest& backup) {
-  memory_store restored;
-  replica_options options;
-  options.self = {1};
-  options.check_state = true;
-  if (const auto done = backup::restore_store(target_, backup, restored, options.self, chance_, ignore_progress); !done)
-    return fail("cannot restore " + backup.id + ": " + done.error().context);
-  for (const auto shard : options_.shards) {
-    options.shard = shard;
-    if (const auto loaded = load_replica(restored, options); !loaded)
-      fail("a restored shard is damaged: " + loaded.error().context);
-  }
 }
 
 // ---- the cluster, as the coordinator sees it

@@ -36,7 +36,6 @@ class backup_driver final : private backup::cluster_access {
   void check_target();
   void check_messages(const backup::manifest& backup, const std::set<hash128>& stored_before,
                       const std::set<hash128>& removed_before);
-  void check_restore(const backup::manifest& backup);
   void fail(std::string what);
   /// Lets time pass between two steps, and sometimes kills the coordinator.
   void delay();

@@ -23,7 +23,7 @@ void add_backups(replica_plan& p) {
   p.clients = 6;
   p.think = 20 * ms;
   p.moving = 1000;
-  p.ordered = 0;
+  p.ordered = 100; // for the order of groups after a restore
   p.changing = std::min<std::uint64_t>(p.changing, 100);
   p.base.steps = 25'000;
 }
