@@ -45,12 +45,12 @@ std::optional<Answer> ask_one(caf::actor_system& system, const shard_reach& shar
 [[nodiscard]] result<queue::reply> order_one(caf::actor_system& system, const shard_reach& shards, shard_id shard,
                                              queue::command what);
 
-struct account_usage {
+struct account_holdings {
   std::uint64_t queues = 0, messages = 0, bytes = 0;
 };
 /// A page of all accounts of the node, in order of name, summed over the shards.
 struct usage_page {
-  std::map<std::string, account_usage> accounts;
+  std::map<std::string, account_holdings> accounts;
   std::string next;  ///< ask again after this name; empty = that was all
   bool exact = true; ///< every shard answered
 };

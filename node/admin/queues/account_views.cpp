@@ -25,7 +25,7 @@ std::map<std::string, refusal_counts> sum_of(const std::vector<std::string>& tol
   return out;
 }
 
-json account_json(const std::string& name, const account_usage& held, const identity::tenant* owner,
+json account_json(const std::string& name, const account_holdings& held, const identity::tenant* owner,
                   const refusal_counts& refused, const settings& with, const rate_keeper* rates) {
   const auto bound = [&](std::uint64_t identity::tenant::*of, std::uint64_t otherwise) {
     const auto most = owner != nullptr && owner->*of > 0 ? owner->*of : otherwise;
