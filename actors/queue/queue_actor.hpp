@@ -8,6 +8,7 @@
 #include "actors/common/shell.hpp"
 #include "actors/common/tenant_account.hpp"
 #include "actors/common/tenant_budget.hpp"
+#include "actors/queue/shared_monitor.hpp"
 
 #include <caf/fwd.hpp>
 
@@ -29,6 +30,7 @@ struct queue_settings {
   /// Of the node. Where it says that the shard leads elsewhere, requests are handed back as not_leader, and so are
   /// those that are held when leadership ends; their dispatcher finds the leader. Null: there is no other node.
   std::shared_ptr<const leaders> led_by;
+  std::shared_ptr<shared_monitor> monitors = std::make_shared<shared_monitor>(); ///< of the replica and the supervisor
   duration passivate_after{30'000};
   std::size_t inflight_max = 1000;   ///< operations of this queue, those that wait not counted
   std::size_t window = 256;          ///< commands with the replica; the rest lines up here

@@ -19,16 +19,16 @@ queue_shell::queue_shell(shell<queue_shell>* self, queue_actor_options options)
   BURROW_ASSERT(o_.common && o_.common->budget && o_.replica);
   if (o_.common->metrics) o_.common->metrics->queue_actors(1);
   self_->set_down_handler([this](const caf::down_msg& m) { down(m); });
-  self_->monitor(o_.replica);
-  self_->monitor(o_.supervisor);
+  o_.common->monitors->monitor(o_.replica, self_->address());
+  o_.common->monitors->monitor(o_.supervisor, self_->address());
   rearm();
 }
 
 queue_shell::~queue_shell() {
   while (!gated_.empty()) leave_usage_gate(gated_.begin()->first);
-  // CAF keeps an entry for each monitor until the watched actor ends, and these two outlive many of us.
-  self_->demonitor(o_.replica);
-  self_->demonitor(o_.supervisor);
+  // These two outlive many queue actors.
+  o_.common->monitors->demonitor(o_.replica, self_->id());
+  o_.common->monitors->demonitor(o_.supervisor, self_->id());
   if (!o_.common->metrics) return;
   o_.common->metrics->queue_actors(-1);
   o_.common->metrics->waiters(-static_cast<int>(waiters_));
@@ -345,7 +345,7 @@ void queue_shell::adopt(const replicas& m) {
   if (!fresh || fresh == o_.replica) return; // not restarted yet: asked again at the next tick
   o_.replica = fresh;
   replica_lost_ = false;
-  self_->monitor(o_.replica);
+  o_.common->monitors->monitor(o_.replica, self_->address());
   if (anyone_waits()) {
     ensure_watch();
     own_look();

@@ -97,6 +97,7 @@ private:
   std::vector<replica_child> replicas_;
   std::unordered_map<tenant_id, tenant_child> tenants_;
   std::unordered_map<caf::actor_id, tenant_id> tenant_of_;
+  std::shared_ptr<shared_monitor> monitors_ = std::make_shared<shared_monitor>(); ///< for all queue actors
   std::set<caf::actor_addr> told_of_replicas_; ///< who asked for them, until they end: told again of each change
   std::map<std::uint64_t, asked> asked_; ///< passed on to a tenant's supervisor
   std::uint64_t last_asked_ = 0;

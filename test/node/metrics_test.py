@@ -110,9 +110,11 @@ def many_queues(count=100_000):
         node.start()
         for account in range(10):
             urls = f'http://127.0.0.1:{node.http}/v1.0/a{account}/q[1-{count // 10}]/1'
-            # A busy node may respond with 503 while this many queues are being created.
-            subprocess.run(['curl', '--fail', '--no-progress-meter', '--parallel', '--retry', '10', '-X', 'PUT', '-d', 'x',
-                            urls], stdout=subprocess.DEVNULL, check=True)
+            curl = subprocess.run(['curl', '-sS', '--parallel', '-X', 'PUT', '-d', 'x', '-w', '%{http_code}\\n', urls],
+                                  capture_output=True, text=True)
+            failures = [line for line in curl.stdout.splitlines() if line != '201']
+            checks.check(f'account {account}: every insert succeeds', curl.returncode == 0 and not failures,
+                         str(failures[:1])[:300] + curl.stderr[:300])
         seconds, begin = [], time.monotonic()
 
         def scrape():
