@@ -11,7 +11,8 @@
 
 namespace burrow {
 
-/// Any thread. Create it with std::make_shared, once per actor system: each one stays attached to the actors it watched.
+/// Any thread. Create it with std::make_shared, once per actor system: each one stays attached to the actors it
+/// watched.
 class shared_monitor : public std::enable_shared_from_this<shared_monitor> {
  public:
   /// `observer` gets a down_msg when `target` ends, or at once if it has ended. Neither is kept alive.

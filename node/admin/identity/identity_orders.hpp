@@ -40,7 +40,7 @@ struct key_change {
   duration overlap{0};
 };
 [[nodiscard]] key_change read_key_order(order_reader& order, const identity_store& known, instant now,
-                                       const std::string& who);
+                                        const std::string& who);
 
 struct tenant_order {
   std::string action, tenant;

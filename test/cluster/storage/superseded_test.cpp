@@ -82,7 +82,8 @@ void check_is_new_copy(const result<scan_page>& page) {
 
 } // namespace
 
-TEST_CASE_TEMPLATE("a shard that replaced a damaged one is readable, also after a restart", Layout, bodies_in_tables, bodies_in_blob_files) {
+TEST_CASE_TEMPLATE("a shard that replaced a damaged one is readable, also after a restart", Layout, bodies_in_tables,
+                   bodies_in_blob_files) {
   two_damaged_shards<Layout> s;
   s.replace_shard();
   for (int start = 0; start < 2; ++start) {
@@ -96,7 +97,8 @@ TEST_CASE_TEMPLATE("a shard that replaced a damaged one is readable, also after 
   }
 }
 
-TEST_CASE_TEMPLATE("a snapshot of the new shard is readable after another shard was erased", Layout, bodies_in_tables, bodies_in_blob_files) {
+TEST_CASE_TEMPLATE("a snapshot of the new shard is readable after another shard was erased", Layout, bodies_in_tables,
+                   bodies_in_blob_files) {
   const two_damaged_shards<Layout> s;
   s.replace_shard();
   const auto snapshot = s.opened->pin().value();
@@ -131,7 +133,8 @@ TEST_CASE("a range deletion that was split between tables counts only within the
   CHECK(s->scan(family::body, whole_shard(replaced_shard), read_tier::disk).code() == errc::corrupt);
 }
 
-TEST_CASE_TEMPLATE("an unreadable block is an error while a reader may need its keys", Layout, bodies_in_tables, bodies_in_blob_files) {
+TEST_CASE_TEMPLATE("an unreadable block is an error while a reader may need its keys", Layout, bodies_in_tables,
+                   bodies_in_blob_files) {
   two_damaged_shards<Layout> s;
   SUBCASE("the reader's snapshot is older than the erasure") {
     const auto before = s.opened->pin().value();

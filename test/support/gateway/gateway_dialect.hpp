@@ -21,7 +21,8 @@ using field_list = std::vector<std::pair<std::string, std::string>>;
 }
 
 struct native {
-  native() : made(options()) {}
+  native()
+      : made(options()) {}
 
   /// The request stays here, since what is made of it looks into it.
   http_request& request(std::string_view method, std::string target, const field_list& fields = {}, std::string body = {}) {
