@@ -69,6 +69,7 @@ cli_json manifest_facts(const backup::manifest& manifest) {
           {"cluster_id", hex_id(manifest.cluster)},
           {"version", manifest.program},
           {"shards", manifest.routing.shards},
+          {"shards_per_account", manifest.routing.tenant_shards()},
           {"missing_shards", missing},
           {"messages", manifest.messages()},
           {"bytes", manifest.bytes()}};
@@ -87,6 +88,12 @@ int exit_code_of(const backup::manifest& manifest) { return manifest.missing.emp
 int backup_exit_code(const error& why) {
   if (why == errc::corrupt || why == errc::no_space) return exit_refused;
   return why == errc::config_invalid ? exit_not_found : exit_failed;
+}
+
+void print_steps_after_restore(const cli_context& context) {
+  if (context.quiet) return;
+  fmt::print(stderr, "start the node with: burrow serve --data {}\n", context.option("data"));
+  fmt::print(stderr, "any subscriptions are paused; resume them with: burrow subscription resume --all\n");
 }
 
 int list_cluster_backups(const cli_context& context) {
@@ -190,7 +197,7 @@ int restore_cluster_backup(const cli_context& context, restored_keys keys) {
   if (!restored->sealing_keys.empty())
     fmt::print("secrets   secret_key_file must contain the old cluster's key {}\n",
                fmt::join(restored->sealing_keys, ", "));
-  if (!context.quiet) fmt::print(stderr, "start the node with: burrow serve --data {}\n", data);
+  print_steps_after_restore(context);
   return exit_code_of(manifest);
 }
 
