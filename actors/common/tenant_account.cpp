@@ -30,7 +30,8 @@ void refuse(queue::insert& what, Which which) {
 } // namespace
 
 tenant_account::tenant_account(std::vector<shard_id> shards)
-  : shards_(std::move(shards)), queues_(shards_.size()), bytes_(shards_.size()) {}
+  : shards_(std::move(shards)), queues_(shards_.size()), bytes_(shards_.size()), subscriptions_(shards_.size()),
+    subscriptions_held_(shards_.size()) {}
 
 std::size_t tenant_account::slot_of(shard_id shard) const {
   const auto found = std::ranges::find(shards_, shard);
@@ -41,7 +42,7 @@ std::size_t tenant_account::slot_of(shard_id shard) const {
 void tenant_account::go_without(shard_id shard) {
   const auto slot = slot_of(shard);
   const std::lock_guard lock(guard_);
-  for (auto* pool : {&queues_, &bytes_})
+  for (auto* pool : {&queues_, &bytes_, &subscriptions_})
     if (!pool->knows(slot)) pool->holds(slot, 0);
 }
 
@@ -57,7 +58,7 @@ std::optional<account_share> tenant_account::ask(shard_id shard, queue::insert& 
   bool nameless = true;
   for (const auto& item : what.items) {
     if (!is_wanted(item)) continue;
-    size += item.body_size + (item.sequence > 0 ? limits::dedupe_record_bytes : 0);
+    size += item.body_size * (1 + std::uint64_t{what.copies}) + (item.sequence > 0 ? limits::dedupe_record_bytes : 0);
     nameless = nameless && item.name.empty() && !may_be_repeat(what, item);
   }
   const auto slot = slot_of(shard);
@@ -92,6 +93,30 @@ std::optional<account_share> tenant_account::ask(shard_id shard, queue::insert& 
   return share;
 }
 
+result<account_share> tenant_account::ask(shard_id shard, queue::subscribe& what) {
+  constexpr std::uint64_t new_queues_max = 2; // the delivery queue, and perhaps the source
+  auto& queues_max = what.fallback.tenant_queues_max;
+  const auto slot = slot_of(shard);
+  const std::lock_guard lock(guard_);
+  if (!queues_.complete()) return errc::quota_contended;
+  account_share share;
+  if (queues_max > 0) share.queues = queues_.ask(slot, new_queues_max, queues_max, false);
+  if (what.subscriptions_max > 0) share.subscriptions = subscriptions_.ask(slot, 1, what.subscriptions_max, false);
+  // In a command, 0 would mean no limit.
+  if ((queues_max > 0 && share.queues.bound == 0) || (what.subscriptions_max > 0 && share.subscriptions.bound == 0)) {
+    queues_.settle(slot, share.queues);
+    subscriptions_.settle(slot, share.subscriptions);
+    return share.contended() ? errc::quota_contended : errc::quota_exceeded;
+  }
+  queues_max = share.queues.bound;
+  what.subscriptions_max = share.subscriptions.bound;
+  return share;
+}
+
+std::uint64_t tenant_account::subscriptions(shard_id shard) const {
+  return subscriptions_held_[slot_of(shard)].load(std::memory_order_relaxed);
+}
+
 void tenant_account::settle(shard_id shard, const std::vector<account_share>& done,
                             const std::optional<queue::tenant_usage>& now) {
   const auto slot = slot_of(shard);
@@ -99,10 +124,13 @@ void tenant_account::settle(shard_id shard, const std::vector<account_share>& do
   if (now) {
     queues_.holds(slot, now->queues);
     bytes_.holds(slot, now->bytes);
+    subscriptions_.holds(slot, now->subscriptions);
+    subscriptions_held_[slot].store(now->subscriptions, std::memory_order_relaxed);
   }
   for (const auto& share : done) {
     queues_.settle(slot, share.queues);
     bytes_.settle(slot, share.bytes);
+    subscriptions_.settle(slot, share.subscriptions);
   }
 }
 

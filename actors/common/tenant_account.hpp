@@ -6,10 +6,12 @@
 // holds. How shares are dealt is in cluster/replica/admission/quota_pool.hpp.
 #pragma once
 
+#include "cluster/base/result.hpp"
 #include "cluster/queue/command.hpp"
 #include "cluster/queue/effect.hpp"
 #include "cluster/replica/admission/quota_pool.hpp"
 
+#include <atomic>
 #include <mutex>
 #include <optional>
 #include <vector>
@@ -18,8 +20,8 @@ namespace burrow {
 
 /// What an insert in flight holds of its account.
 struct account_share {
-  quota_share queues, bytes;
-  [[nodiscard]] bool contended() const { return queues.contended || bytes.contended; }
+  quota_share queues, bytes, subscriptions{};
+  [[nodiscard]] bool contended() const { return queues.contended || bytes.contended || subscriptions.contended; }
 };
 
 class tenant_account {
@@ -31,6 +33,10 @@ public:
   /// refused. `queue_exists`: it did a moment ago. Nothing: try again in a moment, others in flight are in the way or
   /// not all shards are known.
   [[nodiscard]] std::optional<account_share> ask(shard_id shard, queue::insert& what, bool queue_exists);
+  /// The same for a new subscription. Errors: quota_exceeded, quota_contended (try again in a moment).
+  [[nodiscard]] result<account_share> ask(shard_id shard, queue::subscribe& what);
+  /// How many subscriptions the tenant has on the shard, as far as this node knows. Takes no lock.
+  [[nodiscard]] std::uint64_t subscriptions(shard_id shard) const;
   /// These inserts are applied (or never will be), and this is what the shard holds if that changed.
   void settle(shard_id shard, const std::vector<account_share>& done, const std::optional<queue::tenant_usage>& now);
   /// A shard that will not tell counts as holding what it last said, or nothing: others go on, and it serves nothing.
@@ -42,7 +48,8 @@ private:
 
   mutable std::mutex guard_;
   const std::vector<shard_id> shards_;
-  quota_pool queues_, bytes_;
+  quota_pool queues_, bytes_, subscriptions_;
+  std::vector<std::atomic<std::uint64_t>> subscriptions_held_; ///< by slot
 };
 
 /// Whether every item was refused beforehand, and none can be the repeat of something stored, which only apply knows.

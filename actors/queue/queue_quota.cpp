@@ -2,6 +2,8 @@
 #include "actors/queue/queue_shell.hpp"
 #include "cluster/queue/quota_refusal.hpp"
 
+#include <algorithm>
+
 namespace burrow {
 namespace {
 
@@ -10,14 +12,21 @@ constexpr duration usage_retry_pause{2};
 /// Requests that arrive together at an empty queue create it once. So they are charged one queue per interval.
 constexpr duration queue_charge_interval{1'000};
 
-/// The limits and size of a request that may add to the account. Empty for all others.
-std::optional<usage_gate::request> usage_request_of(const operation& op) {
+/// The limits and size of a request that may add to the account. Empty for all others. An insert makes at most
+/// `copies` of each message.
+std::optional<usage_gate::request> usage_request_of(const operation& op, std::uint64_t copies) {
+  if (const auto* const subscribe = std::get_if<queue::subscribe>(&op.what)) {
+    if (subscribe->action != queue::subscribe_action::create) return std::nullopt;
+    return usage_gate::request{.limit = {subscribe->fallback.tenant_queues_max, 0, subscribe->subscriptions_max},
+                               .amount = {1, 0, 1}};
+  }
   const queue::defaults* bounds = nullptr;
   std::uint64_t bytes = key_of(op).empty() ? 0 : limits::dedupe_record_bytes;
   if (const auto* const insert = std::get_if<queue::insert>(&op.what)) {
     bounds = &insert->fallback;
     for (const auto& item : insert->items)
-      if (item.refused == errc::ok) bytes += item.body_size + (item.sequence > 0 ? limits::dedupe_record_bytes : 0);
+      if (item.refused == errc::ok)
+        bytes += item.body_size * (1 + copies) + (item.sequence > 0 ? limits::dedupe_record_bytes : 0);
   } else if (const auto* const configure = std::get_if<queue::configure>(&op.what)) {
     if (configure->action != queue::configure_action::forget) bounds = &configure->fallback;
   } else if (const auto* const redrive = std::get_if<queue::redrive>(&op.what)) {
@@ -36,14 +45,16 @@ bool queue_shell::pass_usage_gate(key k) {
   const auto time = now();
   auto found = gated_.find(k);
   if (found == gated_.end()) {
-    auto request = usage_request_of(op);
+    const auto& account = o_.common->account;
+    const std::uint64_t subscriptions = account ? account->subscriptions(o_.shard) : 0;
+    auto request = usage_request_of(op, std::min<std::uint64_t>(subscriptions, queue::subscriptions_per_queue_max));
     if (!request) return true;
     request->arrived = time;
     found = gated_.emplace(k, *request).first;
   }
   auto& request = found->second;
   if (request.charged) return true;
-  request.amount.queues = queue_exists_ || time < queue_charged_until_ ? 0 : 1;
+  if (request.amount.subscriptions == 0) request.amount.queues = queue_exists_ || time < queue_charged_until_ ? 0 : 1;
   if (gate->admit(request, time)) self_->send(o_.supervisor, flush_atom_v);
   if (!request.charged) {
     retry_later(k, errc::busy, usage_retry_pause);

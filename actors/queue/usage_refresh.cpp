@@ -53,11 +53,11 @@ std::optional<routed_work> usage_refresh::receive(const answer_effect& response)
     complete_ = false;
   } else {
     account_usage usage; // a shard that holds nothing of the account lists nothing
-    if (!totals->items.empty()) usage = {totals->items.front().queues, totals->items.front().bytes};
+    for (const auto& total : totals->items) usage = {total.queues, total.bytes, total.subscriptions};
     common_->gate->record(shard, usage);
     // A leader on this node updates the account itself, and may have applied more since it responded.
     if (!common_->led_by->leads_here(shard))
-      common_->account->settle(shard, {}, queue::tenant_usage{tenant_, usage.queues, usage.bytes});
+      common_->account->settle(shard, {}, queue::tenant_usage{tenant_, usage.queues, usage.bytes, usage.subscriptions});
   }
   attempts_.erase(open);
   if (attempts_.empty()) end();

@@ -162,12 +162,32 @@ queue::reply refused_maker(const queue::action& what, errc problem) {
   return refused(queue::settings_reply{});
 }
 
+result<queue::reply> refused_subscription(errc problem) {
+  if (problem == errc::quota_contended) return problem;
+  return queue::reply{queue::subscription_reply{problem}};
+}
+
+/// Only a tenant that has subscriptions on this shard pays for reading the queue's record.
+std::uint8_t expected_copies(replica& core, const queue_ref& source, std::uint64_t of_tenant) {
+  if (of_tenant == 0) return 0;
+  const auto most = std::min<std::size_t>(of_tenant, queue::subscriptions_per_queue_max);
+  return static_cast<std::uint8_t>(core.count_subscriptions(source).value_or(most));
+}
+
 } // namespace
 
 void replica_shell::propose(const clock_reading& at, const caf::actor& from,
                             const std::shared_ptr<tenant_account>& account, bool queue_exists, proposal& p) {
   auto& what = p.what.what;
+  auto* const subscribe = std::get_if<queue::subscribe>(&what);
+  if (subscribe != nullptr && subscribe->action == queue::subscribe_action::create && account && !p.what.request.again) {
+    const auto reserved = account->ask(o_.shard.shard, *subscribe);
+    if (!reserved) return callers_.results_for(from).replies.push_back({p.from, refused_subscription(reserved.code()), {}});
+    p.from = callers_.add({from, p.from, account, *reserved});
+    return core_->propose(at, std::move(p));
+  }
   auto* insert = std::get_if<queue::insert>(&what);
+  if (insert != nullptr && account) insert->copies = expected_copies(*core_, p.what.queue, account->subscriptions(o_.shard.shard));
   auto maker = insert == nullptr ? as_insert(what) : std::nullopt;
   if (maker) insert = &*maker;
   // What was sent before may be stored: a refusal for want of room would be no answer to it.
@@ -217,7 +237,7 @@ void replica_shell::account_told(const replica_callers::caller& who, const answe
   if (!e.outcome) return self_->send(who.from, account_opened{o_.shard.shard, e.outcome.code()});
   const auto& items = std::get<queue::tenants_answer>(e.outcome.value()).items;
   queue::tenant_usage held;
-  if (!items.empty()) held = {items[0].name, items[0].queues, items[0].bytes};
+  if (!items.empty()) held = {items[0].name, items[0].queues, items[0].bytes, items[0].subscriptions};
   who.account->settle(o_.shard.shard, {}, held);
   self_->send(who.from, account_opened{o_.shard.shard});
 }

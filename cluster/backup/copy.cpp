@@ -115,6 +115,7 @@ class shard_copier {
   }
 
   result<void> count_body(const queue::body_ref& body) {
+    if (body.shared) return {};
     const auto range = std::ranges::lower_bound(segments_, body.index, {}, &segment::last);
     if (range == segments_.end()) return error{errc::corrupt, "a message is newer than the state"};
     if (range->earlier != nullptr && body.index < range->earlier->first) range->earlier = nullptr;

@@ -1,6 +1,7 @@
 #include "cluster/backup/objects.hpp"
 
 #include "cluster/queue/state/move_records.hpp"
+#include "cluster/queue/state/subscription_records.hpp"
 
 namespace burrow::backup {
 
@@ -44,6 +45,8 @@ result<std::optional<queue::body_ref>> body_named_by(std::string_view key, std::
   } else if (queue::key::is_message(key)) {
     if (const auto stored = queue::decode_message({queue::key::last_number(key)}, value))
       return std::optional(stored->item.body);
+  } else if (key.starts_with(queue::key::shared_body_family)) {
+    if (const auto shared = queue::decode_shared_body(key, value)) return std::optional(shared->body);
   } else {
     return std::optional<queue::body_ref>{};
   }

@@ -29,7 +29,8 @@ struct body_key {
 };
 [[nodiscard]] std::optional<body_key> decode_body_key(std::string_view key);
 
-/// The body that a pair of the state refers to, if any. Error: corrupt.
+/// The body that a pair of the state refers to, if any. Each stored body has exactly one reference that is not
+/// `shared`: its only message, or the record that counts its holders. Error: corrupt.
 [[nodiscard]] result<std::optional<queue::body_ref>> body_named_by(std::string_view key, std::string_view value);
 
 /// Compares two sets of bodies in constant memory: equal sets have equal sums.

@@ -1,8 +1,10 @@
 #include "cluster/backup/read.hpp"
 
+#include "cluster/queue/state/subscription_records.hpp"
 #include "cluster/storage/keys.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace burrow::backup {
 namespace {
@@ -10,6 +12,17 @@ namespace {
 struct wanted_bodies {
   std::vector<body_key> keys;
   body_sum sum;
+  bool is_sorted = false;
+
+  void add_for_message(const queue::body_ref& body) {
+    keys.push_back({body.index, body.n});
+    if (!body.shared) sum.add(body);
+  }
+  /// The records of shared bodies follow all messages. Such a body is wanted if one of its messages is.
+  void add_if_held(const queue::body_ref& body) {
+    if (!std::exchange(is_sorted, true)) std::ranges::sort(keys);
+    if (std::ranges::binary_search(keys, body_key{body.index, body.n})) sum.add(body);
+  }
 };
 
 result<void> read_object(target& from, const std::string& name, const object_ref& expected,
@@ -28,9 +41,12 @@ result<wanted_bodies> read_state(target& from, const manifest& backup, const sha
     state_hash = state_hash + hash_of(key, value);
     const auto body = body_named_by(key, value);
     if (!body) return body.error();
-    if (!visit.pair(key, value) || !*body) return {};
-    wanted.keys.push_back({(*body)->index, (*body)->n});
-    wanted.sum.add(**body);
+    const bool is_wanted = visit.pair(key, value);
+    if (!*body) return {};
+    if (key.front() == queue::key::shared_body_family)
+      wanted.add_if_held(**body);
+    else if (is_wanted)
+      wanted.add_for_message(**body);
     return {};
   };
   for (std::size_t n = 0; n < copy.state.size(); ++n) {

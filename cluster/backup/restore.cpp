@@ -1,6 +1,7 @@
 #include "cluster/backup/restore.hpp"
 
 #include "cluster/replica/recovery/offline.hpp"
+#include "cluster/replica/recovery/pause_subscriptions.hpp"
 #include "cluster/replica/recovery/reidentify.hpp"
 #include "cluster/storage/keys.hpp"
 
@@ -50,6 +51,7 @@ result<void> restore_store(target& from, const manifest& backup, store& into, no
     if (auto loaded = load_shard(from, backup, copy, into, everything, observer); !loaded) return loaded;
     if (auto written = write_replica(into, copy, identity); !written) return written;
     if (auto renewed = reidentify_replica(into, identity); !renewed) return renewed;
+    if (auto paused = pause_subscriptions(into, copy.shard, self); !paused) return paused;
     newest = std::max(newest, copy.applied.index);
   }
   // As after a recovery, an empty shard starts above every index and life that the lost one can have had.

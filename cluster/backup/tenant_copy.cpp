@@ -27,6 +27,10 @@ result<void> tenant_copy::load(target& from, const manifest& backup, const read_
         body_bytes_ += decode_queue(value).value_or(queue_record{}).bytes;
         return true;
       case key::settings_family: return is_own(key);
+      case key::subscription_family:
+        if (auto one = is_own(key) ? decode_subscription(key, value) : std::nullopt)
+          subscriptions_.push_back(std::move(*one));
+        return false;
       case key::leaving_family:
         return decode_leaving(key::move_of(key), value).value_or(leaving_message{}).from.tenant == tenant_;
       case key::source_family:

@@ -4,6 +4,7 @@
 
 #include "cluster/backup/read.hpp"
 #include "cluster/queue/state/move_records.hpp"
+#include "cluster/queue/state/subscription_records.hpp"
 
 namespace burrow::backup {
 
@@ -19,9 +20,10 @@ class tenant_copy {
   [[nodiscard]] result<void> load(target& from, const manifest& backup, const read_observer& observer);
   [[nodiscard]] std::uint64_t queues() const { return queues_; }
   [[nodiscard]] std::uint64_t body_bytes() const { return body_bytes_; }
+  [[nodiscard]] const std::vector<queue::stored_subscription>& subscriptions() const { return subscriptions_; }
 
   struct visitor {
-    /// Called for each queue that has settings, before any of its messages.
+    /// Called for each queue that has settings, before any of its messages. A source comes before its delivery queues.
     std::function<result<void>(const queue_ref&, queue::settings)> settings;
     /// `to` names the queue. `is_due_to_move` means that the queue dead-letters the message if it has expired.
     std::function<result<void>(queue::moved_message, bool is_due_to_move, std::string body)> message;
@@ -44,6 +46,7 @@ class tenant_copy {
   tenant_id tenant_;
   std::vector<shard_id> shards_;
   std::uint64_t queues_ = 0, body_bytes_ = 0;
+  std::vector<queue::stored_subscription> subscriptions_;
 };
 
 } // namespace burrow::backup

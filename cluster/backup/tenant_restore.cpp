@@ -4,6 +4,7 @@
 #include "cluster/base/limits.hpp"
 
 #include <algorithm>
+#include <map>
 
 namespace burrow::backup {
 namespace {
@@ -15,6 +16,8 @@ constexpr int sends_max = 120;
 errc problem_in(const result<queue::reply>& reply) {
   if (!reply) return reply.code();
   if (const auto* const configured = std::get_if<queue::settings_reply>(&*reply)) return configured->problem;
+  if (const auto* const subscribed = std::get_if<queue::subscription_reply>(&*reply))
+    return subscribed->problem == errc::subscription_exists ? errc::ok : subscribed->problem; // from an earlier run
   const auto* const arrived = std::get_if<queue::arrive_reply>(&*reply);
   if (arrived == nullptr) return errc::busy;
   const auto failed = std::ranges::find_if(arrived->items, [](errc item) { return item != errc::ok; });
@@ -34,7 +37,29 @@ class tenant_sender {
       , options_(options)
       , progress_(progress) {}
 
+  /// Under another tenant's name or another routing, a delivery queue needs a new id to lie beside its source.
+  void plan_subscription(const queue::stored_subscription& original) {
+    const queue_ref source{options_.as, original.source.queue};
+    const auto id = placement::colocated_id(source, queue::delivery_queue_name(source.queue, {}),
+                                            message_id::parse26(original.record.id).value(), options_.routing);
+    const auto& record = original.record;
+    const bool keeps_expiry = record.expires != no_instant && !options_.restarts_ttl;
+    const duration ttl = keeps_expiry ? std::min(record.ttl, record.expires - cluster_.now()) : record.ttl;
+    queue::subscribe command{.id = id.text26(),
+                             .options = record.options,
+                             .ttl = ttl,
+                             .paused = true,
+                             .confirmed = record.confirmed,
+                             .secret = record.secret};
+    command.options->shard = shard_of(record.options.url.empty() ? record.options.queue : record.options.dead_letter);
+    command.fallback.ttl = std::chrono::seconds(original.fallback_ttl_s);
+    subscriptions_[original.delivery_queue().queue] = {source.queue, std::move(command),
+                                                       keeps_expiry && ttl <= duration{0}};
+  }
+
   result<void> configure(const queue_ref& original, queue::settings settings) {
+    if (const auto planned = subscriptions_.find(original.queue); planned != subscriptions_.end())
+      return subscribe(planned->second, std::move(settings));
     if (auto& rule = settings.rules.dead_letter) rule->shard = shard_of(rule->queue);
     queue::configure command;
     command.to.named = 2 * queue::bit_of(queue::setting::max_group_claimed) - 1; // all of them
@@ -43,11 +68,12 @@ class tenant_sender {
   }
 
   result<void> add(queue::moved_message message, bool is_due_to_move, std::string body) {
+    const bool has_queue = rename_delivery_queue(message.to.queue);
     const auto shard = shard_of(message.to.queue);
     // An expired message uses up its number too, so that a later run numbers all others the same.
     message.number = {options_.life, ++last_number_};
     progress_.done += body.size();
-    if (!adjust_expiry(message, is_due_to_move)) {
+    if (!has_queue || !adjust_expiry(message, is_due_to_move)) {
       ++counts.expired;
       return {};
     }
@@ -56,7 +82,10 @@ class tenant_sender {
       if (auto sent = flush(); !sent) return sent;
     message.to.tenant = options_.as;
     message.needs_queue = false;
-    if (auto& origin = message.what.dead_letter) origin->shard = shard_of(origin->queue);
+    if (auto& origin = message.what.dead_letter) {
+      rename_delivery_queue(origin->queue);
+      origin->shard = shard_of(origin->queue);
+    }
     message.what.body.n = static_cast<std::uint32_t>(bodies_.size());
     batch_shard_ = shard;
     batch_bytes_ += body.size();
@@ -78,6 +107,32 @@ class tenant_sender {
   tenant_restore_counts counts;
 
  private:
+  struct planned_subscription {
+    std::string source;
+    queue::subscribe command;
+    bool has_expired = false;
+    [[nodiscard]] std::string delivery_queue() const { return queue::delivery_queue_name(source, command.id); }
+  };
+
+  result<void> subscribe(const planned_subscription& planned, queue::settings settings) {
+    if (planned.has_expired) return {};
+    const auto shard = shard_of(planned.source);
+    if (auto sent = send({shard, {{options_.as, planned.source}, {}, planned.command}}); !sent) return sent;
+    queue::configure command;
+    command.action = queue::configure_action::merge;
+    command.to.named = queue::bit_of(queue::setting::default_ttl) | queue::bit_of(queue::setting::max_claimed);
+    command.to.values = std::move(settings);
+    return send({shard, {{options_.as, planned.delivery_queue()}, {}, std::move(command)}});
+  }
+
+  /// Returns false if the name is that of a delivery queue whose subscription has expired.
+  bool rename_delivery_queue(std::string& name) const {
+    const auto planned = subscriptions_.find(name);
+    if (planned == subscriptions_.end()) return true;
+    name = planned->second.delivery_queue();
+    return !planned->second.has_expired;
+  }
+
   shard_id shard_of(const std::string& name) {
     if (name != routed_name_) routed_shard_ = placement::shard_of({options_.as, name}, options_.routing);
     routed_name_ = name;
@@ -112,6 +167,7 @@ class tenant_sender {
   cluster_access& cluster_;
   const tenant_restore_options& options_;
   job_progress& progress_;
+  std::map<std::string, planned_subscription> subscriptions_; ///< by the old name of the delivery queue
   std::uint64_t last_number_ = 0;
   std::string routed_name_; ///< routing sorts all shards, so the last result is kept
   shard_id routed_shard_, batch_shard_;
@@ -137,6 +193,7 @@ result<tenant_restore_counts> restore_tenant(cluster_access& cluster, target& fr
                  "backup " + backup.id + " has no queue of this tenant; burrow restore --dry-run lists its tenants"};
   tenant_sender sender(cluster, options, progress);
   sender.counts.queues = copy.queues();
+  for (const auto& one : copy.subscriptions()) sender.plan_subscription(one);
   tenant_copy::visitor each;
   each.settings = [&](const queue_ref& name, queue::settings values) {
     return sender.configure(name, std::move(values));

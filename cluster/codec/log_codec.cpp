@@ -3,6 +3,7 @@
 #include "cluster/base/limits.hpp"
 #include "cluster/codec/commands.hpp"
 #include "cluster/codec/hashes.hpp"
+#include "cluster/codec/subscriptions/subscription_codec.hpp"
 #include "cluster/queue/schema/settings_table.hpp"
 
 #include <array>
@@ -58,6 +59,7 @@ void write(proto::command& out, const queue::insert& in) {
   auto& c = *out.mutable_insert();
   for (const auto& item : in.items) write(*c.add_items(), item);
   c.set_atomic(in.atomic);
+  c.set_copies(in.copies);
   if (!in.idempotency_key.empty()) c.set_idempotency_key(in.idempotency_key);
   if (in.request_hash != hash128{}) write(*c.mutable_request_hash(), in.request_hash);
   if (in.fallback != queue::defaults{}) write(*c.mutable_fallback(), in.fallback);
@@ -150,6 +152,12 @@ void write(proto::command& out, const queue::configure& in) {
   if (in.to.values.zone) c.set_zone(*in.to.values.zone);
   if (const auto& rule = in.to.values.rules.dead_letter) write(*c.mutable_dead_letter(), *rule);
   if (!is_plain(in.guard)) write(*c.mutable_guard(), in.guard);
+  if (in.fallback != queue::defaults{}) write(*c.mutable_fallback(), in.fallback);
+}
+
+void write(proto::command& out, const queue::subscribe& in) {
+  auto& c = *out.mutable_subscribe();
+  write(c, in);
   if (in.fallback != queue::defaults{}) write(*c.mutable_fallback(), in.fallback);
 }
 

@@ -3,6 +3,7 @@
 #include "cluster/codec/commands.hpp"
 #include "cluster/codec/hashes.hpp"
 #include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/subscriptions/subscription_codec.hpp"
 #include "cluster/queue/schema/settings_table.hpp"
 #include "cluster/queue/version.hpp"
 
@@ -62,6 +63,7 @@ queue::action read(reader& r, const proto::insert& in) {
   out.items.reserve(static_cast<std::size_t>(in.items_size()));
   for (const auto& item : in.items()) out.items.push_back(read(r, item));
   out.atomic = in.atomic();
+  out.copies = r.narrow<std::uint8_t>(in.copies());
   out.idempotency_key = in.idempotency_key();
   out.request_hash = read(in.request_hash());
   out.fallback = read(r, in.fallback());
@@ -134,6 +136,12 @@ queue::action read(reader& r, const proto::configure& in) {
   return out;
 }
 
+queue::action read_subscribe(reader& r, const proto::subscribe& in) {
+  queue::subscribe out = read(r, in);
+  out.fallback = read(r, in.fallback());
+  return out;
+}
+
 queue::action read(reader& r, const proto::redrive& in) {
   queue::redrive out;
   if (in.has_to()) out.to = in.to();
@@ -186,6 +194,7 @@ queue::action read_action(reader& r, const proto::command& in) {
     if (in.set_version().number() > queue::version_supported) r.ok = false;
     return queue::set_version{r.narrow<std::uint16_t>(in.set_version().number())};
   case proto::command::kConfigure: return read(r, in.configure());
+  case proto::command::kSubscribe: return read_subscribe(r, in.subscribe());
   case proto::command::kRedrive: return read(r, in.redrive());
   case proto::command::kCancelTask: return queue::cancel_task{{in.cancel_task().task()}};
   case proto::command::kRedriveStep: return read(in.redrive_step());

@@ -44,7 +44,8 @@ bool fits(const queue::insert& c) {
       return false;
     }
   }
-  return c.items.size() <= limits::entry_messages_max && fits(c.fallback) &&
+  return c.items.size() <= limits::entry_messages_max && c.copies <= queue::subscriptions_per_queue_max &&
+         fits(c.fallback) &&
          fits(c.bounds) && fits(c.idempotency_key, limits::idempotency_key_bytes_max);
 }
 
@@ -85,6 +86,13 @@ bool fits(const queue::configure& c) {
   }
   return c.action <= queue::configure_action::forget && queue::is_valid(c.to.values) &&
          c.to.labels_erased.size() <= limits::labels_max + queue::properties_max && fits(c.guard) && fits(c.fallback);
+}
+bool fits(const queue::subscribe& c) {
+  return c.action <= queue::subscribe_action::erase_all && fits(c.id, limits::name_bytes_max) &&
+         (!c.options || queue::is_valid(*c.options)) && fits(c.ttl, limits::ttl_s_max) &&
+         (!c.secret || fits(*c.secret, queue::webhook_secret_bytes_max)) &&
+         fits(std::optional{c.secret_overlap}, limits::ttl_s_max) &&
+         (!c.attempt || fits(c.attempt->error, queue::attempt_error_bytes_max)) && fits(c.fallback);
 }
 bool fits(const queue::redrive& c) {
   for (const auto& id : c.ids) {

@@ -19,6 +19,19 @@ std::uint64_t score(std::string_view tenant, std::string_view queue, shard_id sh
   return hash_of(bytes).low;
 }
 
+shard_id best_of(const std::vector<shard_id>& shards, const queue_ref& queue) {
+  shard_id best;
+  std::uint64_t highest = 0;
+  for (const auto shard : shards) {
+    const auto points = score(queue.tenant, queue.queue, shard);
+    if (best.value == 0 || points > highest || (points == highest && shard < best)) {
+      best = shard;
+      highest = points;
+    }
+  }
+  return best;
+}
+
 } // namespace
 
 std::vector<shard_id> shards_of(std::string_view tenant, const routing& how) {
@@ -38,16 +51,17 @@ std::vector<shard_id> shards_of(std::string_view tenant, const routing& how) {
 }
 
 shard_id shard_of(const queue_ref& queue, const routing& how) {
-  shard_id best;
-  std::uint64_t highest = 0;
-  for (const auto shard : shards_of(queue.tenant, how)) {
-    const auto points = score(queue.tenant, queue.queue, shard);
-    if (best.value == 0 || points > highest || (points == highest && shard < best)) {
-      best = shard;
-      highest = points;
-    }
-  }
-  return best;
+  return best_of(shards_of(queue.tenant, how), queue);
+}
+
+message_id colocated_id(const queue_ref& beside, std::string_view prefix, message_id start, const routing& how) {
+  const auto shards = shards_of(beside.tenant, how);
+  const shard_id wanted = best_of(shards, beside);
+  // Each try succeeds with a probability of 1 / shards.size(), so all of them fail with one of e^-100.
+  for (std::size_t tries = 0; tries < 100 * shards.size(); ++tries, ++start.low)
+    if (best_of(shards, {beside.tenant, std::string(prefix) + start.text26()}) == wanted) return start;
+  BURROW_ASSERT(false);
+  return start;
 }
 
 } // namespace burrow::placement

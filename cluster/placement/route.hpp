@@ -20,4 +20,8 @@ struct routing {
 /// The shard of a queue: the one of the tenant's with the highest hash(tenant, queue, shard).
 [[nodiscard]] shard_id shard_of(const queue_ref& queue, const routing& how);
 
+/// The first id from `start` on for which the tenant's queue `prefix` + id.text26() lies on the shard of `beside`.
+[[nodiscard]] message_id colocated_id(const queue_ref& beside, std::string_view prefix, message_id start,
+                                      const routing& how);
+
 } // namespace burrow::placement

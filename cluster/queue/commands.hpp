@@ -30,6 +30,9 @@ void not_stored(work& w, const insert_item& item);
 /// Whether the purge leaves this queue alone because it has settings.
 [[nodiscard]] bool is_spared(work& w, const queue_state& q, const purge& what);
 
+/// Deletes the queue's messages, tasks and settings. Check w.ok().
+void delete_queue(work& w, queue_state& q);
+
 /// All settings of the queue, those that no request on messages needs included.
 [[nodiscard]] settings settings_of(work& w, const queue_state& q);
 

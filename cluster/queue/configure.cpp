@@ -7,6 +7,7 @@
 #include "cluster/queue/moves/tasks.hpp"
 #include "cluster/queue/quota.hpp"
 #include "cluster/queue/retries/deduplication.hpp"
+#include "cluster/queue/subscriptions/lifecycle.hpp"
 #include "cluster/queue/sweep.hpp"
 
 #include <algorithm>
@@ -59,6 +60,15 @@ void delete_contents(work& w, queue_state& q) {
 
 } // namespace
 
+void delete_queue(work& w, queue_state& q) {
+  store_more(w, q, {});
+  delete_contents(w, q);
+  if (!w.ok()) return;
+  q.record.rules = {};
+  q.record.settings_revision = q.record.incarnation.created = 0;
+  q.changed = true;
+}
+
 settings settings_of(work& w, const queue_state& q) {
   settings x;
   if (!q.record.has_settings()) return x;
@@ -79,7 +89,8 @@ settings_reply run(work& w, queue_state& q, const configure& what) {
   if (what.action == configure_action::replace) next.properties = before.properties;
   if (what.action != configure_action::forget) next = after_change(std::move(next), what.to);
   out.problem = guarded(what.guard, r);
-  if (out.problem == errc::ok && !is_valid(next)) out.problem = errc::invalid_settings;
+  const bool is_allowed = !r.fanout.is_delivery || fits_delivery_queue(what);
+  if (out.problem == errc::ok && !(is_allowed && is_valid(next))) out.problem = errc::invalid_settings;
   if (out.problem == errc::ok) out.problem = check_groups(w, r, next.rules);
   // Longer ways back are found by whoever reads the settings of each queue on the way.
   if (out.problem == errc::ok && next.rules.dead_letter && next.rules.dead_letter->queue == q.ref.queue)
@@ -90,6 +101,8 @@ settings_reply run(work& w, queue_state& q, const configure& what) {
   if (out.problem == errc::ok) {
     out.created = !r.has_settings() && what.action != configure_action::forget;
     const bool knows_existence = w.version() >= version_existence;
+    if (forgets && what.deletes_queue) delete_subscriptions(w, q);
+    if (!w.ok()) return out;
     if (forgets && what.deletes_queue && knows_existence && r.has_settings()) delete_contents(w, q);
     store_more(w, q, next);
     if (!w.ok()) return out;

@@ -96,7 +96,7 @@ answer_if_idle try_it(work& w, queue_state& q, const purge& what) {
 }
 
 answer_if_idle try_it(work& w, queue_state& q, const configure& what) {
-  const bool had_none = !q.record.has_settings();
+  const bool had_none = !q.record.has_settings() && !q.record.fanout.is_used();
   auto made = run(w, q, what);
   // The entry may bring a later version of the machine, which busy has waited for.
   const bool is_refused = made.problem != errc::ok && made.problem != errc::busy;

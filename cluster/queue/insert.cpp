@@ -6,6 +6,7 @@
 #include "cluster/queue/retries/deduplication.hpp"
 #include "cluster/queue/retries/idempotency.hpp"
 #include "cluster/queue/shares.hpp"
+#include "cluster/queue/subscriptions/copies.hpp"
 #include "cluster/queue/takes/walk.hpp"
 
 #include <algorithm>
@@ -135,18 +136,20 @@ duration hide_of(const queue_rules& rules, const insert_item& item, const defaul
   return bounded_hide(item.hide, own ? duration(std::chrono::seconds(*own)) : fallback.hide);
 }
 
-errc store_one(work& w, queue_state& q, const insert_item& item, const body_ref& body, const insert& whole,
+errc store_one(work& w, queue_state& q, const insert_item& item, body_ref body, const insert& whole,
                const sequenced_item* known, insert_result& result, std::uint64_t& dropped) {
   const defaults& fallback = whole.fallback;
   if (item.refused != errc::ok) return item.refused;
   if (!item.name.empty() && !is_name(item.name)) return errc::invalid_name;
   const std::uint32_t body_max = q.record.rules.max_body.value_or(fallback.body_bytes_max);
   if (body_max > 0 && item.body_size - item.attributes.trailer_bytes > body_max) return errc::body_too_large;
-  if (!w.spend()) return errc::busy;
+  const auto copies = q.record.fanout.subscribers.empty() ? std::vector<queue_state*>() : open_delivery_queues(w, q);
+  body.shared = !copies.empty();
+  if (!w.spend(1 + copies.size())) return errc::busy;
   auto h = item.name.empty() ? std::nullopt : find(w, q, item.name);
   if (!w.ok()) return errc::not_here;
   if (const errc problem = check(item.guard, h ? &h->item() : nullptr); problem != errc::ok) return problem;
-  std::uint64_t size = body.size;
+  std::uint64_t size = body.size * (1 + copies.size());
   if (const errc problem = known != nullptr ? room_for(w, q, *known, whole.bounds, size) : errc::ok;
       problem != errc::ok)
     return problem;
@@ -178,6 +181,7 @@ errc store_one(work& w, queue_state& q, const insert_item& item, const body_ref&
   if (problem != errc::ok) return problem;
   ++q.did.inserted;
   const message& m = h->item();
+  if (body.shared && w.ok()) make_copies(w, copies, m);
   result.id = m.id;
   result.name = m.name;
   result.place = m.place;
@@ -261,11 +265,21 @@ void reject(work& w, queue_state& q, const insert& what, insert_reply& out) {
   for (const auto& item : what.items) not_stored(w, item);
 }
 
+bool has_too_many_copies(const work& w, const queue_state& q, const insert& what) {
+  const auto live = static_cast<std::size_t>(std::ranges::count_if(
+      q.record.fanout.subscribers, [&](const subscriber& one) { return !one.has_expired(w.now()); }));
+  return live > 0 && what.items.size() * (1 + live) > atomic_messages_max;
+}
+
 insert_reply put_all(work& w, queue_state& q, const insert& what) {
   insert_reply out;
   out.items.reserve(what.items.size());
   if (q.record.rules.pause_insert.value_or(false)) {
     refuse(w, what, errc::queue_paused, out);
+    return out;
+  }
+  if (what.atomic && has_too_many_copies(w, q, what)) {
+    refuse(w, what, errc::too_many_copies, out);
     return out;
   }
   if (what.atomic) w.mark(q);

@@ -10,6 +10,7 @@
 #include "cluster/queue/retries/retry_cache.hpp"
 #include "cluster/queue/settings_guard.hpp"
 #include "cluster/queue/shares.hpp"
+#include "cluster/queue/subscriptions/lifecycle.hpp"
 #include "cluster/queue/sweep.hpp"
 #include "cluster/queue/version.hpp"
 #include "cluster/queue/work_bound.hpp"
@@ -53,6 +54,7 @@ struct refusal {
     r.problem = problem;
     return r;
   }
+  reply operator()(const subscribe&) const { return subscription_reply{problem}; }
   reply operator()(const redrive&) const { return task(); }
   reply operator()(const cancel_task&) const { return task(); }
   reply operator()(const redrive_step&) const { return task(); }
@@ -276,6 +278,12 @@ std::vector<load_request> keys(const entry_command& entry) {
   std::vector<load_request> requests;
   for (const auto& key : wanted) requests.push_back({key, std::nullopt});
   return requests;
+}
+
+std::optional<std::size_t> count_subscriptions(const queue_ref& source, view& state) {
+  work w({}, state, 0);
+  const std::size_t count = w.open(source).record.fanout.subscribers.size();
+  return w.ok() ? std::optional(count) : std::nullopt;
 }
 
 pending_work pending(view& state) {

@@ -44,6 +44,9 @@ struct outcome {
 /// Keys that apply(entry) will surely read, known without reading anything: one load instead of many.
 [[nodiscard]] std::vector<load_request> keys(const entry_command& entry);
 
+/// How many subscriptions the queue has. Nothing if its record is not in memory.
+[[nodiscard]] std::optional<std::size_t> count_subscriptions(const queue_ref& source, view& state);
+
 struct query_outcome {
   std::vector<load_request> missing; ///< as in outcome
   answer result;

@@ -6,6 +6,7 @@ void add_change(tenant_record& sum, const queue_state& q) {
   sum.queues += std::uint64_t{q.record.is_kept()} - std::uint64_t{q.before.is_kept()};
   sum.messages += q.record.messages() - q.before.messages();
   sum.bytes += q.record.bytes - q.before.bytes;
+  sum.subscriptions += std::uint64_t{q.record.fanout.is_delivery} - std::uint64_t{q.before.fanout.is_delivery};
   if (q.memory) sum.bytes += q.memory->record.bytes() - q.memory->before.bytes();
 }
 

@@ -5,6 +5,7 @@
 #include "cluster/queue/commands.hpp"
 #include "cluster/queue/moves/tasks.hpp"
 #include "cluster/queue/retries/idempotency.hpp"
+#include "cluster/queue/subscriptions/views.hpp"
 #include "cluster/queue/sweep.hpp"
 #include "cluster/queue/takes/named_claims.hpp"
 #include "cluster/queue/takes/walk.hpp"
@@ -136,6 +137,8 @@ queue_summary summary_of(const queue_state& q) {
   s.blocked = q.record.groups.behind;
   s.bytes = q.record.bytes;
   s.has_settings = q.record.has_settings();
+  s.is_delivery_queue = q.record.fanout.is_delivery;
+  s.subscriptions = static_cast<std::uint32_t>(q.record.fanout.subscribers.size());
   return s;
 }
 
@@ -175,6 +178,9 @@ answer read_queue(work& w, queue_state& q, const look& what) {
   if (!a.maybe && hidden) a.next_visible = next;
   return a;
 }
+
+answer read_queue(work& w, queue_state& q, const list_subscriptions& what) { return list_of(w, q, what); }
+answer list(work& w, const list_shard_subscriptions& what) { return list_of(w, what); }
 
 answer read_queue(work& w, queue_state& q, const list_tasks&) { return read_tasks(w, q); }
 answer read_queue(work& w, queue_state& q, const get_task& what) { return read_task(w, q, what.task); }
@@ -232,9 +238,10 @@ answer list(work& w, const list_queues& what) {
     for (const auto& [key, bytes] : page.items) {
       from = key + '\0';
       queue_state& q = w.open(key::queue_of(key));
+      if (what.skips_delivery_queues && q.record.fanout.is_delivery) continue;
       if (w.budget() > 0) work_off(w, q, w.budget());
       if (!w.ok()) return a;
-      if (!q.exists() && !(what.include_empty && q.record.has_settings())) continue;
+      if (!q.exists() && !(what.include_empty && (q.record.has_settings() || q.record.fanout.is_used()))) continue;
       if (a.items.size() == limit) {
         a.more = true;
         return a;
@@ -271,7 +278,7 @@ answer list(work& w, const list_tenants& what) {
         a.more = true;
         return a;
       }
-      a.items.push_back({name, held.queues, held.messages, held.bytes});
+      a.items.push_back({name, held.queues, held.messages, held.bytes, held.subscriptions});
     }
     complete = page.complete;
   }
@@ -281,7 +288,7 @@ answer list(work& w, const list_tenants& what) {
 answer list(work& w, const tenant_total& what) {
   tenants_answer a;
   const tenant_record held = w.usage(what.tenant);
-  if (held != tenant_record{}) a.items.push_back({what.tenant, held.queues, held.messages, held.bytes});
+  if (held != tenant_record{}) a.items.push_back({what.tenant, held.queues, held.messages, held.bytes, held.subscriptions});
   return a;
 }
 
@@ -320,7 +327,8 @@ answer run(work& w, const queue_ref& ref, const What& what) {
     queue_state& q = named ? w.open(ref) : nobody;
     // A look must be cheap: it says "maybe" when something is due.
     constexpr bool cheap = std::is_same_v<What, look> || std::is_same_v<What, get_settings> ||
-                           std::is_same_v<What, list_tasks> || std::is_same_v<What, get_task>;
+                           std::is_same_v<What, list_tasks> || std::is_same_v<What, get_task> ||
+                           std::is_same_v<What, list_subscriptions>;
     if (!cheap && w.ok() && q.exists()) work_off(w, q, limits::entry_messages_max);
     if (!w.ok()) return {};
     return read_queue(w, q, what);

@@ -5,6 +5,10 @@
 #include "cluster/queue/state/idempotency_records.hpp"
 #include "cluster/queue/state/rehash.hpp"
 #include "cluster/queue/state/retry_records.hpp"
+#include "cluster/queue/subscriptions/lifecycle.hpp"
+#include "cluster/queue/subscriptions/shared_bodies.hpp"
+
+#include <utility>
 
 namespace burrow::queue {
 namespace {
@@ -16,6 +20,7 @@ constexpr int number_bits = 16;
 void begin(queue_state& q, const queue_record& was) {
   const auto moves = q.record.moves;
   q.record = was.emptied();
+  q.record.fanout = {}; // the records of the subscriptions bring it back
   q.record.number = was.number;
   q.record.moves = moves;
   q.record.bytes = moves.moving_bytes;
@@ -52,7 +57,7 @@ void rebuilder::pair(std::string_view key, std::string_view value) {
       return;
     case key::due_family:
       // A queue whose record is lost may have its name here.
-      if (key.size() == 17 && is_queue_name(value))
+      if (key.size() == 17 && is_queue_name(value) && !is_subscription_deadline(value))
         registered_.emplace(key::last_number(key),
                             key::queue_of(std::string(1, key::queue_family) + std::string(value)));
       return;
@@ -61,6 +66,7 @@ void rebuilder::pair(std::string_view key, std::string_view value) {
       if (key::is_message(key)) take_message(key, value);
       return;
     case key::leaving_family: return take_leaving(key, value);
+    case key::subscription_family: return take_subscription(key, value);
     case key::pair_family:
       // Numbers that were given out never come again; the rest is counted.
       if (const auto old = decode_pair(value)) pairs_[key::shard_of(key)].last = old->last;
@@ -69,6 +75,7 @@ void rebuilder::pair(std::string_view key, std::string_view value) {
     case key::remembered_family: case key::memory_due_family: case key::line_family: case key::step_family:
     case key::regroup_family:
     case key::rehash_family:
+    case key::shared_body_family:
     case key::ids_family:
     case key::forget_family:
     case key::gateway_family:
@@ -127,6 +134,13 @@ void rebuilder::take_leaving(std::string_view key, std::string_view value) {
   leaving_to_.push_back(key::shard_of(key));
 }
 
+void rebuilder::take_subscription(std::string_view key, std::string_view value) {
+  if (auto read = decode_subscription(key, value))
+    subscriptions_.push_back(std::move(*read));
+  else
+    ++report_.lost_records;
+}
+
 /// What is on its way to other shards stays so, under its number: it may have arrived there.
 void rebuilder::put_leaving(work& w) {
   for (std::size_t i = 0; i < leaving_.size(); ++i) {
@@ -142,6 +156,7 @@ void rebuilder::put_leaving(work& w) {
     q.record.bytes += what.moved.what.body.size;
     q.changed = true;
     ++w.edit_shard().moving;
+    if (what.moved.what.body.shared) add_holder(w.state(), what.moved.what.body);
     raw_.push_back({key::leaving(to, number), encode(what), std::nullopt});
   }
   leaving_.clear();
@@ -179,14 +194,16 @@ std::vector<delta::change> rebuilder::take() {
         }
     report_.bytes += message.item.body.size;
     ++report_.messages;
+    if (message.item.body.shared) add_holder(w.state(), message.item.body);
     readmit(w, q, std::move(message));
   }
   // Settings are kept without a message, too.
-  if (pending_.empty())
+  if (pending_.empty() || !subscriptions_.empty())
     for (const auto number : without_messages_) static_cast<void>(opened(number));
   const bool last = pending_.empty() && leaving_.empty();
   pending_.clear();
   put_leaving(w);
+  for (const auto& one : std::exchange(subscriptions_, {})) restore_subscription(w, one);
   // Whatever a gateway sends again may have been done.
   if (last) w.edit_shard().gateways_lost = true;
   if (last)

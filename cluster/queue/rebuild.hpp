@@ -1,12 +1,14 @@
 // A shard's state put together anew from what can be read of a damaged one. Believed are messages, the settings of
-// queues, their names, what leaves for or came from other shards, and the registry; everything that follows from these
-// (counters, names of messages, ready keys, deadlines) is made again by the code that keeps it in a whole state. Left
-// behind is what would be wrong by halves: redrive tasks, what queues remember of requests, and replies to gateways.
+// queues, their names, subscriptions, what leaves for or came from other shards, and the registry; everything that
+// follows from these (counters, names of messages, ready keys, deadlines, the holders of shared bodies) is made again by
+// the code that keeps it in a whole state. Left behind is what would be wrong by halves: redrive tasks, what queues
+// remember of requests, and replies to gateways.
 #pragma once
 
 #include "cluster/queue/machine.hpp"
 #include "cluster/queue/state/move_records.hpp"
 #include "cluster/queue/state/records.hpp"
+#include "cluster/queue/state/subscription_records.hpp"
 
 #include <functional>
 #include <map>
@@ -42,7 +44,7 @@ public:
   void pair(std::string_view key, std::string_view value);
   /// Enough for one batch.
   [[nodiscard]] bool full() const {
-    return pending_.size() + leaving_.size() + bare_.size() + raw_.size() >= batch_max;
+    return pending_.size() + leaving_.size() + bare_.size() + raw_.size() + subscriptions_.size() >= batch_max;
   }
   /// The pairs of the new state that follow from what came since the last call.
   [[nodiscard]] std::vector<delta::change> take();
@@ -60,6 +62,7 @@ private:
   void take_queue(std::string_view key, std::string_view value);
   void take_message(std::string_view key, std::string_view value);
   void take_leaving(std::string_view key, std::string_view value);
+  void take_subscription(std::string_view key, std::string_view value);
   void put_leaving(work& w);
   void lose(const queue_ref& of, std::string id, std::string why);
 
@@ -75,6 +78,7 @@ private:
   std::vector<shard_id> leaving_to_;
   std::map<shard_id, pair_record> pairs_;         ///< counted anew
   std::vector<std::uint64_t> without_messages_;   ///< queues with settings, to be written if nothing comes
+  std::vector<stored_subscription> subscriptions_;
   std::vector<delta::change> raw_;
   rebuild_report report_;
 };

@@ -7,6 +7,7 @@
 #include "cluster/queue/moves/tasks.hpp"
 #include "cluster/queue/retries/idempotency.hpp"
 #include "cluster/queue/retries/retry_cache.hpp"
+#include "cluster/queue/subscriptions/lifecycle.hpp"
 
 #include <algorithm>
 
@@ -130,6 +131,12 @@ void work_off_queues(work& w, std::size_t floor) {
     for (const auto& [key, name] : page.items) {
       // A queue costs one, even if its deadline turns out to be an old one: a million stale ones must be bounded too.
       if (w.budget() <= floor || !w.spend()) return;
+      if (is_subscription_deadline(name)) {
+        expire_subscription(w, name);
+        if (!w.ok()) return;
+        is_last_page = false; // the rest of the page may name its delivery queue, which is gone
+        break;
+      }
       queue_state& q = w.open(key::queue_of(std::string(1, key::queue_family) + name));
       if (!w.ok()) return;
       BURROW_ASSERT(q.record.number.value == key::last_number(key));

@@ -101,6 +101,8 @@ public:
   /// What the command would be answered by the state as it is applied here, if it would do nothing to it. That a read
   /// was answered just before makes it an answer to the command. Nothing: it has to be proposed.
   [[nodiscard]] std::optional<queue::reply> fruitless(clock_reading now, const queue::command& what);
+  /// How many subscriptions the queue has in the applied state. Nothing if that is not known without the disk.
+  [[nodiscard]] std::optional<std::size_t> count_subscriptions(const queue_ref& source);
   /// From the replica of this shard on another node.
   void received(clock_reading now, peer_content message);
   void persisted(clock_reading now, persist_ticket ticket);

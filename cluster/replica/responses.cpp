@@ -47,6 +47,14 @@ std::optional<queue::reply> replica::fruitless(clock_reading now, const queue::c
   return state.failure() ? std::nullopt : std::move(out);
 }
 
+std::optional<std::size_t> replica::count_subscriptions(const queue_ref& source) {
+  if (impl_->damaged || !impl_->serves) return std::nullopt;
+  const load_holder none;
+  auto state = impl_->view(none);
+  const auto count = queue::count_subscriptions(source, state);
+  return state.failure() ? std::nullopt : count;
+}
+
 // ---- bodies for a response of the leader ------------------------------------------------------------------------
 
 void replica::read_bodies(clock_reading now, body_read what) {

@@ -3,6 +3,7 @@
 // numbered since may be taken for ours.
 #include "cluster/codec/identity_codec.hpp"
 #include "cluster/replica/recovery/offline.hpp"
+#include "cluster/replica/recovery/pause_subscriptions.hpp"
 #include "cluster/replica/recovery/reidentify.hpp"
 #include "cluster/storage/rocks/apply_marker.hpp"
 #include "cluster/storage/format.hpp"
@@ -103,6 +104,8 @@ result<void> renew(const std::string& data, restored_keys keys, restored_backup&
     const auto renewed = reidentify_replica(**store, {shard, out.identity.node, {random_number() | 1U}, !shut});
     if (!renewed && renewed.code() != errc::corrupt) return renewed;
     if (!renewed) out.damaged.push_back(fmt::format("shard {}: {}", n, renewed.error().context));
+    if (renewed && !shut)
+      if (auto paused = pause_subscriptions(**store, shard, out.identity.node); !paused) return paused;
     if (n > 0 || !renewed || keys == restored_keys::on) continue;
     const auto off = shut ? result<std::size_t>(errc::unavailable) : turn_keys_off(**store, out.identity.node);
     if (off)

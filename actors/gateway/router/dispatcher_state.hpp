@@ -192,7 +192,7 @@ void start_take_by_meta(dispatcher_state& dispatcher, call_ptr what);
 
 /// For a change of settings with a dead-letter rule; false if it is none (dead_letters.cpp).
 [[nodiscard]] bool start_set_rule(dispatcher_state& dispatcher, const call_ptr& what);
-/// For a redrive: on which shard its target lies.
+/// For a redrive or a subscription: on which shard its target lies. Gives a new subscription its id.
 void place_target(operation& what, const placement::routing& how);
 
 /// Whether it may be sent again though nobody knows what became of it.

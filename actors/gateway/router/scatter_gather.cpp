@@ -22,6 +22,7 @@ struct gather_scope {
   std::string after, prefix;
   std::uint64_t limit = 0;
   bool include_empty = false;
+  bool skips_delivery_queues = false;
   bool after_is_marker = false;
 };
 
@@ -72,7 +73,7 @@ private:
     const auto self = shared_from_this();
     for (const auto shard : shards_) {
       if (scope_.tenants) dispatcher.ask(shard, queue::list_tenants{after, prefix, limit}, self);
-      else dispatcher.ask(shard, queue::list_queues{scope_.tenant, after, prefix, limit, scope_.include_empty}, self);
+      else dispatcher.ask(shard, queue::list_queues{scope_.tenant, after, prefix, limit, scope_.include_empty, scope_.skips_delivery_queues}, self);
     }
   }
 
@@ -231,6 +232,7 @@ gather_scope scope_of(const operation& what) {
     out.prefix = q.prefix;
     out.limit = q.limit;
     out.include_empty = q.include_empty;
+    out.skips_delivery_queues = q.skips_delivery_queues;
   };
   const auto tenants = [&](const queue::list_tenants& t) {
     out.tenants = true;

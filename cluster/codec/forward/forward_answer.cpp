@@ -1,6 +1,7 @@
 // Answers to queries on their way back to who asked.
 #include "cluster/base/limits.hpp"
 #include "cluster/codec/forward/forward_parts.hpp"
+#include "cluster/codec/subscriptions/subscription_codec.hpp"
 
 namespace burrow::codec {
 namespace {
@@ -68,6 +69,8 @@ void write(proto::queue_summary& out, const queue::queue_summary& in) {
   out.set_oldest_visible_created_ms(in.oldest_visible_created.ms);
   out.set_has_settings(in.has_settings);
   out.set_blocked(in.blocked);
+  out.set_is_delivery_queue(in.is_delivery_queue);
+  out.set_subscriptions(in.subscriptions);
 }
 queue::queue_summary read(reader& r, const proto::queue_summary& in) {
   if (in.name().size() > limits::name_bytes_max) r.ok = false;
@@ -80,7 +83,9 @@ queue::queue_summary read(reader& r, const proto::queue_summary& in) {
           {in.oldest_created_ms()},
           {in.oldest_visible_created_ms()},
           in.has_settings(),
-          in.blocked()};
+          in.blocked(),
+          in.is_delivery_queue(),
+          in.subscriptions()};
 }
 
 void write(proto::answer& out, const queue::stats_answer& in) {
@@ -131,6 +136,7 @@ void write(proto::answer& out, const queue::tenants_answer& in) {
     item.set_queues(one.queues);
     item.set_messages(one.messages);
     item.set_bytes_stored(one.bytes);
+    item.set_subscriptions(one.subscriptions);
   }
   m.set_more(in.more);
 }
@@ -139,7 +145,7 @@ queue::tenants_answer read(reader& r, const proto::tenants_answer& in) {
   bounded(r, in.items_size(), limits::list_items_max);
   for (const auto& item : in.items()) {
     if (item.name().size() > limits::name_bytes_max) r.ok = false;
-    out.items.push_back({item.name(), item.queues(), item.messages(), item.bytes_stored()});
+    out.items.push_back({item.name(), item.queues(), item.messages(), item.bytes_stored(), item.subscriptions()});
   }
   out.more = in.more();
   return out;
@@ -236,6 +242,19 @@ queue::look_ahead_answer read(reader& r, const proto::look_ahead_answer& in) {
   return out;
 }
 
+void write(proto::answer& out, const queue::subscriptions_answer& in) {
+  auto& m = *out.mutable_subscriptions();
+  for (const auto& item : in.items) write(*m.add_items(), item);
+  m.set_more(in.more);
+  m.set_now_ms(in.now.ms);
+}
+queue::subscriptions_answer read(reader& r, const proto::subscriptions_answer& in) {
+  queue::subscriptions_answer out{{}, in.more(), {in.now_ms()}};
+  bounded(r, in.items_size(), queue::subscriptions_per_queue_max);
+  for (const auto& item : in.items()) out.items.push_back(read(r, item));
+  return out;
+}
+
 void write(proto::answer& out, const queue::names_answer& in) {
   auto& m = *out.mutable_names();
   for (const bool taken : in.taken) m.add_taken(taken);
@@ -268,6 +287,7 @@ queue::answer read(reader& r, const proto::answer& in) {
   case proto::answer::kLeaving: return read(r, in.leaving());
   case proto::answer::kLookAhead: return read(r, in.look_ahead());
   case proto::answer::kNames: return read(r, in.names());
+  case proto::answer::kSubscriptions: return read(r, in.subscriptions());
   case proto::answer::WHAT_NOT_SET: break;
   }
   r.ok = false; // of a later version

@@ -45,6 +45,14 @@ void write(proto::query& out, const queue::list_queues& in) {
   q.set_prefix(in.prefix);
   q.set_limit(in.limit);
   q.set_include_empty(in.include_empty);
+  q.set_skips_delivery_queues(in.skips_delivery_queues);
+}
+void write(proto::query& out, const queue::list_subscriptions& in) { out.mutable_list_subscriptions()->set_id(in.id); }
+void write(proto::query& out, const queue::list_shard_subscriptions& in) {
+  auto& q = *out.mutable_list_shard_subscriptions();
+  q.set_after_tenant(in.after_source.tenant);
+  q.set_after_source(in.after_source.queue);
+  q.set_after_id(in.after_id);
 }
 void write(proto::query& out, const queue::list_tenants& in) {
   auto& q = *out.mutable_list_tenants();
@@ -107,7 +115,10 @@ queue::list_messages read(reader& r, const proto::list_messages& in) {
 }
 queue::list_queues read(reader& r, const proto::list_queues& in) {
   return {name(r, in.tenant()), name(r, in.after()), name(r, in.prefix()),
-          count(r, in.limit(), limits::list_items_max), in.include_empty()};
+          count(r, in.limit(), limits::list_items_max), in.include_empty(), in.skips_delivery_queues()};
+}
+queue::list_shard_subscriptions read(reader& r, const proto::list_shard_subscriptions& in) {
+  return {{name(r, in.after_tenant()), name(r, in.after_source())}, name(r, in.after_id())};
 }
 queue::list_leaving read(reader& r, const proto::list_leaving& in) {
   if (in.bytes_max() > limits::move_batch_bytes_max) r.ok = false;
@@ -144,6 +155,8 @@ decltype(queue::query::what) read_what(reader& r, const proto::query& in) {
   case proto::query::kListLeaving: return read(r, in.list_leaving());
   case proto::query::kLookAhead: return queue::look_ahead{{in.look_ahead().task()}};
   case proto::query::kNamesTaken: return read(r, in.names_taken());
+  case proto::query::kListSubscriptions: return queue::list_subscriptions{name(r, in.list_subscriptions().id())};
+  case proto::query::kListShardSubscriptions: return read(r, in.list_shard_subscriptions());
   case proto::query::WHAT_NOT_SET: break;
   }
   r.ok = false; // of a later version

@@ -1,6 +1,7 @@
 // Replies to commands on their way back to who proposed them.
 #include "cluster/base/limits.hpp"
 #include "cluster/codec/forward/forward_parts.hpp"
+#include "cluster/codec/subscriptions/subscription_codec.hpp"
 
 namespace burrow::codec {
 namespace {
@@ -152,6 +153,17 @@ void write(proto::reply& out, const queue::task_reply& in) {
   write(*out.mutable_task()->mutable_task(), in.task);
 }
 
+void write(proto::reply& out, const queue::subscription_reply& in) {
+  auto& m = *out.mutable_subscription();
+  m.set_problem(code(in.problem));
+  if (in.item) write(*m.mutable_item(), *in.item);
+}
+queue::subscription_reply read(reader& r, const proto::subscription_reply& in) {
+  queue::subscription_reply out{read_code(r, in.problem())};
+  if (in.has_item()) out.item = read(r, in.item());
+  return out;
+}
+
 void write(proto::reply& out, const queue::arrive_reply& in) {
   auto& m = *out.mutable_arrive();
   for (const auto problem : in.items) m.add_items(code(problem));
@@ -185,6 +197,7 @@ queue::reply read(reader& r, const proto::reply& in) {
   }
   case proto::reply::kTask: return queue::task_reply{read_code(r, in.task().problem()), read(r, in.task().task())};
   case proto::reply::kArrive: return read(r, in.arrive());
+  case proto::reply::kSubscription: return read(r, in.subscription());
   case proto::reply::WHAT_NOT_SET: break;
   }
   r.ok = false; // of a later version

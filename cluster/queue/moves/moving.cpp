@@ -6,6 +6,7 @@
 #include "cluster/queue/expiry/retention.hpp"
 #include "cluster/queue/moves/hold.hpp"
 #include "cluster/queue/moves/tasks.hpp"
+#include "cluster/queue/subscriptions/copies.hpp"
 
 #include <algorithm>
 #include <map>
@@ -308,7 +309,7 @@ void advance_lines(work& w, std::size_t messages_max) {
       if (!w.ok()) return;
       // Looking costs one, or a million lines that cannot move would be without a bound.
       const bool may = w.budget() > floor && w.spend();
-      const bool done = may && advance_line(w, q, floor);
+      const bool done = may && (q.record.fanout.target ? forward_backlog : advance_line)(w, q, floor);
       if (!w.ok()) return;
       if (!done) {
         w.edit_shard().turn = {key::last_number(key)};

@@ -7,6 +7,7 @@
 #include "cluster/queue/quota_refusal.hpp"
 #include "cluster/queue/retries/retry_gateways.hpp"
 #include "cluster/queue/schema/operation_traits.hpp"
+#include "cluster/queue/subscriptions/views.hpp"
 
 #include <algorithm>
 
@@ -85,6 +86,14 @@ struct reteller {
       return x;
     }
     return std::holds_alternative<cancel_task>(again.what) ? reply{x} : reply{refused_reply{}};
+  }
+  reply operator()(subscription_reply x) const {
+    if (!std::holds_alternative<subscribe>(again.what)) return refused_reply{};
+    if (!x.item) return x;
+    x.item->source = again.queue;
+    if (const auto now = read_subscription(w, key::subscription(again.queue, x.item->record.id)))
+      x.item = view_of(w, *now);
+    return x;
   }
   reply operator()(purge_reply x) const {
     return std::holds_alternative<purge>(again.what) ? reply{x} : reply{refused_reply{}};

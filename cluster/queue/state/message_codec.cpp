@@ -37,6 +37,7 @@ enum flag : std::uint32_t {
   trailer = 1U << 27,
   ttl_restarted = 1U << 28,
   reprieved = 1U << 29,
+  body_shared = 1U << 30,
 };
 constexpr unsigned ttl_from_shift = 24;
 
@@ -60,7 +61,7 @@ std::uint32_t flags_of(const stored_message& x) {
          (x.ended ? ended : 0U) | (x.unnamed ? unnamed : 0U) |
          (static_cast<std::uint32_t>(m.ttl_from) << ttl_from_shift) |
          (m.first_claimed == no_instant ? 0U : first_claimed) | (m.ttl_restarted == no_instant ? 0U : ttl_restarted) |
-         (x.reprieved ? reprieved : 0U);
+         (x.reprieved ? reprieved : 0U) | (m.body.shared ? body_shared : 0U);
 }
 
 void write_attributes(byte_writer& out, const message_attributes& a, std::uint32_t flags) {
@@ -177,6 +178,7 @@ bool decode_message(place at, std::string_view bytes, stored_message& x) {
   m.body.n = static_cast<std::uint32_t>(in.varint());
   m.body.size = static_cast<std::uint32_t>(in.varint());
   m.body.hash = in.hash();
+  m.body.shared = (flags & body_shared) != 0;
   m.revision = in.varint();
   m.created = {flags & replaced ? static_cast<std::int64_t>(in.u64()) : made_ms(m.id)};
   if (flags & expires) m.expires = {static_cast<std::int64_t>(in.varint())};

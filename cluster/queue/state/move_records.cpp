@@ -34,13 +34,15 @@ std::string timed(char family, instant at, task_id task) {
 }
 
 // A leaving message with fields of version 5 starts with a zero byte, which is the length of no tenant's name.
-enum leaving_flag : std::uint8_t { keeps_ttl_start = 1, needs_queue = 2 };
+enum leaving_flag : std::uint8_t { keeps_ttl_start = 1, needs_queue = 2, is_delayed = 4 };
 
 void write_leaving_prefix(byte_writer& out, const leaving_message& x) {
-  if (!x.moved.keeps_ttl_start && !x.moved.needs_queue) return;
+  const bool delayed = x.moved.delayed_until != no_instant;
+  if (!x.moved.keeps_ttl_start && !x.moved.needs_queue && !delayed) return;
   out.u8(0);
   out.u8(static_cast<std::uint8_t>((x.moved.keeps_ttl_start ? keeps_ttl_start : 0) |
-                                   (x.moved.needs_queue ? needs_queue : 0)));
+                                   (x.moved.needs_queue ? needs_queue : 0) | (delayed ? is_delayed : 0)));
+  if (delayed) out.varint(ms(x.moved.delayed_until));
   if (!x.moved.needs_queue) return;
   out.varint(x.original.place.value);
   out.sized(encode(stored_message{.item = x.original}));
@@ -50,7 +52,9 @@ bool read_leaving_prefix(byte_reader& in, leaving_message& x) {
   const auto flags = in.u8();
   x.moved.keeps_ttl_start = (flags & keeps_ttl_start) != 0;
   x.moved.needs_queue = (flags & needs_queue) != 0;
-  if (flags == 0 || flags > (keeps_ttl_start | needs_queue)) return false;
+  if (flags == 0 || flags > (keeps_ttl_start | needs_queue | is_delayed)) return false;
+  if ((flags & is_delayed) != 0) x.moved.delayed_until = read_instant(in);
+  if ((flags & is_delayed) != 0 && x.moved.delayed_until == no_instant) return false;
   if (!x.moved.needs_queue) return true;
   const place at{in.varint()};
   auto original = decode_message(at, in.sized());

@@ -3,6 +3,7 @@
 #include "cluster/base/assert.hpp"
 #include "cluster/base/limits.hpp"
 #include "cluster/queue/schema/settings_table.hpp"
+#include "cluster/queue/state/subscription_records.hpp"
 #include "cluster/queue/state/times.hpp"
 
 namespace burrow::queue {
@@ -242,7 +243,7 @@ bool read_rules(byte_reader& in, queue_rules& x) {
 }
 
 bool has_version_5_fields(const queue_record& x) {
-  return x.retention != retention_change{} || x.incarnation != queue_incarnation{};
+  return x.retention != retention_change{} || x.incarnation != queue_incarnation{} || x.fanout.is_used();
 }
 void write_version_5_fields(byte_writer& out, const queue_record& x) {
   for (const std::uint64_t n : {x.incarnation.created, x.incarnation.purged.value, x.retention.end.value})
@@ -254,7 +255,7 @@ void write_version_5_fields(byte_writer& out, const queue_record& x) {
 }
 bool read_version_5_fields(byte_reader& in, queue_record& x) {
   for (auto* n : {&x.incarnation.created, &x.incarnation.purged.value, &x.retention.end.value}) *n = in.varint();
-  if (!x.retention.is_running()) return has_version_5_fields(x);
+  if (!x.retention.is_running()) return true;
   x.retention.next = {in.varint()};
   const auto ttl = in.varint(), previous = in.varint();
   x.retention.ttl_s = static_cast<std::uint32_t>(ttl);
@@ -285,6 +286,7 @@ std::string encode(const queue_record& x) {
   if (has_groups)
     for (const std::uint64_t n : {g.behind, g.sorted.value, std::uint64_t{g.was}}) out.varint(n);
   if (has_more) write_version_5_fields(out, x);
+  if (x.fanout.is_used()) write_fanout(out, x.fanout);
   return bytes;
 }
 std::optional<queue_record> decode_queue(std::string_view bytes) {
@@ -317,6 +319,8 @@ std::optional<queue_record> decode_queue(std::string_view bytes) {
     }
     const bool has_more = in.ok() && in.left() > 0;
     if (has_more && !read_version_5_fields(in, x)) return std::nullopt;
+    if (in.ok() && in.left() > 0 && !read_fanout(in, x.fanout)) return std::nullopt;
+    if (has_more && !has_version_5_fields(x)) return std::nullopt;
     if (!has_more && has_groups == (x.groups == queue_groups{})) return std::nullopt;
     if (!has_groups && has_moves == (m == queue_moves{})) return std::nullopt;
     if (x.raised == 0 && !x.has_settings() && !has_moves) return std::nullopt;
@@ -331,6 +335,7 @@ std::string encode(const tenant_record& x) {
   out.varint(x.queues);
   out.varint(x.messages);
   out.varint(x.bytes);
+  if (x.subscriptions > 0) out.varint(x.subscriptions);
   return bytes;
 }
 std::optional<tenant_record> decode_tenant(std::string_view bytes) {
@@ -339,7 +344,9 @@ std::optional<tenant_record> decode_tenant(std::string_view bytes) {
   x.queues = in.varint();
   x.messages = in.varint();
   x.bytes = in.varint();
-  if (!in.done()) return std::nullopt;
+  const bool has_subscriptions = in.ok() && in.left() > 0;
+  if (has_subscriptions) x.subscriptions = in.varint();
+  if (!in.done() || has_subscriptions != (x.subscriptions > 0)) return std::nullopt;
   return x;
 }
 

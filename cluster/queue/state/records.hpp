@@ -18,7 +18,8 @@
 //   0x30 number:8 0x05 place:8               is in line to move to another shard; value empty
 //   0x30 number:8 0x06 id:16                 place of the message of that id, if its number is not the place (varint)
 //   0x30 number:8 0x07, 0x08                 groups of messages (group_records.hpp)
-//   0x31 to 0x3F                             moves and tasks (move_records.hpp)
+//   0x31 to 0x39                             moves and tasks (move_records.hpp)
+//   0x3A, 0x3B                               subscriptions and shared bodies (subscription_records.hpp)
 //   0x60 key                                 registry of the cluster (shard 0)
 //
 // Numbers are big endian. Names have no byte below 0x20, so 0x00 sorts before all of them.
@@ -97,6 +98,30 @@ struct queue_incarnation {
   bool operator==(const queue_incarnation&) const = default;
 };
 
+struct subscriber {
+  message_id id;
+  instant expires; ///< no_instant = never
+  bool operator==(const subscriber&) const = default;
+  [[nodiscard]] bool has_expired(instant now) const { return expires != no_instant && expires <= now; }
+};
+
+/// The queue to which a delivery queue moves its messages.
+struct forward_target {
+  std::string queue;
+  shard_id shard;
+  std::uint32_t fallback_ttl_s = 0; ///< if that queue has no default_ttl; 0 = never
+  bool operator==(const forward_target&) const = default;
+};
+
+/// A queue's part in subscriptions (subscriptions/README.md). It is a source, a delivery queue, or neither.
+struct queue_fanout {
+  std::vector<subscriber> subscribers; ///< of a source, ascending; so that an insert reads no subscription
+  bool is_delivery = false;
+  std::optional<forward_target> target; ///< of a delivery queue, unless it is for a URL
+  bool operator==(const queue_fanout&) const = default;
+  [[nodiscard]] bool is_used() const { return is_delivery || !subscribers.empty(); }
+};
+
 /// One queue that holds messages or has settings, or tasks, or of which something is moving. Messages of the lowest
 /// priority in [head, tail) are fresh: a visible one has no ready key there, and has one everywhere else, as every
 /// visible one of a higher priority has.
@@ -123,6 +148,7 @@ struct queue_record {
   queue_groups groups;
   retention_change retention;
   queue_incarnation incarnation;
+  queue_fanout fanout;
   bool operator==(const queue_record&) const = default;
   [[nodiscard]] std::uint64_t messages() const { return visible + delayed + claimed; }
   [[nodiscard]] bool has_settings() const { return settings_revision != 0; }
@@ -136,8 +162,9 @@ struct queue_record {
   [[nodiscard]] std::uint64_t takeable() const { return sorts_first() ? 0 : visible - groups.behind; }
   /// Whether it counts as a queue of its tenant, and has a record.
   [[nodiscard]] bool is_kept() const {
-    return messages() > 0 || has_settings() || moves.moving > 0 || moves.tasks > 0;
+    return messages() > 0 || has_settings() || moves.moving > 0 || moves.tasks > 0 || !fanout.subscribers.empty();
   }
+  [[nodiscard]] bool has_backlog_to_forward() const { return fanout.target && messages() > 0; }
   /// Whether messages are taken by priority before all else. What came in with a priority keeps it.
   [[nodiscard]] bool by_priority() const { return raised > 0 || rules.priority_max() > 0; }
   /// The same queue without a message; it draws a new number with the next one.
@@ -146,6 +173,7 @@ struct queue_record {
     r.settings_revision = settings_revision;
     r.rules = rules;
     r.incarnation = incarnation;
+    r.fanout = fanout;
     r.bytes = moves.moving_bytes;
     r.moves = moves;
     r.moves.lined = r.moves.lettered = 0;
@@ -155,7 +183,7 @@ struct queue_record {
 
 /// A tenant that has anything on this shard.
 struct tenant_record {
-  std::uint64_t queues = 0, messages = 0, bytes = 0;
+  std::uint64_t queues = 0, messages = 0, bytes = 0, subscriptions = 0;
   bool operator==(const tenant_record&) const = default;
 };
 

@@ -11,7 +11,16 @@ namespace burrow::queue {
 namespace {
 
 // Part of the disk format: never renumber.
-enum kept_kind : std::uint8_t { of_insert = 1, of_take, of_targets, of_purge, of_done, of_settings, of_task };
+enum kept_kind : std::uint8_t {
+  of_insert = 1,
+  of_take,
+  of_targets,
+  of_purge,
+  of_done,
+  of_settings,
+  of_task,
+  of_subscription
+};
 enum take_flag : std::uint8_t { more = 1, lifo = 2, by_priority = 4, take_replayed = 8 };
 constexpr std::uint8_t take_flags = more | lifo | by_priority | take_replayed;
 constexpr std::uint8_t item_named = 1U << 2, item_known = 1U << 3; // beside the status in the two lowest bits
@@ -164,6 +173,22 @@ task_reply read_task_reply(byte_reader& in, bool& fine) {
   return x;
 }
 
+void write(byte_writer& out, const subscription_reply& x) {
+  out.u8(of_subscription);
+  out.varint(number_of(x.problem));
+  out.sized(x.item ? std::string_view(x.item->record.id) : std::string_view());
+}
+/// Only the id is kept. A retry reads the rest again.
+subscription_reply subscription_by_id(errc problem, std::string_view id) {
+  subscription_reply x{problem};
+  if (!id.empty()) x.item.emplace().record.id = id;
+  return x;
+}
+subscription_reply read_subscription_reply(byte_reader& in) {
+  const errc problem = read_problem(in);
+  return subscription_by_id(problem, in.sized());
+}
+
 // Only kinds that to_keep() lets through.
 void write(byte_writer&, const arrive_reply&) {}
 void write(byte_writer&, const refused_reply&) {}
@@ -226,6 +251,10 @@ struct keeper {
     out.what = std::move(x);
     return true;
   }
+  bool operator()(const command&, const subscription_reply& x) const {
+    out.what = subscription_by_id(x.problem, x.item ? std::string_view(x.item->record.id) : std::string_view());
+    return true;
+  }
   bool operator()(const command&, purge_reply x) const {
     out.what = x;
     return true;
@@ -279,6 +308,7 @@ std::optional<kept_reply> decode_kept(std::string_view bytes) {
     case of_done: x.what = read_done(in, fine); break;
     case of_settings: x.what = read_settings(in, fine); break;
     case of_task: x.what = read_task_reply(in, fine); break;
+    case of_subscription: x.what = read_subscription_reply(in); break;
     default: return std::nullopt;
   }
   x.claim = {in.varint()};

@@ -4,6 +4,9 @@
 #include "cluster/queue/quota.hpp"
 #include "cluster/queue/state/group_records.hpp"
 #include "cluster/queue/state/rehash.hpp"
+#include "cluster/queue/state/subscription_records.hpp"
+#include "cluster/queue/subscriptions/copies.hpp"
+#include "cluster/queue/subscriptions/shared_bodies.hpp"
 #include "cluster/queue/version.hpp"
 
 #include <algorithm>
@@ -14,6 +17,14 @@ namespace {
 /// Apply cannot tell from a page what the replica has cached (draft::use_canonical_pages).
 constexpr std::uint16_t version_canonical_pages = 5;
 constexpr std::size_t rehash_pairs_max = 256; ///< per entry
+
+/// Every change of a subscription gives its delivery queue new settings.
+void report_subscription_change(const queue_state& q, std::vector<effect>& effects) {
+  if (!q.before.fanout.is_delivery && !q.record.fanout.is_delivery) return;
+  queue_ref source = source_of(q.ref);
+  const auto* const last = effects.empty() ? nullptr : std::get_if<subscriptions_changed>(&effects.back());
+  if (last == nullptr || last->source != source) effects.emplace_back(subscriptions_changed{std::move(source)});
+}
 
 } // namespace
 
@@ -155,7 +166,8 @@ void work::note_due(instant deadline) {
 }
 
 void work::mark(queue_state& q) {
-  if (version() >= version_undoes_moves) rest_saved_ = {queues_, pairs_, leaving_to_, shard_};
+  if (version() >= version_undoes_moves || q.record.fanout.is_used())
+    rest_saved_ = {queues_, pairs_, leaving_to_, shard_};
   groups_.store();
   draft_.mark();
   saved_ = q;
@@ -182,6 +194,7 @@ void work::roll_back(queue_state& q) {
 
 void work::store(queue_state& q) {
   queue_record& r = q.record;
+  if (r.fanout.target || q.before.fanout.target) register_backlog(*this, q);
   if (r.number.value != 0) register_due(q);
   if (!r.is_kept()) {
     if (r.groups.was != 0 && version() >= version_repairs_regroups) note_regroup(q, false);
@@ -222,7 +235,8 @@ void work::store_tenants(outcome& out) {
     sum.queues += change.queues;
     sum.messages += change.messages;
     sum.bytes += change.bytes;
-    out.usage.push_back({tenant, sum.queues, sum.bytes});
+    sum.subscriptions += change.subscriptions;
+    out.usage.push_back({tenant, sum.queues, sum.bytes, sum.subscriptions});
     if (sum != tenant_record{}) draft_.put(key::tenant(tenant), encode(sum), stored);
     else if (stored) draft_.erase(key::tenant(tenant), *stored);
   }
@@ -260,6 +274,7 @@ void work::finish(outcome& out) {
   store_shard();
   store_pairs();
   gateways_.store(index());
+  release_shared_bodies(draft_, bodies_erased_);
   if (ok() && version() >= version_repairs_regroups && shard_.regrouping > 0)
     out.state_hash = continue_rehash(draft_, std::min(budget_, rehash_pairs_max));
   if (!ok()) return;
@@ -269,6 +284,7 @@ void work::finish(outcome& out) {
     if (q.shown > 0) out.effects.emplace_back(became_visible{q.ref, q.shown, q.record.takeable()});
     if (q.altered) out.effects.emplace_back(became_visible{q.ref, 0});
     if (q.did != activity{}) out.activity.push_back({q.ref, q.did});
+    if (q.before.settings_revision != q.record.settings_revision) report_subscription_change(q, out.effects);
   }
   out.changes.changes = draft_.take();
   out.changes.bodies_erased = std::move(bodies_erased_);

@@ -114,6 +114,7 @@ public:
   /// Makes the due index tell the truth again: some of it has been worked off.
   void refresh_due() { refresh_ = true; }
 
+  /// One reference to the body is gone. A shared body is erased with its last one.
   void body_gone(const body_ref& body) { bodies_erased_.push_back(body); }
 
   /// For requests that are all or nothing: everything since mark(q) is undone in the state, in q and in other queues.

@@ -2,6 +2,7 @@
 // The state hash finds a key that is missing or old, the references of messages and entries find a missing body.
 #include "cluster/base/limits.hpp"
 #include "cluster/queue/state/move_records.hpp"
+#include "cluster/queue/state/subscription_records.hpp"
 #include "cluster/replica/log/stored.hpp"
 #include "cluster/storage/keys.hpp"
 
@@ -21,6 +22,11 @@ public:
       if (!leaving) return error{errc::corrupt, "cannot decode a message that is being moved"};
       return check_body(leaving->moved.what.body);
     }
+    if (relative.starts_with(queue::key::shared_body_family)) {
+      const auto shared = queue::decode_shared_body(relative, value);
+      if (!shared) return error{errc::corrupt, "cannot decode the record of a shared body"};
+      return check_body(shared->body);
+    }
     if (!queue::key::is_message(relative)) return {};
     const auto read = queue::decode_message({queue::key::last_number(relative)}, value);
     if (!read) return error{errc::corrupt, "cannot decode a stored message"};
@@ -28,6 +34,7 @@ public:
   }
 
   result<void> check_body(const queue::body_ref& body) {
+    if (body.shared) return {}; // read once, for its own record
     return check_body(body.index, body.n, body.size, body.hash);
   }
   result<void> check_body(log_index index, std::uint32_t n, std::uint32_t size, const hash128& hash) {

@@ -104,6 +104,7 @@ bool tenant_removal::empty_shard(const job& self, const identity::tenant& gone, 
       if (!one.has_settings) continue;
       queue::configure forget;
       forget.action = queue::configure_action::forget;
+      forget.deletes_queue = one.is_delivery_queue; // and with it the subscription
       order.proposals.push_back({correlation_id{++number}, {ref, {}, std::move(forget)}, {}, false});
     }
     // Whether each was done is seen when the shard is asked again.

@@ -1,0 +1,141 @@
+#include "cluster/codec/subscriptions/subscription_codec.hpp"
+
+#include "cluster/base/limits.hpp"
+
+namespace burrow::codec {
+namespace {
+
+void write_options(proto::subscription_options& out, const queue::subscription_options& in) {
+  out.set_url(in.url);
+  out.set_queue(in.queue);
+  out.set_dead_letter(in.dead_letter);
+  out.set_shard(in.shard.value);
+  out.set_max_attempts(in.max_attempts);
+  out.set_format(static_cast<std::uint32_t>(in.format));
+  for (const auto& [name, value] : in.headers) {
+    auto& header = *out.add_headers();
+    header.set_name(name);
+    header.set_value(value);
+  }
+  if (in.post_data) out.set_post_data(*in.post_data);
+  out.set_dialect_options(in.dialect_options);
+  if (!in.retry) return;
+  auto& retry = *out.mutable_retry();
+  retry.set_no_delay_retries(in.retry->no_delay_retries);
+  retry.set_min_delay_retries(in.retry->min_delay_retries);
+  retry.set_min_delay_s(in.retry->min_delay_s);
+  retry.set_max_delay_s(in.retry->max_delay_s);
+  retry.set_max_delay_retries(in.retry->max_delay_retries);
+  retry.set_backoff(static_cast<std::uint32_t>(in.retry->backoff));
+}
+
+queue::subscription_options read_options(reader& r, const proto::subscription_options& in) {
+  queue::subscription_options out;
+  out.url = in.url();
+  out.queue = in.queue();
+  out.dead_letter = in.dead_letter();
+  out.shard = {r.narrow<std::uint16_t>(in.shard())};
+  out.max_attempts = r.narrow<std::uint16_t>(in.max_attempts());
+  out.format = r.one_of(in.format(), queue::delivery_format::zaqar);
+  for (const auto& header : in.headers()) out.headers.emplace_back(header.name(), header.value());
+  if (in.has_post_data()) out.post_data = in.post_data();
+  out.dialect_options = in.dialect_options();
+  if (!in.has_retry()) return out;
+  const auto& retry = in.retry();
+  out.retry = queue::retry_policy{retry.no_delay_retries(),  retry.min_delay_retries(),
+                                  retry.min_delay_s(),       retry.max_delay_s(),
+                                  retry.max_delay_retries(), r.one_of(retry.backoff(), queue::backoff_function::exponential)};
+  return out;
+}
+
+void write_attempt(proto::delivery_attempt& out, const queue::delivery_attempt& in) {
+  out.set_at_ms(in.at.ms);
+  out.set_status(in.status);
+  out.set_error(in.error);
+}
+
+queue::delivery_attempt read_attempt(reader& r, const proto::delivery_attempt& in) {
+  return {{in.at_ms()}, r.narrow<std::uint16_t>(in.status()), in.error()};
+}
+
+} // namespace
+
+void write(proto::subscribe& out, const queue::subscribe& in) {
+  out.set_action(static_cast<std::uint32_t>(in.action));
+  out.set_id(in.id);
+  if (in.options) write_options(*out.mutable_options(), *in.options);
+  if (in.ttl) out.set_ttl_ms(static_cast<std::uint64_t>(in.ttl->count()));
+  if (in.paused) out.set_paused(*in.paused);
+  if (in.confirmed) out.set_confirmed(*in.confirmed);
+  if (in.secret) out.set_secret(*in.secret);
+  out.set_secret_overlap_ms(static_cast<std::uint64_t>(in.secret_overlap.count()));
+  if (in.attempt) write_attempt(*out.mutable_attempt(), *in.attempt);
+  out.set_if_revision(in.if_revision);
+  out.set_subscriptions_max(in.subscriptions_max);
+}
+
+queue::subscribe read(reader& r, const proto::subscribe& in) {
+  queue::subscribe out;
+  out.action = r.one_of(in.action(), queue::subscribe_action::erase_all);
+  out.id = in.id();
+  if (in.has_options()) out.options = read_options(r, in.options());
+  if (in.has_ttl_ms()) out.ttl = r.time(in.ttl_ms());
+  if (in.has_paused()) out.paused = in.paused();
+  if (in.has_confirmed()) out.confirmed = in.confirmed();
+  if (in.has_secret()) out.secret = in.secret();
+  out.secret_overlap = r.time(in.secret_overlap_ms());
+  if (in.has_attempt()) out.attempt = read_attempt(r, in.attempt());
+  out.if_revision = in.if_revision();
+  out.subscriptions_max = in.subscriptions_max();
+  return out;
+}
+
+void write(proto::subscription_view& out, const queue::subscription_view& in) {
+  const queue::subscription& record = in.record;
+  out.set_tenant(in.source.tenant);
+  out.set_source(in.source.queue);
+  out.set_id(record.id);
+  if (record.options != queue::subscription_options{}) write_options(*out.mutable_options(), record.options);
+  out.set_created_ms(record.created.ms);
+  out.set_ttl_ms(static_cast<std::uint64_t>(record.ttl.count()));
+  out.set_expires_ms(record.expires.ms);
+  out.set_confirmed(record.confirmed);
+  out.set_secret(record.secret);
+  out.set_previous_secret(record.previous_secret);
+  out.set_previous_secret_expires_ms(record.previous_secret_expires.ms);
+  if (record.last_attempt) write_attempt(*out.mutable_last_attempt(), *record.last_attempt);
+  out.set_revision(in.revision);
+  out.set_paused(in.paused);
+  out.set_ordered(in.ordered);
+  out.set_visible(in.visible);
+  out.set_delayed(in.delayed);
+  out.set_claimed(in.claimed);
+}
+
+queue::subscription_view read(reader& r, const proto::subscription_view& in) {
+  queue::subscription_view out;
+  queue::subscription& record = out.record;
+  out.source = {in.tenant(), in.source()};
+  record.id = in.id();
+  if (in.has_options()) record.options = read_options(r, in.options());
+  record.created = {in.created_ms()};
+  record.ttl = r.time(in.ttl_ms());
+  record.expires = {in.expires_ms()};
+  record.confirmed = in.confirmed();
+  record.secret = in.secret();
+  record.previous_secret = in.previous_secret();
+  record.previous_secret_expires = {in.previous_secret_expires_ms()};
+  if (in.has_last_attempt()) record.last_attempt = read_attempt(r, in.last_attempt());
+  out.revision = in.revision();
+  out.paused = in.paused();
+  out.ordered = in.ordered();
+  out.visible = in.visible();
+  out.delayed = in.delayed();
+  out.claimed = in.claimed();
+  const bool names_fit = in.tenant().size() <= limits::name_bytes_max && in.source().size() <= limits::name_bytes_max &&
+                         in.id().size() <= queue::subscription_id_bytes;
+  if (!names_fit || (in.has_options() && !queue::is_valid(record.options))) r.ok = false;
+  return out;
+}
+
+} // namespace burrow::codec

@@ -1,0 +1,16 @@
+// Subscriptions as protobuf has them, in the log and between nodes. Private to cluster/codec.
+#pragma once
+
+#include "cluster/codec/commands.hpp"
+#include "proto/results.pb.h"
+
+namespace burrow::codec {
+
+/// These two leave out `fallback`, which the codec of the log handles.
+void write(proto::subscribe& out, const queue::subscribe& in);
+[[nodiscard]] queue::subscribe read(reader& r, const proto::subscribe& in);
+
+void write(proto::subscription_view& out, const queue::subscription_view& in);
+[[nodiscard]] queue::subscription_view read(reader& r, const proto::subscription_view& in);
+
+} // namespace burrow::codec
