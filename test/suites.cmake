@@ -101,6 +101,8 @@ burrow_test(settings_world PART suites COMMAND burrow_sim --world replicas --fro
 burrow_test(bodies_world PART suites COMMAND burrow_sim --world replicas --from 3000000001 --count 40)
 # Odd seeds from 5000000000 on also finalize an upgrade.
 burrow_test(upgrade_world PART suites COMMAND burrow_sim --world replicas --from 5000000001 --count 30)
+# Seeds from 7000000000 on also use subscriptions.
+burrow_test(fanout_world PART suites COMMAND burrow_sim --world replicas --from 7000000000 --count 30)
 burrow_test(mutations_apply PART suites COMMAND python3 test/mutations/run.py --dry-run)
 burrow_test(sim_mutations_apply PART suites COMMAND python3 test/sim/mutations/run.py --dry-run)
 

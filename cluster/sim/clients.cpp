@@ -14,6 +14,10 @@ operation clients::draw(std::size_t shard, random& chance) {
   operation op;
   op.shard = {static_cast<std::uint16_t>(shard + 1)};
   auto& s = plain_[shard];
+  if (plan_.fanout > 0 && chance.chance(plan_.fanout)) {
+    draw_fanout(op, chance);
+    return op;
+  }
   if (plan_.changing > 0 && (!s.planned.empty() || chance.chance(plan_.changing)))
     draw_changing(op, s, chance);
   else if (plan_.ordered > 0 && chance.chance(plan_.ordered))
@@ -130,6 +134,7 @@ void clients::draw_busy(operation& op, shard_memory& s, random& chance) {
 }
 
 void clients::learn(const operation& op) {
+  if (op.queue().tenant == fanout_tenant) return;
   if (op.queue().tenant == moving_tenant) return learn_moving(op);
   const bool sets = op.queue().tenant == ordered_tenant && op.reply && op.command &&
                     std::holds_alternative<queue::settings_reply>(*op.reply);

@@ -63,6 +63,8 @@ class clients {
   void draw_changing(operation& op, shard_memory& s, random& chance);
   void draw_changing_insert(operation& op, const queue_ref& queue, bool is_burst, random& chance);
   [[nodiscard]] queue::configure draw_changing_settings(const queue_ref& queue, random& chance) const;
+  // fanout/clients_fanout.cpp
+  void draw_fanout(operation& op, random& chance);
   // clients_moving.cpp
   void draw_moving(operation& op, shard_memory& s, random& chance);
   void draw_moving_insert(operation& op, queue_ref queue, random& chance);

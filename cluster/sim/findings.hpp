@@ -35,6 +35,7 @@ struct replica_coverage {
   std::uint64_t bodies_from_zone = 0, bodies_from_leader = 0, bodies_missed = 0, bodies_wrong = 0,
                 body_reads_during_installs = 0, body_fetches_failed = 0;
   std::uint64_t entries_before_finalize = 0, entries_with_mixed_versions = 0;
+  std::uint64_t copies_delivered = 0;
 };
 
 /// How often rare things happened: a run that meets none of them proves little.
@@ -96,6 +97,7 @@ inline constexpr coverage_field coverage_fields[] = {
     {"backed_up_in_transit", &coverage::backed_up_in_transit},
     {"entries_before_finalize", &coverage::entries_before_finalize},
     {"entries_with_mixed_versions", &coverage::entries_with_mixed_versions},
+    {"copies_delivered", &coverage::copies_delivered},
     {"bodies_from_zone", &coverage::bodies_from_zone},
     {"bodies_from_leader", &coverage::bodies_from_leader},
     {"bodies_missed", &coverage::bodies_missed},

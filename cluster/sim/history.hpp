@@ -31,6 +31,8 @@ struct operation {
 inline constexpr std::string_view plain_tenant = "plain", busy_tenant = "busy", bounded_tenant = "bounded";
 /// Messages of this one's queues move between queues and shards, so that they are followed by checker 12 alone.
 inline constexpr std::string_view moving_tenant = "moving";
+/// This one has subscriptions, and only fanout/fanout_checker.hpp follows its messages.
+inline constexpr std::string_view fanout_tenant = "fanout";
 /// Queues of this one keep the messages of each group in order.
 inline constexpr std::string_view ordered_tenant = "ordered";
 /// The queues of these two change their settings. Only the second uses those that remove messages without naming them

@@ -211,7 +211,12 @@ class account_sum final : public dispatcher_job {
     if (!owner_) return;
     if (!outcome.ok()) return dispatcher.finish(std::exchange(owner_, nullptr), failed_result(outcome.error()));
     if (const auto* const part = std::get_if<queue::tenants_answer>(&outcome.value()))
-      for (const auto& t : part->items) sum_.queues += t.queues, sum_.messages += t.messages, sum_.bytes += t.bytes;
+      for (const auto& t : part->items) {
+        sum_.queues += t.queues;
+        sum_.messages += t.messages;
+        sum_.bytes += t.bytes;
+        sum_.subscriptions += t.subscriptions;
+      }
     if (--open_ > 0) return;
     auto out = std::make_shared<operation_result>();
     out->what = queue::tenants_answer{{std::move(sum_)}, false};

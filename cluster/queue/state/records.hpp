@@ -164,7 +164,9 @@ struct queue_record {
   [[nodiscard]] bool is_kept() const {
     return messages() > 0 || has_settings() || moves.moving > 0 || moves.tasks > 0 || !fanout.subscribers.empty();
   }
-  [[nodiscard]] bool has_backlog_to_forward() const { return fanout.target && messages() > 0; }
+  [[nodiscard]] bool has_backlog_to_forward() const {
+    return fanout.target && messages() > 0 && !rules.pause_take.value_or(false);
+  }
   /// Whether messages are taken by priority before all else. What came in with a priority keeps it.
   [[nodiscard]] bool by_priority() const { return raised > 0 || rules.priority_max() > 0; }
   /// The same queue without a message; it draws a new number with the next one.

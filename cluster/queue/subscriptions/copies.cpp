@@ -124,7 +124,7 @@ void register_backlog(work& w, const queue_state& q) {
   }
   // Otherwise it waits for room to move, and `left` continues it.
   const bool has_news = was != is || q.did.inserted > 0 || q.before.settings_revision != q.record.settings_revision;
-  if (has_news && !q.record.rules.pause_take.value_or(false)) w.edit_shard().line_moves = true;
+  if (has_news) w.edit_shard().line_moves = true;
 }
 
 } // namespace burrow::queue

@@ -61,6 +61,9 @@ void configure_delivery(work& w, queue_state& q, const stored_subscription& x, s
 void erase_subscription(work& w, const stored_subscription& x) {
   queue_state& source = w.open(x.source);
   queue_state& q = w.open(x.delivery_queue());
+  // Requested even after a failed read, so that deleting many subscriptions takes few rounds of loading.
+  static_cast<void>(w.state().get(key::more_settings(q.ref)));
+  static_cast<void>(w.memory(q));
   if (w.ok()) delete_queue(w, q);
   if (!w.ok()) return;
   q.record.fanout = {};
@@ -178,7 +181,6 @@ void delete_subscriptions(work& w, queue_state& q) {
     if (const auto own = read_subscription(w, key::subscription_of(q.ref))) erase_subscription(w, *own);
     return;
   }
-  // It goes on after a failed read, so that the keys of all subscriptions are requested in one round.
   for (const auto& one : read_subscriptions(w, q)) erase_subscription(w, one);
 }
 

@@ -21,6 +21,8 @@ class offline_replica {
 
   /// Leads, with all that its log holds applied. Errors: corrupt (the shard is damaged), io_failed.
   [[nodiscard]] result<void> start();
+  /// After start(): allows commands that need this machine version.
+  void know_version(std::uint16_t version) { replica_->know_version(version); }
   /// Errors: those of the outcome; corrupt, io_failed.
   [[nodiscard]] result<queue::reply> run(queue::command what);
   [[nodiscard]] result<queue::answer> ask(queue::query what);

@@ -5,6 +5,7 @@
 #include "cluster/base/bytes.hpp"
 #include "cluster/base/result.hpp"
 #include "cluster/queue/state/move_records.hpp"
+#include "cluster/queue/state/subscription_records.hpp"
 
 namespace burrow {
 
@@ -21,6 +22,10 @@ public:
       const auto read = queue::decode_message({queue::key::last_number(key)}, value);
       if (!read) return error{errc::corrupt, "cannot decode a stored message"};
       name(read->item.body);
+    } else if (key.starts_with(queue::key::shared_body_family)) {
+      const auto shared = queue::decode_shared_body(key, value);
+      if (!shared) return error{errc::corrupt, "cannot decode the record of a shared body"};
+      name(shared->body);
     }
     return {};
   }
@@ -33,7 +38,10 @@ public:
   [[nodiscard]] bool bodies_match() const { return named_ == there_; }
 
 private:
-  void name(const queue::body_ref& body) { named_ = named_ + sum_of(body.index, body.n, body.size, body.hash); }
+  /// A shared body counts once, for its own record.
+  void name(const queue::body_ref& body) {
+    if (!body.shared) named_ = named_ + sum_of(body.index, body.n, body.size, body.hash);
+  }
   static hash128 sum_of(log_index index, std::uint32_t n, std::uint32_t size, const hash128& hash) {
     std::string bytes;
     byte_writer out(bytes);

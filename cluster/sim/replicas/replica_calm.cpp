@@ -39,6 +39,7 @@ void replica_world::heal_and_wait() {
     read_everything(k);
   }
   if (!found_.any()) moves_end();
+  if (!found_.any() && plan_.fanout > 0) drain_fanout();
   for (std::size_t k = 0; k < shards_.size() && !found_.any(); ++k) look_at_rest(k);
 }
 

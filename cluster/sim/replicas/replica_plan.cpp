@@ -14,6 +14,8 @@ constexpr std::uint64_t first_backup_seed = 6'000'000'000, backup_only_seeds = 1
 constexpr std::uint64_t first_by_ref_seed = 3'000'000'000;
 /// Likewise for seeds that upgrade the cluster.
 constexpr std::uint64_t first_upgrade_seed = 5'000'000'000;
+/// The first million seeds from here on use subscriptions, and one of four after them.
+constexpr std::uint64_t first_fanout_seed = 7'000'000'000, fanout_only_seeds = 1'000'000;
 
 /// A cut is tested only by messages that move between shards while it is made.
 void add_backups(replica_plan& p) {
@@ -74,6 +76,10 @@ replica_plan draw_replica_plan(std::uint64_t seed) {
     p.by_ref_above = static_cast<std::uint32_t>(random(seed ^ 0xB0D1E5).between(1, 40));
   if (seed >= first_upgrade_seed && seed % 2 != 0) p.finalize_at = random(seed ^ 0xF1A4).between(1, p.base.steps);
   if (seed >= first_backup_seed && (seed < first_backup_seed + backup_only_seeds || seed % 4 == 2)) add_backups(p);
+  if (seed >= first_fanout_seed && (seed < first_fanout_seed + fanout_only_seeds || seed % 4 == 1)) {
+    p.fanout = random(seed ^ 0xFA2007).between(300, 900);
+    p.shards = std::max<std::size_t>(p.shards, 2);
+  }
   return p;
 }
 
@@ -86,6 +92,7 @@ std::string replica_plan::text() const {
          (backups ? ", backups" : "") + (rot > 0 ? ", bits flip" : "") + (forget > 0 ? ", disks forget" : "") +
          (moving > 0 ? ", " + n(moving) + " moving" : "") + (ordered > 0 ? ", " + n(ordered) + " ordered" : "") +
          (changing > 0 ? ", " + n(changing) + " changing" : "") + (named_claims ? ", named claims" : "") +
+         (fanout > 0 ? ", " + n(fanout) + " with subscriptions" : "") +
          (by_ref_above > 0 ? ", bodies above " + n(by_ref_above) + " bytes by reference" : "") +
          (finalize_at > 0 ? ", finalized at step " + n(finalize_at) : "") +
          (flight > 0 ? ", " + n(flight) + " unwritten beside others" : "") +

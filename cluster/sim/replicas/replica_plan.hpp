@@ -25,6 +25,7 @@ struct replica_plan {
   std::uint64_t repeats = 0;  ///< per mille of the inserts: with a key or sequences, and some of them sent again
   std::uint64_t ordered = 0;  ///< per mille of the operations: on a queue that keeps groups in order
   std::uint64_t changing = 0; ///< per mille of the operations: on queues whose settings change
+  std::uint64_t fanout = 0;   ///< per mille of the operations: on queues with subscriptions
   bool named_claims = false;  ///< some claims on those queues are named, and are renewed and released by name
   std::uint64_t disk_low = 0; ///< per mille: a fault is a disk that runs low, or has room again
   std::uint64_t rot = 0;      ///< per mille: a crash, and a bit of the disk that flips

@@ -90,6 +90,7 @@ void replica_world::commit(replica_slot& s, log_index index) {
         const auto* const set = std::get_if<queue::settings_reply>(&t.reply);
         if (set != nullptr && set->problem == errc::ok) ++met_.settings_changed;
         live_claims::logged(t, facts.book, found_);
+        fanout_.logged(t, found_);
         facts.book.take(t);
         quotas::logged(t, facts.book, found_);
         if (std::holds_alternative<queue::left>(t.command.what)) aimed_ = std::max(aimed_, sometimes);

@@ -196,6 +196,7 @@ outcome replica_world::run() {
     met_.borders_missed += n.store->borders_missed();
   }
   met_.moves_left += moves_.left;
+  met_.copies_delivered += fanout_.delivered();
   met_.arrivals += moves_.arrived;
   met_.arrivals_repeated += moves_.repeated;
   std::uint64_t end = trace_;

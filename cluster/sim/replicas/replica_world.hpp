@@ -20,6 +20,7 @@
 #include "cluster/sim/checkers/times.hpp"
 #include "cluster/sim/clients.hpp"
 #include "cluster/sim/events.hpp"
+#include "cluster/sim/fanout/fanout_checker.hpp"
 #include "cluster/sim/network.hpp"
 #include "cluster/sim/replicas/backup_driver.hpp"
 #include "cluster/sim/replicas/replica_node.hpp"
@@ -199,6 +200,8 @@ class replica_world {
   [[nodiscard]] bool falls_asleep(std::size_t shard);
   void read_everything(std::size_t shard);
   void drain_queue(std::size_t shard, const queue_ref& queue); ///< replica_drain.cpp
+  void drain_fanout(); ///< fanout/replica_fanout.cpp, like the next
+  [[nodiscard]] bool collect_copies(std::size_t shard);
   [[nodiscard]] const operation* ask_leader(std::size_t shard, std::variant<queue::command, queue::query> what);
 
   const replica_plan plan_;
@@ -242,6 +245,7 @@ class replica_world {
   promises promises_;
   linearizable linearizable_;
   moves moves_{std::string(moving_tenant)};
+  fanout_checker fanout_;
   std::optional<backup_driver> backups_;
 };
 

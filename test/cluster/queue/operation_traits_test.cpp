@@ -20,7 +20,8 @@ void check_command_rows(std::type_identity<std::variant<Commands...>> /*unused*/
     CHECK((kind.retry == retry_mode::deduplicated) == from_client);
     CHECK((kind.store == store_effect::grows) == (kind.rank == admission_rank::refused_first));
     // A command of the first release, without optional parts, must work in a cluster that still has such nodes.
-    const bool is_newer = std::holds_alternative<hold_arrivals>(one) || std::holds_alternative<renew>(one);
+    const bool is_newer = std::holds_alternative<hold_arrivals>(one) || std::holds_alternative<renew>(one) ||
+                          std::holds_alternative<subscribe>(one);
     CHECK(version_needed(one) == (is_newer ? 5 : version_first));
   }
 }

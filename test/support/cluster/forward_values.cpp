@@ -84,7 +84,15 @@ struct drawing {
     return out;
   }
   queue_summary summary() {
-    return {text(), number(), number(), number(), number(), number(), time(), time(), yes()};
+    return {text(), number(), number(), number(), number(), number(), time(), time(), yes(), number(), yes(), small()};
+  }
+  subscription_view a_subscription() {
+    subscription_options options{.url = "u" + text(), .shard = shard(), .headers = {{text(), text()}}};
+    if (yes()) options.retry = retry_policy{small(), small(), small(), small(), small(), backoff_function::geometric};
+    if (yes()) options.post_data = text();
+    subscription record{text(), options, time(), duration{small()}, time(), yes(), text(), text(), time(), {}};
+    if (yes()) record.last_attempt = delivery_attempt{time(), 503, text()};
+    return {{text(), text()}, record, number(), yes(), yes(), number(), number(), number()};
   }
   position from() {
     position out;
@@ -130,7 +138,7 @@ query some_query(random& chance) {
   drawing d{chance};
   query out{{"t" + d.text(), "q" + d.text()}, queue_stats{}};
   const auto limit = static_cast<std::uint32_t>(chance.below(257));
-  switch (chance.below(15)) {
+  switch (chance.below(17)) {
   case 0: {
     list_messages list;
     list.limit = limit;
@@ -150,7 +158,7 @@ query some_query(random& chance) {
   case 1: out.what = get_message{d.text()}; break;
   case 2: break;
   case 3: out.what = look{d.yes(), d.text()}; break;
-  case 4: out.what = list_queues{d.text(), d.text(), d.text(), limit, d.yes()}; break;
+  case 4: out.what = list_queues{d.text(), d.text(), d.text(), limit, d.yes(), d.yes()}; break;
   case 5: out.what = list_tenants{d.text(), d.text(), limit}; break;
   case 6: out.what = tenant_total{d.text()}; break;
   case 7: out.what = registry_get{d.text()}; break;
@@ -160,6 +168,8 @@ query some_query(random& chance) {
   case 11: out.what = list_leaving{d.shard(), {d.number(), d.number()}, limit % 257, chance.below(1000)}; break;
   case 12: out.what = look_ahead{{d.number()}}; break;
   case 13: out.what = get_claim{{d.number()}}; break;
+  case 14: out.what = list_subscriptions{d.text()}; break;
+  case 15: out.what = list_shard_subscriptions{{d.text(), d.text()}, d.text()}; break;
   default: out.what = names_taken{{d.text(), d.text()}};
   }
   return out;
@@ -167,7 +177,7 @@ query some_query(random& chance) {
 
 reply some_reply(random& chance) {
   drawing d{chance};
-  switch (chance.below(8)) {
+  switch (chance.below(9)) {
   case 0: {
     insert_reply out{{}, d.problem(), d.yes(), d.number()};
     for (auto n = chance.below(4); n > 0; --n)
@@ -191,13 +201,14 @@ reply some_reply(random& chance) {
   case 4: return done_reply{d.problem(), d.yes(), d.text(100)};
   case 5: return settings_reply{d.problem(), d.yes(), d.a_setting(), d.number()};
   case 6: return task_reply{d.problem(), d.task()};
+  case 7: return subscription_reply{d.problem(), d.yes() ? std::optional(d.a_subscription()) : std::nullopt};
   default: return arrive_reply{{d.problem(), errc::ok}};
   }
 }
 
 answer some_answer(random& chance) {
   drawing d{chance};
-  switch (chance.below(13)) {
+  switch (chance.below(14)) {
   case 0: {
     messages_answer out{d.messages(), {d.number()}, d.yes(), d.yes(), std::nullopt, d.time(), d.yes(), d.yes(),
                         d.digit(), d.problem(), d.yes()};
@@ -226,6 +237,7 @@ answer some_answer(random& chance) {
   case 10: return leaving_answer{{d.moved(), d.moved()}, {d.number(), d.number()}, d.yes()};
   case 11:
     return look_ahead_answer{d.yes(), d.number(), {{{d.number()}, d.text(), {d.text(), d.text()}, d.shard()}}};
+  case 12: return subscriptions_answer{{d.a_subscription(), d.a_subscription()}, d.yes(), d.time()};
   default: return names_answer{{d.yes(), d.yes(), d.yes()}};
   }
 }

@@ -38,7 +38,7 @@ struct checker {
       f(at->first, at->second);
   }
   void see_body(const body_ref& b) {
-    if (!bodies.insert({b.index.value, b.n}).second) wrong << "body " << b.index.value << ':' << b.n << " twice\n";
+    if (!bodies.insert({b.index.value, b.n}).second && !b.shared) wrong << "a body of " << b.index.value << " twice\n";
   }
   void expect(bool right, const std::string& what) {
     if (!right) wrong << what << '\n';
@@ -51,6 +51,7 @@ struct checker {
     if (!record) return expect(false, name + "undecodable");
     const queue_record& r = *record;
     expect(encode(r) == value, name + "record is not canonical");
+    tenants[ref.tenant].subscriptions += r.fanout.is_delivery ? 1 : 0;
     if (r.has_settings()) set_up.insert(key.substr(1));
     if (r.messages() == 0) {
       expect(r.is_kept(), name + "empty queue without settings has a record");
@@ -88,7 +89,7 @@ struct checker {
     expect(lines.empty(), name + "line keys missing");
     expect(ids.empty(), name + "keys of ids missing");
     moves[key] = r.moves;
-    if (r.moves.lined > 0) lined[key::line_of(r.number)] = key.substr(1);
+    if (r.moves.lined > 0 || r.has_backlog_to_forward()) lined[key::line_of(r.number)] = key.substr(1);
     expect(r.ready == sum.ready, name + "number of ready keys");
     expect(r.raised == sum.raised && r.raised_ready == sum.raised_ready, name + "messages of higher priorities");
     expect(r.id_like == sum.id_like, name + "id_like");
@@ -382,7 +383,9 @@ std::string check_state(const map_view& state, const std::set<body_name>& bodies
   c.swept();
   c.memories();
   c.moves_of_shard();
-  c.wrong << check_regrouping(state) << check_ids(state);
+  auto subscriptions = check_subscriptions(state);
+  c.due.merge(subscriptions.deadlines);
+  c.wrong << check_regrouping(state) << check_ids(state) << subscriptions.wrong;
   const auto gateways = check_gateways(state);
   c.wrong << gateways.wrong;
   c.gateways_due = gateways.due;

@@ -35,6 +35,13 @@ struct groups_check {
 /// Each id that is stored once is looked at when its time is over.
 [[nodiscard]] std::string check_ids(const map_view& state);
 
+struct subscriptions_check {
+  std::string wrong;                            ///< one line each
+  std::map<std::string, std::string> deadlines; ///< pairs that the index of deadlines must have
+};
+/// Sources and delivery queues agree with the subscriptions, and shared bodies with their holders.
+[[nodiscard]] subscriptions_check check_subscriptions(const map_view& state);
+
 struct gateways_check {
   std::string wrong; ///< one line each
   instant due;       ///< when somebody must look for silent gateways at the latest

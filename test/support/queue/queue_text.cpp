@@ -79,6 +79,7 @@ struct reply_writer {
     out << "arrive";
     for (const auto code : r.items) out << ' ' << problem(code);
   }
+  void operator()(const subscription_reply& r) const { out << "subscription " << problem(r.problem); }
   void operator()(const refused_reply& r) const { out << "refused " << problem(r.problem); }
 };
 
@@ -135,6 +136,10 @@ struct answer_writer {
   void operator()(const names_answer& a) const {
     out << "names";
     for (const bool taken : a.taken) out << (taken ? " taken" : " free");
+  }
+  void operator()(const subscriptions_answer& a) const {
+    out << "subscriptions" << (a.more ? " more" : "");
+    for (const auto& one : a.items) out << "\n  " << one.record.id << (one.paused ? " paused" : "");
   }
   void operator()(const registry_answer& a) const {
     out << "registry";

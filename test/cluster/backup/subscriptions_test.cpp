@@ -1,0 +1,78 @@
+// Backups of shared bodies, and that every restore pauses subscriptions.
+#include "cluster/backup/restore.hpp"
+#include "cluster/backup/tenant_restore.hpp"
+#include "cluster/replica/recovery/repair.hpp"
+#include "test/cluster/backup/direct_cluster.hpp"
+
+namespace burrow::test {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct subscribed_cluster {
+  direct_cluster cluster;
+  queue_ref orders = direct_cluster::queue_on(direct_cluster::source);
+
+  queue_ref subscribe(const std::string& url, duration ttl = {}) {
+    const auto id = placement::colocated_id(orders, orders.queue + '@', {1, hash_of(url).low}, direct_cluster::routing);
+    const queue::subscribe what{
+        .id = id.text26(), .options = queue::subscription_options{.url = url}, .ttl = ttl, .secret = "sealed"};
+    REQUIRE(std::get<queue::subscription_reply>(cluster.run(direct_cluster::source, {orders, {}, what})).problem ==
+            errc::ok);
+    return {orders.tenant, queue::delivery_queue_name(orders.queue, what.id)};
+  }
+  result<backup::tenant_restore_counts> restore_as(const backup::manifest& backup, const tenant_id& as,
+                                                   std::uint64_t life) {
+    memory_store scratch;
+    return backup::restore_tenant(cluster, cluster.target, backup, scratch,
+                                  {orders.tenant, as, direct_cluster::routing, life});
+  }
+};
+
+} // namespace
+
+TEST_CASE_FIXTURE(subscribed_cluster, "a backup stores a shared body once and a restore pauses its subscriptions") {
+  const auto first = subscribe("first");
+  subscribe("second");
+  const std::string body(50'000, 'x');
+  cluster.insert(orders, body);
+  const auto backup = cluster.back_up();
+  CHECK(cluster.problems_of(backup).empty());
+  CHECK(backup.find(direct_cluster::source)->bodies.at(0).content.size < 2 * body.size());
+
+  memory_store restored;
+  burrow::random ids(1);
+  REQUIRE(backup::restore_store(cluster.target, backup, restored, {9}, ids, unobserved).ok());
+  CHECK(find_damage(restored, direct_cluster::source).value() == std::nullopt);
+  replica_options options;
+  options.shard = direct_cluster::source;
+  options.self = {9};
+  direct_shard shard(restored, options);
+  const auto listed = std::get<queue::subscriptions_answer>(shard.ask({orders, queue::list_subscriptions{}}).first);
+  REQUIRE(listed.items.size() == 2);
+  for (const auto& one : listed.items) CHECK(one.paused);
+  CHECK(shard.ask({first, queue::list_messages{}}).second.at(0).view() == body);
+}
+
+TEST_CASE_FIXTURE(subscribed_cluster, "a restored tenant has its subscriptions paused and beside their source") {
+  subscribe("kept");
+  subscribe("expired", 5s);
+  cluster.insert(orders, "owed");
+  const auto backup = cluster.back_up();
+  cluster.pass(6s);
+  for (std::uint64_t life = 1; life <= 6; ++life) { // some of these names need another id
+    const queue_ref source{"copy" + std::to_string(life), orders.queue};
+    CHECK(restore_as(backup, source.tenant, life).value().expired == 1);
+    REQUIRE(restore_as(backup, source.tenant, life).ok()); // a repeated restore duplicates nothing
+    const auto listed = std::get<queue::subscriptions_answer>(cluster.ask({source, queue::list_subscriptions{}}).first);
+    REQUIRE(listed.items.size() == 1);
+    const auto& one = listed.items.front();
+    CHECK(one.paused);
+    CHECK(one.record.secret == "sealed");
+    CHECK(one.visible == 1);
+    CHECK(cluster.bodies_in({source.tenant, queue::delivery_queue_name(source.queue, one.record.id)}) ==
+          std::vector<std::string>{"owed"});
+  }
+}
+
+} // namespace burrow::test

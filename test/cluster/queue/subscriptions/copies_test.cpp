@@ -1,0 +1,179 @@
+// What an insert copies, how the copies share its body, and how they reach a target queue.
+#include "cluster/queue/shares.hpp"
+#include "test/cluster/queue/subscriptions/subscriptions_fixture.hpp"
+
+namespace burrow::test {
+
+TEST_CASE_FIXTURE(subscriptions_fixture, "each subscription gets a copy, and the last holder takes the body") {
+  add(url_subscription(1));
+  add(url_subscription(2));
+  auto what = named({"order"});
+  what.items[0].attributes.content_type = "text/plain";
+  what.items[0].ttl = 5s;
+  const auto stored = put(what).items.at(0);
+  const auto copy = list_of(delivery(1)).at(0);
+  CHECK(copy.name.empty());
+  CHECK(copy.id != stored.id);
+  CHECK(copy.attributes.content_type == "text/plain");
+  CHECK(copy.expires == now + std::chrono::seconds(limits::default_ttl_s));
+  CHECK(copy.body == read("order").body);
+  CHECK(last.usage.at(0).bytes == 30);
+  CHECK(remove_all(ref.queue) == 1);
+  CHECK(remove_all(delivery(1)) == 1);
+  CHECK(bodies.size() == 1);
+  CHECK(check() == "");
+  CHECK(remove_all(delivery(2)) == 1);
+  CHECK(bodies.empty());
+  CHECK(check() == "");
+}
+
+TEST_CASE_FIXTURE(subscriptions_fixture, "a subscription gets replacements but neither duplicates nor arrivals") {
+  add(url_subscription(1));
+  put(named({"a"}));
+  put(named({"a"}));
+  auto keyed = items(1);
+  keyed.idempotency_key = "key";
+  keyed.bounds.window = 1min;
+  put(keyed);
+  CHECK(put(keyed).replayed);
+  bring(1, 1);
+  CHECK(stats().visible == 3);
+  CHECK(list_of(delivery(1)).size() == 3);
+  CHECK(check() == "");
+}
+
+TEST_CASE_FIXTURE(subscriptions_fixture, "a rejected atomic insert leaves no copy for any subscription") {
+  add(url_subscription(1));
+  add(queue_subscription(2, "near", here));
+  add(queue_subscription(3, "away", far));
+  auto what = items(3);
+  what.atomic = true;
+  what.items[2].guard.if_match_any = true;
+  CHECK(put(what).problem == errc::batch_rejected);
+  CHECK(list_of(delivery(1)).empty());
+  CHECK(list_of("near").empty());
+  CHECK(leaving().items.empty());
+  CHECK(bodies.empty());
+  CHECK(check() == "");
+}
+
+TEST_CASE_FIXTURE(subscriptions_fixture, "copies for subscriptions count towards the account's bytes") {
+  add(url_subscription(1));
+  add(url_subscription(2));
+  auto what = items(2);
+  what.fallback.tenant_bytes_max = 59;
+  const auto reply = put(what);
+  CHECK(reply.items.at(0).problem == errc::ok);
+  CHECK(reply.items.at(1).problem == errc::quota_exceeded);
+  CHECK(list_of(delivery(2)).size() == 1);
+  CHECK(check() == "");
+}
+
+TEST_CASE_FIXTURE(subscriptions_fixture, "copies for subscriptions count towards the work of an entry") {
+  for (std::uint64_t n = 0; n < queue::subscriptions_per_queue_max; ++n) add(url_subscription(n));
+  auto what = items(13);
+  what.atomic = true;
+  CHECK(put(what).problem == errc::too_many_copies);
+  what.items.pop_back();
+  CHECK(put(what).problem == errc::ok);
+  const auto reply = put(items(20));
+  CHECK(reply.items.at(14).problem == errc::ok);
+  CHECK(reply.items.at(15).problem == errc::busy);
+  CHECK(list_of(delivery(63)).size() == 12 + 15);
+  CHECK(check() == "");
+}
+
+TEST_CASE_FIXTURE(subscriptions_fixture, "an insert that announces its subscriptions keeps its share of an entry") {
+  for (std::uint64_t n = 0; n < queue::subscriptions_per_queue_max; ++n) add(url_subscription(n));
+  auto what = items(10);
+  what.copies = queue::subscriptions_per_queue_max;
+  std::vector<queue::command> commands(100, {{ref.tenant, "other"}, {}, queue::purge{}});
+  commands.front() = {ref, {}, what};
+  CHECK(queue::share_of(commands.front()) == 650);
+  CHECK(std::get<queue::insert_reply>(run(commands).replies[0]).items.at(9).problem == errc::ok);
+}
+
+TEST_CASE_FIXTURE(subscriptions_fixture, "a subscribed queue gets its copy in the same entry, with the delay") {
+  add(queue_subscription(1, "near", here));
+  add(queue_subscription(2, "away", far));
+  put(items(1, {}, 5s));
+  CHECK(stats_of("near").delayed == 1);
+  const auto moving = leaving().items;
+  REQUIRE(moving.size() == 1);
+  CHECK(moving[0].to.queue == "away");
+  CHECK(moving[0].delayed_until == now + 5s);
+  CHECK(!moving[0].what.dead_letter);
+  CHECK(remove_all(ref.queue) + remove_all("near") == 2);
+  CHECK(bodies.size() == 1);
+  have_left(1);
+  CHECK(bodies.empty());
+  CHECK(check() == "");
+}
+
+TEST_CASE_FIXTURE(subscriptions_fixture, "a paused subscription keeps its copies and forwards them in order") {
+  add(queue_subscription(1, "near", here));
+  add(pause_command(1, true));
+  put_many(1500);
+  CHECK(!queue::pending(state).sweeping);
+  CHECK(subscriptions().at(0).visible == 1500);
+  add(pause_command(1, false));
+  put(items(1));
+  work_off();
+  CHECK(!queue::pending(state).sweeping);
+  CHECK(stats_of("near").visible == 1501);
+  CHECK(std::ranges::is_sorted(list_of("near"), {}, [](const auto& m) { return std::pair(m.body.index, m.body.n); }));
+  CHECK(check() == "");
+}
+
+TEST_CASE_FIXTURE(subscriptions_fixture, "without room to move a subscription's copies wait and inserts go on") {
+  add(queue_subscription(1, "away", far));
+  put_many(limits::moves_open_max + 100);
+  work_off();
+  CHECK(!queue::pending(state).sweeping);
+  CHECK(stats().visible == limits::moves_open_max + 100);
+  CHECK(stats_of(delivery(1)).visible == 100);
+  CHECK(check() == "");
+  have_left(256);
+  CHECK(stats_of(delivery(1)).visible == 0);
+  CHECK(stats_of(delivery(1)).moving == limits::moves_open_max - 156);
+  CHECK(check() == "");
+}
+
+TEST_CASE_FIXTURE(subscriptions_fixture, "a subscription's dead letter keeps its id and body through a redrive") {
+  auto what = url_subscription(1);
+  what.options->dead_letter = "failed";
+  what.options->max_attempts = 1;
+  add(what);
+  put(items(1));
+  remove_all(ref.queue);
+  queue::take attempt;
+  attempt.hide = 1s;
+  const auto copy = run_in<queue::take_reply>(delivery(1), attempt).items.at(0);
+  pass(2s);
+  tick();
+  CHECK(list_of("failed").at(0).dead_letter.value().queue == delivery(1));
+  const auto task = run_in<queue::task_reply>("failed", queue::redrive{}).task;
+  pass(1s);
+  run_in<queue::task_reply>("failed", queue::redrive_step{task.id, ~std::uint64_t{0}, {}});
+  CHECK(list_of(delivery(1)).at(0).id == copy.id);
+  CHECK(bodies.size() == 1);
+  CHECK(check() == "");
+}
+
+TEST_CASE_FIXTURE(subscriptions_fixture, "the counts of a subscription's shared bodies are loaded in one round") {
+  add(url_subscription(1));
+  put_many(200);
+  queue::take all;
+  all.action = queue::take_action::remove;
+  all.limit = 200;
+  state.is_cold = [] { return true; };
+  int rounds = 0;
+  for (; rounds < 100; ++rounds) {
+    const auto missing = queue::apply({shard, {index + 1}, now}, {{{ref, {}, all}}}, state).missing;
+    if (missing.empty()) break;
+    state.load(missing);
+  }
+  CHECK(rounds < 10);
+}
+
+} // namespace burrow::test
