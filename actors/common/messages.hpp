@@ -316,13 +316,14 @@ inline constexpr stop_atom stop_atom_v{};
 } // namespace burrow
 
 #define BURROW_MESSAGE_TYPES(X)                                                                                        \
-  X(submit) X(completed) X(withdraw) X(resolve) X(resolved) X(get_replicas) X(replicas) X(shard_work)                  \
-  X(shard_results) X(watch) X(became_takeable) X(leadership) X(persist) X(persisted) X(fence) X(fenced)                \
-  X(disk_state) X(load) X(loaded) X(recover) X(recovered) X(wake_at) X(get_status) X(node_status)                      \
-  X(get_replica_state) X(replica_state) X(services) X(writer_state) X(tenant_resolve) X(tenant_resolved)               \
-  X(tenant_idle) X(make_room) X(account_open) X(account_opened) X(peer_said) X(node_suspect) X(wake_group)             \
-  X(pin_session) X(host_shard) X(use_router) X(wake_shard) X(change_group) X(routed_work) X(use_webhooks)          \
-  X(subscriptions_notice)
+  X(submit)                                                                                                            \
+  X(completed) X(withdraw) X(resolve) X(resolved) X(get_replicas) X(replicas) X(shard_work) X(shard_results) X(watch)  \
+      X(became_takeable) X(leadership) X(persist) X(persisted) X(fence) X(fenced) X(disk_state) X(load) X(loaded)      \
+          X(recover) X(recovered) X(wake_at) X(get_status) X(node_status) X(get_replica_state) X(replica_state)        \
+              X(services) X(writer_state) X(tenant_resolve) X(tenant_resolved) X(tenant_idle) X(make_room)             \
+                  X(account_open) X(account_opened) X(peer_said) X(node_suspect) X(wake_group) X(pin_session)          \
+                      X(host_shard) X(use_router) X(wake_shard) X(change_group) X(routed_work) X(use_webhooks)         \
+                          X(subscriptions_notice)
 
 #define BURROW_UNSAFE(name) CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::name)
 BURROW_MESSAGE_TYPES(BURROW_UNSAFE)

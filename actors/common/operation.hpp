@@ -74,7 +74,7 @@ struct operation_result {
                queue::stats_answer, queue::settings_answer, queue::queues_answer, queue::tenants_answer,
                queue::task_reply, queue::tasks_answer, queue::task_answer, queue::subscription_reply,
                queue::subscriptions_answer>
-    what = error{errc::unknown_outcome};
+      what = error{errc::unknown_outcome};
   std::vector<shared_bytes> bodies; ///< one for each message in it, in order, if they were wanted
   std::uint64_t waiters = 0;        ///< stats_answer: requests held on this queue
   /// A claim in several steps: what the steps before the last one claimed, in case it has to be undone.

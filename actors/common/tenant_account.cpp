@@ -30,8 +30,11 @@ void refuse(queue::insert& what, Which which) {
 } // namespace
 
 tenant_account::tenant_account(std::vector<shard_id> shards)
-  : shards_(std::move(shards)), queues_(shards_.size()), bytes_(shards_.size()), subscriptions_(shards_.size()),
-    subscriptions_held_(shards_.size()) {}
+    : shards_(std::move(shards))
+    , queues_(shards_.size())
+    , bytes_(shards_.size())
+    , subscriptions_(shards_.size())
+    , subscriptions_held_(shards_.size()) {}
 
 std::size_t tenant_account::slot_of(shard_id shard) const {
   const auto found = std::ranges::find(shards_, shard);

@@ -182,14 +182,17 @@ void replica_shell::propose(const clock_reading& at, const caf::actor& from,
                             const std::shared_ptr<tenant_account>& account, bool queue_exists, proposal& p) {
   auto& what = p.what.what;
   auto* const subscribe = std::get_if<queue::subscribe>(&what);
-  if (subscribe != nullptr && subscribe->action == queue::subscribe_action::create && account && !p.what.request.again) {
+  if (subscribe != nullptr && subscribe->action == queue::subscribe_action::create && account &&
+      !p.what.request.again) {
     const auto reserved = account->ask(o_.shard.shard, *subscribe);
-    if (!reserved) return callers_.results_for(from).replies.push_back({p.from, refused_subscription(reserved.code()), {}});
+    if (!reserved)
+      return callers_.results_for(from).replies.push_back({p.from, refused_subscription(reserved.code()), {}});
     p.from = callers_.add({from, p.from, account, *reserved});
     return core_->propose(at, std::move(p));
   }
   auto* insert = std::get_if<queue::insert>(&what);
-  if (insert != nullptr && account) insert->copies = expected_copies(*core_, p.what.queue, account->subscriptions(o_.shard.shard));
+  if (insert != nullptr && account)
+    insert->copies = expected_copies(*core_, p.what.queue, account->subscriptions(o_.shard.shard));
   auto maker = insert == nullptr ? as_insert(what) : std::nullopt;
   if (maker) insert = &*maker;
   // What was sent before may be stored: a refusal for want of room would be no answer to it.

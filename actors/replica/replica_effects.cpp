@@ -98,7 +98,8 @@ void replica_shell::carry_out(const role_effect& e) {
   leads_ = e.leads;
   if (o_.leader) o_.leader(o_.shard.shard, e.leads ? std::optional(o_.shard.self) : std::nullopt);
   for (const auto& [queue, watcher] : watchers_) self_->send(watcher, leadership{o_.shard.shard, e.leads});
-  if (const auto& directory = o_.helpers.webhooks.directory) self_->send(directory, leadership{o_.shard.shard, e.leads});
+  if (const auto& directory = o_.helpers.webhooks.directory)
+    self_->send(directory, leadership{o_.shard.shard, e.leads});
 }
 
 /// A shard whose replica is not known, or has just ended, does not answer: the core asks again.

@@ -45,8 +45,7 @@ bool fits(const queue::insert& c) {
     }
   }
   return c.items.size() <= limits::entry_messages_max && c.copies <= queue::subscriptions_per_queue_max &&
-         fits(c.fallback) &&
-         fits(c.bounds) && fits(c.idempotency_key, limits::idempotency_key_bytes_max);
+         fits(c.fallback) && fits(c.bounds) && fits(c.idempotency_key, limits::idempotency_key_bytes_max);
 }
 
 bool fits(const queue::renew& c) {

@@ -50,9 +50,7 @@ std::vector<shard_id> shards_of(std::string_view tenant, const routing& how) {
   return out;
 }
 
-shard_id shard_of(const queue_ref& queue, const routing& how) {
-  return best_of(shards_of(queue.tenant, how), queue);
-}
+shard_id shard_of(const queue_ref& queue, const routing& how) { return best_of(shards_of(queue.tenant, how), queue); }
 
 message_id colocated_id(const queue_ref& beside, std::string_view prefix, message_id start, const routing& how) {
   const auto shards = shards_of(beside.tenant, how);

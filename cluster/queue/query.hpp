@@ -99,8 +99,8 @@ struct names_taken {
 struct query {
   queue_ref queue;
   std::variant<list_messages, get_message, queue_stats, look, list_queues, list_tenants, tenant_total, registry_get,
-               get_settings, list_tasks, get_task, list_leaving, look_ahead, names_taken, get_claim,
-               list_subscriptions, list_shard_subscriptions>
+               get_settings, list_tasks, get_task, list_leaving, look_ahead, names_taken, get_claim, list_subscriptions,
+               list_shard_subscriptions>
       what;
 };
 

@@ -288,7 +288,8 @@ answer list(work& w, const list_tenants& what) {
 answer list(work& w, const tenant_total& what) {
   tenants_answer a;
   const tenant_record held = w.usage(what.tenant);
-  if (held != tenant_record{}) a.items.push_back({what.tenant, held.queues, held.messages, held.bytes, held.subscriptions});
+  if (held != tenant_record{})
+    a.items.push_back({what.tenant, held.queues, held.messages, held.bytes, held.subscriptions});
   return a;
 }
 

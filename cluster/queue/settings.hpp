@@ -79,10 +79,10 @@ struct queue_rules {
 /// What the proposing gateway knows and apply may not look up: server-wide defaults, used where the queue's own
 /// settings are silent, and what is left of the account's quota elsewhere.
 struct defaults {
-  duration ttl{0};  ///< 0 = never
+  duration ttl{0}; ///< 0 = never
   duration hide{0};
   std::uint32_t body_bytes_max = 0;
-  std::uint64_t claimed_max = 0;       ///< 0 = no bound
+  std::uint64_t claimed_max = 0; ///< 0 = no bound
   /// In the log: of this shard, 0 = no bound. On the way there: of the account (actors/common/tenant_account.hpp).
   std::uint64_t tenant_bytes_max = 0;
   std::uint64_t tenant_queues_max = 0;

@@ -143,7 +143,8 @@ claimed_message consumer::begin_attempt() {
   auto out = std::move(*next);
   claimed_.erase(next);
   ++in_flight_;
-  if (to_->view.ordered && !out.message.attributes.group.empty()) groups_in_flight_.insert(out.message.attributes.group);
+  if (to_->view.ordered && !out.message.attributes.group.empty())
+    groups_in_flight_.insert(out.message.attributes.group);
   return out;
 }
 
@@ -226,7 +227,9 @@ void consumer::report(queue::delivery_attempt attempt, bool pauses) {
 }
 
 std::vector<queue::command> consumer::take_commands(duration now) {
-  const auto is_stale = [&](const claimed_message& one) { return !is_active() || now >= one.claimed_at + start_within; };
+  const auto is_stale = [&](const claimed_message& one) {
+    return !is_active() || now >= one.claimed_at + start_within;
+  };
   if (!claimed_.empty() && is_stale(claimed_.front())) {
     unclaim_if(is_stale);
     prefetch_ = 0;

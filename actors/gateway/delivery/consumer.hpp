@@ -77,7 +77,7 @@ class consumer {
   void report(queue::delivery_attempt attempt, bool pauses);
 
   destination_ptr to_;
-  std::deque<claimed_message> claimed_;   ///< not sent yet, oldest first
+  std::deque<claimed_message> claimed_;    ///< not sent yet, oldest first
   std::set<std::string> groups_in_flight_; ///< only of an ordered queue
   std::vector<queue::target> to_remove_;
   std::vector<queue::command> commands_;

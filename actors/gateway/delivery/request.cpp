@@ -13,7 +13,8 @@ constexpr const char* json_type = "application/json";
 
 std::string storable_error(std::string_view text) {
   std::string out{text.substr(0, queue::attempt_error_bytes_max)};
-  std::ranges::replace_if(out, [](char c) { return c < 0x20 || c > 0x7E; }, '?');
+  std::ranges::replace_if(
+      out, [](char c) { return c < 0x20 || c > 0x7E; }, '?');
   return out;
 }
 

@@ -20,7 +20,7 @@ struct destination {
   queue::subscription_view view{};
   shard_id shard{};
   queue_ref delivery_queue{};
-  std::string url{};                 ///< of the relay, if `mail` is set
+  std::string url{}; ///< of the relay, if `mail` is set
   std::optional<mail_target> mail{};
   std::string key{}, previous_key{}; ///< empty = none
   /// Why this node cannot deliver at all. The backlog then waits, and uses up no attempts.

@@ -113,7 +113,8 @@ void place_subscription(const queue_ref& source, queue::subscribe& what, const p
   options.shard = placement::shard_of({source.tenant, options.url.empty() ? options.queue : options.dead_letter}, how);
   if (what.action != queue::subscribe_action::create) return;
   const auto us =
-      std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch()).count();
+      std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch())
+          .count();
   const auto start =
       message_id::make(us / 1000, {static_cast<std::uint16_t>(us % 1000)}, hash_of(options.url, options.queue).low);
   what.id = placement::colocated_id(source, queue::delivery_queue_name(source.queue, {}), start, how).text26();
@@ -128,7 +129,8 @@ bool start_set_rule(dispatcher_state& dispatcher, const call_ptr& what) {
 }
 
 void place_target(operation& what, const placement::routing& how) {
-  if (auto* const subscribe = std::get_if<queue::subscribe>(&what.what)) place_subscription(what.queue, *subscribe, how);
+  if (auto* const subscribe = std::get_if<queue::subscribe>(&what.what))
+    place_subscription(what.queue, *subscribe, how);
   auto* const move = std::get_if<queue::redrive>(&what.what);
   if (move != nullptr && move->to) move->to_shard = placement::shard_of({what.queue.tenant, *move->to}, how);
 }

@@ -73,7 +73,11 @@ private:
     const auto self = shared_from_this();
     for (const auto shard : shards_) {
       if (scope_.tenants) dispatcher.ask(shard, queue::list_tenants{after, prefix, limit}, self);
-      else dispatcher.ask(shard, queue::list_queues{scope_.tenant, after, prefix, limit, scope_.include_empty, scope_.skips_delivery_queues}, self);
+      else
+        dispatcher.ask(
+            shard,
+            queue::list_queues{scope_.tenant, after, prefix, limit, scope_.include_empty, scope_.skips_delivery_queues},
+            self);
     }
   }
 

@@ -13,9 +13,9 @@ namespace {
 constexpr std::chrono::milliseconds idle_grace{500}; ///< of a node that ends
 
 class gateway_impl final : public gateway {
-public:
+ public:
   gateway_impl(caf::actor_system& system, const caf::actor& supervisor, gateway_options options)
-    : shared_(std::move(options)) {
+      : shared_(std::move(options)) {
     shared_.not_ready = shared_.options.not_ready;
     const unsigned count = std::max(1U, shared_.options.threads);
     for (unsigned i = 0; i < count; ++i) threads_.push_back(std::make_unique<io_thread>(shared_, system, supervisor));
@@ -77,17 +77,17 @@ public:
     for (auto& t : threads_) t->await_dispatcher();
   }
 
-private:
- /// Returns when the last connection that the listeners accepted has been counted.
- void close_listeners() {
-   auto closed = std::make_shared<std::promise<void>>();
-   const auto done = closed->get_future();
-   net::post(threads_[0]->io(), [this, closed] {
-     for (auto& l : listeners_) l->close();
-     net::post(threads_[0]->io(), [closed] { closed->set_value(); }); // after an accept that has already completed
-   });
-   if (!runners_.empty()) done.wait();
- }
+ private:
+  /// Returns when the last connection that the listeners accepted has been counted.
+  void close_listeners() {
+    auto closed = std::make_shared<std::promise<void>>();
+    const auto done = closed->get_future();
+    net::post(threads_[0]->io(), [this, closed] {
+      for (auto& l : listeners_) l->close();
+      net::post(threads_[0]->io(), [closed] { closed->set_value(); }); // after an accept that has already completed
+    });
+    if (!runners_.empty()) done.wait();
+  }
 
   void wait_for_connections(steady_time until) const {
     while (!runners_.empty() && shared_.connections.load() > 0 && std::chrono::steady_clock::now() < until) {

@@ -35,9 +35,9 @@ namespace burrow {
 
 struct listener_options {
   std::string address = "127.0.0.1";
-  std::uint16_t port = 8080; ///< 0 = any free one
-  bool admin = false;        ///< serves the admin routes and /metrics beside the dialects
-  bool tls = false;          ///< with gateway_options::tls
+  std::uint16_t port = 8080;                    ///< 0 = any free one
+  bool admin = false;                           ///< serves the admin routes and /metrics beside the dialects
+  bool tls = false;                             ///< with gateway_options::tls
   const dialect_description* dialect = nullptr; ///< one of gateway_options::dialects
 };
 
@@ -73,29 +73,30 @@ struct gateway_options {
   std::function<void(const result<bool>&)> tls_changed;
   unsigned threads = 1;
   std::size_t connections_max = limits::http_connections_max; ///< the process's open files may allow fewer
-  std::size_t buffered_bytes_max = limits::http_buffered_bytes_max; ///< of large requests and answers, in all connections
-  duration idle_max{75'000};                              ///< no connection without a request is closed sooner
-  duration unread_max = limits::http_write_time_max;      ///< a client that takes nothing of its answer is cut off
+  std::size_t buffered_bytes_max =
+      limits::http_buffered_bytes_max;               ///< of large requests and answers, in all connections
+  duration idle_max{75'000};                         ///< no connection without a request is closed sooner
+  duration unread_max = limits::http_write_time_max; ///< a client that takes nothing of its answer is cut off
   std::string zone;
   placement::routing routing;
-  forwarding forward;            ///< to the shards that lead on other nodes
+  forwarding forward; ///< to the shards that lead on other nodes
   std::vector<seal_key> seal_keys;
-  queue::defaults defaults;      ///< server-wide, as `limits.*` and the settings table say
-  queue::dedupe_bounds dedupe;   ///< likewise
+  queue::defaults defaults;                                 ///< server-wide, as `limits.*` and the settings table say
+  queue::dedupe_bounds dedupe;                              ///< likewise
   std::size_t waiters_max = limits::waiters_per_tenant_max; ///< likewise; kept where the queues are
-  bool public_metrics = false;   ///< http.metrics
+  bool public_metrics = false;                              ///< http.metrics
   bool content_length_on_204 = false;
-  std::vector<std::string> names;  ///< http.names: what this node is called by clients that do not use its address
-  trusted_proxies proxies;         ///< proxy.trusted
-  gate_options gate;               ///< who may do what
-  std::vector<page_file> pages;    ///< the dashboard, on admin listeners; none: there is none
+  std::vector<std::string> names;       ///< http.names: what this node is called by clients that do not use its address
+  trusted_proxies proxies;              ///< proxy.trusted
+  gate_options gate;                    ///< who may do what
+  std::vector<page_file> pages;         ///< the dashboard, on admin listeners; none: there is none
   std::vector<page_file> account_pages; ///< likewise on public ones, for the people of accounts
   admin_handler admin;                  ///< for paths below /admin/, as far as a listener serves them
   partial_redriver redrive_part{};      ///< null: only whole queues are moved, and messages by their ids
-  answered_sink access;          ///< of every request; null: no access log
-  answered_sink administrative;  ///< of those on admin listeners; null: nobody listens
-  operation_sink audited{};      ///< purges and settings changes on all listeners; may be null
-  refused_sink refused;          ///< null: they are only counted
+  answered_sink access;                 ///< of every request; null: no access log
+  answered_sink administrative;         ///< of those on admin listeners; null: nobody listens
+  operation_sink audited{};             ///< purges and settings changes on all listeners; may be null
+  refused_sink refused;                 ///< null: they are only counted
   std::shared_ptr<recent_takers> takers;          ///< null: nobody asks who takes
   std::shared_ptr<recent_refusals> refusals{};    ///< null: nobody asks who is refused
   read_sink bodies_read;                          ///< null: nobody listens
@@ -114,7 +115,7 @@ struct gateway_options {
 [[nodiscard]] dialect_set create_dialects(const gateway_options& options);
 
 class gateway {
-public:
+ public:
   /// Opens the listeners and starts serving. Errors: config_invalid naming the address that could not be bound.
   static result<std::unique_ptr<gateway>> start(caf::actor_system& system, const caf::actor& supervisor,
                                                 gateway_options options);

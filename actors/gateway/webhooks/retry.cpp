@@ -28,7 +28,8 @@ double backoff_seconds(const queue::retry_policy& policy, std::uint64_t step) {
   const auto n = static_cast<double>(step), last = static_cast<double>(backoff_steps(policy) - 1);
   if (step == 0) return low;
   if (policy.backoff == queue::backoff_function::linear) return low + n * linear_step_s;
-  if (policy.backoff == queue::backoff_function::arithmetic) return low + (high - low) * n * (n + 1) / (last * (last + 1));
+  if (policy.backoff == queue::backoff_function::arithmetic)
+    return low + (high - low) * n * (n + 1) / (last * (last + 1));
   const double base = std::max(low, 1.0); // geometric and exponential are the same curve
   return base * std::pow(high / base, n / last);
 }
@@ -45,14 +46,16 @@ double policy_seconds(const queue::retry_policy& policy, std::uint64_t retry) {
 } // namespace
 
 std::uint32_t attempts_of(const queue::retry_policy& policy) {
-  const auto all = backoff_steps(policy) + 1 + policy.no_delay_retries + policy.min_delay_retries + policy.max_delay_retries;
+  const auto all =
+      backoff_steps(policy) + 1 + policy.no_delay_retries + policy.min_delay_retries + policy.max_delay_retries;
   return static_cast<std::uint32_t>(std::min<std::uint64_t>(all, limits::dead_letter_claims_max));
 }
 
 duration retry_delay(const std::optional<queue::retry_policy>& policy, std::uint32_t attempt, std::uint64_t random) {
   const auto retry = std::max(attempt, 1U) - 1;
   if (policy)
-    return std::chrono::seconds{std::min<std::int64_t>(std::llround(policy_seconds(*policy, retry)), limits::hide_s_max)};
+    return std::chrono::seconds{
+        std::min<std::int64_t>(std::llround(policy_seconds(*policy, retry)), limits::hide_s_max)};
   const auto plain = std::min<duration>(first_delay * (std::int64_t{1} << std::min(retry, 20U)), longest_delay);
   return plain + duration{static_cast<std::int64_t>(random % static_cast<std::uint64_t>(plain.count() / 5))};
 }

@@ -28,7 +28,8 @@ std::string lower_case(std::string_view text) {
 }
 
 result<void> check_url_text(std::string_view url) {
-  if (url.size() > queue::webhook_url_bytes_max) return invalid(fmt::format("The URL is longer than {} bytes.", queue::webhook_url_bytes_max));
+  if (url.size() > queue::webhook_url_bytes_max)
+    return invalid(fmt::format("The URL is longer than {} bytes.", queue::webhook_url_bytes_max));
   if (!std::ranges::all_of(url, [](char c) { return c > 0x20 && c < 0x7F && c != '\\'; }))
     return invalid("The URL contains a space, backslash, control or non-ASCII character. Percent-encode it.");
   return {};
@@ -70,8 +71,8 @@ bool is_header_name(std::string_view name) {
 }
 
 bool is_reserved_header(std::string_view lower) {
-  constexpr std::array<std::string_view, 9> names{"connection", "content-length", "expect", "host", "keep-alive", "te",
-                                                  "trailer", "transfer-encoding", "upgrade"};
+  constexpr std::array<std::string_view, 9> names{
+      "connection", "content-length", "expect", "host", "keep-alive", "te", "trailer", "transfer-encoding", "upgrade"};
   return lower.starts_with("webhook-") || lower.starts_with("proxy-") || std::ranges::count(names, lower) > 0;
 }
 
@@ -88,7 +89,8 @@ result<http_target> parse_http_url(std::string_view url) {
   // libcurl makes the request, so its parser decides what the host is.
   const std::unique_ptr<CURLU, decltype(&::curl_url_cleanup)> parsed{curl_url(), ::curl_url_cleanup};
   http_target out;
-  if (!authority.empty() && parsed && curl_url_set(parsed.get(), CURLUPART_URL, std::string{url}.c_str(), 0) == CURLUE_OK) {
+  if (!authority.empty() && parsed &&
+      curl_url_set(parsed.get(), CURLUPART_URL, std::string{url}.c_str(), 0) == CURLUE_OK) {
     out.address = address_of_host(url_part(parsed.get(), CURLUPART_HOST));
     const auto port = url_part(parsed.get(), CURLUPART_PORT);
     std::from_chars(port.data(), port.data() + port.size(), out.port);
@@ -128,13 +130,15 @@ bool has_header(const header_list& headers, std::string_view lower_name) {
 }
 
 result<void> check_headers(const header_list& headers) {
-  if (headers.size() > queue::webhook_headers_max) return invalid(fmt::format("A webhook can have at most {} headers.", queue::webhook_headers_max));
+  if (headers.size() > queue::webhook_headers_max)
+    return invalid(fmt::format("A webhook can have at most {} headers.", queue::webhook_headers_max));
   std::size_t bytes = 0;
   std::set<std::string> seen;
   for (const auto& [name, value] : headers) {
     bytes += name.size() + value.size();
     if (bytes > queue::webhook_headers_bytes_max)
-      return invalid(fmt::format("The headers of a webhook can have at most {} bytes.", queue::webhook_headers_bytes_max));
+      return invalid(
+          fmt::format("The headers of a webhook can have at most {} bytes.", queue::webhook_headers_bytes_max));
     if (!is_header_name(name)) return invalid("A header name is empty or contains a character that HTTP forbids.");
     const auto lower = lower_case(name);
     if (is_reserved_header(lower)) return invalid(fmt::format("The header {} cannot be set.", name));

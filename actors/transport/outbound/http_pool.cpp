@@ -68,7 +68,8 @@ class outbound_transfer {
       set(CURLOPT_OPENSOCKETDATA, this);
     }
     // With a CA directory, libcurl parses the whole bundle again for each connection, which stalls the pool.
-    const char* const bundle = options.ca_file.empty() ? curl_version_info(CURLVERSION_NOW)->cainfo : options.ca_file.c_str();
+    const char* const bundle =
+        options.ca_file.empty() ? curl_version_info(CURLVERSION_NOW)->cainfo : options.ca_file.c_str();
     if (bundle == nullptr) return;
     set(CURLOPT_CAINFO, bundle);
     set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));

@@ -42,9 +42,10 @@ queue::subscription_options read_options(reader& r, const proto::subscription_op
   out.dialect_options = in.dialect_options();
   if (!in.has_retry()) return out;
   const auto& retry = in.retry();
-  out.retry = queue::retry_policy{retry.no_delay_retries(),  retry.min_delay_retries(),
-                                  retry.min_delay_s(),       retry.max_delay_s(),
-                                  retry.max_delay_retries(), r.one_of(retry.backoff(), queue::backoff_function::exponential)};
+  out.retry =
+      queue::retry_policy{retry.no_delay_retries(),  retry.min_delay_retries(),
+                          retry.min_delay_s(),       retry.max_delay_s(),
+                          retry.max_delay_retries(), r.one_of(retry.backoff(), queue::backoff_function::exponential)};
   return out;
 }
 

@@ -109,9 +109,9 @@ std::string encode(const stored_subscription& x) {
   byte_writer out(bytes);
   out.u8(static_cast<std::uint8_t>((r.confirmed ? is_confirmed : 0) | (r.options.post_data ? has_post_data : 0) |
                                    (r.options.retry ? has_retry_policy : 0) | (r.last_attempt ? has_attempt : 0)));
-  for (const std::uint64_t n : {x.number, std::uint64_t{x.fallback_ttl_s}, ms(r.created),
-                                static_cast<std::uint64_t>(r.ttl.count()), ms(r.expires),
-                                ms(r.previous_secret_expires)})
+  for (const std::uint64_t n :
+       {x.number, std::uint64_t{x.fallback_ttl_s}, ms(r.created), static_cast<std::uint64_t>(r.ttl.count()),
+        ms(r.expires), ms(r.previous_secret_expires)})
     out.varint(n);
   out.sized(r.secret);
   out.sized(r.previous_secret);

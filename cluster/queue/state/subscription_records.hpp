@@ -12,7 +12,7 @@
 namespace burrow::queue {
 
 struct stored_subscription {
-  queue_ref source{};     ///< from the key, like record.id
+  queue_ref source{}; ///< from the key, like record.id
   subscription record{};
   std::uint64_t number = 0;         ///< makes the key of its deadline unique
   std::uint32_t fallback_ttl_s = 0; ///< for a target or dead-letter queue without a default_ttl; 0 = never

@@ -154,7 +154,8 @@ subscription_reply change_subscription(work& w, queue_state& source, const subsc
     return {};
   }
   if (what.options) {
-    if (!is_allowed_target(source.ref, *what.options) || what.options->url.empty() != before->record.options.url.empty())
+    if (!is_allowed_target(source.ref, *what.options) ||
+        what.options->url.empty() != before->record.options.url.empty())
       return {errc::invalid_parameter};
     if (const auto same = find_same_target(w, source, what)) return {errc::subscription_exists, view_of(w, *same)};
     if (!w.ok()) return {};

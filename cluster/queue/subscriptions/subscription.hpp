@@ -66,8 +66,8 @@ struct subscription {
   std::string id{};
   subscription_options options{};
   instant created{};
-  duration ttl{0};   ///< as it was last given; 0 = never
-  instant expires{}; ///< no_instant = never
+  duration ttl{0};        ///< as it was last given; 0 = never
+  instant expires{};      ///< no_instant = never
   bool confirmed = false; ///< for Zaqar's clients; delivery does not depend on it
   std::string secret{}, previous_secret{};
   instant previous_secret_expires{}; ///< `previous_secret` signs before this time
@@ -81,7 +81,7 @@ struct subscription_view {
   subscription record{};
   std::uint64_t revision = 0; ///< of the delivery queue's settings: each change but a new last attempt raises it
   bool paused = false;
-  bool ordered = false; ///< the delivery queue has `groups = fifo`
+  bool ordered = false;                                ///< the delivery queue has `groups = fifo`
   std::uint64_t visible = 0, delayed = 0, claimed = 0; ///< the backlog; `claimed` includes copies that are moving
   bool operator==(const subscription_view&) const = default;
 };

@@ -16,7 +16,8 @@ std::optional<stored_subscription> read_subscription(work& w, std::string_view k
 std::vector<stored_subscription> read_subscriptions(work& w, const queue_state& source) {
   std::vector<stored_subscription> all;
   for (const auto& one : source.record.fanout.subscribers)
-    if (auto read = read_subscription(w, key::subscription(source.ref, one.id.text26()))) all.push_back(std::move(*read));
+    if (auto read = read_subscription(w, key::subscription(source.ref, one.id.text26())))
+      all.push_back(std::move(*read));
   return all;
 }
 

@@ -15,14 +15,17 @@ result<bool> stores_subscriptions(const store& data, shard_id shard) {
   const auto record = codec::decode_replica(shard, found->value);
   if (!record) return record.error();
   const auto from = keys::queue(shard, record->generation, std::string(1, queue::key::subscription_family));
-  const auto page = data.scan(family::queue, {from, keys::after_prefix(from), direction::ascending, 1}, read_tier::disk);
+  const auto page =
+      data.scan(family::queue, {from, keys::after_prefix(from), direction::ascending, 1}, read_tier::disk);
   if (!page) return page.error();
   return !page->items.empty();
 }
 
 result<void> pause_one(offline_replica& shard, const queue::subscription_view& one) {
-  const auto reply = shard.run(
-      {one.source, {}, queue::subscribe{.action = queue::subscribe_action::change, .id = one.record.id, .paused = true}});
+  const auto reply =
+      shard.run({one.source,
+                 {},
+                 queue::subscribe{.action = queue::subscribe_action::change, .id = one.record.id, .paused = true}});
   if (!reply) return reply.error();
   const errc problem = std::get<queue::subscription_reply>(*reply).problem;
   if (problem == errc::ok || problem == errc::subscription_not_found) return {};

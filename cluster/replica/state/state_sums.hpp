@@ -38,10 +38,10 @@ public:
   [[nodiscard]] bool bodies_match() const { return named_ == there_; }
 
 private:
-  /// A shared body counts once, for its own record.
-  void name(const queue::body_ref& body) {
-    if (!body.shared) named_ = named_ + sum_of(body.index, body.n, body.size, body.hash);
-  }
+ /// A shared body counts once, for its own record.
+ void name(const queue::body_ref& body) {
+   if (!body.shared) named_ = named_ + sum_of(body.index, body.n, body.size, body.hash);
+ }
   static hash128 sum_of(log_index index, std::uint32_t n, std::uint32_t size, const hash128& hash) {
     std::string bytes;
     byte_writer out(bytes);

@@ -16,7 +16,8 @@ void fanout_checker::logged(const state_hashes::told& t, findings& found) {
   if (const auto* const subscribe = std::get_if<queue::subscribe>(&what))
     take_subscribe(name, *subscribe, std::get<queue::subscription_reply>(t.reply));
   if (const auto* const insert = std::get_if<queue::insert>(&what)) take_insert(t, *insert);
-  if (const auto* const configure = std::get_if<queue::configure>(&what); configure != nullptr && configure->deletes_queue)
+  if (const auto* const configure = std::get_if<queue::configure>(&what);
+      configure != nullptr && configure->deletes_queue)
     end_subscriptions(name, {});
   const auto* const take = std::get_if<queue::take>(&what);
   if (take == nullptr || take->action != queue::take_action::remove || is_fanout_source(name)) return;

@@ -200,7 +200,7 @@ class replica_world {
   [[nodiscard]] bool falls_asleep(std::size_t shard);
   void read_everything(std::size_t shard);
   void drain_queue(std::size_t shard, const queue_ref& queue); ///< replica_drain.cpp
-  void drain_fanout(); ///< fanout/replica_fanout.cpp, like the next
+  void drain_fanout();                                         ///< fanout/replica_fanout.cpp, like the next
   [[nodiscard]] bool collect_copies(std::size_t shard);
   [[nodiscard]] const operation* ask_leader(std::size_t shard, std::variant<queue::command, queue::query> what);
 

@@ -16,8 +16,9 @@ webhook_service::webhook_service(caf::actor_system& system, const settings& with
   const auto is_listener = [table = listeners_](const ip_address& address, std::uint16_t port) {
     return table->contains(address, port);
   };
-  rules_ = std::make_shared<const webhooks::policy>(webhooks::policy_options{
-      webhooks::address_guard::parse(with.webhooks_allow).value(), with.webhooks_mail_url, std::move(keys), is_listener});
+  rules_ = std::make_shared<const webhooks::policy>(
+      webhooks::policy_options{webhooks::address_guard::parse(with.webhooks_allow).value(), with.webhooks_mail_url,
+                               std::move(keys), is_listener});
 }
 
 result<void> webhook_service::start(const caf::actor& supervisor, const std::vector<std::uint16_t>& own_ports,

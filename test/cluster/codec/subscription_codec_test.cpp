@@ -15,10 +15,21 @@ queue::subscribe full_subscribe() {
                                             .format = queue::delivery_format::zaqar,
                                             .headers = {{"b", "1"}, {"a", "2"}},
                                             .post_data = "",
-                                            .retry = queue::retry_policy{1, 2, 3, 4, 5, queue::backoff_function::geometric},
+                                            .retry =
+                                                queue::retry_policy{1, 2, 3, 4, 5, queue::backoff_function::geometric},
                                             .dialect_options = "{}"};
-  return {queue::subscribe_action::change, "id", options, 0s, false, true, "secret", 24h,
-          queue::delivery_attempt{{7}, 503, "busy"}, 11, {.ttl = 60s, .tenant_queues_max = 12}, 13};
+  return {queue::subscribe_action::change,
+          "id",
+          options,
+          0s,
+          false,
+          true,
+          "secret",
+          24h,
+          queue::delivery_attempt{{7}, 503, "busy"},
+          11,
+          {.ttl = 60s, .tenant_queues_max = 12},
+          13};
 }
 
 result<codec::logged_command> through_log(const queue::action& what) {

@@ -51,7 +51,6 @@ struct checker {
     if (!record) return expect(false, name + "undecodable");
     const queue_record& r = *record;
     expect(encode(r) == value, name + "record is not canonical");
-    tenants[ref.tenant].subscriptions += r.fanout.is_delivery ? 1 : 0;
     if (r.has_settings()) set_up.insert(key.substr(1));
     if (r.messages() == 0) {
       expect(r.is_kept(), name + "empty queue without settings has a record");
@@ -385,6 +384,7 @@ std::string check_state(const map_view& state, const std::set<body_name>& bodies
   c.moves_of_shard();
   auto subscriptions = check_subscriptions(state);
   c.due.merge(subscriptions.deadlines);
+  for (const auto& tenant : subscriptions.tenants) ++c.tenants[tenant].subscriptions;
   c.wrong << check_regrouping(state) << check_ids(state) << subscriptions.wrong;
   const auto gateways = check_gateways(state);
   c.wrong << gateways.wrong;

@@ -38,6 +38,7 @@ struct groups_check {
 struct subscriptions_check {
   std::string wrong;                            ///< one line each
   std::map<std::string, std::string> deadlines; ///< pairs that the index of deadlines must have
+  std::vector<tenant_id> tenants{};             ///< one for each subscription
 };
 /// Sources and delivery queues agree with the subscriptions, and shared bodies with their holders.
 [[nodiscard]] subscriptions_check check_subscriptions(const map_view& state);

@@ -38,6 +38,7 @@ subscriptions_check check_subscriptions(const map_view& state) {
     const auto x = decode_subscription(k, v);
     if (!x) return {"undecodable subscription\n", {}};
     const subscription& record = x->record;
+    out.tenants.push_back(x->source.tenant);
     wanted[x->source].subscribers.push_back({message_id::parse26(record.id).value(), record.expires});
     queue_fanout& delivery = wanted[x->delivery_queue()];
     delivery.is_delivery = true;

@@ -183,7 +183,8 @@ class fanout_run : subscriptions_fixture {
     } else if (const auto* const subscribe = std::get_if<queue::subscribe>(&c.what)) {
       const bool is_name_taken =
           subscribe->id == subscription_id(far_kind) && !model_.queues[target_of(name, far_kind)].empty();
-      REQUIRE(std::get<queue::subscription_reply>(reply).problem == model_.subscribe(name, *subscribe, now, is_name_taken));
+      REQUIRE(std::get<queue::subscription_reply>(reply).problem ==
+              model_.subscribe(name, *subscribe, now, is_name_taken));
     } else if (const auto* const take = std::get_if<queue::take>(&c.what)) {
       model_.take(name, take->limit);
     } else if (std::holds_alternative<queue::purge>(c.what)) {

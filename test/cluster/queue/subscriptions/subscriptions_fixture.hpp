@@ -33,7 +33,9 @@ inline queue::configure queue_deletion() {
 struct subscriptions_fixture : moves_fixture {
   subscriptions_fixture() { run({{{}, {}, queue::set_version{queue::version_subscriptions}}}); }
 
-  queue::subscription_reply submit(queue::subscribe what) { return run_one<queue::subscription_reply>(std::move(what)); }
+  queue::subscription_reply submit(queue::subscribe what) {
+    return run_one<queue::subscription_reply>(std::move(what));
+  }
   void add(queue::subscribe what) { REQUIRE(submit(std::move(what)).problem == errc::ok); }
   [[nodiscard]] std::string delivery(std::uint64_t number) const {
     return queue::delivery_queue_name(ref.queue, subscription_id(number));
@@ -61,8 +63,9 @@ struct subscriptions_fixture : moves_fixture {
   void rebuild() {
     map_view anew;
     index += 1000;
-    queue::rebuilder from({shard, {index}, now}, anew,
-                          [&](const queue::body_ref& b) { return bodies.contains({b.index.value, b.n}); });
+    queue::rebuilder from({shard, {index}, now}, anew, [&](const queue::body_ref& b) {
+      return bodies.contains({b.index.value, b.n});
+    });
     const auto take = [&] {
       for (const auto& c : from.take()) {
         if (c.value)
