@@ -21,6 +21,8 @@ from browser import Browser  # noqa: E402
 from cluster_pages import cluster  # noqa: E402
 from large_pages import TIMING, first_look, foreign, keyboard, large, many_messages, many_tabs  # noqa: E402
 from stand_in import StandIn  # noqa: E402
+from subscription_pages import subscriptions  # noqa: E402
+from webhook_receiver import ALLOW_RECEIVER  # noqa: E402
 from working_day import readme  # noqa: E402
 
 MERGE = {'Content-Type': 'application/merge-patch+json'}
@@ -351,13 +353,11 @@ def main():
 
     def part(name, *arguments):
         if not wanted or name.__name__ in wanted:
-            at = time.monotonic()
-            out = name(*arguments)
+            at, out = time.monotonic(), name(*arguments)
             print(f'     {name.__name__}: {time.monotonic() - at:.1f} s')
             return out
-        return None
 
-    with Node() as node:
+    with Node(arguments=ALLOW_RECEIVER) as node:
         node.start()
         client = node.client()
         with Browser(f'http://127.0.0.1:{node.admin}') as b, contextlib.ExitStack() as stack:
@@ -366,6 +366,7 @@ def main():
             part(every_page, b)
             for way in (queues, messages, put_and_purge, settings, dead_letters, search):
                 part(way, b, client)
+            part(subscriptions, b, check, client)
             three = stack.enter_context(Cluster(3, ['--shards', '4']))
             if not wanted or 'cluster' in wanted:
                 three.grow()  # it settles while the next parts wait
@@ -386,8 +387,7 @@ def main():
                     guarded.start()
                     b.url = f'http://127.0.0.1:{guarded.admin}'
                     made = part(signed_in, b, guarded.data)
-                    told = Client(guarded.admin).call('GET', '/admin/v1/queues')
-                    check('without a cookie nobody gets anything', told.status == 401, told.status)
+                    check('without a cookie nobody gets anything', Client(guarded.admin).call('GET', '/admin/v1/queues').status == 401)
                     part(tenant, b, guarded, made)
             part(cluster, b, check, three)
             if 'readme' in wanted:

@@ -8,19 +8,6 @@
 namespace burrow {
 namespace {
 
-result<bool> stores_subscriptions(const store& data, shard_id shard) {
-  const auto found = data.get(family::raft_state, keys::raft_state(shard), read_tier::disk);
-  if (!found) return found.error();
-  if (!found->found) return false;
-  const auto record = codec::decode_replica(shard, found->value);
-  if (!record) return record.error();
-  const auto from = keys::queue(shard, record->generation, std::string(1, queue::key::subscription_family));
-  const auto page =
-      data.scan(family::queue, {from, keys::after_prefix(from), direction::ascending, 1}, read_tier::disk);
-  if (!page) return page.error();
-  return !page->items.empty();
-}
-
 result<void> pause_one(offline_replica& shard, const queue::subscription_view& one) {
   const auto reply =
       shard.run({one.source,
@@ -33,6 +20,19 @@ result<void> pause_one(offline_replica& shard, const queue::subscription_view& o
 }
 
 } // namespace
+
+result<bool> stores_subscriptions(const store& data, shard_id shard) {
+  const auto found = data.get(family::raft_state, keys::raft_state(shard), read_tier::disk);
+  if (!found) return found.error();
+  if (!found->found) return false;
+  const auto record = codec::decode_replica(shard, found->value);
+  if (!record) return record.error();
+  const auto from = keys::queue(shard, record->generation, std::string(1, queue::key::subscription_family));
+  const auto page =
+      data.scan(family::queue, {from, keys::after_prefix(from), direction::ascending, 1}, read_tier::disk);
+  if (!page) return page.error();
+  return !page->items.empty();
+}
 
 result<void> pause_subscriptions(store& data, shard_id shard, node_id self) {
   const auto has_any = stores_subscriptions(data, shard);
