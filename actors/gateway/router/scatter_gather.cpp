@@ -22,6 +22,7 @@ struct gather_scope {
   std::string after, prefix;
   std::uint64_t limit = 0;
   bool include_empty = false;
+  bool skips_delivery_queues = false;
   bool after_is_marker = false;
 };
 
@@ -72,7 +73,11 @@ private:
     const auto self = shared_from_this();
     for (const auto shard : shards_) {
       if (scope_.tenants) dispatcher.ask(shard, queue::list_tenants{after, prefix, limit}, self);
-      else dispatcher.ask(shard, queue::list_queues{scope_.tenant, after, prefix, limit, scope_.include_empty}, self);
+      else
+        dispatcher.ask(
+            shard,
+            queue::list_queues{scope_.tenant, after, prefix, limit, scope_.include_empty, scope_.skips_delivery_queues},
+            self);
     }
   }
 
@@ -210,7 +215,12 @@ class account_sum final : public dispatcher_job {
     if (!owner_) return;
     if (!outcome.ok()) return dispatcher.finish(std::exchange(owner_, nullptr), failed_result(outcome.error()));
     if (const auto* const part = std::get_if<queue::tenants_answer>(&outcome.value()))
-      for (const auto& t : part->items) sum_.queues += t.queues, sum_.messages += t.messages, sum_.bytes += t.bytes;
+      for (const auto& t : part->items) {
+        sum_.queues += t.queues;
+        sum_.messages += t.messages;
+        sum_.bytes += t.bytes;
+        sum_.subscriptions += t.subscriptions;
+      }
     if (--open_ > 0) return;
     auto out = std::make_shared<operation_result>();
     out->what = queue::tenants_answer{{std::move(sum_)}, false};
@@ -231,6 +241,7 @@ gather_scope scope_of(const operation& what) {
     out.prefix = q.prefix;
     out.limit = q.limit;
     out.include_empty = q.include_empty;
+    out.skips_delivery_queues = q.skips_delivery_queues;
   };
   const auto tenants = [&](const queue::list_tenants& t) {
     out.tenants = true;
