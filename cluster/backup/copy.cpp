@@ -115,6 +115,7 @@ class shard_copier {
   }
 
   result<void> count_body(const queue::body_ref& body) {
+    if (body.shared) return {};
     const auto range = std::ranges::lower_bound(segments_, body.index, {}, &segment::last);
     if (range == segments_.end()) return error{errc::corrupt, "a message is newer than the state"};
     if (range->earlier != nullptr && body.index < range->earlier->first) range->earlier = nullptr;
@@ -222,16 +223,6 @@ error with_shard(shard_id shard, const error& problem) {
 }
 
 } // namespace
-
-log_index stored_index(const store& data, shard_id shard) {
-  const auto record = data.get(family::raft_state, keys::raft_state(shard), read_tier::disk);
-  const auto replica = record ? codec::decode_replica(shard, record->value) : record.error();
-  if (!replica) return {};
-  const auto stored =
-      data.get(family::queue, keys::queue(shard, replica->generation, keys::applied_relative), read_tier::disk);
-  const auto applied = stored ? codec::decode_applied(shard, stored->value) : stored.error();
-  return applied ? applied->index : log_index{};
-}
 
 result<void> copy_shards(cluster_access& cluster, const cut& from, target& to, const copy_options& options,
                          job_progress& progress, manifest& out) {

@@ -22,7 +22,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: 'No node can be scraped: the cluster is down, has lost its majority, or is unreachable.'
+          summary: 'No node can be scraped: the cluster is down or unreachable.'
           runbook_url: alerts.md#burrowclusterunreachable
 
       - alert: BurrowZoneDown
@@ -216,6 +216,14 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} cannot load its changed certificate files.'
           runbook_url: alerts.md#burrowcertificatereloadfailing
+
+      - alert: BurrowKeystoneDown
+        expr: burrow_keystone_up == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} cannot validate Keystone tokens.'
+          runbook_url: alerts.md#burrowkeystonedown
 
   - name: burrow-clients
     rules:

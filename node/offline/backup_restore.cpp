@@ -3,6 +3,7 @@
 // numbered since may be taken for ours.
 #include "cluster/codec/identity_codec.hpp"
 #include "cluster/replica/recovery/offline.hpp"
+#include "cluster/replica/recovery/pause_subscriptions.hpp"
 #include "cluster/replica/recovery/reidentify.hpp"
 #include "cluster/storage/rocks/apply_marker.hpp"
 #include "cluster/storage/format.hpp"
@@ -83,6 +84,16 @@ result<std::size_t> turn_keys_off(store& data, node_id self) {
 
 namespace {
 
+/// A shard that is out of service cannot log the pause, and would call the receivers once it is repaired.
+result<void> pause_or_report(store& data, shard_id shard, bool is_in_service, restored_backup& out) {
+  if (is_in_service) return pause_subscriptions(data, shard, out.identity.node);
+  if (const auto has_any = stores_subscriptions(data, shard); has_any && *has_any)
+    out.damaged.push_back(fmt::format("shard {}: it is out of service, so its subscriptions were not paused; set "
+                                      "webhooks.allow = none until you have repaired it and paused them",
+                                      shard.value));
+  return {};
+}
+
 /// The node and each of its replicas under new ids.
 result<void> renew(const std::string& data, restored_keys keys, restored_backup& out) {
   rocks_options options;
@@ -103,6 +114,7 @@ result<void> renew(const std::string& data, restored_keys keys, restored_backup&
     const auto renewed = reidentify_replica(**store, {shard, out.identity.node, {random_number() | 1U}, !shut});
     if (!renewed && renewed.code() != errc::corrupt) return renewed;
     if (!renewed) out.damaged.push_back(fmt::format("shard {}: {}", n, renewed.error().context));
+    if (auto paused = pause_or_report(**store, shard, renewed && !shut, out); !paused) return paused;
     if (n > 0 || !renewed || keys == restored_keys::on) continue;
     const auto off = shut ? result<std::size_t>(errc::unavailable) : turn_keys_off(**store, out.identity.node);
     if (off)
