@@ -160,7 +160,8 @@ TEST_CASE("answers that are not read take the room of their own account") {
   options.buffered_bytes_max = 40 * mib;
   large_world world{std::move(options)};
   std::vector<std::unique_ptr<raw_client>> sleepers;
-  for (int i = 0; i < 4; ++i) sleepers.push_back(world.sleeper("GET /v1.0/a/q?detail=body"));
+  // Each response has begun before the next request, so that no other request takes the room meant for a sleeper.
+  for (int i = 0; i < 4; ++i) sleepers.emplace_back(world.sleeper("GET /v1.0/a/q?detail=body"))->read_some(1);
   CHECK(eventually([&] { return world.get("/v1.0/a/q?detail=body").status == 503; }));
   CHECK(world.put("/v1.0/b/q/more", std::string(mib, 'x')).status == 201);
   CHECK(world.get("/v1.0/b/q?detail=body").status == 200);
