@@ -39,11 +39,11 @@ class identity_store {
   bool take(std::uint16_t index, std::string bytes);
   /// From now on `tell` hears what each change was, in words (identity::differences), from the thread that brings it.
   void watch(std::function<void(const std::string&)> tell);
-  /// Calls use(table) while nothing changes; it may not wait.
+  /// Calls reader(table) while nothing changes; it may not wait.
   template <class Use>
-  auto read(Use use) const {
+  auto read(Use reader) const {
     const std::shared_lock lock(mutex_);
-    return use(std::as_const(table_));
+    return reader(std::as_const(table_));
   }
   /// What is derived from it may be kept as long as `who` is the same pointer. About 1 us.
   [[nodiscard]] signing_secret secret_of(std::string_view id) const;
