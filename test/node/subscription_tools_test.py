@@ -166,6 +166,8 @@ def export_and_apply(source, target, receiver):
                  (now['headers'], now['dead_letter'], now['max_attempts'], now['paused']) ==
                  ({'Authorization': CREDENTIAL, 'X-Site': 'b'}, None, 30, True), (changed, now))
     checks.check('nothing is deleted', len(subscription(target, 'list')) == 3)
+    moved = apply(target, {'burrow_definitions': 1, 'subscriptions': [{**item, 'url': receiver.url('/new')}]}, '--prune', '--dry-run')
+    checks.check('--prune keeps a webhook whose replacement cannot be created', moved.returncode == 8 and '/erp' not in moved.stdout, moved)
     pruned = apply(target, {'burrow_definitions': 1, 'subscriptions': [{**item, 'paused': False}]}, '--prune')
     checks.check('--prune deletes the others, and apply resumes nothing', pruned.returncode == 8 and
                  [(one['id'], one['paused']) for one in subscription(target, 'list')] == [(hook['id'], True)], pruned)

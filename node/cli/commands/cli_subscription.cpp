@@ -252,7 +252,8 @@ constexpr cli_flag subscription_set_flags[] = {
 };
 constexpr cli_flag subscription_rotate_flags[] = {subscription_secret_flag, subscription_out_flag};
 constexpr cli_flag subscription_pause_flags[] = {
-    {"all", "", "Apply to all subscriptions of the queue, of the account, or of the cluster."}};
+    {"all", "", "Apply to all subscriptions of the queue, of the account, or of the cluster. With a key that is restricted to "
+     "exact queue names, specify the queue."}};
 
 std::string subscription_example(const char* verb, const char* flags = "") {
   return fmt::format("  burrow subscription {} shop/orders 01JG8Z3V5T9KQ2M7X4C6B1N0RD{}\n", verb, flags);
@@ -273,7 +274,8 @@ std::vector<cli_command> subscription_commands() {
        subscription_create_flags, 1, 1, create_subscription},
       {"subscription list",
        "burrow subscription list [ACCOUNT | ACCOUNT/QUEUE]",
-       "List subscriptions with their state and backlog. Without an argument, list those of all accounts.",
+       "List subscriptions with their state and backlog. Without an argument, list those of all accounts. With a key "
+       "that is restricted to exact queue names, specify the queue.",
        "  burrow subscription list shop/orders\n  burrow subscription list --output json\n",
        {},
        0,

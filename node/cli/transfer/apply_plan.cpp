@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <ctime>
 #include <limits>
+#include <set>
 #include <tuple>
 #include <utility>
 
@@ -263,16 +264,18 @@ result<apply_json> new_subscription_body(const apply_json& wanted, const apply_o
                     {"max_attempts", wanted.at("max_attempts")}};
 }
 
-void plan_new_subscription(const apply_json& wanted, const apply_options& options, apply_plan& plan) {
+/// Returns false if the subscription is needed, but cannot be created.
+bool plan_new_subscription(const apply_json& wanted, const apply_options& options, apply_plan& plan) {
   const auto name = subscription_name(wanted);
   const auto warn = [&](const std::string& advice) {
     plan.warnings.push_back(fmt::format("subscription {} does not exist; {}", one_line(name, 200), advice));
+    return false;
   };
   std::optional<std::int64_t> expires;
   if (wanted.at("expires").is_string()) {
     expires = unix_time_of(wanted.at("expires").get<std::string>());
     if (!expires) return warn("expires must be a time like 2031-04-02T09:00:00Z");
-    if (*expires <= options.now_unix) return;
+    if (*expires <= options.now_unix) return true;
   }
   auto body = new_subscription_body(wanted, options);
   if (!body) return warn(body.error().context);
@@ -281,6 +284,7 @@ void plan_new_subscription(const apply_json& wanted, const apply_options& option
   (*body)["paused"] = paused;
   plan.steps.push_back({"create", "subscription", name, paused ? "paused" : "", "POST", subscription_step_path(wanted),
                         std::move(*body)});
+  return true;
 }
 
 void plan_existing_subscription(const apply_json& current, const apply_json& wanted, apply_plan& plan) {
@@ -312,23 +316,29 @@ void plan_existing_subscription(const apply_json& current, const apply_json& wan
       {"change", "subscription", name, std::move(detail), "PATCH", subscription_step_path(current), std::move(patch)});
 }
 
+/// A changed target is a new subscription. The old one is deleted last, and only if the new one can be created, so that
+/// no message goes without a copy.
 void plan_subscriptions(const definitions& current, const definitions& wanted, const apply_options& options,
                         apply_plan& plan) {
   if (!wanted.subscriptions || !current.subscriptions) return;
-  for (const auto& [name, subscription] : *current.subscriptions) {
-    // OpenStack services create their subscriptions at run time, and apply could not bring them back.
-    if (wanted.subscriptions->contains(name) || subscription.at("format") == "zaqar") continue;
-    if (options.prune)
-      plan.steps.push_back({"delete", "subscription", name, "with its undelivered messages", "DELETE",
-                            subscription_step_path(subscription), nullptr});
-    else
-      ++plan.not_in_file;
-  }
+  std::set<std::string> incomplete_sources;
   for (const auto& [name, subscription] : *wanted.subscriptions) {
     if (const auto found = current.subscriptions->find(name); found != current.subscriptions->end())
       plan_existing_subscription(found->second, subscription, plan);
+    else if (!plan_new_subscription(subscription, options, plan))
+      incomplete_sources.insert(subscription.at("source").get<std::string>());
+  }
+  for (const auto& [name, subscription] : *current.subscriptions) {
+    // OpenStack services create their subscriptions at run time, and apply could not bring them back.
+    if (wanted.subscriptions->contains(name) || subscription.at("format") == "zaqar") continue;
+    if (!options.prune)
+      ++plan.not_in_file;
+    else if (incomplete_sources.contains(subscription.at("source").get<std::string>()))
+      plan.warnings.push_back(
+          fmt::format("subscription {} is kept until the missing ones of its source exist", one_line(name, 200)));
     else
-      plan_new_subscription(subscription, options, plan);
+      plan.steps.push_back({"delete", "subscription", name, "with its undelivered messages", "DELETE",
+                            subscription_step_path(subscription), nullptr});
   }
 }
 

@@ -138,3 +138,13 @@ TEST_CASE("apply does not prune subscriptions of the Zaqar API") {
       R"("subscriptions": [])", true);
   CHECK(steps_text(plan) == "delete a/b -> queue c; ");
 }
+
+TEST_CASE("apply prunes a subscription only after it has created the replacement") {
+  const std::string old = R"("subscriptions": [{"source": "a/b", "url": "http://h/1"}])";
+  CHECK(steps_text(plan_between(old, R"("subscriptions": [{"source": "a/b", "url": "http://h/2"}])", true)) ==
+        "create a/b -> http://h/2; delete a/b -> http://h/1; ");
+  const auto blocked =
+      plan_between(old, R"("subscriptions": [{"source": "a/b", "url": "http://h/2", "headers": {"A": null}}])", true);
+  CHECK(blocked.steps.empty());
+  CHECK(blocked.warnings.size() == 2);
+}

@@ -77,10 +77,9 @@ int print_subscription_reply(const cli_context& context, const http_reply& reply
   if (saves_secret) {
     if (const auto written = write_private_file(context.option("out"), text_of(subscription, "secret") + '\n');
         !written)
-      return cli_error(
-          exit_failed,
-          fmt::format("{}; subscription {} has a new secret, which is lost: run burrow subscription rotate",
-                      written.error().context, text_of(subscription, "id")));
+      return cli_error(exit_failed, fmt::format("{}; the new secret of subscription {} is lost. Rotate it, and update "
+                                                "the receiver at once: its current secret then stops signing",
+                                                written.error().context, text_of(subscription, "id")));
     subscription.erase("secret");
   }
   if (print_json_list(context, subscription)) return exit_done;
