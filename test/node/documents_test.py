@@ -131,7 +131,14 @@ def subscriptions(node, checks, scratch):
         done = session(node, checks, scratch, operate + 'burrow queue put mall/orders rotated; echo "$ID"', 'it is operated')
         checks.check('and verifies with the new secret', read(scratch + '/hook.secret') != old_secret
                      and until(lambda: 'rotated' in read(output), 30))
-        session(node, checks, scratch, f'ID={done.stdout.split()[-1]}\n{remove}{resume}', 'and deleted')
+        named = f'ID={done.stdout.split()[-1]}\n'
+        failing = ('burrow subscription set mall/orders $ID --max-attempts 1\n'
+                   'burrow subscription rotate mall/orders $ID; burrow subscription rotate mall/orders $ID\n'
+                   'burrow queue put mall/orders rejected')
+        session(node, checks, scratch, named + failing, 'two more rotations leave the receiver without a valid secret')
+        checks.check('so the next message becomes a dead letter', until(
+            lambda: node.client().call('GET', '/v1.0/mall/orders-failed').status == 200, 30) and 'rejected' not in read(output))
+        session(node, checks, scratch, named + remove + resume, 'it is redriven, and the subscription is deleted')
     finally:
         receiver.kill()
         receiver.wait()

@@ -252,7 +252,8 @@ constexpr cli_flag subscription_set_flags[] = {
 };
 constexpr cli_flag subscription_rotate_flags[] = {subscription_secret_flag, subscription_out_flag};
 constexpr cli_flag subscription_pause_flags[] = {
-    {"all", "", "Apply to all subscriptions of the queue, of the account, or of the cluster. With a key that is restricted to "
+    {"all", "",
+     "Apply to all subscriptions of the queue, of the account, or of the cluster. With a key that is restricted to "
      "exact queue names, specify the queue."}};
 
 std::string subscription_example(const char* verb, const char* flags = "") {

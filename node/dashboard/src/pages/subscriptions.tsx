@@ -76,7 +76,9 @@ async function create(source: Source) {
         ...(toUrl() && dead.value ? ["--dead-letter", dead.value] : []),
       ),
     order: async () => {
-      const body = toUrl() ? { url: url.value.trim(), dead_letter: dead.value || null } : { queue: queue.value };
+      const body = toUrl()
+        ? { url: url.value.trim() || null, dead_letter: dead.value || null }
+        : { queue: queue.value || null };
       const created = await ask<Subscription>(source.path, { method: "POST", body });
       secret = created.secret;
       again();
@@ -119,7 +121,7 @@ const remove = (source: Source, s: Subscription) =>
 const notesOf = (s: Subscription) =>
   [
     s.url !== null &&
-      `after ${many(s.max_attempts ?? 0, "attempt")}, ${s.dead_letter ? `moved to ${s.dead_letter}` : "dropped"}`,
+      `${many(s.max_attempts ?? 0, "attempt")}, then ${s.dead_letter ? `moved to queue ${s.dead_letter}` : "dropped"}`,
     s.format === "zaqar" && "Zaqar format",
     s.expires && `expires ${full(s.expires)}`,
     s.previous_secret_expires && `old secret signs until ${full(s.previous_secret_expires)}`,
