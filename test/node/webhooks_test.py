@@ -47,8 +47,8 @@ class Hook:
         self.receiver.replies[self.path] = reply
 
     def send(self, count=1, **fields):
-        for first in range(0, count, 200):
-            messages = [{'body': n, **fields} for n in range(first, min(count, first + 200))]
+        for first in range(0, count, 100):
+            messages = [{'body': n, **fields} for n in range(first, min(count, first + 100))]
             results = call(self.node, 'POST', self.source + '/~messages', {'messages': messages})
             assert results['failed'] == 0, results
 
@@ -156,14 +156,15 @@ def isolation(node, receiver):
     stuck = [Hook(node, receiver, f'stuck{n}', receiver.hang, account='slow') for n in range(9)]
     for hook in stuck:
         hook.send(20)
-    wait(lambda: sum(len(hook.requests()) for hook in stuck) >= 64, 'the account\'s limit')
-    checks.check('an account has 64 requests in flight, a subscription 8',
-                 metric(node, 'burrow_webhook_requests_in_flight') <= 64 and max(len(hook.requests()) for hook in stuck) <= 8)
-    other = Hook(node, receiver, 'other', account='bank')
-    began = time.monotonic()
-    other.send(100)
-    seconds = other.wait(100)[-1].time - began
-    checks.check('another account keeps its pace', seconds < latency(1, 14), seconds)
+    wait(lambda: sum(len(hook.requests()) for hook in stuck) >= 48, 'the account\'s limit')
+    checks.check('hanging receivers get fewer than 64 requests of an account, and 8 each',
+                 metric(node, 'burrow_webhook_requests_in_flight') < 64 and max(len(hook.requests()) for hook in stuck) <= 8)
+    for name, account in ('sibling', 'slow'), ('other', 'bank'):
+        healthy = Hook(node, receiver, name, account=account)
+        began = time.monotonic()
+        healthy.send(100)
+        seconds = healthy.wait(100)[-1].time - began
+        checks.check(f'a healthy receiver of the account {account} keeps its pace', seconds < latency(1, 14), seconds)
 
 
 def one_node():
@@ -203,7 +204,7 @@ def guard_and_restart():
         node.arguments = ALLOW_RECEIVER
         node.start()
         checks.check('after kill -9 delivery resumes without a request', literal.wait(1)[0].is_signed_by(literal.secret))
-    done = run(BINARY, 'config', 'show', '--webhooks-allow', 'public,10.0.0.0/33')
+    done = run(BINARY, 'config', 'show', env={'BURROW_WEBHOOKS_ALLOW': 'public,10.0.0.0/33'})
     checks.check('a wrong webhooks.allow is named', done.returncode != 0 and 'webhooks.allow' in done.stderr, done.stderr)
 
 

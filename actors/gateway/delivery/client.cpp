@@ -40,15 +40,19 @@ account_slots client::join(account who, std::function<void()> wake) {
     const std::lock_guard lock{mutex_};
     return slots_.acquire(who);
   };
-  const auto release = [this, who] {
+  const auto charge = [this, who](std::size_t count) {
     const std::lock_guard lock{mutex_};
-    wake_all(slots_.release(who));
+    slots_.charge(who, count);
+  };
+  const auto release = [this, who](std::size_t count) {
+    const std::lock_guard lock{mutex_};
+    wake_all(slots_.release(who, count));
   };
   const auto withdraw = [this, who] {
     const std::lock_guard lock{mutex_};
     wake_all(slots_.withdraw(who));
   };
-  return {acquire, release, withdraw};
+  return {acquire, charge, release, withdraw, slot_limits{}.per_account};
 }
 
 void client::leave(account who) {
@@ -63,10 +67,11 @@ void client::wake_all(const slot_scheduler::woken& accounts) {
 }
 
 void client::send(sender_effects::request request, std::function<void(attempt_outcome)> done) {
+  if (!request.http) return done(outcome_of(request.http.error(), options_.clock().wall));
   metrics_.begin_request();
   const auto began = std::chrono::steady_clock::now();
   auto& pool = request.to_relay ? *relay_pool_ : *pool_;
-  pool.send(std::move(request.http), [this, began, done = std::move(done)](result<outbound_response> response) {
+  pool.send(std::move(*request.http), [this, began, done = std::move(done)](result<outbound_response> response) {
     auto outcome = outcome_of(response, options_.clock().wall);
     metrics_.end_request(outcome.kind, std::chrono::duration<double>(std::chrono::steady_clock::now() - began).count());
     done(std::move(outcome));

@@ -31,7 +31,7 @@ class client {
   [[nodiscard]] account_slots join(account who, std::function<void()> wake);
   void leave(account who);
 
-  /// `done` is called on another thread, unless the client is stopped first.
+  /// `done` is called on any thread, unless the client is stopped first.
   void send(sender_effects::request request, std::function<void(attempt_outcome)> done);
   void count(disposition what) { metrics_.count(what); }
   /// Abandons the requests in flight.

@@ -17,7 +17,7 @@ constexpr std::size_t prefetch_max = 248, claimed_max = prefetch_max + requests_
 constexpr std::size_t take_bytes_max = std::size_t{256} * 1024;
 /// After this many failures in a row, requests go one at a time with a pause between them.
 constexpr std::size_t failing_after = 5;
-constexpr duration failing_pause{100};
+constexpr duration failing_pause{100}, responsive_for{1'000};
 /// No notice announces the end of a delay, so the consumer looks for it.
 constexpr duration look_soon{1'000}, look_delay_min{10}, look_delay_max{60'000};
 /// How often the last status is logged, if it changes and if it does not.
@@ -60,7 +60,7 @@ void consumer::update(destination_ptr to, duration now) {
   is_retired_ = false;
   look_at_ = now;
   if (before && before->view.revision == to_->view.revision) return;
-  failures_ = 0;
+  failures_ = prefetch_ = 0;
   not_before_ = duration{0};
   reported_.reset();
   const auto& last = to_->view.record.last_attempt;
@@ -103,16 +103,24 @@ std::size_t consumer::room() const {
 
 bool consumer::can_take(duration now) const {
   if (!is_active() || !has_visible_ || take_sent_ || now < not_before_ || room() <= prefetch_ / 2) return false;
-  std::size_t bytes = 0;
-  for (const auto& one : claimed_) bytes += one.body.size();
-  return bytes < take_bytes_max;
+  return claimed_bytes() < take_bytes_max;
 }
 
-queue::take consumer::begin_take(duration now) {
+std::size_t consumer::claimed_bytes() const {
+  std::size_t bytes = 0;
+  for (const auto& one : claimed_) bytes += one.body.size();
+  return bytes;
+}
+
+bool consumer::is_responsive(duration now) const {
+  return failures_ == 0 && (in_flight_ == 0 || now < responsive_until_);
+}
+
+queue::take consumer::begin_take(duration now, bool only_one) {
   has_visible_ = false;
   take_sent_ = now;
   queue::take out;
-  out.limit = static_cast<std::uint32_t>(room());
+  out.limit = only_one ? 1 : static_cast<std::uint32_t>(room());
   out.bytes_max = take_bytes_max;
   out.hide = claim_time;
   return out;
@@ -197,6 +205,7 @@ void consumer::hide(const queue::message& message, duration delay) {
 void consumer::adapt_pace(bool delivered, duration since_claim, duration now) {
   const auto& options = to_->view.record.options;
   failures_ = delivered ? 0 : failures_ + 1;
+  if (delivered) responsive_until_ = now + responsive_for;
   if (is_failing()) {
     prefetch_ = 0;
     not_before_ = std::max(not_before_, now + failing_pause);

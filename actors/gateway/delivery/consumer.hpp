@@ -45,7 +45,8 @@ class consumer {
   void looked(const queue::look_answer* answer, const clock_reading& at);
 
   [[nodiscard]] bool can_take(duration now) const;
-  [[nodiscard]] queue::take begin_take(duration now);
+  /// With `only_one`, it claims no message ahead.
+  [[nodiscard]] queue::take begin_take(duration now, bool only_one);
   /// Null if the take failed.
   void taken(queue::take_reply* reply, std::vector<shared_bytes> bodies, duration now);
 
@@ -55,6 +56,10 @@ class consumer {
   disposition attempted(const claimed_message& sent, const destination& sent_to, const attempt_outcome& outcome,
                         duration now);
   [[nodiscard]] std::size_t in_flight() const { return in_flight_; }
+  /// Of the bodies that are claimed and not sent yet.
+  [[nodiscard]] std::size_t claimed_bytes() const;
+  /// Its last attempt did not fail, and nothing suggests that its requests hang.
+  [[nodiscard]] bool is_responsive(duration now) const;
 
   /// The commands that are due. Each can be repeated safely. removed() must follow a `remove`.
   [[nodiscard]] std::vector<queue::command> take_commands(duration now);
@@ -84,7 +89,7 @@ class consumer {
   std::size_t in_flight_ = 0;
   std::size_t prefetch_ = 0; ///< messages to claim beyond those that can be in flight
   std::size_t failures_ = 0; ///< in a row
-  duration not_before_{0};
+  duration not_before_{0}, responsive_until_{0};
   duration look_at_ = duration::max();
   std::optional<duration> take_sent_;
   std::optional<attempt_outcome> reported_, unreported_;

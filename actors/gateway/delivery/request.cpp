@@ -100,21 +100,29 @@ destination_ptr destination_of(queue::subscription_view view, shard_id shard, co
   return out;
 }
 
-outbound_request request_of(const destination& to, const queue::message& message, std::string_view stored_body,
-                            instant now) {
+result<outbound_request> request_of(const destination& to, const queue::message& message, std::string_view stored_body,
+                                    instant now) {
   const auto& options = to.view.record.options;
   const auto body = message.client_body(stored_body);
   const auto id = message.id.text26();
   outbound_request out{.url = to.url, .timeout = request_timeout, .is_post = true};
+  const bool is_wrapped = to.mail || options.format == queue::delivery_format::zaqar;
+  const auto check_size = [&](std::string_view text) -> result<void> {
+    if (!is_wrapped || text.size() <= notification_bytes_max) return {};
+    return error{errc::too_large, "the notification would be larger than 4 MiB"};
+  };
+  if (const auto fits = check_size(body); !fits) return fits.error();
+  if (is_wrapped) out.body = zaqar_notification(to, message, body);
+  if (const auto fits = check_size(out.body); !fits) return fits.error();
   if (to.mail) { // the relay is the operator's, so it gets none of the tenant's headers
     out.headers = {{"content-type", json_type}, {"webhook-id", id}};
-    out.body = mail_json(to, *to.mail, zaqar_notification(to, message, body));
+    out.body = mail_json(to, *to.mail, out.body);
     return out;
   }
   out.headers = options.headers;
-  if (options.format == queue::delivery_format::zaqar) {
-    out.body = zaqar_notification(to, message, body);
+  if (is_wrapped) {
     if (options.post_data) out.body = with_message(*options.post_data, out.body);
+    if (const auto fits = check_size(out.body); !fits) return fits.error();
     add_default_header(out, "content-type", json_type);
   } else {
     out.body = body;

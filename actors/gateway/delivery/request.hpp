@@ -14,6 +14,8 @@
 namespace burrow::webhooks {
 
 inline constexpr duration request_timeout{15'000};
+/// Escaping and `post_data` can make a Zaqar notification many times larger than its message.
+inline constexpr std::size_t notification_bytes_max = std::size_t{4} << 20U;
 
 /// A subscription to a URL, with its secrets opened.
 struct destination {
@@ -30,8 +32,9 @@ using destination_ptr = std::shared_ptr<const destination>;
 
 [[nodiscard]] destination_ptr destination_of(queue::subscription_view view, shard_id shard, const policy& rules);
 
-[[nodiscard]] outbound_request request_of(const destination& to, const queue::message& message,
-                                          std::string_view stored_body, instant now);
+/// Error: too_large.
+[[nodiscard]] result<outbound_request> request_of(const destination& to, const queue::message& message,
+                                                  std::string_view stored_body, instant now);
 
 enum class outcome_kind : std::uint8_t { delivered, http_error, timeout, connection_error, refused };
 

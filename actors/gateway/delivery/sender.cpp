@@ -1,6 +1,7 @@
 #include "actors/gateway/delivery/sender.hpp"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 namespace burrow::webhooks {
@@ -8,6 +9,10 @@ namespace {
 
 /// A replica that is restarted does not reply.
 constexpr duration call_timeout{10'000}, call_retry_pause{200};
+/// A request takes one more slot for each of these in its body, so the slots also limit memory.
+constexpr std::size_t slot_bytes = std::size_t{256} << 10U;
+/// While an account has claimed more than this ahead, each take claims one message.
+constexpr std::size_t account_claimed_bytes_max = std::size_t{16} << 20U;
 
 template <class Action>
 bool has_action(const std::optional<queue::command>& command) {
@@ -107,7 +112,7 @@ void sender::end_call(std::uint64_t number, reply_effect* reply, const clock_rea
     owner.state.taken(std::get_if<queue::take_reply>(outcome),
                       outcome != nullptr ? std::move(reply->bodies) : std::vector<shared_bytes>{}, at.steady);
     // The first message inherits the take's slot. Otherwise each claim could go stale while it waits for one.
-    return owner.state.can_send(at.steady) ? begin_request(owner, at) : slots_.release();
+    return slots_used_ <= slots_.limit && owner.state.can_send(at.steady) ? begin_request(owner, at) : release_slots(1);
   }
   if (has_action<queue::remove>(command)) owner.state.removed();
   const auto* const targets = std::get_if<queue::targets_reply>(outcome);
@@ -132,9 +137,18 @@ void sender::begin_request(entry& owner, const clock_reading& at) {
   auto sent = owner.state.begin_attempt();
   const auto& to = owner.state.to();
   const auto number = ++last_number_;
-  effects_.requests.push_back({number, request_of(*to, sent.message, sent.body.view(), at.wall), to->mail.has_value()});
+  auto http = request_of(*to, sent.message, sent.body.view(), at.wall);
+  const auto more_slots = http ? http->body.size() / slot_bytes : 0;
+  if (more_slots > 0) slots_.charge(more_slots);
+  slots_used_ += more_slots;
+  effects_.requests.push_back({number, std::move(http), to->mail.has_value()});
   sent.body = {};
-  requests_.emplace(number, open_request{&owner, std::move(sent), to});
+  requests_.emplace(number, open_request{&owner, std::move(sent), to, 1 + more_slots});
+}
+
+void sender::release_slots(std::size_t count) {
+  slots_used_ -= count;
+  slots_.release(count);
 }
 
 void sender::responded(std::uint64_t number, const attempt_outcome& outcome, duration now) {
@@ -143,7 +157,7 @@ void sender::responded(std::uint64_t number, const attempt_outcome& outcome, dur
   const auto& request = done.mapped();
   effects_.settled.push_back(request.owner->state.attempted(request.sent, *request.to, outcome, now));
   changed_.insert(request.owner);
-  slots_.release();
+  release_slots(request.slots);
 }
 
 /// May erase the entry.
@@ -151,6 +165,8 @@ void sender::advance(entry& one, duration now) {
   for (auto& command : one.state.take_commands(now)) call(one, std::move(command), now);
   if (one.state.begin_look(now)) call(one, std::nullopt, now);
   wake_at_ = std::min(wake_at_, one.state.next_wake(now));
+  claimed_bytes_ -= std::exchange(one.claimed_bytes, one.state.claimed_bytes());
+  claimed_bytes_ += one.claimed_bytes;
   if (one.state.is_finished() && one.calls == 0) {
     std::erase(line_, &one);
     entries_.erase(entries_.find(one.state.to()->delivery_queue.queue));
@@ -159,10 +175,20 @@ void sender::advance(entry& one, duration now) {
   }
 }
 
-/// A take needs a slot too, which limits the bodies in memory. The subscription with the fewest requests goes first.
+/// The subscription with the fewest requests goes first. The last quarter of the slots is only for responsive ones, so
+/// that receivers that fail or hang cannot take them all.
+std::deque<sender::entry*>::iterator sender::next_in_line(duration now) {
+  const bool is_scarce = slots_used_ >= slots_.limit - slots_.limit / 4;
+  const auto next = std::ranges::min_element(line_, {}, [&](const entry* one) {
+    const bool is_slow = !one->state.is_responsive(now);
+    return std::tuple{is_scarce && is_slow, one->state.in_flight(), is_slow};
+  });
+  return next == line_.end() || (is_scarce && !(*next)->state.is_responsive(now)) ? line_.end() : next;
+}
+
+/// A take needs a slot too, which limits the number of replies with bodies.
 void sender::use_slots(const clock_reading& at) {
-  while (!line_.empty()) {
-    const auto next = std::ranges::min_element(line_, {}, [](const entry* one) { return one->state.in_flight(); });
+  for (auto next = next_in_line(at.steady); next != line_.end(); next = next_in_line(at.steady)) {
     auto& owner = **next;
     const bool sends = owner.state.can_send(at.steady), needs_slot = sends || owner.state.can_take(at.steady);
     if (needs_slot && !slots_.acquire()) {
@@ -173,10 +199,13 @@ void sender::use_slots(const clock_reading& at) {
     owner.is_in_line = needs_slot;
     if (!needs_slot) continue;
     line_.push_back(&owner);
-    if (sends)
+    ++slots_used_;
+    if (sends) {
       begin_request(owner, at);
-    else
-      call(owner, queue::command{owner.state.to()->delivery_queue, {}, owner.state.begin_take(at.steady)}, at.steady);
+    } else {
+      auto take = owner.state.begin_take(at.steady, claimed_bytes_ > account_claimed_bytes_max);
+      call(owner, queue::command{owner.state.to()->delivery_queue, {}, std::move(take)}, at.steady);
+    }
   }
   if (std::exchange(waits_for_slot_, false)) slots_.withdraw();
 }

@@ -16,7 +16,9 @@ namespace burrow::webhooks {
 /// The account's side of the slot_scheduler.
 struct account_slots {
   std::function<bool()> acquire;
-  std::function<void()> release, withdraw;
+  std::function<void(std::size_t)> charge, release;
+  std::function<void()> withdraw;
+  std::size_t limit = 0;
 };
 
 struct sender_effects {
@@ -25,8 +27,8 @@ struct sender_effects {
     std::vector<question> questions;
   };
   struct request {
-    std::uint64_t number = 0; ///< for responded()
-    outbound_request http;
+    std::uint64_t number = 0;                        ///< for responded()
+    result<outbound_request> http = errc::too_large; ///< an error is the attempt's outcome
     bool to_relay = false;
   };
   std::map<shard_id, shard_calls> calls;
@@ -55,7 +57,8 @@ class sender {
  private:
   struct entry {
     consumer state;
-    std::size_t calls = 0; ///< that point to it
+    std::size_t calls = 0;         ///< that point to it
+    std::size_t claimed_bytes = 0; ///< as counted in claimed_bytes_
     bool is_in_line = false;
   };
   struct open_call {
@@ -68,6 +71,7 @@ class sender {
     entry* owner = nullptr;
     claimed_message sent{};
     destination_ptr to{};
+    std::size_t slots = 1;
   };
 
   void call(entry& owner, std::optional<queue::command> command, duration now);
@@ -76,6 +80,8 @@ class sender {
   void expire_calls(const clock_reading& at);
   void begin_request(entry& owner, const clock_reading& at);
   void advance(entry& one, duration now);
+  void release_slots(std::size_t count);
+  [[nodiscard]] std::deque<entry*>::iterator next_in_line(duration now);
   void use_slots(const clock_reading& at);
 
   account_slots slots_;
@@ -85,6 +91,7 @@ class sender {
   std::map<std::uint64_t, open_call> calls_;
   std::map<std::uint64_t, open_request> requests_;
   std::uint64_t last_number_ = 0;
+  std::size_t slots_used_ = 0, claimed_bytes_ = 0;
   sender_effects effects_;
   duration wake_at_ = duration::max();
   bool waits_for_slot_ = false, is_stopping_ = false;

@@ -21,11 +21,16 @@ bool slot_scheduler::acquire(account who) {
   return true;
 }
 
-slot_scheduler::woken slot_scheduler::release(account who) {
+void slot_scheduler::charge(account who, std::size_t count) {
+  shares_[who].used += count;
+  held_ += count;
+}
+
+slot_scheduler::woken slot_scheduler::release(account who, std::size_t count) {
   auto& own = shares_[who];
-  BURROW_ASSERT(own.used > 0);
-  --own.used;
-  --held_;
+  BURROW_ASSERT(own.used >= count);
+  own.used -= count;
+  held_ -= count;
   return reserve_free_slots();
 }
 

@@ -26,7 +26,9 @@ class slot_scheduler {
 
   /// If it fails, the account waits until it withdraws.
   [[nodiscard]] bool acquire(account who);
-  [[nodiscard]] woken release(account who);
+  /// Adds slots for a large request that has acquired its first one. This may exceed the limits.
+  void charge(account who, std::size_t count);
+  [[nodiscard]] woken release(account who, std::size_t count = 1);
   /// The account needs no further slot, including those that are reserved for it.
   [[nodiscard]] woken withdraw(account who);
   /// Releases everything that the account holds.

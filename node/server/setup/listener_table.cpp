@@ -59,9 +59,12 @@ bool listener_table::contains(const ip_address& address, std::uint16_t port) {
   const std::lock_guard lock{mutex_};
   if (!own_ports_.contains(port) && !node_ports_.contains(port)) return false;
   auto hosts = interface_addresses();
-  for (const auto& host : node_hosts_)
-    for (const auto& text : resolver_.lookup(host).addresses)
+  for (const auto& host : node_hosts_) {
+    const auto resolved = resolver_.lookup(host);
+    if (resolved.pending()) return true; // it could be any address
+    for (const auto& text : resolved.addresses)
       if (const auto parsed = parse_ip_address(text)) hosts.insert(*parsed);
+  }
   return webhooks::reaches_host(address, hosts);
 }
 

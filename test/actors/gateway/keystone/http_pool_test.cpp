@@ -4,6 +4,7 @@
 
 #include <doctest/doctest.h>
 
+#include <atomic>
 #include <future>
 
 namespace burrow::test {
@@ -41,6 +42,23 @@ TEST_CASE("http pool: a waiting request delays no other, and each error has its 
   CHECK(waiting.wait_for(duration{0}) == std::future_status::timeout);
   pool->stop();
   CHECK_THROWS_AS(std::ignore = waiting.get(), std::future_error); // dropped without a callback
+}
+
+TEST_CASE("http pool: the address of each new connection is checked, also for a name that passed before") {
+  gateway_world server;
+  std::atomic<bool> is_allowed{true};
+  const auto check_address = [&](std::string_view address, std::uint16_t port) -> result<void> {
+    if (is_allowed && address == "127.0.0.1" && port == server.port()) return {};
+    return errc::invalid_parameter;
+  };
+  const auto pool = http_pool::start({.check_address = check_address}).value();
+  const outbound_request request{"http://localhost:" + std::to_string(server.port()) + "/healthz/live",
+                                 {{"Connection", "close"}},
+                                 {},
+                                 outbound_patience};
+  CHECK(error_through(*pool, request) == errc::ok);
+  is_allowed = false;
+  CHECK(error_through(*pool, request) == errc::invalid_parameter);
 }
 
 TEST_CASE("http pool: tasks run in order of their time") {

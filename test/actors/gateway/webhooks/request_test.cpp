@@ -64,8 +64,8 @@ TEST_CASE("webhook signature: the previous secret signs until its time is up") {
     return signature_header(std::vector{parse_secret(secret.text).value_or("")}, message.id.text26(), 1'800'000'000,
                             "x");
   };
-  CHECK(header_in(request_of(*to, message, "x", signed_at), "webhook-signature") == by(current) + " " + by(previous));
-  CHECK(header_in(request_of(*to, message, "x", signed_at + duration{1}), "webhook-signature") == by(current));
+  CHECK(header_in(*request_of(*to, message, "x", signed_at), "webhook-signature") == by(current) + " " + by(previous));
+  CHECK(header_in(*request_of(*to, message, "x", signed_at + duration{1}), "webhook-signature") == by(current));
 }
 
 TEST_CASE("webhook request: the raw format sends the client's body, and no header that it could break") {
@@ -75,7 +75,7 @@ TEST_CASE("webhook request: the raw format sends the client's body, and no heade
   message.body.size = 11;
   message.attributes.trailer_bytes = 7;
   message.attributes.content_type = "text/plain\r\nX-Added: 1";
-  const auto request = request_of(*to, message, "bodytrailer", signed_at);
+  const auto request = request_of(*to, message, "bodytrailer", signed_at).value();
   CHECK(request.body == "body");
   CHECK(header_in(request, "content-type") == "application/octet-stream");
   CHECK(header_in(request, "webhook-timestamp") == "1800000000");
@@ -91,12 +91,22 @@ TEST_CASE("webhook request: Zaqar's format is JSON for any body, and a body is n
   const auto notification = [](const std::string& body) {
     return R"({"body": )" + body + R"(, "ttl": 300, "queue_name": "orders", "Message_Type": "Notification"})";
   };
-  CHECK(request_of(*destination_of(view, {1}, rules), message, "\xFF", signed_at).body ==
+  CHECK(request_of(*destination_of(view, {1}, rules), message, "\xFF", signed_at)->body ==
         notification(R"({"base64": "/w=="})"));
   view.record.options.post_data = R"(["$zaqar_message$", "$zaqar_message$"])";
   const auto once = notification(std::string{message_placeholder});
-  CHECK(request_of(*destination_of(view, {1}, rules), message, message_placeholder, signed_at).body ==
+  CHECK(request_of(*destination_of(view, {1}, rules), message, message_placeholder, signed_at)->body ==
         "[" + once + ", " + once + "]");
+}
+
+TEST_CASE("webhook request: a notification cannot grow beyond its limit") {
+  const policy rules{{}};
+  auto view = view_with_secret(rules.create_secret().sealed);
+  const std::string control_bytes(300'000, '\x01');
+  view.record.options.format = queue::delivery_format::zaqar;
+  CHECK(request_of(*destination_of(view, {1}, rules), {}, control_bytes, signed_at).ok());
+  view.record.options.post_data = R"(["$zaqar_message$", "$zaqar_message$", "$zaqar_message$"])";
+  CHECK(request_of(*destination_of(view, {1}, rules), {}, control_bytes, signed_at).code() == errc::too_large);
 }
 
 TEST_CASE("webhook request: only 2xx is success, and an error fits the record") {

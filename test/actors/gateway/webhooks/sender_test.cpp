@@ -4,6 +4,7 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <tuple>
 
 namespace burrow::webhooks {
@@ -11,23 +12,30 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// A sender with one subscription, whose delivery queue has messages.
+/// A sender that starts with one subscription. Its delivery queues always have messages.
 struct sender_bench {
   slot_scheduler slots;
-  sender core{{[this] { return slots.acquire(1); }, [this] { std::ignore = slots.release(1); },
-               [this] { std::ignore = slots.withdraw(1); }}};
+  sender core;
+  shared_bytes body; ///< of each message
   clock_reading at{1s, {1'000'000}};
   std::deque<proposal> proposals;
   std::deque<std::uint64_t> requests;
   std::uint64_t last_place = 0;
 
   explicit sender_bench(slot_limits limits = {}, bool ordered = false)
-      : slots(limits) {
-    destination to{.delivery_queue = {"shop", "orders@1"}, .key = "key"};
-    to.view.source = {"shop", "orders"};
+      : slots(limits)
+      , core({[this] { return slots.acquire(1); }, [this](std::size_t count) { slots.charge(1, count); },
+              [this](std::size_t count) { std::ignore = slots.release(1, count); },
+              [this] { std::ignore = slots.withdraw(1); }, limits.per_account}) {
+    subscribe("orders", ordered);
+  }
+
+  void subscribe(const std::string& source, bool ordered = false) {
+    destination to{.delivery_queue = {"shop", source + "@1"}, .key = "key"};
+    to.view.source = {"shop", source};
     to.view.ordered = ordered;
-    core.assign("orders", {std::make_shared<destination>(to)}, at.steady);
-    core.notice("orders@1", true, at.steady);
+    core.assign(source, {std::make_shared<destination>(to)}, at.steady);
+    core.notice(source + "@1", true, at.steady);
     run();
   }
 
@@ -68,7 +76,7 @@ struct sender_bench {
       message.claims = claims;
       message.attributes.group = "g";
     }
-    core.replied({number, queue::reply{reply}, std::vector<shared_bytes>(take.limit)}, at);
+    core.replied({number, queue::reply{reply}, std::vector<shared_bytes>(take.limit, body)}, at);
     run();
     return take.limit;
   }
@@ -154,6 +162,31 @@ TEST_CASE("webhook sender: a take without a reply gives its slot back") {
   std::ignore = b.slots.withdraw(1);
   b.run(10s);
   CHECK(b.slots.acquire(1));
+}
+
+TEST_CASE("webhook sender: receivers that hang leave slots for the account's other subscriptions") {
+  sender_bench b;
+  for (int n = 0; n < 20; ++n) {
+    b.subscribe("hanging" + std::to_string(n));
+    while (b.has<queue::take>()) b.serve_take();
+  }
+  const auto hanging = std::exchange(b.requests, {}).size();
+  CHECK((hanging >= 48 && hanging < 64));
+  b.subscribe("healthy");
+  b.serve_take();
+  for (int n = 0; n < 7; ++n) b.respond(204);
+}
+
+TEST_CASE("webhook sender: large bodies use more slots, and end the claiming ahead") {
+  sender_bench b;
+  b.body = shared_bytes{std::string(std::size_t{4} << 20U, 'x')};
+  for (int n = 0; n < 9; ++n) b.subscribe("large" + std::to_string(n));
+  while (b.has<queue::take>()) b.serve_take();
+  CHECK(b.requests.size() == 4);
+  b.core.assign("orders", {}, b.at.steady);
+  b.subscribe("small");
+  for (int n = 0; n < 20 && !b.has<queue::take>(); ++n) b.respond(204);
+  CHECK(b.serve_take() == 1);
 }
 
 TEST_CASE("webhook slots: an account cannot exceed its limit or the node's") {
