@@ -163,7 +163,7 @@ checked<queue::subscription_options> with_changes(queue::subscription_options st
   return stored;
 }
 
-std::string subscription_object(const queue::subscription_view& view, instant now) {
+std::string subscription_object(const queue::subscription_view& view, instant now, bool with_options) {
   const auto& record = view.record;
   const auto ttl_s = std::chrono::duration_cast<std::chrono::seconds>(record.ttl).count();
   std::string out = "{\"id\": ";
@@ -172,7 +172,7 @@ std::string subscription_object(const queue::subscription_view& view, instant no
   json_string(out.append(", \"subscriber\": "), subscriber_of(record.options));
   append_number(out.append(", \"ttl\": "), ttl_s == 0 ? limits::ttl_s_max : ttl_s);
   append_number(out.append(", \"age\": "), seconds_between(record.created, now));
-  out.append(", \"options\": ").append(shown_options(record.options));
+  out.append(", \"options\": ").append(with_options ? shown_options(record.options) : "{}");
   return out + ", \"confirmed\": " + (record.confirmed ? "true}" : "false}");
 }
 

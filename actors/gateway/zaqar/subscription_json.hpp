@@ -24,6 +24,7 @@ struct subscription_body {
 [[nodiscard]] checked<queue::subscription_options>
 with_changes(queue::subscription_options stored, const subscription_body& body, std::string_view queue_policy);
 
-[[nodiscard]] std::string subscription_object(const queue::subscription_view& view, instant now);
+[[nodiscard]] std::string subscription_object(const queue::subscription_view& view, instant now,
+                                              bool with_options = true);
 
 } // namespace burrow::zaqar

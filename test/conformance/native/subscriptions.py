@@ -180,7 +180,11 @@ def webhook(_):
         eq(subscribe(t, t.a + '/imported', url=receiver.url('/own'), secret=own)[0]['secret'], own)
         t.put(t.a + '/imported/m')
         that(receiver.wait(1, '/own')[0].is_signed_by(own), 'the given secret signs')
-        eq(want(t.post(path + '/~rotate', {'secret': own}), 200).json()['secret'], own)
+        for _ in range(2):
+            eq(want(t.post(path + '/~rotate', {'secret': own}), 200).json()['secret'], own)
+        t.put(t.q + '/o', b'd')
+        request = receiver.wait(2, '/second')[1]
+        that(request.is_signed_by(own) and request.is_signed_by(rotated['secret']), 'a repeated rotation keeps both secrets')
         bad_webhooks(t, receiver, path)
 
 

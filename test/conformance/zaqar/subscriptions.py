@@ -134,3 +134,21 @@ def a_presigned_url_reaches_no_other_queue(z):
     z.call(403, 'POST', ALL, {'subscriber': 'queue:a'}, **signed)
     z.call(403, 'PATCH', path, {'subscriber': 'queue:a'}, **signed)
     z.call(204, 'PATCH', path, {'ttl': 60}, **signed)
+
+
+@check
+def a_presigned_url_gets_no_stored_credential(z):
+    with Receiver() as receiver:
+        headers = {'Authorization': 'Bearer private'}
+        path = z.subscribe(receiver.url('/own'), options={'post_headers': headers, 'post_data': 'private'})
+        native = z.native(201, 'POST', 'q/~subscriptions', {'url': receiver.url('/private'), 'headers': headers}).json()['id']
+        signed = z.share(paths=['subscriptions'], methods=['GET', 'POST', 'PATCH', 'PUT', 'DELETE'])
+        eq([(one['id'], one['options']) for one in z.get(ALL, **signed)['subscriptions']], [(id_in(path), {})])
+        z.call(403, 'PATCH', path, {'subscriber': receiver.url('/other')}, **signed)
+        for status, method, end, body in ((404, 'GET', '', None), (404, 'PATCH', '', {'ttl': 60}), (204, 'DELETE', '', None),
+                                          (404, 'PATCH', '', {'options': {}}), (404, 'PUT', '/confirm', {'confirmed': True})):
+            z.call(status, method, f'{ALL}/{native}{end}', body, **signed)
+        z.call(204, 'DELETE', path, **signed)
+        added = z.call(201, 'POST', ALL, {'subscriber': receiver.url('/new')}, **signed).json()['subscription_id']
+        eq(ids(z), [native, added])
+        z.call(204, 'DELETE', Q)

@@ -89,7 +89,13 @@ command_or_problem command_after_read(const subscription_rules& rules, subscript
     if (read.record.options.url.empty()) return queue_target_has_no_secret();
     auto command = rules.change(context.id);
     command.secret_overlap = webhooks::rotation_overlap;
-    return with_new_secret(rules, context, std::move(command));
+    auto rotation = with_new_secret(rules, context, std::move(command));
+    // A repeated request must not displace the previous secret. Sealing the same secret again gives other bytes.
+    if (auto* const next = std::get_if<queue::subscribe>(&rotation)) {
+      const auto& current = read.record.secret;
+      if (rules.policy->open_secret(next->secret.value()) == rules.policy->open_secret(current)) next->secret = current;
+    }
+    return rotation;
   }
   auto options = read.record.options;
   if (auto why = apply_checked(rules, context, options, &read.record.options)) return std::move(*why);

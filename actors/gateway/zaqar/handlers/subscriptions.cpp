@@ -22,33 +22,50 @@ refusal refusal_of_reply(const request& r, const queue::subscription_reply& repl
   return refusal_of(why);
 }
 
-/// An empty `id` reads all. `then` gets the subscriptions_answer.
+/// The holder of a pre-signed URL has no key, and the key that created it may be confined to some queues. So it sees
+/// only the subscriptions of this API, without their options, and it reaches no other queue.
+bool uses_signed_url(const request& r) { return has_header(r.http, "url-signature"); }
+
+/// An empty `id` reads all that the request may see. `then` gets the subscriptions_answer.
 template <class Then>
 step read_subscriptions(const request& r, std::string_view id, Then then) {
   auto what = std::make_shared<operation>();
   what->queue = r.ref();
   what->what = queue::list_subscriptions{std::string{id}};
-  return {std::move(what), [next = std::move(then)](const operation_result& outcome) -> step {
-            if (const auto* const found = subscriptions_in(outcome)) return next(*found);
-            return refusal_of(outcome.failed() != nullptr ? *outcome.failed() : error{errc::corrupt});
+  return {std::move(what), [&r, next = std::move(then)](const operation_result& outcome) -> step {
+            const auto* const found = subscriptions_in(outcome);
+            if (found == nullptr) return refusal_of(outcome.failed() ? *outcome.failed() : error{errc::corrupt});
+            if (!uses_signed_url(r)) return next(*found);
+            auto visible = *found;
+            std::erase_if(visible.items, [](const queue::subscription_view& one) {
+              return one.record.options.format != queue::delivery_format::zaqar;
+            });
+            return next(visible);
           }};
 }
 
-/// The key that created a pre-signed URL may be confined to some queues, so the URL must reach no other queue.
-bool reaches_other_queues(const request& r) { return !has_header(r.http, "url-signature"); }
+/// Returns `change`, or `absent` if the path names a subscription that the request may not see.
+step if_visible(const request& r, step change, step absent) {
+  if (!is_subscription_id(r.id)) return absent;
+  if (!uses_signed_url(r)) return change;
+  return read_subscriptions(r, r.id, [change, absent](const queue::subscriptions_answer& found) {
+    return found.items.empty() ? absent : change;
+  });
+}
 
 std::string shown_subscription(const request& r, queue::subscription_view view, instant now) {
   auto& target = view.record.options.queue;
-  if (!target.empty() && !reaches_other_queues(r)) target = "~hidden";
-  return subscription_object(view, now);
+  if (!target.empty() && uses_signed_url(r)) target = "~hidden";
+  return subscription_object(view, now, !uses_signed_url(r));
 }
 
 /// `stored` is null for a new subscription.
 checked<queue::subscription_options> options_for(const request& r, const subscription_body& body,
                                                  const queue::subscription_options* stored,
                                                  const queue::settings& settings) {
-  if (body.subscriber && body.subscriber->starts_with(queue_scheme) && !reaches_other_queues(r))
-    return refusal{403, "403 Forbidden", "A pre-signed URL cannot subscribe another queue."};
+  // A new subscriber would get the stored headers and the backlog.
+  if (uses_signed_url(r) && body.subscriber && (stored != nullptr || body.subscriber->starts_with(queue_scheme)))
+    return refusal{403, "403 Forbidden", "A pre-signed URL cannot change a subscriber, or subscribe a queue."};
   auto of_queue = metadata_of(settings);
   auto wanted =
       with_changes(stored != nullptr ? *stored : queue::subscription_options{.format = queue::delivery_format::zaqar},
@@ -81,9 +98,9 @@ step respond_to_change(const request& r, const queue::subscription_reply& reply)
 }
 
 step change_and_respond(const request& r, queue::subscribe command) {
-  return perform<queue::subscription_reply>(r.ref(), std::move(command), [&r](const queue::subscription_reply& reply) {
-    return respond_to_change(r, reply);
-  });
+  const auto respond = [&r](const queue::subscription_reply& reply) { return respond_to_change(r, reply); };
+  return if_visible(r, perform<queue::subscription_reply>(r.ref(), std::move(command), respond),
+                    no_such_subscription());
 }
 
 /// A PATCH of the subscriber or the options.
@@ -180,19 +197,18 @@ step confirm_subscription(request& r) {
   if (const auto* const why = std::get_if<refusal>(&document)) return *why;
   const auto confirmed = std::get<json_fields>(document)["confirmed"];
   if (confirmed != "true" && confirmed != "false") return invalid_request("The 'confirmed' should be boolean.");
-  if (!is_subscription_id(r.id)) return no_such_subscription();
   auto command = r.with.subscriptions.change(std::string{r.id});
   command.confirmed = confirmed == "true";
   return change_and_respond(r, std::move(command));
 }
 
 step delete_subscription(request& r) {
-  if (!is_subscription_id(r.id)) return empty_response();
-  return perform<queue::subscription_reply>(
+  auto deletion = perform<queue::subscription_reply>(
       r.ref(), subscription_deletion(std::string{r.id}), [&r](const queue::subscription_reply& reply) -> step {
         if (reply.problem == errc::ok || reply.problem == errc::subscription_not_found) return empty_response();
         return refusal_of_reply(r, reply);
       });
+  return if_visible(r, std::move(deletion), empty_response());
 }
 
 step purge_subscriptions(const request& r, step (*then)(const request&)) {
