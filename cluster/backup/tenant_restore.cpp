@@ -16,8 +16,7 @@ constexpr int sends_max = 120;
 errc problem_in(const result<queue::reply>& reply) {
   if (!reply) return reply.code();
   if (const auto* const configured = std::get_if<queue::settings_reply>(&*reply)) return configured->problem;
-  if (const auto* const subscribed = std::get_if<queue::subscription_reply>(&*reply))
-    return subscribed->problem == errc::subscription_exists ? errc::ok : subscribed->problem; // from an earlier run
+  if (const auto* const subscribed = std::get_if<queue::subscription_reply>(&*reply)) return subscribed->problem;
   const auto* const arrived = std::get_if<queue::arrive_reply>(&*reply);
   if (arrived == nullptr) return errc::busy;
   const auto failed = std::ranges::find_if(arrived->items, [](errc item) { return item != errc::ok; });
@@ -114,10 +113,21 @@ class tenant_sender {
     [[nodiscard]] std::string delivery_queue() const { return queue::delivery_queue_name(source, command.id); }
   };
 
-  result<void> subscribe(const planned_subscription& planned, queue::settings settings) {
+  result<void> subscribe(planned_subscription& planned, queue::settings settings) {
     if (planned.has_expired) return {};
     const auto shard = shard_of(planned.source);
-    if (auto sent = send({shard, {{options_.as, planned.source}, {}, planned.command}}); !sent) return sent;
+    const queue_ref source{options_.as, planned.source};
+    const auto created = exchange({shard, {source, {}, planned.command}});
+    if (!created) return created.error();
+    const errc problem = problem_in(created);
+    // The account still has one with this target or id, or an earlier run created it. That one gets the backlog.
+    if (problem == errc::subscription_exists || problem == errc::already_exists) {
+      if (const auto& same = std::get<queue::subscription_reply>(*created).item) planned.command.id = same->record.id;
+      const queue::subscribe pause{.action = queue::subscribe_action::change, .id = planned.command.id, .paused = true};
+      if (auto sent = send({shard, {source, {}, pause}}); !sent) return sent;
+    } else if (problem != errc::ok) {
+      return refusal(shard, problem);
+    }
     queue::configure command;
     command.action = queue::configure_action::merge;
     command.to.named = queue::bit_of(queue::setting::default_ttl) | queue::bit_of(queue::setting::max_claimed);
@@ -152,16 +162,31 @@ class tenant_sender {
     return is_due_to_move || !message.is_gone(now);
   }
 
-  result<void> send(const shard_command& command) {
+  static error refusal(shard_id shard, errc problem) {
+    return {errc::unavailable, about(shard) + "the restore was refused (" + std::string(to_string(problem)) +
+                                   "); repeat the command to continue"};
+  }
+
+  /// Sends it until the shard gives a final reply, which may be a refusal.
+  result<queue::reply> exchange(const shard_command& command) {
     errc problem = errc::ok;
     for (int sends = 0; sends < sends_max; ++sends) {
-      problem = problem_in(cluster_.propose({command}).front());
-      if (problem == errc::ok) return {};
-      if (!is_temporary(problem)) break;
-      if (auto waited = cluster_.pause(resend_pause); !waited) return waited;
+      auto reply = std::move(cluster_.propose({command}).front());
+      problem = problem_in(reply);
+      if (!is_temporary(problem)) {
+        if (reply) return reply;
+        break;
+      }
+      if (auto waited = cluster_.pause(resend_pause); !waited) return waited.error();
     }
-    return error{errc::unavailable, about(command.shard) + "the restore was refused (" +
-                                        std::string(to_string(problem)) + "); repeat the command to continue"};
+    return refusal(command.shard, problem);
+  }
+
+  result<void> send(const shard_command& command) {
+    const auto reply = exchange(command);
+    if (!reply) return reply.error();
+    const errc problem = problem_in(reply);
+    return problem == errc::ok ? result<void>{} : refusal(command.shard, problem);
   }
 
   cluster_access& cluster_;

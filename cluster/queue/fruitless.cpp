@@ -5,6 +5,7 @@
 #include "cluster/queue/machine.hpp"
 #include "cluster/queue/quota.hpp"
 #include "cluster/queue/settings_guard.hpp"
+#include "cluster/queue/subscriptions/lifecycle.hpp"
 #include "cluster/queue/sweep.hpp"
 #include "cluster/queue/work_bound.hpp"
 
@@ -102,6 +103,11 @@ answer_if_idle try_it(work& w, queue_state& q, const configure& what) {
   const bool is_refused = made.problem != errc::ok && made.problem != errc::busy;
   const bool idle = is_refused || (had_none && what.action == configure_action::forget);
   return idle ? answer_if_idle{std::move(made)} : std::nullopt;
+}
+
+answer_if_idle try_it(work& w, queue_state& q, const subscribe& what) {
+  auto made = run(w, q, what);
+  return made.problem != errc::ok ? answer_if_idle{std::move(made)} : std::nullopt;
 }
 
 answer_if_idle refused(task_reply made) {

@@ -10,6 +10,7 @@
 #include "cluster/queue/retries/retry_cache.hpp"
 #include "cluster/queue/settings_guard.hpp"
 #include "cluster/queue/shares.hpp"
+#include "cluster/queue/subscriptions/copies.hpp"
 #include "cluster/queue/subscriptions/lifecycle.hpp"
 #include "cluster/queue/sweep.hpp"
 #include "cluster/queue/version.hpp"
@@ -144,6 +145,14 @@ void ask_for_names(work& w, const arrive& what) {
   }
 }
 
+void ask_for_destinations(work& w, const queue_state& source, const insert& what) {
+  for (const queue_state* const delivery : open_delivery_queues(w, source)) {
+    const auto& target = delivery->record.fanout.target;
+    const bool is_local = target && target->shard == w.shard();
+    ask_for_groups(w, is_local ? w.open({source.ref.tenant, target->queue}) : *delivery, what);
+  }
+}
+
 void ask_for_names(work& w, const entry_command& entry) {
   struct line {
     queue_state* of = nullptr;
@@ -155,7 +164,10 @@ void ask_for_names(work& w, const entry_command& entry) {
     ask_ahead(w, c);
     if (!names_queue(c) || !is_name(c.queue.tenant) || !is_name(c.queue.queue)) continue;
     queue_state& q = w.open(c.queue);
-    if (const auto* i = std::get_if<insert>(&c.what)) ask_ahead(w, q, *i);
+    if (const auto* i = std::get_if<insert>(&c.what)) {
+      ask_ahead(w, q, *i);
+      ask_for_destinations(w, q, *i);
+    }
     if (const auto* t = std::get_if<take>(&c.what)) ask_ahead(w, q, *t);
     if (!q.exists()) continue;
     std::vector<place> places;
@@ -203,6 +215,13 @@ void want(const left& what, std::set<std::string>& wanted) {
   for (const auto& number : what.numbers) wanted.insert(key::leaving(what.to, number));
 }
 
+/// A batch whose copies are too many for an entry gets one of its own, with room for them. Otherwise a queue with ten
+/// subscriptions could never take a full batch, even on an idle node.
+std::size_t extra_work_for_copies(const entry_command& entry) {
+  const auto* const batch = entry.commands.size() == 1 ? std::get_if<insert>(&entry.commands.front().what) : nullptr;
+  return batch == nullptr ? 0 : std::min(batch->items.size(), limits::batch_entries_max) * batch->copies;
+}
+
 std::vector<load_request> missing_of(work& w, const entry_command& entry, const apply_meta& meta, view& state) {
   auto missing = std::move(w.state().missing());
   work again(meta, state, 0);
@@ -223,7 +242,7 @@ outcome apply(const apply_meta& meta, const entry_command& entry, view& state) {
 
 outcome apply_within(std::size_t messages_max, const apply_meta& meta, const entry_command& entry, view& state) {
   outcome out;
-  work w(meta, state, messages_max);
+  work w(meta, state, messages_max + extra_work_for_copies(entry));
   work_off_shard(w, due_within(messages_max));
   out.replies.reserve(entry.commands.size());
   entry_shares shares(entry);

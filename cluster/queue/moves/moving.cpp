@@ -300,6 +300,7 @@ void advance_lines(work& w, std::size_t messages_max) {
   const std::string first = key::line_of(w.shard_state().turn);
   // Once around, from the queue whose turn it is.
   std::string from = first, to = end;
+  bool keeps_turn = false; // forward_backlog() passes it on
   for (bool around = false;;) {
     const auto page = w.state().scan({.from = from, .to = to, .order = direction::ascending, .items_max = page_keys});
     if (!w.ok()) return;
@@ -309,10 +310,12 @@ void advance_lines(work& w, std::size_t messages_max) {
       if (!w.ok()) return;
       // Looking costs one, or a million lines that cannot move would be without a bound.
       const bool may = w.budget() > floor && w.spend();
-      const bool done = may && (q.record.fanout.target ? forward_backlog : advance_line)(w, q, floor);
+      const bool forwards = may && q.record.fanout.target;
+      keeps_turn = keeps_turn || forwards;
+      const bool done = may && (forwards ? forward_backlog : advance_line)(w, q, floor);
       if (!w.ok()) return;
       if (!done) {
-        w.edit_shard().turn = {key::last_number(key)};
+        if (!forwards) w.edit_shard().turn = {key::last_number(key)};
         return;
       }
     }
@@ -323,7 +326,7 @@ void advance_lines(work& w, std::size_t messages_max) {
     from = std::string(1, key::line_family);
   }
   w.edit_shard().line_moves = false;
-  w.edit_shard().turn = {};
+  if (!keeps_turn) w.edit_shard().turn = {};
 }
 
 // ---- commands -------------------------------------------------------------------------------------------------------

@@ -11,6 +11,10 @@ std::size_t work_of(const take& command) {
 }
 
 std::size_t work_of(const insert& command) { return command.items.size() * (1 + std::size_t{command.copies}); }
+std::size_t work_of(const subscribe& command) {
+  // These read all subscriptions of the queue.
+  return command.options || command.action == subscribe_action::erase_all ? subscriptions_per_queue_max : 1;
+}
 std::size_t work_of(const renew&) { return named_claim_messages_max; }
 std::size_t work_of(const unclaim& command) { return command.places.size(); }
 std::size_t work_of(const redrive& command) { return 1 + command.ids.size(); }

@@ -58,6 +58,7 @@ inline constexpr auto whole_entry = [](const auto&) -> std::size_t { return limi
 inline constexpr auto per_item = [](const auto& command) -> std::size_t { return command.items.size(); };
 inline constexpr auto per_target = [](const auto& command) -> std::size_t { return command.targets.size(); };
 [[nodiscard]] std::size_t work_of(const insert& command);
+[[nodiscard]] std::size_t work_of(const subscribe& command);
 [[nodiscard]] std::size_t work_of(const take& command);
 [[nodiscard]] std::size_t work_of(const renew& command);
 [[nodiscard]] std::size_t work_of(const unclaim& command);
@@ -86,7 +87,7 @@ BURROW_OPERATION(renew,         writes, on_queue,   refused_last,  deduplicated,
 BURROW_OPERATION(purge,         writes, on_queue,   refused_next,  deduplicated, no_growth, one_message, version_of);
 BURROW_OPERATION(unclaim,       writes, on_queue,   refused_last,  deduplicated, no_growth, work_of,     any_version);
 BURROW_OPERATION(configure,     writes, on_queue,   refused_next,  deduplicated, no_growth, one_message, version_of);
-BURROW_OPERATION(subscribe,     writes, on_queue,   refused_next,  deduplicated, no_growth, one_message, version_of);
+BURROW_OPERATION(subscribe,     writes, on_queue,   refused_next,  deduplicated, no_growth, work_of,     version_of);
 BURROW_OPERATION(redrive,       writes, on_queue,   refused_first, deduplicated, grows,     work_of,     any_version);
 BURROW_OPERATION(cancel_task,   writes, on_queue,   refused_next,  deduplicated, no_growth, one_message, any_version);
 BURROW_OPERATION(redrive_step,  writes, on_queue,   refused_next,  runs_again,   no_growth, whole_entry, any_version);

@@ -11,7 +11,11 @@
 namespace burrow::queue {
 namespace {
 
-/// A new message with the body, the attributes and the remaining delay of the original.
+/// Copies leave the rest of a shard's open moves to dead letters and redrives.
+constexpr std::uint64_t moving_copies_max = limits::moves_open_max / 4 * 3;
+
+/// A new message with the body, the attributes and the remaining delay of the original. Its ttl starts
+/// when that delay ends, or a long delay would outlast it.
 message copy_of(const work& w, const message& original) {
   message copy;
   copy.body = original.body;
@@ -19,13 +23,14 @@ message copy_of(const work& w, const message& original) {
   copy.created = w.now();
   copy.dead_letter = original.dead_letter;
   copy.ttl_from = ttl_source::queue;
-  if (!original.claimed && original.hidden_until > w.now()) copy.hidden_until = original.hidden_until;
+  if (!original.claimed && original.hidden_until > w.now())
+    copy.ttl_restarted = copy.hidden_until = original.hidden_until;
   return copy;
 }
 
 held append_copy(work& w, queue_state& q, message copy, std::int64_t fallback_ttl_s) {
   const duration ttl = retention_of(q.record.rules, std::chrono::seconds(fallback_ttl_s));
-  copy.expires = ttl.count() == 0 ? no_instant : w.now() + ttl;
+  copy.expires = ttl.count() == 0 ? no_instant : copy.ttl_start() + ttl;
   ++q.did.inserted;
   held made;
   // append() reads nothing, but can be refused where names look like ids.
@@ -41,7 +46,8 @@ held append_copy(work& w, queue_state& q, message copy, std::int64_t fallback_tt
 
 bool can_forward(work& w, const queue_record& r) {
   const auto& target = r.fanout.target;
-  return target && !r.rules.pause_take.value_or(false) && (target->shard == w.shard() || has_room(w, target->shard));
+  if (!target || r.rules.pause_take.value_or(false)) return false;
+  return target->shard == w.shard() || (w.shard_state().moving < moving_copies_max && has_room(w, target->shard));
 }
 
 void append_to_local_target(work& w, const queue_state& q, const message& original) {
@@ -62,6 +68,7 @@ void forward_copy(work& w, queue_state& q, const held& h) {
   moved.what = copy_of(w, h.item());
   moved.what.id = h.item().id;
   moved.delayed_until = moved.what.hidden_until;
+  moved.keeps_ttl_start = moved.delayed_until != no_instant;
   restart_ttl(moved, std::chrono::seconds(target.fallback_ttl_s));
   static_cast<void>(move_on(w, q, h, std::move(moved), target.shard, {}));
 }
@@ -97,11 +104,13 @@ void make_copies(work& w, const std::vector<queue_state*>& delivery_queues, cons
 bool forward_backlog(work& w, queue_state& q, std::size_t floor) {
   queue_record& r = q.record;
   walk oldest(w, q, {.match_hidden = true, .page = 64});
+  if (q.exists() && can_forward(w, r)) w.edit_shard().turn = r.number;
   while (q.exists() && can_forward(w, r) && w.ok()) {
     if (w.budget() <= floor) return false;
     const auto h = oldest.next();
     if (!h) return w.ok() && !oldest.stopped();
     forward_copy(w, q, *h);
+    w.edit_shard().turn = {r.number.value + 1}; // the other queues come first next time
     // Nothing is left below, so the next walk need not pass deleted keys.
     r.first = {h->item().place.value + 1};
     r.head = std::min(std::max(r.head, r.first), r.tail);

@@ -10,6 +10,15 @@ namespace {
 
 constexpr std::size_t command_overhead_bytes = 256;
 
+std::size_t text_bytes_of(const queue::subscribe& what) {
+  std::size_t total = (what.secret ? what.secret->size() : 0) + (what.attempt ? what.attempt->error.size() : 0);
+  if (!what.options) return total;
+  const auto& options = *what.options;
+  for (const auto& [name, value] : options.headers) total += name.size() + value.size();
+  return total + options.url.size() + options.dialect_options.size() +
+         (options.post_data ? options.post_data->size() : 0);
+}
+
 std::size_t size_of(const proposal& p) {
   std::size_t total = command_overhead_bytes;
   for (const auto& b : p.bodies) total += b.size();
@@ -18,6 +27,7 @@ std::size_t size_of(const proposal& p) {
     for (const auto& [name, value] : configure->to.values.properties) total += name.size() + value.size();
     for (const auto& name : configure->to.labels_erased) total += name.size();
   }
+  if (const auto* const subscribe = std::get_if<queue::subscribe>(&p.what.what)) total += text_bytes_of(*subscribe);
   return total;
 }
 

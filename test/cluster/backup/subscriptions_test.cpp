@@ -75,4 +75,26 @@ TEST_CASE_FIXTURE(subscribed_cluster, "a restored tenant has its subscriptions p
   }
 }
 
+TEST_CASE_FIXTURE(subscribed_cluster, "a restore in place pauses the subscriptions that the tenant still has") {
+  const auto id_of = [](const queue_ref& delivery) { return delivery.queue.substr(delivery.queue.find('@') + 1); };
+  const auto run = [&](const queue::subscribe& what) { cluster.run(direct_cluster::source, {orders, {}, what}); };
+  const auto same = subscribe("same"), changed = subscribe("changed"), replaced = subscribe("replaced");
+  cluster.insert(orders, "owed");
+  const auto backup = cluster.back_up();
+  for (const auto& name : {orders, same, changed}) cluster.run(direct_cluster::source, {name, {}, queue::purge{}});
+  run({.action = queue::subscribe_action::change,
+       .id = id_of(changed),
+       .options = queue::subscription_options{.url = "elsewhere"}});
+  run({.action = queue::subscribe_action::erase, .id = id_of(replaced)});
+  run({.id = placement::colocated_id(orders, orders.queue + '@', {2, 0}, direct_cluster::routing).text26(),
+       .options = queue::subscription_options{.url = "replaced"}});
+  REQUIRE(restore_as(backup, orders.tenant, 1).ok());
+  const auto listed = std::get<queue::subscriptions_answer>(cluster.ask({orders, queue::list_subscriptions{}}).first);
+  REQUIRE(listed.items.size() == 3);
+  for (const auto& one : listed.items) {
+    CHECK(one.paused);
+    CHECK(one.visible == 1);
+  }
+}
+
 } // namespace burrow::test

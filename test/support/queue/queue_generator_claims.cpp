@@ -1,5 +1,7 @@
 #include "test/support/queue/queue_generator_claims.hpp"
 
+#include "cluster/queue/version.hpp"
+
 namespace burrow::test {
 
 void use_named_claims(queue::command& c, const queue_model& model, random& chance) {

@@ -1,8 +1,26 @@
 // What an insert copies, how the copies share its body, and how they reach a target queue.
 #include "cluster/queue/shares.hpp"
+#include "cluster/replica/admission/admission.hpp"
 #include "test/cluster/queue/subscriptions/subscriptions_fixture.hpp"
 
 namespace burrow::test {
+namespace {
+
+constexpr std::uint64_t room_for_copies = limits::moves_open_max / 4 * 3;
+
+/// How often an entry is abandoned if nothing is in memory.
+int rounds_of_loading(subscriptions_fixture& f, const queue::action& what) {
+  f.state.is_cold = [] { return true; };
+  int rounds = 0;
+  for (; rounds < 100; ++rounds) {
+    const auto missing = queue::apply({f.shard, {f.index + 1}, f.now}, {{{f.ref, {}, what}}}, f.state).missing;
+    if (missing.empty()) break;
+    f.state.load(missing);
+  }
+  return rounds;
+}
+
+} // namespace
 
 TEST_CASE_FIXTURE(subscriptions_fixture, "each subscription gets a copy, and the last holder takes the body") {
   add(url_subscription(1));
@@ -127,15 +145,15 @@ TEST_CASE_FIXTURE(subscriptions_fixture, "a paused subscription keeps its copies
 
 TEST_CASE_FIXTURE(subscriptions_fixture, "without room to move a subscription's copies wait and inserts go on") {
   add(queue_subscription(1, "away", far));
-  put_many(limits::moves_open_max + 100);
+  put_many(room_for_copies + 100);
   work_off();
   CHECK(!queue::pending(state).sweeping);
-  CHECK(stats().visible == limits::moves_open_max + 100);
+  CHECK(stats().visible == room_for_copies + 100);
   CHECK(stats_of(delivery(1)).visible == 100);
   CHECK(check() == "");
   have_left(256);
   CHECK(stats_of(delivery(1)).visible == 0);
-  CHECK(stats_of(delivery(1)).moving == limits::moves_open_max - 156);
+  CHECK(stats_of(delivery(1)).moving == room_for_copies - 156);
   CHECK(check() == "");
 }
 
@@ -166,14 +184,66 @@ TEST_CASE_FIXTURE(subscriptions_fixture, "the counts of a subscription's shared 
   queue::take all;
   all.action = queue::take_action::remove;
   all.limit = 200;
-  state.is_cold = [] { return true; };
-  int rounds = 0;
-  for (; rounds < 100; ++rounds) {
-    const auto missing = queue::apply({shard, {index + 1}, now}, {{{ref, {}, all}}}, state).missing;
-    if (missing.empty()) break;
-    state.load(missing);
+  CHECK(rounds_of_loading(*this, all) < 10);
+}
+
+TEST_CASE_FIXTURE(subscriptions_fixture, "the targets of all subscriptions are loaded in one round") {
+  for (std::uint64_t n = 0; n < 40; ++n) add(queue_subscription(n, "near " + std::to_string(n), here));
+  CHECK(rounds_of_loading(*this, items(1)) < 8);
+}
+
+TEST_CASE_FIXTURE(subscriptions_fixture, "a full batch that announces its subscriptions is stored whole") {
+  for (std::uint64_t n = 0; n < queue::subscriptions_per_queue_max; ++n)
+    add(n % 2 == 0 ? url_subscription(n) : queue_subscription(n, "away " + std::to_string(n), far));
+  auto what = items(limits::batch_entries_max, {}, 1s);
+  what.copies = queue::subscriptions_per_queue_max;
+  CHECK(put(what).items.back().problem == errc::ok);
+  CHECK(check() == "");
+}
+
+TEST_CASE_FIXTURE(subscriptions_fixture, "the ttl of a subscription's copy starts when its delay ends") {
+  add(url_subscription(1));
+  auto to_queue = queue_subscription(2, "near", here);
+  to_queue.fallback.ttl = 1h;
+  add(to_queue);
+  to_queue.id = subscription_id(3);
+  to_queue.options = queue::subscription_options{.queue = "away", .shard = far};
+  add(to_queue);
+  put(items(1, {}, 24h * 7));
+  run({{{}, {}, queue::arrive{far, {}, leaving().items}}}); // this shard stands in for the other one
+  pass(24h * 7);
+  CHECK(list_of(delivery(1)).size() == 1);
+  CHECK(list_of("near").at(0).expires == now + 1h);
+  CHECK(list_of("away").at(0).expires == now + 1h);
+}
+
+TEST_CASE_FIXTURE(subscriptions_fixture, "subscriptions that wait for room take turns and leave room for others") {
+  add(queue_subscription(1, "away", far));
+  put_many(room_for_copies + 1000);
+  ref.queue = "two";
+  add(queue_subscription(1, "away", far));
+  put_many(100);
+  for (int n = 0; n < 2; ++n) {
+    have_left(256);
+    work_off();
   }
-  CHECK(rounds < 10);
+  CHECK(stats_of(delivery(1)).visible == 0);
+  CHECK(queue::pending(state).moving == room_for_copies);
+  CHECK(check() == "");
+}
+
+TEST_CASE("large subscription commands are not joined beyond the size of an entry") {
+  auto options = admission_options::standard();
+  options.entry_work_max = 1'000'000;
+  admission line(options);
+  auto what = url_subscription(1);
+  what.options->dialect_options.resize(queue::dialect_options_bytes_max);
+  for (std::uint64_t n = 0; n < 100; ++n) {
+    proposal one{{n}, {{"ann", "one"}, {}, what}, {}};
+    REQUIRE(line.add(one).ok());
+  }
+  CHECK(line.take_entry().size() <= limits::entry_joined_bytes_max / queue::dialect_options_bytes_max);
+  CHECK(queue::share_of({{}, {}, what}) == queue::subscriptions_per_queue_max);
 }
 
 } // namespace burrow::test

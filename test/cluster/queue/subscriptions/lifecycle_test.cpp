@@ -9,6 +9,7 @@ TEST_CASE_FIXTURE(subscriptions_fixture, "a queue has one subscription per targe
   CHECK(changes_reported() == 1);
   auto again = url_subscription(1);
   again.id = subscription_id(2);
+  CHECK(queue::fruitless({shard, {index + 1}, now}, {ref, {}, again}, state).has_value());
   const auto reply = submit(again);
   CHECK(reply.problem == errc::subscription_exists);
   CHECK(reply.item.value().record.id == subscription_id(1));
