@@ -48,6 +48,8 @@ std::string explain(const http_reply& reply) {
   text = one_line(text, 400);
   // We ask only for what there is: this is a listener for clients, or no Burrow.
   if (problem.value("type", "") == "/problems/not-found") text += " Use the admin port: --endpoint http://HOST:PORT";
+  if (problem.value("type", "") == "/problems/subscription-exists")
+    text += fmt::format(" Its id is {}.", one_line(text_of(problem, "id"), 40));
   if (const auto after = reply.field("retry-after"); !after.empty()) text += fmt::format(" Try again in {} s.", after);
   if (reply.status == 401) text += key_hint();
   if (reply.status == 504) text += " The request may have taken effect; check before you retry.";

@@ -75,7 +75,7 @@ def operate(node, receiver, hook):
     request, = receiver.wait(1, '/erp')
     checks.check('resume delivers the backlog', (request.body, request.headers['authorization']) == (b'first', CREDENTIAL))
     wait(lambda: shown(node, hook)['last_attempt'], 'the last attempt')
-    checks.check('show has the last status', 'last attempt    20' in run(node, 'subscription', 'show', *name))
+    checks.check('show has the last status', 'Z: 204\n' in run(node, 'subscription', 'show', *name))
 
     path = node.scratch + '/hook.secret'
     rotated = subscription(node, 'rotate', *name, '--out', path)
@@ -119,7 +119,9 @@ def mistakes(node, receiver, hook):
             (2, 'header', 'create', 'shop/x', '--url', url, '--header', 'A: b\r\nC: d'),
             (2, '--max-attempts must be 1 to 1000', 'create', 'shop/x', '--url', url, '--max-attempts', '0'),
             (2, 'cannot read', 'create', 'shop/x', '--url', url, '--secret-file', node.scratch + '/missing'),
-            (5, 'subscription', 'create', 'shop/orders', '--url', url),
+            (5, hook['id'], 'create', 'shop/orders', '--url', url),
+            (5, 'exists; choose a new file', 'create', 'shop/x', '--url', url, '--out', node.scratch + '/hook.secret'),
+            (2, 'without ACCOUNT/', 'create', 'shop/x', '--queue', 'shop/audit'),
             (2, '--out', 'create', 'shop/x', '--url', url, '--out', node.scratch + '/missing/secret'),
             (2, 'nothing to change', 'set', 'shop/orders', hook['id']),
             (2, 'ID is empty', 'delete', 'shop/orders', '', '--yes'),

@@ -86,6 +86,11 @@ bool add_subscription_secret(const cli_context& context, cli_json& body) {
 
 /// The fields that the flags of `create` and `set` name. The node checks their values.
 std::optional<cli_json> subscription_fields(const cli_context& context) {
+  for (const char* flag : {"queue", "dead-letter"}) {
+    if (context.option(flag).find('/') == std::string::npos) continue;
+    cli_error(exit_usage, fmt::format("--{} must name a queue of the same account, without ACCOUNT/", flag));
+    return std::nullopt;
+  }
   auto body = cli_json::object();
   for (const char* flag : {"url", "queue"})
     if (context.has(flag)) body[flag] = context.option(flag);
@@ -141,6 +146,9 @@ int create_subscription(const cli_context& context) {
   for (const char* flag : {"header", "dead-letter", "max-attempts", "secret-file", "out"})
     if (context.has(flag) && context.has("queue"))
       return cli_error(exit_usage, fmt::format("--{} needs --url; it does not apply to a queue", flag));
+  // The file may hold the only copy of another subscription's secret.
+  if (std::error_code ignored; context.has("out") && std::filesystem::exists(context.option("out"), ignored))
+    return cli_error(exit_refused, fmt::format("--out: {} exists; choose a new file", context.option("out")));
   const auto body = subscription_fields(context);
   return body ? request_subscription(context, "POST", *body) : exit_usage;
 }

@@ -39,7 +39,7 @@ void print_subscription(const cli_json& subscription) {
        fmt::format("{} waiting, {} delayed, {} being sent or retried", human_count(count_in(backlog, "visible")),
                    human_count(count_in(backlog, "delayed")), human_count(count_in(backlog, "claimed"))));
   if (const auto& attempt = subscription.at("last_attempt"); attempt.is_object())
-    line("last attempt", fmt::format("{} at {}", last_attempt_result(subscription), text_of(attempt, "time")));
+    line("last attempt", fmt::format("{}: {}", text_of(attempt, "time"), last_attempt_result(subscription)));
   if (subscription.at("url").is_string()) {
     const bool keeps_failed = subscription.at("dead_letter").is_string();
     line("on failure",
