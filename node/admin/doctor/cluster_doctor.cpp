@@ -76,17 +76,22 @@ private:
     return at == reports_.end() ? "unknown" : name(at->second->leader);
   }
 
+  /// Decommissioning needs a leader of shard 0.
+  [[nodiscard]] std::string advice_if_lost(const std::string& node) const {
+    if (f.whole) return "run burrow node decommission " + node;
+    return "restore a majority first; if too few nodes are left for that, see burrow recover --help";
+  }
+
   void members() {
     const auto before = out.size();
     for (const auto* n : nodes_) {
       const auto up = state_of(n->node);
       if (up == member_state::dead)
-        say(severity::bad, "members", n->name, "the node is down: it does not respond, and other nodes confirm this",
-            fmt::format("start it or check the network; if it is permanently lost, run burrow node decommission {}",
-                        n->name));
+        say(severity::bad, "members", n->name, "the node is down: it does not respond",
+            "start it or check the network; if it is permanently lost, " + advice_if_lost(n->name));
       else if (up == member_state::left)
         say(severity::warn, "members", n->name, "the node was shut down cleanly",
-            fmt::format("start it again; if it will not return, run burrow node decommission {}", n->name));
+            "start it again; if it will not return, " + advice_if_lost(n->name));
       else if (up == member_state::suspect)
         say(severity::warn, "members", n->name, "the node is not responding", "check its load and its network");
       const auto report = std::ranges::find(f.reports, n->node, &node_report::node);

@@ -209,3 +209,15 @@ TEST_CASE("accounts without a tenant are told where there are tenants") {
   CHECK(found[0].object == "bank");
   CHECK(without_tenant(all, {"shop"}).empty());
 }
+
+TEST_CASE("a lost node is decommissioned only while the cluster has a majority") {
+  auto f = healthy_cluster();
+  f.view.seen.at(2).state = member_state::dead;
+  CHECK(of(f, "members").at(0).advice.ends_with("burrow node decommission n3"));
+  f.view.seen.at(1).state = member_state::dead;
+  f.whole = false;
+  f.view.shards.clear();
+  const auto lost = of(f, "members");
+  REQUIRE(lost.size() == 2);
+  for (const auto& one : lost) CHECK(one.advice.ends_with("burrow recover --help"));
+}
