@@ -328,7 +328,8 @@ problem problem_of(const identity::verdict& why, identity::right need) {
             {}};
   case identity::refusal::stale:
     return {problem_type::unavailable,
-            "This node has lost contact with the cluster and cannot verify keys. Retry, or use another node.",
+            "This node has lost contact with the cluster and cannot verify keys. Retry, or use another node. An "
+            "operator can still run burrow on the node itself.",
             {}};
   case identity::refusal::token:
     return {problem_type::unauthorized,
