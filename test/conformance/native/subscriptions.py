@@ -118,8 +118,9 @@ def expiry(t):
 def bad_input(t):
     collection = t.q + '/~subscriptions'
     created, path = subscribe(t, queue='audit')
-    for body in (b'', b'[]', b'{"queue": "a"', b'{"queue": "\xff"}', b'{"queue": "a", "qeue": 1}', b'{"queue": "a"} x'):
+    for body in (b'', b'[]', b'{"queue": "a"', b'{"queue": "\xff"}', b'{"queue": "a"} x'):
         want(t.post(collection, body, JSON), 400, 'invalid-json')
+    that('`qeue`' in want(t.post(collection, {'qeue': 'a'}), 400, 'invalid-json').json()['detail'], 'the field is named')
     want(t.post(collection, b'{"queue": "a"}', {'Content-Type': 'text/plain'}), 415, 'unsupported-media-type')
     want(t.post(collection, {'queue': 'a' * 70000}), 413, 'request-too-large')
     want(t.post(collection + '?pausd=true', {'queue': 'a'}), 400, 'invalid-parameter')

@@ -12,7 +12,15 @@ namespace {
 using field_problem = std::optional<problem>;
 
 problem field_must_be(std::string_view field, const std::string& expected) {
-  return invalid_subscription_field(field, "`" + std::string{field} + "` must be " + expected + ", or null.");
+  return invalid_subscription_field(field, "`" + std::string{field} + "` must be " + expected + ".");
+}
+
+problem unknown_subscription_field(std::string_view name) {
+  constexpr std::size_t quoted_bytes_max = 64;
+  const auto shown = name.size() <= quoted_bytes_max ? "The field `" + std::string{name} + "`" : "A field";
+  return {problem_type::invalid_json,
+          shown + " is unknown. The fields are url, queue, headers, dead_letter, max_attempts, ttl, paused and secret.",
+          {}};
 }
 
 field_problem read_text_field(std::string_view field, std::string_view json, std::optional<std::string>& out) {
@@ -66,11 +74,7 @@ field_problem read_subscription_field(std::string_view name, std::string_view js
   if (name == "max_attempts") return read_attempts_field(json, out);
   if (name == "ttl") return read_ttl_field(json, out);
   if (name == "secret") return read_text_field(name, json, out.secret);
-  if (name != "paused")
-    return problem{problem_type::invalid_json,
-                   "The body has an unknown field. The fields are url, queue, headers, dead_letter, max_attempts, ttl, "
-                   "paused and secret.",
-                   {}};
+  if (name != "paused") return unknown_subscription_field(name);
   if (json != "true" && json != "false" && json != "null") return field_must_be(name, "true or false");
   out.paused = json == "true";
   return std::nullopt;
