@@ -141,7 +141,10 @@ bool step_one(work& w, queue_state& q, task_record& t, const held& h, const std:
     ++t.view.skipped;
     return true;
   }
-  if (t.needs_queue && !far && !w.open(v.to).record.has_settings()) {
+  // If the subscription was deleted, nothing would deliver the message from a new queue of that name.
+  const bool needs_queue =
+      t.needs_queue || (!t.view.to && looks_like_delivery_queue(v.to.queue) && w.version() >= version_subscriptions);
+  if (needs_queue && !far && !w.open(v.to).record.has_settings()) {
     ++t.view.failed;
     t.lacks_queue = true;
     return w.ok();
@@ -153,7 +156,7 @@ bool step_one(work& w, queue_state& q, task_record& t, const held& h, const std:
   moved.what.claims = 0;
   moved.what.dead_letter.reset();
   moved.what.first_claimed = no_instant;
-  moved.needs_queue = t.needs_queue;
+  moved.needs_queue = needs_queue;
   restart_ttl(moved, duration{t.fallback_ttl_ms});
   if (move_on(w, q, h, std::move(moved), v.shard, t.view.id)) ++t.open;
   ++t.view.moved;

@@ -178,6 +178,26 @@ TEST_CASE_FIXTURE(subscriptions_fixture, "a subscription's dead letter keeps its
   CHECK(check() == "");
 }
 
+TEST_CASE_FIXTURE(subscriptions_fixture, "a redrive leaves the dead letters of a deleted subscription where they are") {
+  for (const std::uint64_t n : {1, 2}) {
+    auto what = url_subscription(n);
+    what.options->dead_letter = "failed";
+    add(what);
+  }
+  put(items(1));
+  pass(std::chrono::seconds(limits::default_ttl_s));
+  tick();
+  add(erase_command(1));
+  const auto task = run_in<queue::task_reply>("failed", queue::redrive{}).task;
+  pass(1s);
+  const auto done = run_in<queue::task_reply>("failed", queue::redrive_step{task.id, ~std::uint64_t{0}, {}}).task;
+  CHECK(done.state == queue::task_state::failed);
+  CHECK(done.failed == 1);
+  CHECK(list_of("failed").at(0).dead_letter.value().queue == delivery(1));
+  CHECK(list_of(delivery(2)).size() == 1);
+  CHECK(check() == "");
+}
+
 TEST_CASE_FIXTURE(subscriptions_fixture, "the counts of a subscription's shared bodies are loaded in one round") {
   add(url_subscription(1));
   put_many(200);
