@@ -9,7 +9,7 @@
 namespace burrow::webhooks {
 namespace {
 
-constexpr const char* json_type = "application/json";
+constexpr const char* media_json = "application/json";
 
 std::string storable_error(std::string_view text) {
   std::string out{text.substr(0, queue::attempt_error_bytes_max)};
@@ -115,7 +115,7 @@ result<outbound_request> request_of(const destination& to, const queue::message&
   if (is_wrapped) out.body = zaqar_notification(to, message, body);
   if (const auto fits = check_size(out.body); !fits) return fits.error();
   if (to.mail) { // the relay is the operator's, so it gets none of the tenant's headers
-    out.headers = {{"content-type", json_type}, {"webhook-id", id}};
+    out.headers = {{"content-type", media_json}, {"webhook-id", id}};
     out.body = mail_json(to, *to.mail, out.body);
     return out;
   }
@@ -123,7 +123,7 @@ result<outbound_request> request_of(const destination& to, const queue::message&
   if (is_wrapped) {
     if (options.post_data) out.body = with_message(*options.post_data, out.body);
     if (const auto fits = check_size(out.body); !fits) return fits.error();
-    add_default_header(out, "content-type", json_type);
+    add_default_header(out, "content-type", media_json);
   } else {
     out.body = body;
     add_default_header(out, "content-type", message.attributes.content_type);

@@ -11,7 +11,7 @@
 namespace burrow::webhooks {
 namespace {
 
-constexpr instant signed_at{1'800'000'000'000};
+constexpr instant sent_time{1'800'000'000'000};
 
 queue::subscription_view view_with_secret(const std::string& sealed) {
   queue::subscription_view view{.source = {"shop", "orders"}};
@@ -57,15 +57,15 @@ TEST_CASE("webhook signature: the previous secret signs until its time is up") {
   const auto current = rules.create_secret(), previous = rules.create_secret();
   auto view = view_with_secret(current.sealed);
   view.record.previous_secret = previous.sealed;
-  view.record.previous_secret_expires = signed_at + duration{1};
+  view.record.previous_secret_expires = sent_time + duration{1};
   const auto to = destination_of(view, {1}, rules);
   const queue::message message;
   const auto by = [&](const new_secret& secret) {
     return signature_header(std::vector{parse_secret(secret.text).value_or("")}, message.id.text26(), 1'800'000'000,
                             "x");
   };
-  CHECK(header_in(*request_of(*to, message, "x", signed_at), "webhook-signature") == by(current) + " " + by(previous));
-  CHECK(header_in(*request_of(*to, message, "x", signed_at + duration{1}), "webhook-signature") == by(current));
+  CHECK(header_in(*request_of(*to, message, "x", sent_time), "webhook-signature") == by(current) + " " + by(previous));
+  CHECK(header_in(*request_of(*to, message, "x", sent_time + duration{1}), "webhook-signature") == by(current));
 }
 
 TEST_CASE("webhook request: the raw format sends the client's body, and no header that it could break") {
@@ -75,7 +75,7 @@ TEST_CASE("webhook request: the raw format sends the client's body, and no heade
   message.body.size = 11;
   message.attributes.trailer_bytes = 7;
   message.attributes.content_type = "text/plain\r\nX-Added: 1";
-  const auto request = request_of(*to, message, "bodytrailer", signed_at).value();
+  const auto request = request_of(*to, message, "bodytrailer", sent_time).value();
   CHECK(request.body == "body");
   CHECK(header_in(request, "content-type") == "application/octet-stream");
   CHECK(header_in(request, "webhook-timestamp") == "1800000000");
@@ -86,16 +86,16 @@ TEST_CASE("webhook request: Zaqar's format is JSON for any body, and a body is n
   auto view = view_with_secret(rules.create_secret().sealed);
   view.record.options.format = queue::delivery_format::zaqar;
   queue::message message;
-  message.created = signed_at;
-  message.expires = signed_at + duration{300'000};
+  message.created = sent_time;
+  message.expires = sent_time + duration{300'000};
   const auto notification = [](const std::string& body) {
     return R"({"body": )" + body + R"(, "ttl": 300, "queue_name": "orders", "Message_Type": "Notification"})";
   };
-  CHECK(request_of(*destination_of(view, {1}, rules), message, "\xFF", signed_at)->body ==
+  CHECK(request_of(*destination_of(view, {1}, rules), message, "\xFF", sent_time)->body ==
         notification(R"({"base64": "/w=="})"));
   view.record.options.post_data = R"(["$zaqar_message$", "$zaqar_message$"])";
   const auto once = notification(std::string{message_placeholder});
-  CHECK(request_of(*destination_of(view, {1}, rules), message, message_placeholder, signed_at)->body ==
+  CHECK(request_of(*destination_of(view, {1}, rules), message, message_placeholder, sent_time)->body ==
         "[" + once + ", " + once + "]");
 }
 
@@ -104,16 +104,16 @@ TEST_CASE("webhook request: a notification cannot grow beyond its limit") {
   auto view = view_with_secret(rules.create_secret().sealed);
   const std::string control_bytes(300'000, '\x01');
   view.record.options.format = queue::delivery_format::zaqar;
-  CHECK(request_of(*destination_of(view, {1}, rules), {}, control_bytes, signed_at).ok());
+  CHECK(request_of(*destination_of(view, {1}, rules), {}, control_bytes, sent_time).ok());
   view.record.options.post_data = R"(["$zaqar_message$", "$zaqar_message$", "$zaqar_message$"])";
-  CHECK(request_of(*destination_of(view, {1}, rules), {}, control_bytes, signed_at).code() == errc::too_large);
+  CHECK(request_of(*destination_of(view, {1}, rules), {}, control_bytes, sent_time).code() == errc::too_large);
 }
 
 TEST_CASE("webhook request: only 2xx is success, and an error fits the record") {
-  CHECK(outcome_of(outbound_response{299}, signed_at).kind == outcome_kind::delivered);
+  CHECK(outcome_of(outbound_response{299}, sent_time).kind == outcome_kind::delivered);
   for (const int status : {301, 404, 500})
-    CHECK(outcome_of(outbound_response{status}, signed_at).kind == outcome_kind::http_error);
-  const auto failed = outcome_of(error{errc::unavailable, "a\n\xFF" + std::string(300, 'x')}, signed_at);
+    CHECK(outcome_of(outbound_response{status}, sent_time).kind == outcome_kind::http_error);
+  const auto failed = outcome_of(error{errc::unavailable, "a\n\xFF" + std::string(300, 'x')}, sent_time);
   CHECK(failed.kind == outcome_kind::connection_error);
   CHECK(failed.error == "a??" + std::string(197, 'x'));
 }
@@ -138,12 +138,12 @@ TEST_CASE("webhook retries: Zaqar's policy") {
 }
 
 TEST_CASE("webhook retries: Retry-After is seconds or a date, within limits") {
-  CHECK(parse_retry_after("120", signed_at) == duration{120'000});
-  CHECK(parse_retry_after("0", signed_at) == duration{1'000});
-  CHECK(parse_retry_after("999999999999", signed_at) == duration{3'600'000});
-  CHECK(parse_retry_after("Fri, 15 Jan 2027 08:01:00 GMT", signed_at) == duration{60'000});
+  CHECK(parse_retry_after("120", sent_time) == duration{120'000});
+  CHECK(parse_retry_after("0", sent_time) == duration{1'000});
+  CHECK(parse_retry_after("999999999999", sent_time) == duration{3'600'000});
+  CHECK(parse_retry_after("Fri, 15 Jan 2027 08:01:00 GMT", sent_time) == duration{60'000});
   for (const char* const wrong : {"", "-1", "1.5", "soon GMT"})
-    CHECK_FALSE(parse_retry_after(wrong, signed_at).has_value());
+    CHECK_FALSE(parse_retry_after(wrong, sent_time).has_value());
 }
 
 } // namespace
