@@ -82,4 +82,6 @@ def cluster(b, check, c):
     said = card(b, 'n3')
     check('which says what is down', 'Decommission' in said and 'Drain' not in said, said)
     b.picture('cluster-down')
-    check('the console is silent', not (said := b.complaints()), repr(said))
+    # The old page polls the killed node until the browser has left it.
+    said = [line for line in b.complaints() if not line.startswith(f'http://127.0.0.1:{c[2].admin}/')]
+    check('the console is silent', not said, repr(said))
