@@ -211,7 +211,8 @@ def redrives(client, admin):
     ended = client.call('DELETE', place)
     check('it can be stopped', ended.status == 202 and ended.json()['state'] == 'cancelled', ended.body)
     until(lambda: client.call('GET', place).json()['remaining'] > 0 and order({'to': 'else'}).status == 202, 'the rest to go on')
-    until(lambda: visible('dead') == 0, 'all to be moved')
+    until(lambda: visible('dead') == 0, 'all to leave')
+    until(lambda: all(t['state'] != 'running' for t in client.call('GET', '/v1.0/group/dead/~tasks').json()), 'all to arrive')
     check('what was put there goes elsewhere', client.call('GET', '/v1.0/group/else/by-hand').status == 200)
 
 

@@ -37,7 +37,7 @@ def operations(client):
     yield 'PUT, replaced', (204,), ('PUT', f'{QUEUE}/a?ttl=0', b'y')
     yield '~messages, batch', (200,), ('POST', f'{QUEUE}/~messages', {'messages': [{'body': 'b'}, {'body': 'c'}]})
     yield '~messages, one', (201,), ('POST', f'{QUEUE}/~messages', b'raw', {'Content-Type': 'text/plain'})
-    yield 'POST hide, one', (204,), ('POST', f'{QUEUE}/a?hide=1')
+    yield 'POST hide, one', (204,), ('POST', f'{QUEUE}/a?hide=600')
     yield 'POST hide, a claim', (200,), ('POST', f'{QUEUE}?limit=1&hide=600&detail=full')
     held = claim(1)
     entries = [{'id': m['id'], 'receipt': m['receipt']} for m in held]
