@@ -61,17 +61,17 @@ struct subscriptions_fixture : moves_fixture {
 
   /// Replaces the state by what a repair makes of it.
   void rebuild() {
-    map_view anew;
+    map_view output;
     index += 1000;
-    queue::rebuilder from({shard, {index}, now}, anew, [&](const queue::body_ref& b) {
+    queue::rebuilder from({shard, {index}, now}, output, [&](const queue::body_ref& b) {
       return bodies.contains({b.index.value, b.n});
     });
     const auto take = [&] {
       for (const auto& c : from.take()) {
         if (c.value)
-          anew.pairs.insert_or_assign(c.key, *c.value);
+          output.pairs.insert_or_assign(c.key, *c.value);
         else
-          anew.pairs.erase(c.key);
+          output.pairs.erase(c.key);
       }
     };
     std::size_t count = 0;
@@ -82,7 +82,7 @@ struct subscriptions_fixture : moves_fixture {
     take();
     take();
     index += count + 10;
-    state.pairs = std::move(anew.pairs);
+    state.pairs = std::move(output.pairs);
     run({{{}, {}, queue::set_version{queue::version_subscriptions}}});
   }
 };
