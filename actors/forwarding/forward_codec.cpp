@@ -4,7 +4,7 @@
 #include "cluster/codec/forward/forward_parts.hpp"
 #include "cluster/codec/log_codec.hpp"
 #include "cluster/queue/schema/version_needed.hpp"
-#include "actors/common/operation_traits.hpp"
+#include "cluster/routing/operation_traits.hpp"
 
 #include <google/protobuf/arena.h>
 

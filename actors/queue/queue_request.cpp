@@ -1,7 +1,7 @@
 #include "actors/queue/queue_request.hpp"
 
 #include "cluster/base/limits.hpp"
-#include "actors/common/operation_traits.hpp"
+#include "cluster/routing/operation_traits.hpp"
 
 #include <algorithm>
 #include <map>

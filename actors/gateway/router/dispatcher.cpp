@@ -1,7 +1,7 @@
 #include "actors/gateway/router/dispatcher_state.hpp"
 
 #include "actors/queue/queue_request.hpp"
-#include "actors/common/operation_traits.hpp"
+#include "cluster/routing/operation_traits.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/send.hpp>

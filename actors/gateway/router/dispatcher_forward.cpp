@@ -2,7 +2,7 @@
 // outcome nobody knows, but what may_repeat() says; whoever does not lead has done nothing, so that may always go on.
 #include "actors/gateway/router/dispatcher_state.hpp"
 #include "cluster/queue/schema/version_needed.hpp"
-#include "actors/common/operation_traits.hpp"
+#include "cluster/routing/operation_traits.hpp"
 
 #include <algorithm>
 #include <random>

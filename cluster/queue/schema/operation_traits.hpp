@@ -1,6 +1,6 @@
 // One row per operation: everything that admission, routing and the retry cache need to know about its kind. There is
 // no default row, so an operation without one does not compile. The rows of operations that never reach a shard are in
-// actors/common/operation_traits.hpp.
+// cluster/routing/operation_traits.hpp.
 #pragma once
 
 #include "cluster/base/limits.hpp"
@@ -102,6 +102,7 @@ BURROW_OPERATION(list_messages, reads,  on_queue,   refused_next,  runs_again,  
 BURROW_OPERATION(get_claim,     reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  version_of);
 BURROW_OPERATION(get_message,   reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  any_version);
 BURROW_OPERATION(queue_stats,   reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  any_version);
+BURROW_OPERATION(look,          reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  any_version);
 BURROW_OPERATION(get_settings,  reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  any_version);
 BURROW_OPERATION(list_tasks,    reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  any_version);
 BURROW_OPERATION(get_task,      reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  any_version);

@@ -1,0 +1,135 @@
+// The closed set of operations that every dialect speaks to the actors, and their results.
+// A dialect turns a request into one of these and its result into an answer; forwarding carries exactly these. An
+// operation names its queue; those of an account have an empty queue name, those of the cluster an empty tenant too.
+#pragma once
+
+#include "cluster/base/result.hpp"
+#include "cluster/queue/command.hpp"
+#include "cluster/queue/query.hpp"
+
+#include <array>
+#include <atomic>
+#include <memory>
+#include <optional>
+#include <variant>
+#include <vector>
+
+namespace burrow {
+
+class budget_share;
+
+/// Says whether the client still listens. Set by its connection, read by whoever is about to change something for it.
+struct client_presence {
+  std::atomic<bool> gone{false};
+};
+
+/// DELETE on an account: all messages of the queues that a listing would show are removed, one step a queue.
+struct delete_queues {
+  queue::list_queues which;
+};
+/// DELETE on the service: as above for the accounts that a listing would show.
+struct delete_tenants {
+  queue::list_tenants which;
+};
+
+/// ~limits: what an account holds on all its shards, beside the bounds in force, which whoever asks knows.
+struct read_limits {
+  queue::defaults fallback;
+  std::array<std::uint64_t, 2> rates{}, used{}; ///< requests and bytes a second; 0 = no bound
+  bool operator==(const read_limits&) const = default;
+};
+
+struct shard_place {
+  shard_id shard;
+  burrow::place after; ///< the last place examined there
+  bool operator==(const shard_place&) const = default;
+};
+/// Where a list or take of a partitioned queue continues. A shard that is missing is read from its start.
+struct partition_cursor {
+  std::vector<shard_place> places;
+  shard_id first{}; ///< the partition to begin with; 0 = the home
+  bool operator==(const partition_cursor&) const = default;
+};
+
+struct partition_stats {
+  shard_id shard;
+  zone_id zone; ///< of its leader; empty = this node's
+  queue::queue_summary summary;
+};
+
+struct shard_unclaim {
+  shard_id shard;
+  queue::unclaim undo;
+};
+
+using operation_body =
+    std::variant<queue::insert, queue::take, queue::change, queue::remove, queue::purge, queue::unclaim,
+                 queue::configure, queue::redrive, queue::cancel_task, queue::list_tasks, queue::get_task,
+                 queue::list_messages, queue::get_message, queue::queue_stats, queue::get_settings, queue::list_queues,
+                 queue::list_tenants, delete_queues, delete_tenants, read_limits, queue::renew, queue::get_claim,
+                 queue::subscribe, queue::list_subscriptions, queue::look>;
+
+struct operation {
+  queue_ref queue;
+  operation_body what;
+  /// Of one that changes something and may be sent again: its commands carry it. What whoever sets it has to
+  /// keep: cluster/queue/retries/retry_cache.hpp. gateway 0: it is sent once.
+  queue::request_id retry_id{};
+  std::vector<shared_bytes> bodies; ///< those that the items of an insert index
+  bool want_bodies = false;         ///< the result's messages are to come with their bodies
+  /// take, list_messages: hold the request so long until something matches; 0 = answer at once. A look with a wait is
+  /// a watch: it is held until something may be takeable, and does not count as a waiter.
+  duration wait{0};
+  /// take: repeat in steps until all that matched at the start, up to `limit`, is handled (detail=none). `limit` may
+  /// then be over limits::entry_messages_max; the last step's reply comes with the count of all.
+  bool in_steps = false;
+  std::uint64_t steps_limit = 0; ///< with in_steps: how many in all; 0 = no bound
+  std::shared_ptr<client_presence> client; ///< never null for takes
+  /// list_messages: not held, though nothing matches, if the queue's revision is one of these.
+  std::vector<std::uint64_t> known_revisions{};
+  /// list_messages of a stream: its place among the held requests of the account, taken with its first operation and
+  /// kept until the last of them is gone, whether it waits or its client is slow to read.
+  std::shared_ptr<budget_share> waiter_slot{};
+  /// Set by the dispatcher that forwards it: the leader leaves out larger bodies (body_fetcher.hpp). 0 = no limit.
+  std::uint32_t by_ref_above = 0;
+
+  // Partitioned queues.
+  /// The partition that runs it, unsplit. 0: the dispatcher routes it; that is the home unless the queue has a layout.
+  shard_id shard{};
+  std::uint64_t layout_revision = 0; ///< of the layout that it was routed by; 0 = none
+  /// list_messages, take: replaces `from.after`, which is otherwise a place in the home.
+  std::optional<partition_cursor> cursor{};
+  /// Of a take or watch with a layout revision: the zone of the node that its client called. Set when it is forwarded,
+  /// and empty at a queue actor of the same zone.
+  zone_id from_zone{};
+};
+
+struct operation_result {
+  std::variant<error, queue::insert_reply, queue::take_reply, queue::targets_reply, queue::purge_reply,
+               queue::done_reply, queue::settings_reply, queue::messages_answer, queue::message_answer,
+               queue::stats_answer, queue::settings_answer, queue::queues_answer, queue::tenants_answer,
+               queue::task_reply, queue::tasks_answer, queue::task_answer, queue::subscription_reply,
+               queue::subscriptions_answer, queue::look_answer>
+      what = error{errc::unknown_outcome};
+  std::vector<shared_bytes> bodies; ///< one for each message in it, in order, if they were wanted
+  std::uint64_t waiters = 0;        ///< stats_answer: requests held on this queue
+  /// A claim in several steps: what the steps before the last one claimed, in case it has to be undone.
+  std::vector<queue::unclaim> claimed_before{};
+  std::uint32_t step = 0;           ///< which step the take_reply is of
+  zone_id zone{};                   ///< of the node that carried it out; empty = of this one
+
+  // Partitioned queues. The dispatcher that splits an operation sets these; they are never forwarded.
+  shard_id shard{};               ///< the partition that it came from, if only one; 0 = the queue has one partition
+  std::vector<shard_id> shards{}; ///< if it came from several: the partition of each message or item, in order
+  std::vector<shard_unclaim> claimed_elsewhere{}; ///< as claimed_before, in other partitions than `shard`
+  /// list_messages, take: where the page began, with a marker or an old cursor resolved, and where the next begins.
+  std::optional<partition_cursor> cursor_before{}, cursor{};
+  std::vector<partition_stats> partitions{}; ///< stats_answer: in the order of the layout
+  std::uint32_t keyed_partitions = 0;        ///< stats_answer
+
+  [[nodiscard]] const error* failed() const { return std::get_if<error>(&what); }
+  /// The partition of a message or item, for its receipt. 0 = the queue has one partition.
+  [[nodiscard]] shard_id shard_of(std::size_t item) const { return item < shards.size() ? shards[item] : shard; }
+};
+
+} // namespace burrow
