@@ -158,7 +158,9 @@ void saw(node_seen& node, membership::member_state state, instant now, const pla
   using membership::member_state;
   if (node.state == state) return;
   if (node.state == member_state::alive) {
-    node.falls = node.falls > 0 && now - node.fell >= options.falls_kept ? 1 : node.falls + 1;
+    if (now - node.fell >= options.falls_kept) node.falls = 0;
+    // A node is often suspected again while its connections are set up. It had not been given any leadership yet.
+    if (now - node.since >= options.steady) ++node.falls;
     node.fell = now;
   }
   node.state = state;

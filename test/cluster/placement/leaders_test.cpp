@@ -98,3 +98,18 @@ TEST_CASE("who falls time and again waits twice as long for its leaders each tim
   w.turn(11min);
   CHECK(back_after() == first);
 }
+
+TEST_CASE("suspicions while a node reconnects count as one failure") {
+  three w(23);
+  w.die(w.b);
+  for (int n = 0; n < 3; ++n) w.turn();
+  for (int n = 0; n < 4; ++n) {
+    w.come_back(w.b);
+    w.turn();
+    w.die(w.b);
+  }
+  w.come_back(w.b);
+  int seconds = 0;
+  for (; w.led(w.b) == 0 && seconds < 1'000; ++seconds) w.turn();
+  CHECK(seconds <= 7);
+}
