@@ -39,14 +39,14 @@ struct read_limits {
   bool operator==(const read_limits&) const = default;
 };
 
-struct shard_place {
+struct partition_place {
   shard_id shard;
   burrow::place after; ///< the last place examined there
-  bool operator==(const shard_place&) const = default;
+  bool operator==(const partition_place&) const = default;
 };
 /// Where a list or take of a partitioned queue continues. A shard that is missing is read from its start.
 struct partition_cursor {
-  std::vector<shard_place> places;
+  std::vector<partition_place> places;
   shard_id first{}; ///< the partition to begin with; 0 = the home
   bool operator==(const partition_cursor&) const = default;
 };
