@@ -99,6 +99,8 @@ struct operation {
   std::uint64_t layout_revision = 0; ///< of the layout that it was routed by; 0 = none
   /// list_messages, take: replaces `from.after`, which is otherwise a place in the home.
   std::optional<partition_cursor> cursor{};
+  /// take: the partition of each place in `only`, as the list that found them reported it. Never forwarded.
+  std::vector<shard_id> only_shards{};
   /// Of a take or watch with a layout revision: the zone of the node that its client called. Set when it is forwarded,
   /// and empty at a queue actor of the same zone.
   zone_id from_zone{};
