@@ -3,7 +3,8 @@
 // CAF request timeout lives until it expires, and a lost partner is noticed by monitoring.
 #pragma once
 
-#include "actors/common/operation.hpp"
+#include "actors/common/tenant_budget.hpp"
+#include "cluster/routing/operation.hpp"
 #include "actors/common/tenant_account.hpp"
 #include "cluster/replica/replica.hpp"
 

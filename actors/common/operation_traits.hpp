@@ -2,7 +2,7 @@
 // cluster/queue/schema/operation_traits.hpp.
 #pragma once
 
-#include "actors/common/operation.hpp"
+#include "cluster/routing/operation.hpp"
 #include "cluster/queue/schema/operation_traits.hpp"
 
 namespace burrow::queue {

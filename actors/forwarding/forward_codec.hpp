@@ -3,7 +3,8 @@
 // or does not agree with itself; what it lets through is safe to hand to a queue actor or a replica.
 #pragma once
 
-#include "actors/common/operation.hpp"
+#include "actors/common/tenant_budget.hpp"
+#include "cluster/routing/operation.hpp"
 #include "cluster/replica/effect.hpp"
 
 #include <cstdint>

@@ -19,10 +19,11 @@ ROOMS = {
     'membership': set(),
     # What it places are a group's members, on nodes that membership calls alive or dead.
     'placement': {'raft', 'membership'},
+    'routing': {'queue', 'placement'},
     'storage': set(),
     # Who may do what; knows nothing of queues but their names.
     'identity': set(),
-    'sim': {'raft', 'replica', 'queue', 'storage', 'codec', 'backup'},
+    'sim': {'raft', 'replica', 'queue', 'storage', 'codec', 'backup', 'placement', 'routing'},
     'backup': {'queue', 'raft', 'replica', 'storage', 'codec', 'placement'},
     'codec': {'queue', 'raft', 'membership', 'placement', 'storage', 'identity'},
     'replica': {'queue', 'raft', 'storage', 'codec', 'placement'},

@@ -1,7 +1,7 @@
 // Selects the operations that belong in the audit log. It looks at operations, so it works for every dialect.
 #pragma once
 
-#include "actors/common/operation.hpp"
+#include "cluster/routing/operation.hpp"
 #include "actors/gateway/api/http.hpp"
 
 #include <functional>

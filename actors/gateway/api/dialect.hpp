@@ -3,7 +3,8 @@
 // One instance a thread: it may keep scratch space, but nothing that outlives a call decides anything.
 #pragma once
 
-#include "actors/common/operation.hpp"
+#include "actors/common/tenant_budget.hpp"
+#include "cluster/routing/operation.hpp"
 #include "actors/gateway/api/http.hpp"
 #include "actors/gateway/api/operation_options.hpp"
 #include "actors/gateway/api/problem.hpp"

@@ -3,7 +3,7 @@
 // (node/admin/tasks/partial_redrives.hpp). Such a task is shown and ended like any other, by every node.
 #pragma once
 
-#include "actors/common/operation.hpp"
+#include "cluster/routing/operation.hpp"
 
 #include <functional>
 #include <memory>

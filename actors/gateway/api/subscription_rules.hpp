@@ -2,7 +2,7 @@
 // problems that their replies mean. The dispatcher chooses ids, and access/queue_rights.hpp applies a key's patterns.
 #pragma once
 
-#include "actors/common/operation.hpp"
+#include "cluster/routing/operation.hpp"
 #include "actors/gateway/api/problem.hpp"
 #include "actors/gateway/webhooks/policy.hpp"
 

@@ -2,7 +2,7 @@
 // outcome comes in, the next operation or the end comes out.
 #pragma once
 
-#include "actors/common/operation.hpp"
+#include "cluster/routing/operation.hpp"
 #include "actors/gateway/api/dialect.hpp"
 #include "actors/gateway/api/seal.hpp"
 #include "actors/gateway/sqs/message_attributes.hpp"

@@ -2,7 +2,7 @@
 // whose dead letters go to one. Pure: an outcome in, the next operation out.
 #pragma once
 
-#include "actors/common/operation.hpp"
+#include "cluster/routing/operation.hpp"
 #include "actors/gateway/sqs/queue_attributes.hpp"
 #include "cluster/base/limits.hpp"
 

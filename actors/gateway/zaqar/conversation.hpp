@@ -2,7 +2,7 @@
 // function that turns the operation's result into the next step.
 #pragma once
 
-#include "actors/common/operation.hpp"
+#include "cluster/routing/operation.hpp"
 #include "actors/gateway/api/subscription_rules.hpp"
 #include "actors/gateway/zaqar/query_string.hpp"
 #include "actors/gateway/zaqar/signed_url.hpp"

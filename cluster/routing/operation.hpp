@@ -3,7 +3,6 @@
 // operation names its queue; those of an account have an empty queue name, those of the cluster an empty tenant too.
 #pragma once
 
-#include "actors/common/tenant_budget.hpp"
 #include "cluster/base/result.hpp"
 #include "cluster/queue/command.hpp"
 #include "cluster/queue/query.hpp"
@@ -15,6 +14,8 @@
 #include <vector>
 
 namespace burrow {
+
+class budget_share;
 
 /// Says whether the client still listens. Set by its connection, read by whoever is about to change something for it.
 struct client_presence {
