@@ -61,13 +61,16 @@ class queue_context {
   /// Whether the shard has a leader in this node's zone.
   [[nodiscard]] virtual bool is_local(shard_id shard) const = 0;
 
-  /// Sends `what` to a partition. Sets its queue, shard and revision, and clears its retry id.
+  /// Sends `what` to a partition. Sets its queue, shard and revision, and clears its retry id. Give a part that may be
+  /// withdrawn its own `client`, because withdrawing sets `gone`.
   virtual part_number send(job& sender, shard_id shard, operation what, std::uint64_t tag) = 0;
   /// Ends a held part early. completed() is still called for it.
   virtual void withdraw(part_number number) = 0;
   /// Replaces the job's timer; no_instant cancels it.
   virtual void wake_at(job& sleeper, instant at) = 0;
 
+  /// Counts the request as a waiter of its account, once. It is withdrawn if the account has too many.
+  virtual void hold(request_number number) = 0;
   virtual void finish(request_number number, result_ptr outcome) = 0;
   /// Routes the request again from the start, after `moved`; nothing of it may have taken effect. It keeps its
   /// `held_until`. Fails it with `busy` after too many restarts, or while the queue is being deleted.

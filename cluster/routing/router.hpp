@@ -53,12 +53,18 @@ struct finish_request {
   request_number request = 0;
   result_ptr outcome;
 };
-using effect = std::variant<send_part, withdraw_part, finish_request>;
+/// The request has become a long poll, and counts as one waiter of its account until it is finished. Emitted at most
+/// once. If the account has too many, withdraw the request.
+struct hold_request {
+  request_number request = 0;
+};
+using effect = std::variant<send_part, withdraw_part, finish_request, hold_request>;
 
 /// Totals since the router was created.
 struct router_counters {
   std::uint64_t moved = 0, behind = 0;                 ///< responses of either kind
   std::uint64_t free_local = 0, free_remote = 0;       ///< inserts without a key, by the zone of their partition
+  std::uint64_t parts = 0;
 };
 
 class router_state;
