@@ -1,0 +1,295 @@
+// The read job of a queue. It serves takes that want the next messages of any one partition, and delegates the rest.
+// A long poll waits here, never at a partition, so that a message in any partition can wake it.
+#include "cluster/queue/partitions/layout.hpp"
+#include "cluster/routing/reads/poll.hpp"
+#include "cluster/routing/reads/read_jobs.hpp"
+#include "cluster/routing/reads/watch_set.hpp"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+namespace burrow::partitioning {
+namespace {
+
+/// Watches continue this long after the last take, so that busy workers learn of a backlog in another zone.
+constexpr duration watch_after_last_take{10'000};
+
+/// Whether the partition certainly did nothing, for a reason that may not apply to the others.
+bool is_partition_failure(errc code) {
+  return code == errc::not_leader || code == errc::transferring || code == errc::unavailable || code == errc::busy ||
+         code == errc::timed_out || code == errc::draining || code == errc::no_space;
+}
+
+bool asks_for_lifo_take(const operation& what) {
+  if (const auto* const take = std::get_if<queue::take>(&what.what)) return take->order == queue::take_order::lifo;
+  const auto& list = std::get<queue::list_messages>(what.what);
+  return list.taking && list.order == queue::take_order::lifo;
+}
+
+class take_line final : public job {
+public:
+  void start(queue_context& queue, request what) override {
+    if (queue.layout().shards.size() > 1 && asks_for_lifo_take(*what.what)) {
+      return queue.finish(what.number, failure({errc::invalid_parameter,
+                                                "A take cannot use order=lifo on a queue with several partitions, "
+                                                "because messages in different partitions have no order."}));
+    }
+    if (auto other = make_job_for(queue, *what.what)) return queue.delegate(what.number, std::move(other));
+    follow_layout(queue);
+    last_take_ = queue.now();
+    taker& added = takers_[what.number];
+    added.asked = std::move(what);
+    added.seeks_key = !take_of(added).idempotency_key.empty();
+    if (added.seeks_key) added.seen.look_at_rest(queue, *this, added.asked);
+    advance(queue, added);
+    settle(queue);
+  }
+
+  void completed(queue_context& queue, const part& sent, result_ptr outcome) override {
+    follow_layout(queue);
+    if (sent.tag == watch_set::tag) {
+      if (watches_.completed(queue, sent, *outcome)) ready_.mark_ready(sent.shard);
+    } else if (const auto found = takers_.find(sent.tag); found != takers_.end()) {
+      taker& one = found->second;
+      if (one.taking == sent.number)
+        on_take(queue, one, sent.shard, std::move(outcome));
+      else if (one.seen.awaits(sent))
+        on_look(queue, one, sent.shard, *outcome);
+    }
+    settle(queue);
+  }
+
+  void withdraw(queue_context& queue, request_number number) override {
+    const auto found = takers_.find(number);
+    if (found == takers_.end()) return;
+    found->second.withdrawn = true;
+    advance(queue, found->second);
+    settle(queue);
+  }
+
+  void drain(queue_context& queue) override {
+    while (!line_.empty()) finish_empty(queue, takers_.at(*line_.begin()));
+    settle(queue);
+  }
+
+  void wake(queue_context& queue) override {
+    timer_ = no_instant;
+    follow_layout(queue);
+    // A watch is only a hint, so a long poll ends as a short poll.
+    while (!deadlines_.empty() && deadlines_.begin()->first <= queue.now()) {
+      taker& one = takers_.at(deadlines_.begin()->second);
+      leave_line(one);
+      advance(queue, one);
+    }
+    settle(queue);
+  }
+
+  void layout_changed(queue_context& queue) override {
+    follow_layout(queue);
+    settle(queue);
+  }
+
+private:
+  struct taker {
+    request asked;
+    poll seen;
+    part_number taking = 0;   ///< its take in flight
+    bool seeks_key = false;   ///< it is not known yet whether a partition remembers its idempotency key
+    bool replays = false;     ///< its take went to the partition that remembers the key
+    bool tried_ready = false; ///< as a short poll, it has had its one try without a look
+    bool admitted = false;    ///< it counts as a waiter
+    bool withdrawn = false;
+  };
+
+  static const queue::take& take_of(const taker& one) { return std::get<queue::take>(one.asked.what->what); }
+  static bool is_abandoned(const taker& one) { return one.withdrawn || has_client_left(*one.asked.what); }
+
+  void follow_layout(queue_context& queue) {
+    if (shards_ == queue.layout().shards) return;
+    shards_ = queue.layout().shards;
+    ready_.assign(shards_, queue.options().seed);
+    watches_.withdraw_all(queue);
+  }
+
+  /// Decides the next step of a take. It may finish it.
+  void advance(queue_context& queue, taker& one) {
+    if (one.taking != 0) return;
+    if (is_abandoned(one)) return finish_empty(queue, one);
+    if (one.seeks_key) {
+      if (one.seen.awaits_any()) return;
+      // The partition that failed may be the one that remembers the key.
+      if (const auto& why = one.seen.first_failure()) return finish(queue, one, failure(*why));
+      one.seeks_key = false;
+    }
+    if (one.asked.held_until > queue.now() && !queue.is_draining()) return hold(queue, one);
+    short_poll(queue, one);
+  }
+
+  void short_poll(queue_context& queue, taker& one) {
+    if (!std::exchange(one.tried_ready, true)) {
+      const auto ready = ready_.pick([&](shard_id at) { return ready_.is_ready(at) && !one.seen.is_ruled_out(at); });
+      if (ready) return send_take(queue, one, *ready);
+    }
+    one.seen.look_at_rest(queue, *this, one.asked);
+    auto next = ready_.pick([&](shard_id at) { return one.seen.is_promising(at) && queue.is_local(at); });
+    if (!next && !one.seen.awaits_local(queue))
+      next = ready_.pick([&](shard_id at) { return one.seen.is_promising(at); });
+    if (next) return send_take(queue, one, *next);
+    if (one.seen.awaits_any()) return;
+    if (const auto& why = one.seen.first_failure()) return finish(queue, one, failure(*why));
+    finish_empty(queue, one);
+  }
+
+  void hold(queue_context& queue, taker& one) {
+    one.seen = {};
+    if (line_.empty()) {
+      if (const auto shard = pick_for_long_poll()) return send_take(queue, one, *shard);
+    }
+    if (!one.admitted && !queue.admit_waiter(one.asked.number))
+      return finish(queue, one, failure(errc::too_many_waiters));
+    one.admitted = true;
+    line_.insert(one.asked.number);
+    deadlines_.emplace(one.asked.held_until, one.asked.number);
+  }
+
+  void leave_line(const taker& one) {
+    line_.erase(one.asked.number);
+    deadlines_.erase({one.asked.held_until, one.asked.number});
+  }
+
+  std::optional<shard_id> pick_for_long_poll() {
+    return ready_.pick([&](shard_id at) { return ready_.has_room(at); });
+  }
+
+  void send_take(queue_context& queue, taker& one, shard_id shard) {
+    ready_.take_sent(shard);
+    one.taking = queue.send(*this, shard, take_part(*one.asked.what, take_of(one)), one.asked.number);
+  }
+
+  void on_look(queue_context& queue, taker& one, shard_id shard, const operation_result& outcome) {
+    // While its take is in flight the request cannot start again: the take may have claimed something.
+    if (is_moved(outcome) && one.taking == 0) return restart(queue, one);
+    if (is_moved(outcome))
+      one.seen.forget(shard);
+    else
+      one.seen.note_look(shard, outcome);
+    const auto* const seen = std::get_if<queue::look_answer>(&outcome.what);
+    if (one.seeks_key && seen != nullptr && seen->remembered) {
+      one.seeks_key = false;
+      one.replays = true;
+      return send_take(queue, one, shard);
+    }
+    advance(queue, one);
+  }
+
+  void on_take(queue_context& queue, taker& one, shard_id shard, result_ptr outcome) {
+    one.taking = 0;
+    ready_.take_returned(shard);
+    if (is_moved(*outcome)) return restart(queue, one);
+    const bool was_replay = std::exchange(one.replays, false);
+    const auto* const reply = std::get_if<queue::take_reply>(&outcome->what);
+    if (reply == nullptr) {
+      const error why = error_in(*outcome);
+      if (was_replay || is_abandoned(one) || !is_partition_failure(why.code)) return finish(queue, one, failure(why));
+      ready_.mark_empty(shard);
+      one.seen.note_failure(shard, why);
+      return advance(queue, one);
+    }
+    if (reply->problem != errc::ok || reply->replayed) return deliver(queue, one, shard, std::move(outcome));
+    if (reply->count > 0 && reply->visible_left)
+      ready_.mark_ready(shard);
+    else
+      ready_.mark_empty(shard);
+    if (reply->count > 0) return deliver(queue, one, shard, std::move(outcome));
+    one.seen.note_empty(shard, reply->queue_exists);
+    advance(queue, one);
+  }
+
+  void deliver(queue_context& queue, taker& one, shard_id shard, result_ptr outcome) {
+    const place last = std::get<queue::take_reply>(outcome->what).last;
+    outcome->shard = shard;
+    outcome->cursor_before = partition_cursor{.places = {{shards_.front(), place{}}}};
+    outcome->cursor = outcome->cursor_before;
+    if (shard == shards_.front())
+      outcome->cursor->places.front().after = last;
+    else
+      outcome->cursor->places.push_back({shard, last});
+    finish(queue, one, std::move(outcome));
+  }
+
+  void finish_empty(queue_context& queue, taker& one) {
+    queue::take_reply nothing;
+    nothing.queue_exists = one.seen.queue_exists();
+    auto outcome = std::make_shared<operation_result>();
+    outcome->what = std::move(nothing);
+    finish(queue, one, std::move(outcome));
+  }
+
+  void finish(queue_context& queue, taker& one, result_ptr outcome) {
+    last_take_ = queue.now();
+    queue.finish(remove(one), std::move(outcome));
+  }
+
+  void restart(queue_context& queue, taker& one) {
+    if (is_abandoned(one)) return finish_empty(queue, one);
+    queue.restart(remove(one));
+  }
+
+  request_number remove(const taker& one) {
+    const request_number number = one.asked.number;
+    leave_line(one);
+    takers_.erase(number);
+    return number;
+  }
+
+  /// Serves the longest-waiting takes as far as partitions are ready, and then updates the watches and the timer.
+  void settle(queue_context& queue) {
+    while (!line_.empty()) {
+      taker& first = takers_.at(*line_.begin());
+      if (is_abandoned(first)) {
+        finish_empty(queue, first);
+        continue;
+      }
+      const auto shard = pick_for_long_poll();
+      if (!shard) break;
+      leave_line(first);
+      send_take(queue, first, *shard);
+    }
+    const instant due = update_watches(queue);
+    // A timer that fires early only costs a call of wake(), so it is not moved with each take.
+    if (due == timer_ || (due != no_instant && timer_ != no_instant && timer_ < due)) return;
+    timer_ = due;
+    queue.wake_at(*this, due);
+  }
+
+  /// Returns when the job has to wake up next.
+  instant update_watches(queue_context& queue) {
+    const instant idle_at = last_take_ + watch_after_last_take;
+    const bool is_idle = last_take_ == no_instant || idle_at <= queue.now();
+    if (line_.empty() && (is_idle || queue.is_draining())) {
+      watches_.withdraw_all(queue);
+      return no_instant;
+    }
+    const instant due =
+        line_.empty() ? idle_at : std::min(deadlines_.begin()->first, queue.now() + watch_set::leader_check_every);
+    const instant watch_due = watches_.renew(queue, *this, ready_);
+    return watch_due == no_instant ? due : std::min(due, watch_due);
+  }
+
+  std::vector<shard_id> shards_;
+  ready_set ready_;
+  watch_set watches_;
+  std::map<request_number, taker> takers_;
+  std::set<request_number> line_;                          ///< the takes that are held, in order of arrival
+  std::set<std::pair<instant, request_number>> deadlines_; ///< of the same takes
+  instant last_take_;
+  instant timer_;
+};
+
+} // namespace
+
+job_ptr make_read_job() { return std::make_shared<take_line>(); }
+
+} // namespace burrow::partitioning
