@@ -34,6 +34,9 @@ std::string_view to_string(errc code) {
     case errc::subscription_exists: return "subscription-exists";
     case errc::too_many_subscriptions: return "too-many-subscriptions";
     case errc::too_many_copies: return "too-many-copies";
+    case errc::partitioned: return "partitioned";
+    case errc::moved: return "moved";
+    case errc::behind: return "behind";
     case errc::not_leader: return "not-leader";
     case errc::busy: return "busy";
     case errc::transferring: return "transferring";

@@ -40,6 +40,9 @@ enum class errc : std::uint16_t {
   subscription_exists = 27,
   too_many_subscriptions = 28, ///< of one queue
   too_many_copies = 29,        ///< an atomic insert and its copies can never fit into one entry
+  partitioned = 30,            ///< a queue with several partitions cannot do this; nothing was done
+  moved = 31,                  ///< the shard has a later layout of the queue than the request; nothing was done
+  behind = 32,                 ///< the shard has an earlier one, or none; nothing was done
   // Answers of the replica and the actors.
   not_leader = 40,      ///< nothing was done; try the leader
   busy = 41,            ///< a bound is reached; nothing was done (503 overloaded)

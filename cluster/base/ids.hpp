@@ -49,6 +49,8 @@ struct message_id {
   static message_id make(std::int64_t ms, shard_id shard, std::uint64_t number) {
     return {(static_cast<std::uint64_t>(ms) << 16) | shard.value, number};
   }
+  /// The shard that created the message. A move may have taken it elsewhere since.
+  [[nodiscard]] shard_id shard() const { return {static_cast<std::uint16_t>(high)}; }
   /// 26 characters of base 32 as in ULIDs, in lower case (native.md section 9.1).
   [[nodiscard]] std::string text26() const;
   /// The inverse; nothing if `text` is not exactly 26 characters that text26() could have made.

@@ -35,6 +35,7 @@ inline constexpr std::size_t labels_max = 32;
 inline constexpr std::size_t label_name_bytes_max = 64;
 inline constexpr std::size_t label_bytes_max = 255;
 inline constexpr std::uint8_t priorities_max = 10;
+inline constexpr std::uint8_t partitions_max = 64;
 inline constexpr std::int64_t dedupe_window_s_max = 86'400;
 inline constexpr std::int64_t dedupe_window_default_s = 600;
 

@@ -9,6 +9,7 @@
 #include "cluster/base/error.hpp"
 #include "cluster/queue/message.hpp"
 #include "cluster/queue/moves/moves.hpp"
+#include "cluster/queue/partitions/layout.hpp"
 #include "cluster/queue/settings.hpp"
 #include "cluster/queue/subscriptions/subscription.hpp"
 
@@ -49,6 +50,7 @@ struct condition {
   bool if_match_any = false;                     ///< If-Match: *
   bool if_none_match = false;                    ///< If-None-Match: *
   bool held = false;                             ///< the receipt's claim still hides the message
+  std::optional<shard_id> receipt_shard{};       ///< for routing only, and never encoded; nothing = the home
   bool operator==(const condition&) const = default;
 };
 
@@ -216,6 +218,11 @@ struct configure {
   bool applies_retention = false;
   /// With `forget`: messages, deduplication ids, tasks and subscriptions are removed too (version_existence).
   bool deletes_queue = false;
+  /// If it raises `partitions`: shards for the new ones, best first. Those that have a partition are skipped.
+  std::vector<shard_id> new_shards{};
+  bool others_blank = false;      ///< at the command's revision, all keyed partitions besides the home were blank
+  std::optional<layout> copied{}; ///< `to.values` is a copy of the home's settings (partitions/copy_command.hpp)
+  bool erases_layout = false;     ///< with `deletes_queue`: no tombstone remains (partitions/copy_command.hpp)
   bool operator==(const configure&) const = default;
 };
 
@@ -286,6 +293,7 @@ struct command {
   queue_ref queue; ///< both empty for commands of the whole shard
   request_id request;
   action what;
+  std::uint64_t revision = 0; ///< of the layout by which it was routed; 0 = its sender knows none
   bool operator==(const command&) const = default;
 };
 
@@ -363,6 +371,7 @@ struct settings_reply {
   bool created = false;       ///< there were none
   settings value;             ///< now
   std::uint64_t revision = 0; ///< 0 = there are none
+  queue::layout layout{};     ///< now
 };
 
 struct task_reply {
@@ -383,6 +392,6 @@ struct refused_reply {
 };
 
 using reply = std::variant<insert_reply, take_reply, targets_reply, purge_reply, done_reply, settings_reply, task_reply,
-                           arrive_reply, refused_reply, subscription_reply>;
+                           arrive_reply, refused_reply, subscription_reply, layout_mismatch>;
 
 } // namespace burrow::queue

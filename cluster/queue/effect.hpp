@@ -47,6 +47,7 @@ struct queue_activity {
 struct tenant_usage {
   tenant_id tenant;
   std::uint64_t queues = 0, bytes = 0, subscriptions = 0;
+  bool wide = false; ///< the entry touched a partitioned queue. False does not mean that the account has none
 };
 
 } // namespace burrow::queue

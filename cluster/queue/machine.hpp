@@ -34,7 +34,8 @@ struct outcome {
 };
 
 /// Applies one entry. Total: every decodable entry gets its replies. At most limits::entry_messages_max messages are
-/// examined or changed, due deadlines worked off before the commands included.
+/// examined or changed, due deadlines worked off before the commands included. The exception is an insert that is alone
+/// in its entry: the copies for its queue's subscriptions may exceed that limit (subscriptions/README.md).
 [[nodiscard]] outcome apply(const apply_meta& meta, const entry_command& entry, view& state);
 
 /// What this command would be answered by an entry at `meta`, if it would do nothing there: then it need not be logged.

@@ -55,6 +55,7 @@ struct list_queues {
   std::uint32_t limit = 1000;
   bool include_empty = false; ///< also queues that have only settings or subscriptions
   bool skips_delivery_queues = false;
+  bool include_tombstones = false; ///< also tombstones, and queues that are ending
 };
 /// GET on /v1.0: tenants with messages on this shard, in byte order.
 struct list_tenants {
@@ -102,6 +103,7 @@ struct query {
                get_settings, list_tasks, get_task, list_leaving, look_ahead, names_taken, get_claim, list_subscriptions,
                list_shard_subscriptions>
       what;
+  std::uint64_t revision = 0; ///< as in a command
 };
 
 struct claim_view {
@@ -136,6 +138,9 @@ struct queue_summary {
   std::uint64_t blocked = 0; ///< visible ones that takes do not get, since others of their group come first
   bool is_delivery_queue = false;
   std::uint32_t subscriptions = 0; ///< of which it is the source
+  std::uint8_t partition = 0;      ///< which one this is; 0 = the home. Not 0 for a tombstone on another shard
+  std::uint8_t partitions = 1, keyed = 1;
+  std::uint64_t layout_revision = 0; ///< not 0: this shard has a layout or a tombstone
 };
 struct stats_answer {
   queue_summary summary;
@@ -147,11 +152,13 @@ struct look_answer {
   bool maybe = false; ///< false: surely nothing to take at `now`
   bool queue_exists = false;
   instant next_visible; ///< of this queue, when nothing is visible: earliest known deadline; no_instant = none known
+  bool remembered = false; ///< the claim with this key was made before
 };
 struct queues_answer {
   std::vector<queue_summary> items;
   bool more = false;
   instant now;
+  bool wide = false; ///< the account has had a partitioned queue, so any shard may hold something of it
 };
 struct tenant_summary {
   tenant_id name;
@@ -160,6 +167,7 @@ struct tenant_summary {
 struct tenants_answer {
   std::vector<tenant_summary> items;
   bool more = false;
+  bool wide = false; ///< of tenant_total: as in queues_answer
 };
 struct registry_answer {
   std::vector<std::pair<std::string, std::string>> items;
@@ -168,6 +176,8 @@ struct registry_answer {
 struct settings_answer {
   settings value;
   std::uint64_t revision = 0; ///< 0 = none are stored
+  queue::layout layout{};
+  bool blank = false; ///< of a partitioned queue: this partition has no message, and remembers no key, producer or id
 };
 
 struct tasks_answer {
@@ -199,6 +209,6 @@ struct names_answer {
 
 using answer = std::variant<messages_answer, message_answer, stats_answer, look_answer, queues_answer, tenants_answer,
                             registry_answer, settings_answer, tasks_answer, task_answer, leaving_answer,
-                            look_ahead_answer, names_answer, subscriptions_answer>;
+                            look_ahead_answer, names_answer, subscriptions_answer, layout_mismatch>;
 
 } // namespace burrow::queue

@@ -46,6 +46,7 @@ enum class setting : std::uint8_t {
   dead_letter = 17,
   groups = 18,
   max_group_claimed = 19,
+  partitions = 20,
 };
 [[nodiscard]] constexpr std::uint32_t bit_of(setting s) { return std::uint32_t{1} << static_cast<unsigned>(s); }
 
@@ -60,6 +61,7 @@ struct queue_rules {
   std::optional<std::uint8_t> priorities;
   std::optional<group_mode> groups;
   std::optional<std::uint32_t> max_group_claimed; ///< 0: no bound
+  std::optional<std::uint8_t> partitions;         ///< the machine stores 1 as unset
   std::optional<dead_letter_rule> dead_letter; ///< has a shape of its own: each_rule() does not visit it
   bool operator==(const queue_rules&) const = default;
 

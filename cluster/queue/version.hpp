@@ -28,6 +28,8 @@ inline constexpr std::uint16_t version_existence = 5;
 inline constexpr std::uint16_t version_named_claims = 5, version_list_filters = 5;
 /// A queue can have subscriptions (subscriptions/README.md).
 inline constexpr std::uint16_t version_subscriptions = 5;
+/// A queue can have several partitions (partitions/README.md).
+inline constexpr std::uint16_t version_partitions = 5;
 /// The version of 0.1.0. Shards switch up to this one as soon as all nodes support it. A later one waits until the
 /// upgrade is finalized, so that the nodes can go back to the previous release.
 inline constexpr std::uint16_t version_automatic = 4;

@@ -110,10 +110,6 @@ private:
    case setting_type::dead_letter: return dead_letter(value);
    case setting_type::zone: return zone(value);
    case setting_type::labels: return labels(value);
-   case setting_type::reserved:
-     if (const auto only = std::to_string(row.default_value); value != "null" && value != only)
-       fault(pointer(row.name), "This setting is reserved and must be " + only + ".");
-     return true;
    default: scalar(row, pointer(row.name), value); return true;
    }
  }
@@ -122,7 +118,9 @@ private:
  void scalar(const setting_row& row, std::string_view at, std::string_view value) {
    out.named |= bit_of(*row.number);
    const auto number = parse_scalar(row, value);
-   set(out.values.rules, *row.number, number);
+   // 0.1.0 accepts one partition, but cannot decode that value in a command.
+   const bool is_one_partition = row.number == setting::partitions && number == 1U;
+   set(out.values.rules, *row.number, is_one_partition ? std::nullopt : number);
    if (!number && value != "null") fault(at, scalar_wanted(row));
  }
 

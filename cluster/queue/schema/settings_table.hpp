@@ -23,8 +23,7 @@ enum class setting_type : std::uint8_t {
   boolean,
   choice,
   // These have code of their own in each format.
-  reserved, ///< not stored; accepts only its default
-  flags,    ///< an object whose fields are the boolean rows named `NAME.FIELD`
+  flags, ///< an object whose fields are the boolean rows named `NAME.FIELD`
   dead_letter,
   zone,
   labels,
@@ -113,8 +112,11 @@ inline constexpr std::array setting_rows = {
     setting_row{.number = setting::priorities, .name = "priorities", .type = setting_type::count,
                 .field = &queue_rules::priorities, .range = {1, limits::priorities_max}, .default_value = 1,
                 .description = "Number of priority levels. Messages with a higher priority are taken first."},
-    setting_row{.name = "partitions", .type = setting_type::reserved, .range = {1, 1}, .default_value = 1,
-                .description = "Reserved for the number of partitions."},
+    setting_row{.number = setting::partitions, .name = "partitions", .type = setting_type::count,
+                .field = &queue_rules::partitions, .range = {1, limits::partitions_max}, .default_value = 1,
+                .version = version_partitions,
+                .description = "Number of shards that share the queue's messages. It can only be raised. With more "
+                               "than 1, order holds only within a group."},
     setting_row{.number = setting::require_receipt, .name = "require_receipt", .type = setting_type::boolean,
                 .field = &queue_rules::require_receipt,
                 .description = "Require the receipt of a claim to acknowledge or extend it."},

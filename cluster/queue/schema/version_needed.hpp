@@ -14,6 +14,8 @@ inline constexpr std::uint16_t version_trailers = 5, version_properties = 5;
 
 [[nodiscard]] std::uint16_t version_needed(const settings_change& change);
 [[nodiscard]] std::uint16_t version_needed(const action& command);
+/// The same, and what its revision needs.
+[[nodiscard]] std::uint16_t version_needed(const command& whole);
 
 /// For the `version` column of operation_traits.hpp.
 [[nodiscard]] std::uint16_t version_of(const insert& command);

@@ -10,6 +10,7 @@
 //   0x22 tenant 0x00 queue                   labels and zone of a queue that has any; what else is set is in its record
 //   0x23 to 0x25                             what queues remember of requests (idempotency_records.hpp)
 //   0x26, 0x27                               what gateways may send again (retry_records.hpp)
+//   0x28 tenant                              the account is wide (partitions/README.md); value empty
 //   0x30 number:8 0x01 place:8               message
 //   0x30 number:8 0x02 name                  place of the message of that name (varint)
 //   0x30 number:8 0x03 level:1 n:8           in line. Value empty: the message at place n, which is visible and not in
@@ -26,6 +27,7 @@
 #pragma once
 
 #include "cluster/queue/message.hpp"
+#include "cluster/queue/partitions/layout.hpp"
 #include "cluster/queue/settings.hpp"
 #include "cluster/queue/version.hpp"
 
@@ -122,6 +124,16 @@ struct queue_fanout {
   [[nodiscard]] bool is_used() const { return is_delivery || !subscribers.empty(); }
 };
 
+/// A queue's layout as this shard has it (partitions/README.md).
+struct queue_partition {
+  queue::layout layout;
+  std::uint8_t index = 0; ///< of this partition; 0 = the home. A tombstone keeps it
+  bool operator==(const queue_partition&) const = default;
+  [[nodiscard]] bool has_layout() const { return layout.revision != 0; }
+  /// Whether it was a partition of a deleted queue. The home of that queue is free for a new one.
+  [[nodiscard]] bool is_retired() const { return index != 0 && layout.is_tombstone(); }
+};
+
 /// One queue that holds messages or has settings, or tasks, or of which something is moving. Messages of the lowest
 /// priority in [head, tail) are fresh: a visible one has no ready key there, and has one everywhere else, as every
 /// visible one of a higher priority has.
@@ -149,6 +161,7 @@ struct queue_record {
   retention_change retention;
   queue_incarnation incarnation;
   queue_fanout fanout;
+  queue_partition partition;
   bool operator==(const queue_record&) const = default;
   [[nodiscard]] std::uint64_t messages() const { return visible + delayed + claimed; }
   [[nodiscard]] bool has_settings() const { return settings_revision != 0; }
@@ -160,9 +173,16 @@ struct queue_record {
   [[nodiscard]] bool sorts_first() const { return groups.was != 0 && !keeps_mode(); }
   /// Visible messages that a take may have.
   [[nodiscard]] std::uint64_t takeable() const { return sorts_first() ? 0 : visible - groups.behind; }
-  /// Whether it counts as a queue of its tenant, and has a record.
-  [[nodiscard]] bool is_kept() const {
+  [[nodiscard]] bool is_in_use() const {
     return messages() > 0 || has_settings() || moves.moving > 0 || moves.tasks > 0 || !fanout.subscribers.empty();
+  }
+  /// Whether it has a record.
+  [[nodiscard]] bool is_kept() const { return is_in_use() || partition.has_layout(); }
+  /// Whether it counts as a queue of its tenant.
+  [[nodiscard]] bool is_counted() const { return is_in_use() && partition.index == 0; }
+  /// This partition's part of a limit of the whole queue, rounded up. 0, for no limit, stays 0.
+  [[nodiscard]] std::uint64_t share_of(std::uint64_t limit) const {
+    return limit == 0 || !rules.partitions ? limit : (limit - 1) / *rules.partitions + 1;
   }
   [[nodiscard]] bool has_backlog_to_forward() const {
     return fanout.target && messages() > 0 && !rules.pause_take.value_or(false);
@@ -176,6 +196,7 @@ struct queue_record {
     r.rules = rules;
     r.incarnation = incarnation;
     r.fanout = fanout;
+    r.partition = partition;
     r.bytes = moves.moving_bytes;
     r.moves = moves;
     r.moves.lined = r.moves.lettered = 0;
@@ -208,6 +229,7 @@ namespace key {
 [[nodiscard]] std::string due(instant deadline, queue_number number);
 [[nodiscard]] std::string queue(const queue_ref& ref);
 [[nodiscard]] std::string tenant(std::string_view tenant);
+[[nodiscard]] std::string wide(std::string_view tenant);
 [[nodiscard]] std::string registry(std::string_view key);
 [[nodiscard]] std::string everything(queue_number number);
 [[nodiscard]] std::string message(queue_number number, place at);
@@ -224,7 +246,7 @@ namespace key {
 [[nodiscard]] std::string family_end(char family);
 
 inline constexpr char sweep_family = 0x11, due_family = 0x12, queue_family = 0x20, tenant_family = 0x21,
-                      settings_family = 0x22, registry_family = 0x60, regroup_family = 0x13;
+                      settings_family = 0x22, registry_family = 0x60, regroup_family = 0x13, wide_family = 0x28;
 /// The kind byte of a key below 0x30.
 enum class kind : std::uint8_t {
   message = 1,

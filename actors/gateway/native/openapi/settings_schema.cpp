@@ -34,7 +34,6 @@ void append_setting_type(std::string& out, const queue::setting_row& row) {
     out += R"(, "x-burrow-unit": )";
     json_string(out, row.type == setting_type::count ? "count" : row.type == setting_type::bytes ? "bytes" : "seconds");
     break;
-  case setting_type::reserved: append_range(out, row.range); break;
   case setting_type::boolean: out += R"("type": "boolean")"; break;
   case setting_type::choice: append_choices(out, row); break;
   case setting_type::flags: append_setting_fields(out, &row); break;
