@@ -4,6 +4,7 @@
 #include "actors/common/actor_metrics.hpp"
 #include "actors/common/messages.hpp"
 #include "actors/common/tenant_budget.hpp"
+#include "cluster/routing/undo.hpp"
 
 #include <cstdint>
 #include <memory>
@@ -72,14 +73,6 @@ struct queue_request {
 
 /// Takes a step's reply into account. True: there is another step to do. False: `step` is the answer to the whole.
 [[nodiscard]] bool continue_take(queue_request& r, queue::take_reply& step);
-
-/// The idempotency key of an operation; empty = none.
-[[nodiscard]] const std::string& key_of(const operation& what);
-
-/// What undoes the claims that this step of a take shows, one for each claim, and forgets its key. Nothing undoes an
-/// answer that was given before.
-[[nodiscard]] std::vector<queue::unclaim> undo_of(const operation& what, const queue::take_reply& taken,
-                                                  std::uint32_t step);
 
 /// Counts what the queue's own settings turned away or dropped.
 void count_rules(actor_metrics& metrics, const queue::reply& reply);

@@ -9,7 +9,7 @@
 namespace burrow::partitioning {
 namespace {
 
-/// Sends one read to several partitions, and continues when all have responded with an `Answer`.
+/// Sends one read to several partitions, and continues when all have responded.
 class lookup : public job {
 public:
   void completed(queue_context& queue, const part& sent, result_ptr outcome) final {

@@ -223,10 +223,7 @@ private:
   void wait_or_finish(queue_context& queue) {
     const instant now = queue.now();
     if (asked_.held_until <= now || queue.is_draining() || is_abandoned()) return finish(queue, false);
-    // A stream has its waiter's slot already.
-    if (!admitted_ && !whole().waiter_slot && !queue.admit_waiter(asked_.number))
-      return fail(queue, errc::too_many_waiters);
-    admitted_ = true;
+    if (!whole().waiter_slot) queue.hold(asked_.number); // a stream counts as a waiter already
     stage_ = stage::waiting;
     if (probe_not_before_ > now) return queue.wake_at(*this, std::min(probe_not_before_, asked_.held_until));
     probe_not_before_ = now + held_probe_spacing;
@@ -298,7 +295,6 @@ private:
   stage stage_ = stage::probing;
   instant probe_not_before_;
   unsigned resends_ = 0;
-  bool admitted_ = false;
   bool withdrawn_ = false;
 };
 

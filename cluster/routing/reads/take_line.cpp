@@ -99,7 +99,6 @@ private:
     bool seeks_key = false;   ///< it is not known yet whether a partition remembers its idempotency key
     bool replays = false;     ///< its take went to the partition that remembers the key
     bool tried_ready = false; ///< as a short poll, it has had its one try without a look
-    bool admitted = false;    ///< it counts as a waiter
     bool withdrawn = false;
   };
 
@@ -147,9 +146,7 @@ private:
     if (line_.empty()) {
       if (const auto shard = pick_for_long_poll()) return send_take(queue, one, *shard);
     }
-    if (!one.admitted && !queue.admit_waiter(one.asked.number))
-      return finish(queue, one, failure(errc::too_many_waiters));
-    one.admitted = true;
+    queue.hold(one.asked.number);
     line_.insert(one.asked.number);
     deadlines_.emplace(one.asked.held_until, one.asked.number);
   }
