@@ -62,6 +62,7 @@ result_ptr page::join(const operation& whole, bool more) {
   const auto fill = [&](auto& out) {
     out.items = std::move(items_);
     out.more = more;
+    out.last = place{more ? 1U : 0U}; // only says that the page can be continued; the position is in the cursor
     out.queue_exists = queue_exists_;
     out.now = now_;
   };
