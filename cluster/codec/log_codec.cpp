@@ -3,6 +3,7 @@
 #include "cluster/base/limits.hpp"
 #include "cluster/codec/commands.hpp"
 #include "cluster/codec/hashes.hpp"
+#include "cluster/codec/partitions/layout_codec.hpp"
 #include "cluster/codec/subscriptions/subscription_codec.hpp"
 #include "cluster/queue/schema/settings_table.hpp"
 
@@ -136,6 +137,10 @@ void write(proto::command& out, const queue::configure& in) {
   c.set_action(static_cast<std::uint32_t>(in.action));
   c.set_applies_retention(in.applies_retention);
   c.set_deletes_queue(in.deletes_queue);
+  for (const shard_id shard : in.new_shards) c.add_new_shards(shard.value);
+  c.set_others_blank(in.others_blank);
+  if (in.copied) write(*c.mutable_copied(), *in.copied);
+  c.set_erases_layout(in.erases_layout);
   c.set_named(in.to.named);
   write(*c.mutable_rules(), in.to.values.rules);
   for (const auto& [name, value] : in.to.values.labels) {
@@ -296,6 +301,7 @@ void write(proto::moved_message& out, const queue::moved_message& in) {
 void write(proto::command& out, const queue::command& in) {
   out.set_tenant(in.queue.tenant);
   out.set_queue(in.queue.queue);
+  out.set_revision(in.revision);
   if (in.request != queue::request_id{}) {
     auto& r = *out.mutable_request();
     r.set_gateway(in.request.gateway);

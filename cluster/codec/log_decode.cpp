@@ -3,6 +3,7 @@
 #include "cluster/codec/commands.hpp"
 #include "cluster/codec/hashes.hpp"
 #include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/partitions/layout_codec.hpp"
 #include "cluster/codec/subscriptions/subscription_codec.hpp"
 #include "cluster/queue/schema/settings_table.hpp"
 #include "cluster/queue/version.hpp"
@@ -120,6 +121,10 @@ queue::action read(reader& r, const proto::configure& in) {
   out.action = static_cast<queue::configure_action>(r.narrow<std::uint8_t>(in.action()));
   out.applies_retention = in.applies_retention();
   out.deletes_queue = in.deletes_queue();
+  for (const auto shard : in.new_shards()) out.new_shards.push_back({r.narrow<std::uint16_t>(shard)});
+  out.others_blank = in.others_blank();
+  if (in.has_copied()) out.copied = read(r, in.copied());
+  out.erases_layout = in.erases_layout();
   out.to.named = in.named();
   read(r, in.rules(), out.to.values.rules);
   for (const auto& label : in.labels()) {
@@ -301,7 +306,8 @@ queue::command read(reader& r, const proto::command& in) {
   return {{in.tenant(), in.queue()},
           {in.request().gateway(), in.request().number(), in.request().answered_below(),
            in.request().again()},
-          read_action(r, in)};
+          read_action(r, in),
+          in.revision()};
 }
 
 result<logged_command> decode_command(std::string_view bytes, const std::vector<raft::body_part>& bodies) {

@@ -83,6 +83,7 @@ bool fits(const queue::configure& c) {
   for (const auto& name : c.to.labels_erased) {
     if (!fits(name, queue::property_name_bytes_max)) return false;
   }
+  if (c.new_shards.size() > limits::shards_max || (c.copied && !queue::is_valid(*c.copied))) return false;
   return c.action <= queue::configure_action::forget && queue::is_valid(c.to.values) &&
          c.to.labels_erased.size() <= limits::labels_max + queue::properties_max && fits(c.guard) && fits(c.fallback);
 }

@@ -33,6 +33,11 @@ void not_stored(work& w, const insert_item& item);
 /// Deletes the queue's messages, tasks and settings. Check w.ok().
 void delete_queue(work& w, queue_state& q);
 
+/// Whether the way that groups are served can change to `next` now. Errors: invalid_settings, busy.
+[[nodiscard]] errc check_groups(work& w, const queue_record& q, const queue_rules& next);
+/// Puts settings into force. The caller sets their revision. Check w.ok().
+void store_settings(work& w, queue_state& q, const settings& next);
+
 /// All settings of the queue, those that no request on messages needs included.
 [[nodiscard]] settings settings_of(work& w, const queue_state& q);
 

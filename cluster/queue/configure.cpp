@@ -5,6 +5,7 @@
 #include "cluster/queue/takes/groups.hpp"
 #include "cluster/queue/expiry/retention.hpp"
 #include "cluster/queue/moves/tasks.hpp"
+#include "cluster/queue/partitions/layout_changes.hpp"
 #include "cluster/queue/quota.hpp"
 #include "cluster/queue/retries/deduplication.hpp"
 #include "cluster/queue/subscriptions/lifecycle.hpp"
@@ -44,13 +45,6 @@ bool has_to_regroup(const queue_record& q, const queue_rules& next) {
   return next.grouping() != q.rules.grouping() || (raised && next.grouping() == group_mode::fair);
 }
 
-errc check_groups(work& w, const queue_record& q, const queue_rules& next) {
-  if (!next.fit_together()) return errc::invalid_settings;
-  if (next.groups == q.rules.groups && next.max_group_claimed == q.rules.max_group_claimed) return errc::ok;
-  // One after the other. And an older program must not come to see such settings.
-  return q.groups.was != 0 || w.version() < version_groups ? errc::busy : errc::ok;
-}
-
 /// Removes everything that a later queue of this name could inherit.
 void delete_contents(work& w, queue_state& q) {
   forget_ids(w, q);
@@ -59,6 +53,30 @@ void delete_contents(work& w, queue_state& q) {
 }
 
 } // namespace
+
+errc check_groups(work& w, const queue_record& q, const queue_rules& next) {
+  if (!next.fit_together()) return errc::invalid_settings;
+  if (next.groups == q.rules.groups && next.max_group_claimed == q.rules.max_group_claimed) return errc::ok;
+  // One after the other. And an older program must not come to see such settings.
+  return q.groups.was != 0 || w.version() < version_groups ? errc::busy : errc::ok;
+}
+
+void store_settings(work& w, queue_state& q, const settings& next) {
+  queue_record& r = q.record;
+  store_more(w, q, next);
+  if (!w.ok()) return;
+  // Whoever waits may be served by the new rules: more may be claimed, a pause has ended.
+  const group_mode was = r.rules.grouping();
+  const bool regroups = has_to_regroup(r, next.rules), other = next.rules != r.rules;
+  // Those in line may go elsewhere, or nowhere, from now on.
+  if (next.rules.dead_letter != r.rules.dead_letter && r.moves.lined > 0) w.edit_shard().line_moves = true;
+  r.rules = next.rules;
+  if (regroups) begin_regroup(w, q, was);
+  if (other) {
+    q.shown += r.takeable();
+    q.altered = q.altered || r.delayed + r.claimed > 0;
+  }
+}
 
 void delete_queue(work& w, queue_state& q) {
   store_more(w, q, {});
@@ -77,56 +95,74 @@ settings settings_of(work& w, const queue_state& q) {
   return x;
 }
 
-settings_reply run(work& w, queue_state& q, const configure& what) {
-  settings_reply out;
-  queue_record& r = q.record;
-  const settings before = settings_of(w, q);
-  if (!w.ok()) return out;
+namespace {
+
+settings requested_settings(const settings& before, const configure& what) {
+  if (what.action == configure_action::forget) return {};
   settings next;
   // The change is merged here and not by the gateway, so concurrent merges lose no update.
   if (what.action == configure_action::merge) next = before;
   // A client that reads the settings and writes them back does not see properties, and must not lose them.
   if (what.action == configure_action::replace) next.properties = before.properties;
-  if (what.action != configure_action::forget) next = after_change(std::move(next), what.to);
-  out.problem = guarded(what.guard, r);
+  // The number cannot be lowered, so its default is of no use to a client that leaves it out.
+  next.rules.partitions = before.rules.partitions;
+  next = after_change(std::move(next), what.to);
+  if (next.rules.partitions == 1) next.rules.partitions.reset();
+  return next;
+}
+
+errc check_settings(work& w, const queue_state& q, const configure& what, const settings& next) {
+  const queue_record& r = q.record;
+  if (const errc problem = guarded(what.guard, r); problem != errc::ok) return problem;
   const bool is_allowed = !r.fanout.is_delivery || fits_delivery_queue(what);
-  if (out.problem == errc::ok && !(is_allowed && is_valid(next))) out.problem = errc::invalid_settings;
-  if (out.problem == errc::ok) out.problem = check_groups(w, r, next.rules);
+  if (!is_allowed || !is_valid(next)) return errc::invalid_settings;
+  if (const errc problem = check_groups(w, r, next.rules); problem != errc::ok) return problem;
   // Longer ways back are found by whoever reads the settings of each queue on the way.
-  if (out.problem == errc::ok && next.rules.dead_letter && next.rules.dead_letter->queue == q.ref.queue)
-    out.problem = errc::dead_letter_loop;
+  if (next.rules.dead_letter && next.rules.dead_letter->queue == q.ref.queue) return errc::dead_letter_loop;
+  return what.action == configure_action::forget ? errc::ok : admit_queue(w, q, what.fallback);
+}
+
+/// A client's change. Sets the problem of the reply, and whether the settings are new.
+void change_settings(work& w, queue_state& q, const configure& what, settings_reply& out) {
+  queue_record& r = q.record;
+  const settings before = settings_of(w, q);
+  if (!w.ok()) return;
+  const settings next = requested_settings(before, what);
+  out.problem = check_settings(w, q, what, next);
+  if (!w.ok() || out.problem != errc::ok) return;
+  layout_plan plan = plan_layout(w, q, what, next);
+  out.problem = plan.problem;
+  if (!w.ok() || out.problem != errc::ok) return;
   const bool forgets = what.action == configure_action::forget;
-  if (out.problem == errc::ok && !forgets) out.problem = admit_queue(w, q, what.fallback);
+  out.created = !r.has_settings() && !forgets;
+  const bool knows_existence = w.version() >= version_existence;
+  if (forgets && what.deletes_queue) delete_subscriptions(w, q);
+  if (!w.ok()) return;
+  if (forgets && what.deletes_queue && knows_existence && r.has_settings()) delete_contents(w, q);
+  store_settings(w, q, next);
+  if (!w.ok()) return;
+  q.changed = q.changed || r.has_settings() || !forgets;
+  r.settings_revision = forgets ? 0 : w.number();
+  if (knows_existence && (out.created || forgets)) r.incarnation.created = r.settings_revision;
+  if (what.applies_retention && !forgets && w.version() >= version_retention)
+    begin_retention(w, q, before.rules, what.fallback.ttl);
+  if (plan.next && w.ok()) commit_layout(w, q, what, *std::move(plan.next));
+}
+
+} // namespace
+
+settings_reply run(work& w, queue_state& q, const configure& what) {
+  settings_reply out;
+  if (what.copied)
+    out.problem = apply_copy(w, q, what.to.values, *what.copied);
+  else if (what.erases_layout)
+    out.problem = erase_layout(w, q);
+  else
+    change_settings(w, q, what, out);
   if (!w.ok()) return out;
-  if (out.problem == errc::ok) {
-    out.created = !r.has_settings() && what.action != configure_action::forget;
-    const bool knows_existence = w.version() >= version_existence;
-    if (forgets && what.deletes_queue) delete_subscriptions(w, q);
-    if (!w.ok()) return out;
-    if (forgets && what.deletes_queue && knows_existence && r.has_settings()) delete_contents(w, q);
-    store_more(w, q, next);
-    if (!w.ok()) return out;
-    // Whoever waits may be served by the new rules: more may be claimed, a pause has ended.
-    const group_mode was = r.rules.grouping();
-    const bool regroups = has_to_regroup(r, next.rules), other = next.rules != r.rules;
-    // Those in line may go elsewhere, or nowhere, from now on.
-    if (next.rules.dead_letter != r.rules.dead_letter && r.moves.lined > 0) w.edit_shard().line_moves = true;
-    q.changed = q.changed || r.has_settings() || what.action != configure_action::forget;
-    r.rules = next.rules;
-    if (regroups) begin_regroup(w, q, was);
-    if (other) {
-      q.shown += r.takeable();
-      q.altered = q.altered || r.delayed + r.claimed > 0;
-    }
-    r.settings_revision = what.action == configure_action::forget ? 0 : w.number();
-    if (knows_existence && (out.created || forgets)) r.incarnation.created = r.settings_revision;
-    if (what.applies_retention && !forgets && w.version() >= version_retention)
-      begin_retention(w, q, before.rules, what.fallback.ttl);
-    out.value = std::move(next);
-  } else {
-    out.value = before;
-  }
-  out.revision = r.settings_revision;
+  out.value = settings_of(w, q);
+  out.revision = q.record.settings_revision;
+  out.layout = q.record.partition.layout;
   return out;
 }
 

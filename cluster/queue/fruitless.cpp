@@ -3,6 +3,7 @@
 #include "cluster/queue/takes/claims.hpp"
 #include "cluster/queue/commands.hpp"
 #include "cluster/queue/machine.hpp"
+#include "cluster/queue/partitions/revision_check.hpp"
 #include "cluster/queue/quota.hpp"
 #include "cluster/queue/settings_guard.hpp"
 #include "cluster/queue/subscriptions/lifecycle.hpp"
@@ -97,7 +98,7 @@ answer_if_idle try_it(work& w, queue_state& q, const purge& what) {
 }
 
 answer_if_idle try_it(work& w, queue_state& q, const configure& what) {
-  const bool had_none = !q.record.has_settings() && !q.record.fanout.is_used();
+  const bool had_none = !q.record.has_settings() && !q.record.fanout.is_used() && !what.erases_layout && !what.copied;
   auto made = run(w, q, what);
   // The entry may bring a later version of the machine, which busy has waited for.
   const bool is_refused = made.problem != errc::ok && made.problem != errc::busy;
@@ -141,6 +142,8 @@ std::optional<reply> fruitless_within(std::size_t messages_max, const apply_meta
       [&]<class A>(const A& given) -> answer_if_idle {
         if constexpr (requires(queue_state & q) { try_it(w, q, given); }) {
           queue_state& q = w.open(what.queue);
+          if (w.ok() && involves_layout(q.record.partition, what.revision))
+            if (auto mismatch = find_mismatch(q.record.partition, what)) return reply{*std::move(mismatch)};
           const bool runs = w.ok() && accepts_settings(given, q.record.settings_revision, q.record.incarnation.created);
           auto made = runs ? try_it(w, q, given) : std::nullopt;
           return w.ok() ? std::move(made) : std::nullopt;

@@ -75,7 +75,8 @@ errc replace_at_end(work& w, queue_state& q, held& h, const insert_item& item, c
 // Hidden and claimed messages are dropped too; otherwise claims could fill the queue.
 errc drop_oldest(work& w, queue_state& q, std::uint64_t size, const held* replaced, std::uint64_t& dropped) {
   const queue_record& r = q.record;
-  const std::uint64_t messages_max = r.rules.max_messages.value_or(0), bytes_max = r.rules.max_bytes.value_or(0);
+  const std::uint64_t messages_max = r.share_of(r.rules.max_messages.value_or(0));
+  const std::uint64_t bytes_max = r.share_of(r.rules.max_bytes.value_or(0));
   const std::uint64_t kept = replaced != nullptr ? replaced->item().body.size : 0;
   const std::uint64_t count = r.messages(), bytes = r.bytes - kept;
   const std::uint64_t more = replaced != nullptr ? 0 : 1;
@@ -118,7 +119,8 @@ errc admit_by_rules(work& w, queue_state& q, const insert_item& item, const held
   if (item.ttl && r.rules.too_long(bounded_ttl(item.ttl, {}))) return errc::ttl_too_long;
   if (r.rules.durability == durability_level::memory && item.attributes.persistent.value_or(false))
     return errc::durability_unavailable;
-  const std::uint64_t messages_max = r.rules.max_messages.value_or(0), bytes_max = r.rules.max_bytes.value_or(0);
+  const std::uint64_t messages_max = r.share_of(r.rules.max_messages.value_or(0));
+  const std::uint64_t bytes_max = r.share_of(r.rules.max_bytes.value_or(0));
   if (messages_max == 0 && bytes_max == 0) return errc::ok;
   if (bytes_max > 0 && size > bytes_max) return errc::queue_full;
   if (r.rules.overflow == overflow_rule::drop_oldest) return drop_oldest(w, q, size, replaced, dropped);

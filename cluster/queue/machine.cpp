@@ -5,6 +5,7 @@
 #include "cluster/queue/commands.hpp"
 #include "cluster/queue/takes/groups.hpp"
 #include "cluster/queue/moves/moving.hpp"
+#include "cluster/queue/partitions/revision_check.hpp"
 #include "cluster/queue/read_ahead.hpp"
 #include "cluster/queue/retries/idempotency.hpp"
 #include "cluster/queue/retries/retry_cache.hpp"
@@ -116,6 +117,14 @@ bool names_queue(const command& c) {
   return std::visit([]<class A>(const A&) { return queue_action<A>; }, c.what);
 }
 
+/// Nothing if the command was routed by the queue's layout, and may run.
+std::optional<layout_mismatch> refuse_if_misrouted(work& w, const queue_state& q, const command& c) {
+  auto mismatch = find_mismatch(q.record.partition, c);
+  if (const auto* const batch = mismatch ? std::get_if<insert>(&c.what) : nullptr)
+    for (const auto& item : batch->items) not_stored(w, item);
+  return mismatch;
+}
+
 reply run(work& w, const command& c) {
   return std::visit(
       [&]<class A>(const A& what) -> reply {
@@ -125,6 +134,8 @@ reply run(work& w, const command& c) {
           if (!is_name(c.queue.tenant) || !is_name(c.queue.queue)) return refusal{errc::invalid_name, w}(what);
           queue_state& q = w.open(c.queue);
           if (!w.ok()) return {};
+          if (involves_layout(q.record.partition, c.revision))
+            if (auto mismatch = refuse_if_misrouted(w, q, c)) return *std::move(mismatch);
           if (w.version() >= version_settings_guard &&
               !accepts_settings(what, q.record.settings_revision, q.record.incarnation.created))
             return refusal{errc::queue_not_found, w}(what);

@@ -1,11 +1,20 @@
 #include "cluster/queue/quota.hpp"
 
 namespace burrow::queue {
+namespace {
+
+/// Otherwise an account could fill a shard with them, by creating and deleting partitioned queues.
+std::uint64_t bytes_of_tombstone(const queue_record& r) {
+  return r.partition.layout.is_tombstone() ? tombstone_bytes : 0;
+}
+
+} // namespace
 
 void add_change(tenant_record& sum, const queue_state& q) {
-  sum.queues += std::uint64_t{q.record.is_kept()} - std::uint64_t{q.before.is_kept()};
+  sum.queues += std::uint64_t{q.record.is_counted()} - std::uint64_t{q.before.is_counted()};
   sum.messages += q.record.messages() - q.before.messages();
   sum.bytes += q.record.bytes - q.before.bytes;
+  sum.bytes += bytes_of_tombstone(q.record) - bytes_of_tombstone(q.before);
   sum.subscriptions += std::uint64_t{q.record.fanout.is_delivery} - std::uint64_t{q.before.fanout.is_delivery};
   if (q.memory) sum.bytes += q.memory->record.bytes() - q.memory->before.bytes();
 }
@@ -16,12 +25,12 @@ errc join_bytes(work& w, const queue_state& q, const defaults& bounds, std::uint
 }
 
 errc admit_queue(work& w, const queue_state& q, const defaults& bounds) {
-  if (bounds.tenant_queues_max == 0 || q.record.is_kept()) return errc::ok;
+  if (bounds.tenant_queues_max == 0 || q.record.is_in_use()) return errc::ok;
   return w.usage(q.ref.tenant).queues < bounds.tenant_queues_max ? errc::ok : errc::quota_exceeded;
 }
 
 errc admit(work& w, const queue_state& q, const defaults& bounds, std::uint64_t size, std::uint64_t replaced) {
-  const bool queue_counts = bounds.tenant_queues_max > 0 && !q.record.is_kept();
+  const bool queue_counts = bounds.tenant_queues_max > 0 && !q.record.is_in_use();
   const bool bytes_count = bounds.tenant_bytes_max > 0 && size > replaced;
   if (!queue_counts && !bytes_count) return errc::ok;
   const tenant_record held = w.usage(q.ref.tenant);
@@ -31,7 +40,7 @@ errc admit(work& w, const queue_state& q, const defaults& bounds, std::uint64_t 
 }
 
 std::uint64_t claims_left(const queue_record& q, const defaults& bounds) {
-  const std::uint64_t most = q.rules.max_claimed.value_or(bounds.claimed_max);
+  const std::uint64_t most = q.share_of(q.rules.max_claimed.value_or(bounds.claimed_max));
   if (most == 0) return ~std::uint64_t{0};
   return most > q.claimed ? most - q.claimed : 0;
 }

@@ -6,6 +6,9 @@
 
 namespace burrow::queue {
 
+/// What the tombstone of a partition costs of stored bytes.
+inline constexpr std::uint64_t tombstone_bytes = 256;
+
 /// Adds what this entry has changed in one queue.
 void add_change(tenant_record& sum, const queue_state& q);
 

@@ -4,6 +4,8 @@
 #include "cluster/queue/takes/claims.hpp"
 #include "cluster/queue/commands.hpp"
 #include "cluster/queue/moves/tasks.hpp"
+#include "cluster/queue/partitions/layout_changes.hpp"
+#include "cluster/queue/partitions/revision_check.hpp"
 #include "cluster/queue/retries/idempotency.hpp"
 #include "cluster/queue/subscriptions/views.hpp"
 #include "cluster/queue/sweep.hpp"
@@ -139,6 +141,11 @@ queue_summary summary_of(const queue_state& q) {
   s.has_settings = q.record.has_settings();
   s.is_delivery_queue = q.record.fanout.is_delivery;
   s.subscriptions = static_cast<std::uint32_t>(q.record.fanout.subscribers.size());
+  const queue_partition& own = q.record.partition;
+  s.partition = own.index;
+  s.partitions = static_cast<std::uint8_t>(own.layout.partitions());
+  s.keyed = own.layout.keyed;
+  s.layout_revision = own.layout.revision;
   return s;
 }
 
@@ -171,10 +178,11 @@ answer read_queue(work& w, queue_state& q, const look& what) {
   const instant next = r.group_due == no_instant || r.groups.behind > 0 ? due : r.group_due;
   const bool hidden = r.claimed + r.delayed > 0;
   a.queue_exists = q.exists();
+  a.remembered = is_remembered(w, q, what.idempotency_key);
   // A paused queue has a refusal for whoever takes, not nothing.
   a.maybe = r.takeable() > 0 || r.rules.pause_take.value_or(false) || (hidden && what.match_hidden) ||
             (hidden && r.group_due != no_instant && r.group_due <= w.now()) ||
-            (r.groups.behind > 0 && next != no_instant && next <= w.now()) || is_remembered(w, q, what.idempotency_key);
+            (r.groups.behind > 0 && next != no_instant && next <= w.now()) || a.remembered;
   if (!a.maybe && hidden) a.next_visible = next;
   return a;
 }
@@ -216,7 +224,13 @@ answer list(work& w, const list_leaving& what) {
 }
 
 answer read_queue(work& w, queue_state& q, const get_settings&) {
-  return settings_answer{settings_of(w, q), q.record.settings_revision};
+  const layout& own = q.record.partition.layout;
+  return settings_answer{settings_of(w, q), q.record.settings_revision, own, own.is_partitioned() && is_blank(w, q)};
+}
+
+bool is_listed(const queue_record& r, const list_queues& what) {
+  return r.messages() > 0 || (what.include_empty && (r.has_settings() || r.fanout.is_used())) ||
+         (what.include_tombstones && r.partition.has_layout());
 }
 
 // Queues and tenants are counted with what is due taken off, as far as the bound of one entry goes.
@@ -224,6 +238,7 @@ answer list(work& w, const list_queues& what) {
   queues_answer a;
   a.now = w.now();
   if (!is_name(what.tenant)) return a;
+  a.wide = is_wide(w, what.tenant);
   const std::string all = key::queue({what.tenant, what.prefix});
   std::string from = all;
   if (!what.after.empty()) from = std::max(from, key::queue({what.tenant, what.after}) + '\0');
@@ -241,7 +256,7 @@ answer list(work& w, const list_queues& what) {
       if (what.skips_delivery_queues && q.record.fanout.is_delivery) continue;
       if (w.budget() > 0) work_off(w, q, w.budget());
       if (!w.ok()) return a;
-      if (!q.exists() && !(what.include_empty && (q.record.has_settings() || q.record.fanout.is_used()))) continue;
+      if (!is_listed(q.record, what)) continue;
       if (a.items.size() == limit) {
         a.more = true;
         return a;
@@ -273,7 +288,7 @@ answer list(work& w, const list_tenants& what) {
       if (name.compare(0, what.prefix.size(), what.prefix) != 0) return a;
       from = key + '\0';
       const tenant_record held = w.usage(name);
-      if (held.queues == 0 || (held.messages == 0 && !what.include_empty)) continue;
+      if (held.messages == 0 && (held.queues == 0 || !what.include_empty)) continue;
       if (a.items.size() == limit) {
         a.more = true;
         return a;
@@ -287,6 +302,7 @@ answer list(work& w, const list_tenants& what) {
 
 answer list(work& w, const tenant_total& what) {
   tenants_answer a;
+  a.wide = is_wide(w, what.tenant);
   const tenant_record held = w.usage(what.tenant);
   if (held != tenant_record{})
     a.items.push_back({what.tenant, held.queues, held.messages, held.bytes, held.subscriptions});
@@ -319,13 +335,16 @@ std::size_t bound_of(const query& question) {
 }
 
 template <class What>
-answer run(work& w, const queue_ref& ref, const What& what) {
+answer run(work& w, const query& question, const What& what) {
   if constexpr (requires { list(w, what); }) {
     return list(w, what);
   } else {
+    const queue_ref& ref = question.queue;
     queue_state nobody;
     const bool named = is_name(ref.tenant) && is_name(ref.queue);
     queue_state& q = named ? w.open(ref) : nobody;
+    if (w.ok() && involves_layout(q.record.partition, question.revision))
+      if (auto mismatch = find_mismatch(q.record.partition, question)) return *std::move(mismatch);
     // A look must be cheap: it says "maybe" when something is due.
     constexpr bool cheap = std::is_same_v<What, look> || std::is_same_v<What, get_settings> ||
                            std::is_same_v<What, list_tasks> || std::is_same_v<What, get_task> ||
@@ -341,7 +360,7 @@ answer run(work& w, const queue_ref& ref, const What& what) {
 query_outcome ask(shard_id shard, instant now, const query& question, view& state) {
   work w({shard, {}, now}, state, bound_of(question));
   query_outcome out;
-  out.result = std::visit([&](const auto& what) { return run(w, question.queue, what); }, question.what);
+  out.result = std::visit([&](const auto& what) { return run(w, question, what); }, question.what);
   out.missing = std::move(w.state().missing());
   return out;
 }

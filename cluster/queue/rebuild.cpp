@@ -88,14 +88,15 @@ void rebuilder::take_queue(std::string_view key, std::string_view value) {
   const auto read = decode_queue(value);
   if (!read || !is_queue_name(key.substr(1))) return void(++report_.lost_records);
   auto ref = key::queue_of(key);
+  const bool outlives_messages = read->has_settings() || read->partition.has_layout();
   // One that holds nothing has no number.
   if (read->number.value == 0) {
-    if (!read->has_settings()) return;
+    if (!outlives_messages) return;
     bare_.push_back({std::move(ref), *read});
     return;
   }
   queues_[read->number.value] = {std::move(ref), *read};
-  if (read->has_settings()) without_messages_.push_back(read->number.value);
+  if (outlives_messages) without_messages_.push_back(read->number.value);
 }
 
 void rebuilder::take_message(std::string_view key, std::string_view value) {

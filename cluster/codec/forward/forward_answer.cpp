@@ -1,6 +1,7 @@
 // Answers to queries on their way back to who asked.
 #include "cluster/base/limits.hpp"
 #include "cluster/codec/forward/forward_parts.hpp"
+#include "cluster/codec/partitions/layout_codec.hpp"
 #include "cluster/codec/subscriptions/subscription_codec.hpp"
 
 namespace burrow::codec {
@@ -71,10 +72,15 @@ void write(proto::queue_summary& out, const queue::queue_summary& in) {
   out.set_blocked(in.blocked);
   out.set_is_delivery_queue(in.is_delivery_queue);
   out.set_subscriptions(in.subscriptions);
+  if (in.layout_revision == 0) return;
+  out.set_layout_revision(in.layout_revision);
+  out.set_partition(in.partition);
+  out.set_partitions(in.partitions);
+  out.set_keyed(in.keyed);
 }
 queue::queue_summary read(reader& r, const proto::queue_summary& in) {
   if (in.name().size() > limits::name_bytes_max) r.ok = false;
-  return {in.name(),
+  queue::queue_summary out{in.name(),
           in.visible(),
           in.delayed(),
           in.claimed(),
@@ -86,6 +92,13 @@ queue::queue_summary read(reader& r, const proto::queue_summary& in) {
           in.blocked(),
           in.is_delivery_queue(),
           in.subscriptions()};
+  if (in.layout_revision() == 0) return out;
+  out.layout_revision = in.layout_revision();
+  out.partition = r.narrow<std::uint8_t>(in.partition());
+  out.partitions = r.narrow<std::uint8_t>(in.partitions());
+  out.keyed = r.narrow<std::uint8_t>(in.keyed());
+  if (out.keyed == 0 || out.keyed > out.partitions || out.partitions > limits::partitions_max) r.ok = false;
+  return out;
 }
 
 void write(proto::answer& out, const queue::stats_answer& in) {
@@ -111,6 +124,7 @@ void write(proto::answer& out, const queue::look_answer& in) {
   m.set_maybe(in.maybe);
   m.set_queue_exists(in.queue_exists);
   m.set_next_visible_ms(in.next_visible.ms);
+  m.set_remembered(in.remembered);
 }
 
 void write(proto::answer& out, const queue::queues_answer& in) {
@@ -118,9 +132,11 @@ void write(proto::answer& out, const queue::queues_answer& in) {
   for (const auto& item : in.items) write(*m.add_items(), item);
   m.set_more(in.more);
   m.set_now_ms(in.now.ms);
+  m.set_wide(in.wide);
 }
 queue::queues_answer read(reader& r, const proto::queues_answer& in) {
   queue::queues_answer out;
+  out.wide = in.wide();
   bounded(r, in.items_size(), limits::list_items_max);
   for (const auto& item : in.items()) out.items.push_back(read(r, item));
   out.more = in.more();
@@ -139,9 +155,11 @@ void write(proto::answer& out, const queue::tenants_answer& in) {
     item.set_subscriptions(one.subscriptions);
   }
   m.set_more(in.more);
+  m.set_wide(in.wide);
 }
 queue::tenants_answer read(reader& r, const proto::tenants_answer& in) {
   queue::tenants_answer out;
+  out.wide = in.wide();
   bounded(r, in.items_size(), limits::list_items_max);
   for (const auto& item : in.items()) {
     if (item.name().size() > limits::name_bytes_max) r.ok = false;
@@ -169,9 +187,17 @@ queue::registry_answer read(reader& r, const proto::registry_answer& in) {
 }
 
 void write(proto::answer& out, const queue::settings_answer& in) {
-  write(*out.mutable_settings()->mutable_value(), in.value);
-  out.mutable_settings()->set_revision(in.revision);
+  auto& m = *out.mutable_settings();
+  write(*m.mutable_value(), in.value);
+  m.set_revision(in.revision);
+  if (in.layout.revision != 0) write(*m.mutable_layout(), in.layout);
+  m.set_blank(in.blank);
 }
+queue::settings_answer read(reader& r, const proto::settings_answer& in) {
+  return {read(r, in.value()), in.revision(), read(r, in.layout()), in.blank()};
+}
+
+void write(proto::answer& out, const queue::layout_mismatch& in) { write(*out.mutable_mismatch(), in); }
 
 void write(proto::answer& out, const queue::tasks_answer& in) {
   auto& m = *out.mutable_tasks();
@@ -276,18 +302,18 @@ queue::answer read(reader& r, const proto::answer& in) {
   case proto::answer::kMessage: return read(r, in.message());
   case proto::answer::kStats: return read(r, in.stats());
   case proto::answer::kLook:
-    return queue::look_answer{in.look().maybe(), in.look().queue_exists(), {in.look().next_visible_ms()}};
+    return queue::look_answer{in.look().maybe(), in.look().queue_exists(), {in.look().next_visible_ms()}, in.look().remembered()};
   case proto::answer::kQueues: return read(r, in.queues());
   case proto::answer::kTenants: return read(r, in.tenants());
   case proto::answer::kRegistry: return read(r, in.registry());
-  case proto::answer::kSettings:
-    return queue::settings_answer{read(r, in.settings().value()), in.settings().revision()};
+  case proto::answer::kSettings: return read(r, in.settings());
   case proto::answer::kTasks: return read(r, in.tasks());
   case proto::answer::kTask: return read(r, in.task());
   case proto::answer::kLeaving: return read(r, in.leaving());
   case proto::answer::kLookAhead: return read(r, in.look_ahead());
   case proto::answer::kNames: return read(r, in.names());
   case proto::answer::kSubscriptions: return read(r, in.subscriptions());
+  case proto::answer::kMismatch: return read(r, in.mismatch());
   case proto::answer::WHAT_NOT_SET: break;
   }
   r.ok = false; // of a later version

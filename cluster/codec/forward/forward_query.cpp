@@ -46,6 +46,7 @@ void write(proto::query& out, const queue::list_queues& in) {
   q.set_limit(in.limit);
   q.set_include_empty(in.include_empty);
   q.set_skips_delivery_queues(in.skips_delivery_queues);
+  q.set_include_tombstones(in.include_tombstones);
 }
 void write(proto::query& out, const queue::list_subscriptions& in) { out.mutable_list_subscriptions()->set_id(in.id); }
 void write(proto::query& out, const queue::list_shard_subscriptions& in) {
@@ -116,7 +117,7 @@ queue::list_messages read(reader& r, const proto::list_messages& in) {
 queue::list_queues read(reader& r, const proto::list_queues& in) {
   return {name(r, in.tenant()), name(r, in.after()),
           name(r, in.prefix()), count(r, in.limit(), limits::list_items_max),
-          in.include_empty(),   in.skips_delivery_queues()};
+          in.include_empty(),   in.skips_delivery_queues(), in.include_tombstones()};
 }
 queue::list_shard_subscriptions read(reader& r, const proto::list_shard_subscriptions& in) {
   return {{name(r, in.after_tenant()), name(r, in.after_source())}, name(r, in.after_id())};
@@ -169,11 +170,12 @@ decltype(queue::query::what) read_what(reader& r, const proto::query& in) {
 void write(proto::query& out, const queue::query& in) {
   out.set_tenant(in.queue.tenant);
   out.set_queue(in.queue.queue);
+  out.set_revision(in.revision);
   std::visit([&](const auto& what) { write(out, what); }, in.what);
 }
 
 queue::query read(reader& r, const proto::query& in) {
-  return {{name(r, in.tenant()), name(r, in.queue())}, read_what(r, in)};
+  return {{name(r, in.tenant()), name(r, in.queue())}, read_what(r, in), in.revision()};
 }
 
 } // namespace burrow::codec

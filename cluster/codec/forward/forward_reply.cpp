@@ -1,6 +1,7 @@
 // Replies to commands on their way back to who proposed them.
 #include "cluster/base/limits.hpp"
 #include "cluster/codec/forward/forward_parts.hpp"
+#include "cluster/codec/partitions/layout_codec.hpp"
 #include "cluster/codec/subscriptions/subscription_codec.hpp"
 
 namespace burrow::codec {
@@ -146,7 +147,10 @@ void write(proto::reply& out, const queue::settings_reply& in) {
   m.set_created(in.created);
   write(*m.mutable_value(), in.value);
   m.set_revision(in.revision);
+  if (in.layout.revision != 0) write(*m.mutable_layout(), in.layout);
 }
+
+void write(proto::reply& out, const queue::layout_mismatch& in) { write(*out.mutable_mismatch(), in); }
 
 void write(proto::reply& out, const queue::task_reply& in) {
   out.mutable_task()->set_problem(code(in.problem));
@@ -193,11 +197,12 @@ queue::reply read(reader& r, const proto::reply& in) {
   }
   case proto::reply::kSettings: {
     const auto& m = in.settings();
-    return queue::settings_reply{read_code(r, m.problem()), m.created(), read(r, m.value()), m.revision()};
+    return queue::settings_reply{read_code(r, m.problem()), m.created(), read(r, m.value()), m.revision(), read(r, m.layout())};
   }
   case proto::reply::kTask: return queue::task_reply{read_code(r, in.task().problem()), read(r, in.task().task())};
   case proto::reply::kArrive: return read(r, in.arrive());
   case proto::reply::kSubscription: return read(r, in.subscription());
+  case proto::reply::kMismatch: return read(r, in.mismatch());
   case proto::reply::WHAT_NOT_SET: break;
   }
   r.ok = false; // of a later version

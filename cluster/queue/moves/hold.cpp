@@ -25,12 +25,15 @@ std::optional<hold_status> hold_status_of(const reply& to_hold) {
   return in.done() ? std::optional(status) : std::nullopt;
 }
 
+bool pass_hold(work& w) {
+  if (w.now() < w.shard_state().held_until) return false;
+  w.edit_shard().quiet_since = {};
+  w.edit_shard().held_until = no_instant;
+  return true;
+}
+
 std::optional<arrive_reply> refuse_or_end_hold(work& w, const arrive& command) {
-  if (w.now() >= w.shard_state().held_until) {
-    w.edit_shard().quiet_since = {};
-    w.edit_shard().held_until = no_instant;
-    return std::nullopt;
-  }
+  if (pass_hold(w)) return std::nullopt;
   // `done_below` is ignored too: it may come from a later state of the source than the backup has.
   for (const auto& item : command.items)
     w.body_gone({w.index(), item.what.body.n, item.what.body.size, item.what.body.hash});

@@ -21,6 +21,10 @@ struct hold_status {
 /// Reads the reply to hold_arrivals. Returns nothing for any other reply.
 [[nodiscard]] std::optional<hold_status> hold_status_of(const reply& to_hold);
 
+/// During a hold, returns false. Otherwise records that the quiet has ended. Changes of a queue's layout call it too,
+/// so that a backup has the same layouts on all shards.
+[[nodiscard]] bool pass_hold(work& w);
+
 /// During a hold, returns `busy` for every item. Otherwise records that the quiet has ended, and returns nothing.
 [[nodiscard]] std::optional<arrive_reply> refuse_or_end_hold(work& w, const arrive& command);
 

@@ -4,6 +4,7 @@
 #include "cluster/queue/takes/claims.hpp"
 #include "cluster/queue/commands.hpp"
 #include "cluster/queue/expiry/retention.hpp"
+#include "cluster/queue/moves/departure.hpp"
 #include "cluster/queue/moves/hold.hpp"
 #include "cluster/queue/moves/tasks.hpp"
 #include "cluster/queue/subscriptions/copies.hpp"
@@ -116,32 +117,6 @@ void take_in(work& w, queue_state& q, moved_message in, const body_ref& body) {
   ++q.did.inserted;
 }
 
-// It leaves for another shard: no message of this queue any more, but its bytes are the queue's until it has left.
-move_key leave(work& w, queue_state& q, const held& h, moved_message m, shard_id to, task_id task) {
-  detach(w, q, h);
-  pair_record& pair = w.pair(to);
-  m.number = {w.shard_state().life, ++pair.last};
-  if (pair.open++ == 0) pair.lowest = m.number;
-  ++w.edit_shard().moving;
-  auto& counts = q.record.moves;
-  ++counts.moving;
-  counts.moving_bytes += m.what.body.size;
-  q.record.bytes += m.what.body.size;
-  const move_key key{to, m.number};
-  m.what.place = {};
-  m.what.hidden_until = no_instant;
-  m.what.claim = {};
-  m.what.claimed = m.what.in_ttl_order = false;
-  leaving_message leaving{std::move(m), q.ref, task.value};
-  if (leaving.moved.needs_queue) {
-    leaving.original = h.item();
-    leaving.original.attributes = {};
-  }
-  w.state().put(key::leaving(to, key.number), encode(leaving), std::nullopt);
-  w.note_leaving(to);
-  return key;
-}
-
 /// Returns a message that its target refused to its queue, visible. A dead letter that has expired is dropped.
 void take_back(work& w, queue_state& q, leaving_message refused) {
   message& m = refused.original;
@@ -181,6 +156,13 @@ void end_move(work& w, queue_state& q, const leaving_message& m, bool refused) {
   if (r.moves.moving == 0) r.incarnation.purged = {};
 }
 
+/// A redrive may return a message to a partition whose queue was deleted. No client reads that shard any more.
+void pass_to_home(work& w, queue_state& q, moved_message item, const body_ref& body) {
+  item.what.body = body;
+  q.changed = true;
+  static_cast<void>(depart(w, q, std::move(item), {}, q.record.partition.layout.shards.front(), {}));
+}
+
 /// One item of an `arrive`. A refusal is remembered like an arrival: a late copy must not enter a queue created since.
 errc arrive_one(work& w, shard_id from, const moved_message& item, bool is_settled) {
   const body_ref body{w.index(), item.what.body.n, item.what.body.size, item.what.body.hash};
@@ -197,9 +179,12 @@ errc arrive_one(work& w, shard_id from, const moved_message& item, bool is_settl
   queue_state& q = w.open(item.to);
   if (!w.ok()) return errc::not_here;
   const bool refused = item.needs_queue && !q.record.has_settings();
+  const bool passes = !refused && q.record.partition.is_retired();
+  if (passes && !has_room(w, q.record.partition.layout.shards.front())) return discard(errc::busy);
+  if (!w.ok()) return errc::not_here;
   w.state().put(known, std::string(refused ? arrival_refused : ""), std::nullopt);
   if (refused) return discard(errc::queue_not_found);
-  take_in(w, q, item, body);
+  (passes ? pass_to_home : take_in)(w, q, item, body);
   return errc::ok;
 }
 
@@ -267,7 +252,10 @@ bool has_room(work& w, shard_id to) {
 }
 
 std::optional<move_key> move_on(work& w, queue_state& q, const held& h, moved_message m, shard_id to, task_id task) {
-  if (to != w.shard()) return leave(w, q, h, std::move(m), to, task);
+  if (to != w.shard()) {
+    detach(w, q, h);
+    return depart(w, q, std::move(m), h.item(), to, task);
+  }
   const body_ref body = h.item().body;
   queue_state& target = w.open(m.to);
   if (!w.ok()) return std::nullopt;

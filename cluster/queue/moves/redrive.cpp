@@ -66,7 +66,13 @@ struct verdict {
   queue_ref to;
   shard_id shard;
 };
-verdict judge(const work& w, const queue_state& q, const task_record& t, const message& m) {
+/// The shard that a dead letter came from, unless that was a partition of a queue which has been deleted since.
+shard_id shard_to_return_to(work& w, const queue_ref& to, shard_id origin) {
+  if (origin != w.shard() || w.version() < version_partitions) return origin;
+  const queue_partition& own = w.open(to).record.partition;
+  return own.is_retired() ? own.layout.shards.front() : origin;
+}
+verdict judge(work& w, const queue_state& q, const task_record& t, const message& m) {
   if (!shows(q.record, m, w.now())) return {};
   verdict v;
   v.to.tenant = q.ref.tenant;
@@ -75,7 +81,7 @@ verdict judge(const work& w, const queue_state& q, const task_record& t, const m
     v.shard = t.to_shard;
   } else if (m.dead_letter && m.dead_letter->queue != q.ref.queue) {
     v.to.queue = m.dead_letter->queue;
-    v.shard = m.dead_letter->shard;
+    v.shard = shard_to_return_to(w, v.to, m.dead_letter->shard);
   } else {
     return {};
   }
@@ -131,6 +137,7 @@ private:
 bool step_one(work& w, queue_state& q, task_record& t, const held& h, const std::vector<place>& taken) {
   const message& m = h.item();
   const verdict v = judge(w, q, t, m);
+  if (!w.ok()) return false;
   bool skip = v.what == verdict::kind::skip || !is_next_of_group(w, q, m);
   const bool far = v.shard != w.shard();
   if (!skip && !m.name.empty())
@@ -298,6 +305,7 @@ look_ahead_answer look_ahead_of(work& w, queue_state& q, task_id id) {
     if (!next->h) continue;
     const message& m = next->h->item();
     const verdict v = judge(w, q, t->record, m);
+    if (!w.ok()) return out;
     if (v.what == verdict::kind::skip) continue;
     ++movable;
     if (v.shard != w.shard() && !m.name.empty()) out.ask.push_back({m.place, m.name, v.to, v.shard});

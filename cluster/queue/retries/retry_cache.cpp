@@ -76,6 +76,7 @@ struct reteller {
     queue_state& q = w.open(again.queue);
     x.value = settings_of(w, q);
     x.revision = q.record.settings_revision;
+    x.layout = q.record.partition.layout;
     return x;
   }
   reply operator()(task_reply x) const {

@@ -29,8 +29,11 @@ bool uses_properties(const settings_change& change) {
 
 std::uint16_t version_needed(const settings_change& change) {
   std::uint16_t version = version_if(uses_properties(change), version_properties);
+  // 0.1.0 accepts `partitions` with its default, and ignores the bit.
+  const std::uint32_t named = change.named & ~bit_of(setting::partitions);
+  if (change.values.rules.partitions) version = std::max(version, version_partitions);
   for (const auto& row : setting_rows)
-    if (row.number && (change.named & bit_of(*row.number)) != 0) version = std::max(version, row.version);
+    if (row.number && (named & bit_of(*row.number)) != 0) version = std::max(version, row.version);
   return version;
 }
 
@@ -54,7 +57,10 @@ std::uint16_t version_of(const arrive& command) {
 
 std::uint16_t version_of(const hold_arrivals&) { return version_backups; }
 
-std::uint16_t version_of(const configure& command) { return version_needed(command.to); }
+std::uint16_t version_of(const configure& command) {
+  const bool has_layout = command.copied || command.erases_layout || command.others_blank || !command.new_shards.empty();
+  return std::max(version_needed(command.to), version_if(has_layout, version_partitions));
+}
 std::uint16_t version_of(const take& command) {
   const bool names = command.named || command.grace != duration{0};
   return std::max(version_if(command.attempt, version_groups), version_if(names, version_named_claims));
@@ -72,6 +78,12 @@ std::uint16_t version_of(const purge& command) { return version_if(command.forge
 
 std::uint16_t version_needed(const action& command) {
   return std::visit([]<class Command>(const Command& one) { return traits<Command>.version(one); }, command);
+}
+
+std::uint16_t version_needed(const command& whole) {
+  // Before that version every queue has one partition, so `any_revision` can be dropped.
+  const bool has_revision = whole.revision != 0 && whole.revision != any_revision;
+  return std::max(version_needed(whole.what), version_if(has_revision, version_partitions));
 }
 
 error upgrade_required(std::uint16_t version) {

@@ -3,8 +3,8 @@
 #include "cluster/base/assert.hpp"
 #include "cluster/base/limits.hpp"
 #include "cluster/queue/schema/settings_table.hpp"
-#include "cluster/queue/state/subscription_records.hpp"
 #include "cluster/queue/state/times.hpp"
+#include "cluster/queue/state/version_5_fields.hpp"
 
 namespace burrow::queue {
 
@@ -50,6 +50,7 @@ std::string due(instant deadline, queue_number number) {
 std::string queue(const queue_ref& ref) { return of_name(queue_family, ref); }
 std::string more_settings(const queue_ref& ref) { return of_name(settings_family, ref); }
 std::string tenant(std::string_view tenant) { return std::string(1, tenant_family).append(tenant); }
+std::string wide(std::string_view tenant) { return std::string(1, wide_family).append(tenant); }
 std::string registry(std::string_view key) { return std::string(1, registry_family).append(key); }
 std::string everything(queue_number number) { return numbered(number_family, number.value, 0); }
 std::string message(queue_number number, place at) {
@@ -242,27 +243,6 @@ bool read_rules(byte_reader& in, queue_rules& x) {
   return fine && (there & ~known) == 0;
 }
 
-bool has_version_5_fields(const queue_record& x) {
-  return x.retention != retention_change{} || x.incarnation != queue_incarnation{} || x.fanout.is_used();
-}
-void write_version_5_fields(byte_writer& out, const queue_record& x) {
-  for (const std::uint64_t n : {x.incarnation.created, x.incarnation.purged.value, x.retention.end.value})
-    out.varint(n);
-  if (!x.retention.is_running()) return;
-  out.varint(x.retention.next.value);
-  out.varint(x.retention.ttl_s);
-  out.varint(x.retention.previous_s);
-}
-bool read_version_5_fields(byte_reader& in, queue_record& x) {
-  for (auto* n : {&x.incarnation.created, &x.incarnation.purged.value, &x.retention.end.value}) *n = in.varint();
-  if (!x.retention.is_running()) return true;
-  x.retention.next = {in.varint()};
-  const auto ttl = in.varint(), previous = in.varint();
-  x.retention.ttl_s = static_cast<std::uint32_t>(ttl);
-  x.retention.previous_s = static_cast<std::uint32_t>(previous);
-  return ttl <= limits::ttl_s_max && previous <= limits::ttl_s_max;
-}
-
 } // namespace
 
 std::string encode(const queue_record& x) {
@@ -286,7 +266,6 @@ std::string encode(const queue_record& x) {
   if (has_groups)
     for (const std::uint64_t n : {g.behind, g.sorted.value, std::uint64_t{g.was}}) out.varint(n);
   if (has_more) write_version_5_fields(out, x);
-  if (x.fanout.is_used()) write_fanout(out, x.fanout);
   return bytes;
 }
 std::optional<queue_record> decode_queue(std::string_view bytes) {
@@ -319,7 +298,6 @@ std::optional<queue_record> decode_queue(std::string_view bytes) {
     }
     const bool has_more = in.ok() && in.left() > 0;
     if (has_more && !read_version_5_fields(in, x)) return std::nullopt;
-    if (in.ok() && in.left() > 0 && !read_fanout(in, x.fanout)) return std::nullopt;
     if (has_more && !has_version_5_fields(x)) return std::nullopt;
     if (!has_more && has_groups == (x.groups == queue_groups{})) return std::nullopt;
     if (!has_groups && has_moves == (m == queue_moves{})) return std::nullopt;

@@ -261,6 +261,8 @@ struct keeper {
   }
   bool operator()(const command&, const arrive_reply&) const { return false; }
   bool operator()(const command&, const refused_reply&) const { return false; }
+  // The command may come again under the same number, with the right revision.
+  bool operator()(const command&, const layout_mismatch&) const { return false; }
 };
 
 struct most_kept {

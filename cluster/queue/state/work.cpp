@@ -226,9 +226,14 @@ void work::store_tenants(outcome& out) {
   for (auto at = queues_.begin(); at != queues_.end();) {
     const tenant_id& tenant = at->second.ref.tenant;
     tenant_record change; // modulo 2^64, as unsigned numbers are
-    for (; at != queues_.end() && at->second.ref.tenant == tenant; ++at)
+    bool wide = false, became_wide = false;
+    for (; at != queues_.end() && at->second.ref.tenant == tenant; ++at) {
       add_change(change, at->second);
-    if (change == tenant_record{}) continue;
+      if (!at->second.record.partition.has_layout()) continue;
+      wide = true;
+      became_wide = became_wide || !at->second.before.partition.has_layout();
+    }
+    if (change == tenant_record{} && !became_wide) continue;
     const auto& stored = stored_tenant(tenant);
     if (!ok()) return;
     tenant_record sum = stored ? decode_tenant(*stored).value_or(tenant_record{}) : tenant_record{};
@@ -236,7 +241,7 @@ void work::store_tenants(outcome& out) {
     sum.messages += change.messages;
     sum.bytes += change.bytes;
     sum.subscriptions += change.subscriptions;
-    out.usage.push_back({tenant, sum.queues, sum.bytes, sum.subscriptions});
+    out.usage.push_back({tenant, sum.queues, sum.bytes, sum.subscriptions, wide});
     if (sum != tenant_record{}) draft_.put(key::tenant(tenant), encode(sum), stored);
     else if (stored) draft_.erase(key::tenant(tenant), *stored);
   }

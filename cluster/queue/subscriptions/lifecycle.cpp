@@ -117,13 +117,15 @@ errc check_room(work& w, const queue_state& source, const queue_state& delivery,
   if (delivery.record.is_kept()) return errc::already_exists;
   if (source.record.fanout.subscribers.size() >= subscriptions_per_queue_max) return errc::too_many_subscriptions;
   const tenant_record used = w.usage(source.ref.tenant);
-  const std::uint64_t queues_max = what.fallback.tenant_queues_max, new_queues = source.record.is_kept() ? 1 : 2;
+  const std::uint64_t queues_max = what.fallback.tenant_queues_max, new_queues = source.record.is_in_use() ? 1 : 2;
   const bool is_over = (queues_max > 0 && used.queues + new_queues > queues_max) ||
                        (what.subscriptions_max > 0 && used.subscriptions >= what.subscriptions_max);
   return is_over ? errc::quota_exceeded : errc::ok;
 }
 
 subscription_reply create_subscription(work& w, queue_state& source, const subscribe& what) {
+  const queue_partition& partition = source.record.partition;
+  if (partition.layout.is_partitioned() || partition.is_retired()) return {errc::partitioned};
   if (source.ref.queue.size() > subscribed_name_bytes_max) return {errc::invalid_name};
   if (source.record.fanout.is_delivery || !message_id::parse26(what.id) || !what.options ||
       !is_allowed_target(source.ref, *what.options))

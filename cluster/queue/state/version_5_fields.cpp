@@ -1,0 +1,72 @@
+#include "cluster/queue/state/version_5_fields.hpp"
+
+#include "cluster/base/limits.hpp"
+#include "cluster/queue/state/subscription_records.hpp"
+
+namespace burrow::queue {
+namespace {
+
+/// A layout and a part in subscriptions are both optional. The latter starts with a role, which is never this byte.
+constexpr std::uint8_t layout_marker = 0x80;
+
+void write_partition(byte_writer& out, const queue_partition& x) {
+  const layout& all = x.layout;
+  out.u8(layout_marker);
+  out.u8(x.index);
+  out.u8(all.keyed);
+  out.u8(all.ending ? 1 : 0);
+  out.u8(static_cast<std::uint8_t>(all.shards.size()));
+  for (const shard_id shard : all.shards) out.u16(shard.value);
+  for (const std::uint64_t n : {all.revision, all.created, all.retention_revision,
+                                static_cast<std::uint64_t>(all.retention_fallback.count())})
+    out.varint(n);
+}
+
+bool read_partition(byte_reader& in, queue_partition& x) {
+  layout& all = x.layout;
+  static_cast<void>(in.u8());
+  x.index = in.u8();
+  all.keyed = in.u8();
+  const auto ending = in.u8();
+  all.ending = ending == 1;
+  all.shards.resize(in.u8());
+  for (shard_id& shard : all.shards) shard = {in.u16()};
+  for (auto* n : {&all.revision, &all.created, &all.retention_revision}) *n = in.varint();
+  all.retention_fallback = duration{static_cast<std::int64_t>(in.varint())};
+  const std::size_t indexes = all.is_tombstone() ? std::size_t{limits::partitions_max} : all.shards.size();
+  return ending <= 1 && x.index < indexes && is_valid(all);
+}
+
+/// Takes the reader by value, to look ahead.
+bool has_layout_next(byte_reader in) { return in.ok() && in.left() > 0 && in.u8() == layout_marker; }
+
+bool read_retention_change(byte_reader& in, retention_change& x) {
+  x.next = {in.varint()};
+  const auto ttl = in.varint(), previous = in.varint();
+  x.ttl_s = static_cast<std::uint32_t>(ttl);
+  x.previous_s = static_cast<std::uint32_t>(previous);
+  return ttl <= limits::ttl_s_max && previous <= limits::ttl_s_max;
+}
+
+} // namespace
+
+void write_version_5_fields(byte_writer& out, const queue_record& x) {
+  for (const std::uint64_t n : {x.incarnation.created, x.incarnation.purged.value, x.retention.end.value})
+    out.varint(n);
+  if (x.retention.is_running()) {
+    out.varint(x.retention.next.value);
+    out.varint(x.retention.ttl_s);
+    out.varint(x.retention.previous_s);
+  }
+  if (x.partition.has_layout()) write_partition(out, x.partition);
+  if (x.fanout.is_used()) write_fanout(out, x.fanout);
+}
+
+bool read_version_5_fields(byte_reader& in, queue_record& x) {
+  for (auto* n : {&x.incarnation.created, &x.incarnation.purged.value, &x.retention.end.value}) *n = in.varint();
+  if (x.retention.is_running() && !read_retention_change(in, x.retention)) return false;
+  if (has_layout_next(in) && !read_partition(in, x.partition)) return false;
+  return !in.ok() || in.left() == 0 || read_fanout(in, x.fanout);
+}
+
+} // namespace burrow::queue
