@@ -95,6 +95,10 @@ queue::configure any_configure(dice& r) {
   out.fallback = any_defaults(r);
   out.applies_retention = r.chance(500);
   out.deletes_queue = r.chance(500);
+  for (auto n = r.below(3); n > 0; --n) out.new_shards.push_back({static_cast<std::uint16_t>(r.below(1025))});
+  out.others_blank = r.chance(500);
+  out.erases_layout = r.chance(500);
+  if (r.chance(500)) out.copied = {{{9}, {1}, {700}}, 2, r.between(1, 999), r.chance(500), r.next(), r.next(), duration{5}};
   return out;
 }
 
@@ -217,6 +221,7 @@ logged_command any_command(dice& r, std::vector<raft::body_part>& bodies) {
   for (auto n = r.between(1, 5); n > 0; --n) {
     queue::command c{{text(r, 20), text(r, 20)}, {}, any_action(r, bodies)};
     if (r.chance(500)) c.request = {r.next(), r.next(), r.next(), r.chance(500)};
+    if (r.chance(300)) c.revision = r.next();
     out.what.commands.push_back(std::move(c));
   }
   return out;

@@ -17,7 +17,7 @@ TEST_CASE("schema: every row of the settings table is complete and unique") {
     CHECK(row.description.ends_with('.'));
     CHECK(row.version <= version_supported);
     CHECK(row.is_scalar() == (row.type <= setting_type::choice));
-    CHECK(row.number.has_value() == (row.type != setting_type::reserved && row.type != setting_type::flags));
+    CHECK(row.number.has_value() == (row.type != setting_type::flags));
     CHECK(row.default_value >= row.values().low);
     CHECK(row.default_value <= row.values().high);
     if (!row.number) continue;

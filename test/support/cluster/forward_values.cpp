@@ -84,8 +84,20 @@ struct drawing {
     return out;
   }
   queue_summary summary() {
-    return {text(), number(), number(), number(), number(), number(), time(), time(), yes(), number(), yes(), small()};
+    queue_summary out{text(), number(), number(), number(), number(), number(), time(), time(), yes(), number(), yes(), small()};
+    if (yes()) return out;
+    out.partition = digit();
+    out.partitions = 12;
+    out.keyed = 3;
+    out.layout_revision = 1 + number();
+    return out;
   }
+  layout a_layout() {
+    if (yes()) return {};
+    if (yes()) return {.shards = {shard()}, .revision = 1 + number()};
+    return {{shard(), {300}, {1024}}, 2, 1 + number(), yes(), number(), number(), duration{small()}};
+  }
+  layout_mismatch mismatch() { return {yes() ? errc::moved : errc::behind, a_layout()}; }
   subscription_view a_subscription() {
     subscription_options options{.url = "u" + text(), .shard = shard(), .headers = {{text(), text()}}};
     if (yes()) options.retry = retry_policy{small(), small(), small(), small(), small(), backoff_function::geometric};
@@ -136,7 +148,7 @@ std::vector<shared_bytes> some_bodies(random& chance, std::size_t most) {
 
 query some_query(random& chance) {
   drawing d{chance};
-  query out{{"t" + d.text(), "q" + d.text()}, queue_stats{}};
+  query out{{"t" + d.text(), "q" + d.text()}, queue_stats{}, d.yes() ? d.number() : 0};
   const auto limit = static_cast<std::uint32_t>(chance.below(257));
   switch (chance.below(17)) {
   case 0: {
@@ -158,7 +170,7 @@ query some_query(random& chance) {
   case 1: out.what = get_message{d.text()}; break;
   case 2: break;
   case 3: out.what = look{d.yes(), d.text()}; break;
-  case 4: out.what = list_queues{d.text(), d.text(), d.text(), limit, d.yes(), d.yes()}; break;
+  case 4: out.what = list_queues{d.text(), d.text(), d.text(), limit, d.yes(), d.yes(), d.yes()}; break;
   case 5: out.what = list_tenants{d.text(), d.text(), limit}; break;
   case 6: out.what = tenant_total{d.text()}; break;
   case 7: out.what = registry_get{d.text()}; break;
@@ -177,7 +189,7 @@ query some_query(random& chance) {
 
 reply some_reply(random& chance) {
   drawing d{chance};
-  switch (chance.below(9)) {
+  switch (chance.below(10)) {
   case 0: {
     insert_reply out{{}, d.problem(), d.yes(), d.number()};
     for (auto n = chance.below(4); n > 0; --n)
@@ -199,16 +211,17 @@ reply some_reply(random& chance) {
   }
   case 3: return purge_reply{d.number()};
   case 4: return done_reply{d.problem(), d.yes(), d.text(100)};
-  case 5: return settings_reply{d.problem(), d.yes(), d.a_setting(), d.number()};
+  case 5: return settings_reply{d.problem(), d.yes(), d.a_setting(), d.number(), d.a_layout()};
   case 6: return task_reply{d.problem(), d.task()};
   case 7: return subscription_reply{d.problem(), d.yes() ? std::optional(d.a_subscription()) : std::nullopt};
+  case 8: return d.mismatch();
   default: return arrive_reply{{d.problem(), errc::ok}};
   }
 }
 
 answer some_answer(random& chance) {
   drawing d{chance};
-  switch (chance.below(14)) {
+  switch (chance.below(15)) {
   case 0: {
     messages_answer out{d.messages(), {d.number()}, d.yes(), d.yes(), std::nullopt, d.time(), d.yes(), d.yes(),
                         d.digit(), d.problem(), d.yes()};
@@ -223,11 +236,11 @@ answer some_answer(random& chance) {
   }
   case 2:
     return stats_answer{d.summary(), {d.number(), d.number(), d.number(), d.number(), d.number()}, d.yes(), d.time()};
-  case 3: return look_answer{d.yes(), d.yes(), d.time()};
-  case 4: return queues_answer{{d.summary(), d.summary()}, d.yes(), d.time()};
-  case 5: return tenants_answer{{{d.text(), d.number(), d.number(), d.number()}}, d.yes()};
+  case 3: return look_answer{d.yes(), d.yes(), d.time(), d.yes()};
+  case 4: return queues_answer{{d.summary(), d.summary()}, d.yes(), d.time(), d.yes()};
+  case 5: return tenants_answer{{{d.text(), d.number(), d.number(), d.number()}}, d.yes(), d.yes()};
   case 6: return registry_answer{{{d.text(), d.text(100)}, {d.text(), d.text()}}};
-  case 7: return settings_answer{d.a_setting(), d.number()};
+  case 7: return settings_answer{d.a_setting(), d.number(), d.a_layout(), d.yes()};
   case 8: return tasks_answer{{d.task(), d.task()}};
   case 9: {
     task_answer out;
@@ -238,6 +251,7 @@ answer some_answer(random& chance) {
   case 11:
     return look_ahead_answer{d.yes(), d.number(), {{{d.number()}, d.text(), {d.text(), d.text()}, d.shard()}}};
   case 12: return subscriptions_answer{{d.a_subscription(), d.a_subscription()}, d.yes(), d.time()};
+  case 13: return d.mismatch();
   default: return names_answer{{d.yes(), d.yes(), d.yes()}};
   }
 }

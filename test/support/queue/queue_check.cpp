@@ -52,14 +52,17 @@ struct checker {
     const queue_record& r = *record;
     expect(encode(r) == value, name + "record is not canonical");
     if (r.has_settings()) set_up.insert(key.substr(1));
+    tenants[ref.tenant].queues += r.is_in_use() && r.partition.index == 0 ? 1 : 0;
+    tenants[ref.tenant].bytes += r.bytes + (r.partition.layout.is_tombstone() ? 256 : 0);
+    tenants[ref.tenant].messages += r.messages();
+    expect(!r.partition.has_layout() || state.pairs.contains(key::wide(ref.tenant)), name + "no wide mark");
+    expect(!r.partition.is_retired() || r.messages() == 0, name + "messages behind a tombstone");
     if (r.messages() == 0) {
       expect(r.is_kept(), name + "empty queue without settings has a record");
       auto empty = r.emptied();
       empty.revision = r.revision;
       expect(r == empty, name + "an empty queue remembers messages");
       moves[key] = r.moves;
-      ++tenants[ref.tenant].queues;
-      tenants[ref.tenant].bytes += r.bytes;
       return;
     }
     expect(numbers.insert(r.number.value).second, name + "number used twice");
@@ -99,10 +102,6 @@ struct checker {
     const instant want = r.retention.is_running() ? instant{1LL << 62} : earlier(r.ttl_due, r.group_due);
     expect(want == no_instant || (r.registered != no_instant && r.registered <= want), name + "registered");
     if (r.registered != no_instant) due[key::due(r.registered, r.number)] = key.substr(1);
-    auto& t = tenants[ref.tenant];
-    ++t.queues;
-    t.messages += r.messages();
-    t.bytes += r.bytes;
   }
 
   void message_of(const std::string& name, const std::string& k, const std::string& v, const queue_record& r,

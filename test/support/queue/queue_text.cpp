@@ -13,7 +13,8 @@ using namespace queue;
 constexpr const char* setting_names[] = {
     "default_ttl", "default_hide", "max_ttl", "max_body",    "max_messages",    "max_bytes",        "max_claimed",
     "overflow",    "durability",   "lifo",    "priorities",  "require_receipt", "dedupe_window",    "pause_insert",
-    "pause_take",  "zone",         "labels",  "dead_letter", "groups",          "max_group_claimed"};
+    "pause_take",  "zone",         "labels",  "dead_letter", "groups",          "max_group_claimed",
+    "partitions"};
 
 std::string left(instant deadline, instant now) {
   return deadline == no_instant ? "-" : std::to_string(deadline.ms - now.ms) + "ms";
@@ -81,6 +82,7 @@ struct reply_writer {
   }
   void operator()(const subscription_reply& r) const { out << "subscription " << problem(r.problem); }
   void operator()(const refused_reply& r) const { out << "refused " << problem(r.problem); }
+  void operator()(const layout_mismatch& r) const { out << problem(r.problem) << ' ' << number(r.current.revision); }
 };
 
 struct answer_writer {
@@ -141,6 +143,7 @@ struct answer_writer {
     out << "subscriptions" << (a.more ? " more" : "");
     for (const auto& one : a.items) out << "\n  " << one.record.id << (one.paused ? " paused" : "");
   }
+  void operator()(const layout_mismatch& a) const { reply_writer{out}(a); }
   void operator()(const registry_answer& a) const {
     out << "registry";
     for (const auto& [key, value] : a.items) out << "\n  " << key << " = " << value;
