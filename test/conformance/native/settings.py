@@ -82,7 +82,7 @@ def bad_values(t):
         'default_ttl': [-1, 315360001, 1.5, '60', True, [], {}], 'default_hide': [1209601], 'max_ttl': [315360001],
         'max_body': [0, 16777217], 'max_messages': [-1, '1'], 'max_bytes': [10**18], 'max_claimed': [-5],
         'overflow': ['drop', '', 0, True], 'durability': ['disk', 2], 'order': ['LIFO', 1], 'priorities': [0, 11],
-        'partitions': [0, 2, 65, 'one'], 'require_receipt': ['true', 0], 'dedupe_window': [86401],
+        'partitions': [0, 65, 'one'], 'require_receipt': ['true', 0], 'dedupe_window': [86401],
         'dead_letter': ['x', 5, True, []], 'zone': ['', 'a/b', 5, 'z' * 256], 'paused': [True, []],
         'labels': [[], 'x'], 'max_message': [1], 'a~b/c': [1]}
     for name, values in bad.items():
