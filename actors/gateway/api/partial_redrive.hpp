@@ -26,6 +26,16 @@ struct partial_redrive {
 /// The queue counts its tasks from 1.
 [[nodiscard]] constexpr bool is_partial(queue::task_id id) { return id.value >> 63 != 0; }
 
+/// No single shard can redrive a partitioned queue. If `outcome` says so, sets `part` and returns true: the same
+/// operation is to be submitted again, and the node then runs it partition after partition.
+[[nodiscard]] inline bool hand_redrive_to_node(std::shared_ptr<partial_redrive>& part,
+                                               const operation_result& outcome) {
+  const auto* const reply = std::get_if<queue::task_reply>(&outcome.what);
+  if (part || reply == nullptr || reply->problem != errc::partitioned) return false;
+  part = std::make_shared<partial_redrive>();
+  return true;
+}
+
 /// Carries one out. `done` is called exactly once, from any thread.
 using partial_redriver =
     std::function<void(const std::shared_ptr<operation>& what, const std::shared_ptr<partial_redrive>& part,

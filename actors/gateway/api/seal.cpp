@@ -43,7 +43,22 @@ struct sealer::keys {
 namespace {
 
 // The first byte of a place cursor.
-constexpr std::uint8_t cursor_lifo = 1, cursor_priority = 2;
+constexpr std::uint8_t cursor_lifo = 1, cursor_priority = 2, cursor_partitions = 4;
+
+/// A cursor with a place in each of 64 partitions has up to 1200 characters.
+constexpr std::size_t sealed_chars_max = 1500;
+
+shard_id read_sealed_shard(byte_reader& from) { return {static_cast<std::uint16_t>(from.varint())}; }
+
+partition_cursor read_sealed_partitions(byte_reader& from) {
+  partition_cursor out;
+  out.first = read_sealed_shard(from);
+  while (from.ok() && !from.done()) {
+    const auto shard = read_sealed_shard(from);
+    out.places.push_back({shard, place{from.varint()}});
+  }
+  return out;
+}
 
 /// What the MAC covers: the payload, and what it is bound to but does not carry.
 std::string bound(std::uint8_t kind, std::string_view tenant, std::string_view queue, std::string_view payload) {
@@ -58,6 +73,13 @@ std::string bound(std::uint8_t kind, std::string_view tenant, std::string_view q
 }
 
 } // namespace
+
+void receipt::add_to(queue::condition& guard) const {
+  guard.receipt = claim;
+  guard.receipt_claims = claims;
+  guard.receipt_place = place;
+  if (shard != shard_id{}) guard.receipt_shard = shard;
+}
 
 sealer::sealer(const std::vector<seal_key>& given, life_of lives)
     : keys_(std::make_unique<keys>())
@@ -74,6 +96,11 @@ std::string sealer::owner(std::string_view tenant) const {
   return out;
 }
 
+std::string_view sealer::prefix_of(kind what) {
+  if (what == kind::of_claim) return "k1.";
+  return what == kind::of_receipt ? "r1." : "c1.";
+}
+
 std::string sealer::sealed(kind what, std::string_view tenant, std::string_view queue, std::string_view payload) const {
   const auto& key = keys_->all.back();
   std::string bytes;
@@ -83,14 +110,14 @@ std::string sealer::sealed(kind what, std::string_view tenant, std::string_view 
   to.raw(payload);
   const mac m = keys::sign(key, bound(static_cast<std::uint8_t>(what), owner(tenant), queue, bytes));
   bytes.append(reinterpret_cast<const char*>(m.data()), m.size());
-  std::string out = what == kind::of_receipt ? "r1." : "c1.";
+  std::string out{prefix_of(what)};
   base64url_append(out, bytes);
   return out;
 }
 
 std::optional<std::string> sealer::opened(kind what, std::string_view tenant, std::string_view queue,
                                           std::string_view text) const {
-  if (!text.starts_with(what == kind::of_receipt ? "r1." : "c1.") || text.size() > 600) return std::nullopt;
+  if (!text.starts_with(prefix_of(what)) || text.size() > sealed_chars_max) return std::nullopt;
   auto bytes = base64url_decoded(text.substr(3));
   if (!bytes || bytes->size() <= mac_bytes) return std::nullopt;
   const std::string given = bytes->substr(bytes->size() - mac_bytes);
@@ -110,16 +137,35 @@ std::string sealer::seal(const queue_ref& queue, const receipt& what) const {
   to.varint(what.claim.value);
   to.varint(what.claims);
   to.varint(what.place.value);
+  if (what.shard != shard_id{}) to.varint(what.shard.value);
   return sealed(kind::of_receipt, queue.tenant, queue.queue, payload);
 }
 
 std::string sealer::seal(const queue_ref& queue, const place_cursor& what) const {
   std::string payload;
   byte_writer to{payload};
-  to.u8(static_cast<std::uint8_t>((what.lifo ? cursor_lifo : 0) | (what.priority ? cursor_priority : 0)));
-  to.varint(what.place.value);
-  if (what.priority) to.u8(*what.priority);
+  const int direction = what.lifo ? cursor_lifo : 0;
+  if (what.partitions) {
+    to.u8(static_cast<std::uint8_t>(direction | cursor_partitions));
+    to.varint(what.partitions->first.value);
+    for (const auto& one : what.partitions->places) {
+      to.varint(one.shard.value);
+      to.varint(one.after.value);
+    }
+  } else {
+    to.u8(static_cast<std::uint8_t>(direction | (what.priority ? cursor_priority : 0)));
+    to.varint(what.place.value);
+    if (what.priority) to.u8(*what.priority);
+  }
   return sealed(kind::of_place, queue.tenant, queue.queue, payload);
+}
+
+std::string sealer::seal_claim(const queue_ref& queue, const claim_ref& what) const {
+  std::string payload;
+  byte_writer to{payload};
+  to.varint(what.claim.value);
+  to.varint(what.shard.value);
+  return sealed(kind::of_claim, queue.tenant, queue.queue, payload);
 }
 
 std::string sealer::seal_name(std::string_view tenant, std::string_view last) const {
@@ -134,6 +180,7 @@ std::optional<receipt> sealer::open_receipt(const queue_ref& queue, std::string_
   r.claim.value = from.varint();
   r.claims = static_cast<std::uint32_t>(from.varint());
   r.place.value = from.varint();
+  if (!from.done()) r.shard = read_sealed_shard(from);
   return from.done() ? std::optional{r} : std::nullopt;
 }
 
@@ -144,9 +191,23 @@ std::optional<place_cursor> sealer::open_cursor(const queue_ref& queue, std::str
   place_cursor c;
   const auto flags = from.u8();
   c.lifo = (flags & cursor_lifo) != 0;
-  c.place.value = from.varint();
-  if (flags & cursor_priority) c.priority = from.u8();
-  return from.done() ? std::optional{c} : std::nullopt;
+  if (flags & cursor_partitions) {
+    c.partitions = read_sealed_partitions(from);
+  } else {
+    c.place.value = from.varint();
+    if (flags & cursor_priority) c.priority = from.u8();
+  }
+  return from.done() ? std::optional{std::move(c)} : std::nullopt;
+}
+
+std::optional<claim_ref> sealer::open_claim(const queue_ref& queue, std::string_view text) const {
+  const auto payload = opened(kind::of_claim, queue.tenant, queue.queue, text);
+  if (!payload) return std::nullopt;
+  byte_reader from{*payload};
+  claim_ref out;
+  out.claim.value = from.varint();
+  out.shard = read_sealed_shard(from);
+  return from.done() ? std::optional{out} : std::nullopt;
 }
 
 std::optional<std::string> sealer::open_name(std::string_view tenant, std::string_view text) const {

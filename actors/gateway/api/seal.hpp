@@ -4,6 +4,7 @@
 #pragma once
 
 #include "cluster/base/ids.hpp"
+#include "cluster/routing/operation.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -25,13 +26,26 @@ struct receipt {
   claim_id claim;
   std::uint32_t claims = 0;
   burrow::place place;
+  /// Claim numbers and places repeat between the partitions of a queue. 0: the queue had one partition, its home.
+  shard_id shard{};
   bool operator==(const receipt&) const = default;
+
+  /// Makes a change depend on this receipt.
+  void add_to(queue::condition& guard) const;
+};
+
+/// A claim, for a dialect whose clients name whole claims.
+struct claim_ref {
+  claim_id claim;
+  shard_id shard{}; ///< as in receipt
+  bool operator==(const claim_ref&) const = default;
 };
 
 struct place_cursor {
   burrow::place place;
   bool lifo = false;
   std::optional<std::uint8_t> priority{}; ///< of a take that goes by priority: that of the message at `place`
+  std::optional<partition_cursor> partitions{}; ///< of a partitioned queue; replaces `place` and `priority`
   bool operator==(const place_cursor&) const = default;
 };
 
@@ -48,12 +62,14 @@ class sealer {
 
   [[nodiscard]] std::string seal(const queue_ref& queue, const receipt& what) const;
   [[nodiscard]] std::string seal(const queue_ref& queue, const place_cursor& what) const;
+  [[nodiscard]] std::string seal_claim(const queue_ref& queue, const claim_ref& what) const;
   /// A cursor of a list of queues (`tenant` set) or of tenants (empty): the last name shown.
   [[nodiscard]] std::string seal_name(std::string_view tenant, std::string_view last) const;
 
   /// Nothing if it was changed, is another queue's, or its key is gone.
   [[nodiscard]] std::optional<receipt> open_receipt(const queue_ref& queue, std::string_view text) const;
   [[nodiscard]] std::optional<place_cursor> open_cursor(const queue_ref& queue, std::string_view text) const;
+  [[nodiscard]] std::optional<claim_ref> open_claim(const queue_ref& queue, std::string_view text) const;
   [[nodiscard]] std::optional<std::string> open_name(std::string_view tenant, std::string_view text) const;
 
   /// A signature of `text` for this tenant, as 64 hexadecimal digits. It does not carry the text or name its key.
@@ -63,7 +79,8 @@ class sealer {
 
  private:
   struct keys;
-  enum class kind : std::uint8_t { of_receipt = 1, of_place = 2, of_name = 3, of_signature = 4 };
+  enum class kind : std::uint8_t { of_receipt = 1, of_place = 2, of_name = 3, of_signature = 4, of_claim = 5 };
+  [[nodiscard]] static std::string_view prefix_of(kind what);
   [[nodiscard]] std::string sealed(kind what, std::string_view tenant, std::string_view queue,
                                    std::string_view payload) const;
   [[nodiscard]] std::optional<std::string> opened(kind what, std::string_view tenant, std::string_view queue,

@@ -42,6 +42,12 @@ struct refused_entry {
   std::string why{}; ///< more than the title of the problem says; empty = nothing
 };
 
+/// Where a list or take begins.
+struct list_start {
+  queue::position from;
+  std::optional<partition_cursor> partitions;
+};
+
 struct native_context : dialect_context {
   detail_level detail = detail_level::none;
   bool is_list = false;      ///< the answer is an array; else one message
@@ -54,6 +60,7 @@ struct native_context : dialect_context {
   bool atomic = false;
   std::optional<std::string> cursor; ///< as given
   bool with_sources = false;         ///< settings: where each value comes from
+  bool deletes_queue = false;        ///< DELETE ~settings?purge=true
   std::size_t entries = 0;           ///< of a batch, refused ones included
   std::optional<std::uint64_t> events_left; ///< of a stream with a limit
   std::vector<refused_entry> refused;
@@ -88,7 +95,7 @@ private:
   [[nodiscard]] plan list_or_take(const http_request& request, const queue_ref& queue, parameters given) const;
   /// `lifo`: the direction that is asked for; nothing = the queue knows, and compares.
   [[nodiscard]] std::optional<problem> start_from(const queue_ref& queue, const parameters& given,
-                                                  std::optional<bool> lifo, queue::position& from) const;
+                                                  std::optional<bool> lifo, list_start& out) const;
   [[nodiscard]] std::shared_ptr<operation> take_of(const http_request& request, const queue_ref& queue,
                                                    const parameters& given, detail_level detail) const;
   [[nodiscard]] plan on_message(http_request& request, const queue_ref& queue, std::string id) const;
@@ -116,7 +123,7 @@ private:
                                     const operation_result& outcome) const;
   [[nodiscard]] http_response one(const http_request& request, const plan& made, operation_result& outcome) const;
   [[nodiscard]] http_response shown(const http_request& request, const plan& made, const queue::message* item,
-                                    instant now, std::string_view body) const;
+                                    instant now, const operation_result& outcome) const;
   [[nodiscard]] http_response settings_shown(const http_request& request, const plan& made,
                                              const operation_result& outcome) const;
   [[nodiscard]] http_response redriven(const http_request& request, const plan& made,
@@ -130,6 +137,12 @@ private:
   };
   mutable std::array<document, 2> documents_; ///< /openapi.json without and with /metrics; empty until asked for
 };
+
+/// The response to ~stats. `home_zone` is the zone of the home's leader, `own_zone` that of this node.
+[[nodiscard]] http_response stats_response(const operation_result& outcome, const std::string& home_zone,
+                                           const std::string& own_zone);
+/// After the settings of a queue that is being deleted are gone, plans the removal of the messages that remain.
+[[nodiscard]] bool continue_queue_deletion(plan& made, const operation_result& outcome);
 
 /// Adds the headers of a successful change.
 void change_fields(http_response& out);

@@ -52,8 +52,24 @@ struct item_list {
   bool by_priority = false;
   std::uint8_t last_priority = 0;
   std::optional<std::uint64_t> revision{}; ///< of a list alone
+  std::optional<partition_cursor> partitions{}; ///< of a partitioned queue: where the next page begins
 
+  /// Leaves the items beyond the first `shown` to the next page.
+  void end_after(std::size_t shown, const operation_result& outcome) {
+    count = shown;
+    more = true;
+    last = (*items)[shown - 1].place;
+    partitions = position_after(shown, outcome);
+  }
+  [[nodiscard]] std::optional<partition_cursor> position_after(std::size_t shown,
+                                                               const operation_result& outcome) const {
+    message_view view;
+    view.position = outcome.cursor_before;
+    for (std::size_t i = 0; i < shown; ++i) view.advance(outcome.shard_of(i), (*items)[i].place);
+    return view.position;
+  }
   [[nodiscard]] place_cursor cursor() const {
+    if (partitions) return {.place = {}, .lifo = lifo, .partitions = partitions};
     if (last.value != 0) return cursor_at(last, lifo, by_priority, last_priority);
     return cursor_at(items->back().place, lifo, by_priority, items->back().attributes.priority);
   }
@@ -71,10 +87,6 @@ struct item_list {
 
 std::string_view body_at(const operation_result& outcome, std::size_t i) {
   return i < outcome.bodies.size() ? outcome.bodies[i].view() : std::string_view{};
-}
-
-std::int64_t age_s(instant since, instant now) {
-  return since == no_instant || since > now ? 0 : (now - since).count() / 1000;
 }
 
 void queue_json(std::string& out, const queue::queue_summary& q, detail_level detail, instant now) {
@@ -110,40 +122,42 @@ void tenant_json(std::string& out, const queue::tenant_summary& t, detail_level 
   out += "}";
 }
 
-http_response stats_response(const queue::stats_answer& answer, std::uint64_t waiters, const std::string& zone) {
-  const auto& s = answer.summary;
-  std::string out;
-  const auto member = [&](std::string_view name, auto value) {
-    out += out.empty() ? "{\"" : ", \"";
-    out += name;
-    out += "\": ";
-    append_number(out, value);
-  };
-  member("visible", s.visible);
-  member("delayed", s.delayed);
-  member("claimed", s.claimed);
-  member("blocked", s.blocked);
-  member("moving", s.moving);
-  member("bytes", s.bytes);
-  member("waiters", waiters);
-  member("oldest_age", age_s(s.oldest_created, answer.now));
-  member("oldest_visible_age", age_s(s.oldest_visible_created, answer.now));
-  out += ", \"per_second\": {";
-  const auto rate = [&](std::string_view name, std::uint64_t in_60_s, std::string_view after) {
-    json_string(out, name);
-    out += ": ";
-    append_rate(out, static_cast<double>(in_60_s) / 60);
-    out += after;
-  };
-  rate("insert", answer.last_minute.inserted, ", ");
-  rate("claim", answer.last_minute.claimed, ", ");
-  rate("delete", answer.last_minute.deleted, ", ");
-  rate("expire", answer.last_minute.expired, ", ");
-  rate("dead", answer.last_minute.dead, "}");
-  out += ", \"leader_zone\": ";
-  json_string(out, zone);
-  out += ", \"partitions\": 1}";
-  return json_response(std::move(out));
+/// Evaluates the conditions of a request that reads a list, and adds the ETag to `out`. Returns the response that
+/// replaces the list, if any.
+std::optional<http_response> check_list_conditions(const http_request& request, const item_list& list,
+                                                   http_response& out) {
+  if (list.partitions) { // no ETag, so only `*` matches
+    auto other = instead_of(request, {});
+    if (other && other->status == 304) other->fields.clear();
+    return other;
+  }
+  if (!list.revision) return std::nullopt;
+  auto etag = "W/" + etag_of(*list.revision);
+  if (auto other = instead_of(request, etag)) return other;
+  out.fields.emplace_back("ETag", std::move(etag));
+  return std::nullopt;
+}
+
+/// The items as a JSON array. As JSON a body may be six times as long, so a list that was only read ends early and
+/// continues later. What a take has changed must be shown.
+std::string items_json(item_list& list, message_view view, detail_level detail, const operation_result& outcome,
+                       bool may_end_early) {
+  std::string body = "[";
+  std::size_t expected = list.items->size() * 512;
+  for (const auto& b : outcome.bodies) expected += b.size() + b.size() / 8;
+  body.reserve(expected);
+  for (std::size_t i = 0; i < list.items->size(); ++i) {
+    const auto before = body.size();
+    if (i > 0) body += ", ";
+    view.advance(outcome.shard_of(i), (*list.items)[i].place);
+    message_json(body, view, detail, (*list.items)[i], body_at(outcome, i));
+    if (!may_end_early || i == 0 || body.size() <= limits::list_bytes_max) continue;
+    body.resize(before);
+    list.end_after(i, outcome);
+    break;
+  }
+  body += "]";
+  return body;
 }
 
 } // namespace
@@ -173,11 +187,14 @@ http_response native_dialect::finish(const http_request& request, const plan& ma
   } else if (std::holds_alternative<queue::tasks_answer>(outcome.what) ||
              std::holds_alternative<queue::task_answer>(outcome.what)) {
     out = tasks_response(request, outcome);
-  } else if (const auto* stats = std::get_if<queue::stats_answer>(&outcome.what)) {
-    out = stats_response(*stats, outcome.waiters, zone);
+  } else if (std::holds_alternative<queue::stats_answer>(outcome.what)) {
+    out = stats_response(outcome, zone, options_.zone);
   } else if (std::holds_alternative<queue::settings_answer>(outcome.what) ||
              std::holds_alternative<queue::settings_reply>(outcome.what)) {
     out = settings_shown(request, made, outcome);
+  } else if (context.deletes_queue) {
+    out.status = 204;
+    change_fields(out);
   } else if (const auto* purged = std::get_if<queue::purge_reply>(&outcome.what)) {
     out.status = 204;
     if (purged->count > 0 || context.empty_is_ok) change_fields(out);
@@ -200,6 +217,10 @@ http_response native_dialect::finish(const http_request& request, const plan& ma
 http_response native_dialect::listed(const http_request& request, const plan& made, operation_result& outcome) const {
   const auto& context = context_of(made);
   auto list = item_list::of(outcome, context);
+  list.partitions = outcome.cursor;
+  // A claim that is replayed for its key has no cursor of its own.
+  if (!list.partitions && outcome.shard_of(0) != shard_id{})
+    list.partitions = list.position_after(list.items->size(), outcome);
   if (list.problem != errc::ok) return problem_response(request, {problem_of(list.problem), {}, {}});
   const bool meta =
       !made.options.match_meta.empty() || (std::holds_alternative<queue::list_messages>(made.what->what) &&
@@ -207,10 +228,8 @@ http_response native_dialect::listed(const http_request& request, const plan& ma
   http_response out;
   const bool silent = context.detail == detail_level::none;
   const bool reads = request.method == http_method::get || request.method == http_method::head;
-  if (reads && list.revision && (list.count > 0 || context.empty_is_ok)) {
-    auto etag = "W/" + etag_of(*list.revision);
-    if (auto other = instead_of(request, etag)) return *other;
-    out.fields.emplace_back("ETag", std::move(etag));
+  if (reads && (list.count > 0 || context.empty_is_ok)) {
+    if (auto other = check_list_conditions(request, list, out)) return *other;
   }
   if (list.count == 0 && !context.empty_is_ok) {
     using enum problem_type;
@@ -218,27 +237,11 @@ http_response native_dialect::listed(const http_request& request, const plan& ma
   } else if (silent) {
     out.status = 204;
   } else {
-    const message_view view{&made.what->queue, &sealer_, list.now, context.is_claim, list.lifo, list.by_priority};
-    std::string body = "[";
-    std::size_t expected = list.items->size() * 512;
-    for (const auto& b : outcome.bodies) expected += b.size() + b.size() / 8;
-    body.reserve(expected);
-    for (std::size_t i = 0; i < list.items->size(); ++i) {
-      const auto before = body.size();
-      if (i > 0) body += ", ";
-      message_json(body, view, context.detail, (*list.items)[i], body_at(outcome, i));
-      // As JSON a body may be six times as long. What a take has changed must be shown; a list goes on later.
-      if (!reads || i == 0 || body.size() <= limits::list_bytes_max) continue;
-      body.resize(before);
-      list.count = i;
-      list.more = true;
-      list.last = (*list.items)[i - 1].place;
-      break;
-    }
-    body += "]";
+    message_view view{&made.what->queue, &sealer_, list.now, context.is_claim, list.lifo, list.by_priority};
+    view.position = outcome.cursor_before;
+    out.body = items_json(list, std::move(view), context.detail, outcome, reads);
     out.fields.emplace_back("Content-Type", "application/json");
     out.fields.emplace_back("Cache-Control", "no-store");
-    out.body = std::move(body);
   }
   // What changes messages without showing them goes on until all are done; a count that was read stops like a list.
   const bool stopped = list.more && (meta || (list.count > 0 && (!silent || reads))) && list.last.value != 0;
@@ -337,12 +340,13 @@ http_response native_dialect::one(const http_request& request, const plan& made,
   }
   if (code == errc::queue_not_found) code = errc::message_not_found;
   if (code != errc::ok) return problem_response(request, {problem_of(code), {}, {}});
-  return shown(request, made, item, now, body_at(outcome, 0));
+  return shown(request, made, item, now, outcome);
 }
 
 http_response native_dialect::shown(const http_request& request, const plan& made, const queue::message* item,
-                                    instant now, std::string_view body) const {
+                                    instant now, const operation_result& outcome) const {
   const auto& context = context_of(made);
+  const auto body = body_at(outcome, 0);
   http_response out;
   if (item != nullptr && !context.is_change) {
     auto etag = etag_of(item->version());
@@ -362,7 +366,9 @@ http_response native_dialect::shown(const http_request& request, const plan& mad
     out.body = item->client_body(body);
   } else {
     out.fields.emplace_back("Content-Type", "application/json");
-    message_json(out.body, {&made.what->queue, &sealer_, now, false, false, false}, context.detail, *item, body);
+    message_view view{&made.what->queue, &sealer_, now, false, false, false};
+    view.advance(outcome.shard_of(0), item->place);
+    message_json(out.body, view, context.detail, *item, body);
   }
   if (out.status == 200) out.fields.emplace_back("Cache-Control", "no-store");
   if (context.is_change) change_fields(out);

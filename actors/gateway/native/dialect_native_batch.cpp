@@ -193,9 +193,7 @@ plan native_dialect::by_receipts(const http_request& request, const queue_ref& q
         context->refused.push_back({i, problem_type::receipt_stale});
         continue;
       }
-      target.guard.receipt = r->claim;
-      target.guard.receipt_claims = r->claims;
-      target.guard.receipt_place = r->place;
+      r->add_to(target.guard);
     }
     targets.push_back(std::move(target));
   }

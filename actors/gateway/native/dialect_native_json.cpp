@@ -4,6 +4,8 @@
 #include "actors/gateway/text/json_scan.hpp"
 #include "actors/gateway/text/json_write.hpp"
 
+#include <algorithm>
+
 namespace burrow {
 namespace {
 
@@ -95,11 +97,12 @@ void full_members(std::string& out, const message_view& how, const queue::messag
   append_number(out, what.claims_total);
   if (how.with_receipts && what.claim.value != 0) {
     out += ", \"receipt\": \"";
-    out += how.seals->seal(*how.queue, receipt{what.claim, what.claims, what.place});
+    const auto shard = how.position ? how.position->first : shard_id{};
+    out += how.seals->seal(*how.queue, receipt{what.claim, what.claims, what.place, shard});
     out += "\"";
   }
   out += ", \"cursor\": \"";
-  out += how.seals->seal(*how.queue, cursor_at(what.place, how.lifo, how.by_priority, attributes.priority));
+  out += how.seals->seal(*how.queue, how.cursor_after(what));
   out += "\", \"priority\": ";
   append_number(out, attributes.priority);
   out += ", \"group\": ";
@@ -121,6 +124,26 @@ void full_members(std::string& out, const message_view& how, const queue::messag
 
 place_cursor cursor_at(place at, bool lifo, bool by_priority, std::uint8_t priority) {
   return {at, lifo, by_priority ? std::optional{priority} : std::nullopt};
+}
+
+void message_view::advance(shard_id shard, place at) {
+  if (shard == shard_id{}) return position.reset();
+  if (!position) position.emplace();
+  position->first = shard;
+  auto& places = position->places;
+  if (const auto found = std::ranges::find(places, shard, &partition_place::shard); found != places.end())
+    found->after = at;
+  else
+    places.push_back({shard, at});
+}
+
+place_cursor message_view::cursor_after(const queue::message& what) const {
+  if (position) return {.place = {}, .lifo = lifo, .partitions = position};
+  return cursor_at(what.place, lifo, by_priority, what.attributes.priority);
+}
+
+std::int64_t age_s(instant since, instant now) {
+  return since == no_instant || since > now ? 0 : (now - since).count() / 1000;
 }
 
 std::string etag_of(std::uint64_t version) { return "\"" + std::to_string(version) + "\""; }

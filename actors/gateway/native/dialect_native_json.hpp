@@ -15,12 +15,22 @@ struct message_view {
   bool with_receipts = false;
   bool lifo = false;
   bool by_priority = false;
+  /// Of a partitioned queue: the position after the current message, whose partition is `first`. It starts as
+  /// operation_result::cursor_before.
+  std::optional<partition_cursor> position{};
+
+  /// Makes a message the current one. Call it for each in order, with operation_result::shard_of().
+  void advance(shard_id shard, place at);
+  /// The cursor after the current message.
+  [[nodiscard]] place_cursor cursor_after(const queue::message& what) const;
 };
 
 void message_json(std::string& out, const message_view& how, detail_level detail, const queue::message& what,
                   std::string_view body);
 /// A cursor behind a message. It holds a priority only in the order of a take that goes by it.
 [[nodiscard]] place_cursor cursor_at(place at, bool lifo, bool by_priority, std::uint8_t priority);
+/// Whole seconds; 0 if `since` is no_instant or in the future.
+[[nodiscard]] std::int64_t age_s(instant since, instant now);
 [[nodiscard]] std::string etag_of(std::uint64_t version);
 /// As it was stored, or what stands for nothing.
 [[nodiscard]] std::string_view content_type_of(const queue::message& what);

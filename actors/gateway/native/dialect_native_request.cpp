@@ -50,12 +50,14 @@ void ask_version_first(const http_request& request, plan& out) {
 } // namespace
 
 std::optional<problem> native_dialect::start_from(const queue_ref& queue, const parameters& given,
-                                                  std::optional<bool> lifo, queue::position& from) const {
+                                                  std::optional<bool> lifo, list_start& out) const {
+  auto& from = out.from;
   if (given.marker) from.marker = *given.marker;
   if (!given.cursor) return std::nullopt;
-  const auto cursor = sealer_.open_cursor(queue, *given.cursor);
+  auto cursor = sealer_.open_cursor(queue, *given.cursor);
   if (!cursor || (lifo && cursor->lifo != *lifo)) return problem{problem_type::invalid_cursor, {}, {}};
-  from.after = cursor->place;
+  out.partitions = std::move(cursor->partitions);
+  if (!out.partitions) from.after = cursor->place;
   from.lifo = cursor->lifo;
   from.priority = cursor->priority;
   return std::nullopt;
@@ -108,14 +110,15 @@ plan native_dialect::list_or_take(const http_request& request, const queue_ref& 
   context->empty_is_ok = given.empty_is_ok;
   context->lifo = given.lifo.value_or(false);
   context->cursor = given.cursor;
-  queue::position from;
+  list_start start;
   const bool takes = !reads && !(posts && !given.ttl && !given.hide);
   const auto order = takes ? given.lifo : std::optional{context->lifo};
-  if (auto p = start_from(queue, given, order, from)) return at_once(request, *p);
+  if (auto p = start_from(queue, given, order, start)) return at_once(request, *p);
   if (takes) {
     plan out = of_operation(take_of(request, queue, given, context->detail), nullptr);
     if (auto* take = std::get_if<queue::take>(&out.what->what)) {
-      take->from = std::move(from);
+      take->from = std::move(start.from);
+      out.what->cursor = std::move(start.partitions);
       context->is_claim = take->action == queue::take_action::claim;
       if (auto p = context->is_claim ? read_key(request, hash_of(request.body), *take) : std::nullopt)
         return at_once(request, *p);
@@ -128,20 +131,21 @@ plan native_dialect::list_or_take(const http_request& request, const queue_ref& 
     return out;
   }
   // A list goes by place alone.
-  if (from.priority) return at_once(request, {problem_type::invalid_cursor, {}, {}});
+  if (start.from.priority) return at_once(request, {problem_type::invalid_cursor, {}, {}});
   queue::list_messages list;
   const std::uint64_t most = limits::list_items_max;
   list.limit = static_cast<std::uint32_t>(std::min(given.limit.value_or(most), most));
   if (shows_body(context->detail)) list.bytes_max = limits::list_bytes_max;
   list.match_hidden = given.match_hidden;
   list.lifo = context->lifo;
-  list.from = std::move(from);
+  list.from = std::move(start.from);
   list.match_meta = std::move(given.match_meta);
   list.examine_max = limits::meta_scan_messages_max;
   auto what = std::make_shared<operation>();
   what->queue = queue;
   what->want_bodies = shows_body(context->detail);
   what->wait = given.wait;
+  what->cursor = std::move(start.partitions);
   what->client = std::make_shared<client_presence>();
   // A list that the client has already is not held: that nothing is new is the answer.
   if (reads && given.empty_is_ok && given.wait.count() > 0) what->known_revisions = unwanted(request);
@@ -158,9 +162,7 @@ std::optional<problem> native_dialect::guard_of(const http_request& request, con
   if (!sealed.empty() || given.receipt) {
     const auto r = sealer_.open_receipt(queue, sealed);
     if (!r) return problem{problem_type::receipt_stale, "The receipt was not issued by this queue.", {}};
-    out.receipt = r->claim;
-    out.receipt_claims = r->claims;
-    out.receipt_place = r->place;
+    r->add_to(out);
   }
   const named_tags match(request, "if-match");
   if (match.any) out.if_match_any = true;

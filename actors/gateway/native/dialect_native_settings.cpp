@@ -81,6 +81,7 @@ plan native_dialect::settings(const http_request& request, const queue_ref& queu
   auto context = std::make_unique<native_context>();
   context->with_sources = given.detail == detail_level::full;
   context->is_change = !reads;
+  context->deletes_queue = given.purge;
   plan out;
   out.what = std::make_shared<operation>();
   out.what->queue = queue;
@@ -98,6 +99,7 @@ plan native_dialect::settings(const http_request& request, const queue_ref& queu
   const bool patch = request.method == http_method::patch;
   if (request.method == http_method::delete_) {
     change.action = queue::configure_action::forget;
+    change.deletes_queue = given.purge;
   } else {
     if (!is_json_or_none(request) && !(patch && is_merge_patch(request.field("content-type"))))
       return at_once(request, {problem_type::unsupported_media_type, {}, {}});
@@ -112,6 +114,18 @@ plan native_dialect::settings(const http_request& request, const queue_ref& queu
   }
   out.what->what = std::move(change);
   return out;
+}
+
+bool continue_queue_deletion(plan& made, const operation_result& outcome) {
+  const auto* const reply = std::get_if<queue::settings_reply>(&outcome.what);
+  if (reply == nullptr || reply->problem != errc::ok || !context_of(made).deletes_queue) return false;
+  // For a queue without settings, and for machine versions that do not delete the messages with them.
+  auto next = std::make_shared<operation>();
+  next->queue = made.what->queue;
+  next->what = queue::purge{.forget_ids = true, .unless_configured = true};
+  made.what = std::move(next);
+  made.options = {};
+  return true;
 }
 
 http_response native_dialect::settings_shown(const http_request& request, const plan& made,

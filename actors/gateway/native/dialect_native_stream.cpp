@@ -28,9 +28,9 @@ plan native_dialect::stream(const http_request& request, const queue_ref& queue)
     given.cursor = std::string{last};
     given.marker.reset();
   }
-  queue::position from;
-  if (auto p = start_from(queue, given, false, from)) return at_once(request, *p);
-  if (from.priority) return at_once(request, {problem_type::invalid_cursor, {}, {}});
+  list_start start;
+  if (auto p = start_from(queue, given, false, start)) return at_once(request, *p);
+  if (start.from.priority) return at_once(request, {problem_type::invalid_cursor, {}, {}});
   auto context = std::make_unique<native_context>();
   context->detail = given.detail.value_or(detail_level::all);
   context->events_left = given.limit;
@@ -38,12 +38,13 @@ plan native_dialect::stream(const http_request& request, const queue_ref& queue)
   list.limit = static_cast<std::uint32_t>(std::min(given.limit.value_or(page_items), page_items));
   list.bytes_max = context->detail >= detail_level::body ? page_bytes : 0;
   list.match_hidden = given.match_hidden;
-  list.from = std::move(from);
+  list.from = std::move(start.from);
   list.match_meta = std::move(given.match_meta);
   list.examine_max = limits::meta_scan_messages_max;
   plan out;
   out.what = std::make_shared<operation>();
   out.what->queue = queue;
+  out.what->cursor = std::move(start.partitions);
   out.what->want_bodies = context->detail >= detail_level::body;
   out.what->client = std::make_shared<client_presence>();
   out.what->waiter_slot = std::make_shared<budget_share>();
@@ -59,11 +60,12 @@ event_page native_dialect::events(const http_request&, plan& made, operation_res
   // Whoever reads comes back with Last-Event-ID, and is told then what is the matter.
   if (answer == nullptr || answer->problem != errc::ok) return out.last = true, out;
   auto& context = context_of(made);
-  const message_view view{&made.what->queue, &sealer_, answer->now, false, false, false};
+  message_view view{&made.what->queue, &sealer_, answer->now, false, false, false, outcome.cursor_before};
   for (std::size_t i = 0; i < answer->items.size(); ++i) {
     const auto& item = answer->items[i];
+    view.advance(outcome.shard_of(i), item.place);
     out.text += "id: ";
-    out.text += sealer_.seal(made.what->queue, cursor_at(item.place, false, false, 0));
+    out.text += sealer_.seal(made.what->queue, view.cursor_after(item));
     out.text += "\ndata: "; // JSON of ours has no line breaks
     message_json(out.text, view, context.detail, item,
                  i < outcome.bodies.size() ? outcome.bodies[i].view() : std::string_view{});
@@ -73,9 +75,10 @@ event_page native_dialect::events(const http_request&, plan& made, operation_res
   auto next = std::make_shared<operation>(*made.what);
   next->wait = duration{0};
   auto& list = std::get<queue::list_messages>(next->what);
-  if (answer->last.value != 0) {
+  if (outcome.cursor || answer->last.value != 0) {
+    next->cursor = outcome.cursor;
     list.from = {};
-    list.from.after = answer->last;
+    if (!outcome.cursor) list.from.after = answer->last;
     list.from.lifo = false;
   }
   if (context.events_left) {

@@ -34,6 +34,7 @@ constexpr std::array known_names = {
     name_bit{"include_empty", with_include_empty},
     name_bit{"match_meta", with_match_meta},
     name_bit{"take", with_take},
+    name_bit{"purge", with_purge},
 };
 
 /// Its place in `known_names`; their size: there is none.
@@ -114,6 +115,7 @@ bool set(std::uint32_t bit, std::string& value, std::uint32_t known, parameters&
     case with_prefix: out.prefix = std::move(value); return true;
     case with_include_empty: return set_bool(value, out.include_empty);
     case with_take: return set_bool(value, out.take);
+    case with_purge: return set_bool(value, out.purge);
     default: return false;
   }
 }
@@ -140,6 +142,7 @@ std::string allowed(std::uint32_t bit, std::uint32_t known) {
   case with_priority: return "must be an integer from 0 to 9.";
   case with_persistent:
   case with_take:
+  case with_purge:
   case with_include_empty: return "must be true or false.";
   case with_order: return "must be fifo or lifo.";
   case with_on_empty: return "must be 404 or 200.";

@@ -38,6 +38,7 @@ enum parameter_name : std::uint32_t {
   /// `detail` is that of settings: `all` or `full`.
   settings_only = 131072,
   with_take = 262144,
+  with_purge = 524288,
 };
 
 struct parameters {
@@ -54,6 +55,7 @@ struct parameters {
   bool empty_is_ok = false; ///< on_empty=200
   bool include_empty = false;
   bool take = false;
+  bool purge = false;
   std::vector<std::pair<std::string, std::string>> match_meta;
 };
 

@@ -187,6 +187,7 @@ bool dialect_sqs::goes_on(const http_request&, plan& made, operation_result& out
     if (talk.needs_outcome()) talk.refused = refusal_of(*why);
     return false;
   }
+  if (options_.partial_redrives && hand_redrive_to_node(made.part, outcome)) return true;
   // The nodes add their tasks to those of the queue.
   auto* const tasks = std::get_if<queue::tasks_answer>(&outcome.what);
   if (tasks != nullptr && !made.part && options_.partial_redrives) {

@@ -11,7 +11,6 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <span>
 #include <string>
 #include <type_traits>
 
@@ -58,13 +57,16 @@ struct step {
 };
 
 using handler = step (*)(request&);
-using message_bodies = std::span<const shared_bytes>;
+/// The outcome of an operation that asked for the bodies of its messages.
+struct message_bodies {
+  const operation_result& outcome;
+};
 
 /// A request that loses a race reads again, this many times in all.
 inline constexpr unsigned attempts_max = 8;
 
 /// Runs an operation. An error ends the request; otherwise `then` gets the result. If `then` also takes
-/// message_bodies, the operation asks for them.
+/// message_bodies, the operation asks for them. It may instead take the whole operation_result.
 template <class Result, class Then>
 [[nodiscard]] step perform(queue_ref target, operation_body body, Then then) {
   constexpr bool wants_bodies = std::is_invocable_v<Then, const Result&, message_bodies>;
@@ -77,7 +79,9 @@ template <class Result, class Then>
             const auto* const found = std::get_if<Result>(&outcome.what);
             if (found == nullptr) return refusal_of(outcome.failed() ? *outcome.failed() : error{errc::corrupt});
             if constexpr (std::is_invocable_v<Then, const Result&, message_bodies>)
-              return next(*found, message_bodies{outcome.bodies});
+              return next(*found, message_bodies{outcome});
+            else if constexpr (std::is_invocable_v<Then, const Result&, const operation_result&>)
+              return next(*found, outcome);
             else
               return next(*found);
           }};

@@ -14,15 +14,23 @@ namespace {
 
 constexpr int claim_digits = 16;
 
+/// The path of a message, with its claim if it is claimed.
+std::string href_of(const request& r, const queue::message& m, shard_id shard) {
+  auto out = r.queue_path();
+  out.append("/messages/").append(id_of(m));
+  if (m.claimed) out.append("?claim_id=").append(claim_text(r, {m.claim, shard}));
+  return out;
+}
+
 /// python-zaqarclient raises an error if a message has any other field.
-void append_message(std::string& out, std::string_view queue_path, const queue::message& m, std::string_view stored,
+void append_message(std::string& out, std::string_view href, const queue::message& m, std::string_view stored,
                     instant now) {
   out.append(R"({"id": ")").append(id_of(m));
-  if (queue_path.empty()) {
+  if (href.empty()) {
     out += R"(", "claim_id": null, "claim_count": )";
     append_number(out, m.claims);
   } else {
-    out.append(R"(", "href": ")").append(href_of(queue_path, m)).append("\"");
+    out.append(R"(", "href": ")").append(href).append("\"");
   }
   out += ", \"ttl\": ";
   append_number(out, m.expires == no_instant ? message_ttl_max_s : seconds_between(m.ttl_start(), m.expires));
@@ -48,40 +56,40 @@ std::optional<std::string> stored_id(std::string_view id) {
   return decoded;
 }
 
-std::string claim_text(claim_id claim) {
+std::string claim_text(const request& r, const claim_ref& claim) {
+  if (claim.shard != shard_id{}) return r.with.seals.seal_claim(r.ref(), claim);
   std::string out;
-  append_hex(out, claim.value, claim_digits);
+  append_hex(out, claim.claim.value, claim_digits);
   return out;
 }
 
-std::optional<claim_id> parse_claim(std::string_view text) {
+std::optional<claim_ref> parse_claim(const request& r, std::string_view text) {
+  if (text.size() != claim_digits) return r.with.seals.open_claim(r.ref(), text);
   claim_id claim;
   const char* const end = text.data() + text.size();
-  if (text.size() != claim_digits || std::from_chars(text.data(), end, claim.value, 16).ptr != end || claim.value == 0)
-    return std::nullopt;
-  return claim;
+  if (std::from_chars(text.data(), end, claim.value, 16).ptr != end || claim.value == 0) return std::nullopt;
+  return claim_ref{claim};
+}
+
+step on_partition_of(const claim_ref& claim, step next) {
+  next.what->shard = claim.shard;
+  return next;
 }
 
 std::int64_t seconds_between(instant from, instant to) { return std::max<std::int64_t>(to.ms - from.ms, 0) / 1000; }
 
-std::string href_of(std::string_view queue_path, const queue::message& m) {
-  std::string out;
-  out.reserve(queue_path.size() + 64);
-  out.append(queue_path).append("/messages/").append(id_of(m));
-  if (m.claimed) append_hex(out.append("?claim_id="), m.claim.value, claim_digits);
-  return out;
-}
-
-std::string message_objects(std::string_view queue_path, std::span<const queue::message> messages,
-                            std::span<const shared_bytes> bodies, instant now) {
-  BURROW_ASSERT(bodies.size() >= messages.size());
+std::string message_objects(const request& r, std::span<const queue::message> messages, message_bodies bodies,
+                            instant now, bool popped) {
+  const auto& outcome = bodies.outcome;
+  BURROW_ASSERT(outcome.bodies.size() >= messages.size());
   std::size_t size = 0;
-  for (const auto& m : messages) size += m.body.size + queue_path.size() + 192;
+  for (const auto& m : messages) size += m.body.size + r.queue.size() + 208;
   std::string out;
   out.reserve(size);
   for (std::size_t n = 0; n < messages.size(); ++n) {
     if (n > 0) out += ", ";
-    append_message(out, queue_path, messages[n], bodies[n].view(), now);
+    const auto href = popped ? std::string{} : href_of(r, messages[n], outcome.shard_of(n));
+    append_message(out, href, messages[n], outcome.bodies[n].view(), now);
   }
   return out;
 }

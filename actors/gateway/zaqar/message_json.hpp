@@ -1,7 +1,7 @@
 // Messages as the Zaqar API shows them, and the ids of messages and claims (proto/api/zaqar.md section 4).
 #pragma once
 
-#include "cluster/queue/message.hpp"
+#include "actors/gateway/zaqar/conversation.hpp"
 
 #include <optional>
 #include <span>
@@ -15,18 +15,17 @@ namespace burrow::zaqar {
 /// The reverse: what the queue calls the message. Nothing if no message can have this id.
 [[nodiscard]] std::optional<std::string> stored_id(std::string_view id);
 
-[[nodiscard]] std::string claim_text(claim_id claim);
-[[nodiscard]] std::optional<claim_id> parse_claim(std::string_view text);
+/// The id of a claim: its number, or in a partitioned queue a sealed token that also names its shard.
+[[nodiscard]] std::string claim_text(const request& r, const claim_ref& claim);
+[[nodiscard]] std::optional<claim_ref> parse_claim(const request& r, std::string_view text);
+/// Sends the step's operation to the partition of a claim.
+[[nodiscard]] step on_partition_of(const claim_ref& claim, step next);
 
 /// Whole seconds; 0 if `to` is earlier.
 [[nodiscard]] std::int64_t seconds_between(instant from, instant to);
 
-/// The path of a message, with its claim if it is claimed.
-[[nodiscard]] std::string href_of(std::string_view queue_path, const queue::message& m);
-
-/// The messages as JSON objects with commas between them. An empty `queue_path` means that they were popped, and
-/// therefore have no href.
-[[nodiscard]] std::string message_objects(std::string_view queue_path, std::span<const queue::message> messages,
-                                          std::span<const shared_bytes> bodies, instant now);
+/// The messages as JSON objects with commas between them. Those that were popped have no href.
+[[nodiscard]] std::string message_objects(const request& r, std::span<const queue::message> messages,
+                                          message_bodies bodies, instant now, bool popped = false);
 
 } // namespace burrow::zaqar

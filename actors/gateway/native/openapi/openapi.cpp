@@ -40,6 +40,8 @@ constexpr named_bit parameter_rows[] = {
     {with_prefix, "prefix", R"({"type": "string"})", "Match only ids that start with these bytes"},
     {with_include_empty, "include_empty", R"({"type": "boolean"})",
      "Include queues that have settings but no messages"},
+    {with_purge, "purge", R"({"type": "boolean"})",
+     "Delete the whole queue: its messages, subscriptions and partitions too"},
     {with_match_meta, "match_meta", R"({"type": "array", "items": {"type": "string", "pattern": "^[^:]+:"}})",
      "`name:value`, repeatable: match only messages whose meta has all of these pairs"},
 };
@@ -76,7 +78,7 @@ constexpr named_bit answer_rows[] = {
     {out_count, "Burrow-Count", R"({"type": "integer", "minimum": 0})", "Number of matching messages"},
     {out_cursor, "Burrow-Cursor", text_schema, "Pass this as `cursor` to continue after the last item"},
     {out_link, "Link", text_schema, "`rel=next` points to the next page, if there may be one"},
-    {out_etag, "ETag", text_schema, "Weak for a list of messages, otherwise strong"},
+    {out_etag, "ETag", text_schema, "Strong, but weak for a list of messages; a partitioned queue has none"},
     {out_ttl, "Burrow-Ttl", R"({"type": "integer", "minimum": 0})", "The ttl in effect"},
     {out_location, "Location", text_schema, "URL of the created resource"},
     {out_durability, "Burrow-Durability", R"({"type": "string", "enum": ["memory", "local", "quorum"]})",

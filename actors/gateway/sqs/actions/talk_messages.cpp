@@ -237,14 +237,15 @@ class receive_messages final : public message_conversation {
     to.begin_list("Messages");
     for (std::size_t i = 0; i < came.items.size(); ++i) {
       to.begin_item("Message");
-      answer_one(to, came.items[i], i < last->bodies.size() ? last->bodies[i].view() : std::string_view{}, came.now);
+      const auto stored = i < last->bodies.size() ? last->bodies[i].view() : std::string_view{};
+      answer_one(to, came.items[i], last->shard_of(i), stored, came.now);
       to.end_item("Message");
     }
     to.end_list();
   }
 
  private:
-  void answer_one(reply& to, const queue::message& m, std::string_view stored, instant now) const {
+  void answer_one(reply& to, const queue::message& m, shard_id shard, std::string_view stored, instant now) const {
     auto kept = attributes_of(m.attributes, stored);
     auto body = m.client_body(stored);
     std::string coded;
@@ -257,8 +258,8 @@ class receive_messages final : public message_conversation {
       }
     }
     to.text("MessageId", uuid_of(m.id.high, m.id.low));
-    to.text("ReceiptHandle", with_.seals.seal(queue_called(queue_), receipt{m.claim, m.claims, m.place}) + "." +
-                                 std::to_string(now.ms / 1000));
+    const receipt held{m.claim, m.claims, m.place, shard};
+    to.text("ReceiptHandle", with_.seals.seal(queue_called(queue_), held) + "." + std::to_string(now.ms / 1000));
     to.text("MD5OfBody", with_.digests.of(body));
     to.text("Body", body);
     to.map("Attributes", "Attribute", "Name", system_attributes(m, kept.trace_header, now));

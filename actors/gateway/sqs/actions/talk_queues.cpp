@@ -211,7 +211,8 @@ class end_queue final : public queue_conversation {
   operation_ptr begin() override { return on_queue(queue::purge{is_fifo(queue_)}); }
   operation_ptr go_on(operation_result& last) override {
     if (in_.what == action::purge_queue || forgotten_) return nullptr;
-    if (std::holds_alternative<queue::settings_reply>(last.what)) {
+    if (const auto* const deleted = std::get_if<queue::settings_reply>(&last.what)) {
+      if (deleted->problem != errc::ok) return refuse(refusal_of(error{deleted->problem}));
       forgotten_ = true;
       return on_queue(queue::purge{.forget_ids = is_fifo(queue_), .unless_configured = true});
     }

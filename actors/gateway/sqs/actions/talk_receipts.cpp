@@ -109,11 +109,8 @@ class by_handles final : public conversation {
     std::vector<queue::target> targets;
     const auto hide = targets_[done_].hide;
     for (auto i = done_; i < targets_.size() && targets_[i].hide == hide; ++i) {
-      const auto& what = targets_[i].what;
       queue::target one;
-      one.guard.receipt = what.claim;
-      one.guard.receipt_claims = what.claims;
-      one.guard.receipt_place = what.place;
+      targets_[i].what.add_to(one.guard);
       one.guard.held = is_fifo(queue_); // who comes too late may meet another who works on the group
       targets.push_back(std::move(one));
     }

@@ -41,15 +41,19 @@ checked<claim_terms> read_terms(std::string_view body, bool is_renewal) {
 
 refusal no_such_claim() { return not_found("The claim does not exist or has expired."); }
 
-std::string claim_path(const request& r, claim_id claim) { return r.queue_path() + "/claims/" + claim_text(claim); }
+std::string claim_path(const request& r, const claim_ref& claim) {
+  return r.queue_path() + "/claims/" + claim_text(r, claim);
+}
 
-step renew_or_release(const request& r, const queue::renew& command) {
-  const bool releases = command.hide == duration{0};
-  return perform<queue::targets_reply>(r.ref(), command, [releases](const queue::targets_reply& reply) -> step {
+step renew_or_release(const request& r, const claim_ref& claim, duration hide, duration grace) {
+  const queue::renew command{claim.claim, hide, grace};
+  const bool releases = hide == duration{0};
+  auto next = perform<queue::targets_reply>(r.ref(), command, [releases](const queue::targets_reply& reply) -> step {
     const errc outcome = reply.items.empty() ? errc::ok : reply.items.front().problem;
     if (outcome == errc::ok || (outcome == errc::message_not_found && releases)) return empty_response();
     return outcome == errc::message_not_found ? no_such_claim() : refusal_of(error{outcome});
   });
+  return on_partition_of(claim, std::move(next));
 }
 
 } // namespace
@@ -74,39 +78,40 @@ step create_claim(request& r) {
               "A claim counts until it expires or is released. Release finished claims, or shorten their ttl."};
         if (reply.problem != errc::ok) return refusal_of(error{reply.problem});
         if (reply.items.empty()) return empty_response();
-        return with_location(messages_response(201, message_objects(r.queue_path(), reply.items, bodies, reply.now)),
-                             claim_path(r, reply.items.front().claim));
+        return with_location(messages_response(201, message_objects(r, reply.items, bodies, reply.now)),
+                             claim_path(r, {reply.items.front().claim, bodies.outcome.shard_of(0)}));
       });
 }
 
 step show_claim(request& r) {
-  const auto claim = parse_claim(r.id);
+  const auto claim = parse_claim(r, r.id);
   if (!claim) return no_such_claim();
-  return perform<queue::messages_answer>(
-      r.ref(), queue::get_claim{*claim},
+  auto next = perform<queue::messages_answer>(
+      r.ref(), queue::get_claim{claim->claim},
       [&r, id = *claim](const queue::messages_answer& found, message_bodies bodies) -> step {
         if (!found.claim) return no_such_claim();
         const instant renewed = found.claim->renewed;
         return json_response(200, R"({"href": ")" + claim_path(r, id) + R"(", "ttl": )" +
                                       std::to_string(seconds_between(renewed, found.claim->expires)) + ", \"age\": " +
                                       std::to_string(seconds_between(renewed, found.now)) + ", \"messages\": [" +
-                                      message_objects(r.queue_path(), found.items, bodies, found.now) + "]}");
+                                      message_objects(r, found.items, bodies, found.now) + "]}");
       });
+  return on_partition_of(*claim, std::move(next));
 }
 
 step renew_claim(request& r) {
   const auto read = read_terms(r.http.body, true);
   if (const auto* const why = std::get_if<refusal>(&read)) return *why;
-  const auto claim = parse_claim(r.id);
+  const auto claim = parse_claim(r, r.id);
   if (!claim) return no_such_claim();
   const auto& terms = std::get<claim_terms>(read);
-  return renew_or_release(r, {*claim, terms.ttl, terms.grace});
+  return renew_or_release(r, *claim, terms.ttl, terms.grace);
 }
 
 step release_claim(request& r) {
-  const auto claim = parse_claim(r.id);
+  const auto claim = parse_claim(r, r.id);
   if (!claim) return empty_response();
-  return renew_or_release(r, {*claim, duration{0}, duration{0}});
+  return renew_or_release(r, *claim, duration{0}, duration{0});
 }
 
 } // namespace burrow::zaqar

@@ -19,11 +19,13 @@ namespace burrow::zaqar {
 [[nodiscard]] step show_queue(request& r);
 [[nodiscard]] step patch_queue(request& r);
 [[nodiscard]] step delete_queue(request& r);
-[[nodiscard]] step show_stats(request& r);
 [[nodiscard]] step purge_queue(request& r);
 [[nodiscard]] step share_queue(request& r);
 /// Creates the queue unless it exists, in which case the reply's problem is already_exists.
 [[nodiscard]] queue::configure creation(const request& r, queue::settings_change values = {});
+
+// queue_stats.cpp
+[[nodiscard]] step show_stats(request& r);
 
 // queue_list.cpp
 [[nodiscard]] step show_queues(request& r);

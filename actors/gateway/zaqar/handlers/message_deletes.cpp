@@ -59,18 +59,19 @@ step delete_unclaimed(const request& r, const std::string& id, unsigned attempt)
 }
 
 /// The claim does not hold the message. The status depends on the state of both.
-step refuse_wrong_claim(const request& r, const std::string& id, std::optional<claim_id> claim) {
+step refuse_wrong_claim(const request& r, const std::string& id, std::optional<claim_ref> claim) {
   static constexpr const char* unknown_claim = "The claim does not exist or has expired.";
   return perform<queue::message_answer>(
       r.ref(), queue::get_message{id}, [&r, claim](const queue::message_answer& found) -> step {
         if (!found.item) return empty_response();
         if (!found.item->claimed) return cannot_delete(400, "The message is not claimed. The claim may have expired.");
         if (!claim) return cannot_delete(400, unknown_claim);
-        return perform<queue::messages_answer>(r.ref(), queue::get_claim{*claim},
-                                               [](const queue::messages_answer& named) -> step {
-                                                 if (!named.claim) return cannot_delete(400, unknown_claim);
-                                                 return cannot_delete(403, "Another claim holds the message.");
-                                               });
+        const auto respond = [](const queue::messages_answer& named) -> step {
+          if (!named.claim) return cannot_delete(400, unknown_claim);
+          return cannot_delete(403, "Another claim holds the message.");
+        };
+        return on_partition_of(*claim,
+                               perform<queue::messages_answer>(r.ref(), queue::get_claim{claim->claim}, respond));
       });
 }
 
@@ -82,9 +83,9 @@ step pop(request& r) {
   take.fallback = r.with.defaults;
   if (const auto& why = r.query.failure()) return *why;
   return perform<queue::take_reply>(
-      r.ref(), std::move(take), [](const queue::take_reply& reply, message_bodies bodies) -> step {
+      r.ref(), std::move(take), [&r](const queue::take_reply& reply, message_bodies bodies) -> step {
         if (reply.problem != errc::ok) return refusal_of(error{reply.problem});
-        return messages_response(200, message_objects({}, reply.items, bodies, reply.now));
+        return messages_response(200, message_objects(r, reply.items, bodies, reply.now, true));
       });
 }
 
@@ -98,14 +99,18 @@ step delete_message(request& r) {
   // The home document calls the parameter `claim`.
   const auto claim_given = r.query.text(r.query.text("claim_id").empty() ? "claim" : "claim_id");
   if (claim_given.empty()) return delete_unclaimed(r, *id, 1);
-  const auto claim = parse_claim(claim_given);
+  const auto claim = parse_claim(r, claim_given);
   if (!claim) return refuse_wrong_claim(r, *id, claim);
   queue::target message{*id, {}};
-  message.guard.receipt = claim;
+  const bool is_partitioned = claim->shard != shard_id{};
+  message.guard.receipt = claim->claim;
+  if (is_partitioned) message.guard.receipt_shard = claim->shard;
   message.guard.held = true;
   return remove_by_ids(
-      r, queue::remove{{std::move(message)}}, [&r, name = *id, claim](const queue::targets_reply& reply) {
-        return failed_with(reply, errc::receipt_stale) ? refuse_wrong_claim(r, name, claim) : respond_to_removal(reply);
+      r, queue::remove{{std::move(message)}}, [&r, name = *id, claim, is_partitioned](const queue::targets_reply& reply) {
+        // Only the claim's partition was asked, and the message may be in another.
+        const bool may_be_elsewhere = is_partitioned && failed_with(reply, errc::message_not_found);
+        return may_be_elsewhere || failed_with(reply, errc::receipt_stale) ? refuse_wrong_claim(r, name, claim) : respond_to_removal(reply);
       });
 }
 

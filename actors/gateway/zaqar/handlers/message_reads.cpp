@@ -19,20 +19,22 @@ step show_by_ids(request& r) {
       r.ref(), std::move(list), [&r](const queue::messages_answer& found, message_bodies bodies) -> step {
         if (found.more) return invalid_request("These messages are too large for one response. Request fewer ids.");
         if (found.items.empty()) return not_found("None of these messages exists.");
-        return messages_response(200, message_objects(r.queue_path(), found.items, bodies, found.now));
+        return messages_response(200, message_objects(r, found.items, bodies, found.now));
       });
 }
 
-step read_page(const request& r, queue::list_messages list) {
-  return perform<queue::messages_answer>(
+step read_page(const request& r, queue::list_messages list, std::optional<partition_cursor> cursor = std::nullopt) {
+  auto next = perform<queue::messages_answer>(
       r.ref(), std::move(list), [&r](const queue::messages_answer& page, message_bodies bodies) -> step {
         // A page that is empty because all its messages were left out still needs a link, or the rest is out of reach.
         const place last = page.more || page.items.empty() ? page.last : page.items.back().place;
         if (page.items.empty() && (!page.more || last == place{})) return page_response("messages", {});
-        const auto marker = r.with.seals.seal(r.ref(), place_cursor{last});
-        return page_response("messages", message_objects(r.queue_path(), page.items, bodies, page.now),
+        const auto marker = r.with.seals.seal(r.ref(), place_cursor{.place = last, .partitions = bodies.outcome.cursor});
+        return page_response("messages", message_objects(r, page.items, bodies, page.now),
                              r.query.link(r.queue_path() + "/messages", marker));
       });
+  next.what->cursor = std::move(cursor);
+  return next;
 }
 
 /// A marker is the cursor of a next link, or the id of a message. Any other gives an empty page: starting from the
@@ -40,17 +42,18 @@ step read_page(const request& r, queue::list_messages list) {
 step read_page_after_marker(const request& r, queue::list_messages list) {
   const auto marker = r.query.text("marker");
   if (marker.empty()) return read_page(r, std::move(list));
-  if (const auto cursor = r.with.seals.open_cursor(r.ref(), marker)) {
-    list.from.after = cursor->place;
-    return read_page(r, std::move(list));
+  if (auto cursor = r.with.seals.open_cursor(r.ref(), marker)) {
+    if (!cursor->partitions) list.from.after = cursor->place;
+    return read_page(r, std::move(list), std::move(cursor->partitions));
   }
   auto id = stored_id(marker);
   if (!id) return page_response("messages", {});
   return perform<queue::message_answer>(r.ref(), queue::get_message{std::move(*id)},
-                                        [&r, first = std::move(list)](const queue::message_answer& found) -> step {
+                                        [&r, first = std::move(list)](const queue::message_answer& found, const operation_result& outcome) -> step {
                                           if (!found.item) return page_response("messages", {});
                                           auto rest = first;
-                                          rest.from.after = found.item->place;
+                                          if (outcome.shard_of(0) == shard_id{}) rest.from.after = found.item->place;
+ else rest.from.marker = found.item->shown_id(); // a place does not name its partition
                                           return read_page(r, std::move(rest));
                                         });
 }
@@ -100,7 +103,7 @@ step show_message(request& r) {
       r.ref(), queue::get_message{std::move(*id)},
       [&r](const queue::message_answer& found, message_bodies bodies) -> step {
         if (!found.item) return not_found("The message does not exist.");
-        return json_response(200, message_objects(r.queue_path(), {&*found.item, 1}, bodies, found.now));
+        return json_response(200, message_objects(r, {&*found.item, 1}, bodies, found.now));
       });
 }
 

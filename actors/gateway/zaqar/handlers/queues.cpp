@@ -3,7 +3,6 @@
 #include "actors/gateway/text/json_write.hpp"
 #include "actors/gateway/zaqar/document.hpp"
 #include "actors/gateway/zaqar/handlers/handlers.hpp"
-#include "actors/gateway/zaqar/message_json.hpp"
 #include "actors/gateway/zaqar/metadata_patch.hpp"
 
 namespace burrow::zaqar {
@@ -53,27 +52,6 @@ struct patch_attempt {
         });
   }
 };
-
-std::string stats_of_message(const request& r, const queue::message& m, instant now) {
-  return "{\"age\": " + std::to_string(seconds_between(m.created, now)) + R"(, "created": ")" + iso_time(m.created) +
-         R"(Z", "href": ")" + r.queue_path() + "/messages/" + id_of(m) + "\"}";
-}
-
-/// Adds the oldest message to `fields`, and then the newest.
-step add_end_of_queue(const request& r, std::string fields, bool newest) {
-  queue::list_messages end;
-  end.limit = 1;
-  end.match_hidden = true;
-  end.lifo = newest;
-  return perform<queue::messages_answer>(
-      r.ref(), std::move(end), [&r, before = std::move(fields), newest](const queue::messages_answer& found) -> step {
-        auto all = before;
-        if (!found.items.empty())
-          all += (newest ? ", \"newest\": " : ", \"oldest\": ") + stats_of_message(r, found.items.front(), found.now);
-        if (!newest) return add_end_of_queue(r, std::move(all), true);
-        return json_response(200, "{\"messages\": {" + all + "}}");
-      });
-}
 
 struct purge_scope {
   bool messages = false, subscriptions = false;
@@ -169,16 +147,6 @@ step delete_queue(request& r) {
     if (reply.problem != errc::ok) return refusal_of(error{reply.problem});
     // For a queue without settings, and for machine versions that do not delete the messages with them.
     return purge_and_respond(r, {.forget_ids = false, .unless_configured = true});
-  });
-}
-
-step show_stats(request& r) {
-  return perform<queue::stats_answer>(r.ref(), queue::queue_stats{}, [&r](const queue::stats_answer& stats) -> step {
-    const auto claimed = stats.summary.claimed, unclaimed = stats.summary.visible + stats.summary.delayed;
-    auto counts = "\"claimed\": " + std::to_string(claimed) + ", \"free\": " + std::to_string(unclaimed) +
-                  ", \"total\": " + std::to_string(claimed + unclaimed);
-    if (claimed + unclaimed > 0) return add_end_of_queue(r, std::move(counts), false);
-    return json_response(200, "{\"messages\": {" + counts + "}}");
   });
 }
 
