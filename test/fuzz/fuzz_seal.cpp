@@ -3,7 +3,27 @@
 #include "actors/gateway/native/parameters.hpp"
 #include "actors/gateway/api/seal.hpp"
 #include "cluster/base/assert.hpp"
+#include "cluster/base/bytes.hpp"
 #include "cluster/base/limits.hpp"
+
+namespace {
+
+/// Tokens of a partitioned queue, built from the input, open to what was sealed.
+void round_trip_partitioned(const burrow::sealer& seals, const burrow::queue_ref& queue, std::string_view text) {
+  using namespace burrow;
+  byte_reader from{text};
+  const auto any_shard = [&] { return shard_id{static_cast<std::uint16_t>(from.varint())}; };
+  const receipt held{claim_id{from.varint()}, from.u8(), place{from.varint()}, any_shard()};
+  BURROW_ASSERT(seals.open_receipt(queue, seals.seal(queue, held)) == held);
+  const claim_ref claim{held.claim, held.shard};
+  BURROW_ASSERT(seals.open_claim(queue, seals.seal_claim(queue, claim)) == claim);
+  place_cursor cursor{.place = {}, .lifo = from.u8() % 2 == 1, .partitions = partition_cursor{{}, any_shard()}};
+  auto& places = cursor.partitions->places;
+  while (from.ok() && places.size() < limits::partitions_max) places.push_back({any_shard(), place{from.varint()}});
+  BURROW_ASSERT(seals.open_cursor(queue, seals.seal(queue, cursor)) == cursor);
+}
+
+} // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace burrow;
@@ -15,13 +35,16 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (receipt) BURROW_ASSERT(seals.open_receipt(queue, seals.seal(queue, *receipt)) == receipt);
   const auto cursor = seals.open_cursor(queue, text);
   if (cursor) BURROW_ASSERT(seals.open_cursor(queue, seals.seal(queue, *cursor)) == cursor);
+  const auto claim = seals.open_claim(queue, text);
+  if (claim) BURROW_ASSERT(seals.open_claim(queue, seals.seal_claim(queue, *claim)) == claim);
+  round_trip_partitioned(seals, queue, text);
   if (const auto n = seals.open_name("a", text)) BURROW_ASSERT(seals.open_name("a", seals.seal_name("a", *n)) == n);
   BURROW_ASSERT(seals.open_name(text, seals.seal_name(text, "x")).has_value());
   std::string escaped;
   percent_append(escaped, text);
   BURROW_ASSERT(percent_decoded(escaped) == text);
   parameters given;
-  if (!read_parameters(text, {with_match_meta * 2 - 1}, given)) {
+  if (!read_parameters(text, {(with_match_meta * 2 - 1) | with_take | with_purge}, given)) {
     BURROW_ASSERT(!given.ttl || (*given.ttl >= 0 && *given.ttl <= limits::ttl_s_max));
     BURROW_ASSERT(!given.limit || *given.limit > 0);
     BURROW_ASSERT(given.wait <= limits::http_wait_max && !(given.marker && given.cursor));

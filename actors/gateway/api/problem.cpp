@@ -140,12 +140,15 @@ problem_type problem_of(errc code) {
     case errc::too_many_subscriptions: return quota_exceeded;
     case errc::too_many_copies: return batch_too_large;
     case errc::invalid_settings: return invalid_settings;
+    case errc::partitioned:
     case errc::invalid_parameter: return invalid_parameter;
     case errc::invalid_name: return invalid_name;
     case errc::invalid_cursor: return invalid_cursor;
     case errc::malformed: return invalid_json;
     case errc::not_leader:
     case errc::transferring: return no_leader;
+    case errc::moved:
+    case errc::behind:
     case errc::busy: return overloaded;
     case errc::no_space: return no_space;
     case errc::unavailable: return unavailable;

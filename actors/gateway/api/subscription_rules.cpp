@@ -47,6 +47,7 @@ std::string subscription_refusal_text(errc code, std::uint64_t per_account_max) 
     return "A queue with subscriptions needs a name of at most " + std::to_string(queue::subscribed_name_bytes_max) +
            " bytes.";
   case errc::invalid_parameter: return "The delivery queue of a subscription cannot have subscriptions.";
+  case errc::partitioned: return "A queue with several partitions cannot have subscriptions.";
   case errc::etag_mismatch: return "Other clients keep changing the subscription. Retry.";
   case errc::already_exists: return "Another queue has the name that was chosen for the delivery queue. Retry.";
   default: return {};

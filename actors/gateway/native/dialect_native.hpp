@@ -53,6 +53,7 @@ struct native_context : dialect_context {
   bool is_list = false;      ///< the answer is an array; else one message
   bool is_batch = false;     ///< ~messages as JSON, ~ack, ~extend
   bool acknowledges = false; ///< a claim of ~ack?take=true; the fields of a batch describe the acknowledgement
+  bool claims_again = false; ///< that claim found nothing in a partitioned queue, and is repeated
   bool is_claim = false;     ///< receipts are shown
   bool is_change = false;    ///< Burrow-Durability, Burrow-Count
   bool empty_is_ok = false;
@@ -137,12 +138,6 @@ private:
   };
   mutable std::array<document, 2> documents_; ///< /openapi.json without and with /metrics; empty until asked for
 };
-
-/// The response to ~stats. `home_zone` is the zone of the home's leader, `own_zone` that of this node.
-[[nodiscard]] http_response stats_response(const operation_result& outcome, const std::string& home_zone,
-                                           const std::string& own_zone);
-/// After the settings of a queue that is being deleted are gone, plans the removal of the messages that remain.
-[[nodiscard]] bool continue_queue_deletion(plan& made, const operation_result& outcome);
 
 /// Adds the headers of a successful change.
 void change_fields(http_response& out);

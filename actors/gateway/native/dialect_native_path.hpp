@@ -35,6 +35,16 @@ struct native_dialect::target_path {
 [[nodiscard]] http_response limits_response(const read_limits& bounds, const operation_result& outcome,
                                             const native_options& options);
 
+/// The response to ~stats. `home_zone` is the zone of the home's leader, `own_zone` that of this node.
+[[nodiscard]] http_response stats_response(const operation_result& outcome, const std::string& home_zone,
+                                           const std::string& own_zone);
+
+// Each puts a further operation into the plan and returns true, if the outcome calls for one.
+/// For DELETE ~settings?purge=true (dialect_native_settings.cpp).
+[[nodiscard]] bool continue_queue_deletion(plan& made, const operation_result& outcome);
+/// For ~ack?take=true (dialect_native_batch.cpp).
+[[nodiscard]] bool claim_after_acknowledgement(plan& made, const operation_result& outcome);
+
 // The responses to batches (dialect_native_batch.cpp).
 [[nodiscard]] http_response inserted(const http_request& request, const plan& made, const queue::insert_reply& reply);
 [[nodiscard]] http_response acknowledged(const plan& made, const queue::targets_reply& reply);

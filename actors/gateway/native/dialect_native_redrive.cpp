@@ -71,7 +71,7 @@ plan native_dialect::task(const http_request& request, const queue_ref& queue, s
 
 bool native_dialect::goes_on(const http_request&, plan& made, operation_result& outcome) const {
   if (is_subscription_plan(made)) return continue_subscription_request(options_.subscriptions, made, outcome);
-  if (continue_queue_deletion(made, outcome)) return true;
+  if (continue_queue_deletion(made, outcome) || claim_after_acknowledgement(made, outcome)) return true;
   if (options_.partial_redrives && hand_redrive_to_node(made.part, outcome)) return true;
   // The tasks of a queue are those that it knows, and those that nodes carry out for it.
   auto* const known = std::get_if<queue::tasks_answer>(&outcome.what);

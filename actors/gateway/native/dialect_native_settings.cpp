@@ -43,6 +43,33 @@ void append_dialect_data(std::string& out, const queue::settings& own, const que
   if (!data.empty()) out.insert(out.size() - 1, R"(, "dialect_data": {"value": )" + data + R"(, "from": "queue"})");
 }
 
+/// An SQS FIFO queue whose deduplication ids are unique in the whole queue. No partition could check them alone.
+bool deduplicates_across_groups(std::string_view name, const queue::settings& value) {
+  const auto scope = value.labels.find("sqs.DeduplicationScope");
+  return name.ends_with(".fifo") && value.rules.grouping() == queue::group_mode::fifo &&
+         (scope == value.labels.end() || scope->second != "messageGroup");
+}
+
+/// Why the queue refused a change, if its partitions are the reason. Otherwise empty.
+std::string partition_conflict(std::string_view name, const queue::configure& change, const queue::settings& before,
+                               const queue::settings& next) {
+  const unsigned had = before.rules.partitions.value_or(1);
+  const bool is_named = (change.to.named & bit_of(queue::setting::partitions)) != 0;
+  const unsigned wanted = is_named ? change.to.values.rules.partitions.value_or(1) : had;
+  if (had > 1 && change.action == queue::configure_action::forget)
+    return "The settings of a partitioned queue cannot be removed. To delete the queue with its messages, add "
+           "purge=true.";
+  if (wanted < had)
+    return "The queue has " + std::to_string(had) + " partitions. That number can be raised, but not lowered.";
+  if (wanted == 1) return {};
+  if (next.rules.priority_max() > 0 || next.rules.lifo.value_or(false))
+    return "Several partitions require order = fifo and priorities = 1.";
+  if (deduplicates_across_groups(name, next))
+    return "An SQS FIFO queue with several partitions requires the attribute DeduplicationScope = messageGroup.";
+  if (had == 1 && is_valid(next)) return "A queue with subscriptions cannot be partitioned. Delete them first.";
+  return {};
+}
+
 /// Only the queue knows all that is set together.
 problem invalid_together(const plan& made, const queue::settings& before) {
   const auto* const change = made.what ? std::get_if<queue::configure>(&made.what->what) : nullptr;
@@ -53,7 +80,13 @@ problem invalid_together(const plan& made, const queue::settings& before) {
             {}};
   const bool merges = change->action == queue::configure_action::merge;
   const auto next = after_change(merges ? before : queue::settings{}, change->to);
-  return next.rules.fit_together() ? too_many_labels() : groups_need_one_order();
+  if (!next.rules.fit_together())
+    return conflicting_setting("/groups", "Groups require order = fifo and priorities = 1.");
+  const auto conflict = partition_conflict(made.what->queue.queue, *change, before, next);
+  if (conflict.empty()) return too_many_labels();
+  auto out = conflicting_setting("/partitions", conflict);
+  out.detail = conflict;
+  return out;
 }
 
 } // namespace

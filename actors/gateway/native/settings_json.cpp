@@ -351,9 +351,9 @@ problem too_many_labels() {
   return faulty(errors);
 }
 
-problem groups_need_one_order() {
+problem conflicting_setting(std::string_view pointer, std::string_view why) {
   std::string errors;
-  add_error(errors, "/groups", "Groups require order = fifo and priorities = 1.");
+  add_error(errors, pointer, why);
   return faulty(errors);
 }
 

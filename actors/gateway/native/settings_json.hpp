@@ -25,9 +25,9 @@ struct settings_read {
 
 /// What `errors` of a problem says when the labels were too many together.
 [[nodiscard]] problem too_many_labels();
-/// And when groups were set together with what they do not know.
-[[nodiscard]] problem groups_need_one_order();
-/// And when these members of a rule (rule_member) were left out, and the queue has none to take them from.
+/// The problem of a setting that conflicts with others, or with the state of its queue.
+[[nodiscard]] problem conflicting_setting(std::string_view pointer, std::string_view why);
+/// The problem when these members of a rule (rule_member) were left out, and the queue has none to take them from.
 [[nodiscard]] problem incomplete_rule(std::uint8_t members);
 
 /// All members in force: the queue's own, else the server's, else as shipped. `with_sources`: each as

@@ -49,6 +49,10 @@ class look_first final : public dispatcher_job {
     const auto& made = owner_->made;
     const bool gone = made.what->client && made.what->client->gone;
     if (gone || outcome->failed() != nullptr) return dispatcher.finish(owner_, std::move(outcome));
+    if (outcome->cursor) {
+      constexpr auto why = "If-None-Match cannot be used here, because a partitioned queue has no ETag.";
+      return dispatcher.finish(owner_, failed_result({errc::invalid_parameter, why}));
+    }
     const auto version = version_in(*outcome);
     const bool named = made.options.unless_there ||
                        (version && std::ranges::find(made.options.unless, *version) != made.options.unless.end());

@@ -23,6 +23,7 @@ class recent_takers {
   struct held {
     claim_id claim; ///< 0 = none
     instant until;
+    shard_id shard{}; ///< claim numbers repeat between partitions; 0 = the queue had one, its home
   };
   struct taker {
     std::string who;    ///< id of the key; empty: nobody was asked

@@ -81,10 +81,12 @@ std::optional<refusal> set_fifo_attribute(std::string_view name, std::string_vie
   return std::nullopt;
 }
 
-std::optional<refusal> check_throughput(const queue::settings& now, const queue::settings_change& by) {
+std::optional<refusal> check_deduplication_scope(const queue::settings& now, const queue::settings_change& by) {
   const auto next = after_change(now, by);
-  const bool per_group = flag_in(next, "FifoThroughputLimit") == "perMessageGroupId";
-  if (!per_group || flag_in(next, "DeduplicationScope") == "messageGroup") return std::nullopt;
+  if (flag_in(next, "DeduplicationScope") != "queue") return std::nullopt;
+  if (next.rules.partitions.value_or(1) > 1)
+    return wrong_value("DeduplicationScope", "A queue with several partitions requires messageGroup.");
+  if (flag_in(next, "FifoThroughputLimit") != "perMessageGroupId") return std::nullopt;
   return wrong_value("FifoThroughputLimit", "perMessageGroupId requires the DeduplicationScope messageGroup.");
 }
 

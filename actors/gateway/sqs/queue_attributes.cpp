@@ -286,7 +286,7 @@ std::optional<refusal> change_attributes(const pairs& given, std::string_view qu
   for (const auto& [name, value] : given)
     if (auto why = set_attribute(name, without_bom(value), queue, now, names, out)) return why;
   if (is_fifo(queue))
-    if (auto why = check_throughput(now, out)) return why;
+    if (auto why = check_deduplication_scope(now, out)) return why;
   const auto managed = out.values.labels.find(stored_name("SqsManagedSseEnabled"));
   if (managed == out.values.labels.end() || managed->second != "true") return std::nullopt;
   if (out.values.labels.contains(stored_name("KmsMasterKeyId")))

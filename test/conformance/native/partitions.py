@@ -87,7 +87,7 @@ def excluded_settings(t):
         refused(change(t, f'{t.a}/{name}', partitions=2), 'invalid-settings', 'partition')
     for fewer in (COUNT - 1, 1, None):
         refused(change(t, partitions=fewer), 'invalid-settings', 'partition')
-    refused(t.call('PUT', t.q + '/~settings', {}), 'invalid-settings', 'partition')
+    eq(want(t.call('PUT', t.q + '/~settings', {}), 200).json()['partitions'], COUNT, 'a PUT that omits it')
     refused(t.delete(t.q + '/~settings'), 'invalid-settings', 'partition')
     eq(stats(t)['partitions'], COUNT)
 
