@@ -49,6 +49,7 @@ template <class T>
 constexpr bool names_no_other_queue =
     std::is_same_v<T, queue::insert_reply> || std::is_same_v<T, queue::purge_reply> ||
     std::is_same_v<T, queue::done_reply> || std::is_same_v<T, queue::stats_answer> ||
+    std::is_same_v<T, queue::look_answer> || std::is_same_v<T, queue::layout_mismatch> ||
     std::is_same_v<T, queue::queues_answer> || std::is_same_v<T, queue::tenants_answer>; // see ranged_read
 
 /// A reply or answer: looks into the field that holds its messages, settings, tasks or subscriptions.
