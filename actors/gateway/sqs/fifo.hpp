@@ -22,7 +22,8 @@ inline constexpr std::string_view fifo_suffix = ".fifo";
 [[nodiscard]] std::optional<refusal> set_fifo_attribute(std::string_view name, std::string_view text,
                                                         std::string_view queue, queue::settings_change& out);
 /// A higher throughput limit and several partitions both require deduplication by group.
-[[nodiscard]] std::optional<refusal> check_deduplication_scope(const queue::settings& now, const queue::settings_change& by);
+[[nodiscard]] std::optional<refusal> check_deduplication_scope(const queue::settings& now,
+                                                               const queue::settings_change& by);
 
 /// How long an id of a message, or of an attempt to receive, is remembered.
 inline constexpr duration remembered_for = std::chrono::minutes(5);

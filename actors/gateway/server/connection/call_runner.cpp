@@ -37,7 +37,8 @@ void note_taker(recent_takers& takers, const call& done, const identity::credent
   if (took == nullptr || asked == nullptr || took->items.empty()) return;
   if (asked->action == queue::take_action::change) return;
   recent_takers::held claim{};
-  if (asked->action == queue::take_action::claim) claim = {took->items.front().claim, took->items.front().hidden_until, done.outcome->shard_of(0)};
+  if (asked->action == queue::take_action::claim)
+    claim = {took->items.front().claim, took->items.front().hidden_until, done.outcome->shard_of(0)};
   const auto who = key != nullptr ? std::string_view(key->id) : std::string_view{};
   takers.note(done.made.what->queue, {who, request.client, claim, took->count, request.received});
 }

@@ -92,9 +92,9 @@ step show_claim(request& r) {
         if (!found.claim) return no_such_claim();
         const instant renewed = found.claim->renewed;
         return json_response(200, R"({"href": ")" + claim_path(r, id) + R"(", "ttl": )" +
-                                      std::to_string(seconds_between(renewed, found.claim->expires)) + ", \"age\": " +
-                                      std::to_string(seconds_between(renewed, found.now)) + ", \"messages\": [" +
-                                      message_objects(r, found.items, bodies, found.now) + "]}");
+                                      std::to_string(seconds_between(renewed, found.claim->expires)) +
+                                      ", \"age\": " + std::to_string(seconds_between(renewed, found.now)) +
+                                      ", \"messages\": [" + message_objects(r, found.items, bodies, found.now) + "]}");
       });
   return on_partition_of(*claim, std::move(next));
 }

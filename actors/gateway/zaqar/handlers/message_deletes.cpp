@@ -106,12 +106,14 @@ step delete_message(request& r) {
   message.guard.receipt = claim->claim;
   if (is_partitioned) message.guard.receipt_shard = claim->shard;
   message.guard.held = true;
-  return remove_by_ids(
-      r, queue::remove{{std::move(message)}}, [&r, name = *id, claim, is_partitioned](const queue::targets_reply& reply) {
-        // Only the claim's partition was asked, and the message may be in another.
-        const bool may_be_elsewhere = is_partitioned && failed_with(reply, errc::message_not_found);
-        return may_be_elsewhere || failed_with(reply, errc::receipt_stale) ? refuse_wrong_claim(r, name, claim) : respond_to_removal(reply);
-      });
+  return remove_by_ids(r, queue::remove{{std::move(message)}},
+                       [&r, name = *id, claim, is_partitioned](const queue::targets_reply& reply) {
+                         // Only the claim's partition was asked, and the message may be in another.
+                         const bool may_be_elsewhere = is_partitioned && failed_with(reply, errc::message_not_found);
+                         return may_be_elsewhere || failed_with(reply, errc::receipt_stale)
+                                    ? refuse_wrong_claim(r, name, claim)
+                                    : respond_to_removal(reply);
+                       });
 }
 
 step delete_messages(request& r) {

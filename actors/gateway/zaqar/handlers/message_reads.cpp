@@ -29,7 +29,8 @@ step read_page(const request& r, queue::list_messages list, std::optional<partit
         // A page that is empty because all its messages were left out still needs a link, or the rest is out of reach.
         const place last = page.more || page.items.empty() ? page.last : page.items.back().place;
         if (page.items.empty() && (!page.more || last == place{})) return page_response("messages", {});
-        const auto marker = r.with.seals.seal(r.ref(), place_cursor{.place = last, .partitions = bodies.outcome.cursor});
+        const auto marker =
+            r.with.seals.seal(r.ref(), place_cursor{.place = last, .partitions = bodies.outcome.cursor});
         return page_response("messages", message_objects(r, page.items, bodies, page.now),
                              r.query.link(r.queue_path() + "/messages", marker));
       });
@@ -48,14 +49,17 @@ step read_page_after_marker(const request& r, queue::list_messages list) {
   }
   auto id = stored_id(marker);
   if (!id) return page_response("messages", {});
-  return perform<queue::message_answer>(r.ref(), queue::get_message{std::move(*id)},
-                                        [&r, first = std::move(list)](const queue::message_answer& found, const operation_result& outcome) -> step {
-                                          if (!found.item) return page_response("messages", {});
-                                          auto rest = first;
-                                          if (outcome.shard_of(0) == shard_id{}) rest.from.after = found.item->place;
- else rest.from.marker = found.item->shown_id(); // a place does not name its partition
-                                          return read_page(r, std::move(rest));
-                                        });
+  return perform<queue::message_answer>(
+      r.ref(), queue::get_message{std::move(*id)},
+      [&r, first = std::move(list)](const queue::message_answer& found, const operation_result& outcome) -> step {
+        if (!found.item) return page_response("messages", {});
+        auto rest = first;
+        if (outcome.shard_of(0) == shard_id{})
+          rest.from.after = found.item->place;
+        else
+          rest.from.marker = found.item->shown_id(); // a place does not name its partition
+        return read_page(r, std::move(rest));
+      });
 }
 
 } // namespace

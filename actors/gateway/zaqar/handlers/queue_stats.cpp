@@ -30,11 +30,12 @@ class end_search : public std::enable_shared_from_this<end_search> {
     end.limit = 1;
     end.match_hidden = true;
     end.lifo = read.newest;
-    auto next = perform<queue::messages_answer>(
-        r_.ref(), std::move(end), [self = shared_from_this(), read](const queue::messages_answer& found) {
-          if (!found.items.empty()) self->note(found.items.front(), found.now, read.newest);
-          return self->read_next();
-        });
+    auto next = perform<queue::messages_answer>(r_.ref(), std::move(end),
+                                                [self = shared_from_this(), read](const queue::messages_answer& found) {
+                                                  if (!found.items.empty())
+                                                    self->note(found.items.front(), found.now, read.newest);
+                                                  return self->read_next();
+                                                });
     if (read.shard != shard_id{}) next.what->cursor = partition_cursor{{}, read.shard};
     return next;
   }
