@@ -1,21 +1,25 @@
 #!/usr/bin/env python3
-"""Each thread's share of a node's CPU with the defaults for many cores, and the bytes written for a backlog.
+"""Each thread's share of a node's CPU with the defaults for many cores, and the cost of a backlog on a disk.
 
 The shares can be measured on fewer cores than the node is sized for; the rate that it would reach cannot.
-usage: resources.py [threads] [cluster] [backlog] [--cores N] [--seconds S] [--mib N]
+The part slow_disk limits the node's writes with a cgroup, so it needs root.
+usage: resources.py [threads] [cluster] [backlog] [slow_disk] [--cores N] [--seconds S] [--mib N]
 """
 import argparse
+import concurrent.futures
+import json
 import os
 import random
 import subprocess
 import sys
+import tempfile
 import time
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
 from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import BINARY, Node  # noqa: E402
-from resource_usage import MIB, process_figure, series  # noqa: E402
+from burrow_node import BINARY, SHIM, Node  # noqa: E402
+from resource_usage import MIB, disk_cgroup, process_figure, series  # noqa: E402
 from waiting import wait  # noqa: E402
 
 CPU = 'burrow_thread_cpu_seconds_total'
@@ -67,8 +71,42 @@ def backlog(options):
         print(f'backlog of {options.mib} MiB: {(last - before) / options.mib / MIB:.2f} bytes written per byte')
 
 
+def fill(node, number, until):
+    """Inserts bodies of 64 KiB that do not compress, and returns the times of those that were accepted."""
+    client, chance, accepted = node.client(), random.Random(number), []
+    while time.monotonic() < until:
+        path = f'/v1.0/bench/q{number % 16}/m{number}-{len(accepted)}'
+        if client.call('PUT', path, chance.randbytes(64 * 1024)).status == 201:
+            accepted.append(time.monotonic())
+        else:
+            time.sleep(0.01)
+    return accepted
+
+
+def slow_disk(options):
+    """A backlog grows as fast as a disk of 125 MiB/s with 2 ms syncs allows, while a quiet tenant exchanges 20 messages
+    per second. The first third of the time is not measured."""
+    with disk_cgroup('disk', tempfile.gettempdir(), 125 * MIB) as prefix:
+        if prefix is None:
+            return print('slow disk: not measured, because no cgroup can be created here')
+        environment = {'LD_PRELOAD': SHIM, 'BURROW_SYNC_DELAY_MS': '2'}
+        with Node(by=prefix, environment=environment) as node, concurrent.futures.ThreadPoolExecutor(64) as pool:
+            node.start()
+            seconds, begin = 4 * options.seconds, time.monotonic() + 2 * options.seconds
+            writers = [pool.submit(fill, node, number, begin + seconds) for number in range(64)]
+            time.sleep(2 * options.seconds)
+            before = process_figure(node, 'io', 'write_bytes')
+            quiet = json.loads(subprocess.check_output(
+                [BINARY, 'bench', '--mode', 'deliver', '--rate', '20', '--connections', '4', '--seconds', str(seconds),
+                 '--output', 'json', '--quiet', '--endpoint', f'http://127.0.0.1:{node.admin}']))['latency_us']
+            written = (process_figure(node, 'io', 'write_bytes') - before) / MIB / seconds
+            growth = sum(at >= begin for writer in writers for at in writer.result()) / 16 / seconds
+    print(f'slow disk: the backlog grows by {growth:.0f} MiB/s and the node writes {written:.0f} MiB/s; '
+          f"a quiet tenant's median is {quiet['p50'] / 1000:.0f} ms and its p99 {quiet['p99'] / 1000:.0f} ms")
+
+
 def main():
-    parts = {part.__name__: part for part in (threads, cluster, backlog)}
+    parts = {part.__name__: part for part in (threads, cluster, backlog, slow_disk)}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
     parser.add_argument('parts', nargs='*', choices=[[], *parts])
     parser.add_argument('--cores', type=int, default=16)
