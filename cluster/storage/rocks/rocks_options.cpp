@@ -84,6 +84,7 @@ rocksdb::DBOptions rocks_db_options(const rocks_options& options, recovery mode)
   db.create_missing_column_families = true;
   db.max_background_flushes = db.max_background_compactions = std::max(1, options.background_jobs / 2);
   db.bytes_per_sync = 1 * mib; // spreads the writing of tables, which would delay syncs of the WAL
+  db.strict_bytes_per_sync = true;            // or else a flush fills the queue of a slow disk, ahead of those syncs
   db.allow_concurrent_memtable_write = false; // there is one writer
   db.enable_write_thread_adaptive_yield = false;
   // An error in the background makes the next write fail, and that ends the process; no second try.
