@@ -42,11 +42,18 @@ struct refused_entry {
   std::string why{}; ///< more than the title of the problem says; empty = nothing
 };
 
+/// Where a list or take begins.
+struct list_start {
+  queue::position from;
+  std::optional<partition_cursor> partitions;
+};
+
 struct native_context : dialect_context {
   detail_level detail = detail_level::none;
   bool is_list = false;      ///< the answer is an array; else one message
   bool is_batch = false;     ///< ~messages as JSON, ~ack, ~extend
   bool acknowledges = false; ///< a claim of ~ack?take=true; the fields of a batch describe the acknowledgement
+  bool claims_again = false; ///< that claim found nothing in a partitioned queue, and is repeated
   bool is_claim = false;     ///< receipts are shown
   bool is_change = false;    ///< Burrow-Durability, Burrow-Count
   bool empty_is_ok = false;
@@ -54,6 +61,7 @@ struct native_context : dialect_context {
   bool atomic = false;
   std::optional<std::string> cursor; ///< as given
   bool with_sources = false;         ///< settings: where each value comes from
+  bool deletes_queue = false;        ///< DELETE ~settings?purge=true
   std::size_t entries = 0;           ///< of a batch, refused ones included
   std::optional<std::uint64_t> events_left; ///< of a stream with a limit
   std::vector<refused_entry> refused;
@@ -88,7 +96,7 @@ private:
   [[nodiscard]] plan list_or_take(const http_request& request, const queue_ref& queue, parameters given) const;
   /// `lifo`: the direction that is asked for; nothing = the queue knows, and compares.
   [[nodiscard]] std::optional<problem> start_from(const queue_ref& queue, const parameters& given,
-                                                  std::optional<bool> lifo, queue::position& from) const;
+                                                  std::optional<bool> lifo, list_start& out) const;
   [[nodiscard]] std::shared_ptr<operation> take_of(const http_request& request, const queue_ref& queue,
                                                    const parameters& given, detail_level detail) const;
   [[nodiscard]] plan on_message(http_request& request, const queue_ref& queue, std::string id) const;
@@ -116,7 +124,7 @@ private:
                                     const operation_result& outcome) const;
   [[nodiscard]] http_response one(const http_request& request, const plan& made, operation_result& outcome) const;
   [[nodiscard]] http_response shown(const http_request& request, const plan& made, const queue::message* item,
-                                    instant now, std::string_view body) const;
+                                    instant now, const operation_result& outcome) const;
   [[nodiscard]] http_response settings_shown(const http_request& request, const plan& made,
                                              const operation_result& outcome) const;
   [[nodiscard]] http_response redriven(const http_request& request, const plan& made,
