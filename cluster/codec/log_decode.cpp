@@ -304,8 +304,7 @@ queue::moved_message read(reader& r, const proto::moved_message& in) {
 
 queue::command read(reader& r, const proto::command& in) {
   return {{in.tenant(), in.queue()},
-          {in.request().gateway(), in.request().number(), in.request().answered_below(),
-           in.request().again()},
+          {in.request().gateway(), in.request().number(), in.request().answered_below(), in.request().again()},
           read_action(r, in),
           in.revision()};
 }

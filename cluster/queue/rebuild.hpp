@@ -1,8 +1,8 @@
 // A shard's state put together anew from what can be read of a damaged one. Believed are messages, the settings of
-// queues, their names and layouts, subscriptions, what leaves for or came from other shards, the marks of wide accounts,
-// and the registry; everything that follows from these (counters, names of messages, ready keys, deadlines, the holders
-// of shared bodies) is made again by the code that keeps it in a whole state. Left behind is what would be wrong by
-// halves: redrive tasks, what queues remember of requests, and replies to gateways.
+// queues, their names and layouts, subscriptions, what leaves for or came from other shards, the marks of wide
+// accounts, and the registry; everything that follows from these (counters, names of messages, ready keys, deadlines,
+// the holders of shared bodies) is made again by the code that keeps it in a whole state. Left behind is what would be
+// wrong by halves: redrive tasks, what queues remember of requests, and replies to gateways.
 #pragma once
 
 #include "cluster/queue/machine.hpp"

@@ -81,17 +81,17 @@ void write(proto::queue_summary& out, const queue::queue_summary& in) {
 queue::queue_summary read(reader& r, const proto::queue_summary& in) {
   if (in.name().size() > limits::name_bytes_max) r.ok = false;
   queue::queue_summary out{in.name(),
-          in.visible(),
-          in.delayed(),
-          in.claimed(),
-          in.moving(),
-          in.bytes_stored(),
-          {in.oldest_created_ms()},
-          {in.oldest_visible_created_ms()},
-          in.has_settings(),
-          in.blocked(),
-          in.is_delivery_queue(),
-          in.subscriptions()};
+                           in.visible(),
+                           in.delayed(),
+                           in.claimed(),
+                           in.moving(),
+                           in.bytes_stored(),
+                           {in.oldest_created_ms()},
+                           {in.oldest_visible_created_ms()},
+                           in.has_settings(),
+                           in.blocked(),
+                           in.is_delivery_queue(),
+                           in.subscriptions()};
   if (in.layout_revision() == 0) return out;
   out.layout_revision = in.layout_revision();
   out.partition = r.narrow<std::uint8_t>(in.partition());
@@ -302,7 +302,8 @@ queue::answer read(reader& r, const proto::answer& in) {
   case proto::answer::kMessage: return read(r, in.message());
   case proto::answer::kStats: return read(r, in.stats());
   case proto::answer::kLook:
-    return queue::look_answer{in.look().maybe(), in.look().queue_exists(), {in.look().next_visible_ms()}, in.look().remembered()};
+    return queue::look_answer{
+        in.look().maybe(), in.look().queue_exists(), {in.look().next_visible_ms()}, in.look().remembered()};
   case proto::answer::kQueues: return read(r, in.queues());
   case proto::answer::kTenants: return read(r, in.tenants());
   case proto::answer::kRegistry: return read(r, in.registry());

@@ -115,9 +115,10 @@ queue::list_messages read(reader& r, const proto::list_messages& in) {
   return out;
 }
 queue::list_queues read(reader& r, const proto::list_queues& in) {
-  return {name(r, in.tenant()), name(r, in.after()),
-          name(r, in.prefix()), count(r, in.limit(), limits::list_items_max),
-          in.include_empty(),   in.skips_delivery_queues(), in.include_tombstones()};
+  return {name(r, in.tenant()),   name(r, in.after()),
+          name(r, in.prefix()),   count(r, in.limit(), limits::list_items_max),
+          in.include_empty(),     in.skips_delivery_queues(),
+          in.include_tombstones()};
 }
 queue::list_shard_subscriptions read(reader& r, const proto::list_shard_subscriptions& in) {
   return {{name(r, in.after_tenant()), name(r, in.after_source())}, name(r, in.after_id())};

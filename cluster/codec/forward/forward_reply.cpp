@@ -197,7 +197,8 @@ queue::reply read(reader& r, const proto::reply& in) {
   }
   case proto::reply::kSettings: {
     const auto& m = in.settings();
-    return queue::settings_reply{read_code(r, m.problem()), m.created(), read(r, m.value()), m.revision(), read(r, m.layout())};
+    return queue::settings_reply{read_code(r, m.problem()), m.created(), read(r, m.value()), m.revision(),
+                                 read(r, m.layout())};
   }
   case proto::reply::kTask: return queue::task_reply{read_code(r, in.task().problem()), read(r, in.task().task())};
   case proto::reply::kArrive: return read(r, in.arrive());

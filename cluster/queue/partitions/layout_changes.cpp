@@ -50,8 +50,8 @@ void set_layout(work& w, queue_state& q, layout next, std::size_t index) {
 errc end_partition(work& w, queue_state& q, const layout& ending, std::size_t index) {
   const layout& own = q.record.partition.layout;
   // A home without partitions holds a later queue of this name.
-  const bool is_due = index == 0 ? own.is_partitioned() && own.revision <= ending.revision
-                                 : own.revision < ending.revision;
+  const bool is_due =
+      index == 0 ? own.is_partitioned() && own.revision <= ending.revision : own.revision < ending.revision;
   if (!is_due) return errc::ok;
   if (!pass_hold(w)) return errc::busy;
   // The home was emptied when the end began. What has arrived since belongs to the next queue.

@@ -9,7 +9,8 @@ bool all_have_receipts(const std::vector<target>& targets) {
   return std::ranges::all_of(targets, [](const target& one) { return one.guard.receipt.has_value(); });
 }
 
-/// Whether the layout decides where a request has to go. A claim or task stays on its shard whatever the layout becomes.
+/// Whether the layout decides where a request has to go. A claim or task stays on its shard whatever the layout
+/// becomes.
 struct depends_on_layout {
   bool operator()(const change& x) const { return !all_have_receipts(x.targets); }
   bool operator()(const remove& x) const { return !all_have_receipts(x.targets); }

@@ -58,7 +58,8 @@ std::uint16_t version_of(const arrive& command) {
 std::uint16_t version_of(const hold_arrivals&) { return version_backups; }
 
 std::uint16_t version_of(const configure& command) {
-  const bool has_layout = command.copied || command.erases_layout || command.others_blank || !command.new_shards.empty();
+  const bool has_layout =
+      command.copied || command.erases_layout || command.others_blank || !command.new_shards.empty();
   return std::max(version_needed(command.to), version_if(has_layout, version_partitions));
 }
 std::uint16_t version_of(const take& command) {

@@ -17,8 +17,8 @@ void write_partition(byte_writer& out, const queue_partition& x) {
   out.u8(all.ending ? 1 : 0);
   out.u8(static_cast<std::uint8_t>(all.shards.size()));
   for (const shard_id shard : all.shards) out.u16(shard.value);
-  for (const std::uint64_t n : {all.revision, all.created, all.retention_revision,
-                                static_cast<std::uint64_t>(all.retention_fallback.count())})
+  for (const std::uint64_t n :
+       {all.revision, all.created, all.retention_revision, static_cast<std::uint64_t>(all.retention_fallback.count())})
     out.varint(n);
 }
 

@@ -58,7 +58,8 @@ void replica::impl::propose(proposal what) {
   // Deletions go on from the reserve; what would fill a majority's disks is refused.
   if ((grows || is_tenant_restore(command)) && (disk_is_low || reports.most_are_low())) return refuse(errc::no_space);
   if (auto fine = check(what); !fine) return refuse(fine.error());
-  if (const auto needed = queue::version_needed(what.what); needed > queue::version_first && version.in_force < needed) {
+  if (const auto needed = queue::version_needed(what.what);
+      needed > queue::version_first && version.in_force < needed) {
     // Which one is in force is found out in a moment, and then whoever was refused has tried again.
     if (version.known < needed && version.in_force == 0) return refuse(errc::not_leader);
     if (version.known < needed) return refuse(queue::upgrade_required(needed));

@@ -98,7 +98,8 @@ queue::configure any_configure(dice& r) {
   for (auto n = r.below(3); n > 0; --n) out.new_shards.push_back({static_cast<std::uint16_t>(r.below(1025))});
   out.others_blank = r.chance(500);
   out.erases_layout = r.chance(500);
-  if (r.chance(500)) out.copied = {{{9}, {1}, {700}}, 2, r.between(1, 999), r.chance(500), r.next(), r.next(), duration{5}};
+  if (r.chance(500))
+    out.copied = {{{9}, {1}, {700}}, 2, r.between(1, 999), r.chance(500), r.next(), r.next(), duration{5}};
   return out;
 }
 

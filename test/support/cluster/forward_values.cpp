@@ -84,7 +84,8 @@ struct drawing {
     return out;
   }
   queue_summary summary() {
-    queue_summary out{text(), number(), number(), number(), number(), number(), time(), time(), yes(), number(), yes(), small()};
+    queue_summary out{text(), number(), number(), number(), number(), number(),
+                      time(), time(),   yes(),    number(), yes(),    small()};
     if (yes()) return out;
     out.partition = digit();
     out.partitions = 12;

@@ -11,10 +11,9 @@ using namespace queue;
 
 /// By number (queue::setting).
 constexpr const char* setting_names[] = {
-    "default_ttl", "default_hide", "max_ttl", "max_body",    "max_messages",    "max_bytes",        "max_claimed",
-    "overflow",    "durability",   "lifo",    "priorities",  "require_receipt", "dedupe_window",    "pause_insert",
-    "pause_take",  "zone",         "labels",  "dead_letter", "groups",          "max_group_claimed",
-    "partitions"};
+    "default_ttl", "default_hide", "max_ttl", "max_body",    "max_messages",    "max_bytes",         "max_claimed",
+    "overflow",    "durability",   "lifo",    "priorities",  "require_receipt", "dedupe_window",     "pause_insert",
+    "pause_take",  "zone",         "labels",  "dead_letter", "groups",          "max_group_claimed", "partitions"};
 
 std::string left(instant deadline, instant now) {
   return deadline == no_instant ? "-" : std::to_string(deadline.ms - now.ms) + "ms";
