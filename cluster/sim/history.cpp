@@ -45,6 +45,9 @@ struct digester {
   std::string operator()(const queue::subscription_reply& r) const {
     return "subscription " + n(static_cast<std::uint64_t>(r.problem)) + n(r.item ? r.item->revision : 0);
   }
+  std::string operator()(const queue::layout_mismatch& r) const {
+    return "mismatch " + n(static_cast<std::uint64_t>(r.problem)) + n(r.current.revision);
+  }
   std::string operator()(const queue::refused_reply& r) const {
     return "refused " + n(static_cast<std::uint64_t>(r.problem));
   }
