@@ -192,6 +192,7 @@ subscription_reply read_subscription_reply(byte_reader& in) {
 // Only kinds that to_keep() lets through.
 void write(byte_writer&, const arrive_reply&) {}
 void write(byte_writer&, const refused_reply&) {}
+void write(byte_writer&, const layout_mismatch&) {}
 
 struct keeper {
   kept_reply& out;
