@@ -59,14 +59,10 @@ struct item_list {
     count = shown;
     more = true;
     last = (*items)[shown - 1].place;
-    partitions = position_after(shown, outcome);
-  }
-  [[nodiscard]] std::optional<partition_cursor> position_after(std::size_t shown,
-                                                               const operation_result& outcome) const {
     message_view view;
     view.position = outcome.cursor_before;
     for (std::size_t i = 0; i < shown; ++i) view.advance(outcome.shard_of(i), (*items)[i].place);
-    return view.position;
+    partitions = std::move(view.position);
   }
   [[nodiscard]] place_cursor cursor() const {
     if (partitions) return {.place = {}, .lifo = lifo, .partitions = partitions};
@@ -218,9 +214,6 @@ http_response native_dialect::listed(const http_request& request, const plan& ma
   const auto& context = context_of(made);
   auto list = item_list::of(outcome, context);
   list.partitions = outcome.cursor;
-  // A claim that is replayed for its key has no cursor of its own.
-  if (!list.partitions && outcome.shard_of(0) != shard_id{})
-    list.partitions = list.position_after(list.items->size(), outcome);
   if (list.problem != errc::ok) return problem_response(request, {problem_of(list.problem), {}, {}});
   const bool meta =
       !made.options.match_meta.empty() || (std::holds_alternative<queue::list_messages>(made.what->what) &&
@@ -244,7 +237,8 @@ http_response native_dialect::listed(const http_request& request, const plan& ma
     out.fields.emplace_back("Cache-Control", "no-store");
   }
   // What changes messages without showing them goes on until all are done; a count that was read stops like a list.
-  const bool stopped = list.more && (meta || (list.count > 0 && (!silent || reads))) && list.last.value != 0;
+  const bool has_position = list.last.value != 0 || list.partitions;
+  const bool stopped = list.more && (meta || (list.count > 0 && (!silent || reads))) && has_position;
   if (stopped || (!silent && list.count > 0)) {
     const auto cursor = sealer_.seal(made.what->queue, list.cursor());
     out.fields.emplace_back("Burrow-Cursor", cursor);

@@ -28,7 +28,8 @@ step read_page(const request& r, queue::list_messages list, std::optional<partit
       r.ref(), std::move(list), [&r](const queue::messages_answer& page, message_bodies bodies) -> step {
         // A page that is empty because all its messages were left out still needs a link, or the rest is out of reach.
         const place last = page.more || page.items.empty() ? page.last : page.items.back().place;
-        if (page.items.empty() && (!page.more || last == place{})) return page_response("messages", {});
+        const bool has_position = last != place{} || bodies.outcome.cursor;
+        if (page.items.empty() && (!page.more || !has_position)) return page_response("messages", {});
         const auto marker =
             r.with.seals.seal(r.ref(), place_cursor{.place = last, .partitions = bodies.outcome.cursor});
         return page_response("messages", message_objects(r, page.items, bodies, page.now),

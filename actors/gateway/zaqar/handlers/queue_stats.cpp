@@ -36,7 +36,8 @@ class end_search : public std::enable_shared_from_this<end_search> {
                                                     self->note(found.items.front(), found.now, read.newest);
                                                   return self->read_next();
                                                 });
-    if (read.shard != shard_id{}) next.what->cursor = partition_cursor{{}, read.shard};
+    next.what->shard = read.shard;
+    if (read.shard != shard_id{}) next.what->layout_revision = queue::any_revision;
     return next;
   }
 
