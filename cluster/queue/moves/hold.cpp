@@ -26,10 +26,12 @@ std::optional<hold_status> hold_status_of(const reply& to_hold) {
 }
 
 bool pass_hold(work& w) {
-  if (w.now() < w.shard_state().held_until) return false;
-  w.edit_shard().quiet_since = {};
-  w.edit_shard().held_until = no_instant;
-  return true;
+  if (w.now() >= w.shard_state().held_until) {
+    w.edit_shard().quiet_since = {};
+    w.edit_shard().held_until = no_instant;
+    return true;
+  }
+  return false;
 }
 
 std::optional<arrive_reply> refuse_or_end_hold(work& w, const arrive& command) {
