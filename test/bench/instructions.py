@@ -1,0 +1,92 @@
+#!/usr/bin/env python3
+"""Instructions per request of two programs, counted by callgrind in all threads of one node. Needs valgrind.
+
+usage: instructions.py --other OLD_BURROW [--requests 100] [--rounds 8]     prints a Markdown table
+
+Timers and idle threads add several per cent to a round, depending on its duration. The result is therefore the sum of
+each function's lowest count in any round. Use an idle machine, and compare a program with itself to see the noise."""
+import argparse
+import collections
+import os
+import re
+import subprocess
+import sys
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
+import burrow_node  # noqa: E402
+from zone_cluster import timed  # noqa: E402
+
+QUEUE, BODY = '/v1.0/bench/jobs', b'x' * 1024
+STEPS = ('insert', 'take', 'acknowledge')
+
+
+def read_profile(path):
+    """Each function's own instructions. The line after `calls=` has the cost of the callee."""
+    counts, function, previous = collections.Counter(), None, ''
+    with open(path, encoding='utf-8') as lines:
+        for line in lines:
+            if line.startswith('fn='):
+                function = line[3:]
+            elif (cost := re.match(r'[-+*\d]+ (\d+)', line)) and not previous.startswith('calls='):
+                counts[function] += int(cost[1])
+            previous = line
+    return counts
+
+
+class CountedNode(burrow_node.Node):
+    def __init__(self):
+        super().__init__()
+        self.profile, self.dumps = os.path.join(self.scratch, 'callgrind'), 0
+        self.by = ['valgrind', '--tool=callgrind', '--instr-atstart=no', '--compress-strings=no',
+                   f'--callgrind-out-file={self.profile}']
+
+    def control(self, option):
+        subprocess.run(['callgrind_control', option, str(self.process.pid)], check=True, capture_output=True)
+
+    def count(self, requests):
+        """The responses, and the profile of these requests."""
+        client = self.client()
+        self.control('--zero')
+        responses = [timed(client, *request)[0] for request in requests]
+        self.control('--dump')
+        client.close()
+        self.dumps += 1
+        return responses, read_profile(f'{self.profile}.{self.dumps}')
+
+
+def one_round(node, requests):
+    """The profile of each step."""
+    _, insert = node.count([('POST', f'{QUEUE}/~raw', BODY)] * requests)
+    claims, take = node.count([('POST', f'{QUEUE}?limit=1&hide=3600&detail=full')] * requests)
+    messages = [claim.json()[0] for claim in claims]
+    _, acknowledge = node.count([('DELETE', f'{QUEUE}/{m["id"]}?receipt={m["receipt"]}') for m in messages])
+    return insert, take, acknowledge
+
+
+def measure(program, requests, rounds):
+    """The instructions per request of each step."""
+    burrow_node.BINARY = program
+    with CountedNode() as node:
+        node.start(300)
+        node.control('--instr=on')
+        one_round(node, 10)  # opens the queue and resolves symbols
+        steps = zip(*[one_round(node, requests) for _ in range(rounds)])
+    return [sum(min(profile[function] for profile in profiles) for function in profiles[0]) / requests
+            for profiles in steps]
+
+
+def main():
+    parser = argparse.ArgumentParser(usage=__doc__)
+    parser.add_argument('--other', required=True)
+    parser.add_argument('--requests', type=int, default=100)
+    parser.add_argument('--rounds', type=int, default=8)
+    options = parser.parse_args()
+    columns = [measure(program, options.requests, options.rounds) for program in (options.other, burrow_node.BINARY)]
+    print('| Instructions per request | Other program | This program | Ratio |\n|---|---|---|---|')
+    for step, other, ours in zip(STEPS, *columns):
+        print(f'| {step} | {other:.0f} | {ours:.0f} | {ours / other:.3f} |')
+
+
+if __name__ == '__main__':
+    main()
