@@ -3,7 +3,6 @@
 Writers carry a key with each insert, in three ways, so that a repeat is never a second message; workers claim with a key
 too, so that a claim whose answer was lost is answered again.
 """
-import json
 import os
 import random
 import sys
@@ -12,6 +11,7 @@ import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
 from cluster_load import AnyNode, Writers, stored  # noqa: E402
+from partitioned import configure  # noqa: E402
 import http.client  # noqa: E402
 
 # Bodies of over 512 bytes are read from the replica in the worker's zone.
@@ -77,13 +77,25 @@ class Numbered(Writers):
                          status=status, outcome=outcome_of(status))
 
 
+class Keyless(Numbered):
+    """Writers whose messages may go to any partition. A retry could store a second copy, so they send each message once."""
+
+    def request(self, name):
+        return 'POST', f'{self.path}/~messages?ttl=0', self.body(name) + PADDING, {'Content-Type': 'text/plain'}
+
+    def attempt(self, node, name, begun):
+        super().attempt(node, name, begun)
+        return True
+
+
 class Workers:
     """Threads that claim, and then acknowledge, release or forget each message."""
 
-    def __init__(self, history, endpoints, account, queue, label, threads=2, hide=6, seed=0, timeout=5, poison=0):
+    def __init__(self, history, endpoints, account, queue, label, threads=2, hide=6, seed=0, timeout=5, poison=0,
+                 forget=0.05):
         self.history, self.endpoints, self.queue, self.label = history, list(endpoints), queue, label
         self.path, self.hide, self.timeout, self.poison = f'/v1.0/{account}/{queue}', hide, timeout, poison
-        self.stopping, self.odd, self.claimed = threading.Event(), [], 0
+        self.stopping, self.odd, self.claimed, self.forget = threading.Event(), [], 0, forget
         self.threads = [threading.Thread(target=self.run, args=(i, random.Random(f'{seed} {label} {i}')), daemon=True)
                         for i in range(threads)]
         for t in self.threads:
@@ -132,7 +144,7 @@ class Workers:
     def finish(self, node, rng, claim, m):
         body, draw = m['body'].split(' ')[0], rng.random()
         doomed = self.poison and int(body.rsplit('-', 1)[1]) % self.poison == 0
-        if draw < 0.05 and not doomed:
+        if draw < self.forget and not doomed:
             return  # forgotten: it comes again when its time is over
         path = f'{self.path}/{m["id"]}?receipt={m["receipt"]}'
         release = doomed or draw < 0.12
@@ -164,27 +176,36 @@ def note_stored(history, endpoint, account, queue):
 
 class Load:
     """Two queues of an account: `keep`, that nobody takes from, and `work` with workers; with `dead`, what fails twice in
-    `work` goes to `dead`. With `groups` each writer's messages in `work` are a group that stays in order."""
+    `work` goes to `dead`. With `groups` each writer's messages in `work` are a group that stays in order.
 
-    def __init__(self, history, endpoints, account, seed=0, dead=False, groups=False, threads=3, pause=0.01, timeout=4):
+    With `partitions`, both queues start with that many. There are then twice as many clients, and each queue also has
+    writers without keys. `unordered` has the labels of the writers whose messages may overtake each other."""
+
+    def __init__(self, history, endpoints, account, seed=0, dead=False, groups=False, threads=3, pause=0.01, timeout=4,
+                 partitions=0, forget=0.05):
         self.history, self.account, self.endpoints = history, account, endpoints
         self.queues = ['keep', 'work'] + (['dead'] if dead else [])
         if dead:
-            rule = json.dumps({'dead_letter': {'queue': 'dead', 'max_claims': 2}})
-            self.settle(f'/v1.0/{account}/work/~settings', rule)
+            configure(endpoints, f'{account}/work', dead_letter={'queue': 'dead', 'max_claims': 2})
         if groups:
-            self.settle(f'/v1.0/{account}/work/~settings', json.dumps({'groups': 'fifo'}))
-        more = {'threads': threads, 'pause': pause, 'timeout': timeout}
-        self.keepers = Numbered(history, endpoints, account, 'keep', 'k', reads=True, **more)
-        self.writers = Numbered(history, endpoints, account, 'work', 'j', groups=groups, **more)
-        self.workers = Workers(history, endpoints, account, 'work', 't', seed=seed, timeout=timeout, hide=4,
-                               poison=7 if dead else 0)
-        self.all = [self.keepers, self.writers, self.workers]
+            configure(endpoints, f'{account}/work', groups='fifo')
+        for queue in ('keep', 'work') if partitions else ():
+            configure(endpoints, f'{account}/{queue}', partitions=partitions)
+        scale, more = 2 if partitions else 1, {'pause': pause, 'timeout': timeout}
+        self.keepers = Numbered(history, endpoints, account, 'keep', 'k', reads=True, threads=threads * scale, **more)
+        self.writers = Numbered(history, endpoints, account, 'work', 'j', groups=groups, threads=threads * scale, **more)
+        self.workers = Workers(history, endpoints, account, 'work', 't', threads=2 * scale, seed=seed, timeout=timeout,
+                               hide=4, poison=7 if dead else 0, forget=forget)
+        self.all, self.unordered = [self.keepers, self.writers, self.workers], ()
+        if partitions:
+            self.all += [Keyless(history, endpoints, account, queue, label, threads=threads, **more)
+                         for queue, label in (('keep', 'f'), ('work', 'g'))]
+            self.unordered = ('k', 'f', 'g') if groups else ('k', 'f', 'g', 'j')
 
-    def settle(self, path, rule):
-        answer = AnyNode(self.endpoints).call('PATCH', path, rule, {'Content-Type': 'application/json'})
-        if answer.status not in (200, 201):
-            raise RuntimeError(f'settings: {answer.status} {answer.body[:300]}')
+    def stop_writers(self):
+        for part in self.all:
+            if part is not self.workers:
+                part.stop()
 
     def counts(self):
         return self.keepers.count(), self.writers.count(), self.workers.claimed

@@ -198,20 +198,31 @@ def overtaken(history, moved):
     return wrong
 
 
-def check(history, moved=(), claims=True, groups=True):
+def without_writers(history, labels):
+    """The deliveries of all other writers. Events keep their numbers."""
+    def reduced(event):
+        if 'messages' in event:
+            return {**event, 'messages': [m for m in event['messages'] if not m['body'].startswith(labels)]}
+        return {'op': 'omitted'} if event['body'].startswith(labels) else event
+    return History(map(reduced, history.events))
+
+
+def check(history, moved=(), claims=True, groups=True, unordered=()):
     """(name, violations) of every checker. `moved`: queues that messages leave or enter by moves. Without `claims`, claims
-    may end early: the clocks of a majority have jumped. `groups`: each writer's messages are one that stays in order."""
+    may end early: the clocks of a majority have jumped. `groups`: each writer's messages are one that stays in order.
+    `unordered`: a tuple of prefixes of the writers whose messages are spread over partitions, and have no order."""
+    ordered = without_writers(history, unordered)
     yield 'nothing acknowledged is lost', nothing_lost(history)
     yield 'nothing vanishes under its holder', nothing_gone(history, moved)
     yield 'nothing removed comes back', nothing_comes_back(history)
     if claims:
         yield 'no message in two live claims', one_claim(history)
     if claims and groups:
-        yield 'no message before an older one of its group', groups_in_order(history)
+        yield 'no message before an older one of its group', groups_in_order(ordered)
     yield 'no duplicate of an insert with a key', no_duplicates(history)
     yield 'nothing refused is stored', nothing_refused_is_there(history)
     yield 'writers read their own writes', own_writes_are_read(history)
-    yield 'first in, first out', first_in_first_out(history, moved)
+    yield 'first in, first out', first_in_first_out(ordered, moved)
 
 
 def gaps(history, queue=None, since=0.0):

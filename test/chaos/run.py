@@ -28,6 +28,7 @@ import matrix  # noqa: E402
 import net  # noqa: E402
 import scenarios_identity  # noqa: E402,F401
 import scenarios_machines  # noqa: E402,F401
+import scenarios_partitions  # noqa: E402,F401
 import scenarios_state  # noqa: E402,F401
 from burrow_node import BINARY, Checks  # noqa: E402
 from scenario_registry import ALL  # noqa: E402

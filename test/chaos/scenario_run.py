@@ -16,7 +16,8 @@ class Run:
         self.account = f'{name}-{self.rng.randrange(1000)}'
         world.open_account(self.account)
         self.load = clients.Load(self.history, world.endpoints(), self.account, seed, dead=spec.get('dead', False),
-                                 groups=spec.get('groups', False), timeout=spec.get('patience', 4))
+                                 groups=spec.get('groups', False), timeout=spec.get('patience', 4),
+                                 partitions=spec.get('partitions', 0), pause=spec.get('pause', 0.01))
         self.said, self.closed = '', False
 
     def go(self):
@@ -159,7 +160,7 @@ class Run:
             clients.note_stored(self.history, self.rng.choice(self.world.endpoints()), self.account, queue)
         moved = ('work', 'dead') if 'dead' in self.load.queues else ()
         for what, wrong in history.check(self.history, moved, self.spec.get('claims', True),
-                                         self.spec.get('groups', False)):
+                                         self.spec.get('groups', False), self.load.unordered):
             self.check(what, not wrong, f'{len(wrong)}: ' + '; '.join(wrong[:5]))
         odd = self.load.odd()
         self.check('only answers of the contract', not odd, f'{len(odd)}: ' + '; '.join(odd[:3]))

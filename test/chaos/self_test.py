@@ -108,6 +108,11 @@ def checkers():
         hidden[2] = {**claim(1.5), 'cut_short': cut_short}
         checks.check(f'an empty long poll explains the order only if it was cut short: {cut_short}',
                      cut_short != bool(history.first_in_first_out(history.History(hidden))))
+    mixed = history.History([put('w-0', 0), put('w-1', 1), put('f-0', 0), put('f-1', 1), claim(2, 'f-1', 'f-0'),
+                             finish('ack', 4, 'f-1', 3), kept('w-1', 'w-0')])
+    found = dict(history.check(mixed, unordered=('f',)))
+    checks.check('unordered writers are exempt from the order, and from nothing else',
+                 len(found['first in, first out']) == len(found['nothing acknowledged is lost']) == 1, str(found))
     checks.check('gaps are those between acknowledged inserts', abs(history.gaps(history.History(
         [put('w-0', 0), put('w-1', 3, 'no'), put('w-2', 7)])) - 7) < 0.01)
 
