@@ -163,6 +163,8 @@ foreach(suite backup bad_input cli cluster floods identity isolation metrics zon
   burrow_test(${suite} PART timing COST 150 ALONE ENVIRONMENT ${environment_${suite}}
     COMMAND python3 test/node/${suite}_test.py --timing)
 endforeach()
+burrow_test(partitions PART timing COST 50 ALONE
+  COMMAND python3 test/node/partitions_test.py --timing long_poll account_limit)
 burrow_test(conformance PART timing COST 60 ALONE COMMAND test/conformance/native/run --timing
   --only waiting: --only classic: --only expiry: --only bounds: --only streams: --only restart:)
 burrow_test(dashboard PART timing COST 20 ALONE
@@ -172,6 +174,7 @@ burrow_test(all PART scenarios COST 900 ALONE COMMAND python3 test/chaos/run.py)
 foreach(suite account_limits addresses pinned_leader production queue_work resources shards_per_account webhooks zone_bodies)
   burrow_test(${suite} PART scenarios COST 90 COMMAND python3 test/node/${suite}_test.py --full)
 endforeach()
+burrow_test(partitions PART scenarios COST 150 HEAVY COMMAND python3 test/node/partitions_test.py --full)
 burrow_test(account_limits_all_shards PART scenarios COST 90
   COMMAND python3 test/node/account_limits_test.py --all-shards)
 burrow_test(prometheus PART scenarios COST 240 COMMAND python3 test/node/prometheus_test.py)

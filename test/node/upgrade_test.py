@@ -17,7 +17,7 @@ from burrow_cluster import Cluster, Member  # noqa: E402
 from burrow_node import BINARY, Checks, Node  # noqa: E402
 from cli_run import cli  # noqa: E402
 from ports import free_ports  # noqa: E402
-from cluster_load import Writers, names_stored  # noqa: E402
+from cluster_load import Writers, names_stored, stored  # noqa: E402
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '../conformance/sqs'))
 import large_values  # noqa: E402
 from sqs_client import Refused, Sqs  # noqa: E402
@@ -165,6 +165,27 @@ def sqs_while_mixed(new, old):
     checks.check('small ones work, and the old program reads them', has_small_values(old))
 
 
+def set_partitions(member):
+    return member.client().call('PATCH', '/v1.0/partitioned/jobs/~settings', {'partitions': 3})
+
+
+def partitions_are_refused(member, when):
+    response = set_partitions(member)
+    checks.check(f'{when}, partitions get 503 with the reason',
+                 response.status == 503 and b'burrow upgrade finalize' in response.body, (response.status, response.body))
+
+
+def partitions_work(c):
+    """The queue has a message from the old program."""
+    response = set_partitions(c[0])
+    checks.check('a queue of the old program gets partitions', response.status == 200, response.body)
+    for m in c.members:
+        m.client().call('POST', '/v1.0/partitioned/jobs/~raw', m.name)
+    bodies = sorted(stored(c[1].http, 'partitioned', 'jobs', 'body'))
+    checks.check('and lists its old and new messages', bodies == ['n1', 'n2', 'n3', 'old'], bodies)
+    checks.check('and finds the old one by name', c[2].client().call('GET', '/v1.0/partitioned/jobs/old').status == 200)
+
+
 def replace(c, member, program):
     """One node, by the steps of the manual."""
     other = next(o for o in c.members if o is not member)
@@ -188,12 +209,14 @@ def upgrade(c):
     old = cli(c[1], 'upgrade', 'status', program=BINARY)
     checks.check('status recognizes an old node', old.returncode == 3 and 'this node runs 0.1.0' in old.stderr, old)
     sqs_while_mixed(c[0], c[1])
+    partitions_are_refused(c[0], 'beside the old program')
     replace(c, c[1], BINARY)
     replace(c, c[2], BINARY)
     status = cli(c[2], 'upgrade', 'status').stdout
     checks.check('with all nodes upgraded, the cluster can still go back', 'can go back to   0.1.0' in status, status)
     seen = [machines(m) for m in c.members]
     checks.check('and no shard has switched', all(max(s) == OLD_VERSION for s in seen), repr(seen))
+    partitions_are_refused(c[2], 'before finalizing')
 
 
 def go_back(c, old_program):
@@ -224,6 +247,7 @@ def finalize(c):
     outcomes = set_large_values(c[0])
     checks.check('and accept large values', outcomes == {'200'}, repr(outcomes))
     backlog_is_saved(c[0])
+    partitions_work(c)
     check_undamaged(c, 'after finalizing')
 
 
@@ -256,11 +280,11 @@ def comes_back(c, old_program):
 
 
 def lost(c, writers):
-    stored = set()
+    names = set()
     for account in range(ACCOUNTS):
         for queue in range(QUEUES):
-            stored.update(names_stored(c[1].http, f'upgrade{account}', f'jobs{queue}'))
-    return sorted(writers.acknowledged - stored)
+            names.update(names_stored(c[1].http, f'upgrade{account}', f'jobs{queue}'))
+    return sorted(writers.acknowledged - names)
 
 
 def cluster(old_program):
@@ -273,6 +297,7 @@ def cluster(old_program):
         c.wait(lambda: c.settled(3), 60, 'three voters in every shard')
         set_small_values(c[0])
         store_backlog(c[0])
+        c[0].client().call('PUT', '/v1.0/partitioned/jobs/old', 'old')
         writers = SpreadWriters([m.http for m in c.members], threads=6, pause=0.02, timeout=60)
         c.wait(lambda: writers.count() > 1000, 120, 'load')
         upgrade(c)

@@ -1,0 +1,327 @@
+#!/usr/bin/env python3
+"""Partitioned queues on six nodes in three zones: where the work goes, how soon it is found, and what survives faults.
+
+usage: partitions_test.py [--full] [--timing] [CASE...]     prints the measured figures, and `N passed, N failed`
+       --full adds the slow cases, and uses 64 shards instead of 12."""
+import collections
+import concurrent.futures
+import contextlib
+import os
+import signal
+import statistics
+import sys
+import time
+
+sys.dont_write_bytecode = True
+HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path[:0] = [os.path.join(HERE, '../support'), os.path.join(HERE, '../chaos')]
+import clients  # noqa: E402
+import history  # noqa: E402
+from burrow_node import Checks, latency  # noqa: E402
+from partitioned import EvenCluster, call_when_led, configure, stats_of  # noqa: E402
+from zone_cluster import PATIENCE, metric  # noqa: E402
+
+checks = Checks()
+FULL = '--full' in sys.argv
+PARTITIONS, LARGE, STORED_BYTES_MAX = 6, 64 * 1024, 8 << 20
+
+
+class RequestFailed(RuntimeError):
+    pass
+
+
+class Queue:
+    """A new partitioned queue in an account of its own, with one connection to each node."""
+
+    def __init__(self, c, account, partitions=PARTITIONS):
+        self.c, self.name, self.clients = c, f'{account}/jobs', {m: m.client(PATIENCE) for m in c.members}
+        configure(c.endpoints, self.name, partitions=partitions)
+
+    def call(self, member, method, suffix, body=None):
+        response = self.clients[member].call(method, f'/v1.0/{self.name}{suffix}', body)
+        if response.status >= 300:
+            raise RequestFailed(f'{member.name}: {method} {self.name}{suffix}: {response.status} {response.body[:300]!r}')
+        return response
+
+    def send(self, member, *bodies):
+        """Without a name or key, so that the node chooses the partition."""
+        result = self.call(member, 'POST', '/~messages', {'messages': [{'body': body} for body in bodies]}).json()
+        if result['failed']:
+            raise RequestFailed(f'{member.name}: {result}')
+
+    def take(self, member, wait=0):
+        """The body of one message, or None."""
+        messages = self.call(member, 'POST', f'?limit=1&hide=3600&wait={wait}&detail=full&on_empty=200').json()
+        return messages[0]['body'] if messages else None
+
+    def stats(self):
+        return stats_of(self.c.endpoints, self.name)
+
+    def visible_by_zone(self):
+        counts = collections.Counter()
+        for partition in self.stats()['by_partition']:
+            counts[partition['leader_zone']] += partition['visible']
+        return +counts
+
+
+def with_stable_leaders(c, account, measure):
+    """Runs measure(queue) on a new queue. Its figures describe evenly placed leaders, so a measurement during which a
+    loaded machine caused an election is void, whatever its result."""
+    for attempt in range(4):
+        c.wait_until_even()
+        before = c.terms(c[0])
+        try:
+            result = measure(Queue(c, f'{account}-{attempt}'))
+        except RequestFailed:
+            if all(c.terms(m) == before for m in c.members):
+                raise
+        else:
+            if all(c.terms(m) == before for m in c.members):
+                return result
+        print(f'{account}: a leader changed during the measurement', flush=True)
+    raise RuntimeError(f'{account}: the leaders keep changing')
+
+
+def per_node(c, name, **labels):
+    return [metric(m, name, **labels) for m in c.members]
+
+
+def empty_poll(c):
+    def measure(queue):
+        before = sum(per_node(c, 'burrow_shard_proposals_total'))
+        found = [queue.take(m) for m in c.members * 10]
+        with concurrent.futures.ThreadPoolExecutor(len(c.members)) as pool:
+            found += pool.map(lambda m: queue.take(m, wait=1), c.members)
+        return found, sum(per_node(c, 'burrow_shard_proposals_total')) - before
+
+    found, entries = with_stable_leaders(c, 'empty', measure)
+    checks.check(f'{len(found)} empty polls cause no log entry: {entries:.0f}', not any(found) and entries == 0, found)
+
+
+def spread(c):
+    """Producers and workers are on all nodes."""
+    nodes = c.members * 16
+    bodies = [os.urandom(LARGE // 2).hex() for _ in nodes]
+
+    def bytes_across_zones():
+        return sum(metric(m, 'burrow_zone_bytes_total', zone=zone) for m in c.members for zone in 'abc' if zone != m.zone)
+
+    def measure(queue):
+        inserts_before, bytes_before = per_node(c, 'burrow_messages_total', event='inserted'), bytes_across_zones()
+        for m, body in zip(nodes, bodies):
+            queue.send(m, body)
+        stats = queue.stats()
+        taken = [queue.take(m) for m in nodes]
+        inserts = [now - then for now, then in zip(per_node(c, 'burrow_messages_total', event='inserted'), inserts_before)]
+        return stats, taken, inserts, (bytes_across_zones() - bytes_before) / (len(bodies) * LARGE)
+
+    stats, taken, inserts, crossings = with_stable_leaders(c, 'spread', measure)
+    checks.check('each message is taken once, and no take is empty before the last',
+                 collections.Counter(taken) == collections.Counter(bodies), f'{taken.count(None)} empty takes')
+    checks.check('the statistics add up', stats['visible'] == sum(p['visible'] for p in stats['by_partition']) == len(bodies),
+                 stats)
+    checks.check('each zone leads two partitions',
+                 sorted(p['leader_zone'] for p in stats['by_partition']) == list('aabbcc'), stats)
+    share = max(inserts) / len(bodies)
+    checks.check(f'the busiest node leads at most 25 % of the inserts: {100 * share:.1f} %',
+                 sum(inserts) == len(bodies) and share <= 0.25, inserts)
+    checks.check(f'a large body crosses zones at most 2.3 times: {crossings:.2f}', 1.9 <= crossings <= 2.3)
+
+
+def long_poll(c):
+    """One worker at a time waits in each zone for a message from each zone. The time includes the insert."""
+    def deliver(queue, pool, worker, producer):
+        body = f'{producer.name} to {worker.name}'
+        poll = pool.submit(queue.take, worker, wait=60)
+        held = not concurrent.futures.wait([poll], timeout=0.2).done
+        begin = time.monotonic()
+        queue.send(producer, body)
+        return poll.result() == body and held, time.monotonic() - begin
+
+    def measure(queue):
+        pairs = [(worker, producer) for worker in c.members[:3] for producer in c.members[3:]] * (3 if FULL else 1)
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            return [deliver(queue, pool, *pair) for pair in pairs]
+
+    delivered, seconds = zip(*with_stable_leaders(c, 'poll', measure))
+    checks.check('a long poll waits, and gets the message from any zone', all(delivered), delivered)
+    checks.check(f'it is delivered within 1 s: {max(seconds):.3f} s', max(seconds) <= latency(1, 10), seconds)
+    median = statistics.median(seconds)
+    checks.check(f'the median is at most 0.3 s: {median:.3f} s', median <= latency(0.3, 3), seconds)
+
+
+def starvation(c):
+    """The only worker is in zone a, with a backlog of 300. A message arrives in zone b before its first take, and one in
+    zone c while it works."""
+    worker = c[0]
+
+    def takes_until(queue, body):
+        return next((count for count in range(1, 301) if queue.take(worker) == body), None)
+
+    def measure(queue):
+        for _ in range(30):
+            queue.send(worker, *['backlog'] * 10)
+        queue.send(c[1], 'from b')
+        placed = queue.visible_by_zone()
+        first = takes_until(queue, 'from b')
+        for _ in range(20 + (first or 300)):
+            queue.send(worker, 'backlog')
+        for _ in range(20):
+            queue.take(worker)
+        queue.send(c[2], 'from c')
+        return placed, first, takes_until(queue, 'from c')
+
+    placed, *counts = with_stable_leaders(c, 'starvation', measure)
+    checks.check("messages stay in their producer's zone", placed == {'a': 300, 'b': 1}, placed)
+    for kind, count in zip(('new', 'busy'), counts):
+        checks.check(f'a {kind} worker finds a message of another zone within 100 takes: {count}', count and count <= 100)
+
+
+def account_limit(c):
+    """The queue has three times as many partitions as its account has shards, and gets an eighth of the limit per second."""
+    queue, fits = Queue(c, 'limited', 12), STORED_BYTES_MAX // LARGE
+
+    def put(n):
+        member = c[n % len(c.members)]
+        response = call_when_led([member.endpoint], 'PUT', f'{queue.name}/m{n}?ttl=0', b'x' * LARGE)
+        if response.status not in (201, 204) and b'quota-exceeded' not in response.body:
+            raise RequestFailed(f'{member.name}: {response.status} {response.body[:300]!r}')
+        return response.status != 429
+
+    def usage(member):
+        limits = call_when_led([member.endpoint], 'GET', 'limited/~limits').json()
+        return limits['queues']['used'], limits['stored_bytes']['used']
+
+    stored, begin = [], time.monotonic()
+    for n in range(fits * 7 // 4):
+        time.sleep(max(0, begin + n * 8 / fits - time.monotonic()))
+        stored.append(put(n))
+    checks.check('the messages are on more than four shards', sum(p['visible'] > 0 for p in queue.stats()['by_partition']) > 4)
+    checks.check('nothing is refused below the limit', all(stored[:fits]), stored)
+    checks.check(f'the account stores at most 1.25 times its limit: {sum(stored) / fits:.2f}',
+                 sum(stored) <= fits * latency(1.25, 1.5))
+    seen = [usage(m) for m in c.members]
+    checks.check('every node counts one queue and all its bytes', set(seen) == {(1, sum(stored) * LARGE)}, seen)
+    listed = [call_when_led([m.endpoint], 'GET', 'limited?detail=id').json() for m in c.members]
+    checks.check('every node lists the queue once', listed == [['jobs']] * len(c.members), listed)
+
+    call_when_led(c.endpoints, 'DELETE', f'{queue.name}?match_hidden=true')
+    begin = time.monotonic()
+    for n in range(24):
+        c.wait(lambda: put(n), PATIENCE, 'the emptied account to accept inserts')
+    seconds = time.monotonic() - begin
+    checks.check(f'the emptied account accepts inserts within 2.5 s: {seconds:.2f} s', seconds <= latency(2.5, 20))
+
+
+@contextlib.contextmanager
+def checked_load(c, account, partitions):
+    """The clients of the chaos tests, with ordered groups. Afterwards the workers must empty their queue, and the history
+    must pass the checkers."""
+    events = history.History()
+    load = clients.Load(events, c.endpoints, account, groups=True, partitions=partitions, forget=0, pause=0.1, timeout=20)
+
+    def drained():
+        stats = stats_of(c.endpoints, f'{account}/work')
+        return stats['visible'] + stats['claimed'] == 0
+
+    try:
+        wait_for_progress(c, load)
+        yield load
+        wait_for_progress(c, load)
+        load.stop_writers()
+        c.wait(drained, PATIENCE, 'the workers to empty their queue')
+    finally:
+        load.stop()
+    for queue in load.queues:
+        clients.note_stored(events, c[-1].endpoint, account, queue)
+    print(f'{account}: {len(history.acknowledged(events))} inserts, {load.workers.claimed} deliveries, '
+          f'longest gap between inserts {history.gaps(events):.2f} s', flush=True)
+    for name, violations in history.check(events, unordered=load.unordered):
+        checks.check(f'{account}: {name}', not violations, violations[:5])
+    checks.check(f'{account}: every response is allowed by the specification', not load.odd(), load.odd()[:3])
+
+
+def wait_for_progress(c, load):
+    wanted = [count + (200 if FULL else 40) for count in load.counts()]
+    c.wait(lambda: all(count >= goal for count, goal in zip(load.counts(), wanted)), PATIENCE, 'inserts and deliveries')
+
+
+def check_layout(c, account, keyed):
+    c.wait(lambda: all(p['visible'] for p in stats_of(c.endpoints, f'{account}/keep')['by_partition']), PATIENCE,
+           'inserts in every partition')
+    seen = [stats_of([m.endpoint], f'{account}/work') for m in c.members]
+    checks.check(f'{account}: every node reports {PARTITIONS} partitions, {keyed} of them for keys',
+                 all((s['partitions'], s['keyed_partitions']) == (PARTITIONS, keyed) for s in seen), seen)
+
+
+def grow_under_load(c, account, start, steps):
+    with checked_load(c, account, start) as load:
+        for member, partitions in zip(c.members, steps):
+            for queue in load.queues:
+                configure([member.endpoint], f'{account}/{queue}', partitions=partitions)
+            wait_for_progress(c, load)
+        check_layout(c, account, keyed=start)
+
+
+def growth(c):
+    grow_under_load(c, 'growth', 1, (3, PARTITIONS))
+
+
+def keyed_growth(c):
+    grow_under_load(c, 'keyed-growth', 2, range(3, PARTITIONS + 1))
+
+
+def restart(c, members):
+    for m in members:
+        m.start('--join', ','.join(other.address for other in c.members))
+    c.wait(lambda: all(m.ready() for m in c.members), PATIENCE, 'the nodes to return')
+
+
+def kill_node(c):
+    """First the leader of the home, which has the layout, and then the leader of the last partition."""
+    c.wait_until_even()
+    with checked_load(c, 'kill-node', PARTITIONS) as load:
+        for partition in (0, -1):
+            shard = stats_of(c.endpoints, 'kill-node/work')['by_partition'][partition]['shard']
+            leader, _ = c.terms(c[0])[shard]
+            victim = next(m for m in c.members if m.name == leader)
+            victim.kill()
+            wait_for_progress(c, load)
+            restart(c, [victim])
+        check_layout(c, 'kill-node', keyed=PARTITIONS)
+
+
+def kill_all(c):
+    c.wait_until_even()
+    with checked_load(c, 'kill-all', PARTITIONS):
+        for m in c.members:
+            m.send(signal.SIGKILL)
+        for m in c.members:
+            m.process.wait(PATIENCE)
+        restart(c, c.members)
+        check_layout(c, 'kill-all', keyed=PARTITIONS)
+
+
+QUICK = (empty_poll, spread, long_poll, starvation, growth)
+SLOW = (keyed_growth, account_limit, kill_node, kill_all)
+
+
+def main():
+    cases = {case.__name__: case for case in QUICK + SLOW}
+    names = [word for word in sys.argv[1:] if word not in ('--full', '--timing')]
+    if not set(names) <= set(cases):
+        sys.exit(f'{__doc__}\ncases: {" ".join(cases)}')
+    with EvenCluster(6, 64 if FULL else 12, ['--limits-stored-bytes', str(STORED_BYTES_MAX)]) as c:
+        c.start()
+        for name in names or [case.__name__ for case in (QUICK + SLOW if FULL else QUICK)]:
+            begin = time.monotonic()
+            try:
+                cases[name](c)
+            except RuntimeError as error:
+                checks.check(f'{name} runs to its end', False, error)
+            print(f'-- {name}: {time.monotonic() - begin:.1f} s', flush=True)
+    return checks.finish()
+
+
+if __name__ == '__main__':
+    sys.exit(main())
