@@ -110,10 +110,6 @@ private:
    case setting_type::dead_letter: return dead_letter(value);
    case setting_type::zone: return zone(value);
    case setting_type::labels: return labels(value);
-   case setting_type::reserved:
-     if (const auto only = std::to_string(row.default_value); value != "null" && value != only)
-       fault(pointer(row.name), "This setting is reserved and must be " + only + ".");
-     return true;
    default: scalar(row, pointer(row.name), value); return true;
    }
  }
@@ -122,7 +118,9 @@ private:
  void scalar(const setting_row& row, std::string_view at, std::string_view value) {
    out.named |= bit_of(*row.number);
    const auto number = parse_scalar(row, value);
-   set(out.values.rules, *row.number, number);
+   // 0.1.0 accepts one partition, but cannot decode that value in a command.
+   const bool is_one_partition = row.number == setting::partitions && number == 1U;
+   set(out.values.rules, *row.number, is_one_partition ? std::nullopt : number);
    if (!number && value != "null") fault(at, scalar_wanted(row));
  }
 
@@ -353,9 +351,9 @@ problem too_many_labels() {
   return faulty(errors);
 }
 
-problem groups_need_one_order() {
+problem conflicting_setting(std::string_view pointer, std::string_view why) {
   std::string errors;
-  add_error(errors, "/groups", "Groups require order = fifo and priorities = 1.");
+  add_error(errors, pointer, why);
   return faulty(errors);
 }
 
