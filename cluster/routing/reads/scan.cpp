@@ -182,7 +182,8 @@ private:
     queue::take part = *take();
     part.from = position_in(one);
     part.bytes_max = page_.bytes_left();
-    if (!whole().in_steps) part.limit = static_cast<std::uint32_t>(page_.messages_left());
+    if (const auto left = page_.messages_left(); left != 0 && left < part.limit)
+      part.limit = static_cast<std::uint32_t>(left);
     if (!part.only.empty()) {
       part.only = places_in(one.shard);
       if (part.only.empty()) part.only.emplace_back(); // a replay; no message has this place

@@ -53,8 +53,8 @@ bool watch_set::completed(const queue_context& queue, const part& sent, const op
   const auto found = watches_.find(sent.shard);
   if (found == watches_.end() || found->second.part != sent.number) return false; // it was withdrawn
   found->second.part = 0;
-  if (outcome.failed() != nullptr) found->second.not_before = queue.now() + watch_pause_after_error;
   const auto* const seen = std::get_if<queue::look_answer>(&outcome.what);
+  if (seen == nullptr) found->second.not_before = queue.now() + watch_pause_after_error;
   return seen != nullptr && seen->maybe;
 }
 
