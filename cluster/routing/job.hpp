@@ -5,10 +5,6 @@
 
 #include <memory>
 
-namespace burrow::queue {
-struct layout;
-} // namespace burrow::queue
-
 namespace burrow::partitioning {
 
 struct request {

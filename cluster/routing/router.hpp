@@ -78,12 +78,14 @@ class router {
   router& operator=(const router&) = delete;
   ~router();
 
+  /// Whether the router has state for the queue. If not, adopt() all inserts of the queue that are in flight before
+  /// passing it any other request, or later inserts could overtake them.
+  [[nodiscard]] bool knows(const queue_ref& queue) const;
   /// False if the operation can go directly to its shard: it names one, or its queue is not known to have partitions.
   [[nodiscard]] bool wants(const operation& what) const;
   void start(request_number request, operation_ptr what, instant now);
   /// Takes over a request that was sent directly to the queue's home, and returns the number under which to report its
-  /// result. When one such request is answered with `moved`, adopt it and all inserts of its queue that are in flight
-  /// before calling completed(), or later inserts could overtake them.
+  /// result. A direct request must be adopted if its result is a layout_mismatch. Set its `wait` to what is left.
   [[nodiscard]] part_number adopt(request_number request, operation_ptr what, instant now);
   void completed(part_number part, result_ptr outcome, instant now);
   /// The client has left. Does nothing if the request is finished.

@@ -1,0 +1,79 @@
+#include "cluster/routing/inserts/keys.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace burrow::partitioning {
+namespace {
+
+shard_id shard_of_key(std::string_view key, const queue::layout& layout) {
+  return layout.shards[queue::partition_of(key, layout.keyed)];
+}
+
+std::optional<shard_id> shard_by_own_key(const queue::insert_item& item, const queue::layout& layout) {
+  if (item.refused != errc::ok) return std::nullopt;
+  if (item.guard.receipt) return item.guard.receipt_shard.value_or(layout.shards.front());
+  if (!item.attributes.group.empty()) return shard_of_key(item.attributes.group, layout);
+  if (!item.name.empty()) return shard_of_name(item.name, layout);
+  if (item.sequence > 0 && !item.attributes.producer.empty()) return shard_of_key(item.attributes.producer, layout);
+  return std::nullopt;
+}
+
+/// A replacement stays in the partition of its receipt, so it cannot join a group that lives in another.
+bool leaves_its_group(const queue::insert_item& item, shard_id shard, const queue::layout& layout) {
+  return item.guard.receipt && !item.attributes.group.empty() && shard_of_key(item.attributes.group, layout) != shard;
+}
+
+} // namespace
+
+shard_id shard_of_name(std::string_view name, const queue::layout& layout) {
+  const auto id = message_id::parse26(name);
+  return id && layout.index_of(id->shard()) ? id->shard() : shard_of_key(name, layout);
+}
+
+std::vector<insert_share> split_insert(const queue::insert& whole, const item_list& items,
+                                       const queue::layout& layout) {
+  std::vector<std::optional<shard_id>> own;
+  own.reserve(items.size());
+  for (const std::size_t n : items) own.push_back(shard_by_own_key(whole.items[n], layout));
+  const auto first = std::ranges::find_if(own, [](const auto& shard) { return shard.has_value(); });
+  const bool are_free = layout.is_partitioned() && whole.idempotency_key.empty();
+  const shard_id others = are_free ? shard_id{} : shard_of_key(whole.idempotency_key, layout);
+
+  std::vector<insert_share> shares;
+  for (std::size_t i = 0; i < items.size(); ++i) {
+    // A refused item stores nothing, and is not worth a part of its own.
+    const bool follows = first != own.end() && (whole.atomic || whole.items[items[i]].refused != errc::ok);
+    const shard_id shard = own[i].value_or(follows ? **first : others);
+    auto share = std::ranges::find(shares, shard, &insert_share::shard);
+    if (share == shares.end()) share = shares.insert(share, insert_share{shard, {}});
+    share->items.push_back(items[i]);
+  }
+  return shares;
+}
+
+operation insert_part(const operation& whole, const item_list& items, shard_id shard, const queue::layout& layout) {
+  const auto& all = std::get<queue::insert>(whole.what);
+  operation part;
+  part.client = whole.client;
+  queue::insert some{.items = {},
+                     .atomic = all.atomic,
+                     .idempotency_key = all.idempotency_key,
+                     .request_hash = all.request_hash,
+                     .fallback = all.fallback,
+                     .bounds = all.bounds};
+  some.items.reserve(items.size());
+  for (const std::size_t n : items) {
+    auto& item = some.items.emplace_back(all.items[n]);
+    // The shard refuses it, and not the router, because only the shard knows whether this layout is current.
+    if (item.refused == errc::ok && leaves_its_group(item, shard, layout)) item.refused = errc::receipt_stale;
+    const std::size_t body = std::exchange(item.body, 0U);
+    if (item.refused != errc::ok) continue;
+    item.body = static_cast<std::uint32_t>(part.bodies.size());
+    part.bodies.push_back(whole.bodies.at(body));
+  }
+  part.what = std::move(some);
+  return part;
+}
+
+} // namespace burrow::partitioning

@@ -1,0 +1,170 @@
+// Requests that run once on each partition: statistics, purge, and the search for one message.
+#include "cluster/routing/inserts/keys.hpp"
+#include "cluster/routing/jobs/jobs.hpp"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+namespace burrow::partitioning {
+namespace {
+
+/// Results survive `moved`: only the partitions that have not responded are asked again, new ones included.
+class gather_job : public job {
+ public:
+  void start(queue_context& queue, request what) override {
+    request_ = std::move(what);
+    advance(queue);
+  }
+
+  void completed(queue_context& queue, const part& sent, result_ptr outcome) override {
+    if (!is_moved(*outcome)) results_[sent.shard] = std::move(outcome);
+    if (--open_ == 0) advance(queue);
+  }
+
+ protected:
+  [[nodiscard]] const operation& requested() const { return *request_.what; }
+  /// Null if the shard has not responded.
+  [[nodiscard]] result_ptr result_of(shard_id shard) const {
+    const auto found = results_.find(shard);
+    return found == results_.end() ? nullptr : found->second;
+  }
+
+ private:
+  /// The partitions whose results are needed, given those that have arrived.
+  [[nodiscard]] virtual std::vector<shard_id> needed(const queue::layout& layout) const { return layout.shards; }
+  [[nodiscard]] virtual result_ptr join(const queue::layout& layout) const = 0;
+
+  void advance(queue_context& queue) {
+    if (queue.layout().ending) return queue.finish(request_.number, failure(being_deleted()));
+    if (++rounds_ > reroutes_max) return queue.finish(request_.number, failure(changing_too_often()));
+    for (const shard_id shard : needed(queue.layout())) {
+      if (results_.contains(shard)) continue;
+      ++open_;
+      queue.send(*this, shard, *request_.what, 0);
+    }
+    if (open_ == 0) queue.finish(request_.number, join(queue.layout()));
+  }
+
+  request request_;
+  std::map<shard_id, result_ptr> results_;
+  std::size_t open_ = 0;
+  unsigned rounds_ = 0;
+};
+
+instant oldest_of(instant a, instant b) { return a == no_instant || (b != no_instant && b < a) ? b : a; }
+
+void add_stats(queue::stats_answer& total, const queue::stats_answer& more) {
+  auto& sum = total.summary;
+  sum.visible += more.summary.visible;
+  sum.delayed += more.summary.delayed;
+  sum.claimed += more.summary.claimed;
+  sum.moving += more.summary.moving;
+  sum.blocked += more.summary.blocked;
+  sum.bytes += more.summary.bytes;
+  sum.oldest_created = oldest_of(sum.oldest_created, more.summary.oldest_created);
+  sum.oldest_visible_created = oldest_of(sum.oldest_visible_created, more.summary.oldest_visible_created);
+  total.last_minute += more.last_minute;
+  total.queue_exists = total.queue_exists || more.queue_exists;
+  total.now = std::max(total.now, more.now);
+}
+
+class stats_job final : public gather_job {
+ public:
+  explicit stats_job(std::uint64_t held)
+      : held_(held) {}
+
+ private:
+  [[nodiscard]] result_ptr join(const queue::layout& layout) const override {
+    if (!layout.is_partitioned()) return result_of(layout.shards.front());
+    auto joined = std::make_shared<operation_result>();
+    queue::stats_answer total;
+    joined->waiters = held_;
+    for (const shard_id shard : layout.shards) {
+      const auto outcome = result_of(shard);
+      const auto* stats = std::get_if<queue::stats_answer>(&outcome->what);
+      if (stats == nullptr) return failure(read_error(*outcome));
+      if (joined->partitions.empty())
+        total = *stats;
+      else
+        add_stats(total, *stats);
+      joined->waiters += outcome->waiters;
+      joined->partitions.push_back({shard, outcome->zone, stats->summary});
+    }
+    joined->zone = joined->partitions.front().zone;
+    joined->keyed_partitions = layout.keyed;
+    joined->what = std::move(total);
+    return joined;
+  }
+
+  std::uint64_t held_;
+};
+
+class purge_job final : public gather_job {
+  [[nodiscard]] result_ptr join(const queue::layout& layout) const override {
+    queue::purge_reply total;
+    std::optional<error> failed;
+    bool may_have_purged = false;
+    for (const shard_id shard : layout.shards) {
+      const auto outcome = result_of(shard);
+      const auto* purged = std::get_if<queue::purge_reply>(&outcome->what);
+      if (purged != nullptr)
+        total.count += purged->count;
+      else
+        failed = error_of(*outcome);
+      may_have_purged = may_have_purged || (purged != nullptr ? purged->count > 0 : is_unsure(failed->code));
+    }
+    if (failed && !may_have_purged) return failure(*failed);
+    if (failed) return failure({errc::unknown_outcome, "Some partitions may not have been purged. Repeat the request."});
+    auto joined = std::make_shared<operation_result>();
+    joined->what = total;
+    return joined;
+  }
+};
+
+/// Asks the partition that the id points to, and all others if the message is not there.
+class get_message_job final : public gather_job {
+  [[nodiscard]] static bool has_message(const operation_result& outcome) {
+    const auto* answer = std::get_if<queue::message_answer>(&outcome.what);
+    return answer != nullptr && answer->item;
+  }
+
+  [[nodiscard]] std::vector<shard_id> needed(const queue::layout& layout) const override {
+    const shard_id likely = shard_of_name(std::get<queue::get_message>(requested().what).id, layout);
+    const auto first = result_of(likely);
+    if (!first || has_message(*first)) return {likely};
+    return layout.shards;
+  }
+
+  [[nodiscard]] result_ptr join(const queue::layout& layout) const override {
+    std::optional<error> failed;
+    queue::message_answer absent;
+    for (const shard_id shard : needed(layout)) {
+      auto outcome = result_of(shard);
+      if (has_message(*outcome)) {
+        outcome->shard = shard;
+        return outcome;
+      }
+      if (const auto* answer = std::get_if<queue::message_answer>(&outcome->what)) {
+        absent.queue_exists = absent.queue_exists || answer->queue_exists;
+        absent.now = std::max(absent.now, answer->now);
+      } else {
+        failed = read_error(*outcome);
+      }
+    }
+    if (failed) return failure(*failed);
+    auto joined = std::make_shared<operation_result>();
+    joined->what = std::move(absent);
+    return joined;
+  }
+};
+
+} // namespace
+
+job_ptr make_get_message_job() { return std::make_shared<get_message_job>(); }
+
+job_ptr make_stats_job(std::uint64_t held) { return std::make_shared<stats_job>(held); }
+
+job_ptr make_purge_job() { return std::make_shared<purge_job>(); }
+
+} // namespace burrow::partitioning

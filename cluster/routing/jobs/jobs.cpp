@@ -1,0 +1,114 @@
+#include "cluster/routing/jobs/jobs.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace burrow::partitioning {
+namespace {
+
+class home_job final : public job {
+ public:
+  home_job(request_number number, part_number sent)
+      : number_(number),
+        sent_(sent) {}
+
+  void start(queue_context& queue, request what) override {
+    number_ = what.number;
+    operation copy = *what.what;
+    copy.wait = queue.is_draining() ? duration{0} : std::max(duration{0}, what.held_until - queue.now());
+    sent_ = queue.send(*this, queue.layout().shards.front(), std::move(copy), 0);
+  }
+
+  void completed(queue_context& queue, const part&, result_ptr outcome) override {
+    if (is_moved(*outcome)) return queue.restart(number_);
+    outcome->shard = {};
+    queue.finish(number_, std::move(outcome));
+  }
+
+  void withdraw(queue_context& queue, request_number) override { queue.withdraw(sent_); }
+
+ private:
+  request_number number_;
+  part_number sent_;
+};
+
+class refusal_job final : public job {
+ public:
+  explicit refusal_job(result_ptr refusal)
+      : refusal_(std::move(refusal)) {}
+
+  void start(queue_context& queue, request what) override {
+    number_ = what.number;
+    revision_ = queue.layout().revision;
+    operation read;
+    read.what = queue::get_settings{};
+    queue.send(*this, queue.layout().shards.front(), std::move(read), 0);
+  }
+
+  void completed(queue_context& queue, const part&, result_ptr) override {
+    if (queue.layout().revision != revision_) return queue.restart(number_);
+    queue.finish(number_, refusal_);
+  }
+
+ private:
+  result_ptr refusal_;
+  request_number number_ = 0;
+  std::uint64_t revision_ = 0;
+};
+
+/// Passes the result of one part to a function.
+class handler_job final : public job {
+ public:
+  explicit handler_job(result_handler then)
+      : then_(std::move(then)) {}
+  void start(queue_context&, request) override {}
+  void completed(queue_context& queue, const part&, result_ptr outcome) override { then_(queue, *outcome); }
+
+ private:
+  result_handler then_;
+};
+
+} // namespace
+
+job_ptr make_home_job() { return std::make_shared<home_job>(0, 0); }
+
+job_ptr adopt_home_job(request_number number, part_number sent) { return std::make_shared<home_job>(number, sent); }
+
+job_ptr make_refusal_job(result_ptr refusal) { return std::make_shared<refusal_job>(std::move(refusal)); }
+
+void read_settings(queue_context& queue, shard_id shard, result_handler then) {
+  operation read;
+  read.what = queue::get_settings{};
+  const auto reader = std::make_shared<handler_job>(std::move(then));
+  queue.send(*reader, shard, std::move(read), 0);
+}
+
+bool is_moved(const operation_result& outcome) { return std::holds_alternative<queue::layout_mismatch>(outcome.what); }
+
+result_ptr failure(error why) {
+  auto outcome = std::make_shared<operation_result>();
+  outcome->what = std::move(why);
+  return outcome;
+}
+
+bool is_unsure(errc code) { return code == errc::unknown_outcome || code == errc::session_lost; }
+
+error error_of(const operation_result& outcome) {
+  return outcome.failed() != nullptr ? *outcome.failed() : error{errc::unknown_outcome};
+}
+
+error read_error(const operation_result& outcome) {
+  auto why = error_of(outcome);
+  if (is_unsure(why.code)) return errc::not_leader;
+  return why;
+}
+
+error being_deleted() { return {errc::busy, "The queue is being deleted. Retry in a moment."}; }
+
+error changing_too_often() { return {errc::busy, "The queue's settings keep changing. Retry in a moment."}; }
+
+error not_copied_yet() {
+  return {errc::busy, "A partition of the queue does not have the current settings yet. Retry in a moment."};
+}
+
+} // namespace burrow::partitioning

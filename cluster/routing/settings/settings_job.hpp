@@ -1,0 +1,11 @@
+// A change of settings: applied at the home, then copied to every other partition, and only then answered. This
+// includes adding partitions, raising `keyed`, and deleting the queue.
+#pragma once
+
+#include "cluster/routing/job.hpp"
+
+namespace burrow::partitioning {
+
+[[nodiscard]] job_ptr make_settings_job();
+
+} // namespace burrow::partitioning
