@@ -1,3 +1,4 @@
+#include "cluster/base/assert.hpp"
 #include "cluster/routing/inserts/insert_job.hpp"
 #include "cluster/routing/jobs/jobs.hpp"
 #include "cluster/routing/router_state.hpp"
@@ -22,7 +23,8 @@ known_queue::known_queue(router_state& router, queue_ref name)
     : router_(router),
       name_(std::move(name)),
       home_(placement::shard_of(name_, router.options.shards)),
-      layout_{.shards = {home_}} {}
+      layout_{.shards = {home_}},
+      free_choice_(router.counters, router.options.seed) {}
 
 instant known_queue::now() const { return router_.now; }
 bool known_queue::is_draining() const { return router_.draining; }
@@ -45,13 +47,7 @@ void known_queue::start(request what) {
 
 part_number known_queue::adopt(request what) {
   const part_number number = ++router_.last_part;
-  job_ptr owner;
-  if (is_one_of<queue::insert>(*what.what)) {
-    inserts()->adopt(*this, what, number);
-    owner = inserts();
-  } else {
-    owner = adopt_home_job(what.number, number);
-  }
+  const job_ptr owner = adopt_home_job(what.number, number);
   router_.parts.emplace(number, part_entry{this, owner, {number, home_, 0}, what.what});
   router_.requests.emplace(what.number, request_entry{this, what, owner});
   uses_ += 2;
@@ -77,7 +73,7 @@ void known_queue::run(request_number number, const job_ptr& owner) {
 }
 
 job_ptr known_queue::job_for(const operation& what) {
-  if (is_one_of<queue::insert>(what)) return inserts();
+  if (is_one_of<queue::insert>(what)) return make_insert_job(free_choice_);
   if (is_one_of<queue::change, queue::remove>(what)) return make_targets_job();
   if (is_one_of<queue::configure>(what)) return make_settings_job();
   if (!layout_.is_partitioned()) return make_home_job();
@@ -86,7 +82,7 @@ job_ptr known_queue::job_for(const operation& what) {
     return reads_;
   }
   if (is_one_of<queue::get_message>(what)) return make_get_message_job();
-  if (is_one_of<queue::queue_stats>(what)) return make_stats_job(held_);
+  if (is_one_of<queue::queue_stats>(what)) return make_stats_job();
   if (is_one_of<queue::purge>(what)) return make_purge_job();
   if (is_one_of<queue::redrive>(what)) {
     // The node moves the messages itself, one partition after the other (node/admin/tasks/partial_redrives.hpp).
@@ -97,20 +93,13 @@ job_ptr known_queue::job_for(const operation& what) {
   return make_home_job();
 }
 
-const std::shared_ptr<insert_job>& known_queue::inserts() {
-  if (!inserts_) inserts_ = std::make_shared<insert_job>(router_.counters, router_.options.seed);
-  return inserts_;
-}
-
 void known_queue::hold(request_number number) {
-  if (std::exchange(router_.requests.at(number).held, true)) return;
-  ++held_;
-  router_.effects.emplace_back(hold_request{number});
+  if (!std::exchange(router_.requests.at(number).held, true)) router_.effects.emplace_back(hold_request{number});
 }
 
 void known_queue::finish(request_number number, result_ptr outcome) {
-  held_ -= router_.requests.at(number).held ? 1 : 0;
-  router_.requests.erase(number);
+  const bool was_open = router_.requests.erase(number) == 1;
+  BURROW_ASSERT(was_open);
   --uses_;
   router_.effects.emplace_back(finish_request{number, std::move(outcome)});
 }

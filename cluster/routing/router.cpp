@@ -69,10 +69,9 @@ router::router(router_options options, const cluster_view& view)
 
 router::~router() = default;
 
-bool router::knows(const queue_ref& queue) const { return !state_->by_name.empty() && state_->by_name.contains(queue); }
-
 bool router::wants(const operation& what) const {
-  return what.shard.value == 0 && (knows(what.queue) || needs_routing(what.what));
+  if (what.shard.value != 0) return false;
+  return (!state_->by_name.empty() && state_->by_name.contains(what.queue)) || needs_routing(what.what);
 }
 
 void router::start(request_number request, operation_ptr what, instant now) {

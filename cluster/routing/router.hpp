@@ -14,7 +14,7 @@ namespace burrow::partitioning {
 
 using operation_ptr = std::shared_ptr<operation>;
 using result_ptr = std::shared_ptr<operation_result>;
-/// Chosen by the caller, ascending in the order in which requests arrived.
+/// Chosen by the caller.
 using request_number = std::uint64_t;
 /// Chosen by the router, from 1.
 using part_number = std::uint64_t;
@@ -78,9 +78,6 @@ class router {
   router& operator=(const router&) = delete;
   ~router();
 
-  /// Whether the router has state for the queue. If not, adopt() all inserts of the queue that are in flight before
-  /// passing it any other request, or later inserts could overtake them.
-  [[nodiscard]] bool knows(const queue_ref& queue) const;
   /// False if the operation can go directly to its shard: it names one, or its queue is not known to have partitions.
   [[nodiscard]] bool wants(const operation& what) const;
   void start(request_number request, operation_ptr what, instant now);

@@ -2,6 +2,7 @@
 // queue: its layout, and the choice of a job for each request.
 #pragma once
 
+#include "cluster/routing/inserts/free_choice.hpp"
 #include "cluster/routing/job.hpp"
 
 #include <deque>
@@ -13,7 +14,6 @@
 
 namespace burrow::partitioning {
 
-class insert_job;
 class known_queue;
 
 struct request_entry {
@@ -65,7 +65,6 @@ class known_queue final : public queue_context {
   void route(request_number number);
   void run(request_number number, const job_ptr& owner);
   [[nodiscard]] job_ptr job_for(const operation& what);
-  [[nodiscard]] const std::shared_ptr<insert_job>& inserts();
   void transmit(part_entry& entry, operation what);
   void deliver(part_number number, result_ptr outcome);
 
@@ -86,10 +85,9 @@ class known_queue final : public queue_context {
   instant refresh_at_;
   bool refreshing_ = false, completing_end_ = false;
   std::map<shard_id, std::vector<part_number>> repairs_; ///< parts that wait for their shard to get the layout
-  std::shared_ptr<insert_job> inserts_;                  ///< created on first use, as is reads_
-  job_ptr reads_;
+  free_choice free_choice_;
+  job_ptr reads_;        ///< created on first use
   std::size_t uses_ = 0; ///< requests, parts and timers
-  std::uint64_t held_ = 0;
 };
 
 class router_state {

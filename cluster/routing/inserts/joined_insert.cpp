@@ -8,8 +8,7 @@
 namespace burrow::partitioning {
 
 joined_insert::joined_insert(std::size_t items)
-    : shards_(items),
-      missing_(items) {
+    : shards_(items) {
   reply_.items.resize(items);
   reply_.replayed = true;
 }
@@ -24,14 +23,12 @@ void joined_insert::set(std::size_t item, shard_id shard, queue::insert_result r
   reply_.items[item] = std::move(result);
   shards_[item] = shard;
   shared_problem_ = shared_problem_.value_or(part_problem) == part_problem ? part_problem : errc::ok;
-  --missing_;
 }
 
 void joined_insert::fail(const queue::insert& whole, const item_list& items, const error& why) {
   for (const std::size_t n : items)
     reply_.items[n].problem = whole.items[n].refused != errc::ok ? whole.items[n].refused : why.code;
   if (!error_ || is_unsure(why.code)) error_ = why;
-  missing_ -= items.size();
 }
 
 /// A dialect responds to queue_not_found by reading the settings and sending all items again. That is safe only if

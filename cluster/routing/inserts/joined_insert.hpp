@@ -17,7 +17,6 @@ class joined_insert {
   /// These items have no reply.
   void fail(const queue::insert& whole, const item_list& items, const error& why);
 
-  [[nodiscard]] bool is_complete() const { return missing_ == 0; }
   /// A problem that all items share becomes the problem of the request, and so does an error if no item has a reply.
   [[nodiscard]] result_ptr take_result();
 
@@ -29,7 +28,6 @@ class joined_insert {
   zone_id zone_;
   std::optional<errc> shared_problem_; ///< nothing: no item has a reply yet
   std::optional<error> error_;
-  std::size_t missing_;
 };
 
 } // namespace burrow::partitioning

@@ -1,5 +1,7 @@
 #include "cluster/routing/inserts/keys.hpp"
 
+#include "cluster/queue/partitions/item_key.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -13,8 +15,7 @@ shard_id shard_of_key(std::string_view key, const queue::layout& layout) {
 std::optional<shard_id> shard_by_own_key(const queue::insert_item& item, const queue::layout& layout) {
   if (item.refused != errc::ok) return std::nullopt;
   if (item.guard.receipt) return item.guard.receipt_shard.value_or(layout.shards.front());
-  if (!item.attributes.group.empty()) return shard_of_key(item.attributes.group, layout);
-  if (!item.name.empty()) return shard_of_name(item.name, layout);
+  if (const auto keyed = queue::keyed_partition(layout, item.attributes.group, item.name)) return layout.shards[*keyed];
   if (item.sequence > 0 && !item.attributes.producer.empty()) return shard_of_key(item.attributes.producer, layout);
   return std::nullopt;
 }
@@ -27,8 +28,7 @@ bool leaves_its_group(const queue::insert_item& item, shard_id shard, const queu
 } // namespace
 
 shard_id shard_of_name(std::string_view name, const queue::layout& layout) {
-  const auto id = message_id::parse26(name);
-  return id && layout.index_of(id->shard()) ? id->shard() : shard_of_key(name, layout);
+  return layout.shards[queue::keyed_partition(layout, {}, name).value_or(0)];
 }
 
 std::vector<insert_share> split_insert(const queue::insert& whole, const item_list& items,

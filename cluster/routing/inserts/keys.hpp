@@ -15,8 +15,10 @@ using item_list = std::vector<std::size_t>;
 [[nodiscard]] shard_id shard_of_name(std::string_view name, const queue::layout& layout);
 
 struct insert_share {
-  shard_id shard; ///< 0: the items are free, and any partition may store them
+  shard_id shard;
   item_list items;
+  /// Its items have no key, so any partition may store them.
+  [[nodiscard]] bool is_free() const { return shard.value == 0; }
 };
 
 /// Groups `items` by partition. The key of an item is the first that it has of: its receipt's shard, its group, its

@@ -70,16 +70,10 @@ void add_stats(queue::stats_answer& total, const queue::stats_answer& more) {
 }
 
 class stats_job final : public gather_job {
- public:
-  explicit stats_job(std::uint64_t held)
-      : held_(held) {}
-
- private:
   [[nodiscard]] result_ptr join(const queue::layout& layout) const override {
     if (!layout.is_partitioned()) return result_of(layout.shards.front());
     auto joined = std::make_shared<operation_result>();
     queue::stats_answer total;
-    joined->waiters = held_;
     for (const shard_id shard : layout.shards) {
       const auto outcome = result_of(shard);
       const auto* stats = std::get_if<queue::stats_answer>(&outcome->what);
@@ -96,8 +90,6 @@ class stats_job final : public gather_job {
     joined->what = std::move(total);
     return joined;
   }
-
-  std::uint64_t held_;
 };
 
 class purge_job final : public gather_job {
@@ -163,7 +155,7 @@ class get_message_job final : public gather_job {
 
 job_ptr make_get_message_job() { return std::make_shared<get_message_job>(); }
 
-job_ptr make_stats_job(std::uint64_t held) { return std::make_shared<stats_job>(held); }
+job_ptr make_stats_job() { return std::make_shared<stats_job>(); }
 
 job_ptr make_purge_job() { return std::make_shared<purge_job>(); }
 

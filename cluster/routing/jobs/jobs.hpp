@@ -19,8 +19,7 @@ inline constexpr unsigned reroutes_max = 16;
 /// For queue::change and queue::remove.
 [[nodiscard]] job_ptr make_targets_job();
 [[nodiscard]] job_ptr make_get_message_job();
-/// `held` long polls wait at this dispatcher, where no partition counts them.
-[[nodiscard]] job_ptr make_stats_job(std::uint64_t held);
+[[nodiscard]] job_ptr make_stats_job();
 [[nodiscard]] job_ptr make_purge_job();
 
 using result_handler = std::function<void(queue_context&, const operation_result&)>;

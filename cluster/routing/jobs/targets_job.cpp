@@ -140,10 +140,7 @@ class targets_job final : public job {
         continue;
       }
       reply_.queue_exists = reply_.queue_exists || answer->queue_exists;
-      for (const auto& message : answer->items) {
-        locations.emplace(message.id.text26(), shard);
-        if (!message.name.empty()) locations.emplace(message.name, shard);
-      }
+      for (const auto& message : answer->items) locations.emplace(message.shown_id(), shard);
     }
     for (const std::size_t n : searched) locate(states_[n], targets()[n].id, locations, failed);
   }
