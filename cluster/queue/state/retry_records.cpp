@@ -192,6 +192,7 @@ subscription_reply read_subscription_reply(byte_reader& in) {
 // Only kinds that to_keep() lets through.
 void write(byte_writer&, const arrive_reply&) {}
 void write(byte_writer&, const refused_reply&) {}
+void write(byte_writer&, const layout_mismatch&) {}
 
 struct keeper {
   kept_reply& out;
@@ -261,6 +262,8 @@ struct keeper {
   }
   bool operator()(const command&, const arrive_reply&) const { return false; }
   bool operator()(const command&, const refused_reply&) const { return false; }
+  // The command may come again under the same number, with the right revision.
+  bool operator()(const command&, const layout_mismatch&) const { return false; }
 };
 
 struct most_kept {
