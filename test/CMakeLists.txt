@@ -3,7 +3,8 @@
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test)
 set(CMAKE_LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test)
 
-file(GLOB support_sources CONFIGURE_DEPENDS support/source_directory.cpp support/cluster/*.cpp support/queue/*.cpp)
+file(GLOB support_sources CONFIGURE_DEPENDS support/source_directory.cpp support/cluster/*.cpp support/queue/*.cpp
+  support/routing/*.cpp)
 burrow_library(burrow_test_support SOURCES ${support_sources} LINK burrow_checkers burrow_cluster)
 set_source_files_properties(support/source_directory.cpp
   PROPERTIES COMPILE_DEFINITIONS BURROW_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
@@ -29,7 +30,7 @@ function(burrow_suite name)
 endfunction()
 
 # Helpers of one suite live in support/ in that suite's folder, so that the pure suites link neither RocksDB nor CAF.
-set(cores base queue raft replica membership placement identity codec backup)
+set(cores base queue raft replica membership placement routing identity codec backup)
 foreach(core ${cores})
   list(APPEND pure cluster/${core}/*.cpp)
 endforeach()

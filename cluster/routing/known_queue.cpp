@@ -76,11 +76,12 @@ job_ptr known_queue::job_for(const operation& what) {
   if (is_one_of<queue::insert>(what)) return make_insert_job(free_choice_);
   if (is_one_of<queue::change, queue::remove>(what)) return make_targets_job();
   if (is_one_of<queue::configure>(what)) return make_settings_job();
-  if (!layout_.is_partitioned()) return make_home_job();
-  if (is_one_of<queue::take, queue::list_messages>(what)) {
+  const bool names_partitions = what.cursor || !what.only_shards.empty();
+  if (is_one_of<queue::take, queue::list_messages>(what) && (layout_.is_partitioned() || names_partitions)) {
     if (!reads_) reads_ = make_read_job();
     return reads_;
   }
+  if (!layout_.is_partitioned()) return make_home_job();
   if (is_one_of<queue::get_message>(what)) return make_get_message_job();
   if (is_one_of<queue::queue_stats>(what)) return make_stats_job();
   if (is_one_of<queue::purge>(what)) return make_purge_job();

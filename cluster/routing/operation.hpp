@@ -111,7 +111,7 @@ struct operation_result {
                queue::done_reply, queue::settings_reply, queue::messages_answer, queue::message_answer,
                queue::stats_answer, queue::settings_answer, queue::queues_answer, queue::tenants_answer,
                queue::task_reply, queue::tasks_answer, queue::task_answer, queue::subscription_reply,
-               queue::subscriptions_answer, queue::look_answer>
+               queue::subscriptions_answer, queue::look_answer, queue::layout_mismatch>
       what = error{errc::unknown_outcome};
   std::vector<shared_bytes> bodies; ///< one for each message in it, in order, if they were wanted
   std::uint64_t waiters = 0;        ///< stats_answer: requests held on this queue

@@ -71,7 +71,7 @@ router::~router() = default;
 
 bool router::wants(const operation& what) const {
   if (what.shard.value != 0) return false;
-  return (!state_->by_name.empty() && state_->by_name.contains(what.queue)) || needs_routing(what.what);
+  return (!state_->by_name.empty() && state_->by_name.contains(what.queue)) || what.cursor || needs_routing(what.what);
 }
 
 void router::start(request_number request, operation_ptr what, instant now) {
