@@ -14,7 +14,7 @@ namespace burrow::partitioning {
 
 using operation_ptr = std::shared_ptr<operation>;
 using result_ptr = std::shared_ptr<operation_result>;
-/// Chosen by the caller, ascending in the order in which requests arrived.
+/// Chosen by the caller.
 using request_number = std::uint64_t;
 /// Chosen by the router, from 1.
 using part_number = std::uint64_t;
@@ -82,8 +82,7 @@ class router {
   [[nodiscard]] bool wants(const operation& what) const;
   void start(request_number request, operation_ptr what, instant now);
   /// Takes over a request that was sent directly to the queue's home, and returns the number under which to report its
-  /// result. When one such request is answered with `moved`, adopt it and all inserts of its queue that are in flight
-  /// before calling completed(), or later inserts could overtake them.
+  /// result. A direct request must be adopted if its result is a layout_mismatch. Set its `wait` to what is left.
   [[nodiscard]] part_number adopt(request_number request, operation_ptr what, instant now);
   void completed(part_number part, result_ptr outcome, instant now);
   /// The client has left. Does nothing if the request is finished.

@@ -1,0 +1,140 @@
+#include "cluster/routing/inserts/insert_job.hpp"
+
+#include "cluster/routing/inserts/joined_insert.hpp"
+#include "cluster/routing/jobs/jobs.hpp"
+
+#include <algorithm>
+#include <numeric>
+#include <utility>
+
+namespace burrow::partitioning {
+namespace {
+
+/// Free items try no further partition after this time.
+constexpr duration spill_patience{10'000};
+
+/// Whether the insert was certainly not stored, and another shard may well store it.
+bool is_shard_trouble(errc code) {
+  return code == errc::not_leader || code == errc::transferring || code == errc::busy || code == errc::no_space ||
+         code == errc::unavailable;
+}
+
+bool found_no_room(const queue::insert_result& item) { return item.problem == errc::queue_full; }
+
+error atomic_over_partitions() {
+  return {errc::invalid_parameter,
+          "An atomic batch must fit into one partition, but the groups or ids of its entries belong to several. Give "
+          "all entries the same group, or send them without atomic."};
+}
+
+/// Works in rounds: what must be sent again waits until all parts have returned. Otherwise two parts with the same
+/// idempotency key could meet in a partition after a change of layout, and the second would count as a retry.
+class insert_job final : public job {
+ public:
+  explicit insert_job(free_choice& choice)
+      : choice_(choice) {}
+
+  void start(queue_context& queue, request what) override {
+    request_ = std::move(what);
+    started_ = queue.now();
+    unsent_.resize(command().items.size());
+    std::iota(unsent_.begin(), unsent_.end(), std::size_t{0});
+    if (unsent_.empty()) return queue.delegate(request_.number, make_home_job());
+    results_ = joined_insert(unsent_.size());
+    send_round(queue);
+  }
+
+  void completed(queue_context& queue, const part& sent, result_ptr outcome) override {
+    choice_.returned(sent.shard);
+    const insert_share& share = shares_.at(sent.tag);
+    const auto* reply = std::get_if<queue::insert_reply>(&outcome->what);
+    if (is_moved(*outcome)) {
+      ++moves_;
+      send_later(share.items);
+    } else if (reply != nullptr && reply->items.size() == share.items.size()) {
+      on_reply(queue, sent.shard, share, *outcome);
+    } else {
+      on_error(queue, sent.shard, share, error_of(*outcome));
+    }
+    if (--open_ == 0) send_round(queue);
+  }
+
+ private:
+  [[nodiscard]] const queue::insert& command() const { return std::get<queue::insert>(request_.what->what); }
+
+  void send_round(queue_context& queue) {
+    const auto& layout = queue.layout();
+    auto items = std::exchange(unsent_, {});
+    std::ranges::sort(items);
+    const bool had_moves = std::exchange(moves_, 0U) > 0;
+    if (!items.empty() && (layout.ending || (had_moves && ++reroutes_ > reroutes_max)))
+      results_.fail(command(), std::exchange(items, {}), layout.ending ? being_deleted() : changing_too_often());
+    shares_ = split_insert(command(), items, layout);
+    if (command().atomic && shares_.size() > 1)
+      return queue.delegate(request_.number, make_refusal_job(failure(atomic_over_partitions())));
+    for (std::size_t n = 0; n < shares_.size(); ++n) {
+      const auto& share = shares_[n];
+      const shard_id shard = share.is_free() ? choice_.choose(queue, tried_) : share.shard;
+      // A receipt may name a partition that this dispatcher has yet to learn of, or one of a deleted queue.
+      if (had_moves && !layout.index_of(shard)) {
+        results_.fail(command(), share.items, errc::message_not_found);
+        continue;
+      }
+      ++open_;
+      choice_.sent(shard);
+      queue.send(*this, shard, insert_part(*request_.what, share.items, shard, layout), n);
+    }
+    if (open_ == 0) queue.finish(request_.number, results_.take_result());
+  }
+
+  void on_reply(const queue_context& queue, shard_id shard, const insert_share& share, operation_result& outcome) {
+    auto& reply = std::get<queue::insert_reply>(outcome.what);
+    const bool spills = std::ranges::any_of(reply.items, found_no_room) && may_spill(queue, share);
+    if (spills && command().atomic) return spill(queue, shard, share.items);
+    results_.add_reply(reply, outcome.zone);
+    item_list turned_away;
+    for (std::size_t i = 0; i < share.items.size(); ++i) {
+      if (spills && found_no_room(reply.items[i]))
+        turned_away.push_back(share.items[i]);
+      else
+        results_.set(share.items[i], shard, std::move(reply.items[i]), reply.problem);
+    }
+    if (spills) spill(queue, shard, turned_away);
+  }
+
+  void on_error(const queue_context& queue, shard_id shard, const insert_share& share, const error& why) {
+    // An insert whose outcome is unknown stays with its partition, or it could be stored twice.
+    if (is_shard_trouble(why.code) && may_spill(queue, share)) return spill(queue, shard, share.items);
+    if (is_shard_trouble(why.code) || is_unsure(why.code) || why == errc::timed_out) choice_.avoid(shard, queue.now());
+    results_.fail(command(), share.items, why);
+  }
+
+  [[nodiscard]] bool may_spill(const queue_context& queue, const insert_share& share) const {
+    return share.is_free() && tried_.size() + 1 < queue.layout().partitions() &&
+           queue.now() - started_ < spill_patience;
+  }
+
+  void spill(const queue_context& queue, shard_id from, const item_list& items) {
+    tried_.push_back(from);
+    choice_.avoid(from, queue.now());
+    send_later(items);
+  }
+
+  void send_later(const item_list& items) { unsent_.insert(unsent_.end(), items.begin(), items.end()); }
+
+  free_choice& choice_;
+  request request_;
+  instant started_;
+  joined_insert results_{0};
+  item_list unsent_;
+  std::vector<insert_share> shares_; ///< of this round, by tag
+  std::vector<shard_id> tried_;      ///< partitions that have turned the free items away
+  std::size_t open_ = 0;
+  unsigned moves_ = 0, reroutes_ = 0; ///< parts of this round that got `moved`, and rounds that had any
+};
+
+} // namespace
+
+job_ptr make_insert_job(free_choice& choice) { return std::make_shared<insert_job>(choice); }
+
+} // namespace burrow::partitioning
