@@ -11,7 +11,7 @@ namespace {
 
 /// Sends one read to several partitions, and continues when all have responded.
 class lookup : public job {
-public:
+ public:
   void completed(queue_context& queue, const part& sent, result_ptr outcome) final {
     if (has_ended_) return;
     if (is_moved(*outcome)) {
@@ -26,7 +26,7 @@ public:
     if (std::ranges::find(results_, nullptr) == results_.end()) all_responded(queue);
   }
 
-protected:
+ protected:
   /// Asks the first `count` partitions, at least one.
   template <class Answer>
   void ask(queue_context& queue, std::size_t count, const operation& what) {
@@ -40,7 +40,7 @@ protected:
   std::vector<shard_id> shards_;
   std::vector<result_ptr> results_; ///< in the order of `shards_`
 
-private:
+ private:
   bool (*is_expected_)(const operation_result&) = nullptr;
   bool has_ended_ = false;
 };
@@ -48,14 +48,14 @@ private:
 /// Pages by marker go through the partitions in the order of the layout. The cursor of such a page must not lead back
 /// to the partitions before the marker, so it gets their current ends.
 class marker_lookup final : public lookup {
-public:
+ public:
   void start(queue_context& queue, request what) override {
     asked_ = std::move(what);
     shards_ = queue.layout().shards;
     ask<queue::message_answer>(queue, shards_.size(), read_part(queue::get_message{position_of(*asked_.what).marker}));
   }
 
-private:
+ private:
   void all_responded(queue_context& queue) override {
     if (start_.places.empty()) return on_marker(queue);
     for (std::size_t i = 0; i < results_.size(); ++i) {
@@ -84,7 +84,7 @@ private:
 };
 
 class id_lookup final : public lookup {
-public:
+ public:
   void start(queue_context& queue, request what) override {
     asked_ = std::move(what);
     shards_ = queue.layout().shards;
@@ -93,7 +93,7 @@ public:
     ask<queue::messages_answer>(queue, shards_.size(), list);
   }
 
-private:
+ private:
   /// Each partition returns its messages in the order of the ids, so this is a merge.
   void all_responded(queue_context& queue) override {
     page joined{*asked_.what};

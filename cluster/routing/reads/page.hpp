@@ -6,7 +6,7 @@
 namespace burrow::partitioning {
 
 class page {
-public:
+ public:
   page() = default;
   explicit page(const operation& whole);
 
@@ -27,7 +27,7 @@ public:
   /// The joined take_reply or messages_answer, without cursors. It leaves the page unusable.
   [[nodiscard]] result_ptr join(const operation& whole, bool more);
 
-private:
+ private:
   void add_items(shard_id shard, std::vector<queue::message>& items, operation_result& part);
 
   operation_result joined_;

@@ -10,7 +10,7 @@
 namespace burrow::partitioning {
 
 class poll {
-public:
+ public:
   /// Sends a look to each partition that has not been asked.
   void look_at_rest(queue_context& queue, job& owner, const request& asked);
   /// Whether this is a look that the poll still waits for.
@@ -30,7 +30,7 @@ public:
   [[nodiscard]] bool queue_exists() const { return queue_exists_; }
   [[nodiscard]] const std::optional<error>& first_failure() const { return failure_; }
 
-private:
+ private:
   enum class finding : std::uint8_t { pending, maybe, nothing };
   struct entry {
     finding found = finding::pending;

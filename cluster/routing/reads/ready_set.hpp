@@ -12,7 +12,7 @@
 namespace burrow::partitioning {
 
 class ready_set {
-public:
+ public:
   /// Keeps what is known about the shards that remain. `seed` decides whose turn is first.
   void assign(const std::vector<shard_id>& shards, std::uint64_t seed);
 
@@ -31,7 +31,7 @@ public:
   void mark_ready(shard_id shard);
   void mark_empty(shard_id shard);
 
-private:
+ private:
   struct entry {
     shard_id shard;
     std::size_t window = 0; ///< long polls that may be in flight; 0 = not ready

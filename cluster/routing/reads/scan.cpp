@@ -16,7 +16,7 @@ constexpr duration held_probe_spacing{50};
 constexpr unsigned scan_resends_max = 8;
 
 class scan final : public job {
-public:
+ public:
   scan(partition_cursor start, std::size_t passed)
       : start_(std::move(start))
       , passed_(passed) {}
@@ -59,7 +59,7 @@ public:
     if (stage_ == stage::waiting) wait_or_finish(queue);
   }
 
-private:
+ private:
   enum class stage : std::uint8_t { probing, reading, waiting, done };
   /// One partition, in the order in which they are read.
   struct lane {
@@ -229,7 +229,8 @@ private:
     if (probe_not_before_ > now) return queue.wake_at(*this, std::min(probe_not_before_, asked_.held_until));
     probe_not_before_ = now + held_probe_spacing;
     for (std::size_t i = 0; i < lanes_.size(); ++i)
-      lanes_[i].part = queue.send(*this, lanes_[i].shard, read_part(first_match(lanes_[i]), asked_.held_until - now), i);
+      lanes_[i].part =
+          queue.send(*this, lanes_[i].shard, read_part(first_match(lanes_[i]), asked_.held_until - now), i);
     queue.wake_at(*this, asked_.held_until);
   }
 

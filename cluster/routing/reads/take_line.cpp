@@ -29,7 +29,7 @@ bool asks_for_lifo_take(const operation& what) {
 }
 
 class take_line final : public job {
-public:
+ public:
   void start(queue_context& queue, request what) override {
     if (queue.layout().shards.size() > 1 && asks_for_lifo_take(*what.what)) {
       return queue.finish(what.number, failure({errc::invalid_parameter,
@@ -91,7 +91,7 @@ public:
     settle(queue);
   }
 
-private:
+ private:
   struct taker {
     request asked;
     poll seen;
@@ -195,6 +195,7 @@ private:
       return advance(queue, one);
     }
     if (reply->problem != errc::ok || reply->replayed) return deliver(queue, one, shard, std::move(outcome));
+    watches_.note_take(shard, reply->count > 0);
     if (reply->count > 0 && reply->visible_left)
       ready_.mark_ready(shard);
     else
@@ -221,6 +222,7 @@ private:
     nothing.queue_exists = one.seen.queue_exists();
     auto outcome = std::make_shared<operation_result>();
     outcome->what = std::move(nothing);
+    outcome->cursor = outcome->cursor_before = partition_cursor{};
     finish(queue, one, std::move(outcome));
   }
 

@@ -10,7 +10,7 @@
 namespace burrow::partitioning {
 
 class watch_set {
-public:
+ public:
   /// The tag of a watch's part.
   static constexpr std::uint64_t tag = ~std::uint64_t{0};
   /// How often renew() compares leaders.
@@ -22,7 +22,7 @@ public:
   /// Records the result of a watch, and returns whether it reported something takeable.
   [[nodiscard]] bool completed(const queue_context& queue, const part& sent, const operation_result& outcome);
 
-private:
+ private:
   struct watch {
     part_number part = 0; ///< 0 = none is in flight
     node_id leader;       ///< when it was sent
