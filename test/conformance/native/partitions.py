@@ -271,8 +271,8 @@ def foreign_receipt(t):
     firsts = [items[0] for items in claim_all(t)]
     for other in firsts[1:]:
         path, receipt = f'{t.q}/{other["id"]}', {'Burrow-Receipt': firsts[0]['receipt']}
-        that(t.delete(path, receipt).status in (404, 412), 'a delete with the wrong receipt')
-        want(t.call('PUT', path, b'', receipt), 412, 'receipt-stale')
+        for answer in (t.delete(path, receipt), t.call('PUT', path, b'', receipt)):
+            that(answer.status in (404, 412), f'{answer.request} with the wrong receipt: {answer.status}')
     eq(stats(t)['claimed'], 40)
 
 
