@@ -3,54 +3,106 @@
 #include "cluster/backup/queue_index.hpp"
 #include "cluster/storage/keys.hpp"
 
+#include <algorithm>
+
 namespace burrow::backup {
 namespace {
 
 error undecodable(shard_id shard) { return {errc::corrupt, about(shard) + "a record cannot be decoded"}; }
 
+error missing_shard(shard_id shard) {
+  return {errc::config_invalid, about(shard) + "this partial backup lacks it, and the tenant uses it"};
+}
+
 } // namespace
 
 result<void> tenant_copy::load(target& from, const manifest& backup, const read_observer& observer) {
+  for (const auto shard : shards_)
+    if (auto loaded = load_one(from, backup, shard, observer); !loaded) return loaded;
+  if (!wide_) return {};
+  // The layouts are not enough: a partition of a deleted queue may still have dead letters on their way.
+  for (const auto& copy : backup.shards) {
+    if (copy.shard.value == 0 || std::ranges::count(shards_, copy.shard) > 0) continue;
+    shards_.push_back(copy.shard);
+    if (auto loaded = load_one(from, backup, copy.shard, observer); !loaded) return loaded;
+  }
+  for (const auto& entry : layouts_) {
+    if (!entry.second.is_live()) continue;
+    if (entry.second.shard != entry.second.layout.shards.front()) ++queues_;
+    for (const auto shard : entry.second.layout.shards)
+      if (backup.find(shard) == nullptr) return missing_shard(shard);
+  }
+  return {};
+}
+
+result<void> tenant_copy::load_one(target& from, const manifest& backup, shard_id shard,
+                                   const read_observer& observer) {
   using namespace queue;
+  const auto* const copy = backup.find(shard);
+  if (copy == nullptr) return missing_shard(shard);
   const auto is_own = [prefix = tenant_ + '\0'](std::string_view key) { return key.substr(1).starts_with(prefix); };
+  queue_index own;
+  const auto wanted = [&](std::string_view key, std::string_view value) {
+    switch (key.front()) {
+    case key::queue_family:
+      if (!is_own(key)) return false;
+      own.add(key, value);
+      note_queue(shard, key, value);
+      return true;
+    case key::settings_family: return is_own(key);
+    case key::wide_family: wide_ = wide_ || key == key::wide(tenant_); return false;
+    case key::subscription_family:
+      if (auto one = is_own(key) ? decode_subscription(key, value) : std::nullopt)
+        subscriptions_.push_back(std::move(*one));
+      return false;
+    case key::leaving_family:
+      return decode_leaving(key::move_of(key), value).value_or(leaving_message{}).from.tenant == tenant_;
+    case key::source_family:
+    case key::arrived_family: return true;
+    default: return own.owner_of(key) != nullptr;
+    }
+  };
+  return load_shard(from, backup, *copy, scratch_, wanted, observer);
+}
+
+void tenant_copy::note_queue(shard_id shard, std::string_view key, std::string_view value) {
+  const auto record = queue::decode_queue(value).value_or(queue::queue_record{}); // visit() reports a bad one
+  queues_ += record.is_counted() ? 1 : 0;
+  body_bytes_ += record.bytes;
+  if (!record.partition.has_layout()) return;
+  wide_ = true;
+  auto& latest = layouts_[queue::key::queue_of(key).queue];
+  const auto revision = record.partition.layout.revision;
+  if (revision > latest.layout.revision || (revision == latest.layout.revision && record.partition.index == 0))
+    latest = {shard, record.partition.layout};
+}
+
+std::vector<shard_id> tenant_copy::partitions_of(const std::string& name) const {
+  const auto found = layouts_.find(name);
+  return found != layouts_.end() && found->second.is_live() ? found->second.layout.shards : std::vector<shard_id>{};
+}
+
+result<void> tenant_copy::for_each_queue(const queue_visitor& each) const {
   for (const auto shard : shards_) {
-    const auto* const copy = backup.find(shard);
-    if (copy == nullptr)
-      return error{errc::config_invalid, about(shard) + "this partial backup lacks it, and the tenant uses it"};
-    queue_index own;
-    const auto wanted = [&](std::string_view key, std::string_view value) {
-      switch (key.front()) {
-      case key::queue_family:
-        if (!is_own(key)) return false;
-        own.add(key, value);
-        ++queues_;
-        body_bytes_ += decode_queue(value).value_or(queue_record{}).bytes;
-        return true;
-      case key::settings_family: return is_own(key);
-      case key::subscription_family:
-        if (auto one = is_own(key) ? decode_subscription(key, value) : std::nullopt)
-          subscriptions_.push_back(std::move(*one));
-        return false;
-      case key::leaving_family:
-        return decode_leaving(key::move_of(key), value).value_or(leaving_message{}).from.tenant == tenant_;
-      case key::source_family:
-      case key::arrived_family: return true;
-      default: return own.owner_of(key) != nullptr;
-      }
-    };
-    if (auto loaded = load_shard(from, backup, *copy, scratch_, wanted, observer); !loaded) return loaded;
+    auto done = scan(shard, {&queue::key::queue_family, 1}, [&](std::string_view key, std::string_view value) {
+      const auto record = queue::decode_queue(value);
+      return record ? each(shard, queue::key::queue_of(key), *record) : undecodable(shard);
+    });
+    if (!done) return done;
   }
   return {};
 }
 
 result<void> tenant_copy::visit(const visitor& each) const {
-  for (const auto shard : shards_) {
-    auto done = scan(shard, {&queue::key::queue_family, 1}, [&](std::string_view key, std::string_view value) {
-      const auto record = queue::decode_queue(value);
-      return record ? visit_queue(shard, queue::key::queue_of(key), *record, each) : undecodable(shard);
-    });
-    if (!done) return done;
-  }
+  const auto settings = [&](shard_id shard, const queue_ref& name, const queue::queue_record& record) {
+    return visit_settings(shard, name, record, each);
+  };
+  const auto messages = [&](shard_id shard, const queue_ref& name, const queue::queue_record& record) {
+    return visit_queue(shard, name, record, each);
+  };
+  if (auto done = for_each_queue(settings); !done) return done;
+  if (auto done = for_each_queue(messages); !done) return done;
+  each.partition(0);
   for (const auto shard : shards_) {
     auto done = scan(shard, {&queue::key::leaving_family, 1}, [&](std::string_view key, std::string_view value) {
       return visit_leaving(shard, key, value, each);
@@ -60,16 +112,25 @@ result<void> tenant_copy::visit(const visitor& each) const {
   return {};
 }
 
+result<void> tenant_copy::visit_settings(shard_id shard, const queue_ref& name, const queue::queue_record& record,
+                                         const visitor& each) const {
+  const auto latest = layouts_.find(name.queue);
+  const bool is_partitioned = latest != layouts_.end() && latest->second.is_live();
+  const bool has_original = is_partitioned ? latest->second.shard == shard : record.partition.index == 0;
+  if (!has_original || !record.has_settings()) return {};
+  queue::settings settings;
+  settings.rules = record.rules;
+  const auto more = get(shard, queue::key::more_settings(name));
+  if (!more) return more.error();
+  if (*more && !queue::decode_more(**more, settings)) return undecodable(shard);
+  return each.settings(name, std::move(settings));
+}
+
 result<void> tenant_copy::visit_queue(shard_id shard, const queue_ref& name, const queue::queue_record& record,
                                       const visitor& each) const {
-  if (record.has_settings()) {
-    queue::settings settings;
-    settings.rules = record.rules;
-    const auto more = get(shard, queue::key::more_settings(name));
-    if (!more) return more.error();
-    if (*more && !queue::decode_more(**more, settings)) return undecodable(shard);
-    if (auto done = each.settings(name, std::move(settings)); !done) return done;
-  }
+  // The queue was deleted, and this partition had not been told yet.
+  if (record.partition.index != 0 && partitions_of(name.queue).empty()) return {};
+  each.partition(record.partition.index);
   const auto messages = queue::key::message(record.number, {}).substr(0, queue::key::kind_bytes);
   const bool moves_expired = record.rules.dead_letter && record.rules.dead_letter->expired;
   return scan(shard, messages, [&](std::string_view key, std::string_view value) -> result<void> {

@@ -2,10 +2,14 @@
 //
 // Messages are sent as numbered arrivals from shard 0, which never moves messages itself. A shard ignores a number that
 // it has seen, so a restore that is repeated with the same `life` continues where it stopped, and duplicates nothing.
+//
+// A partitioned queue gets a new layout, because the running cluster may have other shards, or the queue may exist
+// there already. Messages are placed by that layout.
 #pragma once
 
 #include "cluster/backup/cluster_access.hpp"
 #include "cluster/backup/read.hpp"
+#include "cluster/base/limits.hpp"
 
 namespace burrow::backup {
 
@@ -14,7 +18,8 @@ struct tenant_restore_options {
   placement::routing routing; ///< of the running cluster
   /// Higher than that of any earlier restore into this cluster, unless this continues the latest one.
   std::uint64_t life = 1;
-  bool restarts_ttl = false; ///< each message gets its whole ttl again, from now
+  bool restarts_ttl = false;                           ///< each message gets its whole ttl again, from now
+  std::size_t partitions_max = limits::partitions_max; ///< a queue that had more partitions gets this many
 };
 
 struct tenant_restore_counts {

@@ -74,7 +74,8 @@ result<std::map<tenant_id, tenant_census>> take_census(target& from, const manif
     const auto count = [&](std::string_view key, std::string_view value) {
       if (queue_index::is_queue(key)) {
         queues.add(key, value);
-        ++tenants[queue::key::queue_of(key).tenant].queues;
+        if (queue::decode_queue(value).value_or(queue::queue_record{}).is_counted())
+          ++tenants[queue::key::queue_of(key).tenant].queues;
       }
       const auto* const owner = queues.owner_of(key);
       if (const auto stored = owner != nullptr ? message_in(owner->retention, key, value) : std::nullopt) {

@@ -129,11 +129,9 @@ result<nlohmann::ordered_json> cluster_backups::run_restore(leased_job& work, ba
     if (o_.store->space().free >= o_.values.disk_low) return {};
     return error{errc::no_space, "this node's disk is nearly full; free some space, then repeat the command"};
   };
-  const backup::tenant_restore_options options{request.tenant,
-                                               request.as,
-                                               {o_.identity.shards, o_.identity.shards_per_tenant},
-                                               record->life,
-                                               request.restarts_ttl};
+  const backup::tenant_restore_options options{
+      request.tenant, request.as,           {o_.identity.shards, o_.identity.shards_per_tenant},
+      record->life,   request.restarts_ttl, o_.values.partitions};
   const auto counts = [&]() -> result<backup::tenant_restore_counts> {
     rocks_options staging;
     staging.directory = staging_directory();

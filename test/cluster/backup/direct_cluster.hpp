@@ -72,7 +72,10 @@ class direct_cluster final : public backup::cluster_access {
     run(placement::shard_of(from, routing), {from, {}, command});
   }
   std::pair<queue::answer, std::vector<shared_bytes>> ask(const queue::query& query) {
-    return nodes_[placement::shard_of(query.queue, routing).value].replica.ask(query);
+    return ask_on(placement::shard_of(query.queue, routing), query);
+  }
+  std::pair<queue::answer, std::vector<shared_bytes>> ask_on(shard_id shard, const queue::query& query) {
+    return nodes_[shard.value].replica.ask(query);
   }
   std::vector<std::string> bodies_in(const queue_ref& name, bool with_hidden = true) {
     queue::list_messages list;
