@@ -18,7 +18,7 @@ spec:
         # the queue for one scrape interval, hence the max. An empty queue may have no series, so the result is 0 as
         # long as some node reports queues.
         query: >-
-          sum(max by (state) (burrow_queue_messages{account="shop",queue="orders",state=~"visible|claimed"}))
+          sum(max by (state, partition) (burrow_queue_messages{account="shop",queue="orders",state=~"visible|claimed"}))
           or 0 * max(burrow_queue_sample_age_seconds)
         # If Prometheus cannot scrape Burrow, keep the current number of workers.
         ignoreNullValues: "false"

@@ -273,7 +273,9 @@ groups:
 
       - alert: BurrowQueueHasNoConsumer
         expr: |
-          max by (cluster, account, queue) (burrow_queue_messages{state="visible"}) > 0
+          sum by (cluster, account, queue) (
+            max by (cluster, account, queue, partition) (burrow_queue_messages{state="visible"})
+          ) > 0
           and queue:burrow_queue_consumed:max == 0
           and queue:burrow_queue_dead_letters:max == 0
         for: 15m

@@ -281,6 +281,23 @@ tests:
               summary: shop/orders has 161 messages and no consumer.
               runbook_url: alerts.md#burrowqueuehasnoconsumer
 
+  - name: the partitions of a queue add up, and one that two nodes report counts once
+    interval: 1m
+    input_series:
+      - {series: 'burrow_queue_messages{instance="n1", account="a", queue="q", partition="0", state="visible"}', values: '3x20'}
+      - {series: 'burrow_queue_messages{instance="n1", account="a", queue="q", partition="1", state="visible"}', values: '4x20'}
+      - {series: 'burrow_queue_messages{instance="n2", account="a", queue="q", partition="1", state="visible"}', values: '4x20'}
+      - {series: 'burrow_queue_messages{instance="n1", account="a", queue="q", partition="0", state="claimed"}', values: '0x20'}
+      - {series: 'burrow_queue_dead_letters{instance="n1", account="a", queue="q", partition="0"}', values: '0x20'}
+    alert_rule_test:
+      - eval_time: 16m
+        alertname: BurrowQueueHasNoConsumer
+        exp_alerts:
+          - exp_labels: {severity: warning, account: a, queue: q}
+            exp_annotations:
+              summary: a/q has 7 messages and no consumer.
+              runbook_url: alerts.md#burrowqueuehasnoconsumer
+
   - name: consumers are too slow
     interval: 1m
     input_series:

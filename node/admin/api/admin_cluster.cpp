@@ -5,7 +5,7 @@
 #include "node/admin/api/admin_request.hpp"
 #include "node/admin/common/admin_json.hpp"
 #include "node/admin/common/cluster_names.hpp"
-#include "node/admin/common/shard_questions.hpp"
+#include "node/admin/common/queue_partitions.hpp"
 #include "node/admin/common/zone_views.hpp"
 #include "node/base/text.hpp"
 
@@ -66,6 +66,16 @@ json shard_json(const placement::cluster_view& view, std::size_t i) {
   out["state"] = !led ? "no leader" : problem ? "warn" : "ok";
   add_leader_zone(out, view, {static_cast<std::uint16_t>(i)});
   return out;
+}
+
+/// Returns the home alone while it has no leader, because the operator then needs to see exactly that shard.
+std::vector<shard_id> shards_of_queue(const admin_context& admin, const placement::cluster_view& view,
+                                      const queue_ref& name) {
+  const placement::routing routing{admin.facts.identity.shards, admin.facts.identity.shards_per_tenant};
+  const auto home = placement::shard_of(name, routing);
+  const bool is_led = std::ranges::count(view.shards, home, &placement::shard_seen::shard) > 0;
+  auto partitions = is_led ? ask_partitions(admin.system, admin.reach(), routing, name) : std::nullopt;
+  return partitions ? std::move(partitions->shards) : std::vector<shard_id>{home};
 }
 
 /// Whether an event is about it: as a word of its own, so that n1 is not n12; in any case of letters.
@@ -160,10 +170,13 @@ http_response serve_shards(admin_context& admin, const admin_request& request) {
   const queue_ref only{query_value(request.query, "account"), query_value(request.query, "queue")};
   if (only.tenant.empty() != only.queue.empty())
     return admin_error(request, problem_type::malformed, "Give both \"account\" and \"queue\", or neither.");
-  const auto home = placement::shard_of(only, {admin.facts.identity.shards, admin.facts.identity.shards_per_tenant});
   json list = json::array();
-  for (std::size_t i = 0; i < seen->view.map.shards.size(); ++i)
-    if (only.queue.empty() || i == home.value) list.push_back(shard_json(seen->view, i));
+  if (only.queue.empty()) {
+    for (std::size_t i = 0; i < seen->view.map.shards.size(); ++i) list.push_back(shard_json(seen->view, i));
+  } else {
+    for (const auto shard : shards_of_queue(admin, seen->view, only))
+      if (shard.value < seen->view.map.shards.size()) list.push_back(shard_json(seen->view, shard.value));
+  }
   return json_response(200, {{"epoch", seen->view.map.epoch}, {"complete", seen->whole}, {"shards", list}});
 }
 

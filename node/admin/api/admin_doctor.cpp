@@ -12,6 +12,7 @@
 #include "node/admin/identity/key_secrets.hpp"
 #include "node/admin/doctor/identity_doctor.hpp"
 #include "node/admin/doctor/keystone_doctor.hpp"
+#include "node/admin/doctor/partition_doctor.hpp"
 #include "node/admin/doctor/upgrade_doctor.hpp"
 #include "node/admin/doctor/zone_doctor.hpp"
 #include "node/base/node_process.hpp"
@@ -69,6 +70,17 @@ std::vector<finding> tenants_missing(const admin_context& admin) {
     after = page.next;
   } while (!after.empty() && accounts.size() < accounts_max);
   return admin.facts.identities->read([&](const auto& all) { return without_tenant(all, accounts); });
+}
+
+/// Skipped while something is bad: the survey would wait for shards that do not respond, and delay that report.
+void add_partition_findings(const admin_context& admin, std::vector<finding>& findings) {
+  if (std::ranges::count(findings, severity::bad, &finding::how) > 0) return;
+  const auto seen = admin.queues->latest_survey();
+  if (!seen) return;
+  std::vector<partitioned_queue> queues;
+  for (const auto& one : *seen->queues)
+    if (one.partitions > 1) queues.push_back({one.ref(), one.partitions, one.keyed});
+  std::ranges::move(diagnose_partitions(queues), std::back_inserter(findings));
 }
 
 } // namespace
@@ -134,7 +146,10 @@ http_response serve_doctor(admin_context& admin, const admin_request& request) {
   std::ranges::move(secrets_readable(*admin.facts.identities), std::back_inserter(ending));
   for (auto& one : tenants_missing(admin)) ending.push_back(std::move(one));
   std::ranges::move(admin.facts.identities->read(diagnose_identity_space), std::back_inserter(ending));
-  if (!admin.facts.placement) own->insert(own->end(), ending.begin(), ending.end());
+  if (!admin.facts.placement) {
+    own->insert(own->end(), ending.begin(), ending.end());
+    add_partition_findings(admin, *own);
+  }
   if (!admin.facts.placement || is_own) return json_response(200, to_json(*own));
   const auto seen = admin.cluster();
   if (!seen) return actors_timed_out(request);
@@ -167,6 +182,7 @@ http_response serve_doctor(admin_context& admin, const admin_request& request) {
     auto all = diagnose_cluster(facts);
     std::ranges::move(diagnose_cluster_size(facts.view), std::back_inserter(all));
     all.insert(all.end(), ending.begin(), ending.end());
+    add_partition_findings(admin, all);
     return json_response(200, to_json(all));
   }
   if (!facts.reports.back().answered)

@@ -106,7 +106,7 @@ const admin_route admin_route_table[] = {
     {.method = get, .path = "/admin/v1/shards", .handler = serve_shards, .id = "shards",
      .need = right::operate,
      .summary = "List shards with their leader, term, voters and the lag of each replica",
-     .parameters = {{"account", any_string, "With `queue`, return only the shard of that queue"},
+     .parameters = {{"account", any_string, "With `queue`, return only the shards of that queue, its home first"},
                     {"queue", any_string, "The queue need not exist"}},
      .success = {200, "Shards", "Shards, sorted by number; the first is the metadata shard"},
      .problems = {malformed, overloaded}},
@@ -187,7 +187,7 @@ const admin_route admin_route_table[] = {
          {"id", any_string, "Only ids with this prefix"},
          {"order", R"({"enum": ["oldest", "newest"]})", "Which messages come first. Default: oldest"},
          {"limit", R"({"type": "integer", "minimum": 1, "maximum": 200})", "Default: 50"},
-         {"after", any_count, "Continue from this position: `next` of the previous page"}},
+         {"after", any_string, "Continue from this position: `next` of the previous page"}},
      .success = {200, "Messages", "Messages in order; none is claimed or changed"},
      .problems = {malformed, queue_not_found, no_leader}},
 

@@ -7,20 +7,20 @@ namespace burrow {
 namespace {
 
 void add_queue_series(metric_page& page, const queue_figures& figures, instant now) {
-  const std::string_view account = figures.name.tenant, name = figures.name.queue;
+  const std::string_view account = figures.name.tenant, name = figures.name.queue, partition = figures.partition;
   const auto& counts = figures.counts;
-  page.add("burrow_queue_messages", counts.visible, {account, name, "visible"});
-  page.add("burrow_queue_messages", counts.delayed, {account, name, "delayed"});
-  page.add("burrow_queue_messages", counts.claimed, {account, name, "claimed"});
-  page.add("burrow_queue_bytes", counts.bytes, {account, name});
+  page.add("burrow_queue_messages", counts.visible, {account, name, partition, "visible"});
+  page.add("burrow_queue_messages", counts.delayed, {account, name, partition, "delayed"});
+  page.add("burrow_queue_messages", counts.claimed, {account, name, partition, "claimed"});
+  page.add("burrow_queue_bytes", counts.bytes, {account, name, partition});
   if (!figures.has_details) return;
   const auto age_ms = figures.oldest_visible == no_instant ? 0 : now.ms - figures.oldest_visible.ms;
   page.add("burrow_queue_oldest_visible_age_seconds", std::max(0.0, static_cast<double>(age_ms) / 1000),
-           {account, name});
-  page.add("burrow_queue_dead_letters", figures.holds_dead_letters ? counts.messages() : 0, {account, name});
-  page.add("burrow_queue_last_minute_messages", figures.minute.inserted, {account, name, "inserted"});
-  page.add("burrow_queue_last_minute_messages", figures.minute.claimed, {account, name, "claimed"});
-  page.add("burrow_queue_last_minute_messages", figures.minute.deleted, {account, name, "deleted"});
+           {account, name, partition});
+  page.add("burrow_queue_dead_letters", figures.holds_dead_letters ? counts.messages() : 0, {account, name, partition});
+  page.add("burrow_queue_last_minute_messages", figures.minute.inserted, {account, name, partition, "inserted"});
+  page.add("burrow_queue_last_minute_messages", figures.minute.claimed, {account, name, partition, "claimed"});
+  page.add("burrow_queue_last_minute_messages", figures.minute.deleted, {account, name, partition, "deleted"});
 }
 
 void add_account_series(metric_page& page, std::string_view account, const stored_counts& counts) {
@@ -34,8 +34,8 @@ void add_account_series(metric_page& page, std::string_view account, const store
 } // namespace
 
 stored_counts stored_counts::of(const queue::queue_summary& summary) {
-  stored_counts out{summary.visible, summary.delayed, summary.claimed, summary.bytes, 0};
-  out.queues = out.messages() > 0 ? 1 : 0;
+  stored_counts out{summary.visible, summary.delayed, summary.claimed, summary.bytes, 0, 0};
+  (summary.partition == 0 ? out.queues : out.partitions) = out.messages() > 0 ? 1 : 0;
   return out;
 }
 
@@ -45,6 +45,7 @@ stored_counts& stored_counts::operator+=(const stored_counts& more) {
   claimed += more.claimed;
   bytes += more.bytes;
   queues += more.queues;
+  partitions += more.partitions;
   return *this;
 }
 
@@ -53,7 +54,7 @@ void select_queues(std::vector<queue_figures*>& queues, std::size_t most) {
   // Equal depths are ordered by name, so the selection is the same in every scrape.
   std::ranges::sort(queues, [](const queue_figures* a, const queue_figures* b) {
     if (a->counts.messages() != b->counts.messages()) return a->counts.messages() > b->counts.messages();
-    return a->name < b->name;
+    return std::tie(a->name, a->shard) < std::tie(b->name, b->shard);
   });
   std::map<std::string_view, std::size_t> seen;
   std::vector<std::tuple<bool, std::size_t, std::size_t>> order; // is empty, rank in its account, position
@@ -89,11 +90,11 @@ void add_queue_metrics(metric_page& page, const queue_sample& sample, const std:
     if (!led.contains(shard)) continue;
     for (const auto& one : figures.queues) {
       add_queue_series(page, one, now);
-      shown_queues += one.counts.queues;
+      shown_queues += one.counts.queues + one.counts.partitions;
     }
     for (const auto& [account, counts] : figures.accounts) {
       accounts[account] += counts;
-      all_queues += counts.queues;
+      all_queues += counts.queues + counts.partitions;
     }
   }
   for (const auto& [account, counts] : accounts) add_account_series(page, account, counts);

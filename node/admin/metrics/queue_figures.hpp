@@ -13,7 +13,8 @@ namespace burrow {
 
 struct stored_counts {
   std::uint64_t visible = 0, delayed = 0, claimed = 0, bytes = 0;
-  std::uint64_t queues = 0; ///< those that have messages
+  std::uint64_t queues = 0;     ///< those that have messages
+  std::uint64_t partitions = 0; ///< the same for partitions other than the first, which are not in `queues`
 
   [[nodiscard]] static stored_counts of(const queue::queue_summary& summary);
   [[nodiscard]] std::uint64_t messages() const { return visible + delayed + claimed; }
@@ -23,6 +24,7 @@ struct stored_counts {
 struct queue_figures {
   queue_ref name;
   shard_id shard{};
+  std::string partition{}; ///< the value of that label; empty unless the queue has several
   stored_counts counts{};
   duration last_used{0}; ///< when it last had messages, by the steady clock
   // A listing does not include these, so they are read only for the queues that get series.

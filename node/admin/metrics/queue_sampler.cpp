@@ -34,7 +34,7 @@ void keep_emptied_queues(std::vector<queue_figures>& listed, const std::vector<q
   }
   for (const auto& one : before)
     if (!names.contains(one.name) && now < one.last_used + empty_queue_kept)
-      listed.push_back({.name = one.name, .shard = one.shard, .last_used = one.last_used});
+      listed.push_back({.name = one.name, .shard = one.shard, .partition = one.partition, .last_used = one.last_used});
 }
 
 void reuse_details(queue_figures& figures, const std::vector<queue_figures>& before) {
@@ -67,8 +67,10 @@ void take_listed_page(const shard_question& asked, const queue::answer& page, sh
   const auto& account = asked.what.queue.tenant;
   auto& total = into.accounts[account];
   for (const auto& summary : queues->items) {
-    into.queues.push_back(
-        {.name = {account, summary.name}, .shard = asked.shard, .counts = stored_counts::of(summary)});
+    into.queues.push_back({.name = {account, summary.name},
+                           .shard = asked.shard,
+                           .partition = summary.partitions > 1 ? std::to_string(summary.partition) : "",
+                           .counts = stored_counts::of(summary)});
     total += into.queues.back().counts;
   }
   if (queues->more) next.push_back(queues_page(asked.shard, account, queues->items.back().name));
@@ -113,9 +115,9 @@ void queue_sampler::read_details(const std::vector<queue_figures*>& queues) cons
   std::vector<queue_figures*> subjects;
   for (auto* const one : queues) {
     if (one->has_details) continue;
-    queries.push_back({one->shard, {one->name, queue::queue_stats{}}});
+    queries.push_back({one->shard, {one->name, queue::queue_stats{}, queue::any_revision}});
     // The settings that name a dead-letter queue belong to its sources, which other nodes may lead.
-    if (one->counts.messages() > 0) queries.push_back({one->shard, {one->name, oldest}});
+    if (one->counts.messages() > 0) queries.push_back({one->shard, {one->name, oldest, queue::any_revision}});
     subjects.resize(queries.size(), one);
   }
   ask_all(system_, shards_, queries, [&](std::size_t i, answer_effect& reply) {

@@ -49,6 +49,7 @@ struct dead_group {
   std::size_t count = 0;
   instant first, last;
   json sample;
+  shard_id sample_shard;
   json ids = json::array();
 };
 
@@ -68,47 +69,34 @@ void put_preview(json& into, std::string_view body) {
   into["preview_encoding"] = "base64";
 }
 
-std::optional<message_views::walked> message_views::walk(const queue_ref& queue, place after, const messages_seen& see,
-                                                         bool newest_first,
+std::optional<message_views::walked> message_views::walk(const queue_partitions& partitions, const read_position& after,
+                                                         const messages_seen& see, bool newest_first,
                                                          const std::vector<std::string>& patterns) const {
-  walked out;
-  out.last = after;
-  const auto shard = placement::shard_of(queue, routing_);
-  for (bool wanted = true; wanted && out.looked_at < looked_at_max;) {
-    queue::list_messages page;
-    page.match_hidden = true;
-    page.lifo = newest_first;
-    page.limit = limits::list_items_max;
-    if (out.last.value > 0) page.from.after = out.last;
-    auto found = ask_one<queue::messages_answer>(system_, shards_, {shard, {queue, std::move(page)}});
-    if (!found) return std::nullopt;
-    out.exists = out.exists || found->queue_exists;
-    out.more = found->more;
-    for (auto& m : found->items) {
-      if (m.dead_letter && !identity::matches(patterns, m.dead_letter->queue)) m.dead_letter.reset();
-      wanted = see(m, found->now);
-      if (!wanted) {
-        out.more = true;
-        break;
-      }
-      ++out.looked_at;
-      out.last = m.place;
-    }
-    if (!found->more || found->items.empty()) break;
+  message_reader reader(system_, shards_, partitions, after, newest_first);
+  std::size_t looked_at = 0;
+  for (; looked_at < looked_at_max; ++looked_at) {
+    const auto next = reader.peek();
+    if (!next) return std::nullopt;
+    const auto& item = *next;
+    if (!item) break;
+    auto& m = *item->message;
+    if (m.dead_letter && !identity::matches(patterns, m.dead_letter->queue)) m.dead_letter.reset();
+    if (!see(m, item->now, partitions.shards[item->partition])) break;
+    reader.pop(item->partition);
   }
-  return out;
+  return walked{looked_at, reader.position(), reader.has_more(), reader.queue_exists()};
 }
 
-void message_views::add_previews(std::vector<std::pair<queue_ref, json*>>& list, bool shown) const {
+void message_views::add_previews(const std::vector<previewed>& list, bool shown) const {
   std::vector<shard_question> ask;
   std::vector<json*> into;
   std::size_t bytes = 0;
-  for (auto& [queue, one] : list) {
+  for (const auto& [queue, shard, one] : list) {
     (*one)["preview"] = json();
     const auto size = one->value("size", std::size_t{0});
     if (!shown || size > previewed_body_max || bytes + size > previewed_bytes_max) continue;
     bytes += size;
-    ask.push_back({placement::shard_of(queue, routing_), {queue, queue::get_message{one->value("id", "")}}, true});
+    ask.push_back({shard, {queue, queue::get_message{one->value("id", "")}, queue::any_revision}, true});
     into.push_back(one);
   }
   // One that went meanwhile stays without.
@@ -120,30 +108,35 @@ void message_views::add_previews(std::vector<std::pair<queue_ref, json*>>& list,
 }
 
 result<json> message_views::messages(const message_choice& what) const {
-  std::vector<json> found;
+  const auto partitions = ask_partitions(system_, shards_, routing_, what.queue);
+  if (!partitions) return errc::not_leader;
+  std::vector<std::pair<shard_id, json>> found;
   const auto seen = walk(
-      what.queue, what.after,
-      [&](const queue::message& m, instant now) {
+      *partitions, what.after,
+      [&](const queue::message& m, instant now, shard_id shard) {
         const bool wanted = (what.state.empty() || state_of(m, now) == what.state) && m.shown_id().starts_with(what.id);
         if (wanted && found.size() == what.limit) return false;
-        if (wanted) found.push_back(message_json(m, now));
+        if (wanted) found.emplace_back(shard, message_json(m, now));
         return true;
       },
       what.newest_first, what.patterns);
   if (!seen) return errc::not_leader;
-  if (!seen->exists && what.after.value == 0) return errc::queue_not_found;
-  std::vector<std::pair<queue_ref, json*>> shown;
-  for (auto& one : found) shown.emplace_back(what.queue, &one);
+  const bool is_first_page = std::ranges::all_of(what.after, [](place at) { return at.value == 0; });
+  if (!seen->exists && is_first_page) return errc::queue_not_found;
+  std::vector<previewed> shown;
+  shown.reserve(found.size());
+  for (auto& one : found) shown.push_back({what.queue, one.first, &one.second});
   add_previews(shown, what.previews);
   json list = json::array();
-  for (auto& one : found) list.push_back(std::move(one));
+  for (auto& one : found) list.push_back(std::move(one.second));
   return json{{"messages", std::move(list)},
               {"looked_at", seen->looked_at},
-              {"next", seen->more ? json(std::to_string(seen->last.value)) : json()}};
+              {"next", seen->more ? json(text_of_position(seen->last)) : json()}};
 }
 
-std::optional<message_views::line_before>
-message_views::look_before(const queue_ref& queue, const queue::message& which, const queue::queue_rules& rules) const {
+std::optional<message_views::line_before> message_views::look_before(const queue_partitions& partition,
+                                                                     const queue::message& which,
+                                                                     const queue::queue_rules& rules) const {
   const bool lifo = rules.lifo.value_or(false), by_priority = rules.priority_max() > 0;
   const auto mode = rules.grouping();
   // Whatever follows is taken later, but where groups take turns.
@@ -153,7 +146,7 @@ message_views::look_before(const queue_ref& queue, const queue::message& which, 
   std::set<std::string> held; // groups that give nothing now
   std::uint64_t in_flight = 0;
   bool reached = false;
-  const auto seen = walk(queue, {}, [&](const queue::message& m, instant now) {
+  const auto seen = walk(partition, {}, [&](const queue::message& m, instant now, shard_id) {
     reached = reached || m.place == which.place;
     if (reached && by_place) return false;
     const auto& its_group = m.attributes.group;
@@ -182,16 +175,39 @@ message_views::look_before(const queue_ref& queue, const queue::message& which, 
   return out;
 }
 
+result<message_views::located_message> message_views::locate(const queue_partitions& partitions,
+                                                             const std::string& id) const {
+  std::vector<shard_question> ask;
+  for (std::size_t partition = 0; partition < partitions.size(); ++partition) {
+    ask.push_back(partitions.query(partition, queue::get_message{id}));
+    ask.push_back(partitions.query(partition, queue::queue_stats{}));
+  }
+  std::vector<queue::message_answer> found(partitions.size());
+  std::vector<std::uint64_t> claimed(partitions.size());
+  queue::activity minute;
+  const bool answered = ask_all(system_, shards_, ask, [&](std::size_t i, answer_effect& reply) {
+    if (auto* const one = std::get_if<queue::message_answer>(&*reply.outcome)) found[i / 2] = std::move(*one);
+    if (const auto* const stats = std::get_if<queue::stats_answer>(&*reply.outcome)) {
+      claimed[i / 2] = stats->summary.claimed;
+      minute += stats->last_minute;
+    }
+  });
+  if (!answered) return errc::not_leader;
+  for (std::size_t i = 0; i < found.size(); ++i)
+    if (auto& item = found[i].item)
+      return located_message{std::move(*item), found[i].now, partitions.shards[i], claimed[i], minute};
+  return std::ranges::any_of(found, &queue::message_answer::queue_exists) ? errc::message_not_found
+                                                                          : errc::queue_not_found;
+}
+
 result<json> message_views::why(const message_question& what) const {
-  const auto shard = placement::shard_of(what.queue, routing_);
-  const auto found =
-      ask_one<queue::message_answer>(system_, shards_, {shard, {what.queue, queue::get_message{what.id}}});
-  const auto stats = ask_one<queue::stats_answer>(system_, shards_, {shard, {what.queue, queue::queue_stats{}}});
-  const auto set = ask_one<queue::settings_answer>(system_, shards_, {shard, {what.queue, queue::get_settings{}}});
-  if (!found || !stats || !set) return errc::not_leader;
-  if (!found->queue_exists) return errc::queue_not_found;
-  if (!found->item) return errc::message_not_found;
-  const auto& m = *found->item;
+  const auto partitions = ask_partitions(system_, shards_, routing_, what.queue);
+  if (!partitions) return errc::not_leader;
+  const auto found = locate(*partitions, what.id);
+  if (!found) return found.error();
+  const auto set = ask_one<queue::settings_answer>(system_, shards_, partitions->query(0, queue::get_settings{}));
+  if (!set) return errc::not_leader;
+  const auto& m = found->message;
   const auto& rules = set->value.rules;
   const auto state = state_of(m, found->now);
   json reasons = json::array();
@@ -199,13 +215,13 @@ result<json> message_views::why(const message_question& what) const {
   if (state == "delayed") reasons.push_back(reason_json("delayed", time_or_null(m.hidden_until)));
   if (rules.pause_take.value_or(false)) reasons.push_back(reason_json("taking_paused"));
   const auto most = rules.max_claimed.value_or(what.claimed_max);
-  if (most > 0 && stats->summary.claimed >= most) reasons.push_back(reason_json("claimed_max", {}, most));
-  if (stats->last_minute.claimed + stats->last_minute.deleted == 0) reasons.push_back(reason_json("nobody_takes"));
+  if (most > 0 && found->claimed * partitions->size() >= most) reasons.push_back(reason_json("claimed_max", {}, most));
+  if (found->minute.claimed + found->minute.deleted == 0) reasons.push_back(reason_json("nobody_takes"));
   bool exact = true;
   if (state == "visible") {
-    const auto before = look_before(what.queue, m, rules);
+    const auto before = look_before({what.queue, {found->shard}}, m, rules);
     if (!before) return errc::not_leader;
-    exact = before->exact;
+    exact = before->exact && partitions->size() == 1; // other partitions take turns with this one
     if (const auto& first = before->holds) {
       reasons.insert(reasons.begin(), reason_json(first->claimed ? "group_claimed" : "group_delayed",
                                                   time_or_null(first->hidden_until)));
@@ -217,7 +233,7 @@ result<json> message_views::why(const message_question& what) const {
   return json{{"state", state},
               {"reasons", std::move(reasons)},
               {"exact", exact},
-              {"taken_per_second", static_cast<double>(stats->last_minute.claimed) / 60}};
+              {"taken_per_second", static_cast<double>(found->minute.claimed) / 60}};
 }
 
 result<json> message_views::claims(const queue_ref& queue) const {
@@ -226,10 +242,12 @@ result<json> message_views::claims(const queue_ref& queue) const {
     instant first, last; // when the first and the last of them come back
     claim_id id;
   };
-  std::map<claim_id, claim> found;
-  const auto seen = walk(queue, {}, [&](const queue::message& m, instant now) {
+  const auto partitions = ask_partitions(system_, shards_, routing_, queue);
+  if (!partitions) return errc::not_leader;
+  std::map<std::pair<shard_id, claim_id>, claim> found;
+  const auto seen = walk(*partitions, {}, [&](const queue::message& m, instant now, shard_id shard) {
     if (!m.claimed || m.is_visible(now)) return true;
-    auto& one = found[m.claim];
+    auto& one = found[{shard, m.claim}];
     one.first = one.messages == 0 ? m.hidden_until : std::min(one.first, m.hidden_until);
     one.last = std::max(one.last, m.hidden_until);
     ++one.messages;
@@ -240,7 +258,7 @@ result<json> message_views::claims(const queue_ref& queue) const {
   std::vector<claim> all;
   for (const auto& [id, one] : found) {
     all.push_back(one);
-    all.back().id = id;
+    all.back().id = id.second;
   }
   std::ranges::sort(all, {}, &claim::first);
   json list = json::array();
@@ -271,7 +289,7 @@ json message_views::dead(const survey& all, const dead_letter_choice& what) cons
       complete = false;
       break;
     }
-    const auto add = [&](const queue::message& m, instant now) {
+    const auto add = [&](const queue::message& m, instant now, shard_id shard) {
       const auto from = m.dead_letter.value_or(queue::dead_letter_origin{});
       if ((!what.from.empty() && from.queue != what.from) || (!what.reason.empty() && from.reason != what.reason))
         return true;
@@ -280,18 +298,21 @@ json message_views::dead(const survey& all, const dead_letter_choice& what) cons
       if (group.count++ == 0) {
         group.first = group.last = at;
         group.sample = message_json(m, now);
+        group.sample_shard = shard;
       }
       group.first = std::min(group.first, at);
       group.last = std::max(group.last, at);
       if (what.with_ids && group.ids.size() < limits::redrive_ids_max) group.ids.push_back(m.shown_id());
       return true;
     };
-    const auto seen = walk(queue, {}, add, false, what.patterns);
+    const auto partitions = ask_partitions(system_, shards_, routing_, queue);
+    const auto seen = partitions ? walk(*partitions, {}, add, false, what.patterns) : std::nullopt;
     complete = complete && seen && !seen->more;
     if (seen) looked_at += seen->looked_at;
   }
-  std::vector<std::pair<queue_ref, json*>> samples;
-  for (auto& [key, group] : groups) samples.emplace_back(std::get<0>(key), &group.sample);
+  std::vector<previewed> samples;
+  samples.reserve(groups.size());
+  for (auto& [key, group] : groups) samples.push_back({std::get<0>(key), group.sample_shard, &group.sample});
   add_previews(samples, what.previews);
   json list = json::array();
   for (auto& [key, group] : groups) {

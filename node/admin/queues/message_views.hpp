@@ -4,6 +4,7 @@
 
 #include "cluster/base/limits.hpp"
 #include "cluster/placement/route.hpp"
+#include "node/admin/queues/message_reader.hpp"
 #include "node/admin/queues/queue_survey.hpp"
 
 #include <nlohmann/json.hpp>
@@ -18,7 +19,7 @@ struct message_choice {
   std::string state; ///< visible, delayed or claimed; empty: all
   std::string id;    ///< the begin of a shown id
   std::size_t limit = 50;
-  place after; ///< only those behind it
+  read_position after; ///< only those behind it
   bool newest_first = false, previews = true;
   std::vector<std::string> patterns{}; ///< of the viewer's key: origins outside them are not shown
 };
@@ -60,15 +61,15 @@ class message_views {
   [[nodiscard]] nlohmann::ordered_json dead(const survey& all, const dead_letter_choice& what) const;
 
  private:
-  using messages_seen = std::function<bool(const queue::message&, instant now)>;
+  using messages_seen = std::function<bool(const queue::message&, instant now, shard_id)>;
   /// Shows messages in order until `see` says no, at most looked_at_max of them. Nothing: the shard did not answer.
   struct walked {
     std::size_t looked_at = 0;
-    place last;
+    read_position last;
     bool more = false, exists = false;
   };
-  [[nodiscard]] std::optional<walked> walk(const queue_ref& queue, place after, const messages_seen& see,
-                                           bool newest_first = false,
+  [[nodiscard]] std::optional<walked> walk(const queue_partitions& partitions, const read_position& after,
+                                           const messages_seen& see, bool newest_first = false,
                                            const std::vector<std::string>& patterns = {}) const;
   /// What stands between a visible message and the next worker.
   struct line_before {
@@ -77,10 +78,25 @@ class message_views {
     std::set<std::string> turns;         ///< other groups that take turns with its own
     std::optional<queue::message> holds; ///< hidden, and of its group, which gives nothing before that is over
   };
-  [[nodiscard]] std::optional<line_before> look_before(const queue_ref& queue, const queue::message& which,
+  [[nodiscard]] std::optional<line_before> look_before(const queue_partitions& partition, const queue::message& which,
                                                        const queue::queue_rules& rules) const;
-  /// Adds `preview` to each message of `list`, with the queue that it lies in; without `shown` it is null.
-  void add_previews(std::vector<std::pair<queue_ref, nlohmann::ordered_json*>>& list, bool shown) const;
+  /// A message, and the state of the partition that has it.
+  struct located_message {
+    queue::message message;
+    instant now;
+    shard_id shard;
+    std::uint64_t claimed = 0; ///< in its partition
+    queue::activity minute;    ///< of the whole queue
+  };
+  /// Errors: as why().
+  [[nodiscard]] result<located_message> locate(const queue_partitions& partitions, const std::string& id) const;
+  struct previewed {
+    queue_ref queue;
+    shard_id shard;
+    nlohmann::ordered_json* message;
+  };
+  /// Adds `preview` to each message of `list`; without `shown` it is null.
+  void add_previews(const std::vector<previewed>& list, bool shown) const;
 
   caf::actor_system& system_;
   const shard_reach& shards_;

@@ -161,7 +161,11 @@ queue_api::answer queue_api::messages(std::string_view query, const viewer& of) 
   what.id = read.text("id");
   what.newest_first = read.one_of("order", ages) == "newest";
   what.limit = read.number("limit", 50, 1, messages_page_max);
-  what.after = {read.number("after", 0, 0, ~std::uint64_t{0})};
+  const auto after = read.text("after");
+  if (auto position = parse_position(after))
+    what.after = std::move(*position);
+  else if (!after.empty())
+    read.wrong(fmt::format("after must be the value of next from the previous page, not {}.", one_line(after, 40)));
   what.previews = shows_bodies_to(of);
   if (of) what.patterns = of->queues;
   if (read.mistake()) return *read.mistake();

@@ -46,6 +46,8 @@ class queue_api {
 
   /// The sum over the queues that the viewer's patterns cover, from the latest survey.
   [[nodiscard]] usage_page usage_seen_by(const account_view& of);
+  /// Null if the first survey takes longer than a moment.
+  [[nodiscard]] std::shared_ptr<const survey> latest_survey() { return survey_.latest(); }
 
   struct order {
     const nlohmann::ordered_json& body;

@@ -67,6 +67,7 @@ json queue_json(const survey& all, const surveyed_queue& q) {
           {"per_second", rates_json(q.minute)},
           {"growth", std::round(growth_of(q) * 10) / 10},
           {"paused", {{"insert", q.insert_paused}, {"take", q.take_paused}}},
+          {"partitions", q.partitions},
           {"idle", is_in("idle", all, q)},
           {"dead_letter_queue", q.dead_letters.empty() ? json() : json(q.dead_letters)},
           {"dead", q.dead_letters.empty() ? json() : json(dead_letters_of(all, q))}};

@@ -1,8 +1,12 @@
 #include "node/admin/queues/queue_survey.hpp"
 
+#include "node/admin/tasks/layout_repair.hpp"
+
 #include <algorithm>
 #include <iterator>
+#include <span>
 #include <tuple>
+#include <utility>
 
 namespace burrow {
 namespace {
@@ -24,7 +28,37 @@ constexpr std::uint32_t queues_a_question = 200, tenants_a_question = 500;
 constexpr std::size_t looked_into_max = 4'000; ///< queues a survey
 
 auto name_of_queue(const surveyed_queue& q) { return std::tie(q.account, q.queue); }
-bool comes_first(const surveyed_queue& a, const surveyed_queue& b) { return name_of_queue(a) < name_of_queue(b); }
+bool comes_first(const surveyed_queue& a, const surveyed_queue& b) {
+  return std::tie(a.account, a.queue, a.shard) < std::tie(b.account, b.queue, b.shard);
+}
+bool is_partition(const surveyed_queue& q) { return q.partitions > 1; }
+
+const surveyed_queue* find_part(const queue_list& parts, const surveyed_queue& like) {
+  const auto found = std::ranges::lower_bound(parts, like, comes_first);
+  return found != parts.end() && !comes_first(like, *found) ? &*found : nullptr;
+}
+
+/// Calls `each` with the entries of one name after the other.
+template <class Visitor>
+void for_each_name(const queue_list& parts, Visitor each) {
+  for (auto first = parts.begin(); first != parts.end();) {
+    const auto is_other = [&](const surveyed_queue& q) { return name_of_queue(q) != name_of_queue(*first); };
+    const auto end = std::find_if(first, parts.end(), is_other);
+    each(std::span<const surveyed_queue>(first, end));
+    first = end;
+  }
+}
+
+void add_partition(surveyed_queue& sum, const surveyed_queue& part) {
+  sum.visible += part.visible;
+  sum.blocked += part.blocked;
+  sum.delayed += part.delayed;
+  sum.claimed += part.claimed;
+  sum.moving += part.moving;
+  sum.bytes += part.bytes;
+  sum.minute += part.minute;
+  if (part.oldest != no_instant && (sum.oldest == no_instant || part.oldest < sum.oldest)) sum.oldest = part.oldest;
+}
 
 bool is_active(const surveyed_queue& q) { return q.minute != queue::activity{}; }
 /// A list does not say whether it is paused, and where its dead letters go.
@@ -55,6 +89,10 @@ void take_counts(surveyed_queue& to, const queue::queue_summary& from) {
   to.moving = from.moving;
   to.bytes = from.bytes;
   to.has_settings = from.has_settings;
+  to.partition = from.partition;
+  to.partitions = from.partitions;
+  to.keyed = from.keyed;
+  to.layout_revision = from.layout_revision;
   if (from.has_settings) return;
   to.insert_paused = to.take_paused = false;
   to.dead_letters.clear();
@@ -71,6 +109,29 @@ void mark_dead_letter_queues(queue_list& all) {
   for (const auto& q : all)
     if (!q.dead_letters.empty()) named.insert({q.account, q.dead_letters});
   for (auto& q : all) q.keeps_dead_letters = !named.empty() && named.contains(q.ref());
+}
+
+queue_list join_partitions(const queue_list& parts) {
+  queue_list out;
+  for_each_name(parts, [&](std::span<const surveyed_queue> named) {
+    const auto& first = *std::ranges::min_element(named, {}, &surveyed_queue::partition);
+    out.push_back(first);
+    for (const auto& part : named)
+      if (&part != &first) add_partition(out.back(), part);
+  });
+  return out;
+}
+
+queue_list partitions_ahead_of_home(const queue_list& parts) {
+  queue_list out;
+  for_each_name(parts, [&](std::span<const surveyed_queue> named) {
+    const auto& latest = *std::ranges::max_element(named, {}, &surveyed_queue::layout_revision);
+    const auto is_current_home = [&](const surveyed_queue& q) {
+      return q.partition == 0 && q.layout_revision == latest.layout_revision;
+    };
+    if (is_partition(latest) && std::ranges::none_of(named, is_current_home)) out.push_back(latest);
+  });
+  return out;
 }
 
 const surveyed_queue* survey::find(const queue_ref& which) const {
@@ -127,12 +188,19 @@ void queue_survey::run(job& self) {
       history_.add(*made);
     else
       seen_.clear();
+    if (made && made->complete && (!before || made->parts != before->parts)) repair_layouts(*made, self);
     lock.lock();
     latest_ = std::move(made);
     ended_ = o_.clock().steady;
     took_ = ended_ - begin;
     self.add_progress(1);
   }
+}
+
+void queue_survey::repair_layouts(const survey& all, const job& self) {
+  if (all.parts == all.queues) return;
+  for (const auto& part : partitions_ahead_of_home(*all.parts))
+    if (!self.is_cancelled() && !repair_layout(system_, o_.shards, part.ref(), part.shard)) seen_.erase(part.shard);
 }
 
 /// Those that something was written to since they were listed, and all of which that cannot be told.
@@ -215,7 +283,17 @@ std::optional<bool> queue_survey::list_queues(const std::set<shard_id>& of, cons
   ask.clear();
   for (const auto& tenant : known)
     for (const auto shard : placement::shards_of(tenant, o_.routing))
-      if (of.contains(shard) && !all.asked.contains({tenant, shard})) ask.push_back(queues_of(tenant, shard));
+      if (of.contains(shard) && all.asked.emplace(tenant, shard).second) ask.push_back(queues_of(tenant, shard));
+  good = follow(std::move(ask), all, most) && good;
+  // A partition can be on any shard, and has rates even while it is empty.
+  std::set<tenant_id> wide;
+  for (const auto* const list : {&before, &std::as_const(all.queues)})
+    for (const auto& q : *list)
+      if (is_partition(q)) wide.insert(q.account);
+  ask.clear();
+  for (const auto& tenant : wide)
+    for (const auto shard : of)
+      if (!all.asked.contains({tenant, shard})) ask.push_back(queues_of(tenant, shard));
   good = follow(std::move(ask), all, most) && good;
   into = std::move(all.queues);
   return all.count <= most ? std::optional(good) : std::nullopt;
@@ -234,7 +312,7 @@ bool queue_survey::look_into(queue_list& queues, const std::vector<bool>& change
   std::vector<shard_question> ask;
   std::vector<std::size_t> about;
   const auto add = [&](std::size_t i, decltype(queue::query::what) what) {
-    ask.push_back({queues[i].shard, {queues[i].ref(), std::move(what)}});
+    ask.push_back({queues[i].shard, {queues[i].ref(), std::move(what), queue::any_revision}});
     about.push_back(i);
   };
   for (const auto i : chosen) {
@@ -268,10 +346,11 @@ std::shared_ptr<const survey> queue_survey::take(const survey& before, std::size
     out->calm = true;
     out->complete = before.complete;
     out->queues = before.queues;
+    out->parts = before.parts;
     return out;
   }
   queue_list all;
-  const auto whole = list_queues(listed, *before.queues, all, most);
+  const auto whole = list_queues(listed, *before.parts, all, most);
   if (!whole) return nullptr;
   out->complete = *whole;
   std::ranges::sort(all, comes_first);
@@ -279,13 +358,13 @@ std::shared_ptr<const survey> queue_survey::take(const survey& before, std::size
   const bool few = all.size() <= looked_into_max / 2;
   std::vector<bool> changed(all.size());
   for (std::size_t i = 0; i < all.size(); ++i) {
-    const auto* const then = before.find(all[i].ref());
+    const auto* const then = find_part(*before.parts, all[i]);
     const bool same = then == nullptr || keep_details(all[i], *then);
     changed[i] = !same || (few && all[i].has_settings);
   }
   // A shard that did not answer shows what it had.
   queue_list others;
-  for (const auto& q : *before.queues)
+  for (const auto& q : *before.parts)
     if (!listed.contains(q.shard) || (!out->complete && !std::ranges::binary_search(all, q, comes_first)))
       others.push_back(q);
   std::ranges::move(others, std::back_inserter(all));
@@ -295,7 +374,9 @@ std::shared_ptr<const survey> queue_survey::take(const survey& before, std::size
   std::ranges::sort(all, comes_first);
   mark_dead_letter_queues(all);
   out->calm = std::ranges::none_of(all, [](const auto& q) { return is_active(q) || has_unread_settings(q); });
-  out->queues = std::make_shared<queue_list>(std::move(all));
+  out->parts = std::make_shared<queue_list>(std::move(all));
+  const bool has_partitions = std::ranges::any_of(*out->parts, is_partition);
+  out->queues = has_partitions ? std::make_shared<const queue_list>(join_partitions(*out->parts)) : out->parts;
   return out;
 }
 

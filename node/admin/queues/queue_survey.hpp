@@ -29,8 +29,10 @@ struct surveyed_queue {
   queue::activity minute;    ///< in the last 60 s
   std::string dead_letters;  ///< the queue that they go to; empty = none
   bool has_settings = false, insert_paused = false, take_paused = false;
-  bool looked_into = false;        ///< its rates and settings were asked for
-  bool keeps_dead_letters = false; ///< of another queue: then nobody is missed who takes from it
+  bool looked_into = false;                              ///< its rates and settings were asked for
+  bool keeps_dead_letters = false;                       ///< of another queue: then nobody is missed who takes from it
+  std::uint8_t partition = 0, partitions = 1, keyed = 1; ///< as in queue::queue_summary
+  std::uint64_t layout_revision = 0;
 
   [[nodiscard]] std::uint64_t messages() const { return visible + delayed + claimed; }
   [[nodiscard]] queue_ref ref() const { return {account, queue}; }
@@ -38,12 +40,18 @@ struct surveyed_queue {
 using queue_list = std::vector<surveyed_queue>;
 /// Sets keeps_dead_letters by what the others say.
 void mark_dead_letter_queues(queue_list& all);
+/// Adds up the entries of each name, which must be adjacent. The settings are those of the first partition.
+[[nodiscard]] queue_list join_partitions(const queue_list& parts);
+/// The entries whose layout is later than that of their home, or whose home has none. A queue has at most one.
+[[nodiscard]] queue_list partitions_ahead_of_home(const queue_list& parts);
 
 struct survey {
   instant at;            ///< when it began
   bool complete = false; ///< every shard answered
   bool calm = false;     ///< no queue did anything in its last minute, and all settings were read
   std::shared_ptr<const queue_list> queues = std::make_shared<queue_list>(); ///< by account and name, in byte order
+  /// The same with an entry for each partition. Without partitioned queues it is the same list.
+  std::shared_ptr<const queue_list> parts = queues;
   /// Null: there is none of that name.
   [[nodiscard]] const surveyed_queue* find(const queue_ref& which) const;
 };
@@ -76,6 +84,7 @@ class queue_survey {
   void run(job& self);
   [[nodiscard]] duration pause() const;
   [[nodiscard]] std::shared_ptr<const survey> take(const survey& before, std::size_t most);
+  void repair_layouts(const survey& all, const job& self);
   [[nodiscard]] std::set<shard_id> changed_shards(duration now);
   struct listing {
     queue_list queues;

@@ -71,7 +71,10 @@ struct partial_redrives::task {
   std::deque<std::uint64_t> steps; ///< the last ones
   std::atomic<bool> cancelled{false};
   // Used only by the queue's job.
-  instant began; ///< by the clock of the shard: what comes back later is none of it
+  queue_partitions partitions;                           ///< at the start
+  std::vector<redrive_source::partition_forecast> found; ///< at the start: what comes back later is none of it
+  std::size_t partition = 0;                             ///< the current one; `at`, `walked` and `selected` are of it
+  bool by_id = false;
   std::uint64_t total = 0, moved = 0, skipped = 0, failed = 0; ///< without the step under way
   place at;
   bool walked = false;
@@ -80,6 +83,14 @@ struct partial_redrives::task {
   redrive_batch batch; ///< of the next step
   std::optional<queue::task_view> step;
   int tries = 0;
+
+  void enter(std::size_t next) {
+    partition = next;
+    at = {};
+    walked = by_id;
+    selected = std::move(found[next].by_id);
+  }
+  [[nodiscard]] shard_id shard() const { return partitions.shards[partition]; }
 };
 
 partial_redrives::partial_redrives(job_runner& jobs, caf::actor_system& system, shard_reach shards,
@@ -92,12 +103,9 @@ partial_redrives::partial_redrives(job_runner& jobs, caf::actor_system& system, 
     , self_(self)
     , others_(std::move(others)) {}
 
-redrive_source partial_redrives::source(const queue_ref& queue) const {
-  return {system_, shards_, placement::shard_of(queue, routing_), queue};
-}
-
 std::optional<queue::task_id> partial_redrives::running_task(const queue_ref& queue) {
-  auto own = ask_one<queue::tasks_answer>(system_, shards_, {source(queue).shard, {queue, queue::list_tasks{}}});
+  auto own = ask_one<queue::tasks_answer>(system_, shards_,
+                                          {placement::shard_of(queue, routing_), {queue, queue::list_tasks{}}});
   const auto all = all_tasks(std::move(own).value_or(queue::tasks_answer{}).items,
                              ask_all_nodes(std::string(redrives_asked) + hash_text(queue)));
   const auto found = std::ranges::find(all.items, queue::task_state::running, &queue::task_view::state);
@@ -131,17 +139,18 @@ queue::task_reply partial_redrives::begin(const queue_ref& queue, const queue::r
     refused.task.id = *running;
     return refused;
   }
-  auto found = source(queue).count(order, part);
+  auto partitions = ask_partitions(system_, shards_, routing_, queue);
+  if (!partitions) return {errc::not_leader, {}};
+  auto found = redrive_source{system_, shards_, *partitions}.count(order, part);
   if (!found) return {errc::not_leader, {}};
   if (whole && !order.to && part.exact && !found->has_origin) return {errc::invalid_parameter, {}};
   auto one = std::make_shared<task>();
-  one->began = found->now;
-  if (!order.ids.empty()) {
-    one->selected = std::move(found->by_id);
-    one->skipped = part.skipped;
-    one->failed = found->missing;
-    one->walked = true;
-  }
+  one->partitions = std::move(*partitions);
+  one->found = std::move(found->by_partition);
+  one->by_id = !order.ids.empty();
+  one->skipped = one->by_id ? part.skipped : 0;
+  one->failed = found->missing;
+  one->enter(0);
   one->queue = queue;
   one->order = order;
   one->part = part;
@@ -214,10 +223,10 @@ operation_result partial_redrives::carry_out(const operation& what, partial_redr
     return std::nullopt;
   };
   if (const auto* const order = std::get_if<queue::redrive>(&what.what)) {
-    if (part.dry_run)
-      out.what = queue::task_reply{source(what.queue).count(*order, part) ? errc::ok : errc::not_leader, {}};
-    else
-      out.what = begin(what.queue, *order, part);
+    if (!part.dry_run) return {.what = begin(what.queue, *order, part), .bodies = {}};
+    const auto partitions = ask_partitions(system_, shards_, routing_, what.queue);
+    const bool counted = partitions && redrive_source{system_, shards_, *partitions}.count(*order, part);
+    out.what = queue::task_reply{counted ? errc::ok : errc::not_leader, {}};
   } else if (const auto* const asked = std::get_if<queue::get_task>(&what.what)) {
     out.what = queue::task_answer{find(asked->task)};
   } else if (const auto* const ended = std::get_if<queue::cancel_task>(&what.what)) {
@@ -288,16 +297,18 @@ void partial_redrives::advance(task& one) {
   if (one.step && !follow_step(one)) return;
   if (one.cancelled) return note(one, cancelled);
   const bool enough = one.order.limit > 0 && one.moved >= one.order.limit;
-  if (one.batch.ids.empty() && !enough) {
+  while (one.batch.ids.empty() && !enough) {
     if (one.selected.empty() && !one.walked) pick(one);
     one.batch = one.selected.take_batch(one.order, one.part, one.moved);
+    if (!one.batch.ids.empty() || !one.walked || one.partition + 1 == one.partitions.size()) break;
+    one.enter(one.partition + 1);
   }
   if (enough || (one.batch.ids.empty() && one.walked)) return note(one, one.step_failed ? failed : done);
   if (!one.batch.ids.empty()) begin_step(one);
 }
 
 bool partial_redrives::follow_step(task& one) {
-  const auto shard = placement::shard_of(one.queue, routing_);
+  const auto shard = one.shard();
   const auto id = one.step->id;
   if (one.cancelled) static_cast<void>(order_one(system_, shards_, shard, {one.queue, {}, queue::cancel_task{id}}));
   const auto found = ask_one<queue::task_answer>(system_, shards_, {shard, {one.queue, queue::get_task{id}}});
@@ -328,7 +339,7 @@ bool partial_redrives::follow_step(task& one) {
 /// Hidden ones stay, as in every redrive.
 void partial_redrives::pick(task& one) {
   for (int pages = 0; pages < pages_at_once && !one.walked && one.selected.size() < limits::redrive_ids_max; ++pages) {
-    const auto page = source(one.queue).page(one.at, one.part.patterns);
+    const auto page = redrive_source{system_, shards_, one.partitions}.page(one.partition, one.at, one.part.patterns);
     if (!page) return put_off(one);
     one.walked = !page->more || page->items.empty();
     for (const auto& m : page->items) {
@@ -337,7 +348,13 @@ void partial_redrives::pick(task& one) {
         return;
       }
       one.at = m.place;
-      const bool came_back = m.dead_letter && m.dead_letter->at > one.began;
+      const auto began = one.found[one.partition].now;
+      // All that follows was added later too. Otherwise producers could keep the task in this partition forever.
+      if (!m.dead_letter && m.created > began && one.partitions.size() > 1) {
+        one.walked = true;
+        return;
+      }
+      const bool came_back = m.dead_letter && m.dead_letter->at > began;
       const auto fits = came_back ? redrive_fit::no : fit_of(m, page->now, one.order, one.part);
       if (fits == redrive_fit::moves) one.selected.add(m);
       if (fits == redrive_fit::stays) ++one.skipped;
@@ -353,8 +370,7 @@ void partial_redrives::begin_step(task& one) {
   order.idempotency_key.clear();
   order.bounds = {};
   if (order.limit > 0) order.limit -= one.moved;
-  const auto done =
-      order_one(system_, shards_, placement::shard_of(one.queue, routing_), {one.queue, {}, std::move(order)});
+  const auto done = order_one(system_, shards_, one.shard(), one.partitions.command(std::move(order)));
   const auto* const reply = done ? std::get_if<queue::task_reply>(&*done) : nullptr;
   if (reply == nullptr) return put_off(one);
   if (reply->problem == errc::task_running) return; // it has its turn when that has ended
@@ -367,6 +383,7 @@ void partial_redrives::begin_step(task& one) {
   if (reply->problem != errc::ok) return put_off(one);
   one.tries = 0;
   one.step = reply->task;
+  if (one.partition > 0) return; // clients see only the tasks of the home, and the ids of other shards may equal them
   const std::lock_guard lock(mutex_);
   one.steps.push_back(reply->task.id.value);
   if (one.steps.size() > shown_max) one.steps.pop_front();

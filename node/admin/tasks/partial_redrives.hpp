@@ -1,6 +1,8 @@
 // Redrives of a part of a queue (actors/gateway/api/partial_redrive.hpp): picks its messages out and has the queue move
 // them by their ids, in steps that are tasks of the queue itself. A step waits until the queue has no other task. Such
 // a redrive is this node's and ends with it; what it moved stays moved. Every node can be asked about it.
+//
+// Every redrive out of a partitioned queue runs here too, one partition after the other.
 #pragma once
 
 #include "actors/common/shell.hpp"
@@ -39,7 +41,6 @@ class partial_redrives {
  private:
   struct task;
   using task_ptr = std::shared_ptr<task>;
-  [[nodiscard]] redrive_source source(const queue_ref& queue) const;
   [[nodiscard]] std::optional<queue::task_id> running_task(const queue_ref& queue);
   [[nodiscard]] queue::task_reply begin(const queue_ref& queue, const queue::redrive& order, partial_redrive& part);
   [[nodiscard]] std::optional<queue::task_reply> repeated(const queue_ref& queue, const queue::redrive& order);

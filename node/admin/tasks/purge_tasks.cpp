@@ -25,21 +25,23 @@ constexpr std::uint32_t removed_at_once = 500;
 
 } // namespace
 
-std::optional<queue::messages_answer> purge_tasks::next_page(const queue_ref& queue, place after,
-                                                             std::uint32_t limit) const {
+std::optional<queue::messages_answer> purge_tasks::next_page(const queue_partitions& of, std::size_t partition,
+                                                             place after, std::uint32_t limit) const {
   queue::list_messages page;
   page.match_hidden = true;
   page.limit = limit;
   if (after.value > 0) page.from.after = after;
-  return ask_one<queue::messages_answer>(system_, shards_,
-                                         {placement::shard_of(queue, routing_), {queue, std::move(page)}});
+  return ask_one<queue::messages_answer>(system_, shards_, of.query(partition, std::move(page)));
 }
 
 std::optional<purge_tasks::forecast> purge_tasks::look(const purge_order& what) const {
+  const auto partitions = ask_partitions(system_, shards_, routing_, what.queue);
+  if (!partitions) return std::nullopt;
   forecast out;
   place at;
+  std::size_t partition = 0;
   for (std::uint64_t seen = 0;;) {
-    const auto page = next_page(what.queue, at, limits::list_items_max);
+    const auto page = next_page(*partitions, partition, at, limits::list_items_max);
     if (!page) return std::nullopt;
     for (const auto& m : page->items) {
       at = m.place;
@@ -48,7 +50,10 @@ std::optional<purge_tasks::forecast> purge_tasks::look(const purge_order& what) 
       out.claimed += m.claimed && !m.is_visible(page->now) ? 1 : 0;
     }
     seen += page->items.size();
-    if (!page->more || page->items.empty()) return out;
+    if (!page->more || page->items.empty()) {
+      if (++partition == partitions->size()) return out;
+      at = {};
+    }
     if (seen >= forecast_max) {
       out.exact = false;
       return out;
@@ -58,8 +63,11 @@ std::optional<purge_tasks::forecast> purge_tasks::look(const purge_order& what) 
 
 result<json> purge_tasks::begin(const purge_order& what) {
   const auto now = clock_().wall;
+  auto partitions = ask_partitions(system_, shards_, routing_, what.queue);
+  if (!partitions) return errc::not_leader;
   auto one = std::make_shared<task>();
   one->what = what;
+  one->partitions = std::move(*partitions);
   one->began = now;
   one->cut = now - what.older_than;
   const std::lock_guard lock(mutex_);
@@ -94,22 +102,29 @@ json purge_tasks::shown() {
   return out;
 }
 
-/// Messages lie in the order in which they were put, but those that moved here keep the time of their insert: so all
-/// that is there at the start is looked at.
 void purge_tasks::carry_out(job& self, task& one) {
   std::string state = "done";
+  for (std::size_t partition = 0; partition < one.partitions.size() && state == "done"; ++partition)
+    state = purge_partition(self, one, partition);
+  const std::lock_guard lock(mutex_);
+  one.state = state;
+  one.ended = clock_().wall;
+  spdlog::info("purge {} of {}/{}: {}, {} removed", one.name, one.what.queue.tenant, one.what.queue.queue, state,
+               one.removed);
+}
+
+/// Messages lie in the order in which they were put, but those that moved here keep the time of their insert: so all
+/// that is there at the start is looked at.
+std::string purge_tasks::purge_partition(job& self, task& one, std::size_t partition) {
   place at;
   for (int tries = 0;;) {
-    if (self.is_cancelled()) {
-      state = "cancelled";
-      break;
-    }
-    const auto page = next_page(one.what.queue, at, removed_at_once);
+    if (self.is_cancelled()) return "cancelled";
+    const auto page = next_page(one.partitions, partition, at, removed_at_once);
     std::vector<queue::message> old;
     if (page)
       for (const auto& m : page->items)
         if (m.created <= one.cut) old.push_back(m);
-    const auto did = page && !old.empty() ? remove(one.what.queue, old) : removal{};
+    const auto did = page && !old.empty() ? remove(one.partitions, partition, old) : removal{};
     {
       const std::lock_guard lock(mutex_);
       one.removed += did.removed;
@@ -120,23 +135,18 @@ void purge_tasks::carry_out(job& self, task& one) {
         self.sleep_for(next_try);
         continue;
       }
-      state = "failed";
-      break;
+      return "failed";
     }
     tries = 0;
     // What has been put since is none of it.
     const bool all_new = std::ranges::all_of(page->items, [&](const auto& m) { return m.created > one.began; });
-    if (all_new || !page->more) break;
+    if (all_new || !page->more) return "done";
     at = page->items.back().place;
   }
-  const std::lock_guard lock(mutex_);
-  one.state = state;
-  one.ended = clock_().wall;
-  spdlog::info("purge {} of {}/{}: {}, {} removed", one.name, one.what.queue.tenant, one.what.queue.queue, state,
-               one.removed);
 }
 
-purge_tasks::removal purge_tasks::remove(const queue_ref& queue, const std::vector<queue::message>& which) const {
+purge_tasks::removal purge_tasks::remove(const queue_partitions& from, std::size_t partition,
+                                         const std::vector<queue::message>& which) const {
   removal out;
   queue::remove order;
   for (const auto& m : which) {
@@ -145,7 +155,7 @@ purge_tasks::removal purge_tasks::remove(const queue_ref& queue, const std::vect
     target.id = m.shown_id();
     target.guard.if_match = {m.version()};
   }
-  const auto done = order_one(system_, shards_, placement::shard_of(queue, routing_), {queue, {}, std::move(order)});
+  const auto done = order_one(system_, shards_, from.shards[partition], from.command(std::move(order)));
   const auto* const reply = done ? std::get_if<queue::targets_reply>(&*done) : nullptr;
   out.failed = reply == nullptr;
   if (out.failed) return out;
@@ -162,19 +172,20 @@ purge_tasks::removal purge_tasks::remove(const queue_ref& queue, const std::vect
       ++out.skipped;
   }
   if (want_receipts.empty()) return out;
-  const auto rest = remove_without_receipt(queue, std::move(want_receipts));
+  const auto rest = remove_without_receipt(from, partition, std::move(want_receipts));
   return {out.removed + rest.removed, out.skipped + rest.skipped, out.failed || rest.failed};
 }
 
 /// As DELETE on the queue does, which asks for none.
-purge_tasks::removal purge_tasks::remove_without_receipt(const queue_ref& queue, std::vector<place> which) const {
+purge_tasks::removal purge_tasks::remove_without_receipt(const queue_partitions& from, std::size_t partition,
+                                                         std::vector<place> which) const {
   const auto count = which.size();
   queue::take order;
   order.action = queue::take_action::remove;
   order.limit = static_cast<std::uint32_t>(count);
   order.match_hidden = true;
   order.only = std::move(which);
-  const auto done = order_one(system_, shards_, placement::shard_of(queue, routing_), {queue, {}, std::move(order)});
+  const auto done = order_one(system_, shards_, from.shards[partition], from.command(std::move(order)));
   const auto* const reply = done ? std::get_if<queue::take_reply>(&*done) : nullptr;
   if (reply == nullptr) return {0, 0, true};
   return {reply->count, count - std::min<std::uint64_t>(count, reply->count), false};

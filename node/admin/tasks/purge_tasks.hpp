@@ -5,7 +5,7 @@
 #include "actors/common/shell.hpp"
 #include "cluster/placement/route.hpp"
 #include "node/admin/common/job_runner.hpp"
-#include "node/admin/common/shard_questions.hpp"
+#include "node/admin/common/queue_partitions.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -39,7 +39,7 @@ class purge_tasks {
     bool exact = true;
   };
   [[nodiscard]] std::optional<forecast> look(const purge_order& what) const;
-  /// The task as JSON. Errors: busy; task_running, if the queue has one.
+  /// The task as JSON. Errors: busy; not_leader; task_running, if the queue has one.
   [[nodiscard]] result<nlohmann::ordered_json> begin(const purge_order& what);
   /// Error: task_not_found. One that has ended stays as it is.
   [[nodiscard]] result<nlohmann::ordered_json> cancel(const std::string& name);
@@ -50,7 +50,8 @@ class purge_tasks {
   struct task {
     std::string name;
     purge_order what;
-    instant cut, began, ended; ///< what was put before `cut` goes
+    queue_partitions partitions; ///< at the start; those that are added later hold only newer messages
+    instant cut, began, ended;   ///< what was put before `cut` goes
     std::string state = "running";
     std::uint64_t removed = 0, skipped = 0; ///< skipped: changed or gone meanwhile
     std::shared_ptr<job> worker;
@@ -60,10 +61,14 @@ class purge_tasks {
     bool failed = false;
   };
   void carry_out(job& self, task& one);
-  [[nodiscard]] removal remove(const queue_ref& queue, const std::vector<queue::message>& which) const;
-  [[nodiscard]] removal remove_without_receipt(const queue_ref& queue, std::vector<place> which) const;
-  [[nodiscard]] std::optional<queue::messages_answer> next_page(const queue_ref& queue, place after,
-                                                                std::uint32_t limit) const;
+  /// Returns the state in which it leaves the task.
+  [[nodiscard]] std::string purge_partition(job& self, task& one, std::size_t partition);
+  [[nodiscard]] removal remove(const queue_partitions& from, std::size_t partition,
+                               const std::vector<queue::message>& which) const;
+  [[nodiscard]] removal remove_without_receipt(const queue_partitions& from, std::size_t partition,
+                                               std::vector<place> which) const;
+  [[nodiscard]] std::optional<queue::messages_answer> next_page(const queue_partitions& of, std::size_t partition,
+                                                                place after, std::uint32_t limit) const;
   [[nodiscard]] static nlohmann::ordered_json json_of(const task& one);
 
   job_runner& jobs_;

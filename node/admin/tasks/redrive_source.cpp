@@ -11,12 +11,14 @@ namespace {
 /// A forecast reads about so many.
 constexpr std::uint64_t redrive_forecast_max = 100'000;
 
-/// The messages with these ids, in the order of the ids, as one page. Those that do not exist are left out.
-std::optional<queue::messages_answer> page_of_ids(const redrive_source& source, const std::vector<std::string>& ids,
+/// The messages with these ids, in the order of the ids, as one page. Only the ids that the partition lacks remain
+/// in `ids`.
+std::optional<queue::messages_answer> page_of_ids(const redrive_source& source, std::size_t partition,
+                                                  std::vector<std::string>& ids,
                                                   const std::vector<std::string>& patterns) {
   std::vector<shard_question> questions;
   questions.reserve(ids.size());
-  for (const auto& id : ids) questions.push_back({source.shard, {source.name, queue::get_message{id}}});
+  for (const auto& id : ids) questions.push_back(source.partitions.query(partition, queue::get_message{id}));
   std::vector<std::optional<queue::message>> found(ids.size());
   queue::messages_answer out;
   const bool answered = ask_all(source.system, source.shards, questions, [&](std::size_t i, answer_effect& reply) {
@@ -26,23 +28,28 @@ std::optional<queue::messages_answer> page_of_ids(const redrive_source& source, 
     out.now = std::max(out.now, one->now);
   });
   if (!answered) return std::nullopt;
-  for (auto& one : found) {
-    if (!one) continue;
-    hide_origin(patterns, *one);
-    out.items.push_back(std::move(*one));
+  std::vector<std::string> absent;
+  for (std::size_t i = 0; i < found.size(); ++i) {
+    if (auto& one = found[i]) {
+      hide_origin(patterns, *one);
+      out.items.push_back(std::move(*one));
+    } else {
+      absent.push_back(std::move(ids[i]));
+    }
   }
+  ids = std::move(absent);
   return out;
 }
 
 } // namespace
 
-std::optional<queue::messages_answer> redrive_source::page(place after,
+std::optional<queue::messages_answer> redrive_source::page(std::size_t partition, place after,
                                                            const std::vector<std::string>& patterns) const {
   queue::list_messages list;
   list.match_hidden = true;
   list.limit = limits::list_items_max;
   if (after.value > 0) list.from.after = after;
-  auto out = ask_one<queue::messages_answer>(system, shards, {shard, {name, std::move(list)}});
+  auto out = ask_one<queue::messages_answer>(system, shards, partitions.query(partition, std::move(list)));
   if (out)
     for (auto& m : out->items) hide_origin(patterns, m);
   return out;
@@ -52,24 +59,30 @@ std::optional<redrive_source::forecast> redrive_source::count(const queue::redri
                                                               partial_redrive& part) const {
   const bool by_id = !order.ids.empty();
   forecast out;
-  place at;
-  for (std::uint64_t seen = 0; part.exact;) {
-    const auto found = by_id ? page_of_ids(*this, order.ids, part.patterns) : page(at, part.patterns);
-    if (!found) return std::nullopt;
-    out.now = found->now;
-    if (by_id) out.missing = order.ids.size() - found->items.size();
-    for (const auto& m : found->items) {
-      const auto fits = fit_of(m, found->now, order, part);
-      part.messages += fits == redrive_fit::moves ? 1 : 0;
-      part.skipped += fits == redrive_fit::stays ? 1 : 0;
-      out.has_origin = out.has_origin || m.dead_letter.has_value();
-      if (by_id && fits == redrive_fit::moves) out.by_id.add(m);
+  auto ids = order.ids;
+  std::uint64_t seen = 0;
+  // Even beyond the limit, one page of each partition is read, for the time of its shard.
+  for (std::size_t partition = 0; partition < partitions.size(); ++partition) {
+    auto& own = out.by_partition.emplace_back();
+    for (place at;;) {
+      const auto found = by_id ? page_of_ids(*this, partition, ids, part.patterns) : page(partition, at, part.patterns);
+      if (!found) return std::nullopt;
+      own.now = found->now;
+      for (const auto& m : found->items) {
+        const auto fits = fit_of(m, found->now, order, part);
+        part.messages += fits == redrive_fit::moves ? 1 : 0;
+        part.skipped += fits == redrive_fit::stays ? 1 : 0;
+        out.has_origin = out.has_origin || m.dead_letter.has_value();
+        if (by_id && fits == redrive_fit::moves) own.by_id.add(m);
+      }
+      if (!found->more || found->items.empty()) break;
+      at = found->items.back().place;
+      seen += found->items.size();
+      part.exact = seen < redrive_forecast_max;
+      if (!part.exact) break;
     }
-    if (!found->more || found->items.empty()) break;
-    at = found->items.back().place;
-    seen += found->items.size();
-    part.exact = seen < redrive_forecast_max;
   }
+  out.missing = ids.size();
   if (order.limit > 0) part.messages = std::min(part.messages, order.limit);
   return out;
 }

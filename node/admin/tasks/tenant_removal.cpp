@@ -1,6 +1,7 @@
 #include "node/admin/tasks/tenant_removal.hpp"
 
 #include "actors/forwarding/shard_calls.hpp"
+#include "cluster/queue/partitions/copy_command.hpp"
 
 #include <caf/all.hpp>
 #include <spdlog/spdlog.h>
@@ -67,7 +68,8 @@ bool tenant_removal::remove(const job& self, const identity::tenant& gone) {
       0, [&](const identity::credential& key) { return key.tenant == gone.number; },
       [](const identity::credential&) { return false; });
   if (!keys || keys->next) return false;
-  for (const auto shard : placement::shards_of(gone.name, o_.routing))
+  // Partitions and their tombstones can be on any shard. The account's own shards come first in this list.
+  for (const auto shard : placement::shards_of(gone.name, {o_.routing.shards, o_.routing.shards}))
     if (!empty_shard(self, gone, shard)) return false;
   // What is remembered of requests ends by itself, and would answer those of the next tenant.
   const auto held = ask_usage_of(system_, o_.shards, gone.name);
@@ -84,9 +86,10 @@ bool tenant_removal::remove(const job& self, const identity::tenant& gone) {
 bool tenant_removal::empty_shard(const job& self, const identity::tenant& gone, shard_id shard) {
   for (std::string after;;) {
     if (self.is_cancelled() || !is_wanted(gone)) return false;
+    queue::list_queues list{gone.name, after, {}, queues_a_step, true};
+    list.include_tombstones = true;
     shard_work ask;
-    ask.questions.push_back(
-        {correlation_id{0}, {{gone.name, {}}, queue::list_queues{gone.name, after, {}, queues_a_step, true}}, false});
+    ask.questions.push_back({correlation_id{0}, {{gone.name, {}}, std::move(list)}, false});
     std::optional<queue::queues_answer> found;
     const bool asked = have_done(system_, o_.shards, shard, std::move(ask), [&](shard_results& results) {
       for (auto& one : results.answers)
@@ -100,6 +103,10 @@ bool tenant_removal::empty_shard(const job& self, const identity::tenant& gone, 
     std::uint64_t number = 0;
     for (const auto& one : found->items) {
       const queue_ref ref{gone.name, one.name};
+      if (one.layout_revision != 0) {
+        order.proposals.push_back({correlation_id{++number}, {ref, {}, queue::erase_partition()}, {}, false});
+        continue;
+      }
       order.proposals.push_back({correlation_id{++number}, {ref, {}, queue::purge{}}, {}, false});
       if (!one.has_settings) continue;
       queue::configure forget;

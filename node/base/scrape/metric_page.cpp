@@ -12,22 +12,24 @@ namespace {
 // clang-format off
 constexpr scraped_metric scraped_metric_rows[] = {
     // Only a shard's leader reports its queues and accounts, so a sum over all nodes counts each message once.
-    {"burrow_queue_messages", "account, queue, state",
-     "Messages in a queue that this node leads: visible, delayed or claimed."},
-    {"burrow_queue_bytes", "account, queue", "Size of the messages in a queue."},
-    {"burrow_queue_oldest_visible_age_seconds", "account, queue",
+    {"burrow_queue_messages", "account, queue, partition, state",
+     "Messages in a queue that this node leads: visible, delayed or claimed. Only the series of a partitioned queue "
+     "have the label partition."},
+    {"burrow_queue_bytes", "account, queue, partition", "Size of the messages in a queue."},
+    {"burrow_queue_oldest_visible_age_seconds", "account, queue, partition",
      "Age of the oldest visible message in a queue; 0 if there is none."},
-    {"burrow_queue_dead_letters", "account, queue",
+    {"burrow_queue_dead_letters", "account, queue, partition",
      "Messages in a dead-letter queue, which is a queue whose oldest message is a dead letter; 0 for other queues."},
-    {"burrow_queue_last_minute_messages", "account, queue, event",
+    {"burrow_queue_last_minute_messages", "account, queue, partition, event",
      "Messages inserted, claimed and deleted in the last 60 seconds. The count restarts when the leader changes."},
-    {"burrow_queues_omitted", "", "Queues that have messages but no series, because of metrics.queues."},
+    {"burrow_queues_omitted", "", "Queues and partitions that have messages but no series, because of metrics.queues."},
     {"burrow_queue_sample_age_seconds", "", "Age of the queue and account figures in this scrape."},
     {"burrow_account_messages", "account, state",
      "Messages of an account in the shards that this node leads. Accounts beyond metrics.accounts are summed up as "
      "~other."},
     {"burrow_account_bytes", "account", "Size of those messages."},
-    {"burrow_account_queues", "account", "Non-empty queues of an account in the shards that this node leads."},
+    {"burrow_account_queues", "account",
+     "Non-empty queues of an account in the shards that this node leads. Only the first partition of a queue counts."},
     {"burrow_account_refused_total", "account, reason",
      "Requests of an account that this node rejected because of the key (rights), a rate limit (rate) or a quota "
      "(limit)."},
@@ -82,7 +84,7 @@ void metric_page::add_series(std::string_view name, double value, std::initializ
   for (const auto label : labels) {
     BURROW_ASSERT(!names.empty());
     const auto label_name = names.substr(0, names.find(','));
-    series.label.push_back({std::string(label_name), std::string(label)});
+    if (!label.empty()) series.label.push_back({std::string(label_name), std::string(label)});
     names.remove_prefix(std::min(names.size(), label_name.size() + 2));
   }
   BURROW_ASSERT(names.empty());

@@ -26,6 +26,7 @@ class metric_page {
   metric_page();
 
   /// `name` must be in scraped_metrics(), and `labels` must have a value for each of its labels, in their order.
+  /// A label with an empty value is left out, which means the same to Prometheus.
   template <class Number>
   void add(std::string_view name, Number value, std::initializer_list<std::string_view> labels = {}) {
     add_series(name, static_cast<double>(value), labels);

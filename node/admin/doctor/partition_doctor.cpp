@@ -1,0 +1,31 @@
+#include "node/admin/doctor/partition_doctor.hpp"
+
+#include <fmt/format.h>
+
+namespace burrow {
+
+std::vector<finding> diagnose_partitions(const std::vector<partitioned_queue>& queues) {
+  constexpr std::size_t named_max = 10;
+  std::vector<finding> out;
+  std::size_t unnamed = 0;
+  for (const auto& one : queues) {
+    if (one.keyed >= one.partitions) continue;
+    if (out.size() == named_max) {
+      ++unnamed;
+      continue;
+    }
+    const auto name = one.name.tenant + '/' + one.name.queue;
+    out.push_back({severity::warn, "partitions", name,
+                   fmt::format("messages with a group, id, producer or idempotency key use {} of its {} partitions",
+                               one.keyed, one.partitions),
+                   fmt::format("to use all, pause inserts, let the queue drain and its remembered keys expire, and run "
+                               "burrow queue settings {} partitions={}",
+                               name, one.partitions)});
+  }
+  if (unnamed > 0)
+    out.push_back({severity::warn, "partitions", "queues", fmt::format("the same applies to {} more", unnamed),
+                   "compare keyed_partitions with partitions in burrow queue show"});
+  return out;
+}
+
+} // namespace burrow

@@ -1,0 +1,95 @@
+#include "node/admin/queues/message_reader.hpp"
+
+#include "cluster/base/limits.hpp"
+#include "node/base/text.hpp"
+
+#include <algorithm>
+
+namespace burrow {
+namespace {
+
+/// The partitions share one page of list_items_max, but each is asked for at least this many messages.
+constexpr std::size_t partition_page_min = 100;
+
+} // namespace
+
+std::string text_of_position(const read_position& at) {
+  std::string text;
+  for (const auto one : at) text.append(text.empty() ? "" : ".").append(std::to_string(one.value));
+  return text;
+}
+
+std::optional<read_position> parse_position(std::string_view text) {
+  read_position at;
+  while (at.size() < limits::partitions_max) {
+    const auto dot = text.find('.');
+    const auto number = parse_number(text.substr(0, dot));
+    if (!number) break;
+    at.push_back({*number});
+    if (dot == std::string_view::npos) return at;
+    text.remove_prefix(dot + 1);
+  }
+  return std::nullopt;
+}
+
+message_reader::message_reader(caf::actor_system& system, const shard_reach& shards, const queue_partitions& partitions,
+                               read_position after, bool newest_first)
+    : system_(system)
+    , shards_(shards)
+    , partitions_(partitions)
+    , position_(std::move(after))
+    , pages_(partitions.size())
+    , newest_first_(newest_first) {
+  position_.resize(partitions.size());
+}
+
+bool message_reader::read_pages() {
+  std::vector<shard_question> queries;
+  std::vector<std::size_t> asked;
+  for (std::size_t partition = 0; partition < pages_.size(); ++partition) {
+    if (!pages_[partition].is_used_up() || !pages_[partition].more) continue;
+    queue::list_messages list;
+    list.match_hidden = true;
+    list.lifo = newest_first_;
+    list.limit = static_cast<std::uint32_t>(std::max(limits::list_items_max / pages_.size(), partition_page_min));
+    if (position_[partition].value > 0) list.from.after = position_[partition];
+    queries.push_back(partitions_.query(partition, std::move(list)));
+    asked.push_back(partition);
+  }
+  if (queries.empty()) return true;
+  std::size_t received = 0;
+  ask_all(system_, shards_, queries, [&](std::size_t i, answer_effect& reply) {
+    auto* const found = std::get_if<queue::messages_answer>(&*reply.outcome);
+    if (found == nullptr) return;
+    ++received;
+    queue_exists_ = queue_exists_ || found->queue_exists;
+    const bool more = found->more && !found->items.empty();
+    pages_[asked[i]] = {std::move(found->items), 0, found->now, more};
+  });
+  return received == queries.size();
+}
+
+result<std::optional<message_reader::item>> message_reader::peek() {
+  if (!read_pages()) return errc::not_leader;
+  const auto created = [&](std::size_t partition) { return pages_[partition].items[pages_[partition].next].created; };
+  std::optional<std::size_t> first;
+  for (std::size_t partition = 0; partition < pages_.size(); ++partition) {
+    if (pages_[partition].is_used_up()) continue;
+    if (!first || (newest_first_ ? created(partition) > created(*first) : created(partition) < created(*first)))
+      first = partition;
+  }
+  if (!first) return std::optional<item>{};
+  auto& own = pages_[*first];
+  return std::optional<item>{item{&own.items[own.next], own.now, *first}};
+}
+
+void message_reader::pop(std::size_t partition) {
+  auto& own = pages_[partition];
+  position_[partition] = own.items[own.next++].place;
+}
+
+bool message_reader::has_more() const {
+  return std::ranges::any_of(pages_, [](const page& one) { return one.more || !one.is_used_up(); });
+}
+
+} // namespace burrow

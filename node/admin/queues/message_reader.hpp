@@ -1,0 +1,56 @@
+// Reads the messages of a queue without their bodies. Several partitions are merged by the time of insert.
+#pragma once
+
+#include "node/admin/common/queue_partitions.hpp"
+
+#include <string>
+#include <string_view>
+
+namespace burrow {
+
+/// For each partition, the place of the last message that was read. A missing one is 0, the beginning.
+using read_position = std::vector<place>;
+/// Decimal numbers, separated by dots.
+[[nodiscard]] std::string text_of_position(const read_position& at);
+[[nodiscard]] std::optional<read_position> parse_position(std::string_view text);
+
+class message_reader {
+ public:
+  /// `partitions` must outlive the reader.
+  message_reader(caf::actor_system& system, const shard_reach& shards, const queue_partitions& partitions,
+                 read_position after, bool newest_first);
+
+  struct item {
+    queue::message* message; ///< valid until the next peek()
+    instant now;             ///< by the clock of its shard
+    std::size_t partition;
+  };
+  /// The next message; nothing at the end. Blocks its caller. Error: not_leader, if a shard did not respond.
+  [[nodiscard]] result<std::optional<item>> peek();
+  /// Passes the message that peek() returned.
+  void pop(std::size_t partition);
+
+  [[nodiscard]] const read_position& position() const { return position_; }
+  [[nodiscard]] bool has_more() const;
+  [[nodiscard]] bool queue_exists() const { return queue_exists_; }
+
+ private:
+  struct page {
+    std::vector<queue::message> items{};
+    std::size_t next = 0;
+    instant now{};
+    bool more = true;
+    [[nodiscard]] bool is_used_up() const { return next == items.size(); }
+  };
+  [[nodiscard]] bool read_pages();
+
+  caf::actor_system& system_;
+  const shard_reach& shards_;
+  const queue_partitions& partitions_;
+  read_position position_;
+  std::vector<page> pages_;
+  bool newest_first_;
+  bool queue_exists_ = false;
+};
+
+} // namespace burrow
