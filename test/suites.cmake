@@ -171,7 +171,7 @@ burrow_test(dashboard PART timing COST 20 ALONE
   COMMAND test/dashboard/browser_test.py --timing large first_look many_messages)
 
 burrow_test(all PART scenarios COST 900 ALONE COMMAND python3 test/chaos/run.py)
-foreach(suite account_limits addresses pinned_leader production queue_work resources shards_per_account webhooks zone_bodies)
+foreach(suite account_limits addresses partition_tools pinned_leader production queue_work resources shards_per_account webhooks zone_bodies)
   burrow_test(${suite} PART scenarios COST 90 COMMAND python3 test/node/${suite}_test.py --full)
 endforeach()
 burrow_test(partitions PART scenarios COST 150 HEAVY COMMAND python3 test/node/partitions_test.py --full)

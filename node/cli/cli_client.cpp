@@ -97,7 +97,8 @@ std::optional<http_reply> cli_client::call(std::string_view method, const std::s
     code_ = cli_error(gone ? exit_unreachable : exit_failed, reply.error().context + hint);
     return std::nullopt;
   }
-  if (reply->status < 400 || (allow_404_ && reply->status == 404)) return std::move(*reply);
+  const bool is_allowed = (allow_403_ && reply->status == 403) || (allow_404_ && reply->status == 404);
+  if (reply->status < 400 || is_allowed) return std::move(*reply);
   const int code = needs_finalized_upgrade(parse_json(reply->body)) ? exit_refused : exit_of(reply->status);
   code_ = cli_error(code, explain(*reply));
   return std::nullopt;

@@ -26,6 +26,8 @@ public:
                                       const http_client::fields& fields = {{"Content-Type", "application/json"}});
   /// 404 is no error here: it means that nothing is there.
   void allow_404() { allow_404_ = true; }
+  /// 403 is no error here: the command can do without the response.
+  void allow_403() { allow_403_ = true; }
   enum class retries : std::uint8_t {
     none,
     refusals, ///< 503, and 429 with Retry-After: the request changed nothing
@@ -44,7 +46,7 @@ private:
   retries retries_ = retries::none;
   bool reached_ = false; ///< whether the node has ever responded
   double timeout_s_;
-  bool allow_404_ = false;
+  bool allow_403_ = false, allow_404_ = false;
   int code_ = exit_done;
 };
 

@@ -7,6 +7,7 @@
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
 #include "node/cli/cli_survey.hpp"
+#include "node/cli/partitions.hpp"
 
 #include <fmt/format.h>
 
@@ -237,6 +238,7 @@ int show(const cli_context& context) {
   if (print_json_list(context, queue->stats)) return exit_done;
   std::vector<std::vector<std::string>> rows;
   for (const auto& [key, value] : queue->stats.items()) {
+    if (value.is_array()) continue; // the partitions get their own table
     if (value.is_object()) {
       for (const auto& [inner, rate] : value.items())
         rows.push_back({inner + " " + key, fmt::format("{:.1f}", rate.get<double>())});
@@ -252,6 +254,8 @@ int show(const cli_context& context) {
     rows.push_back({key, text});
   }
   fmt::print("{}", table_text({"", ""}, rows, false));
+  if (const auto table = partitions_table(queue->stats, context.heads); !table.empty()) fmt::print("\n{}", table);
+  if (!context.quiet) note_unkeyed_partitions(queue->stats);
   return exit_done;
 }
 
@@ -324,7 +328,7 @@ std::vector<cli_command> queue_commands() {
        1, 1, peek},
       {"queue show",
        "burrow queue show ACCOUNT/QUEUE",
-       "Show a queue's depth, message ages, size and rates.",
+       "Show a queue's depth, message ages, size, rates and partitions.",
        "  burrow queue show demo/jobs\n  burrow queue show demo/jobs --output json\n",
        {},
        1,

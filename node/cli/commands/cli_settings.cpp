@@ -3,6 +3,7 @@
 #include "actors/gateway/text/json_document.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
+#include "node/cli/partitions.hpp"
 
 #include <fmt/format.h>
 
@@ -70,7 +71,12 @@ int show_settings(const cli_context& context, cli_client& client, const std::str
 int change(const cli_context& context, cli_client& client, const std::string& path, const cli_json& patch) {
   const auto done = client.send_json("PATCH", path + "/~settings", patch, patch_fields);
   if (!done) return client.code();
-  return context.quiet ? exit_done : show_settings(context, client, path);
+  if (context.quiet) return exit_done;
+  const int code = show_settings(context, client, path);
+  if (code != exit_done || count_in(patch, "partitions") < 2) return code;
+  const auto reply = client.call("GET", path + "/~stats");
+  if (const auto stats = reply ? parse_answer(*reply) : std::nullopt) note_unkeyed_partitions(*stats);
+  return exit_done;
 }
 
 int settings_of(const cli_context& context) {
@@ -131,7 +137,8 @@ std::vector<cli_command> queue_settings_commands() {
        "Show or change a queue's settings. The output includes the source of each value. NAME= without a value resets "
        "that setting.",
        "  burrow queue settings demo/jobs\n  burrow queue settings demo/jobs max_messages=1000 overflow=drop_oldest "
-       "labels.team=blue\n  burrow queue settings demo/jobs dead_letter.queue=jobs-dead dead_letter.max_claims=5\n",
+       "labels.team=blue\n  burrow queue settings demo/jobs dead_letter.queue=jobs-dead dead_letter.max_claims=5\n"
+       "  burrow queue settings demo/jobs partitions=6\n",
        queue_settings_flags, 1, 64, settings_of},
       {"queue pause", "burrow queue pause ACCOUNT/QUEUE [--insert] [--take]",
        "Pause inserts, takes or both. Reads and acknowledgements still work.",

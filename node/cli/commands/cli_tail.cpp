@@ -3,6 +3,7 @@
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
 #include "node/cli/keys.hpp"
+#include "node/cli/partitions.hpp"
 
 #include <fmt/format.h>
 
@@ -77,6 +78,10 @@ private:
   /// Puts the cursor behind the last message: asks for the two last ones, and then for the last as what follows the
   /// one before. If one of them goes meanwhile, that begins elsewhere, and is tried again.
   int go_to_end() {
+    const auto reply = ask(path_ + "/~stats");
+    if (!reply) return code_;
+    const auto stats = reply->status == 404 ? std::optional<cli_json>{} : parse_answer(*reply);
+    if (stats && layout_in(*stats).is_partitioned()) return skip_existing(*stats);
     for (int tries = 0; tries < placing_tries; ++tries) {
       const auto ends = ask(path_ + "?order=lifo&match_hidden=true&detail=id&limit=2");
       if (!ends) return code_;
@@ -92,6 +97,24 @@ private:
       cursor_ = placed->field("burrow-cursor");
       return exit_done;
     }
+    return end_not_found();
+  }
+
+  /// A marker positions only one partition, so this pages through the ids of all messages.
+  int skip_existing(const cli_json& stats) {
+    constexpr std::uint64_t ids_per_page = 1000, spare_pages = 1000;
+    const auto messages = count_in(stats, "visible") + count_in(stats, "delayed") + count_in(stats, "claimed");
+    for (auto pages = 2 * messages / ids_per_page + spare_pages; pages > 0; --pages) {
+      const auto page = ask(fmt::format("{}?order=fifo&match_hidden=true&detail=id&on_empty=200&limit={}{}", path_,
+                                        ids_per_page, cursor_.empty() ? "" : "&cursor=" + url_segment(cursor_)));
+      if (!page) return code_;
+      if (const auto at = page->field("burrow-cursor"); !at.empty()) cursor_ = at;
+      if (page->field("link").empty()) return exit_done;
+    }
+    return end_not_found();
+  }
+
+  static int end_not_found() {
     return cli_error(exit_failed, "cannot find the end of the queue because it changes too fast; try --from start");
   }
 

@@ -23,9 +23,9 @@ value_by_path set_values(const apply_json& object) {
   value_by_path out;
   const auto flat = object.flatten();
   for (const auto& leaf : flat.items()) {
-    // The flags within `paused` and `dead_letter` default to false, and `partitions` is not stored.
+    // The flags within `paused` and `dead_letter` default to false, and one partition is stored as none.
     const bool is_unset_flag = leaf.value() == false && std::ranges::count(leaf.key(), '/') == 2;
-    if (leaf.value().is_null() || is_unset_flag || leaf.key() == "/partitions") continue;
+    if (leaf.value().is_null() || is_unset_flag || (leaf.key() == "/partitions" && leaf.value() == 1)) continue;
     auto path = leaf.key().substr(1);
     std::ranges::replace(path, '/', '.');
     out.emplace(std::move(path), leaf.value().dump());
@@ -204,12 +204,31 @@ std::string native_path(const std::string& name) {
 
 std::string settings_path(const std::string& name) { return native_path(name) + "/~settings"; }
 
+std::uint64_t partitions_in(const apply_json& settings) {
+  const auto value = settings.value("partitions", apply_json());
+  return value.is_number_unsigned() ? value.get<std::uint64_t>() : 1;
+}
+
+/// A queue loses partitions only together with its messages, so apply never asks for fewer.
+apply_json keeping_partitions(const std::string& name, const apply_json& current, apply_json wanted, apply_plan& plan) {
+  const auto partitions = partitions_in(current);
+  if (partitions_in(wanted) >= partitions) return wanted;
+  plan.warnings.push_back(fmt::format(
+      "queue {0} keeps its {1} partitions, because the number cannot be lowered; put \"partitions\": {1} in the file",
+      name, partitions));
+  wanted["partitions"] = partitions;
+  return wanted;
+}
+
 void plan_queues(const definitions& current, const definitions& wanted, const apply_options& options,
                  apply_plan& plan) {
   if (!wanted.queues || !current.queues) return;
   for (const auto& entry : *current.queues) {
     if (wanted.queues->contains(entry.first)) continue;
-    if (options.prune)
+    if (options.prune && partitions_in(entry.second) > 1)
+      plan.warnings.push_back(
+          fmt::format("queue {} is not in the file, but its settings stay, because it has partitions", entry.first));
+    else if (options.prune)
       plan.steps.push_back({"delete", "queue", entry.first,
                             "its settings; messages are kept, but SQS clients no longer see the queue", "DELETE",
                             settings_path(entry.first), nullptr});
@@ -222,9 +241,9 @@ void plan_queues(const definitions& current, const definitions& wanted, const ap
       if (settings.value("dead_letter", apply_json()).is_null() == with_rule) continue;
       const auto found = current.queues->find(name);
       const bool exists = found != current.queues->end();
-      auto detail = differences(exists ? found->second : apply_json::object(), settings);
+      auto body = exists ? keeping_partitions(name, found->second, settings, plan) : settings;
+      auto detail = differences(exists ? found->second : apply_json::object(), body);
       if (exists && detail.empty()) continue;
-      auto body = settings;
       // Without this field a PUT would keep the old data.
       if (exists && found->second.contains("dialect_data")) body.emplace("dialect_data", apply_json::object());
       plan.steps.push_back({exists ? "change" : "create", "queue", name, std::move(detail), "PUT", settings_path(name),

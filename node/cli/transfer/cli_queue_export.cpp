@@ -5,6 +5,7 @@
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
 #include "node/cli/progress.hpp"
+#include "node/cli/transfer/export_limit.hpp"
 #include "node/cli/transfer/line_file.hpp"
 #include "node/cli/transfer/message_lines.hpp"
 
@@ -48,19 +49,35 @@ result<export_position> resume_position(std::FILE* file) {
   return out;
 }
 
+std::uint64_t messages_to_export(const cli_json& counts) {
+  std::uint64_t total = 0;
+  // A moving message returns to its old position if its destination refuses it.
+  for (const auto* const state : {"visible", "delayed", "claimed", "moving"}) total += count_in(counts, state);
+  return total;
+}
+
+export_limit limit_of(const cli_json& stats) {
+  const auto partitions = stats.value("by_partition", cli_json::array());
+  if (partitions.empty()) return {1, messages_to_export(stats)};
+  std::uint64_t deepest = 0;
+  for (const auto& one : partitions) deepest = std::max(deepest, messages_to_export(one));
+  return {partitions.size(), deepest};
+}
+
 /// Returns the exit code. A failed write leaves the stream's error indicator set.
 int write_messages(const cli_context& context, cli_client& client, const std::string& path, std::FILE* out,
                    export_position& at) {
-  const auto reply = client.call("GET", path + "/~stats");
-  const auto stats = reply ? parse_answer(*reply) : std::nullopt;
-  if (!stats) return reply ? exit_failed : client.code();
-  std::uint64_t total = 0;
-  // A moving message returns to its old position if its destination refuses it.
-  for (const auto* const state : {"visible", "delayed", "claimed", "moving"}) total += count_in(*stats, state);
+  const auto read_stats = [&] {
+    const auto reply = client.call("GET", path + "/~stats");
+    return reply ? parse_answer(*reply) : std::nullopt;
+  };
+  const auto failure = [&] { return client.code() != exit_done ? client.code() : exit_failed; };
+  const auto stats = read_stats();
+  if (!stats) return failure();
+  const auto total = messages_to_export(*stats);
   progress_bar bar("exporting", !context.quiet, "messages");
-  // The messages that exist now come first in the list, so this count ends an export that producers would outrun.
   // The first page is requested even from an empty queue, so that the node checks the cursor of a resumed export.
-  for (const auto most = at.written + std::max<std::uint64_t>(total, 1); at.written < most;) {
+  for (auto limit = limit_of(*stats); !limit.is_reached();) {
     const auto target = fmt::format("{}?detail=full&match_hidden=true&on_empty=200&limit=1000{}{}", path,
                                     at.cursor.empty() ? "" : "&cursor=", url_segment(at.cursor));
     const auto listed = client.call("GET", target);
@@ -75,6 +92,12 @@ int write_messages(const cli_context& context, cli_client& client, const std::st
     bar.show(std::min(at.written, total), total);
     if (page->empty() && listed->field("link").empty()) break;
     at.cursor = listed->field("burrow-cursor");
+    limit.add_page(page->size());
+    if (!limit.is_reached() || listed->field("link").empty()) continue;
+    // If partitions were added meanwhile, their pages have been counted in place of older messages.
+    const auto now = read_stats();
+    if (!now) return failure();
+    if (const auto next = limit_of(*now); next.partitions() > limit.partitions()) limit = next;
   }
   return exit_done;
 }

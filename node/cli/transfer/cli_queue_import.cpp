@@ -1,18 +1,23 @@
-// `burrow queue import`: inserts JSON Lines in order, one batch in memory at a time.
+// `burrow queue import`: inserts JSON Lines in order, one batch per partition in memory at a time.
 //
 // The import is a producer whose sequence is the line number (native.md section 10), so the queue itself drops the
 // lines that it already has. That makes a retry and a second run safe without a state file. Batches are atomic, because
-// a later line that was stored would make the queue drop an earlier one that failed.
+// a later line that was stored would make the queue drop an earlier one that failed. Each partition
+// remembers its own sequence, and an atomic batch cannot span partitions, so there is one batch per partition.
+#include "actors/gateway/text/json_document.hpp"
 #include "cluster/base/ids.hpp"
 #include "cluster/base/limits.hpp"
+#include "cluster/queue/partitions/item_key.hpp"
 #include "node/base/files/data_directory.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
+#include "node/cli/partitions.hpp"
 #include "node/cli/progress.hpp"
 #include "node/cli/transfer/line_file.hpp"
 #include "node/cli/transfer/message_lines.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <sys/stat.h>
 
@@ -32,25 +37,56 @@ constexpr std::size_t import_id_bytes_max = 50;
 /// A function that returns an exit code other than exit_done has printed the error.
 class message_importer {
  public:
-  message_importer(cli_client& client, std::string path, const std::string& id)
+  message_importer(cli_client& client, std::string path, const std::string& id, queue::layout layout)
       : client_(client)
       , path_(std::move(path))
-      , producer_("import-" + id) {}
+      , producer_("import-" + id)
+      , layout_(std::move(layout))
+      , batches_(layout_.partitions()) {}
 
   int add(std::string_view line, std::uint64_t number) {
-    if (numbers_.size() == limits::batch_entries_max || entries_.size() + line.size() > import_batch_bytes)
-      if (const int code = flush(); code != exit_done) return code;
+    auto& batch = batches_[partition_of_line(line)];
+    if (batch.numbers.size() == limits::batch_entries_max || batch.entries.size() + line.size() > import_batch_bytes)
+      if (const int code = send(batch); code != exit_done) return code;
     if (line.size() > import_entry_bytes_max) return send_raw(line, number);
-    entries_ += (entries_.empty() ? "" : ",") + batch_entry_of(line, producer_, number);
-    numbers_.push_back(number);
+    batch.entries += (batch.entries.empty() ? "" : ",") + batch_entry_of(line, producer_, number);
+    batch.numbers.push_back(number);
     return exit_done;
   }
 
   int flush() {
-    if (numbers_.empty()) return exit_done;
-    const auto body = R"({"atomic":true,"messages":[)" + std::exchange(entries_, {}) + "]}";
-    const auto numbers = std::exchange(numbers_, {});
+    for (auto& batch : batches_)
+      if (const int code = send(batch); code != exit_done) return code;
+    return exit_done;
+  }
+
+  [[nodiscard]] std::uint64_t imported() const { return imported_; }
+  [[nodiscard]] std::uint64_t skipped() const { return skipped_; }
+
+ private:
+  struct pending_lines {
+    std::string entries;
+    std::vector<std::uint64_t> numbers; ///< the lines of `entries`
+  };
+
+  [[nodiscard]] std::size_t partition_of_line(std::string_view line) const {
+    if (!layout_.is_partitioned()) return 0;
+    const auto message = parse_json(line);
+    const auto text = [&](const char* field) {
+      return message.contains(field) && message.at(field).is_string() ? message.at(field).get<std::string>() : "";
+    };
+    return queue::keyed_partition(layout_, text("group"), text("id"))
+        .value_or(queue::partition_of(producer_, layout_.keyed));
+  }
+
+  int send(pending_lines& batch) {
+    if (batch.numbers.empty()) return exit_done;
+    const auto body = R"({"atomic":true,"messages":[)" + std::exchange(batch.entries, {}) + "]}";
+    const auto numbers = std::exchange(batch.numbers, {});
     const auto reply = client_.call("POST", path_ + "/~messages", body, {{"Content-Type", "application/json"}});
+    if (!reply && layout_.is_partitioned())
+      return cli_error(client_.code(), fmt::format("cannot import these lines, of which /messages/0 is the first: {}",
+                                                   fmt::join(numbers, ", ")));
     if (!reply)
       return cli_error(client_.code(), fmt::format("cannot import lines {0} to {1}; /messages/0 is line {0}",
                                                    numbers.front(), numbers.back()));
@@ -60,10 +96,6 @@ class message_importer {
     return exit_done;
   }
 
-  [[nodiscard]] std::uint64_t imported() const { return imported_; }
-  [[nodiscard]] std::uint64_t skipped() const { return skipped_; }
-
- private:
   int send_raw(std::string_view line, std::uint64_t number) {
     const auto request = raw_insert_of(line, producer_, number);
     if (!request) return cli_error(exit_usage, fmt::format("line {}: {}", number, request.error().context));
@@ -75,8 +107,8 @@ class message_importer {
 
   cli_client& client_;
   const std::string path_, producer_;
-  std::string entries_;
-  std::vector<std::uint64_t> numbers_; ///< the lines of entries_
+  const queue::layout layout_;
+  std::vector<pending_lines> batches_; ///< by partition
   std::uint64_t imported_ = 0, skipped_ = 0;
 };
 
@@ -136,6 +168,20 @@ void print_import(const cli_context& context, const message_importer& importer, 
                human_count(importer.skipped(), "message"));
 }
 
+/// A key that may only insert cannot read the layout. Its import works if the queue has one partition.
+std::optional<queue::layout> read_import_layout(const cli_context& context, const std::string& path, int& code) {
+  auto client = cli_client::make(context, code);
+  if (!client) return std::nullopt;
+  client->retry(cli_client::retries::all);
+  client->allow_403();
+  client->allow_404();
+  const auto reply = client->call("GET", path + "/~stats");
+  if (reply && reply->status >= 400) return queue::layout{};
+  if (const auto stats = reply ? parse_answer(*reply) : std::nullopt) return layout_in(*stats);
+  code = reply ? exit_failed : client->code();
+  return std::nullopt;
+}
+
 int import_messages(const cli_context& context) {
   const auto path = queue_path(context.words[0]);
   if (!path) return exit_usage;
@@ -156,14 +202,17 @@ int import_messages(const cli_context& context) {
   auto client = cli_client::make(context, code);
   if (!client) return code;
   client->retry(cli_client::retries::all);
-  message_importer importer(*client, *path, id);
+  const auto layout = read_import_layout(context, *path, code);
+  if (!layout) return code;
+  message_importer importer(*client, *path, id, *layout);
   code = send_lines(context, file ? file.get() : stdin, is_regular ? static_cast<std::uint64_t>(about.st_size) : 0,
                     importer);
   if (code == exit_done)
     print_import(context, importer, id);
   else if (const auto done = importer.imported() + importer.skipped(); done > 0)
-    fmt::print(stderr, "the queue has the first {}; fix the cause and repeat the command with --id {}\n",
-               human_count(done, "message"), id);
+    fmt::print(stderr, "the queue has {}{}; fix the cause and repeat the command with --id {}{}\n",
+               layout->is_partitioned() ? "" : "the first ", human_count(done, "message"), id,
+               layout->is_partitioned() ? ", but do not change the id or group of any line" : "");
   return code;
 }
 

@@ -57,6 +57,20 @@ TEST_CASE("apply ignores how equal queue settings are written") {
   CHECK(steps_text(plan).empty());
 }
 
+TEST_CASE("apply adds partitions and never removes any") {
+  const std::string four = R"("queues": [{"queue": "a/b", "settings": {"partitions": 4}}])";
+  CHECK(plan_between(four, R"("queues": [{"queue": "a/b", "settings": {"partitions": 6}}])").steps.size() == 1);
+  for (const auto* const wanted : {R"("queues": [{"queue": "a/b", "settings": {"partitions": 2}}])",
+                                   R"("queues": [{"queue": "a/b"}])", R"("queues": [])"}) {
+    const auto plan = plan_between(four, wanted, true);
+    CHECK(plan.steps.empty());
+    CHECK(plan.warnings.size() == 1);
+  }
+  const auto plan = plan_between(four, R"("queues": [{"queue": "a/b", "settings": {"partitions": 1, "max_body": 9}}])");
+  REQUIRE(plan.steps.size() == 1);
+  CHECK(plan.steps[0].body.at("partitions") == 4);
+}
+
 TEST_CASE("apply removes a dead-letter rule before it sets the reverse one") {
   const auto plan =
       plan_between(R"("queues": [{"queue": "t/b", "settings": {"dead_letter": {"queue": "a", "max_claims": 1}}}])",
