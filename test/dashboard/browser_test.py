@@ -20,6 +20,7 @@ from burrow_node import Checks, Client, Node, operator_token  # noqa: E402
 from browser import Browser  # noqa: E402
 from cluster_pages import cluster  # noqa: E402
 from large_pages import TIMING, first_look, foreign, keyboard, large, many_messages, many_tabs  # noqa: E402
+from partition_pages import partitions  # noqa: E402
 from stand_in import StandIn  # noqa: E402
 from subscription_pages import subscriptions  # noqa: E402
 from webhook_receiver import ALLOW_RECEIVER  # noqa: E402
@@ -189,8 +190,7 @@ def settings(b, client):
     b.click('Save 1 change')
     b.click('Save 1 change', 'dialog')
     b.until(lambda: client.call('GET', '/v1.0/shop/orders/~settings').json()['max_messages'] == 5000, 'the change')
-    now = client.call('GET', '/v1.0/shop/orders/~settings').json()
-    check('and can look again and save', now['priorities'] == 3)
+    check('and can look again and save', client.call('GET', '/v1.0/shop/orders/~settings').json()['priorities'] == 3)
 
 
 def dead_letters(b, client):
@@ -348,8 +348,7 @@ def tenant(b, node, token):
 
 
 def main():
-    wanted = [word for word in sys.argv[1:] if word != '--timing']
-    begin = time.monotonic()
+    wanted, begin = [word for word in sys.argv[1:] if word != '--timing'], time.monotonic()
 
     def part(name, *arguments):
         if not wanted or name.__name__ in wanted:
@@ -367,6 +366,7 @@ def main():
             for way in (queues, messages, put_and_purge, settings, dead_letters, search):
                 part(way, b, client)
             part(subscriptions, b, check, client)
+            part(partitions, b, check, client)
             three = stack.enter_context(Cluster(3, ['--shards', '4']))
             if not wanted or 'cluster' in wanted:
                 three.grow()  # it settles while the next parts wait

@@ -9,6 +9,7 @@ import { age, count, many, rate, size, when } from "../text";
 import { pause } from "./queues";
 import { messages } from "./messages";
 import { leader } from "./queue_leader";
+import { partitions } from "./queue_partitions";
 import { settings } from "./queue_settings";
 import { purgeDialog, put } from "./queue_dialogs";
 import { why, type Rules } from "./queue_state";
@@ -122,8 +123,10 @@ export function queue(at: Place) {
     say(take, paused ? "Resume takes" : "Pause takes");
     say(purge, `Purge ${many(now.visible + now.delayed + now.claimed, "message")}…`);
     figures.set(now);
+    byPartition.set(now);
   });
-  const figures = new Figures();
+  const figures = new Figures(),
+    byPartition = partitions(at);
   const body =
     tab === "messages"
       ? messages(at, account, name)
@@ -131,7 +134,7 @@ export function queue(at: Place) {
         ? settings(at, account, name)
         : tab === "subscriptions"
           ? subscriptions(at, account, name)
-          : overview(at, account, name, figures.root);
+          : overview(at, account, name, [figures.root, byPartition.root]);
   return (
     <div>
       {head}
@@ -174,7 +177,7 @@ class Figures {
 const holder = ({ who, client }: { who: string | null; client: string | null }) =>
   [who?.replace(/ \(.*/, ""), client].filter(Boolean).join(" at ");
 
-function overview(at: Place, account: string, queue: string, figures: HTMLElement) {
+function overview(at: Place, account: string, queue: string, figures: HTMLElement[]) {
   const range = new Range(at, () => read().catch(() => {}));
   const depth = new Chart(
     "Messages",

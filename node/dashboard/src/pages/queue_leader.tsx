@@ -29,7 +29,7 @@ function conflict(shard: Shard, zone: string, members: api.Members["members"]) {
     : "the leader has not moved yet. It moves while the queue is in use.";
 }
 
-/** Hidden unless the queue's shard has several voters. */
+/** Hidden unless the queue has one shard, with several voters. */
 export function leader(at: Place, account: string, queue: string) {
   const where = <p class="soft" />,
     warning = <p />,
@@ -41,8 +41,8 @@ export function leader(at: Place, account: string, queue: string) {
     );
   tone(warning, "warn");
   at.keep(5, new Part(<i />), async () => {
-    const [shard] = (await ask<api.Shards>(admin("shards", { account, queue }))).shards;
-    root.hidden = !shard?.leader_reason || shard.voters.length < 2;
+    const [shard, another] = (await ask<api.Shards>(admin("shards", { account, queue }))).shards;
+    root.hidden = !!another || !shard?.leader_reason || shard.voters.length < 2;
     if (root.hidden) return;
     const why = reasons[shard.leader_reason!];
     say(where, `Shard ${shard.shard} is led by ${shard.leader} in zone ${shard.leader_zone}, because ${why}.`);

@@ -140,6 +140,9 @@ export function settings(at: Place, account: string, queue: string) {
       button: `Save ${all.length} change${all.length === 1 ? "" : "s"}`,
       text: (
         <table aria-label="Changes">
+          {"partitions" in patch && (
+            <caption>Partitions cannot be removed again. With more than one, order holds only within a group.</caption>
+          )}
           <tbody>
             {all.map(i => (
               <tr>
