@@ -18,7 +18,8 @@ forward_net::forward_net(std::shared_ptr<leaders> table, zone_id zone, std::shar
 }
 
 void forward_net::attach(std::shared_ptr<peer_transport> transport) {
-  std::atomic_store(&transport_, std::move(transport));
+  const std::lock_guard lock(transport_mutex_);
+  transport_.swap(transport); // the old one is destroyed outside the lock
 }
 
 void forward_net::serve_by(caf::actor who) {
@@ -65,7 +66,9 @@ std::shared_ptr<forward_flight> forward_net::flight_with(node_id peer) {
 }
 
 bool forward_net::send(node_id to, std::string bytes) {
-  const auto transport = std::atomic_load(&transport_);
+  std::unique_lock lock(transport_mutex_);
+  const auto transport = transport_;
+  lock.unlock();
   return transport && transport->send(to, {frame_kind::forward, {}, shared_bytes(std::move(bytes))});
 }
 

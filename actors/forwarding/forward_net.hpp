@@ -80,7 +80,8 @@ private:
   std::shared_ptr<actor_metrics> metrics_;
   std::function<void(shard_id)> wake_;
   std::shared_ptr<traffic_table> traffic_;
-  std::shared_ptr<peer_transport> transport_; ///< by std::atomic_load and std::atomic_store
+  std::mutex transport_mutex_;
+  std::shared_ptr<peer_transport> transport_;
   std::mutex mutex_;
   // Guarded by it; taken for each frame that comes in, and never for long.
   caf::actor server_;
