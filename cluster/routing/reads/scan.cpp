@@ -11,7 +11,7 @@ namespace burrow::partitioning {
 namespace {
 
 /// A held probe can report a message that the take then does not get, for example at max_claimed.
-constexpr duration held_probe_spacing{50};
+constexpr duration held_probe_spacing{200};
 /// How often a take that has begun sends a part again because the settings changed.
 constexpr unsigned scan_resends_max = 8;
 

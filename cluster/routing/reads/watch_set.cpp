@@ -10,8 +10,6 @@ namespace burrow::partitioning {
 namespace {
 
 constexpr duration watch_length{30'000};
-/// A look can say "maybe" although no take finds anything. This keeps the two from alternating in a busy loop.
-constexpr duration watch_spacing{10};
 constexpr duration watch_pause_after_error{100};
 
 } // namespace
@@ -28,7 +26,7 @@ instant watch_set::renew(queue_context& queue, job& owner, const ready_set& read
       continue;
     }
     const part_number sent = queue.send(owner, shard, read_part(queue::look{}, watch_length), tag);
-    current = {sent, queue.leader_of(shard).node, now + watch_spacing};
+    current = {sent, queue.leader_of(shard).node, now + current.spacing, current.spacing};
   }
   return due;
 }
@@ -56,6 +54,12 @@ bool watch_set::completed(const queue_context& queue, const part& sent, const op
   const auto* const seen = std::get_if<queue::look_answer>(&outcome.what);
   if (seen == nullptr) found->second.not_before = queue.now() + watch_pause_after_error;
   return seen != nullptr && seen->maybe;
+}
+
+void watch_set::note_take(shard_id shard, bool found_something) {
+  const auto found = watches_.find(shard);
+  if (found == watches_.end()) return;
+  found->second.spacing = found_something ? spacing_min : std::min(found->second.spacing * 2, spacing_max);
 }
 
 } // namespace burrow::partitioning

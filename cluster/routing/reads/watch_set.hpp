@@ -21,12 +21,18 @@ class watch_set {
   void withdraw_all(queue_context& queue);
   /// Records the result of a watch, and returns whether it reported something takeable.
   [[nodiscard]] bool completed(const queue_context& queue, const part& sent, const operation_result& outcome);
+  /// A look can keep saying "maybe" although no take finds anything, for example at max_claimed. Each take in vain
+  /// doubles the time between the partition's watches, so that the two do not alternate in a busy loop.
+  void note_take(shard_id shard, bool found_something);
 
  private:
+  static constexpr duration spacing_min{10}, spacing_max{250};
+
   struct watch {
     part_number part = 0; ///< 0 = none is in flight
     node_id leader;       ///< when it was sent
     instant not_before;   ///< of the next one
+    duration spacing = spacing_min;
   };
   void withdraw_stale(queue_context& queue);
 

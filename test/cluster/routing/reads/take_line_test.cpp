@@ -201,6 +201,20 @@ TEST_CASE_FIXTURE(takes_fixture, "partition takes: a drain ends long polls and w
   CHECK(is_finished(begin(claim_operation(1, 20s))));
 }
 
+TEST_CASE_FIXTURE(takes_fixture, "partition takes: a long poll at max_claimed does not spin") {
+  put(shards[1], "x");
+  put(shards[1], "y");
+  operation limited = claim_operation(1, 60s);
+  take_in(limited).fallback.claimed_max = 1;
+  REQUIRE(taken(run(limited)).count == 1);
+  const auto request = begin(limited);
+  cluster.pass(10s);
+  CHECK_FALSE(is_finished(request));
+  CHECK(watches_sent_to(shards[1]) <= 50);
+  cluster.pass(20'300ms);
+  CHECK(taken(result_of(request)).count == 1);
+}
+
 TEST_CASE_FIXTURE(takes_fixture, "partition takes: a pause and lifo are refused") {
   operation lifo = claim_operation(1);
   take_in(lifo).order = queue::take_order::lifo;
