@@ -95,6 +95,17 @@ actor_metrics::actor_metrics(std::shared_ptr<prometheus::Registry> registry)
   const char* kinds[] = {"queue", "tenant", "replica", "reader", "ticker"};
   for (std::size_t i = 0; i < restarts_.size(); ++i)
     restarts_[i] = add_counter(r, "burrow_restarts_total", {{"kind", kinds[i]}});
+  register_partition_metrics();
+}
+
+void actor_metrics::register_partition_metrics() {
+  auto& r = *registry_;
+  partition_events_ = {add_counter(r, "burrow_partition_parts_total"),
+                       add_counter(r, "burrow_partition_reroutes_total", {{"reason", "moved"}}),
+                       add_counter(r, "burrow_partition_reroutes_total", {{"reason", "behind"}}),
+                       add_counter(r, "burrow_partition_free_inserts_total", {{"leader", "own_zone"}}),
+                       add_counter(r, "burrow_partition_free_inserts_total", {{"leader", "other_zone"}})};
+  watches_ = add_gauge(r, "burrow_partition_watches");
 }
 
 void actor_metrics::wrote(std::size_t persists, std::size_t bytes) {
@@ -149,9 +160,18 @@ void actor_metrics::forward_repeated() { forward_repeated_->Increment(); }
 void actor_metrics::forward_failed(forward_failure why) {
   forward_failed_.at(static_cast<std::size_t>(why))->Increment();
 }
+void actor_metrics::partition_events(partition_event which, std::uint64_t count) {
+  if (count > 0) partition_events_.at(static_cast<std::size_t>(which))->Increment(static_cast<double>(count));
+}
+void actor_metrics::watches(int change) { watches_->Increment(change); }
 
 std::size_t actor_metrics::queue_actors_now() const { return rounded(queue_actors_->Value()); }
 std::size_t actor_metrics::waiters_now() const { return rounded(waiters_->Value()); }
+std::size_t actor_metrics::watches_now() const { return rounded(watches_->Value()); }
+std::size_t actor_metrics::partition_events_now(partition_event which) const {
+  return rounded(partition_events_.at(static_cast<std::size_t>(which))->Value());
+}
+std::size_t actor_metrics::proposals_now() const { return rounded(proposals_->Value()); }
 std::size_t actor_metrics::questions_now() const { return rounded(questions_->Value()); }
 std::size_t actor_metrics::shards_damaged_now() const { return rounded(damaged_->Value()); }
 double actor_metrics::shard_time_ahead_now() const { return time_ahead_->Value(); }

@@ -37,6 +37,9 @@ enum class forward_kind : unsigned char { operation, question, proposal };
 enum class forward_failure : unsigned char { no_leader, busy, lost, malformed };
 /// Where a body came from: with the leader's response, from this zone's replica, or by a second request to the leader.
 enum class body_source : unsigned char { leader, zone, fallback };
+/// What a dispatcher's router counts: parts sent, responses `moved` and `behind`, and inserts without a key by the zone
+/// of their partition.
+enum class partition_event : unsigned char { part, moved, behind, own_zone_insert, other_zone_insert };
 
 class actor_metrics {
 public:
@@ -74,8 +77,14 @@ public:
   void forward_repeated();
   void forward_failed(forward_failure why);
 
+  void partition_events(partition_event which, std::uint64_t count);
+  void watches(int change);
+
   [[nodiscard]] std::size_t queue_actors_now() const;
   [[nodiscard]] std::size_t waiters_now() const;
+  [[nodiscard]] std::size_t watches_now() const;
+  [[nodiscard]] std::size_t partition_events_now(partition_event which) const;
+  [[nodiscard]] std::size_t proposals_now() const;
   [[nodiscard]] std::size_t questions_now() const;
   [[nodiscard]] std::size_t restarts_now() const;
   [[nodiscard]] std::size_t repeats_now(repeated what) const;
@@ -87,21 +96,23 @@ public:
   [[nodiscard]] std::size_t forward_failed_now(forward_failure why) const;
 
 private:
-  std::shared_ptr<prometheus::Registry> registry_;
-  prometheus::Counter *writes_, *persists_, *bytes_, *proposals_, *questions_, *moves_left_, *moves_resent_;
-  prometheus::Counter* peer_refused_;
-  prometheus::Histogram *sync_seconds_, *batch_persists_;
-  prometheus::Gauge *disk_free_, *queue_actors_, *waiters_;
-  prometheus::Gauge *damaged_, *quarantined_, *time_ahead_, *moves_open_;
-  std::mutex ahead_mutex_;
-  std::map<shard_id, duration> ahead_; ///< of the shards that raised the alarm
-  std::array<prometheus::Counter*, 3> refused_;
-  std::array<prometheus::Counter*, 5> restarts_;
-  std::array<prometheus::Counter*, 5> rules_;
-  struct {
-    std::array<prometheus::Counter*, 5> events;
-    prometheus::Counter* dropped;
-  } messages_{};
+ void register_partition_metrics();
+
+ std::shared_ptr<prometheus::Registry> registry_;
+ prometheus::Counter *writes_, *persists_, *bytes_, *proposals_, *questions_, *moves_left_, *moves_resent_;
+ prometheus::Counter* peer_refused_;
+ prometheus::Histogram *sync_seconds_, *batch_persists_;
+ prometheus::Gauge *disk_free_, *queue_actors_, *waiters_;
+ prometheus::Gauge *damaged_, *quarantined_, *time_ahead_, *moves_open_;
+ std::mutex ahead_mutex_;
+ std::map<shard_id, duration> ahead_; ///< of the shards that raised the alarm
+ std::array<prometheus::Counter*, 3> refused_;
+ std::array<prometheus::Counter*, 5> restarts_;
+ std::array<prometheus::Counter*, 5> rules_;
+ struct {
+   std::array<prometheus::Counter*, 5> events;
+   prometheus::Counter* dropped;
+ } messages_{};
   std::array<prometheus::Counter*, 5> dedupe_;
   struct {
     std::array<prometheus::Counter*, 3> kinds;
@@ -111,6 +122,8 @@ private:
   std::array<prometheus::Counter*, 4> forward_failed_;
   prometheus::Counter *forward_served_, *forward_repeated_;
   std::array<prometheus::Counter*, 2> repeats_;
+  std::array<prometheus::Counter*, 5> partition_events_{};
+  prometheus::Gauge* watches_ = nullptr;
 };
 
 } // namespace burrow

@@ -60,6 +60,26 @@ node_id leaders::zone_replica(shard_id shard, node_id leader) const {
   return out;
 }
 
+node_id leaders::preferred_leader(shard_id shard) const {
+  const auto* e = at(shard);
+  return {e == nullptr ? 0 : e->preferred.load(plain)};
+}
+
+void leaders::set_preferred_leader(shard_id shard, node_id leader) {
+  if (auto* const e = at(shard)) e->preferred.store(leader.value, plain);
+}
+
+zone_id leaders::zone_of(node_id node) const {
+  const auto zones = std::atomic_load(&zones_);
+  if (!zones) return {};
+  const auto found = zones->find(node);
+  return found == zones->end() ? zone_id{} : found->second;
+}
+
+void leaders::set_zones(std::map<node_id, zone_id> by_node) {
+  std::atomic_store(&zones_, std::make_shared<const std::map<node_id, zone_id>>(std::move(by_node)));
+}
+
 void leaders::replica_says(shard_id shard, node_id leader) {
   auto* const e = at(shard);
   if (e == nullptr) return;

@@ -8,6 +8,7 @@
 #include <array>
 #include <atomic>
 #include <cstddef>
+#include <map>
 #include <memory>
 #include <span>
 
@@ -33,8 +34,15 @@ public:
   [[nodiscard]] node_id another_holder(shard_id shard, node_id avoided, std::size_t attempt) const;
   /// A voter of the shard in this node's zone, preferably this node. 0 if there is none, or if `leader` is one.
   [[nodiscard]] node_id zone_replica(shard_id shard, node_id leader) const;
+  /// The leader that the shard map prefers; 0 = none. Of a shard that is not held here, this node learns the actual
+  /// leader only by sending it something.
+  [[nodiscard]] node_id preferred_leader(shard_id shard) const;
 
   // Any thread.
+  /// Empty for a node that is not known.
+  [[nodiscard]] zone_id zone_of(node_id node) const;
+  void set_zones(std::map<node_id, zone_id> by_node);
+  void set_preferred_leader(shard_id shard, node_id leader);
   /// What this node's replica takes for true (leader_effect); 0 = nobody. Counts more than what others say, unless it
   /// is nobody.
   void replica_says(shard_id shard, node_id leader);
@@ -51,7 +59,7 @@ public:
 
 private:
   struct entry {
-    std::atomic<std::uint64_t> own{0}, heard{0};
+    std::atomic<std::uint64_t> own{0}, heard{0}, preferred{0};
     std::array<std::atomic<std::uint64_t>, holders_max> holders{}, zone_voters{};
   };
   [[nodiscard]] entry* at(shard_id shard) const { return shard.value < count_ ? &entries_[shard.value] : nullptr; }
@@ -59,6 +67,7 @@ private:
   node_id self_;
   std::size_t count_;
   std::unique_ptr<entry[]> entries_;
+  std::shared_ptr<const std::map<node_id, zone_id>> zones_; ///< by std::atomic_load and std::atomic_store
 };
 
 } // namespace burrow

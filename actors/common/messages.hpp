@@ -51,10 +51,12 @@ struct withdraw {
 struct resolve {
   queue_ref queue;
   caf::actor from;
+  shard_id shard{}; ///< of a partition; 0 = the queue's home
 };
 struct resolved {
   queue_ref queue;
   result<caf::actor> handle = errc::unavailable; ///< errors: busy (tenant's actors or restart budget), draining
+  shard_id shard{};                              ///< as in `resolve`
 };
 /// To the node supervisor: the replica actors of all shards, index = shard number; null where there is none here.
 /// Answered by `replicas`, and again whenever one of them is another, until the asker ends.
@@ -111,6 +113,7 @@ struct account_open {
 struct account_opened {
   shard_id shard;
   errc problem = errc::ok; ///< unavailable: the shard will not tell; any other: ask again
+  bool wide = false;       ///< any shard may hold something of the account
 };
 /// replica actor → watchers and the webhook directory: leadership of the shard began (true) or ended.
 struct leadership {
@@ -290,6 +293,7 @@ struct writer_state {
 struct tenant_resolve {
   std::uint64_t number = 0;
   std::string queue;
+  shard_id shard{}; ///< as in `resolve`
 };
 struct tenant_resolved {
   std::uint64_t number = 0;

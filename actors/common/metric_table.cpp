@@ -78,6 +78,16 @@ constexpr std::array rows{
     metric_row{"burrow_forward_failed_total", counter, "", "reason",
                "Forwarded operations, reads and calls that failed: no leader, an overloaded or lost node, or an "
                "invalid response."},
+    metric_row{"burrow_partition_parts_total", counter, "", "",
+               "Operations that this node sent to single partitions, for requests on partitioned queues."},
+    metric_row{"burrow_partition_reroutes_total", counter, "", "reason",
+               "Operations that were sent again because this node (moved) or the partition (behind) had outdated "
+               "settings of a partitioned queue."},
+    metric_row{"burrow_partition_free_inserts_total", counter, "", "leader",
+               "Inserts that could go to any partition, by where the chosen one has its leader: own_zone or "
+               "other_zone."},
+    metric_row{"burrow_partition_watches", gauge, "", "",
+               "Reads that wait at partitions led by this node, on behalf of long polls and streams on any node."},
     metric_row{"burrow_control_links", gauge, "", "", "Peers connected over the control transport."},
     metric_row{"burrow_control_refused_total", counter, "", "reason",
                "Peers and messages rejected by the control transport: wrong cluster or version, mismatched or "

@@ -2,7 +2,6 @@
 // and an equal part on each would reject an account with one large queue.
 #include "actors/common/tenant_account.hpp"
 
-#include "cluster/base/assert.hpp"
 #include "cluster/base/limits.hpp"
 
 #include <algorithm>
@@ -30,21 +29,37 @@ void refuse(queue::insert& what, Which which) {
 } // namespace
 
 tenant_account::tenant_account(std::vector<shard_id> shards)
-    : shards_(std::move(shards))
+    : homes_(shards)
+    , shards_(std::move(shards))
     , queues_(shards_.size())
     , bytes_(shards_.size())
     , subscriptions_(shards_.size())
     , subscriptions_held_(shards_.size()) {}
 
-std::size_t tenant_account::slot_of(shard_id shard) const {
-  const auto found = std::ranges::find(shards_, shard);
-  BURROW_ASSERT(found != shards_.end());
-  return static_cast<std::size_t>(found - shards_.begin());
+std::size_t tenant_account::slot_of(shard_id shard) {
+  const auto slot = static_cast<std::size_t>(std::ranges::find(shards_, shard) - shards_.begin());
+  if (slot < shards_.size()) return slot;
+  shards_.push_back(shard);
+  for (auto* pool : {&queues_, &bytes_, &subscriptions_}) pool->add_shard();
+  return slot;
+}
+
+std::size_t tenant_account::reported_slot_of(shard_id shard) {
+  const auto known = shards_.size();
+  const auto slot = slot_of(shard);
+  if (slot == known)
+    for (auto* pool : {&queues_, &bytes_, &subscriptions_}) pool->holds(slot, 0);
+  return slot;
+}
+
+void tenant_account::expect(shard_id shard) {
+  const std::lock_guard lock(guard_);
+  static_cast<void>(slot_of(shard));
 }
 
 void tenant_account::go_without(shard_id shard) {
-  const auto slot = slot_of(shard);
   const std::lock_guard lock(guard_);
+  const auto slot = slot_of(shard);
   for (auto* pool : {&queues_, &bytes_, &subscriptions_})
     if (!pool->knows(slot)) pool->holds(slot, 0);
 }
@@ -64,8 +79,8 @@ std::optional<account_share> tenant_account::ask(shard_id shard, queue::insert& 
     size += item.body_size * (1 + std::uint64_t{what.copies}) + (item.sequence > 0 ? limits::dedupe_record_bytes : 0);
     nameless = nameless && item.name.empty() && !may_be_repeat(what, item);
   }
-  const auto slot = slot_of(shard);
   const std::lock_guard lock(guard_);
+  const auto slot = reported_slot_of(shard);
   if (!queues_.complete()) return std::nullopt;
   account_share share;
   if (max.tenant_queues_max > 0) share.queues = queues_.ask(slot, 1, max.tenant_queues_max, queue_exists);
@@ -99,8 +114,8 @@ std::optional<account_share> tenant_account::ask(shard_id shard, queue::insert& 
 result<account_share> tenant_account::ask(shard_id shard, queue::subscribe& what) {
   constexpr std::uint64_t new_queues_max = 2; // the delivery queue, and perhaps the source
   auto& queues_max = what.fallback.tenant_queues_max;
-  const auto slot = slot_of(shard);
   const std::lock_guard lock(guard_);
+  const auto slot = reported_slot_of(shard);
   if (!queues_.complete()) return errc::quota_contended;
   account_share share;
   if (queues_max > 0) share.queues = queues_.ask(slot, new_queues_max, queues_max, false);
@@ -117,18 +132,19 @@ result<account_share> tenant_account::ask(shard_id shard, queue::subscribe& what
 }
 
 std::uint64_t tenant_account::subscriptions(shard_id shard) const {
-  return subscriptions_held_[slot_of(shard)].load(std::memory_order_relaxed);
+  const auto slot = static_cast<std::size_t>(std::ranges::find(homes_, shard) - homes_.begin());
+  return slot < homes_.size() ? subscriptions_held_[slot].load(std::memory_order_relaxed) : 0;
 }
 
 void tenant_account::settle(shard_id shard, const std::vector<account_share>& done,
                             const std::optional<queue::tenant_usage>& now) {
-  const auto slot = slot_of(shard);
   const std::lock_guard lock(guard_);
+  const auto slot = reported_slot_of(shard);
   if (now) {
     queues_.holds(slot, now->queues);
     bytes_.holds(slot, now->bytes);
     subscriptions_.holds(slot, now->subscriptions);
-    subscriptions_held_[slot].store(now->subscriptions, std::memory_order_relaxed);
+    if (slot < homes_.size()) subscriptions_held_[slot].store(now->subscriptions, std::memory_order_relaxed);
   }
   for (const auto& share : done) {
     queues_.settle(slot, share.queues);

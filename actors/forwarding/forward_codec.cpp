@@ -54,18 +54,21 @@ proto::forward_frame& begin_ask(Arena& arena, const ask_head& head) {
 template <class T>
 concept is_account_wide = (queue::traits<T>.scope == queue::operation_scope::on_account);
 
+/// A node that ignores any_revision does what it asks for.
+bool is_layout_revision(std::uint64_t revision) { return revision != 0 && revision != queue::any_revision; }
+
 void write(proto::forward_operation& out, const operation& in) {
   std::visit(
     [&]<class T>(const T& what) {
       if constexpr (std::is_constructible_v<queue::action, const T&>) {
-        const queue::command command{in.queue, in.retry_id, what};
-        codec::write(queue::version_needed(command.what) >= 5 ? *out.mutable_command_v5() : *out.mutable_command(),
-                     command);
+        const queue::command command{in.queue, in.retry_id, what, in.layout_revision};
+        codec::write(queue::version_needed(command) >= 5 ? *out.mutable_command_v5() : *out.mutable_command(), command);
       } else if constexpr (is_account_wide<T>) {
         BURROW_ASSERT(false); // the dispatcher asks shards for these, one by one
       } else {
-        codec::write(queue::traits<T>.version(what) >= 5 ? *out.mutable_query_v5() : *out.mutable_query(),
-                     queue::query{in.queue, what});
+        const bool needs_v5 = queue::traits<T>.version(what) >= 5 || is_layout_revision(in.layout_revision);
+        codec::write(needs_v5 ? *out.mutable_query_v5() : *out.mutable_query(),
+                     queue::query{in.queue, what, in.layout_revision});
       }
     },
     in.what);
@@ -77,6 +80,8 @@ void write(proto::forward_operation& out, const operation& in) {
   for (const auto revision : in.known_revisions) out.add_known_revisions(revision);
   out.set_by_ref_above(in.by_ref_above);
   out.set_seated(in.waiter_slot != nullptr);
+  out.set_shard(in.shard.value);
+  if (!in.from_zone.empty()) out.set_from_zone(in.from_zone);
 }
 
 template <class T>
@@ -101,10 +106,12 @@ std::shared_ptr<operation> read_operation(proto::forward_operation& in) {
     if (!command) return nullptr;
     out->queue = std::move(command->queue);
     out->retry_id = command->request;
+    out->layout_revision = command->revision;
     fine = fine && std::visit([&](auto& what) { return adopt(*out, what); }, command->what);
   } else if (in.has_query() || in.has_query_v5()) {
     auto query = codec::read(r, in.has_query() ? in.query() : in.query_v5());
     out->queue = std::move(query.queue);
+    out->layout_revision = query.revision;
     fine = r.ok && std::visit([&](auto& what) { return adopt(*out, what); }, query.what);
   } else {
     return nullptr;
@@ -119,6 +126,9 @@ std::shared_ptr<operation> read_operation(proto::forward_operation& in) {
   out->known_revisions.assign(in.known_revisions().begin(), in.known_revisions().end());
   out->client = std::make_shared<client_presence>();
   if (in.seated()) out->waiter_slot = std::make_shared<budget_share>();
+  fine = fine && in.shard() < 0xFFFF && in.from_zone().size() <= limits::name_bytes_max;
+  out->shard = {static_cast<std::uint16_t>(in.shard())};
+  if (!in.from_zone().empty()) out->from_zone = in.from_zone();
   fine = fine && !out->queue.tenant.empty() && !out->queue.queue.empty();
   return fine ? out : nullptr;
 }
@@ -278,7 +288,7 @@ result<asked> decode_ask(std::string_view bytes) {
   codec::reader r{none};
   if (in.has_operation()) {
     auto what = read_operation(*in.mutable_operation());
-    if (!what) return error{errc::malformed, "operation"};
+    if (!what || (what->shard.value != 0 && what->shard != head->shard)) return error{errc::malformed, "operation"};
     out.what = std::move(what);
   } else if (in.has_proposal()) {
     auto& p = *in.mutable_proposal();

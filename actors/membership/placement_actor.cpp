@@ -210,12 +210,15 @@ void placement_shell::take(const map_order& m) {
 }
 
 void placement_shell::act_by_map() {
+  std::map<node_id, zone_id> node_zones;
   for (const auto& node : known_.nodes) {
+    node_zones.emplace(node.node, node.zone);
     if (node.node != o_.self.node && node.state == node_state::gone) {
       o_.transport->forget(node.node);
       o_.table->gone(node.node);
     }
   }
+  o_.table->set_zones(std::move(node_zones));
   if (o_.introduce) o_.introduce(known_.nodes);
   step_lines_.add(zones_.observe(known_.map, known_.nodes, now()), known_.nodes, now());
   std::vector<std::optional<replica_id>> own(known_.map.shards.size());
@@ -230,6 +233,8 @@ void placement_shell::act_by_map() {
       return entry == nullptr || entry->zone != o_.self.zone;
     });
     o_.table->set_zone_voters(shard, zone_voters);
+    const auto& ranked = known_.map.shards[i].leaders;
+    o_.table->set_preferred_leader(shard, ranked.empty() ? node_id{} : ranked.front());
     for (const auto& n : known_.map.shards[i].newcomers) holders.push_back(n.who.node);
     o_.table->held_by(shard, holders);
     if (!own[i]) traffic_.forget(shard);

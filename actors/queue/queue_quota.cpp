@@ -28,7 +28,7 @@ std::optional<usage_gate::request> usage_request_of(const operation& op, std::ui
       if (item.refused == errc::ok)
         bytes += item.body_size * (1 + copies) + (item.sequence > 0 ? limits::dedupe_record_bytes : 0);
   } else if (const auto* const configure = std::get_if<queue::configure>(&op.what)) {
-    if (configure->action != queue::configure_action::forget) bounds = &configure->fallback;
+    if (configure->action != queue::configure_action::forget && !configure->copied) bounds = &configure->fallback;
   } else if (const auto* const redrive = std::get_if<queue::redrive>(&op.what)) {
     bounds = &redrive->fallback;
   }
@@ -49,6 +49,7 @@ bool queue_shell::pass_usage_gate(key k) {
     const std::uint64_t subscriptions = account ? account->subscriptions(o_.shard) : 0;
     auto request = usage_request_of(op, std::min<std::uint64_t>(subscriptions, queue::subscriptions_per_queue_max));
     if (!request) return true;
+    if (op.layout_revision != 0) request->limit.queues = 0; // a partitioned queue exists already
     request->arrived = time;
     found = gated_.emplace(k, *request).first;
   }

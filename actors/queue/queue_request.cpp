@@ -73,7 +73,7 @@ bool lacks_messages(const operation& what, const queue::reply& again) {
 }
 
 bool can_wait(const operation& what) {
-  return what.wait > duration{0} && is_any<queue::take, queue::list_messages>(what.what);
+  return what.wait > duration{0} && is_any<queue::take, queue::list_messages, queue::look>(what.what);
 }
 
 bool is_to_wait(const operation& what, const queue::messages_answer& came) {
@@ -87,7 +87,7 @@ bool client_gone(const queue_request& r) {
 }
 
 std::optional<queue::command> command_of(const queue_request& r) {
-  queue::command out{r.what->queue, r.what->retry_id, {}};
+  queue::command out{r.what->queue, r.what->retry_id, {}, r.what->layout_revision};
   const auto made = std::visit(
     [&]<class T>(const T& body) {
       if constexpr (std::is_same_v<T, queue::take>) {
@@ -101,6 +101,9 @@ std::optional<queue::command> command_of(const queue_request& r) {
       }
     },
     r.what->what);
+  // A partition exists already, and only the home counts among the account's queues.
+  if (auto* const put = out.revision != 0 ? std::get_if<queue::insert>(&out.what) : nullptr)
+    put->fallback.tenant_queues_max = 0;
   return made ? std::optional{std::move(out)} : std::nullopt;
 }
 
@@ -109,7 +112,7 @@ std::optional<queue::query> query_of(const queue_request& r) {
       [&]<class T>(const T& body) -> std::optional<queue::query> {
         constexpr auto row = queue::traits<T>;
         if constexpr (row.access == queue::access_mode::reads && row.scope == queue::operation_scope::on_queue)
-          return queue::query{r.what->queue, body};
+          return queue::query{r.what->queue, body, r.what->layout_revision};
         else
           return std::nullopt;
       },
@@ -221,6 +224,8 @@ operation_result empty_result(const operation& what, bool queue_exists) {
     queue::take_reply none;
     none.queue_exists = queue_exists;
     out.what = none;
+  } else if (std::holds_alternative<queue::look>(what.what)) {
+    out.what = queue::look_answer{false, queue_exists, no_instant};
   } else {
     queue::messages_answer none;
     none.queue_exists = queue_exists;

@@ -31,7 +31,8 @@ queue_shell::~queue_shell() {
   o_.common->monitors->demonitor(o_.supervisor, self_->id());
   if (!o_.common->metrics) return;
   o_.common->metrics->queue_actors(-1);
-  o_.common->metrics->waiters(-static_cast<int>(waiters_));
+  for (const auto& [k, r] : requests_)
+    if (r.waiter) count_held(*r.what, -1);
 }
 
 caf::behavior queue_shell::behavior() {
@@ -66,7 +67,7 @@ caf::behavior queue_shell::behavior() {
 errc queue_shell::refused(const operation& what) const {
   if (stopping_) return errc::draining;
   const auto rank = rank_of(what);
-  const auto inflight = requests_.size() - waiters_;
+  const auto inflight = requests_.size() - held_;
   return inflight < places_for(rank, o_.common->inflight_max) ? errc::ok : errc::busy;
 }
 
@@ -78,6 +79,7 @@ void queue_shell::take_in(submit& m) {
   r.number = m.number;
   r.from = std::move(m.from);
   r.what = std::move(m.what);
+  if (r.what->layout_revision != 0) note_partition_request(*r.what);
   flush_later();
   if (why == errc::ok)
     r.share = {budget, &tenant_budget::inflight, places_for(rank_of(*r.what), budget->inflight_max)};
@@ -110,7 +112,8 @@ void queue_shell::look(key k) {
   const auto* take = std::get_if<queue::take>(&at(k).what->what);
   // Groups may have something against taking from the end, which only the command finds out.
   const bool hidden_too = take->match_hidden || take->order == queue::take_order::lifo;
-  outgoing_.questions.push_back({{k}, {o_.queue, queue::look{hidden_too, take->idempotency_key}}, false});
+  const auto revision = at(k).what->layout_revision;
+  outgoing_.questions.push_back({{k}, {o_.queue, queue::look{hidden_too, take->idempotency_key}, revision}, false});
 }
 
 void queue_shell::ask(key k, queue::query what) {
@@ -184,6 +187,7 @@ void queue_shell::on_reply(reply_effect& m) {
   bool visible_left = false;
   if (const auto* put = std::get_if<queue::insert_reply>(&reply)) note_inserted(*at(k).what, *put);
   if (const auto* targets = std::get_if<queue::targets_reply>(&reply)) visible_left = targets->visible_left;
+  if (const auto* configured = std::get_if<queue::settings_reply>(&reply)) on_configured(*configured);
   operation_result out;
   std::visit(
     [&]<class T>(T& x) {
@@ -192,12 +196,15 @@ void queue_shell::on_reply(reply_effect& m) {
     reply);
   out.bodies = std::move(m.bodies);
   finish(k, std::move(out));
-  if (visible_left) wake_takers(1); // a release, or room below max_claimed
+  if (!visible_left) return;
+  wake_takers(1); // a release, or room below max_claimed
+  if (partitioned_) note_takeable(true, ++notices_);
 }
 
 void queue_shell::on_take(key k, reply_effect& m, queue::take_reply& r) {
   if (!r.replayed) queue_exists_ = r.queue_exists;
   takeable_ = r.visible_left && (r.count > 0 || r.replayed);
+  if (partitioned_) note_take(at(k), r);
   if (continue_take(at(k), r)) return propose(k);
   if (at(k).for_arriving && r.count == 0) left_alone_ = claims_again_after;
   // A waiter of a deleted queue has used up a wake-up that was meant for a waiter of the new one.
@@ -218,7 +225,8 @@ void queue_shell::on_answer(answer_effect& m) {
   const auto k = m.to.value;
   if (k == 0) {
     looking_ = false;
-    if (m.outcome) return on_look(0, std::get<queue::look_answer>(m.outcome.value()));
+    const auto* const own = m.outcome ? std::get_if<queue::look_answer>(&m.outcome.value()) : nullptr;
+    if (own != nullptr) return on_look(0, *own);
     if (led_elsewhere()) hand_back();
     return look_again_at(no_instant);
   }
@@ -256,10 +264,7 @@ void queue_shell::finish(key k, operation_result what) {
   end_key(r);
   leave_usage_gate(k);
   line->second.items.emplace_back(r.number, std::make_shared<operation_result>(std::move(what)));
-  if (r.waiter) {
-    --waiters_;
-    if (o_.common->metrics) o_.common->metrics->waiters(-1);
-  }
+  if (r.waiter) count_held(*r.what, -1);
   requests_.erase(found);
 }
 
@@ -352,45 +357,6 @@ void queue_shell::adopt(const replicas& m) {
   }
   retry_all();
   flush();
-}
-
-// ---- time -----------------------------------------------------------------------------------------------------------
-
-void queue_shell::tick() {
-  armed_.reset();
-  const auto at_now = now();
-  if (next_deadline_ <= at_now) expire_waiters(at_now);
-  if (retry_at_ && *retry_at_ <= at_now) {
-    retry_at_.reset();
-    if (replica_lost_) {
-      self_->send(o_.common->nodes_supervisor, get_replicas{me()});
-      retry_at_ = at_now + limits::tick;
-    }
-    retry_all();
-  }
-  if (look_at_ && *look_at_ <= at_now) {
-    look_at_.reset();
-    if (anyone_waits()) own_look();
-  }
-  if (end_if_idle(o_.common->passivate_after)) return;
-  send_out(); // a tick alone is no work
-}
-
-/// Only when nothing of what was sent here is begun and not answered: then nothing has to be said at the end.
-bool queue_shell::end_if_idle(duration idle_for) {
-  if (!requests_.empty() || !answers_.empty() || flushing_ || worked_at_ + idle_for > now()) return false;
-  self_->quit();
-  return true;
-}
-
-void queue_shell::rearm() {
-  auto first = requests_.empty() ? worked_at_ + o_.common->passivate_after : duration::max();
-  if (anyone_waits()) first = std::min(first, next_deadline_);
-  if (anyone_waits() && look_at_) first = std::min(first, *look_at_);
-  if (retry_at_ && (!requests_.empty() || replica_lost_)) first = std::min(first, *retry_at_);
-  if (first == duration::max() || (armed_ && *armed_ <= first)) return;
-  armed_ = first;
-  self_->send(o_.ticker, wake_at{first, me()});
 }
 
 caf::actor spawn_queue_actor(caf::event_based_actor& parent, queue_actor_options options) {

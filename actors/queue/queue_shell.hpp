@@ -1,12 +1,13 @@
 // The inside of a queue actor (queue_actor.hpp). Requests come in by submit, go to the replica in one message for each
 // drain of the mailbox, and leave in one message for each dispatcher. queue_shell.cpp has that traffic,
-// queue_waiting.cpp those who are held.
+// queue_waiting.cpp those who are held, and queue_watches.cpp what a partition adds.
 #pragma once
 
 #include "actors/queue/queue_actor.hpp"
 #include "actors/queue/queue_request.hpp"
 #include "actors/queue/usage_gate.hpp"
 #include "cluster/base/limits.hpp"
+#include "cluster/routing/watch_rule.hpp"
 
 #include <caf/all.hpp>
 
@@ -76,6 +77,8 @@ private:
 
   // Those who are held (queue_waiting.cpp).
   void hold(key k);
+  /// Updates the counts and metrics of held requests.
+  void count_held(const operation& what, int change);
   void wake_same_key(const std::string& idempotency_key);
   void ensure_watch();
   /// 0: nothing became visible, but some came in hidden or are others than they were.
@@ -92,9 +95,19 @@ private:
   void expire_waiters(duration now);
   void hand_back();
   void empty_handed(key k);
-  [[nodiscard]] bool anyone_waits() const { return !takers_.empty() || !readers_.empty(); }
+  [[nodiscard]] bool anyone_waits() const { return !takers_.empty() || !readers_.empty() || !watches_.empty(); }
 
-  // Time.
+  // A partition (queue_watches.cpp).
+  void note_partition_request(const operation& what);
+  /// The answer to a look that a dispatcher sent.
+  void on_look_request(key k, const queue::look_answer& a);
+  /// `notices_seen`: the value of `notices_` when the replica was asked.
+  void note_takeable(bool takeable, std::uint64_t notices_seen);
+  void note_take(const queue_request& r, const queue::take_reply& reply);
+  void answer_watches();
+  void on_configured(const queue::settings_reply& reply);
+
+  // Time (queue_timers.cpp).
   [[nodiscard]] caf::actor me() const { return caf::actor_cast<caf::actor>(self_); }
   [[nodiscard]] duration now() const { return o_.common->clock().steady; }
   void tick();
@@ -105,8 +118,11 @@ private:
   queue_actor_options o_;
   std::unordered_map<key, queue_request> requests_;
   key last_key_ = 0;
-  std::size_t waiters_ = 0;        ///< requests that were held and are not answered yet
+  std::size_t held_ = 0;           ///< requests that were held and are not answered yet
+  std::size_t waiters_ = 0;        ///< those of them that no dispatcher counts
   std::set<key> takers_, readers_; ///< held now, the longest-waiting first
+  std::set<key> watches_;
+  partitioning::watch_rule watch_rule_;
   std::deque<key> lined_up_;       ///< for room in the window
   std::size_t with_replica_ = 0;   ///< commands there or in `outgoing_`
   std::vector<key> retrying_;
@@ -114,18 +130,20 @@ private:
   duration queue_charged_until_{0};
   shard_work outgoing_;            ///< sent at the end of this drain
   std::vector<std::pair<caf::actor, completed>> answers_;
-  std::optional<duration> look_at_, retry_at_, armed_;
+  std::optional<duration> look_at_, retry_at_, armed_, watches_due_;
   duration next_deadline_{duration::max()}; ///< no waiter's time ends before it
   duration worked_at_;
   std::uint64_t notices_ = 0;      ///< times that the queue was said to be takeable
-  std::uint64_t arriving_ = 0;     ///< messages of inserts that this drain sends to the replica
-  std::uint32_t left_alone_ = 0;   ///< inserts for which nobody is to claim, since the last who tried found nothing
+  std::uint64_t own_look_notices_ = 0; ///< `notices_` when the last own look was sent
+  std::uint64_t arriving_ = 0;         ///< messages of inserts that this drain sends to the replica
+  std::uint32_t left_alone_ = 0;       ///< inserts for which nobody is to claim, since the last who tried found nothing
   std::uint64_t wakes_ = 0;        ///< messages that no woken taker has been sent for yet
   std::unordered_map<std::string, key> running_; ///< idempotency keys of requests with the replica, and whose they are
   bool takeable_ = false;                        ///< a take left something, or an insert added it: no look is needed
   bool queue_exists_ = false;      ///< as the last look, take or insert said
   bool watching_ = false, looking_ = false, flushing_ = false, stopping_ = false, replica_lost_ = false;
   bool claiming_arriving_ = false; ///< takes are proposed for what inserts of this drain bring
+  bool partitioned_ = false;       ///< a dispatcher has treated it as a partition, so `watch_rule_` is kept up to date
 };
 
 } // namespace burrow

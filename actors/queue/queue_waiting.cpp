@@ -17,7 +17,13 @@ constexpr duration look_every_max{1000}, look_every_min{10};
 /// that wait behind others of their group.
 bool looks_further(const operation& what) {
   if (const auto* const take = std::get_if<queue::take>(&what.what)) return take->match_hidden;
+  if (const auto* const watch = std::get_if<queue::look>(&what.what)) return watch->match_hidden;
   return std::holds_alternative<queue::list_messages>(what.what);
+}
+
+/// Whether it is held for long polls that wait at a dispatcher, and are counted there.
+bool is_held_for_dispatcher(const operation& what) {
+  return what.layout_revision != 0 || std::holds_alternative<queue::look>(what.what);
 }
 
 } // namespace
@@ -35,17 +41,28 @@ bool queue_shell::take_slot(key k) {
   return !seat || seat->held();
 }
 
+void queue_shell::count_held(const operation& what, int change) {
+  const auto& metrics = o_.common->metrics;
+  held_ += static_cast<std::size_t>(change);
+  if (is_held_for_dispatcher(what)) {
+    if (metrics) metrics->watches(change);
+    return;
+  }
+  waiters_ += static_cast<std::size_t>(change);
+  if (metrics) metrics->waiters(change);
+}
+
 /// Nothing matched: the request is held, in the place that its arrival gives it.
 void queue_shell::hold(key k) {
   auto& r = at(k);
   if (client_gone(r)) return finish(k, errc::timed_out);
   if (stopping_ || r.deadline <= now()) return finish(k, empty_result(*r.what, queue_exists_));
   if (!r.waiter) {
-    r.share = r.what->waiter_slot ? budget_share{} : waiter_share();
-    if (!r.what->waiter_slot && !r.share.held()) return finish(k, errc::too_many_waiters);
+    const bool has_share = r.what->waiter_slot || is_held_for_dispatcher(*r.what);
+    r.share = has_share ? budget_share{} : waiter_share();
+    if (!has_share && !r.share.held()) return finish(k, errc::too_many_waiters);
     r.waiter = true;
-    ++waiters_;
-    if (o_.common->metrics) o_.common->metrics->waiters(1);
+    count_held(*r.what, 1);
   }
   r.stage = request_stage::waiting;
   r.retry_until = duration{0};
@@ -55,6 +72,7 @@ void queue_shell::hold(key k) {
   r.below.reset();
   r.lifo.reset();
   next_deadline_ = std::min(next_deadline_, r.deadline);
+  if (std::holds_alternative<queue::look>(r.what->what)) return static_cast<void>(watches_.insert(k));
   const bool taker = std::holds_alternative<queue::take>(r.what->what);
   (taker ? takers_ : readers_).insert(k);
   // A notice that overtook the answer is not lost.
@@ -80,10 +98,11 @@ void queue_shell::on_takeable(std::uint64_t count) {
   if (count > 0) {
     wake_readers();
     wake_takers(count);
+    if (partitioned_) note_takeable(true, notices_);
   } else {
     wake_those_who_look_further();
   }
-  if (waiters_ == 0 && requests_.empty() && watching_) {
+  if (requests_.empty() && watching_) {
     watching_ = false;
     self_->send(o_.replica, watch{o_.queue, false, me()});
   }
@@ -162,7 +181,7 @@ void queue_shell::wake_readers() {
 /// Few do, so all of them are asked to try.
 void queue_shell::wake_those_who_look_further() {
   if (replica_lost_) return;
-  for (auto* const held : {&takers_, &readers_}) {
+  for (auto* const held : {&takers_, &readers_, &watches_}) {
     std::vector<key> woken;
     std::ranges::copy_if(*held, std::back_inserter(woken), [&](key k) {
       return looks_further(*at(k).what) && !running_.contains(key_of(*at(k).what));
@@ -170,7 +189,8 @@ void queue_shell::wake_those_who_look_further() {
     for (const auto k : woken) {
       held->erase(k);
       at(k).notices_seen = notices_;
-      if (held == &readers_) ask(k, *query_of(at(k)));
+      if (held != &takers_)
+        ask(k, *query_of(at(k)));
       else propose(k);
     }
   }
@@ -179,7 +199,8 @@ void queue_shell::wake_those_who_look_further() {
 void queue_shell::own_look() {
   if (looking_ || replica_lost_) return;
   looking_ = true;
-  outgoing_.questions.push_back({{0}, {o_.queue, queue::look{}}, false});
+  own_look_notices_ = notices_;
+  outgoing_.questions.push_back({{0}, {o_.queue, queue::look{}, queue::any_revision}, false});
   flush_later();
 }
 
@@ -189,11 +210,13 @@ void queue_shell::on_look(key k, const queue::look_answer& a) {
     // Something that no notice spoke of, or that those who wait do not match: not asked about all the time. Without
     // it and without a time, nothing is hidden, and a notice will come.
     if (a.maybe || a.next_visible != no_instant) look_again_at(a.next_visible);
+    if (partitioned_) note_takeable(a.maybe, own_look_notices_);
     if (!a.maybe) return;
     wake_readers();
     wake_takers(1);
     return;
   }
+  if (std::holds_alternative<queue::look>(at(k).what->what)) return on_look_request(k, a);
   if (a.maybe) return propose(k);
   auto& r = at(k);
   if (!can_wait(*r.what)) return finish(k, empty_result(*r.what, a.queue_exists));
@@ -210,15 +233,14 @@ void queue_shell::look_again_at(instant next_visible) {
 }
 
 void queue_shell::withdraw_one(const withdraw& m) {
-  for (auto* held : {&takers_, &readers_}) {
+  for (auto* held : {&takers_, &readers_, &watches_}) {
     const auto found = std::ranges::find_if(*held, [&](key k) {
       return at(k).number == m.number && at(k).from == m.from;
     });
     if (found == held->end()) continue;
+    count_held(*at(*found).what, -1);
     requests_.erase(*found);
     held->erase(found);
-    --waiters_;
-    if (o_.common->metrics) o_.common->metrics->waiters(-1);
     return;
   }
 }
@@ -226,23 +248,21 @@ void queue_shell::withdraw_one(const withdraw& m) {
 /// Where the shard leads now they are served within what is left of their time.
 void queue_shell::hand_back() {
   if (!o_.common->led_by) return;
-  for (auto* held : {&takers_, &readers_})
+  for (auto* held : {&takers_, &readers_, &watches_})
     for (const auto k : std::exchange(*held, {})) finish(k, errc::not_leader);
 }
 
 /// Whoever is held is answered as if its time were up.
 void queue_shell::stop() {
   stopping_ = true;
-  for (const auto& held : {takers_, readers_})
-    for (const auto k : held) finish(k, empty_result(*at(k).what, queue_exists_));
-  takers_.clear();
-  readers_.clear();
+  for (auto* held : {&takers_, &readers_, &watches_})
+    for (const auto k : std::exchange(*held, {})) finish(k, empty_result(*at(k).what, queue_exists_));
   flush();
 }
 
 void queue_shell::expire_waiters(duration at_now) {
   next_deadline_ = duration::max();
-  for (auto* held : {&takers_, &readers_}) {
+  for (auto* held : {&takers_, &readers_, &watches_}) {
     for (auto i = held->begin(); i != held->end();) {
       auto& r = at(*i);
       if (r.deadline > at_now) {

@@ -31,16 +31,19 @@ public:
     BURROW_ASSERT(o_.common && o_.queues_max > 0 && o_.queues_max <= limits::queues_per_tenant_max);
     self_->set_down_handler([this](const caf::down_msg& m) { down(m); });
     idle_since_ = began_ = now();
-    if (o_.common->gate) refresh_.emplace(o_.tenant, placement::shards_of(o_.tenant, o_.routing), o_.common);
+    shards_ = placement::shards_of(o_.tenant, o_.routing);
+    if (o_.common->gate) refresh_.emplace(o_.tenant, o_.routing, o_.common);
     if (o_.common->account)
-      for (const auto shard : placement::shards_of(o_.tenant, o_.routing)) ask_held(shard);
+      for (const auto shard : shards_) ask_held(shard);
     rearm();
   }
 
   caf::behavior behavior() {
     return {
         [this](const tenant_resolve& m) {
-          asked_.push_back({m.number, m.queue, now()});
+          const auto shard = m.shard.value != 0 ? m.shard : placement::shard_of({o_.tenant, m.queue}, o_.routing);
+          if (m.shard.value != 0) widen();
+          asked_.push_back({m.number, {m.queue, shard}, now()});
           answer_asked();
         },
         [this](const account_opened& m) { opened(m); },
@@ -64,14 +67,16 @@ public:
   }
 
 private:
-  struct asked {
-    std::uint64_t number = 0;
-    std::string queue;
-    duration since;
+ /// The partitions of a queue have the same name.
+ using child_name = std::pair<std::string, shard_id>;
+ struct asked {
+   std::uint64_t number = 0;
+   child_name queue;
+   duration since;
   };
   struct child_actor {
     caf::actor handle;
-    std::list<std::string>::iterator turn;
+    std::list<child_name>::iterator turn;
   };
 
   [[nodiscard]] duration now() const { return o_.common->clock().steady; }
@@ -93,20 +98,29 @@ private:
     answer_asked();
   }
 
+  /// The account has a partitioned queue, so any shard may hold something of it. In a cluster, usage_refresh finds
+  /// out which do.
+  void widen() {
+    if (refresh_ || !o_.common->account || shards_.size() >= o_.routing.shards) return;
+    for (const auto shard : placement::other_shards(o_.tenant, o_.routing)) {
+      shards_.push_back(shard);
+      o_.common->account->expect(shard);
+      ask_held(shard);
+    }
+  }
+
   void refresh_usage() {
     if (!refresh_) return;
-    for (auto& query : refresh_->begin()) {
-      // A replica reports changes only, so after it has installed a snapshot the account does not know its usage.
-      const auto& replica = o_.replicas[query.shard.value];
-      if (replica && o_.common->led_by->leads_here(query.shard))
-        self_->send(replica, account_open{o_.tenant, o_.common->account, me()});
-      send_query(std::move(query));
-    }
+    for (auto& query : refresh_->begin()) send_query(std::move(query));
     if (!o_.helpers.router) refresh_->end();
     rearm();
   }
 
   void send_query(routed_work query) {
+    // A replica reports changes only, so after it has installed a snapshot the account does not know its usage.
+    const auto& replica = o_.replicas[query.shard.value];
+    if (replica && o_.common->led_by->leads_here(query.shard))
+      self_->send(replica, account_open{o_.tenant, o_.common->account, me()});
     query.work.from = me();
     if (o_.helpers.router) self_->send(o_.helpers.router, std::move(query));
   }
@@ -114,7 +128,7 @@ private:
   void told_elsewhere(const shard_results& m) {
     if (!refresh_) return;
     for (const auto& response : m.answers)
-      if (auto again = refresh_->receive(response)) send_query(std::move(*again));
+      for (auto& query : refresh_->receive(response)) send_query(std::move(query));
   }
 
   [[nodiscard]] duration refresh_deadline() const {
@@ -125,6 +139,7 @@ private:
     if (m.problem == errc::not_leader && o_.helpers.router) return held_elsewhere(m.shard);
     if (m.problem != errc::ok && m.problem != errc::unavailable) return; // asked again at the next tick
     if (m.problem == errc::unavailable) o_.common->account->go_without(m.shard);
+    if (m.wide) widen();
     silent_.erase(m.shard);
     answer_asked();
   }
@@ -132,7 +147,7 @@ private:
   void adopt(const replicas& m) {
     const auto before = std::exchange(o_.replicas, m.by_shard);
     if (!o_.common->account) return;
-    for (const auto shard : placement::shards_of(o_.tenant, o_.routing))
+    for (const auto shard : shards_)
       if (before[shard.value] != o_.replicas[shard.value]) ask_held(shard);
     rearm();
   }
@@ -162,7 +177,7 @@ private:
     rearm();
   }
 
-  result<caf::actor> resolve_one(const std::string& name) {
+  result<caf::actor> resolve_one(const child_name& name) {
     if (stopping_) return errc::draining;
     if (const auto found = children_.find(name); found != children_.end()) {
       turns_.splice(turns_.end(), turns_, found->second.turn);
@@ -170,19 +185,23 @@ private:
     }
     if (now() < closed_until_) return errc::busy;
     const auto& spawn_sender = o_.helpers.webhooks.spawn_sender;
-    auto handle = name == webhook_sender_name && spawn_sender ? spawn_sender(*self_, o_.tenant, o_.common, o_.helpers)
-                                                              : spawn_queue(name);
+    const bool is_sender = name.first == webhook_sender_name && spawn_sender;
+    if (!is_sender && !has_replica(name.second)) return errc::not_leader;
+    auto handle = is_sender ? spawn_sender(*self_, o_.tenant, o_.common, o_.helpers) : spawn_queue(name);
     names_.emplace(handle.id(), name);
     children_.emplace(name, child_actor{handle, turns_.insert(turns_.end(), name)});
     idle_since_.reset();
     return handle;
   }
 
-  caf::actor spawn_queue(const std::string& name) {
+  [[nodiscard]] bool has_replica(shard_id shard) const {
+    return shard.value < o_.replicas.size() && o_.replicas[shard.value] != nullptr;
+  }
+
+  caf::actor spawn_queue(const child_name& name) {
     queue_actor_options child;
-    child.queue = {o_.tenant, name};
-    child.shard = placement::shard_of(child.queue, o_.routing);
-    BURROW_ASSERT(child.shard.value < o_.replicas.size());
+    child.queue = {o_.tenant, name.first};
+    child.shard = name.second;
     child.replica = o_.replicas[child.shard.value];
     child.ticker = o_.helpers.ticker;
     child.supervisor = me();
@@ -258,9 +277,10 @@ private:
   shell<tenant_supervisor>* self_;
   tenant_supervisor_options o_;
   restart_log log_;
-  std::unordered_map<std::string, child_actor> children_;
-  std::list<std::string> turns_;      ///< names of children; front = asked for, or asked to make room, longest ago
-  std::unordered_map<caf::actor_id, std::string> names_;
+  std::vector<shard_id> shards_; ///< that are asked what they hold when their replica starts
+  std::map<child_name, child_actor> children_;
+  std::list<child_name> turns_; ///< names of children; front = asked for, or asked to make room, longest ago
+  std::unordered_map<caf::actor_id, child_name> names_;
   std::optional<duration> idle_since_; ///< no children since
   duration closed_until_{0};
   std::map<shard_id, duration> silent_; ///< those that did not tell yet what they hold, and when they were asked

@@ -88,6 +88,11 @@ void usage_gate::record(shard_id shard, const account_usage& usage) {
   by_shard_[shard] = usage;
 }
 
+void usage_gate::set_shards(std::size_t shards) {
+  const std::lock_guard lock(guard_);
+  shards_ = shards;
+}
+
 void usage_gate::end_refresh(duration now, bool complete) {
   const std::lock_guard lock(guard_);
   total_ = {};

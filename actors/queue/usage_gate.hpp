@@ -49,6 +49,8 @@ class usage_gate {
   /// Returns the number of the refresh.
   std::uint64_t begin_refresh();
   void record(shard_id shard, const account_usage& usage);
+  /// A wide account also has the shards that hold its partitions.
+  void set_shards(std::size_t shards);
   /// Shards that did not respond (`complete` is false) keep their last figures.
   void end_refresh(duration now, bool complete);
   /// Forgets a refresh that was requested or begun, because the actor that runs it has exited.
@@ -63,8 +65,8 @@ class usage_gate {
   [[nodiscard]] bool may_pass(const request& one, duration now) const;
   [[nodiscard]] bool should_prefetch(const request& one, duration now) const;
 
-  const std::uint64_t shards_;
   std::mutex guard_;
+  std::uint64_t shards_;
   std::map<shard_id, account_usage> by_shard_;
   account_usage total_;
   account_usage admitted_, released_;  ///< running sums

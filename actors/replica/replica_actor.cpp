@@ -145,7 +145,7 @@ namespace {
 std::optional<queue::insert> as_insert(const queue::action& what) {
   queue::insert out;
   if (const auto* const change = std::get_if<queue::configure>(&what)) {
-    if (change->action == queue::configure_action::forget) return std::nullopt;
+    if (change->action == queue::configure_action::forget || change->copied) return std::nullopt;
     out.fallback = change->fallback;
   } else if (const auto* const redrive = std::get_if<queue::redrive>(&what)) {
     out.fallback = redrive->fallback;
@@ -215,6 +215,9 @@ void replica_shell::propose(const clock_reading& at, const caf::actor& from,
   const auto refused = maker ? maker->items[0].refused : errc::ok;
   if (refused != errc::ok || (!maker && is_hopeless(*insert))) {
     accounts_.done(account, *share);
+    // The message that it would replace may be in another partition.
+    if (auto noop = fruitless(at, p); noop && std::holds_alternative<queue::layout_mismatch>(*noop))
+      return answer(std::move(*noop));
     return answer(maker ? refused_maker(what, refused) : queue::reply{refused_reply(*insert)});
   }
   if (maker) set_bounds(what, maker->fallback);
@@ -247,11 +250,12 @@ void replica_shell::open_account(const account_open& m) {
 
 void replica_shell::account_told(const replica_callers::caller& who, const answer_effect& e) {
   if (!e.outcome) return self_->send(who.from, account_opened{o_.shard.shard, e.outcome.code()});
-  const auto& items = std::get<queue::tenants_answer>(e.outcome.value()).items;
+  const auto& totals = std::get<queue::tenants_answer>(e.outcome.value());
+  const auto& items = totals.items;
   queue::tenant_usage held;
   if (!items.empty()) held = {items[0].name, items[0].queues, items[0].bytes, items[0].subscriptions};
   who.account->settle(o_.shard.shard, {}, held);
-  self_->send(who.from, account_opened{o_.shard.shard});
+  self_->send(who.from, account_opened{o_.shard.shard, errc::ok, totals.wide});
 }
 
 void replica_shell::take_loaded(loaded& m) {

@@ -14,16 +14,16 @@ constexpr duration stop_wait{5'000};
 } // namespace
 
 void node_shell::on_resolve(const resolve& m) {
-  if (stopping_ != stop_stage::running) return self_->send(m.from, resolved{m.queue, errc::draining});
+  if (stopping_ != stop_stage::running) return self_->send(m.from, resolved{m.queue, errc::draining, m.shard});
   auto& child = tenant_of(m.queue.tenant);
-  if (now() < child.closed_until) return self_->send(m.from, resolved{m.queue, errc::busy});
+  if (now() < child.closed_until) return self_->send(m.from, resolved{m.queue, errc::busy, m.shard});
   const auto number = ++last_asked_;
-  pass_on(number, asked_.emplace(number, asked{m.queue, m.from}).first->second, child);
+  pass_on(number, asked_.emplace(number, m).first->second, child);
 }
 
-void node_shell::pass_on(std::uint64_t number, const asked& what, tenant_child& child) {
+void node_shell::pass_on(std::uint64_t number, const resolve& what, tenant_child& child) {
   ++child.pending;
-  self_->send(child.handle, tenant_resolve{number, what.queue.queue});
+  self_->send(child.handle, tenant_resolve{number, what.queue.queue, what.shard});
 }
 
 void node_shell::on_resolved(tenant_resolved& m) {
@@ -31,7 +31,8 @@ void node_shell::on_resolved(tenant_resolved& m) {
   if (found == asked_.end()) return; // answered twice, by a supervisor that ended and by its successor
   const auto child = tenants_.find(found->second.queue.tenant);
   if (child != tenants_.end() && child->second.pending > 0) --child->second.pending;
-  self_->send(found->second.from, resolved{std::move(found->second.queue), std::move(m.handle)});
+  auto& what = found->second;
+  self_->send(what.from, resolved{std::move(what.queue), std::move(m.handle), what.shard});
   asked_.erase(found);
 }
 
@@ -89,7 +90,7 @@ void node_shell::answer_status() {
 void node_shell::stop() {
   if (stopping_ != stop_stage::running) return;
   stopping_ = stop_stage::tenants;
-  for (const auto& [number, what] : asked_) self_->send(what.from, resolved{what.queue, errc::draining});
+  for (const auto& [number, what] : asked_) self_->send(what.from, resolved{what.queue, errc::draining, what.shard});
   asked_.clear();
   for (const auto& [name, child] : tenants_) self_->send(child.handle, stop_atom_v);
   self_->delayed_send(self_, stop_wait, stop_atom_v, static_cast<std::uint64_t>(stopping_));

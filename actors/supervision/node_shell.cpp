@@ -117,9 +117,7 @@ node_shell::tenant_child& node_shell::tenant_of(const tenant_id& name) {
   auto common = std::make_shared<queue_settings>();
   common->clock = o_.clock;
   common->nodes_supervisor = me();
-  common->budget = std::make_shared<tenant_budget>();
-  common->budget->inflight_max = o_.inflight_per_tenant_max;
-  common->budget->waiters_max = o_.waiters_per_tenant_max;
+  common->budget = o_.budgets->of(name);
   const auto shards = placement::shards_of(name, o_.routing);
   common->account = std::make_shared<tenant_account>(shards);
   if (o_.led_by) common->gate = std::make_shared<usage_gate>(shards.size());
@@ -218,7 +216,8 @@ void node_shell::tenant_down(const tenant_id& name, tenant_child& child) {
   child.pending = 0;
   for (const auto number : again) {
     if (closed) {
-      self_->send(asked_.at(number).from, resolved{asked_.at(number).queue, errc::busy});
+      const auto& what = asked_.at(number);
+      self_->send(what.from, resolved{what.queue, errc::busy, what.shard});
       asked_.erase(number);
     } else {
       pass_on(number, asked_.at(number), child);

@@ -41,10 +41,6 @@ private:
     std::size_t pending = 0; ///< questions that it has not answered yet
     std::shared_ptr<const queue_settings> common; ///< with the budget, which outlives a supervisor that failed
   };
-  struct asked {
-    queue_ref queue;
-    caf::actor from;
-  };
   enum class stop_stage : unsigned char { running, tenants, replicas, log_writer };
 
   // Children (node_shell.cpp).
@@ -77,7 +73,7 @@ private:
   void on_resolve(const resolve& m);
   void on_resolved(tenant_resolved& m);
   void on_tenant_idle(const tenant_idle& m);
-  void pass_on(std::uint64_t number, const asked& what, tenant_child& child);
+  void pass_on(std::uint64_t number, const resolve& what, tenant_child& child);
   void on_get_status(const get_status& m);
   void on_replica_state(const replica_state& m);
   void answer_status();
@@ -99,7 +95,7 @@ private:
   std::unordered_map<caf::actor_id, tenant_id> tenant_of_;
   std::shared_ptr<shared_monitor> monitors_ = std::make_shared<shared_monitor>(); ///< for all queue actors
   std::set<caf::actor_addr> told_of_replicas_; ///< who asked for them, until they end: told again of each change
-  std::map<std::uint64_t, asked> asked_; ///< passed on to a tenant's supervisor
+  std::map<std::uint64_t, resolve> asked_;     ///< passed on to a tenant's supervisor
   std::uint64_t last_asked_ = 0;
   std::vector<caf::actor> status_askers_;
   node_status status_;

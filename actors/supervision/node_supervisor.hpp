@@ -10,6 +10,7 @@
 #include "actors/common/shard_notice.hpp"
 #include "actors/common/supervisor.hpp"
 #include "actors/common/tenant_budget.hpp"
+#include "actors/queue/tenant_budgets.hpp"
 #include "actors/replica/replica_actor.hpp"
 #include "cluster/base/limits.hpp"
 #include "cluster/codec/log_codec.hpp"
@@ -50,8 +51,7 @@ struct node_supervisor_options {
   std::function<clock_reading()> clock; ///< of this node; tests give a virtual one
   restart_budget tenant_budget, replica_budget;
   duration passivate_after{30'000};     ///< a queue actor without work for so long ends
-  std::size_t waiters_per_tenant_max = 1000;
-  std::size_t inflight_per_tenant_max = 1000;
+  std::shared_ptr<tenant_budgets> budgets = std::make_shared<tenant_budgets>();
   tenant_weight weight; ///< queue_settings::weight
   /// Whether a shard has to be checked before it serves (replica_options::check_state); null: none.
   std::function<bool(shard_id)> must_check;

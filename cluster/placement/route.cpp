@@ -50,6 +50,17 @@ std::vector<shard_id> shards_of(std::string_view tenant, const routing& how) {
   return out;
 }
 
+std::vector<shard_id> other_shards(std::string_view tenant, const routing& how) {
+  auto own = shards_of(tenant, how);
+  std::ranges::sort(own);
+  std::vector<shard_id> others;
+  for (unsigned number = 1; number <= how.shards; ++number) {
+    const shard_id shard{static_cast<std::uint16_t>(number)};
+    if (!std::ranges::binary_search(own, shard)) others.push_back(shard);
+  }
+  return others;
+}
+
 shard_id shard_of(const queue_ref& queue, const routing& how) { return best_of(shards_of(queue.tenant, how), queue); }
 
 message_id colocated_id(const queue_ref& beside, std::string_view prefix, message_id start, const routing& how) {

@@ -20,6 +20,9 @@ struct routing {
 /// The tenant's shards: the first `per_tenant` by hash(tenant, shard), best first. O(shards log shards).
 [[nodiscard]] std::vector<shard_id> shards_of(std::string_view tenant, const routing& how);
 
+/// The remaining data shards, ascending. They can hold only partitions of the tenant's queues.
+[[nodiscard]] std::vector<shard_id> other_shards(std::string_view tenant, const routing& how);
+
 /// The shard of a queue: the one of the tenant's with the highest hash(tenant, queue, shard).
 [[nodiscard]] shard_id shard_of(const queue_ref& queue, const routing& how);
 

@@ -84,6 +84,7 @@ private:
   std::shared_ptr<prometheus::Registry> registry_;
   std::unique_ptr<cluster_services> cluster_; ///< null: a lone node
   std::shared_ptr<actor_metrics> metrics_;
+  std::shared_ptr<tenant_budgets> budgets_;
   std::shared_ptr<audit_log> audit_;
   idle_memory idle_memory_;
   node_resources resources_{with_.values, data_.identity.shards, data_.store, registry_};
@@ -118,8 +119,7 @@ void running_node::spawn_tree(std::shared_ptr<apply_crash_marker> witness) {
   options.data = data_.store;
   options.clock = read_clocks;
   options.passivate_after = std::chrono::seconds(s.passivate);
-  options.waiters_per_tenant_max = s.waiters;
-  options.inflight_per_tenant_max = s.inflight;
+  options.budgets = budgets_ = std::make_shared<tenant_budgets>(s.inflight, s.waiters);
   if (s.auth != "none") options.weight = weights_in(identities_);
   options.must_check = [loss = data_.loss](shard_id shard) { return loss->must_check(shard); };
   options.witness = std::move(witness);
@@ -246,6 +246,7 @@ result<void> running_node::start_gateway(std::vector<seal_key> keys) {
   options.routing = routing();
   options.seal_keys = std::move(keys);
   set_account_limits(s, options);
+  options.partitions = {static_cast<std::uint16_t>(s.partitions), budgets_, metrics_};
   webhooks_.emplace(*system_, s, identities_->keys(), cluster_ ? cluster_->listeners() : nullptr);
   options.webhooks = webhooks_->rules();
   options.public_metrics = s.http_metrics;

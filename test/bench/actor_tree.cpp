@@ -143,7 +143,7 @@ int main(int argc, char** argv) {
     o.routing = {8, 4};
     o.data = data;
     o.clock = read_clock;
-    o.inflight_per_tenant_max = 100'000;
+    o.budgets = std::make_shared<tenant_budgets>(100'000);
     o.metrics = std::make_shared<actor_metrics>(nullptr);
     o.fatal = [](const error& why) { std::fprintf(stderr, "fatal: %s\n", why.context.c_str()), std::abort(); };
     log_writer_options writer;

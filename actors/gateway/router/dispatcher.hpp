@@ -6,6 +6,7 @@
 #include "actors/common/messages.hpp"
 #include "actors/gateway/api/call.hpp"
 #include "actors/gateway/router/forwarding.hpp"
+#include "actors/gateway/router/partition_options.hpp"
 #include "cluster/placement/route.hpp"
 
 #include <caf/actor.hpp>
@@ -21,6 +22,7 @@ namespace burrow {
 using drain_dispatcher_atom = caf::atom_constant<caf::atom("gw_drain")>;
 using dispatcher_tick_atom = caf::atom_constant<caf::atom("gw_tick")>;
 using dispatcher_again_atom = caf::atom_constant<caf::atom("gw_again")>;
+using dispatcher_route_atom = caf::atom_constant<caf::atom("gw_route")>;
 
 struct dispatcher_options {
   caf::actor supervisor;
@@ -30,6 +32,7 @@ struct dispatcher_options {
   duration patience{30'000};        ///< how long an outcome may take beyond the request's own `wait`
   std::size_t queues_max = 20'000;  ///< handles kept; over it the one unused for longest is dropped
   forwarding forward;               ///< to the shards that lead on other nodes
+  partition_options partitions{};
 };
 
 /// Understands dispatcher_work and drain_dispatcher_atom, and what forward_net sends to ports.

@@ -91,12 +91,7 @@ void dispatcher_state::on_fetched(body_fetcher::finished fetched) {
   auto unclaims = taken != nullptr ? undo_of(*original, *taken, outcome->step) : std::vector<queue::unclaim>{};
   if (unclaims.empty()) return repeat_with_bodies(fetched.number, true);
   const auto job = std::make_shared<undo_then_repeat>(fetched.number, unclaims.size());
-  for (auto& unclaim : unclaims) {
-    auto what = std::make_shared<operation>();
-    what->queue = original->queue;
-    what->what = std::move(unclaim);
-    send(std::move(what), job);
-  }
+  for (auto& unclaim : unclaims) send(unclaim_on(original->queue, original->shard, std::move(unclaim)), job);
 }
 
 void dispatcher_state::repeat_with_bodies(std::uint64_t number, bool undone) {

@@ -28,6 +28,12 @@ std::chrono::milliseconds pause_before(unsigned attempt) {
 /// Whoever says so has done nothing, and another may.
 bool is_not_here(errc code) { return code == errc::not_leader || code == errc::transferring; }
 
+/// A partition serves the takes and watches of its own zone first (cluster/routing/watch_rule.hpp).
+bool is_demand_on_partition(const operation& what) {
+  return what.layout_revision != 0 &&
+         (std::holds_alternative<queue::take>(what.what) || std::holds_alternative<queue::look>(what.what));
+}
+
 /// A node that is too old for a command cannot parse it (proto/forward.proto).
 error explain_malformed(const operation& what, const error& why) {
   const auto needed = std::visit([]<class T>(const T& body) { return queue::traits<T>.version(body); }, what.what);
@@ -82,7 +88,7 @@ void dispatcher_state::mark_unsure(request& r) {
 }
 
 shard_id dispatcher_state::shard_of(known_queue& q) const {
-  if (!q.shard) q.shard = placement::shard_of(q.name, options_.routing);
+  if (!q.shard) q.shard = placement::shard_of(q.name.queue, options_.routing);
   return *q.shard;
 }
 
@@ -91,6 +97,7 @@ bool dispatcher_state::place_elsewhere(std::uint64_t number, request& r) {
   const auto& table = options_.forward.net->table();
   if (table.leads_here(shard)) {
     if (r.hops == 0) r.what->by_ref_above = 0; // an earlier attempt may have gone to another zone
+    if (!r.what->from_zone.empty() && r.what->from_zone == options_.forward.net->zone()) r.what->from_zone.clear();
     r.sent_at = now();
     return false;
   }
@@ -114,6 +121,7 @@ errc dispatcher_state::send_to(node_id to, std::uint64_t number, request& r) {
   const auto at = now();
   const auto patience = std::chrono::duration_cast<duration>(r.deadline - at);
   if (r.hops == 0) r.what->by_ref_above = by_ref_above(r, to);
+  if (r.hops == 0 && is_demand_on_partition(*r.what)) r.what->from_zone = options_.forward.net->zone();
   const auto sent = calls_->ask({number, to, shard_of(*r.queue), r.hops + 1, patience}, *r.what);
   if (sent != errc::ok) return sent;
   r.sent_to = to;
@@ -165,7 +173,8 @@ void dispatcher_state::on_told(const forward_in& m) {
   const auto leader = got->what.head.leader == got->by ? node_id{} : got->what.head.leader;
   if (send_again(got->id, *outcome, leader)) return;
   outcome->zone = got->what.head.zone;
-  if (outcome->zone != options_.forward.net->zone()) options_.forward.net->metrics().crossed_zones();
+  if (outcome->zone != options_.forward.net->zone() && !std::holds_alternative<queue::look_answer>(outcome->what))
+    options_.forward.net->metrics().crossed_zones();
   // A relay is used because this node cannot reach the leader, so the fallback for bodies must be the relay too.
   const auto way = ways_round_.find(got->shard);
   const bool relayed = way != ways_round_.end() && way->second.by == got->by;

@@ -1,12 +1,18 @@
-// Inside of the dispatcher actor: dispatcher.cpp and dispatcher_shards.cpp have the queues and shards of this node,
-// dispatcher_forward.cpp those that lead elsewhere, and dispatcher_bodies.cpp the bodies that their leaders leave out.
-// scatter_gather.cpp, dead_letters.cpp and look_first.cpp have requests in several steps.
+// Inside of the dispatcher actor. dispatcher.cpp has the life of a request, dispatcher_queues.cpp and
+// dispatcher_shards.cpp the queues and shards of this node, dispatcher_forward.cpp those that lead elsewhere, and
+// dispatcher_bodies.cpp the bodies that their leaders leave out.
+// dispatcher_partitions.cpp drives the router of partitioned queues. scatter_gather.cpp, take_by_meta.cpp,
+// dead_letters.cpp and look_first.cpp have requests in several steps; they see a partitioned queue as one queue.
 #pragma once
 
 #include "actors/forwarding/body_calls.hpp"
 #include "actors/forwarding/forward_calls.hpp"
 #include "actors/gateway/router/dispatcher.hpp"
+#include "actors/gateway/router/leader_view.hpp"
+#include "actors/gateway/router/long_poll.hpp"
+#include "actors/gateway/router/partition_name.hpp"
 #include "cluster/base/limits.hpp"
+#include "cluster/routing/router.hpp"
 
 #include <caf/event_based_actor.hpp>
 #include <caf/actor_addr.hpp>
@@ -52,6 +58,8 @@ private:
     std::shared_ptr<operation> what;
     call_ptr owner; ///< or
     job_ptr job;    ///< or neither: nobody waits for it
+    std::uint64_t number = 0;
+    partitioning::part_number part = 0; ///< not 0: the router waits for it, instead of an owner or a job
     known_queue* queue = nullptr;
     time_point deadline{};
     unsigned tries = 0;
@@ -70,12 +78,20 @@ private:
     std::shared_ptr<operation_result> incomplete; ///< the leader's result, while its bodies are being fetched
     bool fetch_failed = false;                    ///< so the leader must send all bodies
   };
+  /// One that the router carries out in parts.
+  struct routed_request {
+    std::shared_ptr<operation> what;
+    call_ptr owner; ///< or
+    job_ptr job;    ///< or neither: it was withdrawn
+    std::unique_ptr<long_poll> poll{};
+    bool over_limit = false; ///< of the account's waiters
+  };
   struct known_queue {
-    queue_ref name;
+    partition_name name;
     caf::actor handle; ///< null while it is being resolved
     std::vector<std::uint64_t> waiting;
     std::size_t under_way = 0;
-    std::list<queue_ref>::iterator used;
+    std::list<partition_name>::iterator used;
     std::optional<shard_id> shard; ///< once it was needed
   };
   struct question_entry {
@@ -107,10 +123,14 @@ private:
   void on_drain();
 
   void start(std::shared_ptr<operation> what, call_ptr owner, job_ptr job);
+  void launch(std::uint64_t number, request& r);
   void place(std::uint64_t number, request& r);
   void withdraw(std::uint64_t number, request& r, bool answer);
+  /// Withdraws it without an answer. A read is forgotten at once.
+  void abandon(std::uint64_t number, request& r);
   void end(request r, std::shared_ptr<operation_result> outcome);
   void undo_claims(const operation_result& outcome, const operation& of);
+  [[nodiscard]] std::shared_ptr<operation> unclaim_on(const queue_ref& name, shard_id shard, queue::unclaim undo) const;
   void queue_lost(known_queue& q, bool passivated);
   void ask_all_unsent();
   void send_question(std::uint64_t number, question_entry& q);
@@ -122,7 +142,8 @@ private:
   void deliver_soon();
   void tick_soon();
   void count_vote(const request& r) const; ///< dispatcher_votes.cpp
-  [[nodiscard]] known_queue& queue_named(const queue_ref& name);
+  [[nodiscard]] known_queue& queue_named(const queue_ref& name, shard_id partition);
+  [[nodiscard]] known_queue& queue_of(const operation& what);
   [[nodiscard]] time_point now() const { return self_->clock().now(); }
 
   // Elsewhere (dispatcher_forward.cpp).
@@ -162,13 +183,34 @@ private:
   void end_with_bodies(std::uint64_t number, node_id leader, std::shared_ptr<operation_result> outcome);
   void on_fetched(body_fetcher::finished fetched);
 
+  // Partitioned queues (dispatcher_partitions.cpp).
+  [[nodiscard]] partitioning::router_options options_of_router() const;
+  [[nodiscard]] instant router_time() const;
+  void route(std::uint64_t number, std::shared_ptr<operation> what, call_ptr owner, job_ptr job);
+  /// Turns a request that went directly to the queue's home into a routed one, whose first part it is.
+  void adopt(request& r);
+  /// Passes the request to the router. If it cannot, it replaces a layout_mismatch by an error.
+  void on_layout_news(request& r, std::shared_ptr<operation_result>& outcome);
+  void complete_part(const request& r, std::shared_ptr<operation_result> outcome);
+  void withdraw_routed(const call_ptr& what);
+  /// If the account has too many waiters, the share is empty and the request will fail.
+  [[nodiscard]] budget_share waiter_share(std::uint64_t number, routed_request& r);
+  void claim_stream_slot(std::uint64_t number);
+  void carry_out(const partitioning::hold_request& effect);
+  void carry_out(const partitioning::send_part& effect);
+  void carry_out(const partitioning::withdraw_part& effect);
+  void carry_out(const partitioning::finish_request& effect);
+  void run_router();
+  void on_router_timer();
+  void report_router_counters();
+
   caf::event_based_actor* self_;
   dispatcher_options options_;
   std::uint64_t next_ = 1;
   std::unordered_map<std::uint64_t, request> requests_;
-  std::unordered_map<queue_ref, known_queue> queues_;
-  std::list<queue_ref> used_; ///< front = used last
-  std::unordered_map<caf::actor_addr, queue_ref> by_address_;
+  std::unordered_map<partition_name, known_queue, partition_name_hash, partition_name_equal> queues_;
+  std::list<partition_name> used_; ///< front = used last
+  std::unordered_map<caf::actor_addr, partition_name> by_address_;
   std::unordered_map<std::uint64_t, question_entry> questions_;
   std::vector<caf::actor> replicas_;
   std::vector<call_ptr> ready_;
@@ -179,6 +221,14 @@ private:
   std::uint64_t gateway_ = 0, last_repeat_ = 0; ///< queue::request_id of this dispatcher
   std::set<std::uint64_t> outstanding_retries_;      ///< numbers that are not answered yet
   bool draining_ = false, ticking_ = false, replicas_asked_ = false, again_soon_ = false, delivering_ = false;
+
+  leader_view leaders_;
+  partitioning::router router_;
+  std::unordered_map<std::uint64_t, routed_request> routed_;
+  std::unordered_map<partitioning::part_number, std::uint64_t> parts_; ///< their numbers in `requests_`
+  std::set<instant> router_timers_;                                    ///< that have not fired yet
+  partitioning::router_counters reported_;
+  bool router_used_ = false;
 };
 
 /// For a change that If-None-Match forbids at some versions; false if it is none (look_first.cpp).
@@ -199,5 +249,7 @@ void place_target(operation& what, const placement::routing& how);
 /// Whether it may be sent again though nobody knows what became of it.
 [[nodiscard]] bool may_repeat(const operation& what);
 [[nodiscard]] std::shared_ptr<operation_result> failed_result(error why);
+/// What a held request gets when its time runs out.
+[[nodiscard]] std::shared_ptr<operation_result> nothing_came(const operation& what);
 
 } // namespace burrow

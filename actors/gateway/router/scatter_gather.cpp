@@ -1,6 +1,8 @@
-// Requests that the dispatcher carries out in several steps: lists of an account or of the service and their deletion,
-// and takes by meta data. A list asks every shard that may hold a part of it, and is never partial: one error fails it.
+// Requests that the dispatcher carries out in several steps: lists of an account or of the service, their deletion,
+// and an account's sums. A list asks every shard that may hold a part of it, and is never partial: one error fails it.
+// If a shard says that the account is wide, that is every shard of the cluster.
 #include "actors/gateway/router/dispatcher_state.hpp"
+#include "cluster/routing/summary_sum.hpp"
 
 namespace burrow {
 namespace {
@@ -45,6 +47,12 @@ public:
     if (!done_) return;
     if (!outcome.ok()) return fail(dispatcher, outcome.error());
     merge(outcome.value());
+    const auto* const queues = std::get_if<queue::queues_answer>(&outcome.value());
+    if (queues != nullptr && queues->wide && !std::exchange(wide_, true)) {
+      const auto others = placement::other_shards(scope_.tenant, dispatcher.routing());
+      shards_.insert(shards_.end(), others.begin(), others.end());
+      ask_shards(dispatcher, others);
+    }
     if (--open_ > 0) return;
     if (std::exchange(looking_for_marker_, false)) {
       // An unknown marker restarts from the beginning (native.md section 8).
@@ -63,15 +71,19 @@ private:
     page_.clear();
     bound_.reset();
     more_ = false;
-    const bool marker = looking_for_marker_;
     const auto left = scope_.limit - std::min<std::uint64_t>(scope_.limit, done_items_.size() + deleted_);
-    const auto limit = marker ? 1U : static_cast<std::uint32_t>(std::min<std::uint64_t>(left, limits::list_items_max));
-    page_limit_ = limit;
+    page_limit_ = looking_for_marker_ ? 1 : std::min<std::uint64_t>(left, limits::list_items_max);
+    ask_shards(dispatcher, shards_);
+  }
+
+  void ask_shards(dispatcher_state& dispatcher, const std::vector<shard_id>& shards) {
+    const bool marker = looking_for_marker_;
+    const auto limit = static_cast<std::uint32_t>(page_limit_);
     const auto& after = marker ? std::string{} : scope_.after;
     const auto& prefix = marker ? scope_.after : scope_.prefix;
-    open_ = shards_.size();
+    open_ += shards.size();
     const auto self = shared_from_this();
-    for (const auto shard : shards_) {
+    for (const auto shard : shards) {
       if (scope_.tenants) dispatcher.ask(shard, queue::list_tenants{after, prefix, limit}, self);
       else
         dispatcher.ask(
@@ -85,7 +97,10 @@ private:
     bool more = false;
     std::string last;
     if (const auto* queues = std::get_if<queue::queues_answer>(&answer)) {
-      for (const auto& q : queues->items) page_[q.name].queue = q;
+      for (const auto& q : queues->items) {
+        const auto [at, added] = page_.try_emplace(q.name, listed_name{q, {}});
+        if (!added) partitioning::add_summary(at->second.queue, q);
+      }
       if (!queues->items.empty()) last = queues->items.back().name;
       more = queues->more;
       now_ = std::max(now_, queues->now);
@@ -195,7 +210,7 @@ private:
   std::size_t open_ = 0, page_limit_ = 0, next_purge_ = 0, under_way_ = 0;
   std::uint64_t deleted_ = 0;
   instant now_;
-  bool more_ = false, looking_for_marker_ = false;
+  bool more_ = false, looking_for_marker_ = false, wide_ = false;
 };
 
 /// Adds up what the shards of an account say that they hold.
@@ -204,23 +219,21 @@ class account_sum final : public dispatcher_job {
   explicit account_sum(call_ptr owner)
       : owner_(std::move(owner)) {}
 
-  void begin(dispatcher_state& dispatcher) {
-    const auto& tenant = owner_->made.what->queue.tenant;
-    const auto shards = placement::shards_of(tenant, dispatcher.routing());
-    open_ = shards.size();
-    for (const auto shard : shards) dispatcher.ask(shard, queue::tenant_total{tenant}, shared_from_this());
-  }
+  void begin(dispatcher_state& dispatcher) { ask(dispatcher, placement::shards_of(tenant(), dispatcher.routing())); }
 
   void answered(dispatcher_state& dispatcher, shard_id, result<queue::answer> outcome) override {
     if (!owner_) return;
     if (!outcome.ok()) return dispatcher.finish(std::exchange(owner_, nullptr), failed_result(outcome.error()));
-    if (const auto* const part = std::get_if<queue::tenants_answer>(&outcome.value()))
+    if (const auto* const part = std::get_if<queue::tenants_answer>(&outcome.value())) {
+      if (part->wide && !std::exchange(wide_, true))
+        ask(dispatcher, placement::other_shards(tenant(), dispatcher.routing()));
       for (const auto& t : part->items) {
         sum_.queues += t.queues;
         sum_.messages += t.messages;
         sum_.bytes += t.bytes;
         sum_.subscriptions += t.subscriptions;
       }
+    }
     if (--open_ > 0) return;
     auto out = std::make_shared<operation_result>();
     out->what = queue::tenants_answer{{std::move(sum_)}, false};
@@ -228,9 +241,17 @@ class account_sum final : public dispatcher_job {
   }
 
  private:
+  [[nodiscard]] const tenant_id& tenant() const { return owner_->made.what->queue.tenant; }
+
+  void ask(dispatcher_state& dispatcher, const std::vector<shard_id>& shards) {
+    open_ += shards.size();
+    for (const auto shard : shards) dispatcher.ask(shard, queue::tenant_total{tenant()}, shared_from_this());
+  }
+
   call_ptr owner_; ///< null once it is answered
   queue::tenant_summary sum_;
   std::size_t open_ = 0;
+  bool wide_ = false;
 };
 
 gather_scope scope_of(const operation& what) {
@@ -256,80 +277,6 @@ gather_scope scope_of(const operation& what) {
   return out;
 }
 
-/// Looks for the places that match, then takes just these. What another took in between is not taken.
-class take_by_meta final : public dispatcher_job {
-public:
-  explicit take_by_meta(call_ptr owner) : owner_(std::move(owner)) {}
-
-  void begin(dispatcher_state& dispatcher) {
-    const auto& given = *owner_->made.what;
-    const auto& take = std::get<queue::take>(given.what);
-    queue::list_messages list;
-    list.limit = std::min<std::uint32_t>(take.limit, limits::list_items_max);
-    list.match_hidden = take.match_hidden;
-    list.taking = take.action;
-    list.order = take.order;
-    list.from = take.from;
-    list.match_meta = owner_->made.options.match_meta;
-    list.examine_max = limits::meta_scan_messages_max;
-    list.idempotency_key = take.idempotency_key;
-    auto what = std::make_shared<operation>();
-    what->queue = given.queue;
-    what->wait = given.wait;
-    what->client = given.client;
-    what->what = std::move(list);
-    dispatcher.send(std::move(what), shared_from_this());
-  }
-
-  void completed(dispatcher_state& dispatcher, std::shared_ptr<operation_result> outcome) override {
-    auto* found = std::get_if<queue::messages_answer>(&outcome->what);
-    if (found != nullptr && found->remembered) return take(dispatcher, *found);
-    if (found != nullptr && !found->items.empty()) {
-      last_ = found->last;
-      last_priority_ = found->last_priority;
-      more_ = found->more;
-      return take(dispatcher, *found);
-    }
-    if (found != nullptr) {
-      queue::take_reply reply;
-      reply.last = found->last;
-      reply.last_priority = found->last_priority;
-      reply.lifo = found->lifo;
-      reply.by_priority = found->by_priority;
-      reply.problem = found->problem;
-      reply.more = found->more;
-      reply.queue_exists = found->queue_exists;
-      reply.now = found->now;
-      outcome->what = std::move(reply);
-    } else if (auto* reply = std::get_if<queue::take_reply>(&outcome->what); reply != nullptr && !reply->replayed) {
-      // A cursor of this call stands where the search stopped.
-      reply->last = last_;
-      reply->last_priority = last_priority_;
-      reply->more = more_;
-    }
-    dispatcher.finish(owner_, std::move(outcome));
-  }
-
-private:
-  void take(dispatcher_state& dispatcher, const queue::messages_answer& found) {
-    auto what = std::make_shared<operation>(*owner_->made.what);
-    auto& take = std::get<queue::take>(what->what);
-    take.only.clear();
-    for (const auto& m : found.items) take.only.push_back(m.place);
-    // Should what is remembered go meanwhile, nothing is taken: no message has this place.
-    if (found.remembered) take.only.push_back({});
-    take.from = {};
-    what->wait = duration{0};
-    what->in_steps = false;
-    dispatcher.send(std::move(what), shared_from_this());
-  }
-
-  call_ptr owner_;
-  burrow::place last_;
-  std::uint8_t last_priority_ = 0;
-  bool more_ = false;
-};
-
 } // namespace
 
 void start_read_limits(dispatcher_state& dispatcher, call_ptr what) {
@@ -343,10 +290,6 @@ void start_scatter_gather(dispatcher_state& dispatcher, call_ptr what) {
                                                             std::shared_ptr<operation_result> outcome) {
     b.finish(what, std::move(outcome));
   })->begin(dispatcher);
-}
-
-void start_take_by_meta(dispatcher_state& dispatcher, call_ptr what) {
-  std::make_shared<take_by_meta>(std::move(what))->begin(dispatcher);
 }
 
 } // namespace burrow

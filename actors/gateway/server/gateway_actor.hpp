@@ -12,6 +12,7 @@
 #include "actors/gateway/access/recent_refusals.hpp"
 #include "actors/gateway/server/recent_takers.hpp"
 #include "actors/gateway/router/forwarding.hpp"
+#include "actors/gateway/router/partition_options.hpp"
 #include "actors/gateway/server/tls.hpp"
 #include "cluster/base/limits.hpp"
 #include "cluster/base/result.hpp"
@@ -80,6 +81,7 @@ struct gateway_options {
   std::string zone;
   placement::routing routing;
   forwarding forward; ///< to the shards that lead on other nodes
+  partition_options partitions{};
   std::vector<seal_key> seal_keys;
   queue::defaults defaults;                                 ///< server-wide, as `limits.*` and the settings table say
   queue::dedupe_bounds dedupe;                              ///< likewise

@@ -68,6 +68,7 @@ void io_thread::start_dispatcher() {
   options.supervisor = supervisor_;
   options.routing = shared_.options.routing;
   options.forward = shared_.options.forward;
+  options.partitions = shared_.options.partitions;
   options.deliver = [this](std::vector<call_ptr> done) {
     net::dispatch(io_, [this, calls = std::move(done)]() mutable { deliver(std::move(calls)); });
   };

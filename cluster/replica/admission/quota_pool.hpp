@@ -29,6 +29,8 @@ class quota_pool {
 public:
   explicit quota_pool(std::size_t shards) : shards_(shards) {}
 
+  /// Appends a shard that has not said yet what it holds.
+  void add_shard() { shards_.emplace_back(); }
   /// What a shard says that it holds.
   void holds(std::size_t shard, std::uint64_t amount) { shards_[shard].held = amount; }
   [[nodiscard]] bool knows(std::size_t shard) const { return shards_[shard].held.has_value(); }

@@ -1,6 +1,7 @@
 // Requests that run once on each partition: statistics, purge, and the search for one message.
 #include "cluster/routing/inserts/keys.hpp"
 #include "cluster/routing/jobs/jobs.hpp"
+#include "cluster/routing/summary_sum.hpp"
 
 #include <algorithm>
 #include <map>
@@ -52,18 +53,8 @@ class gather_job : public job {
   unsigned rounds_ = 0;
 };
 
-instant oldest_of(instant a, instant b) { return a == no_instant || (b != no_instant && b < a) ? b : a; }
-
 void add_stats(queue::stats_answer& total, const queue::stats_answer& more) {
-  auto& sum = total.summary;
-  sum.visible += more.summary.visible;
-  sum.delayed += more.summary.delayed;
-  sum.claimed += more.summary.claimed;
-  sum.moving += more.summary.moving;
-  sum.blocked += more.summary.blocked;
-  sum.bytes += more.summary.bytes;
-  sum.oldest_created = oldest_of(sum.oldest_created, more.summary.oldest_created);
-  sum.oldest_visible_created = oldest_of(sum.oldest_visible_created, more.summary.oldest_visible_created);
+  add_summary(total.summary, more.summary);
   total.last_minute += more.last_minute;
   total.queue_exists = total.queue_exists || more.queue_exists;
   total.now = std::max(total.now, more.now);
@@ -107,7 +98,8 @@ class purge_job final : public gather_job {
       may_have_purged = may_have_purged || (purged != nullptr ? purged->count > 0 : is_unsure(failed->code));
     }
     if (failed && !may_have_purged) return failure(*failed);
-    if (failed) return failure({errc::unknown_outcome, "Some partitions may not have been purged. Repeat the request."});
+    if (failed)
+      return failure({errc::unknown_outcome, "Some partitions may not have been purged. Repeat the request."});
     auto joined = std::make_shared<operation_result>();
     joined->what = total;
     return joined;

@@ -67,6 +67,7 @@ struct settings {
   std::uint64_t max_claimed = limits::claimed_default_max;
   std::uint64_t stored_bytes = limits::stored_bytes_per_tenant_max;
   std::uint64_t queues = limits::queues_per_tenant_max;
+  std::uint64_t partitions = limits::partitions_max;
   std::uint64_t subscriptions = 1000;
   std::uint64_t requests = 1000;
   std::uint64_t bytes = 64 * limits::mib;

@@ -177,6 +177,9 @@ const setting_row setting_rows[] = {
      "Maximum bytes stored per account. Further inserts get 429 quota-exceeded. 0 means no limit."},
     {"limits.queues", unit::count, &own::queues, 0, 1'000'000'000, true,
      "Maximum number of queues per account. Creating another gets 429 quota-exceeded. 0 means no limit."},
+    {"limits.partitions", unit::count, &own::partitions, 1, limits::partitions_max, true,
+     "Maximum number of partitions that a queue can be given. 1 forbids partitions. Queues that already have more "
+     "keep them."},
     {"limits.subscriptions", unit::count, &own::subscriptions, 0, 1'000'000, true,
      "Maximum number of subscriptions per account. Creating another gets 429 quota-exceeded. 0 means no limit."},
     {"limits.requests", unit::count, &own::requests, 0, 1'000'000'000, true,

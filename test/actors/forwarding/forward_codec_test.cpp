@@ -61,6 +61,7 @@ struct frames {
     out.steps_limit = chance.below(5000);
     if (chance.chance(300)) out.known_revisions = {chance.next(), 7};
     if (chance.chance(300)) out.waiter_slot = std::make_shared<budget_share>();
+    if (chance.chance(300)) out.layout_revision = chance.between(1, 1000), out.from_zone = "zone-b";
     return fits ? std::optional(out) : std::nullopt;
   }
   std::string ask() {

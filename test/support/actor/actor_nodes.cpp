@@ -4,8 +4,13 @@
 
 namespace burrow::test {
 
-actor_nodes::actor_nodes(std::size_t count, std::uint16_t shards) : shards_(shards), nodes_(count) {
-  for (std::size_t i = 0; i < count; ++i) make(i);
+actor_nodes::actor_nodes(std::size_t count, std::uint16_t shards)
+    : actor_nodes(count, actor_world_options{.shards = shards}) {}
+
+actor_nodes::actor_nodes(std::size_t count, const actor_world_options& of_each)
+    : shards_(of_each.shards)
+    , nodes_(count) {
+  for (std::size_t i = 0; i < count; ++i) make(i, of_each);
   settle();
 }
 
@@ -19,12 +24,10 @@ actor_nodes::~actor_nodes() {
   for (auto& n : nodes_) n.dispatcher = n.server = n.router = nullptr;
 }
 
-void actor_nodes::make(std::size_t at) {
+void actor_nodes::make(std::size_t at, actor_world_options options) {
   auto& n = nodes_[at];
   n.table = std::make_shared<leaders>(id(at), shards_);
-  actor_world_options options;
   options.seed = at + 1;
-  options.shards = shards_;
   options.led_by = n.table;
   n.world = std::make_unique<actor_world>(options);
   n.net = std::make_shared<forward_net>(n.table, "zone-" + std::to_string(at), nullptr);
@@ -37,17 +40,28 @@ void actor_nodes::make(std::size_t at) {
   const auto clock = [world = n.world.get()] { return world->now(); };
   dispatcher_options dispatcher;
   dispatcher.supervisor = n.world->supervisor();
-  dispatcher.routing = {shards_, shards_};
+  dispatcher.routing = n.world->routing();
+  dispatcher.partitions.budgets = n.world->budgets();
+  dispatcher.partitions.metrics = n.world->shared_metrics();
   dispatcher.forward.net = n.net;
   dispatcher.deliver = [this](std::vector<call_ptr> done) {
     for (const auto& one : done) given_.insert(one);
   };
   n.dispatcher = spawn_dispatcher(n.world->system(), std::move(dispatcher));
-  n.server = spawn_forward_server(n.world->system(), {n.net, n.world->supervisor(), {shards_, shards_}, clock});
+  n.server = spawn_forward_server(n.world->system(), {n.net, n.world->supervisor(), n.world->routing(), clock});
   n.router = spawn_shard_router(n.world->system(), {n.net, n.world->supervisor(), clock});
 }
 
-shard_id actor_nodes::shard_of(const queue_ref& queue) const { return placement::shard_of(queue, {shards_, shards_}); }
+shard_id actor_nodes::shard_of(const queue_ref& queue) const {
+  return placement::shard_of(queue, nodes_.front().world->routing());
+}
+
+queue_ref actor_nodes::queue_on(shard_id shard) const {
+  queue_ref out{"acme", "q"};
+  for (int n = 0; n < 1000 && shard_of(out) != shard; ++n) out.queue = "q" + std::to_string(n);
+  BURROW_ASSERT(shard_of(out) == shard);
+  return out;
+}
 
 void actor_nodes::believes(std::size_t node, node_id leader) {
   for (std::uint16_t s = 0; s <= shards_; ++s) nodes_[node].table->replica_says({s}, leader);
@@ -86,8 +100,9 @@ void actor_nodes::run(duration time) {
   }
 }
 
-call_ptr actor_nodes::begin(std::size_t node, operation what) {
+call_ptr actor_nodes::begin(std::size_t node, operation what, operation_options options) {
   auto out = std::make_shared<call>();
+  out->made.options = std::move(options);
   if (!what.client) what.client = std::make_shared<client_presence>();
   out->made.what = std::make_shared<operation>(std::move(what));
   caf::anon_send(nodes_[node].dispatcher, dispatcher_work{{out}, {}, {}});
@@ -132,6 +147,12 @@ call_ptr actor_nodes::take(std::size_t node, const queue_ref& queue, std::uint32
 void actor_nodes::leave(std::size_t node, const call_ptr& one) {
   caf::anon_send(nodes_[node].dispatcher, dispatcher_work{{}, {one}, {}});
 }
+
+void actor_nodes::lose_response(std::size_t node, const call_ptr& one) {
+  caf::anon_send(nodes_[node].dispatcher, dispatcher_work{{}, {}, {one}});
+}
+
+void actor_nodes::drain(std::size_t node) { caf::anon_send(nodes_[node].dispatcher, drain_dispatcher_atom::value); }
 
 errc actor_nodes::failure(const call_ptr& one) const {
   if (!answered(one)) return errc::ok;

@@ -18,10 +18,13 @@ namespace burrow::test {
 class actor_nodes {
 public:
   explicit actor_nodes(std::size_t count, std::uint16_t shards = 3);
+  actor_nodes(std::size_t count, const actor_world_options& of_each);
   ~actor_nodes();
 
   static node_id id(std::size_t node) { return {node + 1}; }
   [[nodiscard]] shard_id shard_of(const queue_ref& queue) const;
+  /// A queue of the account "acme" whose home is this shard.
+  [[nodiscard]] queue_ref queue_on(shard_id shard) const;
   /// What a node takes for true of all shards; nobody: 0.
   void believes(std::size_t node, node_id leader);
   void all_believe(std::size_t leader);
@@ -34,11 +37,14 @@ public:
   void run(duration time);
 
   // A client of a node.
-  call_ptr begin(std::size_t node, operation what);
+  call_ptr begin(std::size_t node, operation what, operation_options options = {});
   call_ptr begin(std::size_t node, const queue_ref& queue, operation_body what, duration wait = duration{0});
   call_ptr put(std::size_t node, const queue_ref& queue, const std::string& body, std::size_t count = 1);
   call_ptr take(std::size_t node, const queue_ref& queue, std::uint32_t limit = 1, duration wait = duration{0});
   void leave(std::size_t node, const call_ptr& one);
+  /// The response to the call could not be written.
+  void lose_response(std::size_t node, const call_ptr& one);
+  void drain(std::size_t node);
   [[nodiscard]] bool answered(const call_ptr& one) const { return given_.contains(one); }
   [[nodiscard]] errc failure(const call_ptr& one) const;
   template <class T>
@@ -61,7 +67,7 @@ private:
     std::unique_ptr<actor_world> world;
     caf::actor dispatcher, server, router;
   };
-  void make(std::size_t at);
+  void make(std::size_t at, actor_world_options options);
 
   std::uint16_t shards_;
   loop_network network_;

@@ -33,7 +33,7 @@ actor_world::~actor_world() {
 void actor_world::make_tree() {
   node_supervisor_options o;
   o.self = {7};
-  o.routing = {options_.shards, options_.shards};
+  o.routing = routing();
   o.data = store_;
   o.clock = [this] { return now(); };
   log_writer_options writer;
@@ -47,8 +47,7 @@ void actor_world::make_tree() {
   o.replica_budget = options_.replica_budget;
   o.passivate_after = options_.passivate_after;
   o.tenant_idle_after = options_.tenant_idle_after;
-  o.waiters_per_tenant_max = options_.waiters_per_tenant_max;
-  o.inflight_per_tenant_max = options_.inflight_per_tenant_max;
+  o.budgets = budgets_;
   o.queue_actors_per_tenant_max = options_.queue_actors_per_tenant_max;
   o.metrics = metrics_;
   o.led_by = options_.led_by;
@@ -239,7 +238,7 @@ caf::actor actor_world::queue_actor_of(const queue_ref& queue) {
 caf::actor actor_world::replica_of(const queue_ref& queue) {
   caf::anon_send(supervisor_, get_replicas{client_});
   settle();
-  return replicas_.at(placement::shard_of(queue, {options_.shards, options_.shards}).value);
+  return replicas_.at(placement::shard_of(queue, routing()).value);
 }
 
 node_status actor_world::status() {

@@ -24,6 +24,7 @@ namespace burrow::test {
 struct actor_world_options {
   std::uint64_t seed = 1;
   std::uint16_t shards = 3;
+  std::uint16_t shards_per_tenant = 0; ///< 0 = all
   std::uint64_t not_here_per_mille = 0;
   restart_budget tenant_budget{}, replica_budget{};
   duration passivate_after{30'000}, tenant_idle_after{60'000};
@@ -79,8 +80,13 @@ public:
   [[nodiscard]] node_status status();
   void kill(const caf::actor& whom);
   void stop();
+  [[nodiscard]] placement::routing routing() const {
+    return {options_.shards, options_.shards_per_tenant != 0 ? options_.shards_per_tenant : options_.shards};
+  }
   [[nodiscard]] const caf::actor& supervisor() const { return supervisor_; }
   [[nodiscard]] actor_metrics& metrics() { return *metrics_; }
+  [[nodiscard]] const std::shared_ptr<actor_metrics>& shared_metrics() const { return metrics_; }
+  [[nodiscard]] const std::shared_ptr<tenant_budgets>& budgets() const { return budgets_; }
 
   /// An actor that keeps what it is told; ended with the world.
   template <class... Handlers>
@@ -114,6 +120,8 @@ private:
   void lost(const caf::down_msg& m);
 
   actor_world_options options_;
+  std::shared_ptr<tenant_budgets> budgets_ =
+      std::make_shared<tenant_budgets>(options_.inflight_per_tenant_max, options_.waiters_per_tenant_max);
   random chance_;
   config config_;
   caf::actor_system system_;

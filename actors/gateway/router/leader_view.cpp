@@ -1,0 +1,17 @@
+#include "actors/gateway/router/leader_view.hpp"
+
+namespace burrow {
+
+partitioning::leader_location leader_view::leader_of(shard_id shard) const {
+  if (!net_) return {node_id{1}, own_zone()};
+  const auto& table = net_->table();
+  auto leader = table.leader_of(shard);
+  if (const auto preferred = table.preferred_leader(shard);
+      preferred.value != 0 && preferred != leader && !table.held_here(shard)) {
+    const auto last = last_result_.find(shard);
+    if (last == last_result_.end() || last->second + response_valid_for <= clock_.now()) leader = preferred;
+  }
+  return {leader, leader == table.self() ? own_zone() : table.zone_of(leader)};
+}
+
+} // namespace burrow

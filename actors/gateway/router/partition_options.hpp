@@ -1,0 +1,19 @@
+// What a dispatcher needs from its node for partitioned queues.
+#pragma once
+
+#include "actors/common/actor_metrics.hpp"
+#include "actors/queue/tenant_budgets.hpp"
+#include "cluster/base/limits.hpp"
+
+#include <memory>
+
+namespace burrow {
+
+struct partition_options {
+  std::uint16_t partitions_max = limits::partitions_max; ///< `limits.partitions`
+  /// Must be those of the node's supervisor, or an account gets its limit of long polls twice.
+  std::shared_ptr<tenant_budgets> budgets = std::make_shared<tenant_budgets>();
+  std::shared_ptr<actor_metrics> metrics{}; ///< may be null
+};
+
+} // namespace burrow

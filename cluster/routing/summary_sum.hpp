@@ -1,0 +1,22 @@
+// Adds up the partitions of a queue, for its statistics and for lists of queues.
+#pragma once
+
+#include "cluster/queue/query.hpp"
+
+namespace burrow::partitioning {
+
+/// Adds the counts of another partition, and keeps the greater ages.
+inline void add_summary(queue::queue_summary& sum, const queue::queue_summary& more) {
+  const auto oldest = [](instant a, instant b) { return a == no_instant || (b != no_instant && b < a) ? b : a; };
+  sum.visible += more.visible;
+  sum.delayed += more.delayed;
+  sum.claimed += more.claimed;
+  sum.moving += more.moving;
+  sum.blocked += more.blocked;
+  sum.bytes += more.bytes;
+  sum.oldest_created = oldest(sum.oldest_created, more.oldest_created);
+  sum.oldest_visible_created = oldest(sum.oldest_visible_created, more.oldest_visible_created);
+  sum.has_settings = sum.has_settings || more.has_settings;
+}
+
+} // namespace burrow::partitioning
