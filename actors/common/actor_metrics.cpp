@@ -39,6 +39,15 @@ prometheus::Histogram* add_histogram(prometheus::Registry& registry, std::string
   return &family_of(prometheus::BuildHistogram(), row(name), registry).Add({}, std::move(buckets));
 }
 
+/// In the order of partition_event.
+std::array<prometheus::Counter*, 5> add_partition_counters(prometheus::Registry& r) {
+  return {add_counter(r, "burrow_partition_parts_total"),
+          add_counter(r, "burrow_partition_reroutes_total", {{"reason", "moved"}}),
+          add_counter(r, "burrow_partition_reroutes_total", {{"reason", "behind"}}),
+          add_counter(r, "burrow_partition_free_inserts_total", {{"leader", "own_zone"}}),
+          add_counter(r, "burrow_partition_free_inserts_total", {{"leader", "other_zone"}})};
+}
+
 std::size_t rounded(double x) { return x <= 0 ? 0 : static_cast<std::size_t>(x + 0.5); }
 
 } // namespace
@@ -87,24 +96,15 @@ actor_metrics::actor_metrics(std::shared_ptr<prometheus::Registry> registry)
   const char* failures[] = {"no_leader", "busy", "lost", "malformed"};
   for (std::size_t i = 0; i < forward_failed_.size(); ++i)
     forward_failed_[i] = add_counter(r, "burrow_forward_failed_total", {{"reason", failures[i]}});
-  forward_served_ = add_counter(r, "burrow_forward_served_total");
-  forward_repeated_ = add_counter(r, "burrow_forward_repeated_total");
+  forwarded_.served = add_counter(r, "burrow_forward_served_total");
+  forwarded_.repeats = add_counter(r, "burrow_forward_repeated_total");
   const char* repeats[] = {"answered", "session_lost"};
   for (std::size_t i = 0; i < repeats_.size(); ++i)
     repeats_[i] = add_counter(r, "burrow_repeats_total", {{"outcome", repeats[i]}});
   const char* kinds[] = {"queue", "tenant", "replica", "reader", "ticker"};
   for (std::size_t i = 0; i < restarts_.size(); ++i)
     restarts_[i] = add_counter(r, "burrow_restarts_total", {{"kind", kinds[i]}});
-  register_partition_metrics();
-}
-
-void actor_metrics::register_partition_metrics() {
-  auto& r = *registry_;
-  partition_events_ = {add_counter(r, "burrow_partition_parts_total"),
-                       add_counter(r, "burrow_partition_reroutes_total", {{"reason", "moved"}}),
-                       add_counter(r, "burrow_partition_reroutes_total", {{"reason", "behind"}}),
-                       add_counter(r, "burrow_partition_free_inserts_total", {{"leader", "own_zone"}}),
-                       add_counter(r, "burrow_partition_free_inserts_total", {{"leader", "other_zone"}})};
+  partition_events_ = add_partition_counters(r);
   watches_ = add_gauge(r, "burrow_partition_watches");
 }
 
@@ -155,8 +155,8 @@ void actor_metrics::crossed_zones() { forwarded_.across_zones->Increment(); }
 void actor_metrics::bodies(body_source from, std::size_t count) {
   if (count > 0) forwarded_.bodies.at(static_cast<std::size_t>(from))->Increment(static_cast<double>(count));
 }
-void actor_metrics::forward_served() { forward_served_->Increment(); }
-void actor_metrics::forward_repeated() { forward_repeated_->Increment(); }
+void actor_metrics::forward_served() { forwarded_.served->Increment(); }
+void actor_metrics::forward_repeated() { forwarded_.repeats->Increment(); }
 void actor_metrics::forward_failed(forward_failure why) {
   forward_failed_.at(static_cast<std::size_t>(why))->Increment();
 }
@@ -181,7 +181,7 @@ std::size_t actor_metrics::forwarded_now(forward_kind what) const {
 std::size_t actor_metrics::bodies_now(body_source from) const {
   return rounded(forwarded_.bodies.at(static_cast<std::size_t>(from))->Value());
 }
-std::size_t actor_metrics::forward_repeated_now() const { return rounded(forward_repeated_->Value()); }
+std::size_t actor_metrics::forward_repeated_now() const { return rounded(forwarded_.repeats->Value()); }
 std::size_t actor_metrics::forward_failed_now(forward_failure why) const {
   return rounded(forward_failed_.at(static_cast<std::size_t>(why))->Value());
 }

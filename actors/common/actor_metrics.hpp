@@ -96,8 +96,6 @@ public:
   [[nodiscard]] std::size_t forward_failed_now(forward_failure why) const;
 
 private:
- void register_partition_metrics();
-
  std::shared_ptr<prometheus::Registry> registry_;
  prometheus::Counter *writes_, *persists_, *bytes_, *proposals_, *questions_, *moves_left_, *moves_resent_;
  prometheus::Counter* peer_refused_;
@@ -116,11 +114,10 @@ private:
   std::array<prometheus::Counter*, 5> dedupe_;
   struct {
     std::array<prometheus::Counter*, 3> kinds;
-    prometheus::Counter* across_zones;
+    prometheus::Counter *across_zones, *served, *repeats;
     std::array<prometheus::Counter*, 3> bodies;
   } forwarded_{};
   std::array<prometheus::Counter*, 4> forward_failed_;
-  prometheus::Counter *forward_served_, *forward_repeated_;
   std::array<prometheus::Counter*, 2> repeats_;
   std::array<prometheus::Counter*, 5> partition_events_{};
   prometheus::Gauge* watches_ = nullptr;

@@ -73,7 +73,7 @@ private:
    std::uint64_t number = 0;
    child_name queue;
    duration since;
-  };
+ };
   struct child_actor {
     caf::actor handle;
     std::list<child_name>::iterator turn;

@@ -65,7 +65,7 @@ private:
   [[nodiscard]] placement::routing routing() const {
     return {data_.identity.shards, data_.identity.shards_per_tenant};
   }
-  void spawn_tree(std::shared_ptr<apply_crash_marker> witness);
+  void spawn_tree(std::shared_ptr<apply_crash_marker> witness, std::shared_ptr<tenant_budgets> budgets);
   void restart_replica(shard_id shard);
   void tell_ready(const node_status& now);
   result<void> wait_until_ready();
@@ -74,7 +74,7 @@ private:
   result<std::vector<caf::actor>> find_shards();
   result<std::vector<seal_key>> find_keys(const shard_reach& shards);
   result<void> start_keystone(shard_reach shards);
-  result<void> start_gateway(std::vector<seal_key> keys);
+  result<void> start_gateway(std::vector<seal_key> keys, std::shared_ptr<tenant_budgets> budgets);
 
   steady::time_point started_;
   loaded_settings with_;
@@ -84,7 +84,6 @@ private:
   std::shared_ptr<prometheus::Registry> registry_;
   std::unique_ptr<cluster_services> cluster_; ///< null: a lone node
   std::shared_ptr<actor_metrics> metrics_;
-  std::shared_ptr<tenant_budgets> budgets_;
   std::shared_ptr<audit_log> audit_;
   idle_memory idle_memory_;
   node_resources resources_{with_.values, data_.identity.shards, data_.store, registry_};
@@ -109,7 +108,7 @@ private:
   bool stopped_ = false;
 };
 
-void running_node::spawn_tree(std::shared_ptr<apply_crash_marker> witness) {
+void running_node::spawn_tree(std::shared_ptr<apply_crash_marker> witness, std::shared_ptr<tenant_budgets> budgets) {
   const auto& s = with_.values;
   node_supervisor_options options;
   options.self = data_.identity.node;
@@ -119,7 +118,7 @@ void running_node::spawn_tree(std::shared_ptr<apply_crash_marker> witness) {
   options.data = data_.store;
   options.clock = read_clocks;
   options.passivate_after = std::chrono::seconds(s.passivate);
-  options.budgets = budgets_ = std::make_shared<tenant_budgets>(s.inflight, s.waiters);
+  options.budgets = std::move(budgets);
   if (s.auth != "none") options.weight = weights_in(identities_);
   options.must_check = [loss = data_.loss](shard_id shard) { return loss->must_check(shard); };
   options.witness = std::move(witness);
@@ -231,7 +230,7 @@ result<void> running_node::start_keystone(shard_reach shards) {
   return keystone_->start(with_.values, registry_);
 }
 
-result<void> running_node::start_gateway(std::vector<seal_key> keys) {
+result<void> running_node::start_gateway(std::vector<seal_key> keys, std::shared_ptr<tenant_budgets> budgets) {
   const auto& s = with_.values;
   gateway_options options;
   const auto shown = set_listeners(s, options);
@@ -246,7 +245,7 @@ result<void> running_node::start_gateway(std::vector<seal_key> keys) {
   options.routing = routing();
   options.seal_keys = std::move(keys);
   set_account_limits(s, options);
-  options.partitions = {static_cast<std::uint16_t>(s.partitions), budgets_, metrics_};
+  options.partitions = {static_cast<std::uint16_t>(s.partitions), std::move(budgets), metrics_};
   webhooks_.emplace(*system_, s, identities_->keys(), cluster_ ? cluster_->listeners() : nullptr);
   options.webhooks = webhooks_->rules();
   options.public_metrics = s.http_metrics;
@@ -293,7 +292,8 @@ result<void> running_node::start(std::unique_ptr<startup_server> startup) {
   startup_ = std::move(startup);
   auto witness = apply_guard::open(with_.values.data, std::size_t{data_.identity.shards} + 1);
   if (!witness) return witness.error();
-  spawn_tree(std::move(*witness));
+  const auto budgets = std::make_shared<tenant_budgets>(with_.values.inflight, with_.values.waiters);
+  spawn_tree(std::move(*witness), budgets);
   identities_ = std::make_shared<identity_store>(cluster_ ? cluster_->leads_metadata() : nullptr,
                                                  std::chrono::seconds(with_.values.auth_stale));
   if (cluster_) {
@@ -337,7 +337,7 @@ result<void> running_node::start(std::unique_ptr<startup_server> startup) {
                                                    signed_out_,
                                                    rates_,
                                                    keystone_ ? keystone_->authenticator() : nullptr});
-  if (auto serving = start_gateway(std::move(*keys)); !serving) return serving;
+  if (auto serving = start_gateway(std::move(*keys), budgets); !serving) return serving;
   facts_.new_cluster = data_.fresh && !(cluster_ && cluster_->joined());
   facts_.seconds = std::chrono::duration<double>(steady::now() - started_).count();
   return {};

@@ -41,8 +41,7 @@ void actor_nodes::make(std::size_t at, actor_world_options options) {
   dispatcher_options dispatcher;
   dispatcher.supervisor = n.world->supervisor();
   dispatcher.routing = n.world->routing();
-  dispatcher.partitions.budgets = n.world->budgets();
-  dispatcher.partitions.metrics = n.world->shared_metrics();
+  dispatcher.partitions = n.world->partitions();
   dispatcher.forward.net = n.net;
   dispatcher.deliver = [this](std::vector<call_ptr> done) {
     for (const auto& one : done) given_.insert(one);

@@ -3,6 +3,7 @@
 // gateway.
 #pragma once
 
+#include "actors/gateway/router/partition_options.hpp"
 #include "actors/replica/log_writer_actor.hpp"
 #include "actors/supervision/node_supervisor.hpp"
 #include "cluster/base/random.hpp"
@@ -85,8 +86,8 @@ public:
   }
   [[nodiscard]] const caf::actor& supervisor() const { return supervisor_; }
   [[nodiscard]] actor_metrics& metrics() { return *metrics_; }
-  [[nodiscard]] const std::shared_ptr<actor_metrics>& shared_metrics() const { return metrics_; }
-  [[nodiscard]] const std::shared_ptr<tenant_budgets>& budgets() const { return budgets_; }
+  /// For a dispatcher of this node.
+  [[nodiscard]] partition_options partitions() const { return {.budgets = budgets_, .metrics = metrics_}; }
 
   /// An actor that keeps what it is told; ended with the world.
   template <class... Handlers>
