@@ -134,6 +134,7 @@ void known_queue::transmit(part_entry& entry, operation what) {
   what.by_ref_above = 0;
   entry.what = std::make_shared<operation>(std::move(what));
   entry.layout_changes = layout_changes_;
+  entry.returned = false;
   ++router_.counters.parts;
   router_.effects.emplace_back(send_part{entry.id.number, entry.what});
 }
@@ -141,11 +142,12 @@ void known_queue::transmit(part_entry& entry, operation what) {
 void known_queue::withdraw(part_number number) {
   const auto found = router_.parts.find(number);
   if (found == router_.parts.end() || std::exchange(found->second.withdrawn, true)) return;
-  if (!found->second.repairing) router_.effects.emplace_back(withdraw_part{number});
+  if (!found->second.returned) router_.effects.emplace_back(withdraw_part{number});
 }
 
 void known_queue::completed(part_number number, result_ptr outcome) {
   auto& entry = router_.parts.at(number);
+  entry.returned = true;
   const auto* mismatch = std::get_if<queue::layout_mismatch>(&outcome->what);
   if (mismatch != nullptr && mismatch->problem == errc::behind) return repair(entry);
   learn_from(entry, *outcome);
@@ -228,7 +230,6 @@ void known_queue::complete_end() {
 void known_queue::repair(part_entry& entry) {
   ++router_.counters.behind;
   if (entry.withdrawn || ++entry.repairs > repairs_max) return deliver(entry.id.number, failure(not_copied_yet()));
-  entry.repairing = true;
   const shard_id shard = entry.id.shard;
   auto& waiting = repairs_[shard];
   waiting.push_back(entry.id.number);
@@ -250,7 +251,6 @@ void known_queue::end_repair(shard_id shard, const std::optional<error>& failed)
   const auto waiting = repairs_.extract(shard);
   for (const part_number number : waiting.mapped()) {
     auto& entry = router_.parts.at(number);
-    entry.repairing = false;
     if (entry.layout_changes != layout_changes_) {
       auto moved = std::make_shared<operation_result>();
       moved->what = queue::layout_mismatch{errc::moved, layout_};

@@ -90,7 +90,7 @@ part_number router::adopt(request_number request, operation_ptr what, instant no
 void router::completed(part_number part, result_ptr outcome, instant now) {
   state_->now = now;
   const auto found = state_->parts.find(part);
-  if (found == state_->parts.end() || found->second.repairing) return;
+  if (found == state_->parts.end() || found->second.returned) return;
   auto& queue = *found->second.queue;
   queue.completed(part, std::move(outcome));
   state_->settle(queue);

@@ -32,7 +32,8 @@ struct part_entry {
   /// How often the queue's layout had changed when it was sent. Nothing: it was adopted.
   std::optional<std::uint64_t> layout_changes{};
   unsigned repairs = 0;
-  bool repairing = false, withdrawn = false;
+  bool returned = false; ///< its result has arrived, but the job does not have it yet
+  bool withdrawn = false;
 };
 
 class known_queue final : public queue_context {
