@@ -20,11 +20,11 @@ bool is_one_of(const operation& what) {
 } // namespace
 
 known_queue::known_queue(router_state& router, queue_ref name)
-    : router_(router),
-      name_(std::move(name)),
-      home_(placement::shard_of(name_, router.options.shards)),
-      layout_{.shards = {home_}},
-      free_choice_(router.counters, router.options.seed) {}
+    : router_(router)
+    , name_(std::move(name))
+    , home_(placement::shard_of(name_, router.options.shards))
+    , layout_{.shards = {home_}}
+    , free_choice_(router.counters, router.options.seed) {}
 
 instant known_queue::now() const { return router_.now; }
 bool known_queue::is_draining() const { return router_.draining; }

@@ -83,7 +83,7 @@ struct operation {
   /// take: repeat in steps until all that matched at the start, up to `limit`, is handled (detail=none). `limit` may
   /// then be over limits::entry_messages_max; the last step's reply comes with the count of all.
   bool in_steps = false;
-  std::uint64_t steps_limit = 0; ///< with in_steps: how many in all; 0 = no bound
+  std::uint64_t steps_limit = 0;           ///< with in_steps: how many in all; 0 = no bound
   std::shared_ptr<client_presence> client; ///< never null for takes
   /// list_messages: not held, though nothing matches, if the queue's revision is one of these.
   std::vector<std::uint64_t> known_revisions{};
@@ -117,8 +117,8 @@ struct operation_result {
   std::uint64_t waiters = 0;        ///< stats_answer: requests held on this queue
   /// A claim in several steps: what the steps before the last one claimed, in case it has to be undone.
   std::vector<queue::unclaim> claimed_before{};
-  std::uint32_t step = 0;           ///< which step the take_reply is of
-  zone_id zone{};                   ///< of the node that carried it out; empty = of this one
+  std::uint32_t step = 0; ///< which step the take_reply is of
+  zone_id zone{};         ///< of the node that carried it out; empty = of this one
 
   // Partitioned queues. The dispatcher that splits an operation sets these; they are never forwarded.
   shard_id shard{};               ///< the partition that it came from, if only one; 0 = the queue has one partition

@@ -62,8 +62,8 @@ using effect = std::variant<send_part, withdraw_part, finish_request, hold_reque
 
 /// Totals since the router was created.
 struct router_counters {
-  std::uint64_t moved = 0, behind = 0;                 ///< responses of either kind
-  std::uint64_t free_local = 0, free_remote = 0;       ///< inserts without a key, by the zone of their partition
+  std::uint64_t moved = 0, behind = 0;           ///< responses of either kind
+  std::uint64_t free_local = 0, free_remote = 0; ///< inserts without a key, by the zone of their partition
   std::uint64_t parts = 0;
 };
 

@@ -94,8 +94,8 @@ class known_queue final : public queue_context {
 class router_state {
  public:
   router_state(router_options with, const cluster_view& cluster)
-      : options(std::move(with)),
-        view(cluster) {}
+      : options(std::move(with))
+      , view(cluster) {}
 
   /// Creates the queue's state if necessary.
   [[nodiscard]] known_queue& use(const queue_ref& name);

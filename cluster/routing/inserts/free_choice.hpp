@@ -16,8 +16,8 @@ class free_choice {
   static constexpr duration avoided_for{1'000};
 
   free_choice(router_counters& counters, std::uint64_t first_turn)
-      : counters_(counters),
-        turn_(first_turn) {}
+      : counters_(counters)
+      , turn_(first_turn) {}
 
   /// Returns one of `tried` only if there is no other.
   [[nodiscard]] shard_id choose(const queue_context& queue, const std::vector<shard_id>& tried);

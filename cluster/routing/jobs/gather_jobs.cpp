@@ -107,7 +107,8 @@ class purge_job final : public gather_job {
       may_have_purged = may_have_purged || (purged != nullptr ? purged->count > 0 : is_unsure(failed->code));
     }
     if (failed && !may_have_purged) return failure(*failed);
-    if (failed) return failure({errc::unknown_outcome, "Some partitions may not have been purged. Repeat the request."});
+    if (failed)
+      return failure({errc::unknown_outcome, "Some partitions may not have been purged. Repeat the request."});
     auto joined = std::make_shared<operation_result>();
     joined->what = total;
     return joined;

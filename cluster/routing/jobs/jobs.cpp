@@ -9,8 +9,8 @@ namespace {
 class home_job final : public job {
  public:
   home_job(request_number number, part_number sent)
-      : number_(number),
-        sent_(sent) {}
+      : number_(number)
+      , sent_(sent) {}
 
   void start(queue_context& queue, request what) override {
     number_ = what.number;

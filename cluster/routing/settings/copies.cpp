@@ -11,9 +11,9 @@ namespace {
 class copy_job final : public job {
  public:
   copy_job(queue::configure copy, std::vector<shard_id> shards, copy_handler then, instant now)
-      : unsent_(std::move(shards)),
-        then_(std::move(then)),
-        retry_(now) {
+      : unsent_(std::move(shards))
+      , then_(std::move(then))
+      , retry_(now) {
     copy_.what = std::move(copy);
   }
 

@@ -30,8 +30,9 @@ class settings_job final : public job {
     retry_ = busy_retry(queue.now());
     revision_ = queue.layout().revision;
     if (wanted() == 1) return wake(queue);
-    read_settings(queue, queue.layout().shards.front(),
-                  [self = shared()](queue_context& context, const operation_result& home) { self->plan(context, home); });
+    read_settings(
+        queue, queue.layout().shards.front(),
+        [self = shared()](queue_context& context, const operation_result& home) { self->plan(context, home); });
   }
 
   /// Sends the change. What it says about shards and blank partitions holds only for the revision that was read.

@@ -244,6 +244,10 @@ operation_result partitioned_cluster::run_at(shard_id shard, operation what) {
   return execute(shard, what);
 }
 
+void partitioned_cluster::hold_arrivals(shard_id shard, duration length) {
+  static_cast<void>(log(shard, {{}, {}, queue::hold_arrivals{length}}, {}));
+}
+
 queue::settings_answer partitioned_cluster::settings_at(shard_id shard) {
   operation read;
   read.what = queue::get_settings{};

@@ -51,6 +51,8 @@ class partitioned_cluster final : public partitioning::cluster_view {
 
   /// Runs an operation on one shard, whatever its layout.
   operation_result run_at(shard_id shard, operation what);
+  /// As a backup does.
+  void hold_arrivals(shard_id shard, duration length);
   [[nodiscard]] queue::settings_answer settings_at(shard_id shard);
   /// The bodies of all messages of `name` on the shard, in order.
   [[nodiscard]] std::vector<std::string> bodies_at(shard_id shard);
@@ -64,9 +66,9 @@ class partitioned_cluster final : public partitioning::cluster_view {
   queue_ref name{"tenant", "jobs"};
   std::map<shard_id, partitioning::leader_location> leaders; ///< a shard that is missing fails with not_leader
   std::function<std::optional<fault>(const operation&)> fault_for;
-  std::vector<operation> sent;     ///< every part so far
+  std::vector<operation> sent;      ///< every part so far
   std::set<request_number> waiters; ///< unfinished requests that count as long polls
-  std::uint64_t entries = 0;       ///< log entries on all shards
+  std::uint64_t entries = 0;        ///< log entries on all shards
 
  private:
   struct machine {
