@@ -17,7 +17,7 @@
 namespace burrow::test {
 
 /// Shard s leads on node 1 + s % 6, and node n is in zone "a", "b" or "c" by n % 3.
-class partitioned_cluster final : public partitioning::cluster_view {
+class partitioned_cluster : public partitioning::cluster_view {
  public:
   using request_number = partitioning::request_number;
   using dispatcher = partitioning::router;
