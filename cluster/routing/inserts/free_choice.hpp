@@ -13,7 +13,6 @@ class free_choice {
  public:
   /// With this many inserts in flight, a partition is overloaded.
   static constexpr std::size_t in_flight_max = 64;
-  static constexpr duration avoided_for{1'000};
 
   free_choice(router_counters& counters, std::uint64_t first_turn)
       : counters_(counters)
@@ -24,8 +23,8 @@ class free_choice {
 
   void sent(shard_id shard) { ++loads_[shard].in_flight; }
   void returned(shard_id shard) { --loads_[shard].in_flight; }
-  /// The partition has failed to store something.
-  void avoid(shard_id shard, instant now) { loads_[shard].avoided_until = now + avoided_for; }
+  /// The partition has failed to store something, for this reason.
+  void avoid(shard_id shard, errc why, instant now);
 
  private:
   struct load {

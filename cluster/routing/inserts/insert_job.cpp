@@ -90,7 +90,8 @@ class insert_job final : public job {
   void on_reply(const queue_context& queue, shard_id shard, const insert_share& share, operation_result& outcome) {
     auto& reply = std::get<queue::insert_reply>(outcome.what);
     const bool spills = std::ranges::any_of(reply.items, found_no_room) && may_spill(queue, share);
-    if (spills && command().atomic) return spill(queue, shard, share.items);
+    if (spills) choice_.avoid(shard, errc::queue_full, queue.now());
+    if (spills && command().atomic) return spill(shard, share.items);
     results_.add_reply(reply, outcome.zone);
     item_list turned_away;
     for (std::size_t i = 0; i < share.items.size(); ++i) {
@@ -99,13 +100,14 @@ class insert_job final : public job {
       else
         results_.set(share.items[i], shard, std::move(reply.items[i]), reply.problem);
     }
-    if (spills) spill(queue, shard, turned_away);
+    if (spills) spill(shard, turned_away);
   }
 
   void on_error(const queue_context& queue, shard_id shard, const insert_share& share, const error& why) {
+    if (is_shard_trouble(why.code) || is_unsure(why.code) || why == errc::timed_out)
+      choice_.avoid(shard, why.code, queue.now());
     // An insert whose outcome is unknown stays with its partition, or it could be stored twice.
-    if (is_shard_trouble(why.code) && may_spill(queue, share)) return spill(queue, shard, share.items);
-    if (is_shard_trouble(why.code) || is_unsure(why.code) || why == errc::timed_out) choice_.avoid(shard, queue.now());
+    if (is_shard_trouble(why.code) && may_spill(queue, share)) return spill(shard, share.items);
     results_.fail(command(), share.items, why);
   }
 
@@ -114,9 +116,8 @@ class insert_job final : public job {
            queue.now() - started_ < spill_patience;
   }
 
-  void spill(const queue_context& queue, shard_id from, const item_list& items) {
+  void spill(shard_id from, const item_list& items) {
     tried_.push_back(from);
-    choice_.avoid(from, queue.now());
     send_later(items);
   }
 
