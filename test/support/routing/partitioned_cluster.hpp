@@ -17,7 +17,7 @@
 namespace burrow::test {
 
 /// Shard s leads on node 1 + s % 6, and node n is in zone "a", "b" or "c" by n % 3.
-class partitioned_cluster final : public partitioning::cluster_view {
+class partitioned_cluster : public partitioning::cluster_view {
  public:
   using request_number = partitioning::request_number;
   using dispatcher = partitioning::router;
@@ -51,6 +51,8 @@ class partitioned_cluster final : public partitioning::cluster_view {
 
   /// Runs an operation on one shard, whatever its layout.
   operation_result run_at(shard_id shard, operation what);
+  /// As a backup does.
+  void hold_arrivals(shard_id shard, duration length);
   [[nodiscard]] queue::settings_answer settings_at(shard_id shard);
   /// The bodies of all messages of `name` on the shard, in order.
   [[nodiscard]] std::vector<std::string> bodies_at(shard_id shard);
