@@ -130,6 +130,15 @@ TEST_CASE("lists have queues that were declared, page by page") {
   CHECK(sources.body == "{\"queueUrls\":[" + url("a") + "]}");
 }
 
+TEST_CASE("DeleteQueue fails while the queue's settings cannot be deleted") {
+  sqs_client client;
+  queue::settings_reply held;
+  held.problem = errc::busy;
+  const auto response = client.ask(client.json("DeleteQueue", R"({"QueueUrl": "q"})"),
+                                   {settings_of_queue(), came(queue::purge_reply{}), came(held)});
+  CHECK(response.status == 503);
+}
+
 TEST_CASE("a move task empties only what others send their dead letters to") {
   sqs_client client;
   const auto body = R"({"SourceArn": "arn:aws:sqs:us-east-1:000000000000:dead"})";

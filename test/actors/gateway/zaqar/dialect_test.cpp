@@ -33,9 +33,8 @@ struct zaqar_exchange {
     response = made.answer;
   }
   template <class Result>
-  void reply(Result result) {
+  void reply(Result result, operation_result outcome = {}) {
     REQUIRE(!response);
-    operation_result outcome;
     outcome.what = std::move(result);
     if (!spoken->goes_on(request, made, outcome)) response = spoken->finish(request, made, outcome);
   }
@@ -165,6 +164,30 @@ TEST_CASE("zaqar: the options of a mailto subscriber reach the sender in its URL
     CHECK(nlohmann::json::parse(zaqar::subscription_object(view, {}))["subscriber"] == subscriber);
     CHECK(std::get<0>(zaqar::with_changes(options, {{}, {}, "{}"}, {})).url == subscriber);
   }
+}
+
+TEST_CASE("zaqar: the id of a claim leads back to its partition, and only in its own queue") {
+  const auto location_of_claim = [](shard_id shard) {
+    zaqar_exchange x;
+    x.begin("POST", "/v2/queues/q/claims");
+    queue::take_reply taken;
+    taken.items.emplace_back().claim = claim_id{26};
+    operation_result from;
+    from.shard = shard;
+    from.bodies.emplace_back(std::string{"1"});
+    x.reply(taken, from);
+    return x.response->fields.back().second;
+  };
+  CHECK(location_of_claim({}) == "/v2/queues/q/claims/000000000000001a");
+  const auto path = location_of_claim(shard_id{9});
+  zaqar_exchange release;
+  release.begin("DELETE", path);
+  CHECK(release.pending<queue::renew>().claim == claim_id{26});
+  CHECK(release.made.what->shard == shard_id{9});
+  const auto in_other_queue = "/v2/queues/other/claims" + path.substr(path.rfind('/'));
+  zaqar_exchange show;
+  show.begin("GET", in_other_queue);
+  CHECK(show.response.value().status == 404);
 }
 
 TEST_CASE("zaqar: times in ISO 8601") {
