@@ -25,8 +25,8 @@ struct account_share {
 };
 
 class tenant_account {
-public:
-  /// The shards that may hold something of the tenant.
+ public:
+  /// `shards`: the homes of the tenant's queues. Partitions may be on any other; it is added when it is first named.
   explicit tenant_account(std::vector<shard_id> shards);
 
   /// Turns the account's bounds in the command into those of the shard. Items that surely do not fit are marked as
@@ -41,15 +41,21 @@ public:
   void settle(shard_id shard, const std::vector<account_share>& done, const std::optional<queue::tenant_usage>& now);
   /// A shard that will not tell counts as holding what it last said, or nothing: others go on, and it serves nothing.
   void go_without(shard_id shard);
+  /// The account is not complete until this shard has said what it holds, unless the shard is known already.
+  void expect(shard_id shard);
   [[nodiscard]] bool complete() const;
 
-private:
-  [[nodiscard]] std::size_t slot_of(shard_id shard) const;
+ private:
+  // Call these with the lock held.
+  [[nodiscard]] std::size_t slot_of(shard_id shard);
+  /// As slot_of(), but a new shard counts as empty.
+  [[nodiscard]] std::size_t reported_slot_of(shard_id shard);
 
   mutable std::mutex guard_;
-  const std::vector<shard_id> shards_;
+  const std::vector<shard_id> homes_;
+  std::vector<shard_id> shards_; ///< by slot; the homes come first
   quota_pool queues_, bytes_, subscriptions_;
-  std::vector<std::atomic<std::uint64_t>> subscriptions_held_; ///< by slot
+  std::vector<std::atomic<std::uint64_t>> subscriptions_held_; ///< by slot; only homes have subscriptions
 };
 
 /// Whether every item was refused beforehand, and none can be the repeat of something stored, which only apply knows.

@@ -123,7 +123,7 @@ struct operation_result {
   // Partitioned queues. The dispatcher that splits an operation sets these; they are never forwarded.
   shard_id shard{};               ///< the partition that it came from, if only one; 0 = the queue has one partition
   std::vector<shard_id> shards{}; ///< if it came from several: the partition of each message or item, in order
-  std::vector<shard_unclaim> claimed_elsewhere{}; ///< as claimed_before, in other partitions than `shard`
+  std::vector<shard_unclaim> claimed_elsewhere{}; ///< if it came from several: everything that undoes its claims
   /// list_messages, take: where the page began, with a marker or an old cursor resolved, and where the next begins.
   std::optional<partition_cursor> cursor_before{}, cursor{};
   std::vector<partition_stats> partitions{}; ///< stats_answer: in the order of the layout
