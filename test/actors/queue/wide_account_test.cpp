@@ -92,7 +92,7 @@ struct refreshed_account {
 
 } // namespace
 
-TEST_CASE("wide accounts: the limit of stored bytes covers all partitions, also after the tenant was idle") {
+TEST_CASE("wide accounts: the limit of stored bytes covers all partitions after the tenant was idle") {
   wide_lone_node node;
   for (int i = 0; i < 6; ++i) CHECK(node.put(jobs, 65'000, 0) == errc::ok);
   CHECK(node.put(jobs, 65'000, 0) == errc::quota_exceeded);
