@@ -15,7 +15,9 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <ctime>
 #include <filesystem>
+#include <limits>
 #include <system_error>
 
 namespace burrow {
@@ -49,55 +51,55 @@ result<export_position> resume_position(std::FILE* file) {
   return out;
 }
 
-std::uint64_t messages_to_export(const cli_json& counts) {
-  std::uint64_t total = 0;
-  // A moving message returns to its old position if its destination refuses it.
-  for (const auto* const state : {"visible", "delayed", "claimed", "moving"}) total += count_in(counts, state);
-  return total;
+/// A time that cannot be read counts as `otherwise`.
+std::int64_t parse_export_time(const std::string& text, const char* format, std::int64_t otherwise) {
+  std::tm parts{};
+  return ::strptime(text.c_str(), format, &parts) != nullptr ? ::timegm(&parts) : otherwise;
 }
 
-export_limit limit_of(const cli_json& stats) {
-  const auto partitions = stats.value("by_partition", cli_json::array());
-  if (partitions.empty()) return {1, messages_to_export(stats)};
-  std::uint64_t deepest = 0;
-  for (const auto& one : partitions) deepest = std::max(deepest, messages_to_export(one));
-  return {partitions.size(), deepest};
+/// Returns false if a write fails.
+bool write_page(cli_json& page, std::FILE* out, export_position& at, export_limit& limit) {
+  std::string oldest; // these times sort as text
+  for (auto& message : page) {
+    if (auto created = text_of(message, "created"); oldest.empty() || created < oldest) oldest = std::move(created);
+    const auto line = message_line(std::move(message)) + '\n';
+    if (std::fwrite(line.data(), 1, line.size(), out) != line.size()) return false;
+    ++at.written;
+  }
+  limit.add_page(page.size(), parse_export_time(oldest, "%Y-%m-%dT%H:%M:%S", 0));
+  return std::fflush(out) == 0;
 }
 
 /// Returns the exit code. A failed write leaves the stream's error indicator set.
 int write_messages(const cli_context& context, cli_client& client, const std::string& path, std::FILE* out,
                    export_position& at) {
-  const auto read_stats = [&] {
-    const auto reply = client.call("GET", path + "/~stats");
-    return reply ? parse_answer(*reply) : std::nullopt;
-  };
-  const auto failure = [&] { return client.code() != exit_done ? client.code() : exit_failed; };
-  const auto stats = read_stats();
-  if (!stats) return failure();
-  const auto total = messages_to_export(*stats);
+  auto reply = client.call("GET", path + "/~stats");
+  auto stats = reply ? parse_answer(*reply) : std::nullopt;
+  if (!reply || !stats) return reply ? exit_failed : client.code();
+  std::uint64_t total = 0;
+  // A moving message returns to its old position if its destination refuses it.
+  for (const auto* const state : {"visible", "delayed", "claimed", "moving"}) total += count_in(*stats, state);
+  export_limit limit(total, parse_export_time(std::string(reply->field("date")), "%a, %d %b %Y %H:%M:%S",
+                                              std::numeric_limits<std::int64_t>::max()));
   progress_bar bar("exporting", !context.quiet, "messages");
   // The first page is requested even from an empty queue, so that the node checks the cursor of a resumed export.
-  for (auto limit = limit_of(*stats); !limit.is_reached();) {
+  for (bool is_partitioned = count_in(*stats, "partitions") > 1; !limit.is_reached(is_partitioned);) {
     const auto target = fmt::format("{}?detail=full&match_hidden=true&on_empty=200&limit=1000{}{}", path,
                                     at.cursor.empty() ? "" : "&cursor=", url_segment(at.cursor));
     const auto listed = client.call("GET", target);
     auto page = listed ? parse_answer(*listed) : std::nullopt;
     if (!listed || !page) return listed ? exit_failed : client.code();
-    for (auto& message : *page) {
-      const auto line = message_line(std::move(message)) + '\n';
-      if (std::fwrite(line.data(), 1, line.size(), out) != line.size()) return exit_failed;
-      ++at.written;
-    }
-    if (std::fflush(out) != 0) return exit_failed;
+    if (!write_page(*page, out, at, limit)) return exit_failed;
     bar.show(std::min(at.written, total), total);
-    if (page->empty() && listed->field("link").empty()) break;
+    const bool is_at_end = listed->field("link").empty();
+    if (is_at_end && (page->empty() || limit.is_reached(false))) break;
     at.cursor = listed->field("burrow-cursor");
-    limit.add_page(page->size());
-    if (!limit.is_reached() || listed->field("link").empty()) continue;
-    // If partitions were added meanwhile, their pages have been counted in place of older messages.
-    const auto now = read_stats();
-    if (!now) return failure();
-    if (const auto next = limit_of(*now); next.partitions() > limit.partitions()) limit = next;
+    if (is_partitioned || !limit.is_reached(false)) continue;
+    // The queue may have got partitions meanwhile.
+    reply = client.call("GET", path + "/~stats");
+    stats = reply ? parse_answer(*reply) : std::nullopt;
+    if (!stats) return reply ? exit_failed : client.code();
+    is_partitioned = count_in(*stats, "partitions") > 1;
   }
   return exit_done;
 }
