@@ -3,6 +3,7 @@
 // gateway.
 #pragma once
 
+#include "actors/gateway/router/partition_options.hpp"
 #include "actors/replica/log_writer_actor.hpp"
 #include "actors/supervision/node_supervisor.hpp"
 #include "cluster/base/random.hpp"
@@ -24,6 +25,7 @@ namespace burrow::test {
 struct actor_world_options {
   std::uint64_t seed = 1;
   std::uint16_t shards = 3;
+  std::uint16_t shards_per_tenant = 0; ///< 0 = all
   std::uint64_t not_here_per_mille = 0;
   restart_budget tenant_budget{}, replica_budget{};
   duration passivate_after{30'000}, tenant_idle_after{60'000};
@@ -79,8 +81,13 @@ public:
   [[nodiscard]] node_status status();
   void kill(const caf::actor& whom);
   void stop();
+  [[nodiscard]] placement::routing routing() const {
+    return {options_.shards, options_.shards_per_tenant != 0 ? options_.shards_per_tenant : options_.shards};
+  }
   [[nodiscard]] const caf::actor& supervisor() const { return supervisor_; }
   [[nodiscard]] actor_metrics& metrics() { return *metrics_; }
+  /// For a dispatcher of this node.
+  [[nodiscard]] partition_options partitions() const { return {.budgets = budgets_, .metrics = metrics_}; }
 
   /// An actor that keeps what it is told; ended with the world.
   template <class... Handlers>
@@ -114,6 +121,8 @@ private:
   void lost(const caf::down_msg& m);
 
   actor_world_options options_;
+  std::shared_ptr<tenant_budgets> budgets_ =
+      std::make_shared<tenant_budgets>(options_.inflight_per_tenant_max, options_.waiters_per_tenant_max);
   random chance_;
   config config_;
   caf::actor_system system_;
