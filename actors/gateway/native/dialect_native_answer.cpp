@@ -63,6 +63,8 @@ struct item_list {
     view.position = outcome.cursor_before;
     for (std::size_t i = 0; i < shown; ++i) view.advance(outcome.shard_of(i), (*items)[i].place);
     partitions = std::move(view.position);
+    // Partitions still take turns, or a backlog in one would hide the others.
+    if (partitions && outcome.cursor) partitions->first = outcome.cursor->first;
   }
   [[nodiscard]] place_cursor cursor() const {
     if (partitions) return {.place = {}, .lifo = lifo, .partitions = partitions};

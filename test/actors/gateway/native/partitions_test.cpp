@@ -101,14 +101,15 @@ TEST_CASE("partitions: the cursor of an item covers the items before it, and com
   }
 }
 
-TEST_CASE("partitions: a list that is too large as JSON continues after its last item") {
+TEST_CASE("partitions: a list that is too large as JSON keeps its place, and the next partition has its turn") {
   native api;
   auto page = page_of_two_partitions<queue::messages_answer>();
   page.bodies.assign(3, shared_bytes{std::string(limits::list_bytes_max / 10, '\x01')}); // six bytes each in JSON
+  page.cursor->first = second_shard;
   const auto response = api.answer("GET", "/v1.0/a/q", page);
   CHECK(field_of(response, "Burrow-Count") == "1");
   CHECK(partitions_in(api, field_of(response, "Burrow-Cursor")) ==
-        partition_cursor{{{home_shard, place{5}}}, home_shard});
+        partition_cursor{{{home_shard, place{5}}}, second_shard});
 }
 
 TEST_CASE("partitions: a stream exchanges its place for the cursor of the first partitioned page") {
