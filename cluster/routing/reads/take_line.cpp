@@ -22,6 +22,9 @@ bool is_partition_failure(errc code) {
          code == errc::timed_out || code == errc::draining || code == errc::no_space;
 }
 
+/// The router then refuses a take, or sends it to the home as that of an ordinary queue.
+bool is_deleted(const queue_context& queue) { return queue.layout().ending || !queue.layout().is_partitioned(); }
+
 bool asks_for_lifo_take(const operation& what) {
   if (const auto* const take = std::get_if<queue::take>(&what.what)) return take->order == queue::take_order::lifo;
   const auto& list = std::get<queue::list_messages>(what.what);
@@ -88,6 +91,9 @@ class take_line final : public job {
 
   void layout_changed(queue_context& queue) override {
     follow_layout(queue);
+    if (is_deleted(queue)) {
+      while (!line_.empty()) restart(queue, takers_.at(*line_.begin()));
+    }
     settle(queue);
   }
 
@@ -142,6 +148,7 @@ class take_line final : public job {
   }
 
   void hold(queue_context& queue, taker& one) {
+    if (is_deleted(queue)) return restart(queue, one);
     one.seen = {};
     if (line_.empty()) {
       if (const auto shard = pick_for_long_poll()) return send_take(queue, one, *shard);
@@ -267,7 +274,7 @@ class take_line final : public job {
   instant update_watches(queue_context& queue) {
     const instant idle_at = last_take_ + watch_after_last_take;
     const bool is_idle = last_take_ == no_instant || idle_at <= queue.now();
-    if (line_.empty() && (is_idle || queue.is_draining())) {
+    if (line_.empty() && (is_idle || queue.is_draining() || is_deleted(queue))) {
       watches_.withdraw_all(queue);
       return no_instant;
     }

@@ -1,5 +1,5 @@
 // One dispatcher's watches on the partitions of one queue. A watch is a held look: the partition's leader responds to
-// it from memory when something is takeable.
+// it when something is takeable.
 #pragma once
 
 #include "cluster/routing/job.hpp"

@@ -215,6 +215,17 @@ TEST_CASE_FIXTURE(takes_fixture, "partition takes: a long poll at max_claimed do
   CHECK(taken(result_of(request)).count == 1);
 }
 
+TEST_CASE_FIXTURE(takes_fixture, "partition takes: a long poll does not outlive its queue") {
+  const auto request = begin(claim_operation(1, 20s));
+  queue::configure deletion;
+  deletion.action = queue::configure_action::forget;
+  deletion.deletes_queue = true;
+  REQUIRE(code_of(cluster.run_body(cluster.add_dispatcher("b"), deletion)) == errc::ok);
+  cluster.pass(200ms);
+  CHECK(is_finished(request));
+  CHECK(cluster.held_parts() == 0);
+}
+
 TEST_CASE_FIXTURE(takes_fixture, "partition takes: a pause and lifo are refused") {
   operation lifo = claim_operation(1);
   take_in(lifo).order = queue::take_order::lifo;
