@@ -69,15 +69,15 @@ void leaders::set_preferred_leader(shard_id shard, node_id leader) {
   if (auto* const e = at(shard)) e->preferred.store(leader.value, plain);
 }
 
-zone_id leaders::zone_of(node_id node) const {
-  const auto zones = std::atomic_load(&zones_);
-  if (!zones) return {};
-  const auto found = zones->find(node);
-  return found == zones->end() ? zone_id{} : found->second;
+std::map<node_id, zone_id> leaders::zones() const {
+  const std::lock_guard lock(zones_guard_);
+  return zones_;
 }
 
 void leaders::set_zones(std::map<node_id, zone_id> by_node) {
-  std::atomic_store(&zones_, std::make_shared<const std::map<node_id, zone_id>>(std::move(by_node)));
+  const std::lock_guard lock(zones_guard_);
+  zones_ = std::move(by_node);
+  ++zones_version_;
 }
 
 void leaders::replica_says(shard_id shard, node_id leader) {

@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <span>
 
 namespace burrow {
@@ -39,8 +40,9 @@ public:
   [[nodiscard]] node_id preferred_leader(shard_id shard) const;
 
   // Any thread.
-  /// Empty for a node that is not known.
-  [[nodiscard]] zone_id zone_of(node_id node) const;
+  /// Takes a lock. Keep the result for as long as zones_version(), read before it, stays the same.
+  [[nodiscard]] std::map<node_id, zone_id> zones() const;
+  [[nodiscard]] std::uint64_t zones_version() const { return zones_version_.load(); }
   void set_zones(std::map<node_id, zone_id> by_node);
   void set_preferred_leader(shard_id shard, node_id leader);
   /// What this node's replica takes for true (leader_effect); 0 = nobody. Counts more than what others say, unless it
@@ -67,7 +69,9 @@ private:
   node_id self_;
   std::size_t count_;
   std::unique_ptr<entry[]> entries_;
-  std::shared_ptr<const std::map<node_id, zone_id>> zones_; ///< by std::atomic_load and std::atomic_store
+  mutable std::mutex zones_guard_;
+  std::map<node_id, zone_id> zones_;
+  std::atomic<std::uint64_t> zones_version_{0};
 };
 
 } // namespace burrow

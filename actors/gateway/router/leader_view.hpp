@@ -8,6 +8,7 @@
 
 #include <caf/actor_clock.hpp>
 
+#include <map>
 #include <memory>
 #include <unordered_map>
 
@@ -28,9 +29,14 @@ class leader_view final : public partitioning::cluster_view {
   void note_result(shard_id shard) { last_result_[shard] = clock_.now(); }
 
  private:
+  /// Empty for a node that is not known.
+  [[nodiscard]] zone_id zone_of(node_id node) const;
+
   std::shared_ptr<forward_net> net_;
   const caf::actor_clock& clock_;
   std::unordered_map<shard_id, caf::actor_clock::time_point> last_result_;
+  mutable std::map<node_id, zone_id> zones_; ///< a copy of the table's, so that an insert takes no lock
+  mutable std::uint64_t zones_version_ = 0;
 };
 
 } // namespace burrow
