@@ -54,9 +54,9 @@ endif()
 burrow_suite(burrow_node_test GLOB node/*.cpp LINK burrow_node)
 
 # The simulation is a program of its own: a seed a line, no test cases.
-file(GLOB sim_sources CONFIGURE_DEPENDS sim/*.cpp)
+file(GLOB_RECURSE sim_sources CONFIGURE_DEPENDS sim/*.cpp)
 add_executable(burrow_sim ${sim_sources})
-target_link_libraries(burrow_sim PRIVATE burrow_sim_world)
+target_link_libraries(burrow_sim PRIVATE burrow_test_options burrow_sim_world burrow_test_support)
 
 if(TARGET burrow_unit)
   # These open the inner namespace, where a class has its name.

@@ -103,6 +103,8 @@ burrow_test(bodies_world PART suites COMMAND burrow_sim --world replicas --from 
 burrow_test(upgrade_world PART suites COMMAND burrow_sim --world replicas --from 5000000001 --count 30)
 # Seeds from 7000000000 on also use subscriptions.
 burrow_test(fanout_world PART suites COMMAND burrow_sim --world replicas --from 7000000000 --count 30)
+burrow_test(partition_world PART suites
+  COMMAND burrow_sim --world partitions --from 11000000000 --count 100 --each-case 1)
 burrow_test(mutations_apply PART suites COMMAND python3 test/mutations/run.py --dry-run)
 burrow_test(sim_mutations_apply PART suites COMMAND python3 test/sim/mutations/run.py --dry-run)
 
@@ -147,7 +149,7 @@ endforeach()
 
 # The parts that --full adds.
 
-foreach(world raft replicas)
+foreach(world raft replicas partitions)
   burrow_test(fresh_${world} PART sim COST 120 COMMAND burrow_sim --world ${world} --seconds 120)
 endforeach()
 burrow_test(last_long_run PART sim COST 30 COMMAND burrow_sim --sampled test/sim/last_run.json)

@@ -4,10 +4,13 @@
 //   burrow_sim --seconds 60             fresh seeds for so long, from the clock on
 //   burrow_sim --kept FILE              each line begins with a world and a seed
 //   burrow_sim --steps 200000000        so many steps at least, half of them in each world, from a seed on
-//   --world raft|replicas               the cores alone (as if not given), or whole replicas with their clients
+//   --world raft|replicas|partitions    the cores alone (as if not given), whole replicas with their clients, or
+//                                       partitioned queues (partitions/world.hpp)
+//   --each-case 10                      fails unless the seeds of partitions met each of its cases so often
 //   burrow_sim --sampled FILE             1 % of the ranges that FILE (last_run.json) names, drawn anew each time
 //   --json FILE                         writes what --steps met, a world a time
 #include "cluster/sim/replicas/replica_world.hpp"
+#include "test/sim/partitions/world.hpp"
 
 #include <chrono>
 #include <csignal>
@@ -28,9 +31,9 @@ namespace {
 
 // A broken invariant of the core aborts. The line that replays it must come all the same.
 std::uint64_t running_seed = 0;
-bool running_replicas = false;
+std::string running_world = "raft";
 
-const char* world_flag() { return running_replicas ? "--world replicas " : ""; }
+bool is_world(const std::string& name) { return name == "raft" || name == "replicas" || name == "partitions"; }
 
 std::string read_commit() {
   std::string out;
@@ -49,20 +52,20 @@ const std::string& commit() {
 }
 
 void print_replay(std::uint64_t seed) {
-  std::cout << "replay: burrow_sim " << world_flag() << "--seed " << seed << " --commit " << commit() << std::endl;
+  std::cout << "replay: burrow_sim --world " << running_world << " --seed " << seed << " --commit " << commit() << std::endl;
 }
 
 void on_abort(int) {
-  char text[96];
-  const int size = std::snprintf(text, sizeof text, "aborted\nreplay: burrow_sim %s--seed %llu\n0 passed, 1 failed\n",
-                                 world_flag(), static_cast<unsigned long long>(running_seed));
+  char text[128];
+  const int size = std::snprintf(text, sizeof text, "aborted\nreplay: burrow_sim --world %s --seed %llu\n0 passed, 1 failed\n",
+                                 running_world.c_str(), static_cast<unsigned long long>(running_seed));
   if (write(STDOUT_FILENO, text, static_cast<std::size_t>(size)) < 0) _exit(2);
   _exit(1);
 }
 
 struct arguments {
   std::optional<std::uint64_t> seed;
-  std::uint64_t from = 1, count = 0, seconds = 0, steps = 0;
+  std::uint64_t from = 1, count = 0, seconds = 0, steps = 0, each_case = 0;
   std::string kept, sampled, json;
 };
 
@@ -81,14 +84,16 @@ arguments parse(int argc, char** argv) {
       out.seconds = number;
     else if (name == "--steps")
       out.steps = number;
+    else if (name == "--each-case")
+      out.each_case = number;
     else if (name == "--kept")
       out.kept = value;
     else if (name == "--sampled")
       out.sampled = value;
     else if (name == "--json")
       out.json = value;
-    else if (name == "--world" && (value == "raft" || value == "replicas"))
-      running_replicas = value == "replicas";
+    else if (name == "--world" && is_world(value))
+      running_world = value;
     else if (name != "--commit") {
       std::cerr << "burrow_sim: unknown option " << name << "\n";
       std::exit(2);
@@ -100,15 +105,28 @@ arguments parse(int argc, char** argv) {
 struct totals {
   std::uint64_t seeds = 0, failed = 0, steps = 0, first = 0, last = 0;
   sim::coverage met;
+  partition_sim::case_counts cases;
 };
+
+std::string plan_text(std::uint64_t seed) {
+  if (running_world == "partitions") return partition_sim::draw_plan(seed).text();
+  return running_world == "replicas" ? sim::draw_replica_plan(seed).text() : sim::draw_plan(seed).text();
+}
+
+sim::outcome run_world(std::uint64_t seed, partition_sim::case_counts& cases) {
+  if (running_world == "raft") return sim::run(sim::draw_plan(seed));
+  if (running_world == "replicas") return sim::run_replicas(sim::draw_replica_plan(seed));
+  const auto result = partition_sim::run(partition_sim::draw_plan(seed));
+  for (const auto& [name, count] : result.cases) cases[name] += count;
+  return {result.wrong, result.steps, result.trace, {}};
+}
 
 /// False at the first failure.
 bool run_one(std::uint64_t seed, totals& sum, bool talk) {
   running_seed = seed;
-  const auto text = running_replicas ? sim::draw_replica_plan(seed).text() : sim::draw_plan(seed).text();
+  const auto text = plan_text(seed);
   if (talk) std::cout << "seed " << seed << ": " << text << std::endl;
-  const auto result =
-    running_replicas ? sim::run_replicas(sim::draw_replica_plan(seed)) : sim::run(sim::draw_plan(seed));
+  const auto result = run_world(seed, sum.cases);
   if (sum.seeds++ == 0) sum.first = seed;
   sum.last = seed;
   sum.steps += result.steps;
@@ -128,8 +146,8 @@ bool run_kept(const std::string& path, totals& sum) {
     std::istringstream words(line);
     std::string world;
     std::uint64_t seed = 0;
-    if (!(words >> world) || (world != "raft" && world != "replicas") || !(words >> seed)) continue;
-    running_replicas = world == "replicas";
+    if (!(words >> world) || !is_world(world) || !(words >> seed)) continue;
+    running_world = world;
     if (!run_one(seed, sum, false)) return false;
   }
   return true;
@@ -150,7 +168,7 @@ bool run_sampled(const std::string& path, totals& sum) {
   for (const std::string world : {"raft", "replicas"}) {
     const auto at = text.find("\"world\": \"" + world + '"');
     if (at == std::string::npos) continue;
-    running_replicas = world == "replicas";
+    running_world = world;
     const auto first = number_in(text, "first_seed", at), last = number_in(text, "last_seed", at);
     for (auto left = (last - first + 1) / 100; left > 0; --left) {
       if (!run_one(chance.between(first, last), sum, false)) return false;
@@ -163,11 +181,24 @@ void print(const totals& sum, double seconds) {
   std::cout << sum.seeds << " seeds (" << sum.first << " to " << sum.last << "), " << sum.steps << " steps in "
             << seconds << " s, " << static_cast<std::uint64_t>(static_cast<double>(sum.steps) / seconds)
             << " a second\n";
-  sum.met.each([](const char* name, std::uint64_t n) { std::cout << "  " << name << " " << n << "\n"; });
+  if (running_world != "partitions")
+    sum.met.each([](const char* name, std::uint64_t n) { std::cout << "  " << name << " " << n << "\n"; });
+  for (const auto& [name, count] : sum.cases) std::cout << "  " << name << " " << count << "\n";
+}
+
+/// Each case that was too rare counts as a failure.
+std::uint64_t count_rare_cases(const totals& sum, std::uint64_t least) {
+  std::uint64_t rare = 0;
+  for (const auto& [name, count] : sum.cases) {
+    if (count >= least) continue;
+    std::cout << "FAILED coverage: " << name << " occurred " << count << " times, fewer than " << least << "\n";
+    ++rare;
+  }
+  return rare;
 }
 
 void write_json(std::ostream& out, const totals& sum) {
-  out << "  {\n    \"world\": \"" << (running_replicas ? "replicas" : "raft") << "\",\n    \"commit\": \"" << commit()
+  out << "  {\n    \"world\": \"" << running_world << "\",\n    \"commit\": \"" << commit()
       << "\",\n    \"first_seed\": " << sum.first << ",\n    \"last_seed\": " << sum.last
       << ",\n    \"steps\": " << sum.steps;
   sum.met.each([&](const char* name, std::uint64_t n) { out << ",\n    \"" << name << "\": " << n; });
@@ -178,7 +209,7 @@ void write_json(std::ostream& out, const totals& sum) {
 bool run_steps(const arguments& a, totals& sum) {
   std::ostringstream json;
   for (const bool replicas : {true, false}) {
-    running_replicas = replicas;
+    running_world = replicas ? "replicas" : "raft";
     totals of_world;
     for (auto seed = a.from; of_world.steps < a.steps / 2; ++seed) {
       if (run_one(seed, of_world, false)) continue;
@@ -228,6 +259,7 @@ int main(int argc, char** argv) {
   const bool good = run_all(a, sum);
   print(sum, std::chrono::duration<double>(std::chrono::steady_clock::now() - begin).count());
   if (!good) print_replay(running_seed); // behind the counters, where whoever reads only the end finds it
-  std::cout << sum.seeds - sum.failed << " passed, " << sum.failed << " failed\n";
-  return good && sum.seeds > 0 ? 0 : 1;
+  const auto rare = good ? count_rare_cases(sum, a.each_case) : 0;
+  std::cout << sum.seeds - sum.failed << " passed, " << sum.failed + rare << " failed\n";
+  return good && rare == 0 && sum.seeds > 0 ? 0 : 1;
 }

@@ -7,7 +7,8 @@ usage: run.py [NAME...]                  replays what caught.txt says
 Needs the release build of burrow_sim and burrow_unit. Only the patched sources are compiled, into build/mutations/; if
 nothing catches the mistake, what is compiled together with them, too (test/mutations/patched_build.py).
 
-caught.txt says `seed N` (of the raft world), `replicas N` (of the world of whole replicas) or `unit NAME`.
+caught.txt says `seed N` (of the raft world), `replicas N` or `partitions N` (of those worlds), or `unit NAME`.
+Mistakes whose name starts with `partition_` are searched for in the world of partitions.
 
 A mistake is a file: a sentence, then one or more blocks of `file PATH`, lines to find (-) and what to put there (+). A
 block that is not found exactly once is an error: the code has changed, so must the mistake.
@@ -30,6 +31,7 @@ SEARCH_SEEDS = [(1, 1500), (1501, 2500)]  # before and after the unit tests are 
 # Few at a time: a mistake may keep a world busy for ever, and the next seeds catch it in a moment.
 REPLICA_SEEDS = [(first, 20) for first in range(1, 1500, 20)]
 REPLICA_LIMIT_S, REPLICA_SEARCH_S = 30, 600
+PARTITION_SEEDS = (11_000_000_000, 3000)
 LIMIT_S = 120
 
 
@@ -71,7 +73,7 @@ def sim_fails(program, arguments, limit_s=LIMIT_S):
         done = subprocess.run([program, *arguments], capture_output=True, text=True, timeout=limit_s)
     except subprocess.TimeoutExpired:
         return None
-    found = re.search(r'replay: burrow_sim (?:--world replicas )?--seed (\d+)', done.stdout)
+    found = re.search(r'replay: burrow_sim --world \w+ --seed (\d+)', done.stdout)
     return int(found[1]) if done.returncode != 0 and found else None
 
 
@@ -104,7 +106,7 @@ def replay(name, builder, caught):
     if how is None:
         return name, False, 'not in caught.txt: run.py --search'
     kind, _, what = how.partition(' ')
-    world = ['--world', 'replicas'] if kind == 'replicas' else []
+    world = ['--world', kind] if kind in ('replicas', 'partitions') else []
 
     def fails(program):
         if kind == 'unit':
@@ -118,7 +120,12 @@ def replay(name, builder, caught):
 def search(name, builder, caught):
     texts, folder = patched_sources(name), os.path.join(WORK, 'sim', name)
     program, found = builder.program('burrow_sim', texts, folder, WHOLE), None
-    if is_of_replicas(name):
+    if name.startswith('partition_'):
+        first, count = PARTITION_SEEDS
+        seed = sim_fails(program, ['--world', 'partitions', '--from', str(first), '--count', str(count)],
+                         REPLICA_SEARCH_S)
+        found = None if seed is None else f'partitions {seed}'
+    elif is_of_replicas(name):
         seed, end = None, time.monotonic() + REPLICA_SEARCH_S
         for first, count in REPLICA_SEEDS:
             if seed is None and time.monotonic() < end:
@@ -147,7 +154,7 @@ def search(name, builder, caught):
 
 def write_caught(caught):
     with open(CAUGHT, 'w') as f:
-        f.write('# What catches each mistake: a seed of the raft world, or of that of replicas, or a unit test.\n'
+        f.write('# What catches each mistake: a seed of the raft world, of replicas or of partitions, or a unit test.\n'
                 '# Written by run.py --search.\n')
         f.writelines(f'{n} {caught[n]}\n' for n in sorted(caught))
 

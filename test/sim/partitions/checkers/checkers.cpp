@@ -1,0 +1,46 @@
+#include "test/sim/partitions/checkers/checkers.hpp"
+
+namespace burrow::partition_sim {
+
+checkers::checkers(context& world)
+    : world_(world)
+    , stored_(world)
+    , acknowledged_(world, stored_)
+    , layouts_(world, stored_)
+    , repeats_(world, stored_)
+    , live_claims_(world, stored_)
+    , polls_(world, stored_)
+    , cursors_(world, stored_) {}
+
+void checkers::applied(const applied_entry& entry, shard_log& log) {
+  layouts_.applying(entry);
+  for (const auto& name : stored_.update(entry, log)) {
+    layouts_.changed(name, entry.shard);
+    acknowledged_.changed(name);
+  }
+  acknowledged_.applied(entry);
+  repeats_.applied(entry);
+  live_claims_.applied(entry);
+  moves_.applied(entry.shard, {{entry.command}}, entry.outcome, world_.found);
+  if (std::holds_alternative<queue::take>(entry.command.what)) ++takes_logged_;
+  if (const auto* const arrive = entry.ran<queue::arrive>())
+    world_.count(arrive->items.front().to == dead_letter_queue() ? "dead_letters" : "redriven");
+}
+
+std::shared_ptr<const client_request> checkers::started(const operation& what) {
+  auto request = std::make_shared<const client_request>(client_request{what, world_.now()});
+  repeats_.started(*request);
+  polls_.started(request);
+  return request;
+}
+
+void checkers::finished(const client_request& request, const operation_result& outcome) {
+  acknowledged_.finished(request, outcome);
+  layouts_.finished(request, outcome);
+  repeats_.finished(request, outcome);
+  live_claims_.finished(request, outcome);
+  polls_.finished(request, outcome);
+  cursors_.finished(request, outcome);
+}
+
+} // namespace burrow::partition_sim

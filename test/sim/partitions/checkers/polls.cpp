@@ -1,0 +1,36 @@
+#include "test/sim/partitions/checkers/polls.hpp"
+
+namespace burrow::partition_sim {
+
+void polls::started(const std::shared_ptr<const client_request>& request) {
+  if (std::holds_alternative<queue::take>(request->what.what)) open_.push_back(request);
+}
+
+const ledger::stored_message* polls::takeable_before(const queue_ref& name, instant time) const {
+  return stored_.find(name, [&](const ledger::stored_message& m) {
+    return m.takeable_since != no_instant && m.takeable_since < time;
+  });
+}
+
+void polls::finished(const client_request& request, const operation_result& outcome) {
+  std::erase_if(open_, [&](const auto& one) { return one.get() == &request; });
+  const auto* const reply = std::get_if<queue::take_reply>(&outcome.what);
+  if (reply == nullptr || reply->count > 0 || reply->replayed || reply->problem != errc::ok) return;
+  world_.count("empty_polls");
+  if (excused_at_ >= request.started) return;
+  if (const auto* const overlooked = takeable_before(request.what.queue, request.started))
+    world_.fail("polls", "a take is empty, but " + world_.name_of(overlooked->message.body.hash) + " was takeable");
+  if (world_.now() < request.started + request.what.wait) world_.fail("polls", "a long poll is empty before its time");
+}
+
+void polls::tick() {
+  const instant second_ago = world_.now() - 1s;
+  if (prompt_from_ == no_instant || prompt_from_ > second_ago) return;
+  for (const auto& take : open_) {
+    if (take->started > second_ago || take->what.client->gone) continue;
+    if (const auto* const overlooked = takeable_before(take->what.queue, second_ago))
+      world_.fail("polls", "a take has waited for a second beside " + world_.name_of(overlooked->message.body.hash));
+  }
+}
+
+} // namespace burrow::partition_sim
