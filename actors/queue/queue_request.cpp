@@ -4,7 +4,6 @@
 #include "cluster/routing/operation_traits.hpp"
 
 #include <algorithm>
-#include <map>
 
 namespace burrow {
 namespace {
@@ -73,7 +72,7 @@ bool lacks_messages(const operation& what, const queue::reply& again) {
 }
 
 bool can_wait(const operation& what) {
-  return what.wait > duration{0} && is_any<queue::take, queue::list_messages>(what.what);
+  return what.wait > duration{0} && is_any<queue::take, queue::list_messages, queue::look>(what.what);
 }
 
 bool is_to_wait(const operation& what, const queue::messages_answer& came) {
@@ -87,7 +86,7 @@ bool client_gone(const queue_request& r) {
 }
 
 std::optional<queue::command> command_of(const queue_request& r) {
-  queue::command out{r.what->queue, r.what->retry_id, {}};
+  queue::command out{r.what->queue, r.what->retry_id, {}, r.what->layout_revision};
   const auto made = std::visit(
     [&]<class T>(const T& body) {
       if constexpr (std::is_same_v<T, queue::take>) {
@@ -101,6 +100,9 @@ std::optional<queue::command> command_of(const queue_request& r) {
       }
     },
     r.what->what);
+  // A partition exists already, and only the home counts among the account's queues.
+  if (auto* const put = out.revision != 0 ? std::get_if<queue::insert>(&out.what) : nullptr)
+    put->fallback.tenant_queues_max = 0;
   return made ? std::optional{std::move(out)} : std::nullopt;
 }
 
@@ -109,34 +111,11 @@ std::optional<queue::query> query_of(const queue_request& r) {
       [&]<class T>(const T& body) -> std::optional<queue::query> {
         constexpr auto row = queue::traits<T>;
         if constexpr (row.access == queue::access_mode::reads && row.scope == queue::operation_scope::on_queue)
-          return queue::query{r.what->queue, body};
+          return queue::query{r.what->queue, body, r.what->layout_revision};
         else
           return std::nullopt;
       },
       r.what->what);
-}
-
-const std::string& key_of(const operation& what) {
-  static const std::string none;
-  if (const auto* put = std::get_if<queue::insert>(&what.what)) return put->idempotency_key;
-  if (const auto* move = std::get_if<queue::redrive>(&what.what)) return move->idempotency_key;
-  const auto* take = std::get_if<queue::take>(&what.what);
-  return take != nullptr ? take->idempotency_key : none;
-}
-
-std::vector<queue::unclaim> undo_of(const operation& what, const queue::take_reply& taken, std::uint32_t step) {
-  if (taken.replayed) return {};
-  const auto& key = key_of(what);
-  std::map<claim_id, std::vector<place>> claims;
-  for (const auto& m : taken.items) {
-    // What a DELETE took shows the claim it may have been under: it is gone, and the queue will find none.
-    if (m.claimed && m.claim.value != 0) claims[m.claim].push_back(m.place);
-  }
-  std::vector<queue::unclaim> out;
-  for (auto& [claim, places] : claims) out.push_back({claim, std::move(places), key, step});
-  // That a later step found nothing is remembered, too.
-  if (out.empty() && !key.empty() && step > 0) out.push_back({claim_id{}, {}, key, step});
-  return out;
 }
 
 bool continue_take(queue_request& r, queue::take_reply& step) {
@@ -221,6 +200,8 @@ operation_result empty_result(const operation& what, bool queue_exists) {
     queue::take_reply none;
     none.queue_exists = queue_exists;
     out.what = none;
+  } else if (std::holds_alternative<queue::look>(what.what)) {
+    out.what = queue::look_answer{false, queue_exists, no_instant};
   } else {
     queue::messages_answer none;
     none.queue_exists = queue_exists;

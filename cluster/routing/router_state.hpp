@@ -32,7 +32,8 @@ struct part_entry {
   /// How often the queue's layout had changed when it was sent. Nothing: it was adopted.
   std::optional<std::uint64_t> layout_changes{};
   unsigned repairs = 0;
-  bool repairing = false, withdrawn = false;
+  bool returned = false; ///< its result has arrived, but the job does not have it yet
+  bool withdrawn = false;
 };
 
 class known_queue final : public queue_context {
@@ -93,8 +94,8 @@ class known_queue final : public queue_context {
 class router_state {
  public:
   router_state(router_options with, const cluster_view& cluster)
-      : options(std::move(with)),
-        view(cluster) {}
+      : options(std::move(with))
+      , view(cluster) {}
 
   /// Creates the queue's state if necessary.
   [[nodiscard]] known_queue& use(const queue_ref& name);
