@@ -52,13 +52,15 @@ const std::string& commit() {
 }
 
 void print_replay(std::uint64_t seed) {
-  std::cout << "replay: burrow_sim --world " << running_world << " --seed " << seed << " --commit " << commit() << std::endl;
+  std::cout << "replay: burrow_sim --world " << running_world << " --seed " << seed << " --commit " << commit()
+            << std::endl;
 }
 
 void on_abort(int) {
   char text[128];
-  const int size = std::snprintf(text, sizeof text, "aborted\nreplay: burrow_sim --world %s --seed %llu\n0 passed, 1 failed\n",
-                                 running_world.c_str(), static_cast<unsigned long long>(running_seed));
+  const int size =
+      std::snprintf(text, sizeof text, "aborted\nreplay: burrow_sim --world %s --seed %llu\n0 passed, 1 failed\n",
+                    running_world.c_str(), static_cast<unsigned long long>(running_seed));
   if (write(STDOUT_FILENO, text, static_cast<std::size_t>(size)) < 0) _exit(2);
   _exit(1);
 }

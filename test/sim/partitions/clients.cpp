@@ -26,7 +26,8 @@ clients::clients(context& world, const ledger& stored, cluster& nodes, role of)
     , role_(of)
     , name_(queue_of(of)) {
   // A queue that gets its partitions before its first message has all of them keyed.
-  const auto first_settings = world.chance.chance(600) ? more_partitions(world.chance.between(1, 2)) : ordinary_settings();
+  const auto first_settings =
+      world.chance.chance(600) ? more_partitions(world.chance.between(1, 2)) : ordinary_settings();
   send(operation_on(name_, first_settings), [this](const operation_result&) {
     for (std::size_t i = 0; i < world_.setup.operators; ++i) world_.after(world_.draw(1ms, 2s), [this] { operate(); });
     for (int i = 0; i < 2; ++i) produce();

@@ -14,8 +14,10 @@ void clients::work() {
   if (!is_reading_) return;
   queue::take take;
   take.limit = static_cast<std::uint32_t>(world_.chance.between(1, 4));
-  if (world_.chance.chance(100)) take.action = queue::take_action::remove;
-  else take.hide = world_.draw(200ms, 1'500ms);
+  if (world_.chance.chance(100))
+    take.action = queue::take_action::remove;
+  else
+    take.hide = world_.draw(200ms, 1'500ms);
   if (take.hide && world_.chance.chance(100)) {
     take.idempotency_key = "claim-" + std::to_string(++last_number_);
     take.request_hash = hash_of(take.idempotency_key);
@@ -52,7 +54,8 @@ void clients::handle(const operation& claim, const operation_result& outcome) {
 void clients::send_receipts() {
   if (receipts_.empty()) return;
   auto targets = std::exchange(receipts_, {});
-  if (!is_writing_ || world_.chance.chance(850)) return send(operation_on(name_, queue::remove{targets}), ignore_result);
+  if (!is_writing_ || world_.chance.chance(850))
+    return send(operation_on(name_, queue::remove{targets}), ignore_result);
   const duration hide = world_.chance.chance(500) ? 0ms : world_.draw(100ms, 1s);
   if (hide > 0ms) receipts_ = targets;
   send(operation_on(name_, queue::change{std::move(targets), std::nullopt, hide}), ignore_result);

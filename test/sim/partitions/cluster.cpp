@@ -51,8 +51,7 @@ void cluster::announce_leader(shard_id shard) {
 
 dispatcher& cluster::dispatcher_of(node_id node) {
   auto& running = running_[node];
-  if (running == nullptr || !running->is_up())
-    running = &dispatchers_.emplace_back(world_, checks_, shards_, node);
+  if (running == nullptr || !running->is_up()) running = &dispatchers_.emplace_back(world_, checks_, shards_, node);
   return *running;
 }
 

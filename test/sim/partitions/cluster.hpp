@@ -17,8 +17,8 @@ class cluster {
   cluster(context& world, checkers& checks);
 
   [[nodiscard]] node_id any_node() { return {world_.chance.between(1, world_.setup.nodes)}; }
-  /// Sends a client's request to a node, and shows it and its result to the checkers. If `patience` is not 0, the client
-  /// leaves after that long. `done` runs as an event of its own.
+  /// Sends a client's request to a node, and shows it and its result to the checkers. If `patience` is not 0, the
+  /// client leaves after that long. `done` runs as an event of its own.
   void request(node_id node, operation what, result_handler done, duration patience = 0ms);
   /// Elects another node. The old leader holds on to its watches for `silence`.
   void change_leader(shard_id shard, duration silence);

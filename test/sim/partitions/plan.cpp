@@ -52,7 +52,9 @@ plan draw_plan(std::uint64_t seed) {
 std::string plan::text() const {
   std::string out = "queues";
   for (const role of : roles) out += ' ' + queue_of(of).queue;
-  const auto add = [&](std::string_view name, auto value) { out += ", " + std::string(name) + ' ' + std::to_string(value); };
+  const auto add = [&](std::string_view name, auto value) {
+    out += ", " + std::string(name) + ' ' + std::to_string(value);
+  };
   add("shards", shards);
   add("nodes", nodes);
   add("zones", zones);

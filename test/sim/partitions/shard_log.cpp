@@ -12,7 +12,8 @@ shard_log::shard_log(context& world, shard_id id)
 
 std::optional<queue::outcome> shard_log::apply(const queue::command& command, const std::vector<shared_bytes>& bodies) {
   std::vector<raft::body_part> parts;
-  for (const auto& body : bodies) parts.push_back({body, static_cast<std::uint32_t>(body.size()), hash_of(body.view())});
+  for (const auto& body : bodies)
+    parts.push_back({body, static_cast<std::uint32_t>(body.size()), hash_of(body.view())});
   const auto logged = codec::decode_command(codec::encode_command({world_.now(), {{command}}}), parts);
   if (!logged) {
     world_.fail("log", "a command cannot be decoded" + on_shard(id_));
@@ -33,7 +34,8 @@ std::optional<queue::reply> shard_log::fruitless(const queue::command& command) 
 }
 
 void shard_log::check_state() {
-  if (const auto wrong = test::check_state(state_, bodies_); !wrong.empty()) world_.fail("state", wrong + on_shard(id_));
+  if (const auto wrong = test::check_state(state_, bodies_); !wrong.empty())
+    world_.fail("state", wrong + on_shard(id_));
 }
 
 } // namespace burrow::partition_sim

@@ -99,8 +99,10 @@ void shard_server::run_query(const request_ptr& r) {
 void shard_server::run_watch(const request_ptr& r, const queue::look_answer& seen) {
   const duration now{world_.now().ms};
   auto& rule = watch_rules_[r->what.queue];
-  if (seen.maybe) rule.takeable(now);
-  else rule.emptied();
+  if (seen.maybe)
+    rule.takeable(now);
+  else
+    rule.emptied();
   const auto due = rule.due(r->is_local);
   if (due && *due <= now) {
     world_.count("watches_answered");
@@ -119,8 +121,10 @@ void shard_server::run_command(const request_ptr& r) {
     if (auto reply = leader_.log().fruitless(command)) return on_reply(r, std::move(*reply), false);
   }
   leader_.propose({std::move(command), r->what.bodies, [this, r](std::optional<queue::reply> reply, bool repeated) {
-                     if (reply) on_reply(r, std::move(*reply), repeated);
-                     else r->respond(error_result(errc::unknown_outcome));
+                     if (reply)
+                       on_reply(r, std::move(*reply), repeated);
+                     else
+                       r->respond(error_result(errc::unknown_outcome));
                    }});
 }
 

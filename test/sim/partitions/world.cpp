@@ -60,7 +60,8 @@ class partition_world {
   /// Workers must reach every message, wherever it is. The log has no workers, but its readers must reach its end.
   void drain() {
     const auto is_drained = [&](const clients& of_queue) {
-      return of_queue.name() == queue_of(role::log) ? checks_.readers_at_end() : checks_.stored().count(of_queue.name()) == 0;
+      return of_queue.name() == queue_of(role::log) ? checks_.readers_at_end()
+                                                    : checks_.stored().count(of_queue.name()) == 0;
     };
     world_.run_for(1s);
     await([&] { return std::ranges::all_of(queues_, is_drained); }, "the queues are drained");

@@ -55,7 +55,8 @@ void acknowledged::note_refused(const queue::insert_item& item, errc problem) {
 void acknowledged::check_insert(const queue::insert& insert, const operation_result& outcome) {
   const auto* const reply = std::get_if<queue::insert_reply>(&outcome.what);
   if (outcome.failed() != nullptr || (reply != nullptr && reply->problem != errc::ok)) {
-    for (const auto& item : insert.items) note_refused(item, reply != nullptr ? reply->problem : outcome.failed()->code);
+    for (const auto& item : insert.items)
+      note_refused(item, reply != nullptr ? reply->problem : outcome.failed()->code);
     return;
   }
   if (reply == nullptr || reply->items.size() != insert.items.size())
@@ -94,7 +95,8 @@ void acknowledged::check_lookup(const client_request& request, const operation_r
   const auto* const overlooked = stored_.find(request.what.queue, [&](const ledger::stored_message& m) {
     return m.since < request.started && m.message.shown_id() == missing;
   });
-  if (overlooked != nullptr) world_.fail("acknowledged", world_.name_of(overlooked->message.body.hash) + " is not found");
+  if (overlooked != nullptr)
+    world_.fail("acknowledged", world_.name_of(overlooked->message.body.hash) + " is not found");
 }
 
 void acknowledged::check_removal(const client_request& request, const operation_result& outcome) {

@@ -1,6 +1,7 @@
 // A client is told the truth about the whole queue. An acknowledged message was stored, and a refused one never is. A
-// message that is there is found and counted, and a purge or deletion leaves none behind. Each message is in a partition
-// of the home's layout, and none is behind a tombstone. That none vanishes or is doubled later is checked by sim::moves.
+// message that is there is found and counted, and a purge or deletion leaves none behind. Each message is in a
+// partition of the home's layout, and none is behind a tombstone. That none vanishes or is doubled later is checked by
+// sim::moves.
 #pragma once
 
 #include "test/sim/partitions/checkers/ledger.hpp"

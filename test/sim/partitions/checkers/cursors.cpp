@@ -7,7 +7,8 @@ namespace burrow::partition_sim {
 void cursors::finished(const client_request& request, const operation_result& outcome) {
   const auto* const page = std::get_if<queue::messages_answer>(&outcome.what);
   if (page == nullptr) return;
-  if (page->problem != errc::ok) return world_.fail("cursors", "a page is refused: " + std::string(to_string(page->problem)));
+  if (page->problem != errc::ok)
+    return world_.fail("cursors", "a page is refused: " + std::string(to_string(page->problem)));
   if (page->items.size() > std::get<queue::list_messages>(request.what.what).limit)
     world_.fail("cursors", "a page is longer than its limit");
   if (outcome.cursor && !page->items.empty()) world_.count("cursor_pages");

@@ -1,5 +1,5 @@
-// A reader that follows a cursor sees no message twice. When it gets an empty page, it has seen every message that was in
-// the queue throughout that request.
+// A reader that follows a cursor sees no message twice. When it gets an empty page, it has seen every message that was
+// in the queue throughout that request.
 #pragma once
 
 #include "test/sim/partitions/checkers/ledger.hpp"

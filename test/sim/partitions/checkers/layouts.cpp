@@ -13,7 +13,8 @@ void layouts::applying(const applied_entry& entry) {
   if (configure != nullptr && configure->copied && !is_home && current.is_tombstone() && !configure->copied->ending &&
       configure->copied->revision < current.revision)
     world_.count("late_copies");
-  if (entry.ran<queue::insert>() == nullptr && entry.ran<queue::take>() == nullptr && entry.ran<queue::purge>() == nullptr)
+  if (entry.ran<queue::insert>() == nullptr && entry.ran<queue::take>() == nullptr &&
+      entry.ran<queue::purge>() == nullptr)
     return;
   const auto revision = entry.command.revision;
   const bool fits = current.is_partitioned() ? revision == current.revision && !current.ending
@@ -39,7 +40,8 @@ void layouts::check_kept_replies(const applied_entry& entry) {
 void layouts::changed(const queue_ref& name, shard_id shard) {
   const auto& now = stored_.of(name, shard);
   const auto before = std::exchange(last_[{name, shard}], now.layout);
-  if (now.layout.revision < before.revision) world_.fail("layouts", "the revision of " + name.queue + " falls" + on_shard(shard));
+  if (now.layout.revision < before.revision)
+    world_.fail("layouts", "the revision of " + name.queue + " falls" + on_shard(shard));
   const std::pair revision{name, now.layout.revision};
   if (shard == world_.setup.home_of(name)) {
     check_growth(before, now.layout);

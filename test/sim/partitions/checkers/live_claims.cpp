@@ -53,8 +53,8 @@ void live_claims::check_claim(const applied_entry& entry, const queue::take_repl
     claims_[{entry.shard, taken.claim}].insert(taken.body.hash);
     world_.count("messages_claimed");
     for (const auto& [body, older] : here.messages) {
-      const bool is_passed = older.message.attributes.group == taken.attributes.group && older.message.place < taken.place &&
-                             older.message.claim != taken.claim;
+      const bool is_passed = older.message.attributes.group == taken.attributes.group &&
+                             older.message.place < taken.place && older.message.claim != taken.claim;
       if (is_in_order && is_passed)
         world_.fail("live_claims", world_.name_of(taken.body.hash) + " is taken before " + world_.name_of(body));
     }
@@ -69,7 +69,8 @@ void live_claims::finished(const client_request& request, const operation_result
   const auto messages = messages_of(outcome);
   for (std::size_t i = 0; i < messages.size(); ++i) {
     const shard_id named = outcome.shard_of(i);
-    const auto claim = claims_.find({named.value != 0 ? named : world_.setup.home_of(request.what.queue), messages[i].claim});
+    const auto claim =
+        claims_.find({named.value != 0 ? named : world_.setup.home_of(request.what.queue), messages[i].claim});
     if (claim == claims_.end() || !claim->second.contains(messages[i].body.hash))
       world_.fail("live_claims", "the receipt of " + world_.name_of(messages[i].body.hash) + " names another shard");
   }
@@ -86,7 +87,8 @@ void live_claims::check_receipts(const client_request& request, const std::vecto
     shards.insert(shard);
     const bool is_held = std::ranges::any_of(stored_.of(request.what.queue, shard).messages, [&](const auto& one) {
       const auto& message = one.second.message;
-      return message.place == guard.receipt_place && message.claim == guard.receipt && !message.is_visible(world_.now());
+      return message.place == guard.receipt_place && message.claim == guard.receipt &&
+             !message.is_visible(world_.now());
     });
     const errc problem = reply.items[i].problem;
     const bool is_removed = problem == errc::ok && std::holds_alternative<queue::remove>(request.what.what);

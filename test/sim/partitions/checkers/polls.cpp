@@ -7,9 +7,8 @@ void polls::started(const std::shared_ptr<const client_request>& request) {
 }
 
 const ledger::stored_message* polls::takeable_before(const queue_ref& name, instant time) const {
-  return stored_.find(name, [&](const ledger::stored_message& m) {
-    return m.takeable_since != no_instant && m.takeable_since < time;
-  });
+  return stored_.find(
+      name, [&](const ledger::stored_message& m) { return m.takeable_since != no_instant && m.takeable_since < time; });
 }
 
 void polls::finished(const client_request& request, const operation_result& outcome) {

@@ -1,5 +1,5 @@
-// A take is empty only if no message was takeable throughout it. After the faults have ended, no take waits for a second
-// while a message is takeable.
+// A take is empty only if no message was takeable throughout it. After the faults have ended, no take waits for a
+// second while a message is takeable.
 #pragma once
 
 #include "test/sim/partitions/checkers/ledger.hpp"

@@ -43,8 +43,7 @@ void repeats::finished(const client_request& request, const operation_result& ou
   }
   if (reply->replayed) return world_.count("claims_replayed");
   const bool is_remembered = world_.now() < first->second + take->bounds.window &&
-                             stored_.of(key.first).deleted < first->second &&
-                             !stored_.layout_of(key.first).ending;
+                             stored_.of(key.first).deleted < first->second && !stored_.layout_of(key.first).ending;
   if (is_remembered) world_.fail("repeats", "the claim with key " + key.second + " is not replayed");
 }
 

@@ -24,8 +24,8 @@ class repeats {
   };
   context& world_;
   const ledger& stored_;
-  std::map<std::string, sent_item> items_; ///< by their sender attribute
-  std::set<hash128> bodies_;               ///< that were stored
+  std::map<std::string, sent_item> items_;                      ///< by their sender attribute
+  std::set<hash128> bodies_;                                    ///< that were stored
   std::map<std::pair<queue_ref, std::string>, instant> claims_; ///< by key: when the first began
 };
 
