@@ -340,11 +340,12 @@ insert_reply run(work& w, queue_state& q, const insert& what) {
   if (key.is_repeat) {
     const bool same = key.record->request == what.request_hash &&
                       std::holds_alternative<remembered_insert>(key.record->answer);
-    if (!same) {
+    const bool as_long = same && what.items.size() == std::get<remembered_insert>(key.record->answer).size();
+    // Keys outlive a partitioned queue. After its end, this shard gets other items of the batch than it remembers.
+    if (!same || (!as_long && q.record.partition.has_layout())) {
       refuse(w, what, errc::idempotency_key_reused, out);
       return out;
     }
-    const bool as_long = what.items.size() == std::get<remembered_insert>(key.record->answer).size();
     if (w.version() >= version_repeats_refused && as_long) return put_rest(w, q, key, what);
     for (const auto& item : what.items) not_stored(w, item);
     return repeat_of(w, *key.record, what);

@@ -91,6 +91,18 @@ TEST_CASE_FIXTURE(partitions_fixture, "partitions: a name can be partitioned aga
   CHECK(stored(2).layout.is_tombstone());
 }
 
+TEST_CASE_FIXTURE(partitions_fixture, "partitions: the reply to a part is never replayed for the whole batch") {
+  change_all(partitions_change(2));
+  auto part = machine_fixture::items(1), whole = machine_fixture::items(3);
+  part.idempotency_key = whole.idempotency_key = "k";
+  part.bounds.window = whole.bounds.window = 1min;
+  routed<insert_reply>(1, part);
+  change_all(test::queue_deletion());
+  const auto retried = std::get<insert_reply>(send(1, 0, whole));
+  CHECK(retried.problem == errc::idempotency_key_reused);
+  CHECK(retried.items.size() == 3);
+}
+
 TEST_CASE_FIXTURE(partitions_fixture, "partitions: only the home counts as a queue, and a tombstone costs bytes") {
   on(2).run_in<insert_reply>("other", machine_fixture::items(1));
   change_all(partitions_change(3));
