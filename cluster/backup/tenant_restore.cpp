@@ -96,7 +96,8 @@ class tenant_sender {
       if (!stored) return stored.error();
     }
     if (!stored->layout.is_partitioned()) return {};
-    layouts_[original.queue] = {stored->layout, std::clamp<std::size_t>(wanted, 1, stored->layout.partitions())};
+    layouts_[original.queue] = {stored->layout, std::clamp<std::size_t>(wanted, 1, stored->layout.partitions()),
+                                shards};
     return send_copies(original.queue, stored->value, stored->layout);
   }
 
@@ -104,7 +105,7 @@ class tenant_sender {
 
   result<void> add(queue::moved_message message, bool is_due_to_move, std::string body) {
     const bool has_queue = rename_delivery_queue(message.to.queue);
-    const auto shard = shard_of(message.to.queue, message.what);
+    const auto shard = shard_of(message.to.queue, message.what, partition_);
     // An expired message uses up its number too, so that a later run numbers all others the same.
     message.number = {options_.life, ++last_number_};
     progress_.done += body.size();
@@ -122,7 +123,7 @@ class tenant_sender {
     message.needs_queue = false;
     if (auto& origin = message.what.dead_letter) {
       rename_delivery_queue(origin->queue);
-      origin->shard = shard_of(origin->queue, message.what);
+      origin->shard = shard_of(origin->queue, message.what, original_partition(origin->queue, origin->shard));
     }
     message.what.body.n = static_cast<std::uint32_t>(batch.bodies.size());
     batch.bytes += body.size();
@@ -159,6 +160,7 @@ class tenant_sender {
     /// Messages without a key use this many partitions. A repeated restore must send each message to the same shard,
     /// even if the queue has grown meanwhile.
     std::size_t spread = 1;
+    std::vector<shard_id> original; ///< the shards in the backup
   };
 
   result<void> send_batch(shard_id shard, pending_batch& pending) {
@@ -240,13 +242,22 @@ class tenant_sender {
     return routed_shard_;
   }
 
-  /// A queue that had no settings in the backup gets its messages at its home, like dead letters.
-  shard_id shard_of(const std::string& name, const queue::message& message) {
+  [[nodiscard]] std::size_t original_partition(const std::string& name, shard_id shard) const {
+    const auto found = layouts_.find(name);
+    if (found == layouts_.end()) return 0;
+    const auto& shards = found->second.original;
+    const auto at = std::ranges::find(shards, shard);
+    return at == shards.end() ? 0 : static_cast<std::size_t>(at - shards.begin());
+  }
+
+  /// A queue that had no settings in the backup gets its messages at its home, like dead letters. `partition` is
+  /// where the message was in the backup.
+  shard_id shard_of(const std::string& name, const queue::message& message, std::size_t partition) {
     const auto found = layouts_.find(name);
     if (found == layouts_.end()) return shard_of(name);
     const auto& layout = found->second.layout;
     const auto keyed = queue::keyed_partition(layout, message.attributes.group, message.name);
-    return layout.shards[keyed.value_or(partition_ % found->second.spread)];
+    return layout.shards[keyed.value_or(partition % found->second.spread)];
   }
 
   /// Returns false if the message has expired and is left out.
