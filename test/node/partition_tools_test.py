@@ -143,8 +143,9 @@ def tail(node):
 
 
 def redrive(nodes):
-    def finished(body):
+    def finished(body, meanwhile=lambda: None):
         task = call(nodes[0], 'POST', 'work/source/~redrive', {'to': 'target', 'max_per_second': 1000, **body}).json()['task']
+        meanwhile()
         return wait(lambda: (t := call(nodes[-1], 'GET', f'work/source/~tasks/{task}').json())['state'] != 'running' and t, task)
 
     node = nodes[0]
@@ -160,6 +161,13 @@ def redrive(nodes):
     check('a redrive moves the rest', (task['state'], task['moved']) == ('done', ORDERS - 40), task)
     check('each message arrives once, groups in order', contents(node, 'work/target') == expected)
     check('each redrive is listed as one task', len(call(node, 'GET', 'work/source/~tasks').json()) == 3)
+
+    call(node, 'DELETE', 'work/target?detail=none')
+    fill(node, 'work/source')
+    replace = [{'id': f'm{n}', 'body': 'replaced'} for n in range(20)]
+    check('a redrive passes messages that are replaced meanwhile',
+          finished({'max_per_second': 50}, lambda: send(node, 'work/source', replace))['state'] == 'done'
+          and all(m['body'] == 'replaced' for m in messages(node, 'work/source')))
 
     fill(node, 'work/source')
     done = burrow(node, 'queue', 'purge', 'work/source', '--older-than', '0', '--yes')

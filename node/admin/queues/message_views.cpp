@@ -241,6 +241,7 @@ result<json> message_views::claims(const queue_ref& queue) const {
     std::uint64_t messages = 0;
     instant first, last; // when the first and the last of them come back
     claim_id id;
+    shard_id shard;
   };
   const auto partitions = ask_partitions(system_, shards_, routing_, queue);
   if (!partitions) return errc::not_leader;
@@ -258,6 +259,7 @@ result<json> message_views::claims(const queue_ref& queue) const {
   std::vector<claim> all;
   for (const auto& [id, one] : found) {
     all.push_back(one);
+    all.back().shard = id.first;
     all.back().id = id.second;
   }
   std::ranges::sort(all, {}, &claim::first);
@@ -267,7 +269,9 @@ result<json> message_views::claims(const queue_ref& queue) const {
     list.push_back({{"messages", one.messages},
                     {"first_ends", at_text(one.first)},
                     {"last_ends", at_text(one.last)},
-                    {"claim", one.id.value}});
+                    {"claim", one.id.value},
+                    {"shard", one.shard.value},
+                    {"is_home", one.shard == partitions->shards.front()}});
   }
   return json{{"total", all.size()}, {"complete", !seen->more}, {"claims", std::move(list)}};
 }

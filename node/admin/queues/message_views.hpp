@@ -54,7 +54,7 @@ class message_views {
   /// Why no worker gets a message now: reasons, what hides it first; none: it is the next one.
   /// Errors: queue_not_found; message_not_found; not_leader, if its shard did not answer.
   [[nodiscard]] result<nlohmann::ordered_json> why(const message_question& what) const;
-  /// What workers hold, by the number of the claim (`claim`).
+  /// What workers hold, by the number of the claim and its shard (`claim`, `shard`, `is_home`).
   /// Errors: as messages().
   [[nodiscard]] result<nlohmann::ordered_json> claims(const queue_ref& queue) const;
   /// Those in the dead-letter queues that the survey knows.

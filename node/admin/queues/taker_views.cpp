@@ -20,22 +20,27 @@ constexpr std::size_t hash_digits = 16;
 json text_of_takers(const std::vector<taker>& all) {
   json out = json::array();
   for (const auto& t : all) {
-    json claims = json::array();
-    for (const auto& one : t.claims)
-      if (one.claim != claim_id{}) claims.push_back(one.claim.value);
+    json claims = json::array(), shards = json::array();
+    for (const auto& one : t.claims) {
+      if (one.claim == claim_id{}) continue;
+      claims.push_back(one.claim.value);
+      shards.push_back(one.shard.value);
+    }
     out.push_back({{"who", t.who},
                    {"client", t.client},
                    {"first", t.first.ms},
                    {"last", t.last.ms},
                    {"messages", t.messages},
-                   {"claims", std::move(claims)}});
+                   {"claims", std::move(claims)},
+                   {"claim_shards", std::move(shards)}});
   }
   return out;
 }
 
 /// Somebody who is answered by several nodes is one taker.
 void add_takers(json& to, const json& more) {
-  for (const auto& t : more) {
+  for (auto t : more) {
+    t.emplace("claim_shards", std::vector<int>(t.at("claims").size())); // an older node sends none
     const auto known = std::ranges::find_if(
         to, [&](const json& one) { return one.at("who") == t.at("who") && one.at("client") == t.at("client"); });
     if (known == to.end()) {
@@ -46,7 +51,19 @@ void add_takers(json& to, const json& more) {
     (*known)["last"] = std::max(known->at("last").get<std::int64_t>(), t.at("last").get<std::int64_t>());
     (*known)["messages"] = known->at("messages").get<std::uint64_t>() + t.at("messages").get<std::uint64_t>();
     for (const auto& claim : t.at("claims")) (*known)["claims"].push_back(claim);
+    for (const auto& shard : t.at("claim_shards")) (*known)["claim_shards"].push_back(shard);
   }
+}
+
+/// The numbers of claims repeat between shards. A taker has shard 0 for a claim from before the queue had partitions.
+bool holds_claim(const json& t, const json& claim) {
+  const auto& numbers = t.at("claims");
+  const auto& shards = t.at("claim_shards");
+  for (std::size_t i = 0; i < std::min(numbers.size(), shards.size()); ++i) {
+    const bool is_there = shards[i] == claim.at("shard") || (shards[i] == 0 && claim.at("is_home") == true);
+    if (is_there && numbers[i] == claim.at("claim")) return true;
+  }
+  return false;
 }
 
 /// An account's people learn who their own are, and of operators that it was one.
@@ -83,10 +100,8 @@ void name_takers(json& out, const std::vector<std::string>& told, const identity
     return a.at("last").get<std::int64_t>() > b.at("last").get<std::int64_t>();
   });
   for (auto& claim : out["claims"]) {
-    const auto holder = std::ranges::find_if(all, [&](const json& t) {
-      return std::ranges::find(t.at("claims"), claim.at("claim")) != t.at("claims").end();
-    });
-    claim.erase("claim");
+    const auto holder = std::ranges::find_if(all, [&](const json& t) { return holds_claim(t, claim); });
+    for (const auto* const internal : {"claim", "shard", "is_home"}) claim.erase(internal);
     claim.update(holder == all.end() ? json{{"who", nullptr}, {"client", nullptr}}
                                      : shown_taker(*holder, keys, for_account));
   }

@@ -348,13 +348,12 @@ void partial_redrives::pick(task& one) {
         return;
       }
       one.at = m.place;
-      const auto began = one.found[one.partition].now;
-      // All that follows was added later too. Otherwise producers could keep the task in this partition forever.
-      if (!m.dead_letter && m.created > began && one.partitions.size() > 1) {
+      const auto& at_start = one.found[one.partition];
+      if (at_start.last && m.place > *at_start.last) {
         one.walked = true;
         return;
       }
-      const bool came_back = m.dead_letter && m.dead_letter->at > began;
+      const bool came_back = m.dead_letter && m.dead_letter->at > at_start.now;
       const auto fits = came_back ? redrive_fit::no : fit_of(m, page->now, one.order, one.part);
       if (fits == redrive_fit::moves) one.selected.add(m);
       if (fits == redrive_fit::stays) ++one.skipped;

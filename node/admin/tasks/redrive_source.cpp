@@ -41,6 +41,17 @@ std::optional<queue::messages_answer> page_of_ids(const redrive_source& source, 
   return out;
 }
 
+/// Place 0 if the partition is empty, and nothing if its shard did not respond.
+std::optional<place> last_place_in(const redrive_source& source, std::size_t partition) {
+  queue::list_messages list;
+  list.match_hidden = list.lifo = true;
+  list.limit = 1;
+  const auto found = ask_one<queue::messages_answer>(source.system, source.shards,
+                                                     source.partitions.query(partition, std::move(list)));
+  if (!found) return std::nullopt;
+  return found->items.empty() ? place{} : found->items.front().place;
+}
+
 } // namespace
 
 std::optional<queue::messages_answer> redrive_source::page(std::size_t partition, place after,
@@ -64,6 +75,10 @@ std::optional<redrive_source::forecast> redrive_source::count(const queue::redri
   // Even beyond the limit, one page of each partition is read, for the time of its shard.
   for (std::size_t partition = 0; partition < partitions.size(); ++partition) {
     auto& own = out.by_partition.emplace_back();
+    if (partitions.size() > 1 && !by_id) {
+      own.last = last_place_in(*this, partition);
+      if (!own.last) return std::nullopt;
+    }
     for (place at;;) {
       const auto found = by_id ? page_of_ids(*this, partition, ids, part.patterns) : page(partition, at, part.patterns);
       if (!found) return std::nullopt;

@@ -12,7 +12,10 @@ struct redrive_source {
   const queue_partitions& partitions;
 
   struct partition_forecast {
-    instant now;             ///< by the clock of its shard
+    instant now; ///< by the clock of its shard
+    /// Of several partitions: the place of this one's last message. Otherwise new messages could keep a redrive in one
+    /// partition forever.
+    std::optional<place> last;
     redrive_selection by_id; ///< those of the order's ids that move
   };
   struct forecast {
