@@ -32,7 +32,8 @@ void acknowledged::changed(const queue_ref& name) {
 }
 
 void acknowledged::finished(const client_request& request, const operation_result& outcome) {
-  if (const auto* const insert = std::get_if<queue::insert>(&request.what.what)) return check_insert(*insert, outcome);
+  if (const auto* const insert = std::get_if<queue::insert>(&request.what.what))
+    return check_insert(request, *insert, outcome);
   if (const auto* const statistics = std::get_if<queue::stats_answer>(&outcome.what))
     return check_statistics(request, *statistics);
   check_lookup(request, outcome);
@@ -52,7 +53,8 @@ void acknowledged::note_refused(const queue::insert_item& item, errc problem) {
     world_.fail("acknowledged", world_.name_of(item.body_hash) + " is stored, but " + std::string(to_string(problem)));
 }
 
-void acknowledged::check_insert(const queue::insert& insert, const operation_result& outcome) {
+void acknowledged::check_insert(const client_request& request, const queue::insert& insert,
+                                const operation_result& outcome) {
   const auto* const reply = std::get_if<queue::insert_reply>(&outcome.what);
   if (outcome.failed() != nullptr || (reply != nullptr && reply->problem != errc::ok)) {
     for (const auto& item : insert.items)
@@ -61,6 +63,9 @@ void acknowledged::check_insert(const queue::insert& insert, const operation_res
   }
   if (reply == nullptr || reply->items.size() != insert.items.size())
     return world_.fail("acknowledged", "an insert does not get one result per item");
+  // A key outlives its queue. The batch may then be split in another way, and meet the result of other items.
+  const bool may_meet_old_key = !insert.idempotency_key.empty() &&
+                                stored_.of(request.what.queue).deleted + insert.bounds.window >= request.started;
   std::set<shard_id> shards;
   std::map<std::string, place> last_of_group;
   for (std::size_t i = 0; i < insert.items.size(); ++i) {
@@ -69,7 +74,7 @@ void acknowledged::check_insert(const queue::insert& insert, const operation_res
     if (result.status == queue::insert_status::failed) note_refused(item, result.problem);
     if (!is_stored(result)) continue;
     world_.count("messages_acknowledged");
-    if (!items_.contains(item.attributes.sender))
+    if (!items_.contains(item.attributes.sender) && !may_meet_old_key)
       return world_.fail("acknowledged", item.attributes.sender + " is acknowledged, but was never stored");
     const auto stored = inserted_.find(item.body_hash);
     if (stored == inserted_.end()) continue;

@@ -19,7 +19,7 @@ class acknowledged {
   void finished(const client_request& request, const operation_result& outcome);
 
  private:
-  void check_insert(const queue::insert& insert, const operation_result& outcome);
+  void check_insert(const client_request& request, const queue::insert& insert, const operation_result& outcome);
   void note_refused(const queue::insert_item& item, errc problem);
   void check_lookup(const client_request& request, const operation_result& outcome);
   void check_removal(const client_request& request, const operation_result& outcome);
