@@ -23,6 +23,8 @@ void clients::work() {
     take.request_hash = hash_of(take.idempotency_key);
     take.bounds.window = world_.draw(500ms, 2s);
   }
+  // Such a take goes through the partitions one after the other.
+  take.match_hidden = role_ == role::names && take.idempotency_key.empty() && world_.chance.chance(150);
   const duration wait = world_.chance.chance(600) ? world_.draw(100ms, 4s) : 0ms;
   const duration patience = world_.chance.chance(80) ? world_.draw(1ms, 4 * world_.setup.latency_max) : 0ms;
   const auto claim = take_on(name_, std::move(take), wait);
@@ -67,6 +69,7 @@ void clients::inspect() {
   for (auto& id : stored_.some_ids(name_)) ids_.push_back(std::move(id));
   while (ids_.size() > recent_ids_max) ids_.pop_front();
   const auto choice = world_.chance.below(100);
+  if (choice < 5) return send(operation_on(name_, queue::get_settings{}), next);
   if (choice < 25 || ids_.empty()) return send(operation_on(name_, queue::queue_stats{}), next);
   if (choice < 60 && role_ == role::log) {
     queue::take trim;

@@ -58,7 +58,9 @@ void dispatcher::withdraw(request_number number) {
 }
 
 void dispatcher::on_direct_result(request_number number, partitioning::result_ptr outcome) {
-  if (!std::holds_alternative<queue::layout_mismatch>(outcome->what)) return finish(number, outcome);
+  const auto* const settings = std::get_if<queue::settings_answer>(&outcome->what);
+  const bool is_ending = settings != nullptr && settings->layout.ending;
+  if (!is_ending && !std::holds_alternative<queue::layout_mismatch>(outcome->what)) return finish(number, outcome);
   request& r = requests_.at(number);
   if (r.what->client && r.what->client->gone) return finish(number, error_result(errc::timed_out));
   r.is_direct = false;
@@ -119,13 +121,17 @@ void dispatcher::finish(request_number number, const partitioning::result_ptr& o
 }
 
 void dispatcher::undo_claims(const operation& take, const operation_result& outcome) {
+  auto claims = outcome.claimed_elsewhere;
   const auto* const taken = std::get_if<queue::take_reply>(&outcome.what);
-  if (taken == nullptr) return;
-  for (auto& undo : undo_of(take, *taken, outcome.step)) {
+  if (taken != nullptr && claims.empty() && outcome.shards.empty()) {
+    const shard_id shard = outcome.shard.value != 0 ? outcome.shard : world_.setup.home_of(take.queue);
+    for (auto& undo : undo_of(take, *taken, outcome.step)) claims.push_back({shard, std::move(undo)});
+  }
+  for (auto& claim : claims) {
     operation what;
     what.queue = take.queue;
-    what.shard = outcome.shard.value != 0 ? outcome.shard : world_.setup.home_of(take.queue);
-    what.what = std::move(undo);
+    what.shard = claim.shard;
+    what.what = std::move(claim.undo);
     checks_.undoing(what);
     forwarder_.send(std::move(what), [](const partitioning::result_ptr&) {});
   }

@@ -11,6 +11,8 @@ void mover::tick() {
     const auto work = source.log().pending();
     if (work.sweeping || (work.earliest != no_instant && work.earliest <= world_.now()))
       source.propose({{{}, {}, queue::clock{}}});
+    // A backup holds arrivals and changes of layout.
+    if (world_.fault(world_.setup.holds)) source.propose({{{}, {}, queue::hold_arrivals{world_.draw(50ms, 500ms)}}});
     for (const auto& task : work.tasks)
       if (task.due <= world_.now()) step_task(source, task);
     for (const shard_id to : work.leaving_to) send_leaving(source, to);

@@ -45,6 +45,7 @@ plan draw_plan(std::uint64_t seed) {
   out.overload = rate(20);
   out.giving_up = rate(400);
   out.crashes = rate(6);
+  out.holds = rate(5);
   out.leader_changes = rate(50);
   return out;
 }
@@ -69,6 +70,7 @@ std::string plan::text() const {
   add("overload", overload);
   add("giving up", giving_up);
   add("crashes", crashes);
+  add("holds", holds);
   add("leader changes", leader_changes);
   return out;
 }

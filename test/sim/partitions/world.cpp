@@ -59,11 +59,12 @@ class partition_world {
 
   /// Workers must reach every message, wherever it is. The log has no workers, but its readers must reach its end.
   void drain() {
+    world_.run_for(1s);
+    const instant last_write = world_.now();
     const auto is_drained = [&](const clients& of_queue) {
-      return of_queue.name() == queue_of(role::log) ? checks_.readers_at_end()
+      return of_queue.name() == queue_of(role::log) ? checks_.readers_at_end(last_write)
                                                     : checks_.stored().count(of_queue.name()) == 0;
     };
-    world_.run_for(1s);
     await([&] { return std::ranges::all_of(queues_, is_drained); }, "the queues are drained");
     for (auto& of_queue : queues_) of_queue.stop_reading();
     await([&] { return nodes_.is_idle() && checks_.moves_are_done(); }, "all requests and moves are finished");

@@ -26,7 +26,7 @@ class checkers {
   void tick() { polls_.tick(); }
 
   [[nodiscard]] const ledger& stored() const { return stored_; }
-  [[nodiscard]] bool readers_at_end() const { return cursors_.are_at_end(); }
+  [[nodiscard]] bool readers_at_end(instant since) const { return cursors_.are_at_end(since); }
   [[nodiscard]] bool moves_are_done() const { return moves_.leaving() == 0 && moves_.running_tasks() == 0; }
   [[nodiscard]] std::uint64_t takes_logged() const { return takes_logged_; }
 

@@ -17,14 +17,16 @@ void cursors::finished(const client_request& request, const operation_result& ou
   for (const auto& message : page->items)
     if (!found->seen.insert(message.body.hash).second)
       world_.fail("cursors", "a reader sees " + world_.name_of(message.body.hash) + " twice");
-  found->is_at_end = page->items.empty() && !page->more;
-  if (!found->is_at_end) return;
+  if (!page->items.empty() || page->more) return;
+  found->at_end = request.started;
   const auto* const missed = stored_.find(request.what.queue, [&](const ledger::stored_message& m) {
     return m.since < request.started && !found->seen.contains(m.message.body.hash);
   });
   if (missed != nullptr) world_.fail("cursors", "a reader misses " + world_.name_of(missed->message.body.hash));
 }
 
-bool cursors::are_at_end() const { return std::ranges::all_of(readers_, &reader::is_at_end); }
+bool cursors::are_at_end(instant since) const {
+  return std::ranges::all_of(readers_, [&](const reader& one) { return one.at_end >= since; });
+}
 
 } // namespace burrow::partition_sim

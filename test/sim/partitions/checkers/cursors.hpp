@@ -13,14 +13,14 @@ class cursors {
       , stored_(stored) {}
 
   void finished(const client_request& request, const operation_result& outcome);
-  /// Whether the last page of each reader was empty.
-  [[nodiscard]] bool are_at_end() const;
+  /// Whether each reader has got an empty page for a request that began at `since` or later.
+  [[nodiscard]] bool are_at_end(instant since) const;
 
  private:
   struct reader {
     std::shared_ptr<client_presence> client;
     std::set<hash128> seen{};
-    bool is_at_end = false;
+    instant at_end{}; ///< when its last request with an empty page began
   };
   context& world_;
   const ledger& stored_;
