@@ -18,6 +18,7 @@ using tenant_weight = std::function<std::uint32_t(const std::string& tenant)>;
 struct tenant_budget {
   std::size_t inflight_max = 1000, waiters_max = 1000;
   std::atomic<std::size_t> inflight{0}, waiters{0};
+  std::atomic<std::size_t> remote_watches{0}; ///< reads that its dispatchers have waiting at partitions on other nodes
 };
 
 /// One place in a counter, given back when it goes out of scope: also when its actor dies.

@@ -82,7 +82,9 @@ void dispatcher_state::withdraw_routed(const call_ptr& what) {
 
 budget_share dispatcher_state::waiter_share(std::uint64_t number, routed_request& r) {
   const auto budget = options_.partitions.budgets->of(r.what->queue.tenant);
-  budget_share share{budget, &tenant_budget::waiters, budget->waiters_max};
+  // Without its watches a long poll would miss messages until its time runs out.
+  const bool can_watch = budget->remote_watches < options_.partitions.remote_watches_max;
+  budget_share share{budget, &tenant_budget::waiters, can_watch ? budget->waiters_max : 0};
   if (share.held()) return share;
   if (options_.partitions.metrics) options_.partitions.metrics->refused(refusal::too_many_waiters);
   r.over_limit = true;
@@ -111,11 +113,21 @@ void dispatcher_state::carry_out(const partitioning::send_part& effect) {
   // Withdrawing a part marks its client as gone, while the request may go on.
   if (is_read(what)) what.client = what.wait > duration{0} ? std::make_shared<client_presence>() : nullptr;
   if (draining_) what.wait = duration{0};
+  std::shared_ptr<budget_share> watch_share;
+  if (is_read(what) && what.wait > duration{0} && may_lead_elsewhere() &&
+      !options_.forward.net->table().leads_here(what.shard)) {
+    watch_share =
+        std::make_shared<budget_share>(options_.partitions.budgets->of(what.queue.tenant),
+                                       &tenant_budget::remote_watches, options_.partitions.remote_watches_max);
+    if (!watch_share->held())
+      return router_.completed(effect.part, failed_result(errc::too_many_waiters), router_time());
+  }
   const auto number = next_++;
   parts_.emplace(effect.part, number);
   auto& r = requests_[number];
   r.what = effect.what;
   r.part = effect.part;
+  r.watch_share = std::move(watch_share);
   launch(number, r);
 }
 

@@ -59,7 +59,8 @@ private:
     call_ptr owner; ///< or
     job_ptr job;    ///< or neither: nobody waits for it
     std::uint64_t number = 0;
-    partitioning::part_number part = 0; ///< not 0: the router waits for it, instead of an owner or a job
+    partitioning::part_number part = 0;        ///< not 0: the router waits for it, instead of an owner or a job
+    std::shared_ptr<budget_share> watch_share; ///< of a read that is held at a partition on another node
     known_queue* queue = nullptr;
     time_point deadline{};
     unsigned tries = 0;

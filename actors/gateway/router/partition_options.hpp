@@ -14,6 +14,8 @@ struct partition_options {
   /// Must be those of the node's supervisor, or an account gets its limit of long polls twice.
   std::shared_ptr<tenant_budgets> budgets = std::make_shared<tenant_budgets>();
   std::shared_ptr<actor_metrics> metrics{}; ///< may be null
+  /// Per account. Watches are forwarded operations, of which all accounts together have a limited number per peer.
+  std::size_t remote_watches_max = limits::forward_flight_max / 2;
 };
 
 } // namespace burrow

@@ -138,6 +138,21 @@ TEST_CASE("partitions: a long poll counts as one waiter, and its watches as none
   CHECK(n.sum_of(&actor_metrics::watches_now) == 0);
 }
 
+TEST_CASE("partitions: an account has a limited number of watches on other nodes") {
+  partitioned_nodes n({.remote_watches_max = 1});
+  n.partition();
+  CHECK(n.await<queue::take_reply>(n.take(0, jobs)).count == 0);
+  n.run(500ms);
+  CHECK(n.sum_of(&actor_metrics::watches_now) == 2); // one of them is on the node itself
+  const auto refused = n.take(0, jobs, 1, 20s);
+  n.run(10ms);
+  CHECK(n.failure(refused) == errc::too_many_waiters);
+  for (const std::size_t node : {1U, 2U}) {
+    n.put_at(node);
+    CHECK(n.await<queue::take_reply>(n.take(0, jobs)).count == 1);
+  }
+}
+
 TEST_CASE("partitions: a stream keeps one waiter's place between its pages") {
   partitioned_nodes n({.waiters_per_tenant_max = 1});
   n.partition();

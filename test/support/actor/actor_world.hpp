@@ -30,6 +30,7 @@ struct actor_world_options {
   restart_budget tenant_budget{}, replica_budget{};
   duration passivate_after{30'000}, tenant_idle_after{60'000};
   std::size_t waiters_per_tenant_max = 1000, inflight_per_tenant_max = 1000;
+  std::size_t remote_watches_max = partition_options{}.remote_watches_max;
   std::size_t queue_actors_per_tenant_max = 10'000;
   std::shared_ptr<const leaders> led_by{}; ///< of a node among others
   bool tree = true; ///< false: only the system, for tests of single actors
@@ -87,7 +88,9 @@ public:
   [[nodiscard]] const caf::actor& supervisor() const { return supervisor_; }
   [[nodiscard]] actor_metrics& metrics() { return *metrics_; }
   /// For a dispatcher of this node.
-  [[nodiscard]] partition_options partitions() const { return {.budgets = budgets_, .metrics = metrics_}; }
+  [[nodiscard]] partition_options partitions() const {
+    return {.budgets = budgets_, .metrics = metrics_, .remote_watches_max = options_.remote_watches_max};
+  }
 
   /// An actor that keeps what it is told; ended with the world.
   template <class... Handlers>
