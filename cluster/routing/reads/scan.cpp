@@ -28,7 +28,7 @@ class scan final : public job {
     for (const shard_id shard : queue.layout().shards) {
       const auto known = std::ranges::find(start_.places, shard, &partition_place::shard);
       const place after = known == start_.places.end() ? place{} : known->after;
-      lanes_.push_back({.shard = shard, .after = after, .is_passed = lanes_.size() < passed_});
+      lanes_.push_back({.shard = shard, .after = after, .reached = after, .is_passed = lanes_.size() < passed_});
     }
     if (const auto first = std::ranges::find(lanes_, start_.first, &lane::shard); first != lanes_.end())
       std::rotate(lanes_.begin(), first, lanes_.end());
@@ -64,9 +64,10 @@ class scan final : public job {
   /// One partition, in the order in which they are read.
   struct lane {
     shard_id shard;
-    place after;
-    bool is_passed = false;  ///< it comes before the marker
-    bool is_unread = false;  ///< its probe found something
+    place after;            ///< where reads begin: a hidden message before `reached` may appear while the request waits
+    place reached;          ///< the last place examined, for the cursor
+    bool is_passed = false; ///< it comes before the marker
+    bool is_unread = false; ///< its probe found something
     bool remembered = false; ///< it knows the idempotency key
     part_number part = 0;    ///< in flight
   };
@@ -80,9 +81,9 @@ class scan final : public job {
     partition_cursor out{.places = {{home_, place{}}}, .first = lanes_[next % lanes_.size()].shard};
     for (const lane& one : lanes_) {
       if (one.shard == home_)
-        out.places.front().after = one.after;
-      else if (one.after != place{})
-        out.places.push_back({one.shard, one.after});
+        out.places.front().after = one.reached;
+      else if (one.reached != place{})
+        out.places.push_back({one.shard, one.reached});
     }
     return out;
   }
@@ -136,7 +137,7 @@ class scan final : public job {
       from.is_unread = !listed->items.empty() || listed->more;
       from.remembered = listed->remembered;
       page_.note_queue_exists(listed->queue_exists);
-      if (!from.is_unread && listed->last != place{}) from.after = listed->last; // none of these matched
+      if (!from.is_unread && listed->last != place{}) from.reached = listed->last; // none of these matched
     } else {
       return fail(queue, error_in(outcome));
     }
@@ -214,7 +215,7 @@ class scan final : public job {
   /// The page ends with a partition that has more, because a marker cannot return to an earlier one. The cursor begins
   /// with the next partition, so that a backlog in one does not starve the others.
   void leave_lane(queue_context& queue, lane& from, place last, bool has_more) {
-    if (last != place{}) from.after = last;
+    if (last != place{}) from.reached = last;
     from.is_unread = false;
     ++next_;
     if (has_more) return finish(queue, true);

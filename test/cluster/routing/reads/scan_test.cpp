@@ -139,6 +139,19 @@ TEST_CASE_FIXTURE(scans_fixture, "partition scans: a held list ends with its tim
   CHECK(here.next_deadline() == no_instant);
 }
 
+TEST_CASE_FIXTURE(scans_fixture, "partition scans: a held list sees a delayed match that precedes other messages") {
+  operation delayed = insert_operation({{.body = "match"}});
+  auto& item = std::get<queue::insert>(delayed.what).items.front();
+  item.hide = 2s;
+  item.attributes.meta["kind"] = "wanted";
+  cluster.run_at(shards[3], delayed);
+  put(shards[3], "other");
+  operation search = list_operation(10);
+  list_in(search).match_meta.emplace_back("kind", "wanted");
+  search.wait = 20s;
+  CHECK(bodies_of(run(search)) == texts{"match"});
+}
+
 TEST_CASE_FIXTURE(scans_fixture, "partition scans: a claim in steps spans partitions, and can be undone on each") {
   fill(3);
   const auto some = run(claim_in_steps(7));
