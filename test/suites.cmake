@@ -165,8 +165,7 @@ foreach(suite backup bad_input cli cluster floods identity isolation metrics zon
   burrow_test(${suite} PART timing COST 150 ALONE ENVIRONMENT ${environment_${suite}}
     COMMAND python3 test/node/${suite}_test.py --timing)
 endforeach()
-burrow_test(partitions PART timing COST 50 ALONE
-  COMMAND python3 test/node/partitions_test.py --timing long_poll account_limit)
+burrow_test(partitions PART timing COST 60 ALONE COMMAND python3 test/node/partitions_test.py --full --timing)
 burrow_test(conformance PART timing COST 60 ALONE COMMAND test/conformance/native/run --timing
   --only waiting: --only classic: --only expiry: --only bounds: --only streams: --only restart:)
 burrow_test(dashboard PART timing COST 20 ALONE
