@@ -48,7 +48,7 @@ def claim_each(t):
 
 
 def receipts(items):
-    return [{'receipt': item['receipt']} for item in items]
+    return [{'id': item['id'], 'receipt': item['receipt']} for item in items]
 
 
 def statuses(answer):
@@ -104,7 +104,7 @@ def subscriptions(t):
 
 @check('the number is limited by limits.partitions and by the number of shards (67)', where='own')
 def limited(_):
-    for flags, most in ((['--set', 'limits.partitions=2'], 2), (['--shards', '4'], 4)):
+    for flags, most in ((['--limits-partitions', '2'], 2), (['--shards', '4'], 4)):
         with Node(flags) as node:
             node.start()
             t = Case(node)
@@ -258,7 +258,7 @@ def acknowledged(t):
     for item in items[10:14]:
         want(t.post(f'{t.q}/{item["id"]}?hide=90&receipt={item["receipt"]}'), 204)
         want(t.delete(f'{t.q}/{item["id"]}?receipt={item["receipt"]}'), 204)
-    answer = t.post(t.q + '/~ack', {'messages': [{'receipt': flipped(items[-1]['receipt'])}, *receipts(items)]})
+    answer = t.post(t.q + '/~ack', {'messages': [{'id': items[-1]['id'], 'receipt': flipped(items[-1]['receipt'])}, *receipts(items)]})
     eq(statuses(answer), [412] * 11 + [404] * 4 + [204] * 26)
     eq([one['id'] for one in answer.json()['results'][15:]], [item['id'] for item in items[14:]])
     eq(sorted(t.ids('&match_hidden=true')), sorted(item['id'] for item in items[:10]))

@@ -77,7 +77,7 @@ TEST_CASE("partitions: equal places and claims of two partitions give receipts f
   const auto old_receipt = api.seals.seal(partitioned_queue, receipt{claim_id{1}, 1, place{5}});
   nlohmann::json entries = nlohmann::json::array();
   for (const auto& one : {items[0]["receipt"], items[2]["receipt"], nlohmann::json(old_receipt)})
-    entries.push_back({{"receipt", one}});
+    entries.push_back({{"id", "m5"}, {"receipt", one}});
   const auto ack = api.post_json("/v1.0/a/q/~ack", nlohmann::json{{"messages", entries}}.dump());
   const auto& targets = std::get<queue::remove>(ack.what->what).targets;
   REQUIRE(targets.size() == 3);
