@@ -99,7 +99,9 @@ TEST_CASE_FIXTURE(partitions_fixture, "partitions: a receipt is good under any r
   routed<insert_reply>(2, machine_fixture::items(2));
   const auto held = routed<take_reply>(2, claim_of(2)).items;
   change_all(partitions_change(3));
-  const target by_receipt{held[0].shown_id(), {.receipt = held[0].claim, .receipt_place = held[0].place}};
+  target by_receipt{held[0].shown_id(), {}};
+  by_receipt.guard.receipt = held[0].claim;
+  by_receipt.guard.receipt_place = held[0].place;
   CHECK(mismatch_in(send(2, 0, remove{{by_receipt, {held[1].shown_id(), {}}}})) == errc::moved);
   CHECK(std::get<targets_reply>(send(2, 0, remove{{by_receipt}})).items[0].problem == errc::ok);
   CHECK(std::get<done_reply>(send(2, 0, unclaim{held[1].claim, {held[1].place}})).changed);

@@ -126,7 +126,7 @@ TEST_CASE_FIXTURE(partitions_fixture, "partitions: only the home counts as a que
 TEST_CASE_FIXTURE(partitions_fixture, "partitions: removing a tenant leaves only the mark of a wide account") {
   change_all(partitions_change(2));
   routed<insert_reply>(2, machine_fixture::items(1));
-  list_queues all{.tenant = ref.tenant, .include_empty = true};
+  list_queues all{.tenant = ref.tenant, .after = {}, .prefix = {}, .include_empty = true};
   SUBCASE("a live queue") {}
   SUBCASE("its tombstones") {
     change_all(test::queue_deletion());
