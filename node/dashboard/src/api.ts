@@ -52,7 +52,7 @@ export namespace admin {
   export type Brand = { accounts: boolean; keystone?: boolean; name: string; accent: [string, string] | null; links: ([string, string])[]; };
   export type Audit = { entries: ({ at: Time; event: string; who: string; outcome: string; request_id: string; facts: Record<string, string>; node?: string; })[]; missing?: (string)[]; };
   export type Rates = { insert: Number; claim: Number; delete: Number; expire: Number; dead: Number; };
-  export type Queue = { account: Name; queue: Name; visible: Count; delayed: Count; claimed: Count; moving: Count; bytes: Count; oldest_visible_age: number | null; per_second: Rates; growth: number; paused: { insert: boolean; take: boolean; }; idle: boolean; dead_letter_queue: string | null; dead: number | null; };
+  export type Queue = { account: Name; queue: Name; visible: Count; delayed: Count; claimed: Count; moving: Count; bytes: Count; oldest_visible_age: number | null; per_second: Rates; growth: number; paused: { insert: boolean; take: boolean; }; partitions: number; idle: boolean; dead_letter_queue: string | null; dead: number | null; };
   export type Queues = { as_of: Time; complete: boolean; total: number; counts: { all: Count; growing: Count; old: Count; idle: Count; dead: Count; paused: Count; }; sum: { visible: Count; delayed: Count; claimed: Count; moving: Count; bytes: Count; oldest_visible_age: Count; per_second: Rates; }; queues: (Queue)[]; next: string | null; };
   export type Series = (number | null)[];
   export type QueueSeries = { visible: Series; delayed: Series; claimed: Series; insert: Series; claim: Series; delete: Series; dead: Series; oldest: Series; };
@@ -95,7 +95,8 @@ export namespace native {
   export type Results = { failed: Count; results: (Result)[]; };
   export type Acknowledged = { failed: Count; results: (Result)[]; messages?: Messages; take_error?: Result; };
   export type Inserted = { id: string; };
-  export type Stats = { visible: Count; delayed: Count; claimed: Count; moving: Count; bytes: Count; waiters: Count; blocked: Count; oldest_age: Seconds; oldest_visible_age: Seconds; per_second: Record<string, number>; leader_zone: string; partitions: number; };
+  export type Stats = { visible: Count; delayed: Count; claimed: Count; moving: Count; bytes: Count; waiters: Count; blocked: Count; oldest_age: Seconds; oldest_visible_age: Seconds; per_second: Record<string, number>; leader_zone: string; partitions: number; keyed_partitions?: number; by_partition?: (PartitionStats)[]; };
+  export type PartitionStats = { shard: number; leader_zone: string; visible: Count; delayed: Count; claimed: Count; blocked: Count; moving: Count; bytes: Count; oldest_age: Seconds; oldest_visible_age: Seconds; };
   export type Limit = { limit: number | null; used?: Count; };
   export type Limits = Record<string, Limit>;
   export type DeadLetterRule = { queue: Id; max_claims: number; expired: boolean; };
