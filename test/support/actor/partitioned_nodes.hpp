@@ -1,6 +1,8 @@
 // Three nodes in three zones. Node i leads shard i + 1, and `jobs` can be given a partition on each.
 #pragma once
 
+#include "actors/replica/replica_actor.hpp"
+#include "cluster/queue/version.hpp"
 #include "test/support/actor/actor_nodes.hpp"
 #include "test/support/queue/queue_names.hpp"
 
@@ -26,7 +28,9 @@ class partitioned_nodes : public actor_nodes {
     for (std::size_t node = 0; node < count; ++node) {
       net(node).table().set_zones({{id(0), net(0).zone()}, {id(1), net(1).zone()}, {id(2), net(2).zone()}});
       for (std::size_t leader = 0; leader < count; ++leader) net(node).table().replica_says(led_by(leader), id(leader));
+      caf::anon_send(world(node).supervisor(), know_version{queue::version_supported});
     }
+    settle();
   }
 
   static shard_id led_by(std::size_t node) { return {static_cast<std::uint16_t>(node + 1)}; }
