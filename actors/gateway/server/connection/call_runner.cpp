@@ -34,10 +34,11 @@ void note_settings(recent_settings& cache, const call& done) {
 void note_taker(recent_takers& takers, const call& done, const identity::credential* key, const http_request& request) {
   const auto* const took = std::get_if<queue::take_reply>(&done.outcome->what);
   const auto* const asked = std::get_if<queue::take>(&done.made.what->what);
-  if (took == nullptr || asked == nullptr || took->items.empty()) return;
+  if (took == nullptr || asked == nullptr || (took->items.empty() && took->count == 0)) return;
   if (asked->action == queue::take_action::change) return;
   recent_takers::held claim{};
-  if (asked->action == queue::take_action::claim)
+  // A take in steps over several partitions has only a count.
+  if (asked->action == queue::take_action::claim && !took->items.empty())
     claim = {took->items.front().claim, took->items.front().hidden_until, done.outcome->shard_of(0)};
   const auto who = key != nullptr ? std::string_view(key->id) : std::string_view{};
   takers.note(done.made.what->queue, {who, request.client, claim, took->count, request.received});
