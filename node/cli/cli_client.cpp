@@ -42,7 +42,7 @@ std::string explain(const http_reply& reply) {
   if (const auto detail = problem.value("detail", ""); !detail.empty() && detail != text) text += ": " + detail;
   if (problem.contains("errors") && problem.at("errors").is_array())
     for (const auto& one : problem.at("errors"))
-      if (one.is_object())
+      if (one.is_object() && one.value("detail", "") != problem.value("detail", "-"))
         text +=
             fmt::format("{} {}: {}", text.back() == '.' ? "" : ":", one.value("pointer", ""), one.value("detail", ""));
   text = one_line(text, 400);

@@ -118,6 +118,10 @@ def transfer(node, directory):
     check('an import into other partitions stores each line once',
           [(run['imported'], run['skipped']) for run in runs] == [(ORDERS, 0), (0, ORDERS)], runs)
     check('and keeps the order of groups', contents(node, 'moved/orders') == expected)
+    again = burrow(node, 'queue', 'import', 'moved/orders', lines, '--id', 'again')
+    check('an import warns of the messages that it replaces', f'{ORDERS} lines replaced' in again.stderr, again.stderr)
+    refused = burrow(node, 'queue', 'settings', 'moved/orders', 'partitions=2')
+    check('a lower number is refused, with the reason once', refused.stderr.count('not lowered') == 1, refused.stderr)
 
     def apply(settings):
         with open(directory + '/queues.json', 'w') as file:
@@ -129,6 +133,29 @@ def transfer(node, directory):
     check('but removes none, and says so', (done.returncode, partitions) == (8, 3) and 'keeps its 3' in done.stderr, done.stderr)
     exported = {q['queue']: q['settings'] for q in json.loads(cli(node, 'export').stdout)['queues']}
     check('export has the number', exported['moved/applied'] == {'max_body': 1024, 'partitions': 3}, exported)
+
+
+def large_export(node, directory):
+    """Each partition has more than fits into one response."""
+    configure(node, 'moved/large', 'partitions=2')
+    for n in range(100):
+        send(node, 'moved/large', [{'id': f'm{n}', 'body': 'x' * 200_000}])
+    burrow(node, 'queue', 'export', 'moved/large', '--out', directory + '/large.jsonl')
+    with open(directory + '/large.jsonl') as lines:
+        ids = [json.loads(line)['id'] for line in lines]
+    check('an export has each large message once', sorted(ids) == sorted(f'm{n}' for n in range(100)), len(ids))
+    call(node, 'DELETE', 'moved/large/~settings?purge=true')
+
+
+def takers(node):
+    for _ in range(8):
+        call(node, 'POST', 'moved/orders?hide=600&limit=1&detail=full')
+    call(node, 'DELETE', 'moved/orders?limit=2&detail=none')
+    shown = admin(node, 'takers?account=moved&queue=orders')
+    check('a take that returns no messages counts too', [taker['messages'] for taker in shown['takers']] == [10], shown)
+    claims = shown['claims']
+    check('takers has the claims of all partitions, each with its holder',
+          [(claim['messages'], bool(claim['client'])) for claim in claims] == [(1, True)] * 8, claims)
 
 
 def tail(node):
@@ -270,6 +297,8 @@ def exercise(nodes, directory):
     views(nodes)
     advice(node)
     transfer(node, directory)
+    large_export(node, directory)
+    takers(node)
     tail(node)
     redrive(nodes)
     restore(node, directory)

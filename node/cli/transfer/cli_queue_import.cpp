@@ -62,6 +62,8 @@ class message_importer {
 
   [[nodiscard]] std::uint64_t imported() const { return imported_; }
   [[nodiscard]] std::uint64_t skipped() const { return skipped_; }
+  /// Of the imported messages.
+  [[nodiscard]] std::uint64_t replaced() const { return replaced_; }
 
  private:
   struct pending_lines {
@@ -92,7 +94,10 @@ class message_importer {
                                                    numbers.front(), numbers.back()));
     const auto outcome = parse_answer(*reply);
     if (!outcome) return exit_failed;
-    for (const auto& entry : outcome->at("results")) ++(entry.at("status") == 208 ? skipped_ : imported_);
+    for (const auto& entry : outcome->at("results")) {
+      ++(entry.at("status") == 208 ? skipped_ : imported_);
+      replaced_ += entry.at("status") == 204 ? 1 : 0;
+    }
     return exit_done;
   }
 
@@ -101,7 +106,9 @@ class message_importer {
     if (!request) return cli_error(exit_usage, fmt::format("line {}: {}", number, request.error().context));
     const auto reply = client_.call(request->method, path_ + request->target, request->body, request->fields);
     if (!reply) return cli_error(client_.code(), fmt::format("cannot import line {}", number));
-    ++(reply->field("burrow-duplicate") == "true" ? skipped_ : imported_);
+    const bool is_duplicate = reply->field("burrow-duplicate") == "true";
+    ++(is_duplicate ? skipped_ : imported_);
+    replaced_ += !is_duplicate && reply->status == 204 ? 1 : 0;
     return exit_done;
   }
 
@@ -109,7 +116,7 @@ class message_importer {
   const std::string path_, producer_;
   const queue::layout layout_;
   std::vector<pending_lines> batches_; ///< by partition
-  std::uint64_t imported_ = 0, skipped_ = 0;
+  std::uint64_t imported_ = 0, skipped_ = 0, replaced_ = 0;
 };
 
 /// The next line, checked. Errors: invalid_parameter, and those of line_reader.
@@ -160,6 +167,8 @@ bool is_import_id(std::string_view id) {
 }
 
 void print_import(const cli_context& context, const message_importer& importer, const std::string& id) {
+  if (importer.replaced() > 0 && !context.quiet)
+    fmt::print(stderr, "warning: {} replaced a message with the same id\n", human_count(importer.replaced(), "line"));
   if (print_json_list(context, {{"imported", importer.imported()}, {"skipped", importer.skipped()}, {"id", id}}))
     return;
   if (!context.quiet) fmt::print("imported {}\n", human_count(importer.imported(), "message"));
@@ -168,16 +177,21 @@ void print_import(const cli_context& context, const message_importer& importer, 
                human_count(importer.skipped(), "message"));
 }
 
-/// A key that may only insert cannot read the layout. Its import works if the queue has one partition.
-std::optional<queue::layout> read_import_layout(const cli_context& context, const std::string& path, int& code) {
+struct import_target {
+  queue::layout layout;
+  /// A key that may only insert cannot read the layout. Its import works if the queue has one partition.
+  bool is_known = false;
+};
+
+std::optional<import_target> read_import_target(const cli_context& context, const std::string& path, int& code) {
   auto client = cli_client::make(context, code);
   if (!client) return std::nullopt;
   client->retry(cli_client::retries::all);
   client->allow_403();
   client->allow_404();
   const auto reply = client->call("GET", path + "/~stats");
-  if (reply && reply->status >= 400) return queue::layout{};
-  if (const auto stats = reply ? parse_answer(*reply) : std::nullopt) return layout_in(*stats);
+  if (reply && reply->status >= 400) return import_target{};
+  if (const auto stats = reply ? parse_answer(*reply) : std::nullopt) return import_target{layout_in(*stats), true};
   code = reply ? exit_failed : client->code();
   return std::nullopt;
 }
@@ -202,17 +216,20 @@ int import_messages(const cli_context& context) {
   auto client = cli_client::make(context, code);
   if (!client) return code;
   client->retry(cli_client::retries::all);
-  const auto layout = read_import_layout(context, *path, code);
-  if (!layout) return code;
-  message_importer importer(*client, *path, id, *layout);
+  const auto target = read_import_target(context, *path, code);
+  if (!target) return code;
+  const bool is_partitioned = target->layout.is_partitioned();
+  message_importer importer(*client, *path, id, target->layout);
   code = send_lines(context, file ? file.get() : stdin, is_regular ? static_cast<std::uint64_t>(about.st_size) : 0,
                     importer);
+  if (client->code() == exit_usage && !target->is_known)
+    fmt::print(stderr, "if the queue has partitions, use a key that may also read its ~stats, such as an owner's\n");
   if (code == exit_done)
     print_import(context, importer, id);
   else if (const auto done = importer.imported() + importer.skipped(); done > 0)
     fmt::print(stderr, "the queue has {}{}; fix the cause and repeat the command with --id {}{}\n",
-               layout->is_partitioned() ? "" : "the first ", human_count(done, "message"), id,
-               layout->is_partitioned() ? ", but do not change the id or group of any line" : "");
+               is_partitioned ? "" : "the first ", human_count(done, "message"), id,
+               is_partitioned ? ", but do not change the id or group of any line" : "");
   return code;
 }
 
