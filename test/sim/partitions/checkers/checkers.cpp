@@ -21,7 +21,11 @@ void checkers::applied(const applied_entry& entry, shard_log& log) {
   acknowledged_.applied(entry);
   repeats_.applied(entry);
   live_claims_.applied(entry);
-  moves_.applied(entry.shard, {{entry.command}}, entry.outcome, world_.found);
+  // That checker takes the reply to an insert for what the entry has stored.
+  queue::entry_command effective;
+  if (!std::holds_alternative<queue::insert>(entry.command.what) || entry.ran<queue::insert>() != nullptr)
+    effective.commands.push_back(entry.command);
+  moves_.applied(entry.shard, effective, entry.outcome, world_.found);
   if (std::holds_alternative<queue::take>(entry.command.what)) ++takes_logged_;
   if (const auto* const arrive = entry.ran<queue::arrive>())
     world_.count(arrive->items.front().to == dead_letter_queue() ? "dead_letters" : "redriven");
