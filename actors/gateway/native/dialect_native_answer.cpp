@@ -87,6 +87,22 @@ std::string_view body_at(const operation_result& outcome, std::size_t i) {
   return i < outcome.bodies.size() ? outcome.bodies[i].view() : std::string_view{};
 }
 
+/// The totals of a partitioned queue can be well below its limits when it refuses a message.
+std::string insert_refusal_detail(errc code, const operation_result& outcome) {
+  if (code != errc::queue_full || outcome.shards.empty()) return {};
+  return "The partition has no room. Each partition has an equal share of max_messages and max_bytes, and a message "
+         "or an atomic batch must fit into one share.";
+}
+
+void explain_refused_entries(native_context& context, const queue::insert_reply& reply,
+                             const operation_result& outcome) {
+  for (std::size_t i = 0; i < reply.items.size(); ++i) {
+    const errc code = reply.items[i].problem;
+    if (auto why = insert_refusal_detail(code, outcome); !why.empty())
+      context.refused.push_back({i, problem_of(code), std::move(why)});
+  }
+}
+
 void queue_json(std::string& out, const queue::queue_summary& q, detail_level detail, instant now) {
   if (detail == detail_level::id) return json_string(out, q.name);
   out += "{\"id\": ";
@@ -291,10 +307,14 @@ http_response native_dialect::named(const http_request& request, const plan& mad
 http_response native_dialect::one(const http_request& request, const plan& made, operation_result& outcome) const {
   const auto& context = context_of(made);
   if (const auto* reply = std::get_if<queue::insert_reply>(&outcome.what)) {
-    if (context.is_batch) return inserted(request, made, *reply);
+    if (context.is_batch) {
+      explain_refused_entries(context_of(made), *reply, outcome);
+      return inserted(request, made, *reply);
+    }
     const auto code = reply->problem != errc::ok ? reply->problem
                     : reply->items.empty() ? errc::unknown_outcome : reply->items[0].problem;
-    if (code != errc::ok) return problem_response(request, {problem_of(code), {}, {}});
+    if (code != errc::ok)
+      return problem_response(request, {problem_of(code), insert_refusal_detail(code, outcome), {}});
     const auto& item = reply->items[0];
     http_response out;
     if (reply->replayed) add_replayed(out);

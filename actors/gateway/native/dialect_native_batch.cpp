@@ -224,7 +224,8 @@ http_response inserted(const http_request& request, const plan& made, const queu
     std::vector<refused_entry> bad;
     for (std::size_t i = 0; i < reply.items.size(); ++i) {
       if (reply.items[i].problem != errc::ok && reply.items[i].problem != errc::batch_rejected) {
-        bad.push_back({i, problem_of(reply.items[i].problem)});
+        const auto* const explained = refused(i);
+        bad.push_back(explained != nullptr ? *explained : refused_entry{i, problem_of(reply.items[i].problem)});
       }
     }
     return problem_response(request, rejected(bad));

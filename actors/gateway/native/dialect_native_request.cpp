@@ -43,8 +43,12 @@ std::vector<std::uint64_t> unwanted(const http_request& request) {
 
 /// If-None-Match of a change to a queue.
 void ask_version_first(const http_request& request, plan& out) {
+  const named_tags named(request, "if-none-match");
   out.options.unless = unwanted(request);
-  out.options.unless_there = named_tags(request, "if-none-match").any;
+  out.options.unless_there = named.any;
+  // A tag that is not ours matches nothing. It still causes the read, which is where a partitioned queue refuses it.
+  constexpr std::uint64_t no_revision = ~std::uint64_t{0};
+  if (!named.tags.empty() && out.options.unless.empty()) out.options.unless.push_back(no_revision);
 }
 
 } // namespace

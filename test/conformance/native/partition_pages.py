@@ -68,7 +68,7 @@ def conditions(t):
     want(t.get(t.q, {'If-None-Match': 'W/"1"'}), 200)
     want(t.get(t.q, {'If-None-Match': '*'}), 304)
     want(t.get(t.q, {'If-Match': '"1"'}), 412, 'etag-mismatch')
-    for tag in ('W/"1"', '*'):
+    for tag in ('W/"1"', '"x"', '*'):
         refused(t.post(t.q + '?hide=60', headers={'If-None-Match': tag}), 'invalid-parameter', 'partition')
         refused(t.delete(t.q + '?match_hidden=true', {'If-None-Match': tag}), 'invalid-parameter', 'partition')
     eq(stats(t)['visible'], 40)

@@ -243,8 +243,17 @@ def limits(t):
     for _ in range(2 * COUNT):
         want(t.post(t.q + '/~raw', b''), 201)
     want(t.post(t.q + '/~raw', b''), 429, 'queue-full')
-    want(t.call('PUT', t.q + '/named', b''), 429, 'queue-full')
+    full = (want(t.call('PUT', t.q + '/named', b''), 429, 'queue-full'), want(t.batch([{'body': ''}]), 200),
+            want(t.batch([{'body': ''}] * 3, atomic=True), 422, 'batch-rejected'))
+    that(all(b'Each partition has an equal share' in answer.body for answer in full), [answer.body for answer in full])
     eq([len(items) for items in claim_all(t)], [1] * COUNT)
+
+
+@check('with drop_oldest a partition drops messages at its own share (68)')
+def drops(t):
+    partition(t, max_messages=2 * COUNT, overflow='drop_oldest')
+    want(t.batch([{'id': f'm{n}', 'body': '', 'group': 'g'} for n in range(5)]), 200)
+    eq(t.ids(), ['m3', 'm4'])
 
 
 @check('receipts of all partitions work in one ~extend or ~ack, and act on their own message only (69)')

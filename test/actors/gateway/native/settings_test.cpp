@@ -54,7 +54,7 @@ TEST_CASE("every member is read into its place") {
   wanted.zone = "z";
   wanted.labels["a"] = "b";
   CHECK(got.values == wanted);
-  CHECK(got.named == bit_of(setting::max_group_claimed) * 2 - 1 - bit_of(setting::labels));
+  CHECK(got.named == bit_of(setting::partitions) * 2 - 1 - bit_of(setting::labels));
   std::string text;
   settings_json(text, wanted, shipped(), false);
   CHECK(read(text).values == wanted);
