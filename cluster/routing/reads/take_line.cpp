@@ -168,6 +168,7 @@ class take_line final : public job {
   }
 
   void send_take(queue_context& queue, taker& one, shard_id shard) {
+    last_take_ = queue.now(); // a long poll that has left the line still needs the watches
     ready_.take_sent(shard);
     one.taking = queue.send(*this, shard, take_part(*one.asked.what, take_of(one)), one.asked.number);
   }
