@@ -3,6 +3,7 @@
 #include "cluster/queue/commands.hpp"
 #include "cluster/queue/expiry/retention.hpp"
 #include "cluster/queue/moves/hold.hpp"
+#include "cluster/queue/retries/deduplication.hpp"
 #include "cluster/queue/subscriptions/lifecycle.hpp"
 #include "cluster/queue/takes/claims.hpp"
 
@@ -125,7 +126,9 @@ errc erase_layout(work& w, queue_state& q) {
 
 bool is_blank(work& w, queue_state& q) {
   // A message that is moving comes back if its target refuses it.
-  return !q.exists() && q.record.moves.moving == 0 && !w.memory(q).is_kept();
+  if (q.exists() || q.record.moves.moving > 0) return false;
+  const memory_record& memory = w.memory(q);
+  return memory.keys == 0 && memory.producers == 0 && !has_ids_in_force(memory);
 }
 
 bool is_wide(work& w, const tenant_id& tenant) { return w.state().get(key::wide(tenant)).has_value(); }

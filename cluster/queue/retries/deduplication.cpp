@@ -10,6 +10,8 @@ namespace burrow::queue {
 namespace {
 
 constexpr std::size_t ids_a_list = 32;
+/// As `ids_from`: no id has been stored since all were forgotten. Earlier versions draw a number instead.
+constexpr std::uint64_t all_ids_forgotten = ~std::uint64_t{0};
 
 std::string id_key(const memory_record& memory, std::string_view rest) {
   return key::remembered(memory.number, remembered_kind::id, rest);
@@ -37,7 +39,9 @@ void note_id(work& w, queue_state& q, const known_id& id, place at, duration win
   memory_record& memory = w.memory(q);
   if (memory.number == 0) memory.number = w.number();
   const bool is_new = id.stored.empty();
-  w.state().put(id_key(memory, id.rest), encode(remembered_id{w.now(), w.now() + window, w.number(), at}),
+  const std::uint64_t number = w.number();
+  if (memory.ids_from == all_ids_forgotten) memory.ids_from = number;
+  w.state().put(id_key(memory, id.rest), encode(remembered_id{w.now(), w.now() + window, number, at}),
                 is_new ? std::nullopt : std::optional<std::string_view>(id.stored));
   memory.ids += is_new ? 1 : 0;
 }
@@ -56,8 +60,10 @@ void note_ids_due(work& w, const queue_state& q, const std::vector<std::string>&
 
 void forget_ids(work& w, queue_state& q) {
   memory_record& memory = w.memory(q);
-  if (memory.ids > 0) memory.ids_from = w.number();
+  if (memory.ids > 0) memory.ids_from = w.version() >= version_partitions ? all_ids_forgotten : w.number();
 }
+
+bool has_ids_in_force(const memory_record& memory) { return memory.ids > 0 && memory.ids_from != all_ids_forgotten; }
 
 void remove_ids(work& w, queue_state& q, std::string_view list) {
   memory_record& memory = w.memory(q);

@@ -25,6 +25,8 @@ void note_id(work& w, queue_state& q, const known_id& id, place at, duration win
 void note_ids_due(work& w, const queue_state& q, const std::vector<std::string>& ids, duration window);
 /// None of those that the queue knows counts any more.
 void forget_ids(work& w, queue_state& q);
+/// False if the queue stores no ids, or only forgotten ones.
+[[nodiscard]] bool has_ids_in_force(const memory_record& memory);
 /// Removes those of a list whose time is over. Not those that were used anew since: another list has them.
 void remove_ids(work& w, queue_state& q, std::string_view list);
 

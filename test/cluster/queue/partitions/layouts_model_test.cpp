@@ -92,7 +92,7 @@ class layouts_world : public test::partitions_fixture {
 
   void change_settings(bool deletes) {
     const auto partitions = static_cast<std::uint8_t>(chance_.between(2, shard_count));
-    auto what = test::partitions_change(partitions);
+    auto what = test::growth_to(partitions);
     std::rotate(what.new_shards.begin(), what.new_shards.begin() + static_cast<int>(chance_.below(5)),
                 what.new_shards.end());
     what.to.named |= bit_of(setting::max_messages);

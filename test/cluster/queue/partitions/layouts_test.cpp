@@ -7,9 +7,9 @@ namespace burrow::queue {
 namespace {
 
 using namespace std::chrono_literals;
+using test::growth_to;
 using test::machine_fixture;
 using test::mismatch_in;
-using test::partitions_change;
 using test::partitions_fixture;
 using test::rule_change;
 
@@ -29,8 +29,8 @@ TEST_CASE("partitions: a key goes to the same partition in every release") {
 }
 
 TEST_CASE_FIXTURE(partitions_fixture, "partitions: growth appends unused shards, and the number never falls") {
-  CHECK(change_all(partitions_change(2)).shards == std::vector<shard_id>{{1}, {2}});
-  auto more = partitions_change(3);
+  CHECK(change_all(growth_to(2)).shards == std::vector<shard_id>{{1}, {2}});
+  auto more = growth_to(3);
   more.new_shards = {{2}, {4}, {3}};
   const auto grown = change_all(more);
   CHECK(grown.shards == std::vector<shard_id>{{1}, {2}, {4}});
@@ -39,18 +39,18 @@ TEST_CASE_FIXTURE(partitions_fixture, "partitions: growth appends unused shards,
   CHECK(summary(4).partition == 2);
   CHECK(summary(4).partitions == 3);
 
-  configure forget, unset = partitions_change(1);
+  configure forget, unset = growth_to(1);
   forget.action = configure_action::forget;
   unset.to.values.rules.partitions.reset();
-  for (const auto& refused : {partitions_change(2), partitions_change(1), partitions_change(5), unset, forget})
+  for (const auto& refused : {growth_to(2), growth_to(1), growth_to(5), unset, forget})
     CHECK(change_home(refused).problem == errc::invalid_settings);
-  CHECK(routed<settings_reply>(2, partitions_change(4)).problem == errc::invalid_settings);
+  CHECK(routed<settings_reply>(2, growth_to(4)).problem == errc::invalid_settings);
   CHECK(stored(1).layout == grown);
   CHECK(change_all(configure{}).shards == grown.shards);
 }
 
 TEST_CASE_FIXTURE(partitions_fixture, "partitions: one partition is stored as no setting and no layout") {
-  const auto reply = change_home(partitions_change(1));
+  const auto reply = change_home(growth_to(1));
   CHECK(reply.problem == errc::ok);
   CHECK(reply.value == settings{});
   CHECK(reply.layout == layout{});
@@ -58,8 +58,8 @@ TEST_CASE_FIXTURE(partitions_fixture, "partitions: one partition is stored as no
 }
 
 TEST_CASE_FIXTURE(partitions_fixture, "partitions: a request with another revision does nothing") {
-  const auto first = change_all(partitions_change(2));
-  const auto second = change_home(partitions_change(3)).layout;
+  const auto first = change_all(growth_to(2));
+  const auto second = change_home(growth_to(3)).layout;
   const auto one = machine_fixture::items(1);
   CHECK(std::get<layout_mismatch>(send(1, 0, one)) == layout_mismatch{errc::moved, second});
   CHECK(on(1).last.changes.changes.empty());
@@ -79,26 +79,26 @@ TEST_CASE_FIXTURE(partitions_fixture, "partitions: a request with another revisi
 }
 
 TEST_CASE_FIXTURE(partitions_fixture, "partitions: a retry gets its first reply, but never an earlier mismatch") {
-  const auto home = change_home(partitions_change(2));
+  const auto home = change_home(growth_to(2));
   const auto one = machine_fixture::items(1);
   CHECK(mismatch_in(send(2, home.revision, one, {7, 1, 0, false})) == errc::behind);
   REQUIRE(copy_to(2, home) == errc::ok);
   const auto first = std::get<insert_reply>(send(2, home.revision, one, {7, 1, 0, true}));
   CHECK(first.items[0].id.shard() == shard_id{2});
-  change_all(partitions_change(3));
+  change_all(growth_to(3));
   CHECK(std::get<insert_reply>(send(2, home.revision, one, {7, 1, 0, true})).items == first.items);
   CHECK(summary(2).visible == 1);
 
   const auto revision = stored(1).revision;
-  const auto grown = std::get<settings_reply>(send(1, revision, partitions_change(4), {7, 2, 0, false}));
-  CHECK(std::get<settings_reply>(send(1, revision, partitions_change(4), {7, 2, 0, true})).layout == grown.layout);
+  const auto grown = std::get<settings_reply>(send(1, revision, growth_to(4), {7, 2, 0, false}));
+  CHECK(std::get<settings_reply>(send(1, revision, growth_to(4), {7, 2, 0, true})).layout == grown.layout);
 }
 
 TEST_CASE_FIXTURE(partitions_fixture, "partitions: a receipt is good under any revision") {
-  change_all(partitions_change(2));
+  change_all(growth_to(2));
   routed<insert_reply>(2, machine_fixture::items(2));
   const auto held = routed<take_reply>(2, claim_of(2)).items;
-  change_all(partitions_change(3));
+  change_all(growth_to(3));
   target by_receipt{held[0].shown_id(), {}};
   by_receipt.guard.receipt = held[0].claim;
   by_receipt.guard.receipt_place = held[0].place;
@@ -108,7 +108,7 @@ TEST_CASE_FIXTURE(partitions_fixture, "partitions: a receipt is good under any r
 }
 
 TEST_CASE_FIXTURE(partitions_fixture, "partitions: a late copy has no effect, and a home accepts a later one") {
-  auto labelled = partitions_change(2);
+  auto labelled = growth_to(2);
   labelled.to.values.labels["team"] = "blue";
   const auto first = change_home(labelled);
   const auto older_state = on(1).state.pairs;
@@ -124,12 +124,12 @@ TEST_CASE_FIXTURE(partitions_fixture, "partitions: a late copy has no effect, an
   on(1).state.pairs = older_state;
   on(1).index = older_index;
   CHECK(copy_to(1, second) == errc::ok);
-  CHECK(change_all(partitions_change(3)).revision > second.revision);
+  CHECK(change_all(growth_to(3)).revision > second.revision);
   CHECK(stored(2).layout == stored(1).layout);
 }
 
 TEST_CASE_FIXTURE(partitions_fixture, "partitions: the guards and the retention of SQS hold on a copy") {
-  const auto first = change_all(partitions_change(2)).revision;
+  const auto first = change_all(growth_to(2)).revision;
   auto guarded = machine_fixture::items(1);
   guarded.fallback.ttl = 1h;
   guarded.request_hash = settings_guard(first);
@@ -139,7 +139,7 @@ TEST_CASE_FIXTURE(partitions_fixture, "partitions: the guards and the retention 
   retention.applies_retention = true;
   retention.fallback.ttl = 1h;
   REQUIRE(change_home(retention).problem == errc::ok);
-  change_all(partitions_change(2)); // the copy skips the revision that changed the retention
+  change_all(growth_to(2)); // the copy skips the revision that changed the retention
   const auto listed = std::get<messages_answer>(read(2, any_revision, list_messages{}));
   CHECK(listed.items.at(0).expires == on(2).now + 60s);
   CHECK(routed<insert_reply>(2, guarded).problem == errc::queue_not_found);
@@ -152,26 +152,26 @@ TEST_CASE_FIXTURE(partitions_fixture, "partitions: keys are spread only while no
   keyed_insert.idempotency_key = "k";
   keyed_insert.bounds.window = 10s;
   routed<insert_reply>(1, keyed_insert);
-  CHECK(change_all(partitions_change(2)).keyed == 1);
+  CHECK(change_all(growth_to(2)).keyed == 1);
   routed<purge_reply>(1, purge{});
   CHECK_FALSE(stored(1).blank);
-  CHECK(change_all(partitions_change(2)).keyed == 1);
+  CHECK(change_all(growth_to(2)).keyed == 1);
   on(1).pass(1min);
   on(1).tick();
   CHECK(stored(1).blank);
   CHECK(change_all(rule_change(setting::max_body, &queue_rules::max_body, 100)).keyed == 1);
-  CHECK(change_all(partitions_change(2)).keyed == 2);
+  CHECK(change_all(growth_to(2)).keyed == 2);
 
-  auto checked = partitions_change(3);
+  auto checked = growth_to(3);
   checked.others_blank = true;
   CHECK(change_all(checked).keyed == 2);
   change_all(rule_change(setting::pause_insert, &queue_rules::pause_insert, true));
-  CHECK(change_all(partitions_change(3)).keyed == 2);
+  CHECK(change_all(growth_to(3)).keyed == 2);
   CHECK(change_all(checked).keyed == 3);
 }
 
 TEST_CASE_FIXTURE(partitions_fixture, "partitions: each has its share of the queue's limits") {
-  change_all(partitions_change(3));
+  change_all(growth_to(3));
   SUBCASE("messages") { change_all(rule_change(setting::max_messages, &queue_rules::max_messages, 7)); }
   SUBCASE("bytes") { change_all(rule_change(setting::max_bytes, &queue_rules::max_bytes, 88)); }
   CHECK(routed<insert_reply>(2, machine_fixture::items(4)).items[3].problem == errc::queue_full);
@@ -191,9 +191,9 @@ TEST_CASE_FIXTURE(partitions_fixture, "partitions: settings that need one order 
     ordered = rule_change(setting::groups, &queue_rules::groups, group_mode::fifo);
   }
   REQUIRE(change_home(ordered).problem == errc::ok);
-  CHECK(change_home(partitions_change(2)).problem == errc::invalid_settings);
+  CHECK(change_home(growth_to(2)).problem == errc::invalid_settings);
   change_home(configure{});
-  change_all(partitions_change(2));
+  change_all(growth_to(2));
   CHECK(change_home(ordered).problem == errc::invalid_settings);
   ordered.to.values.labels["sqs.DeduplicationScope"] = "messageGroup";
   CHECK((change_home(ordered).problem == errc::ok) == ref.queue.ends_with(".fifo"));
@@ -201,10 +201,10 @@ TEST_CASE_FIXTURE(partitions_fixture, "partitions: settings that need one order 
 
 TEST_CASE_FIXTURE(partitions_fixture, "partitions: subscriptions are refused, either way round") {
   on(1).add(test::url_subscription(1));
-  CHECK(change_home(partitions_change(2)).problem == errc::invalid_settings);
-  CHECK(on(1).run_in<settings_reply>(on(1).delivery(1), partitions_change(2)).problem == errc::invalid_settings);
+  CHECK(change_home(growth_to(2)).problem == errc::invalid_settings);
+  CHECK(on(1).run_in<settings_reply>(on(1).delivery(1), growth_to(2)).problem == errc::invalid_settings);
   on(1).add(test::erase_command(1));
-  change_all(partitions_change(2));
+  change_all(growth_to(2));
   CHECK(on(1).submit(test::url_subscription(2)).problem == errc::partitioned);
   change_all(test::queue_deletion());
   on(1).add(test::url_subscription(2));
@@ -212,7 +212,7 @@ TEST_CASE_FIXTURE(partitions_fixture, "partitions: subscriptions are refused, ei
 }
 
 TEST_CASE_FIXTURE(partitions_fixture, "partitions: a look tells whether a claim's key is remembered") {
-  const auto revision = change_all(partitions_change(2)).revision;
+  const auto revision = change_all(growth_to(2)).revision;
   routed<insert_reply>(2, machine_fixture::items(2));
   auto with_key = claim_of(1);
   with_key.idempotency_key = "k";
@@ -223,9 +223,9 @@ TEST_CASE_FIXTURE(partitions_fixture, "partitions: a look tells whether a claim'
 }
 
 TEST_CASE_FIXTURE(partitions_fixture, "partitions: no layout changes while a backup holds the shard") {
-  const auto first = change_home(partitions_change(2));
+  const auto first = change_home(growth_to(2));
   for (auto& machine : machines) machine.run({{{}, {}, hold_arrivals{10s}}});
-  CHECK(change_home(partitions_change(3)).problem == errc::busy);
+  CHECK(change_home(growth_to(3)).problem == errc::busy);
   CHECK(change_home(test::queue_deletion()).problem == errc::busy);
   CHECK(copy_to(2, first) == errc::busy);
   on(2).pass(10s);
@@ -236,8 +236,8 @@ TEST_CASE_FIXTURE(partitions_fixture, "partitions: no layout changes while a bac
 TEST_CASE_FIXTURE(machine_fixture, "partitions: they need version 5, but their default does not") {
   shard = {1};
   run({{{}, {}, set_version{version_automatic}}});
-  CHECK(run_one<settings_reply>(partitions_change(2)).problem == errc::busy);
-  CHECK(version_needed(action{partitions_change(2)}) == version_partitions);
+  CHECK(run_one<settings_reply>(growth_to(2)).problem == errc::busy);
+  CHECK(version_needed(action{growth_to(2)}) == version_partitions);
   CHECK(version_needed(action{erase_partition()}) == version_partitions);
   CHECK(version_needed(command{ref, {}, purge{}, 9}) == version_partitions);
   CHECK(version_needed(command{ref, {}, purge{}, any_revision}) == version_first);

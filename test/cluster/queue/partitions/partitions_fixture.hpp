@@ -8,7 +8,7 @@
 
 namespace burrow::test {
 
-inline queue::configure partitions_change(std::uint8_t partitions) {
+inline queue::configure growth_to(std::uint8_t partitions) {
   queue::configure what;
   what.action = queue::configure_action::merge;
   what.to.named = queue::bit_of(queue::setting::partitions);

@@ -6,15 +6,15 @@ namespace burrow::queue {
 namespace {
 
 using namespace std::chrono_literals;
+using test::growth_to;
 using test::machine_fixture;
 using test::mismatch_in;
-using test::partitions_change;
 using test::partitions_fixture;
 
 struct partition_moves_fixture : partitions_fixture {
   /// Partitions the queue, and dead-letters one message of its partition on shard 2 to the queue "dead" on `target`.
   void dead_letter_one(std::uint16_t target) {
-    auto what = partitions_change(2);
+    auto what = growth_to(2);
     what.to.named |= bit_of(setting::dead_letter);
     what.to.values.rules.dead_letter = {"dead", {target}, 1, false, true, true, 600};
     change_all(what);
@@ -45,7 +45,7 @@ struct partition_moves_fixture : partitions_fixture {
 };
 
 TEST_CASE_FIXTURE(partitions_fixture, "partitions: the end empties each one, and a tombstone stops what comes late") {
-  const auto live = change_home(partitions_change(3));
+  const auto live = change_home(growth_to(3));
   REQUIRE(copy_to(2, live) == errc::ok);
   const auto one = machine_fixture::items(1);
   routed<insert_reply>(1, one);
@@ -73,10 +73,10 @@ TEST_CASE_FIXTURE(partitions_fixture, "partitions: the end empties each one, and
 }
 
 TEST_CASE_FIXTURE(partitions_fixture, "partitions: a name can be partitioned again, and a late end leaves it alone") {
-  change_all(partitions_change(3));
+  change_all(growth_to(3));
   const auto ending = change_home(test::queue_deletion());
   for (std::uint16_t shard = 3; shard >= 1; --shard) REQUIRE(copy_to(shard, ending) == errc::ok);
-  auto again = partitions_change(2);
+  auto again = growth_to(2);
   again.new_shards = {{3}};
   const auto reply = std::get<settings_reply>(send(1, 0, again));
   CHECK(reply.created);
@@ -92,7 +92,7 @@ TEST_CASE_FIXTURE(partitions_fixture, "partitions: a name can be partitioned aga
 }
 
 TEST_CASE_FIXTURE(partitions_fixture, "partitions: the reply to a part is never replayed for the whole batch") {
-  change_all(partitions_change(2));
+  change_all(growth_to(2));
   auto part = machine_fixture::items(1), whole = machine_fixture::items(3);
   part.idempotency_key = whole.idempotency_key = "k";
   part.bounds.window = whole.bounds.window = 1min;
@@ -103,9 +103,32 @@ TEST_CASE_FIXTURE(partitions_fixture, "partitions: the reply to a part is never 
   CHECK(retried.items.size() == 3);
 }
 
+TEST_CASE_FIXTURE(partitions_fixture, "partitions: deduplication ids of a deleted queue do not keep keys together") {
+  const auto send_once = [&](const char* id) {
+    auto what = machine_fixture::items(1);
+    what.items[0].once = once_in::group;
+    what.items[0].attributes.producer = id;
+    what.bounds.window = 5min;
+    return routed<insert_reply>(1, what).items[0].status;
+  };
+  change_all(growth_to(2));
+  send_once("a");
+  send_once("b");
+  routed<purge_reply>(1, purge{});
+  CHECK_FALSE(stored(1).blank);
+  change_all(test::queue_deletion());
+  CHECK(change_all(growth_to(2)).keyed == 2);
+
+  CHECK(send_once("a") == insert_status::created);
+  CHECK(send_once("a") == insert_status::duplicate);
+  CHECK(send_once("b") == insert_status::created);
+  routed<purge_reply>(1, purge{});
+  CHECK_FALSE(stored(1).blank);
+}
+
 TEST_CASE_FIXTURE(partitions_fixture, "partitions: only the home counts as a queue, and a tombstone costs bytes") {
   on(2).run_in<insert_reply>("other", machine_fixture::items(1));
-  change_all(partitions_change(3));
+  change_all(growth_to(3));
   CHECK(on(3).last.usage.at(0).wide);
   auto at_quota = machine_fixture::items(1);
   at_quota.fallback.tenant_queues_max = 1;
@@ -124,7 +147,7 @@ TEST_CASE_FIXTURE(partitions_fixture, "partitions: only the home counts as a que
 }
 
 TEST_CASE_FIXTURE(partitions_fixture, "partitions: removing a tenant leaves only the mark of a wide account") {
-  change_all(partitions_change(2));
+  change_all(growth_to(2));
   routed<insert_reply>(2, machine_fixture::items(1));
   list_queues all{.tenant = ref.tenant, .after = {}, .prefix = {}, .include_empty = true};
   SUBCASE("a live queue") {}
@@ -147,7 +170,7 @@ TEST_CASE_FIXTURE(partitions_fixture, "partitions: removing a tenant leaves only
 }
 
 TEST_CASE_FIXTURE(partitions_fixture, "partitions: a rebuild keeps layouts, tombstones and the wide mark") {
-  change_all(partitions_change(3));
+  change_all(growth_to(3));
   routed<insert_reply>(2, machine_fixture::items(2));
   SUBCASE("a live queue") {}
   SUBCASE("an ending one") { REQUIRE(copy_to(3, change_home(test::queue_deletion())) == errc::ok); }
@@ -188,7 +211,7 @@ TEST_CASE_FIXTURE(partition_moves_fixture, "partitions: a redrive to a tombstone
 }
 
 TEST_CASE_FIXTURE(partition_moves_fixture, "partitions: a subscription's copies arrive at the home of its target") {
-  change_all(partitions_change(2));
+  change_all(growth_to(2));
   on(2).run_in<subscription_reply>("source", test::queue_subscription(1, ref.queue, {1}));
   on(2).run_in<insert_reply>("source", machine_fixture::items(1));
   carry(2, 1);
