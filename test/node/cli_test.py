@@ -17,6 +17,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
 from burrow_node import BINARY, Checks, Client, Node, latency  # noqa: E402
 from ports import free_ports  # noqa: E402
+from waiting import wait  # noqa: E402
 
 
 class Done:
@@ -136,6 +137,7 @@ def off_loopback(checks):
         while not node.ready() and node.process.poll() is None and time.monotonic() < end:
             time.sleep(0.02)
         checks.check('--insecure-http serves off loopback', node.ready(), node.log_tail())
+        wait(lambda: 'ready in' in node.log_tail().partition(f':{port}')[2], 'the banner')
         checks.check('and the banner says INSECURE', 'INSECURE' in node.log_tail(), node.log_tail())
         done = burrow('status', '--endpoint', f'http://127.0.0.1:{node.admin}')
         checks.check('so does status', 'INSECURE' in done.out, repr(done))
