@@ -104,7 +104,7 @@ burrow_test(upgrade_world PART suites COMMAND burrow_sim --world replicas --from
 # Seeds from 7000000000 on also use subscriptions.
 burrow_test(fanout_world PART suites COMMAND burrow_sim --world replicas --from 7000000000 --count 30)
 burrow_test(partition_world PART suites
-  COMMAND burrow_sim --world partitions --from 11000000000 --count 100 --each-case 1)
+  COMMAND burrow_sim --world partitions --from 11000000000 --count 60 --each-case 2)
 burrow_test(mutations_apply PART suites COMMAND python3 test/mutations/run.py --dry-run)
 burrow_test(sim_mutations_apply PART suites COMMAND python3 test/sim/mutations/run.py --dry-run)
 

@@ -111,16 +111,17 @@ void clients::pause_and_grow() {
   pause.to.values.rules.pause_insert = true;
   const auto grow = [this] {
     if (!is_writing_) return;
-    send(operation_on(name_, more_partitions(world_.chance.below(3))), then(2s, [this] { operate(); }));
+    send(operation_on(name_, more_partitions(world_.chance.chance(800) ? 1 : 0)), then(2s, [this] { operate(); }));
   };
-  send(operation_on(name_, pause), then(4s, grow));
+  send(operation_on(name_, pause), [this, grow](const operation_result&) { world_.after(world_.draw(1s, 6s), grow); });
 }
 
 void clients::operate() {
   if (!is_writing_) return;
   const auto next = then(2s, [this] { operate(); });
   const auto choice = world_.chance.below(100);
-  if (choice < 20) return pause_and_grow();
+  const auto keyed = stored_.layout_of(name_).keyed;
+  if (choice < (keyed > 1 ? 30U : 10U)) return pause_and_grow();
   if (choice < 45) return send(operation_on(name_, more_partitions(1)), next);
   if (choice < 52) return send(operation_on(name_, queue::purge{}), next);
   if (choice < 66) {

@@ -14,6 +14,14 @@ bool may_resend(const operation& what) {
          is_held_claim;
 }
 
+/// Whether a late copy of the command could run although this one was refused: once the shard has caught up or, with
+/// revision 0, once the queue is deleted. The rule is that of actors/gateway/router/dispatcher_partitions.cpp.
+bool may_run_later(const operation& what, const operation_result& outcome) {
+  const auto* const mismatch = std::get_if<queue::layout_mismatch>(&outcome.what);
+  if (mismatch == nullptr) return false;
+  return mismatch->problem == errc::behind || (what.layout_revision == 0 && what.retry_id.gateway != 0);
+}
+
 } // namespace
 
 forwarder::forwarder(context& world, shard_servers& shards, node_id self)
@@ -38,8 +46,14 @@ forwarder::call_number forwarder::send(operation what, responder done) {
     what.retry_id = {gateway_, number, *open_retries_.begin(), false};
   }
   const instant held_until = world_.now() + what.wait;
+  // A slow copy of the settings can be overtaken by later changes, and by the deletion of its queue.
+  const auto* const configure = std::get_if<queue::configure>(&what.what);
+  const bool is_slow = configure != nullptr && configure->copied && world_.fault(world_.setup.stalls * 10);
   calls_.emplace(number, call{std::move(what), std::move(done), held_until});
-  attempt(number);
+  if (is_slow)
+    world_.after(world_.draw(1ms, lateness_max), [this, number] { attempt(number); });
+  else
+    attempt(number);
   return number;
 }
 
@@ -106,10 +120,8 @@ void forwarder::on_result(call_number number, partitioning::result_ptr outcome) 
     const bool may_retry = is_lost ? may_resend(c.what) : failure->code == errc::not_leader;
     if (may_retry && try_again(number, c)) return;
   }
-  // An earlier copy may still arrive, and would run once the shard has caught up with its revision.
-  const auto* const mismatch = std::get_if<queue::layout_mismatch>(&outcome->what);
-  const bool is_behind = mismatch != nullptr && mismatch->problem == errc::behind;
-  if (c.is_unsure && (outcome->failed() != nullptr || is_behind)) outcome = error_result(errc::unknown_outcome);
+  if (c.is_unsure && (outcome->failed() != nullptr || may_run_later(c.what, *outcome)))
+    outcome = error_result(errc::unknown_outcome);
   finish(number, std::move(outcome));
 }
 

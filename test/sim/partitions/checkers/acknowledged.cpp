@@ -3,6 +3,14 @@
 #include <utility>
 
 namespace burrow::partition_sim {
+namespace {
+
+/// Reads no longer show a dead letter when its claim has ended. The ledger has it until an entry moves it.
+bool has_dead_letters(const plan& setup, const queue_ref& name) {
+  return setup.has_dead_letters && name == queue_of(role::jobs);
+}
+
+} // namespace
 
 void acknowledged::applied(const applied_entry& entry) {
   const auto* const insert = entry.ran<queue::insert>();
@@ -98,7 +106,9 @@ void acknowledged::check_lookup(const client_request& request, const operation_r
   if (is_by_id && reply->items.at(0).problem == errc::message_not_found) missing = remove->targets.front().id;
   if (missing.empty()) return;
   const auto* const overlooked = stored_.find(request.what.queue, [&](const ledger::stored_message& m) {
-    return m.since < request.started && m.message.shown_id() == missing;
+    const bool is_dead_letter =
+        has_dead_letters(world_.setup, request.what.queue) && m.message.claimed && m.message.is_visible(world_.now());
+    return m.since < request.started && m.message.shown_id() == missing && !is_dead_letter;
   });
   if (overlooked != nullptr)
     world_.fail("acknowledged", world_.name_of(overlooked->message.body.hash) + " is not found");
@@ -121,9 +131,8 @@ void acknowledged::check_removal(const client_request& request, const operation_
 
 void acknowledged::check_statistics(const client_request& request, const queue::stats_answer& statistics) {
   const auto& name = request.what.queue;
-  // A dead letter stops counting when its time has come, which may be before the entry that moves it.
-  const bool has_dead_letters = name == queue_of(role::jobs) && world_.setup.has_dead_letters;
-  if (has_dead_letters || stored_.of(name).changed >= request.started || stored_.layout_of(name).ending) return;
+  const bool is_steady = stored_.of(name).changed < request.started && !stored_.layout_of(name).ending;
+  if (!is_steady || has_dead_letters(world_.setup, name)) return;
   world_.count("statistics_compared");
   const auto counted = statistics.summary.visible + statistics.summary.delayed + statistics.summary.claimed;
   if (counted == stored_.count(name)) return;
