@@ -122,12 +122,13 @@ errc check_settings(work& w, const queue_state& q, const configure& what, const 
   return what.action == configure_action::forget ? errc::ok : admit_queue(w, q, what.fallback);
 }
 
-/// A client's change. Sets the problem of the reply, and whether the settings are new.
+/// A client's change. Sets the problem and value of the reply, and whether the settings are new.
 void change_settings(work& w, queue_state& q, const configure& what, settings_reply& out) {
   queue_record& r = q.record;
   const settings before = settings_of(w, q);
   if (!w.ok()) return;
   const settings next = requested_settings(before, what);
+  out.value = before;
   out.problem = check_settings(w, q, what, next);
   if (!w.ok() || out.problem != errc::ok) return;
   layout_plan plan = plan_layout(w, q, what, next);
@@ -147,6 +148,7 @@ void change_settings(work& w, queue_state& q, const configure& what, settings_re
   if (what.applies_retention && !forgets && w.version() >= version_retention)
     begin_retention(w, q, before.rules, what.fallback.ttl);
   if (plan.next && w.ok()) commit_layout(w, q, what, *std::move(plan.next));
+  out.value = next;
 }
 
 } // namespace
@@ -160,7 +162,7 @@ settings_reply run(work& w, queue_state& q, const configure& what) {
   else
     change_settings(w, q, what, out);
   if (!w.ok()) return out;
-  out.value = settings_of(w, q);
+  if (what.copied || what.erases_layout) out.value = settings_of(w, q);
   out.revision = q.record.settings_revision;
   out.layout = q.record.partition.layout;
   return out;

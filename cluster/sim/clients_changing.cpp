@@ -33,6 +33,7 @@ queue::configure draw_settings(random& chance) {
   what.action = chance.chance(500) ? queue::configure_action::merge : queue::configure_action::replace;
   auto& values = what.to.values;
   queue::each_rule([&]<class T>(setting which, std::optional<T> queue::queue_rules::*member) {
+    if (which == setting::partitions) return; // needs a router, and has a world of its own
     if (!chance.chance(which == setting::groups ? 700 : 150)) return;
     what.to.named |= bit_of(which);
     const auto [low, high] = queue::range_of(which);
