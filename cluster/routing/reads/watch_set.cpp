@@ -52,8 +52,10 @@ bool watch_set::completed(const queue_context& queue, const part& sent, const op
   if (found == watches_.end() || found->second.part != sent.number) return false; // it was withdrawn
   found->second.part = 0;
   const auto* const seen = std::get_if<queue::look_answer>(&outcome.what);
-  if (seen == nullptr) found->second.not_before = queue.now() + watch_pause_after_error;
-  return seen != nullptr && seen->maybe;
+  if (seen != nullptr) return seen->maybe;
+  found->second.not_before = queue.now() + watch_pause_after_error;
+  // While the account has too many watches, the held takes poll instead.
+  return error_in(outcome).code == errc::too_many_waiters;
 }
 
 void watch_set::note_take(shard_id shard, bool found_something) {

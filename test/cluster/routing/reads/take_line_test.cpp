@@ -136,6 +136,19 @@ TEST_CASE_FIXTURE(takes_fixture, "partition takes: a watch is renewed after a ch
   CHECK(bodies_of(result_of(request)) == texts{"x"});
 }
 
+TEST_CASE_FIXTURE(takes_fixture, "partition takes: a long poll finds a message while its watches are refused") {
+  cluster.fault_for = [](const operation& part) -> std::optional<partitioned_cluster::fault> {
+    if (part.wait == 0ms) return std::nullopt;
+    return partitioned_cluster::fault{errc::too_many_waiters};
+  };
+  const auto request = begin(claim_operation(1, 20s));
+  cluster.pass(1s);
+  put(shards[2], "x");
+  cluster.pass(500ms);
+  REQUIRE(cluster.result_of(request));
+  CHECK(bodies_of(result_of(request)) == texts{"x"});
+}
+
 TEST_CASE_FIXTURE(takes_fixture, "partition takes: a long poll covers partitions that are added meanwhile") {
   const auto request = begin(claim_operation(1, 20s));
   grow_to(8, &cluster.add_dispatcher("b"));
