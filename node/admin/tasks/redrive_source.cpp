@@ -48,7 +48,8 @@ std::optional<place> last_place_in(const redrive_source& source, std::size_t par
   list.limit = 1;
   const auto found = ask_one<queue::messages_answer>(source.system, source.shards,
                                                      source.partitions.query(partition, std::move(list)));
-  if (!found) return std::nullopt;
+  // An empty page with `more` ended among expired messages, so the last place is not known yet.
+  if (!found || (found->items.empty() && found->more)) return std::nullopt;
   return found->items.empty() ? place{} : found->items.front().place;
 }
 
