@@ -52,8 +52,10 @@ void dispatcher_state::adopt(request& r) {
 
 void dispatcher_state::on_layout_news(request& r, std::shared_ptr<operation_result>& outcome) {
   const auto* const mismatch = std::get_if<queue::layout_mismatch>(&outcome->what);
-  // The lost attempt might still arrive once the shard has caught up, and a new attempt has another retry id.
-  if (r.unsure && mismatch != nullptr && mismatch->problem == errc::behind) {
+  // The lost attempt might still arrive and run: once the shard has caught up or, with revision 0, once the queue is
+  // deleted. A new attempt has another retry id. A held claim has none, and comes back when its hide ends.
+  const bool runs_at_tombstone = r.what->layout_revision == 0 && r.what->retry_id.gateway != 0;
+  if (r.unsure && mismatch != nullptr && (mismatch->problem == errc::behind || runs_at_tombstone)) {
     outcome = failed_result(errc::unknown_outcome);
   } else if (r.part == 0 && r.what->shard.value == 0 && !r.withdrawn) {
     adopt(r);

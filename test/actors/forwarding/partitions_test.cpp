@@ -31,6 +31,23 @@ TEST_CASE("partitions: a node learns the layout from the home and then inserts i
   CHECK(visible == std::map<shard_id, std::uint64_t>{{{1}, 1}, {{2}, 12}, {{3}, 3}});
 }
 
+TEST_CASE("partitions: a lost insert without a revision is not routed again") {
+  partitioned_nodes n;
+  n.partition();
+  const std::size_t home = n.home_node(), stale = home == 1 ? 2 : 1;
+  n.network().silence(n.id(stale), n.id(home));
+  const auto lost = n.put(stale, jobs, "body");
+  n.run(10ms);
+  n.network().cut(n.id(stale), n.id(home));
+  n.network().mend(n.id(stale), n.id(home));
+  n.run(1s);
+  // Its first copy would be stored if it arrived after a deletion of the queue.
+  CHECK(n.failure(lost) == errc::unknown_outcome);
+  CHECK(n.totals().visible == 0);
+  n.put_at(stale);
+  CHECK(n.totals().visible == 1);
+}
+
 TEST_CASE("partitions: an empty poll proposes nothing") {
   partitioned_nodes n;
   n.partition();
