@@ -126,8 +126,8 @@ def unknown(t):
     for method, path, near in (('DELETE', t.q + '?limt=1', 'limit'), ('POST', t.q + '?limit=1&hid=60', 'hide'),
                                ('DELETE', t.a + '?limt=1', 'limit'), ('DELETE', t.q + '/a?reciept=x', 'receipt'),
                                ('PUT', t.q + '/a?tll=1', 'ttl'), ('POST', t.q + '/~messages?tll=1', 'ttl'),
-                               ('DELETE', t.q + '?hid=60', 'limit'), ('DELETE', t.q + '/~settings?x', 'no parameters'),
-                               ('PUT', t.q + '/a?colour=red', 'ttl')):
+                               ('DELETE', t.q + '?hid=60', 'limit'), ('PATCH', t.q + '/~settings?x', 'no parameters'),
+                               ('DELETE', t.q + '/~settings?x', 'purge'), ('PUT', t.q + '/a?colour=red', 'ttl')):
         answer = want(t.call(method, path), 400, 'invalid-parameter')
         that(near in answer.json()['detail'], f'{answer.request}: {answer.body!r}')
     eq(t.ids(), ['a', 'b', 'c'])
