@@ -6,6 +6,7 @@ ports on loopback; nothing else is ever signalled.
 import http.client
 import json
 import os
+import resource
 import shutil
 import signal
 import socket
@@ -23,6 +24,9 @@ TIMING = '--timing' in sys.argv
 SHIM = os.environ.get('BURROW_SLOW_SYNC', os.path.join(ROOT, 'build/release/test/slow_sync.so'))
 # A node sizes itself for the machine. Tests expect the same threads and buffers everywhere, unless they choose others.
 FIXED_RESOURCES = {'BURROW_RESOURCES_CORES': '2', 'BURROW_RESOURCES_MEMORY': '8GiB'}
+# Some tests hold thousands of connections, and the usual soft limit is 1024 files.
+_HARD_FILE_LIMIT = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+resource.setrlimit(resource.RLIMIT_NOFILE, (min(_HARD_FILE_LIMIT, 65536), _HARD_FILE_LIMIT))
 
 
 class Answer:
