@@ -42,20 +42,33 @@ QUEUES = {
 }
 
 
+def result_of(action, request):
+    """The result of one of the three actions that the import reads with, as the JSON protocol has it."""
+    if action == 'ListQueues':
+        prefix = request.get('QueueNamePrefix', '')
+        return {'QueueUrls': [f'http://emulator/queue/{name}' for name in QUEUES if name.startswith(prefix)]}
+    attributes, tags, *_ = QUEUES[request['QueueUrl'].rpartition('/')[2]]
+    return {'Tags': tags} if action == 'ListQueueTags' else {'Attributes': attributes}
+
+
+def as_xml(action, result):
+    (name, values), = result.items()
+    item, key = name[:-1], 'Key' if name == 'Tags' else 'Name'
+    items = [f'<QueueUrl>{url}</QueueUrl>' for url in values] if name == 'QueueUrls' else \
+        [f'<{item}><{key}>{k}</{key}><Value>{escape(v)}</Value></{item}>' for k, v in values.items()]
+    return f'<{action}Response><{action}Result>{"".join(items)}</{action}Result></{action}Response>'
+
+
 class Emulator(http.server.BaseHTTPRequestHandler):
-    """Serves QUEUES to the three actions that the import reads with, in the Query protocol of Debian's boto3."""
+    """Serves QUEUES. Debian 12's boto3 uses the Query protocol, and Debian 13's uses JSON."""
 
     def do_POST(self):
-        form = dict(urllib.parse.parse_qsl(self.rfile.read(int(self.headers['Content-Length'])).decode()))
-        action = form['Action']
-        if action == 'ListQueues':
-            items = [f'<QueueUrl>http://emulator/queue/{name}</QueueUrl>' for name in QUEUES
-                     if name.startswith(form.get('QueueNamePrefix', ''))]
+        text = self.rfile.read(int(self.headers['Content-Length'])).decode()
+        if target := self.headers['X-Amz-Target']:
+            body = json.dumps(result_of(target.rpartition('.')[2], json.loads(text))).encode()
         else:
-            attributes, tags, *_ = QUEUES[form['QueueUrl'].rpartition('/')[2]]
-            item, key, pairs = ('Tag', 'Key', tags) if action == 'ListQueueTags' else ('Attribute', 'Name', attributes)
-            items = [f'<{item}><{key}>{k}</{key}><Value>{escape(v)}</Value></{item}>' for k, v in pairs.items()]
-        body = f'<{action}Response><{action}Result>{"".join(items)}</{action}Result></{action}Response>'.encode()
+            form = dict(urllib.parse.parse_qsl(text))
+            body = as_xml(form['Action'], result_of(form['Action'], form)).encode()
         self.send_response(200)
         self.send_header('Content-Length', str(len(body)))
         self.end_headers()
