@@ -15,11 +15,11 @@ namespace bounds = burrow::transport::bounds;
 
 namespace {
 
-result<std::string> ask(transport_node& from, std::uint16_t port, std::string question) {
+result<std::string> ask(transport_node& from, std::uint16_t port, std::string question,
+                        const std::string& host = "localhost") {
   std::promise<result<std::string>> answer;
   auto got = answer.get_future();
-  from.transport().ask("localhost", port, std::move(question),
-                   [&](result<std::string> r) { answer.set_value(std::move(r)); });
+  from.transport().ask(host, port, std::move(question), [&](result<std::string> r) { answer.set_value(std::move(r)); });
   REQUIRE(got.wait_for(std::chrono::seconds(15)) == std::future_status::ready);
   return got.get();
 }
@@ -64,7 +64,8 @@ TEST_CASE("whoever does not answer is given up, and says so once") {
     kept("too late"); // and harmless
   }
   SUBCASE("the node itself") {
-    const auto got = ask(b, b.transport().port(), "q");
+    // A node skips its own address if a name has several, as localhost does on many machines.
+    const auto got = ask(b, b.transport().port(), "q", "127.0.0.1");
     CHECK(got.code() == errc::unavailable);
     CHECK(got.error().context.find("own_id") != std::string::npos);
   }
