@@ -44,7 +44,7 @@ def certificates(at):
          [*cert, 'client', 'till-7', '--out', at + '/other'],
          [*others, '-keyout', at + '/old.key', '-out', at + '/old.csr', '-subj', '/CN=till-7'],
          ['openssl', 'x509', '-req', '-in', at + '/old.csr', '-CA', at + '/http-ca.pem', '-CAkey', at + '/http-ca.key',
-          '-CAcreateserial', '-days', '-1', '-out', at + '/old.pem'])
+          '-CAcreateserial', '-days', '0', '-out', at + '/old.pem'])
 
 
 def context_of(at, name=None):

@@ -10,11 +10,12 @@ from ports import free_ports
 
 PROGRAM = shutil.which('nginx', path=os.environ.get('PATH', '') + ':/usr/sbin') or 'nginx'
 # The limits are raised so that it is the node that refuses large requests. Buffering and timeouts are nginx's defaults.
+# TLS 1.2 is the highest version that nginx offers by default on Debian 12, and the nodes themselves cover 1.3.
 CONFIGURATION = '''
 daemon off; master_process off; pid nginx.pid; error_log error.log; worker_rlimit_nofile 16384;
 events {{ worker_connections 8192; }}
 http {{
-  access_log off;
+  access_log off; ssl_protocols TLSv1.2;
   client_body_temp_path body; proxy_temp_path proxy; fastcgi_temp_path f; uwsgi_temp_path u; scgi_temp_path s;
   client_max_body_size 0; large_client_header_buffers 8 64k; proxy_buffer_size 16k; proxy_buffers 8 16k;
   keepalive_requests 1000000; proxy_next_upstream off;

@@ -8,6 +8,7 @@ import time
 
 from celery import Celery
 from celery.exceptions import Reject
+from kombu.asynchronous.aws import connection
 
 QUEUE, DONE = os.environ['TASKS_QUEUE'], os.environ['TASKS_DONE']
 settings = {}
@@ -18,6 +19,8 @@ app.conf.update({k: v for k, v in settings.items() if not k.startswith('_')}, ta
 # What a killed worker held comes back after so many seconds.
 app.conf.broker_transport_options = {'visibility_timeout': 4, 'wait_time_seconds': 1,
                                      'is_secure': 'SQS_IS_SECURE' in os.environ}
+# The worker of kombu 5.5 ignores AWS_CA_BUNDLE, and a test must not add its CA to the system's.
+connection.get_cert_path = lambda _: os.environ.get('AWS_CA_BUNDLE')
 
 
 def note(line):
