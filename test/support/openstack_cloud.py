@@ -142,8 +142,9 @@ class Cloud:
         self.call('DELETE', '/auth/tokens', headers={'X-Subject-Token': token})
 
     def ec2_credential(self, user, project):
-        return self.call('POST', f'/users/{self.users[user]}/credentials/OS-EC2', {'tenant_id': self.projects[project]},
-                         self.token(user, project)).json()['credential']
+        """The admin creates it, because Debian 13's Keystone does not let a reader do so."""
+        path = f'/users/{self.users[user]}/credentials/OS-EC2'
+        return self.call('POST', path, {'tenant_id': self.projects[project]}).json()['credential']
 
     def requests(self, text):
         """The number of requests so far whose method, path or X-Subject-Token contains the text."""
