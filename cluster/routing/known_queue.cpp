@@ -182,7 +182,7 @@ void known_queue::learn_from(const part_entry& entry, const operation_result& ou
   const bool is_fresh = entry.layout_changes == layout_changes_;
   const bool from_home = entry.id.shard == home_;
   if (const auto* reply = std::get_if<queue::settings_reply>(&outcome.what)) {
-    // Whoever sent the change completes it.
+    // The router that sent the change completes it.
     if (from_home && reply->layout.revision != 0) learn(reply->layout, is_fresh);
     return;
   }

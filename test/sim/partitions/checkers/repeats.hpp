@@ -1,4 +1,4 @@
-// An item is stored once over all partitions, whoever sends it again: a dispatcher, or its client with a key, sequence
+// An item is stored once over all partitions, even if resent by a dispatcher, or by its client with a key, sequence
 // or deduplication id. A claim that is repeated with its key is replayed.
 #pragma once
 
