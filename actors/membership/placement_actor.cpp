@@ -89,12 +89,12 @@ void placement_shell::tick() {
     else
       tell_planner(groups_request{o_.cluster, number});
   }
-  pins_.settle(known_.map, now());
-  for (const auto& pin : pins_.unconfirmed()) submit(pin);
+  orders_.settle(known_, now());
+  for (auto& order : orders_.unconfirmed()) submit(std::move(order));
   for (auto& line : step_lines_.due(now())) say(std::move(line));
   self_->send(o_.supervisor, get_status{me()});
   // Whoever has news for the planner says so sooner, too: a newcomer that was told of a moment ago has caught up.
-  const bool busy = now() < busy_until_ || !looking_.numbers().empty();
+  const bool busy = now() < busy_until_ || !looking_.numbers().empty() || !orders_.empty();
   ticks_.next(self_, now(), busy ? o_.every_while_moving : o_.every);
 }
 
@@ -206,7 +206,7 @@ void placement_shell::take(const map_order& m) {
   busy_until_ = now() + busy_after_news;
   tell_version(); // first, so that the directory has the format before a new replica stores anything
   act_by_map();
-  pins_.settle(known_.map, now());
+  orders_.settle(known_, now());
 }
 
 void placement_shell::act_by_map() {

@@ -81,7 +81,7 @@ void placement_shell::on_groups_reply(const get_cluster& m) {
   look([this, to = m.from](bool whole, cluster_view seen) {
     cluster_groups out;
     out.whole = whole;
-        out.view = std::move(seen);
+    out.view = std::move(seen);
     out.members = members_;
     out.events.assign(events_.begin(), events_.end());
     self_->send(to, std::move(out));
@@ -97,13 +97,13 @@ void placement_shell::on_request(const operator_request& m) {
     }
     using kind = operator_request::kind;
     switch (m.what) {
-      case kind::drain: out.plan = drain_plan(seen, m.node); break;
-      case kind::undo: out.plan = undo_plan(seen, m.node); break;
-      case kind::decommission: out.plan = decommission_plan(seen, m.node); break;
-      case kind::move: out.plan = move_plan(seen, m.shard, m.node, m.to); break;
-      case kind::transfer: out.plan = transfer_plan(seen, m.shard, m.to); break;
-      case kind::unpin: out.plan = unpin_plan(seen, m.shard); break;
-      case kind::rebalance: out.plan = rebalance_plan(seen); break;
+    case kind::drain: out.plan = drain_plan(seen, m.node); break;
+    case kind::undo: out.plan = undo_plan(seen, m.node); break;
+    case kind::decommission: out.plan = decommission_plan(seen, m.node); break;
+    case kind::move: out.plan = move_plan(seen, m.shard, m.node, m.to); break;
+    case kind::transfer: out.plan = transfer_plan(seen, m.shard, m.to); break;
+    case kind::unpin: out.plan = unpin_plan(seen, m.shard); break;
+    case kind::rebalance: out.plan = rebalance_plan(seen); break;
     }
     if (m.what == kind::transfer && out.plan.allowed()) {
       const bool all_keep_pins =
@@ -111,32 +111,38 @@ void placement_shell::on_request(const operator_request& m) {
       out.plan.summary += pin_note(m.shard, coordinator_keeps_pins(seen, members_, o_.self.node), all_keep_pins);
     }
     const bool may = out.plan.allowed() || (m.force && out.plan.forceable);
-    if (may && !m.dry_run && m.what != kind::rebalance) do_request(m, out, seen);
-    else self_->send(m.from, std::move(out));
+    if (may && !m.dry_run && m.what != kind::rebalance)
+      do_request(m, out, seen);
+    else
+      self_->send(m.from, std::move(out));
   });
 }
 
-/// Begun means ordered: whether it was heard shows in the next picture.
 void placement_shell::do_request(const operator_request& m, operator_answer out, const cluster_view& seen) {
+  const auto submit_and_confirm = [&](const admin_message& order) {
+    orders_.add({order, m.from, out, now()});
+    submit(order);
+    orders_.settle(known_, now());
+    ticks_.next(self_, now(), o_.every_while_moving);
+  };
   if (out.plan.state) {
     const auto* const node = find(seen.nodes, m.node);
     if (node == nullptr) return self_->send(m.from, std::move(out));
-    submit(node_order{o_.cluster, m.node, node->state, *out.plan.state, m.reason});
-  } else if (m.what == operator_request::kind::move) {
-    submit(move_order{o_.cluster, m.shard, m.node, m.to});
-  } else if (m.what == operator_request::kind::unpin || coordinator_keeps_pins(seen, members_, o_.self.node)) {
-    const pin_order what{o_.cluster, m.shard, m.what == operator_request::kind::unpin ? node_id{} : m.to};
-    pins_.add({what, m.from, std::move(out), now()});
-    submit(what);
-    return pins_.settle(known_.map, now());
-  } else {
-    for (const auto& one : out.plan.steps) {
-      const auto* const move = std::get_if<transfer>(&one);
-      if (move == nullptr) continue;
-      const group_order what{o_.cluster, *move};
-      if (move->from == o_.self.node) carry_out(what);
-      else o_.send(move->from, codec::encode_admin(what));
-    }
+    return submit_and_confirm(node_order{o_.cluster, m.node, node->state, *out.plan.state, m.reason});
+  }
+  if (m.what == operator_request::kind::move) return submit_and_confirm(move_order{o_.cluster, m.shard, m.node, m.to});
+  if (m.what == operator_request::kind::unpin) return submit_and_confirm(pin_order{o_.cluster, m.shard, {}});
+  if (coordinator_keeps_pins(seen, members_, o_.self.node))
+    return submit_and_confirm(pin_order{o_.cluster, m.shard, m.to});
+  // 0.1.0 does not record a transfer in the map, so nothing can confirm it.
+  for (const auto& one : out.plan.steps) {
+    const auto* const move = std::get_if<transfer>(&one);
+    if (move == nullptr) continue;
+    const group_order what{o_.cluster, *move};
+    if (move->from == o_.self.node)
+      carry_out(what);
+    else
+      o_.send(move->from, codec::encode_admin(what));
   }
   out.begun = true;
   self_->send(m.from, std::move(out));

@@ -4,7 +4,7 @@
 
 #include "actors/membership/led_traffic.hpp"
 #include "actors/membership/node_versions.hpp"
-#include "actors/membership/pin_requests.hpp"
+#include "actors/membership/pending_orders.hpp"
 #include "actors/membership/placement_actor.hpp"
 #include "cluster/placement/orders.hpp"
 
@@ -187,7 +187,7 @@ private:
   std::optional<placement_leading> lead_;
   std::optional<placement_writing> writing_;
   placement_view_requests looking_;
-  pin_requests pins_;
+  pending_orders orders_;
   std::deque<cluster_event> events_;
   placement::step_lines step_lines_;
   caf::actor handing_over_to_; ///< who waits until nothing is led here

@@ -20,7 +20,8 @@ namespace burrow {
 namespace {
 
 using json = nlohmann::ordered_json;
-constexpr auto answer_time = std::chrono::seconds(5);
+/// Longer than the placement actor waits for a view and then for a confirmation.
+constexpr auto answer_time = std::chrono::seconds(8);
 constexpr std::uint64_t events_shown_max = 1000;
 
 json member_json(const cluster_groups& seen, const placement::node_entry& n) {
@@ -144,7 +145,8 @@ http_response submit_change(const admin_context& admin, const admin_request& req
   self->receive([&](operator_answer& m) { out = std::move(m); }, caf::after(answer_time) >> [] {});
   if (!out) return actors_timed_out(request);
   if (out->problem != errc::ok)
-    return admin_error(request, problem_type::no_leader, "The metadata shard (shard 0) has no leader. Retry later.");
+    return admin_error(request, problem_type::no_leader,
+                       "The metadata shard (shard 0) has no leader, or its leader did not respond. Retry later.");
   auto plan = plan_json(*out, nodes);
   if (ask.dry_run || out->begun || ask.what == operator_request::kind::rebalance) return json_response(200, plan);
   return admin_error(request, problem_type::refused, out->plan.refusal, {{"plan", std::move(plan)}});

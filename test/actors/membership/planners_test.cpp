@@ -23,15 +23,21 @@ struct reporting {
   std::set<node_id> told;
   std::vector<std::uint64_t> sizes;                     ///< of the shards in the last report
   std::vector<std::pair<node_id, std::uint64_t>> asked; ///< for the groups of the cluster, and the question's number
+  std::vector<placement::node_order> ordered;
+  placement::map_order known;
 
-  caf::actor start() {
+  caf::actor start(placement::node_state state = placement::node_state::storage) {
     table->replica_says({0}, {});
     placement_options o;
     o.self = {{9}, "n9", "a", "10.0.0.9:7700", "", "", "1"};
+    o.self.state = state;
     o.cluster = {1, 2};
     o.shards = 3;
     o.known = {o.cluster, burrow::test::first_map({1}, 3), {o.self}};
     o.known.map.shards[0].voters.push_back({{2}, {2}});
+    o.known.map.shards[0].leaders.push_back({2});
+    o.known.map.next_replica = {3};
+    known = o.known;
     o.supervisor = w.probe([](const get_status&) {}, [](const get_replicas&) {}, [](const host_shard&) {},
                            [](const know_version&) {});
     o.transport = network.join({9}, {});
@@ -48,6 +54,8 @@ struct reporting {
       }
       const auto* const question = read ? std::get_if<placement::groups_request>(&*read) : nullptr;
       if (question != nullptr) asked.emplace_back(to, question->number);
+      if (const auto* const node = read ? std::get_if<placement::node_order>(&*read) : nullptr)
+        ordered.push_back(*node);
     };
     auto made = spawn_placement_actor(w.system(), std::move(o));
     w.run(10ms); // it has gone by its map
@@ -120,4 +128,46 @@ TEST_CASE("who leads the metadata next is asked what its dead leader did not ans
   const auto before = r.asked.size();
   r.w.run(5s);
   CHECK(r.asked.size() == before);
+}
+
+TEST_CASE("an operator's order is repeated until the map shows it, and only then confirmed") {
+  reporting r;
+  const auto actor = r.start(placement::node_state::draining);
+  const ended_at_last end{r, actor};
+  std::vector<operator_answer> answers;
+  operator_request undo;
+  undo.what = operator_request::kind::undo;
+  undo.node = {9};
+  undo.from = r.w.probe([&](const operator_answer& m) { answers.push_back(m); });
+  caf::anon_send(actor, undo);
+  r.w.run(10ms);
+  REQUIRE_FALSE(r.asked.empty());
+  const placement::groups_reply view{r.asked.back().second, {r.known.cluster, 1, {}, {}}};
+  caf::anon_send(actor, control_order_said{{2}, 1, codec::encode_admin(view)});
+  r.w.run(10ms);
+  REQUIRE_FALSE(r.ordered.empty());
+  r.ordered.clear(); // lost
+  r.w.run(500ms);
+  CHECK_FALSE(r.ordered.empty());
+  CHECK(answers.empty());
+
+  SUBCASE("the leader of shard 0 carries it out") {
+    ++r.known.map.epoch;
+    r.known.nodes = {{{1}, "n1", "b", "10.0.0.1:7700", "", "", "1"},
+                     {{2}, "n2", "c", "10.0.0.2:7700", "", "", "1"},
+                     {{9}, "n9", "a", "10.0.0.9:7700", "", "", "1"}};
+    caf::anon_send(actor, control_order_said{{2}, 1, codec::encode_admin(r.known)});
+    r.w.run(10ms);
+    REQUIRE(answers.size() == 1);
+    CHECK(answers[0].begun);
+  }
+  SUBCASE("it never arrives") {
+    r.w.run(4s);
+    REQUIRE(answers.size() == 1);
+    CHECK_FALSE(answers[0].begun);
+    CHECK(answers[0].problem == errc::not_leader);
+  }
+  r.ordered.clear();
+  r.w.run(5s);
+  CHECK(r.ordered.empty());
 }
