@@ -13,6 +13,8 @@ namespace burrow {
 namespace {
 
 constexpr std::chrono::seconds compared_every{1};
+/// A change is sent at most this often to a node that is alive: the message may be lost, or the node may be slow.
+constexpr int sends_max = 4;
 
 class identity_shell {
  public:
@@ -44,6 +46,8 @@ class identity_shell {
     caf::actor from;
     std::uint64_t number = 0; ///< of the table that has it
     std::set<node_id> missing;
+    std::string bytes;
+    int sends = 1;
   };
   struct question {
     caf::actor from;
@@ -68,8 +72,8 @@ class identity_shell {
   }
 
   void spread(spread_identity& m) {
-    change made{m.from, o_.store->about().number, {}};
     const auto bytes = codec::encode_identity(codec::identity_pages{{{m.page, std::move(m.value)}}});
+    change made{m.from, o_.store->about().number, {}, bytes};
     bool waits = false;
     each_other([&](const membership::member& one) {
       if (o_.send) o_.send(one.id, bytes);
@@ -83,7 +87,23 @@ class identity_shell {
     self_->delayed_send(self_, o_.patience, spread_overdue{last_change_});
   }
 
+  /// Returns whether there is a reason to wait longer.
+  bool send_again(change& made) {
+    if (!o_.send || ++made.sends > sends_max) return false;
+    bool waits = false;
+    each_other([&](const membership::member& one) {
+      if (!made.missing.contains(one.id) || !membership::is_here(one.state)) return;
+      o_.send(one.id, made.bytes);
+      waits = true;
+    });
+    return waits;
+  }
+
   void overdue(std::uint64_t number) {
+    if (const auto open = changes_.find(number); open != changes_.end() && send_again(open->second)) {
+      self_->delayed_send(self_, o_.patience, spread_overdue{number});
+      return;
+    }
     const auto late = changes_.extract(number);
     if (!late.empty()) answer(late.mapped());
     const auto unheard = questions_.extract(number);

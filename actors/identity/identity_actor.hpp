@@ -26,7 +26,7 @@ struct identity_actor_options {
   std::function<void(node_id to, std::string bytes)> send; ///< as an order of identity_order_kind; may get lost
   clock_source clock;
   bool compares = false;    ///< identity is on
-  duration patience{1'000}; ///< how long a change waits for all nodes to have it
+  duration patience{1'000}; ///< how long a change waits before it is sent again
 };
 
 /// To the actor: this page of the table has changed, and the store has it. Answered by identity_spread.

@@ -103,12 +103,19 @@ class World(Cluster):
         """From now on clients have a key for this account."""
         if not self.keys:
             return
+        # The command does not wait for a node that the previous scenario left marked as dead.
+        self.wait(lambda: self.all_answer(self.members[0]), 30, 'all members to be alive')
         code, said = self.command(self.members[0], 'tenant', 'create', name)
         if code != 0:
             raise RuntimeError(f'tenant create {name}: {said}')
         _, token = self.key(name)
         for m in self.members:
             m.token = token
+
+    @staticmethod
+    def all_answer(asked):
+        page = asked.ask('/admin/v1/members')
+        return bool(page) and all(m['answers'] == 'ok' for m in page['members'])
 
     def __exit__(self, *_):
         for m in self.members:

@@ -77,16 +77,28 @@ TEST_CASE("a change of identities is known on all nodes when it is answered") {
   CHECK((f.knows(1, "shop") && f.knows(2, "shop")));
 }
 
-TEST_CASE("a node that is cut off is named after a second, refuses after a while, and learns later") {
+TEST_CASE("a change that is lost on its way is sent again before a node is named") {
+  identity_nodes f(0); // no periodic comparison helps
+  f.nodes[2].cut_off = true;
+  f.spread(0, "shop", 1);
+  f.w.run(1500ms);
+  f.nodes[2].cut_off = false;
+  f.w.run(1s);
+  REQUIRE(f.answers.size() == 1);
+  CHECK(f.answers[0].missing.empty());
+  CHECK(f.knows(2, "shop"));
+}
+
+TEST_CASE("a node that is cut off is named after four seconds, refuses after a while, and learns later") {
   identity_nodes f;
   f.nodes[2].cut_off = true;
   f.spread(0, "shop", 1);
   CHECK(f.answers.empty());
-  f.w.run(1100ms);
+  f.w.run(4100ms);
   REQUIRE(f.answers.size() == 1);
   CHECK(f.answers[0].missing == std::vector<std::string>{"n3"});
   CHECK_FALSE(f.knows(2, "shop"));
-  f.w.run(28s);
+  f.w.run(25s);
   CHECK(f.nodes[2].store->is_fresh(f.w.now().steady));
   f.w.run(3s);
   CHECK_FALSE(f.nodes[2].store->is_fresh(f.w.now().steady));
