@@ -105,7 +105,8 @@ class World(Cluster):
             return
         # The command does not wait for a node that the previous scenario left marked as dead.
         self.wait(lambda: self.all_answer(self.members[0]), 30, 'all members to be alive')
-        code, said = self.command(self.members[0], 'tenant', 'create', name)
+        # On a fast machine the load comes close to the default rate limit, which no scenario is about.
+        code, said = self.command(self.members[0], 'tenant', 'create', name, '--requests', '100000')
         if code != 0:
             raise RuntimeError(f'tenant create {name}: {said}')
         _, token = self.key(name)
