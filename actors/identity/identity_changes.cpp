@@ -12,7 +12,7 @@ namespace burrow {
 namespace {
 
 using steady_now = std::chrono::steady_clock;
-constexpr auto spread_answer_time = std::chrono::seconds(5), leader_awaited = std::chrono::seconds(3);
+constexpr auto spread_answer_time = std::chrono::seconds(10), leader_awaited = std::chrono::seconds(3);
 constexpr auto round_time = std::chrono::seconds(1); ///< other orders wait as long
 constexpr auto tried_again_after = std::chrono::milliseconds(50);
 
@@ -203,7 +203,7 @@ std::vector<std::string> identity_changes::spread(std::uint16_t page, std::strin
     return {};
   }
   caf::scoped_actor self(system_);
-  std::vector<std::string> missing;
+  std::vector<std::string> missing{"the other nodes"}; // without an answer, no node has confirmed
   self->send(spreader_, spread_identity{page, std::move(value), caf::actor_cast<caf::actor>(self)});
   self->receive([&](identity_spread& m) { missing = std::move(m.missing); }, caf::after(spread_answer_time) >> [] {});
   return missing;

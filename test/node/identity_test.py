@@ -226,6 +226,7 @@ def cut_off(c, keys):
     checks.check('a node that does not answer is named', done.returncode == 8 and 'n3' in done.stderr, done.stderr)
     c[2].send(signal.SIGCONT)
     c.wait(lambda: status(c[2], 'GET', '/v1.0/shop/orders', key) == 401, 10, 'n3 to refuse the key')
+    c.wait(c[2].ready, 20, 'n3 to be ready')
     checks.check('and refuses the key soon after', status(c[2], 'GET', '/v1.0/shop/orders', keys['owner']) == 200)
 
 
