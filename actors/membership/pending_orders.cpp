@@ -43,7 +43,7 @@ void pending_orders::settle(const placement::map_order& known, instant now) {
       waiting_.push_back(std::move(one));
       continue;
     }
-    if (!one.reply.begun) one.reply.problem = errc::not_leader;
+    if (!one.reply.begun) one.reply.problem = errc::unknown_outcome;
     caf::anon_send(one.from, std::move(one.reply));
   }
 }

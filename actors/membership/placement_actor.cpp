@@ -149,7 +149,11 @@ void placement_shell::tell_planner(const admin_message& what) {
 void placement_shell::on_order(const control_order_said& m) {
   auto read = codec::decode_admin(m.bytes);
   if (!read) return;
-  if (auto* const map = std::get_if<map_order>(&*read)) return take(*map);
+  // After shard 0 has moved, its new leader has no view until it has noticed that and every node has reported. It
+  // announces itself by publishing the unchanged map. Neither side waits for its next tick.
+  const auto* const map = std::get_if<map_order>(&*read);
+  if (map != nullptr ? *map == known_ : !lead_ && o_.table->leads_here({0})) ticks_.next(self_, now(), duration{0});
+  if (map != nullptr) return take(*map);
   if (const auto* const group = std::get_if<group_order>(&*read)) return carry_out(*group);
   const bool of_operator = std::holds_alternative<node_order>(*read) || std::holds_alternative<move_order>(*read) ||
                            std::holds_alternative<pin_order>(*read) || std::holds_alternative<finalize_order>(*read);

@@ -118,7 +118,7 @@ struct operator_request {
   caf::actor from;
 };
 struct operator_answer {
-  errc problem = errc::ok;          ///< not_leader: nobody leads shard 0, or does not answer
+  errc problem = errc::ok; ///< not_leader: shard 0's leader gave no view; unknown_outcome: it confirmed no order
   placement::request_plan plan;
   bool begun = false;
 };

@@ -72,6 +72,7 @@ void placement_shell::look(placement_view_requests::receiver then) {
 void placement_shell::looked(const groups_reply& m) {
   const auto then = looking_.take(m.number);
   if (!then) return;
+  planner_epoch_ = m.groups.epoch;
   auto seen = view_here();
   seen.shards = as_of(m.groups, now()).shards;
   then(true, std::move(seen));
@@ -91,7 +92,8 @@ void placement_shell::on_groups_reply(const get_cluster& m) {
 void placement_shell::on_request(const operator_request& m) {
   look([this, m](bool whole, cluster_view seen) {
     operator_answer out;
-    if (!whole) {
+    // An outdated map would give a wrong plan, and could confirm an order that was never carried out.
+    if (!whole || known_.map.epoch < planner_epoch_) {
       out.problem = errc::not_leader;
       return self_->send(m.from, std::move(out));
     }

@@ -187,6 +187,7 @@ private:
   std::optional<placement_leading> lead_;
   std::optional<placement_writing> writing_;
   placement_view_requests looking_;
+  std::uint64_t planner_epoch_ = 0; ///< of the planner's map, as of the last view that it sent
   pending_orders orders_;
   std::deque<cluster_event> events_;
   placement::step_lines step_lines_;

@@ -239,6 +239,7 @@ def refuses(c):
     want('rebalance', burrow(c[0], 'rebalance', '--dry-run'), 0, 'to move')
     plan = json.loads(burrow(c[0], 'rebalance', '--dry-run', '--output', 'json').stdout)
     checks.check('rebalance as JSON', plan['allowed'] and plan['replicas'] == [], repr(plan)[:300])
+    c.wait(c[0].leaders_at_rest, 60, 'the leaders to come to rest')
     shard = c[0].ask('/admin/v1/shards')['shards'][7]
     want('transfer to who leads', burrow(c[0], 'shard', 'transfer-leader', '7', '--to', shard['leader']), 5, 'already')
     want('move to a node that has it', burrow(c[0], 'shard', 'move', '7', '--from', 'n1', '--to', 'n2'), 5, 'already')

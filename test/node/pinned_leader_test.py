@@ -10,7 +10,7 @@ import sys
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
 from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import BINARY, Checks, Client  # noqa: E402
+from burrow_node import BINARY, Checks  # noqa: E402
 
 checks = Checks()
 PATIENCE = 90
@@ -34,21 +34,16 @@ def shards(c, field):
     return [s.get(field) for s in c.wait(known, PATIENCE, 'a leader of every shard')]
 
 
-def plan(m, **request):
-    response = Client(m.admin).call('POST', '/admin/v1/cluster', {**request, 'dry_run': True})
-    return response.json() if response.status == 200 else {}
-
-
 def await_rest(c):
     """Returns the leaders once the planner wants to move none of them."""
     c.wait(lambda: all(m.ready() for m in c.members), PATIENCE, 'all nodes to be ready')
-    c.wait(lambda: shards(c, 'leader') and plan(c[1], action='rebalance').get('leaders') == [], PATIENCE,
+    c.wait(lambda: shards(c, 'leader') and c[1].leaders_at_rest(), PATIENCE,
            'the leaders to come to rest')
     return shards(c, 'leader')
 
 
 def transfer(c, asked, shard, to):
-    c.wait(lambda: plan(asked, action='transfer', shard=shard, to=to).get('allowed'), PATIENCE, f'{to} to catch up')
+    c.wait(lambda: asked.plan(action='transfer', shard=shard, to=to).get('allowed'), PATIENCE, f'{to} to catch up')
     done = burrow(asked, 'shard', 'transfer-leader', str(shard), '--to', to)
     check_equal(f'{asked.name} transfers shard {shard} to {to}', done.returncode, 0)
     c.wait(lambda: shards(c, 'leader')[shard] == to, PATIENCE, f'{to} to lead shard {shard}')

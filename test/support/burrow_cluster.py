@@ -63,6 +63,15 @@ class Member:
         except (OSError, http.client.HTTPException, json.JSONDecodeError):
             return None
 
+    def plan(self, **request):
+        """The plan for a change of the cluster, without carrying it out; empty if there is no answer."""
+        response = Client(self.admin).call('POST', '/admin/v1/cluster', {**request, 'dry_run': True})
+        return response.json() if response.status == 200 else {}
+
+    def leaders_at_rest(self):
+        """Whether the planner wants to move no leader."""
+        return self.plan(action='rebalance').get('leaders') == []
+
     def ready(self):
         try:
             return self.client(timeout=2).call('GET', '/healthz/ready').status == 200

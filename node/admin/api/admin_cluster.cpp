@@ -144,9 +144,12 @@ http_response submit_change(const admin_context& admin, const admin_request& req
   self->send(admin.facts.placement, ask);
   self->receive([&](operator_answer& m) { out = std::move(m); }, caf::after(answer_time) >> [] {});
   if (!out) return actors_timed_out(request);
-  if (out->problem != errc::ok)
+  if (out->problem == errc::unknown_outcome)
     return admin_error(request, problem_type::no_leader,
-                       "The metadata shard (shard 0) has no leader, or its leader did not respond. Retry later.");
+                       "The leader of the metadata shard (shard 0) did not confirm the change in time. It may still "
+                       "take effect; check burrow members and burrow shards before you retry.");
+  if (out->problem != errc::ok)
+    return admin_error(request, problem_type::no_leader, "The metadata shard (shard 0) has no leader. Retry later.");
   auto plan = plan_json(*out, nodes);
   if (ask.dry_run || out->begun || ask.what == operator_request::kind::rebalance) return json_response(200, plan);
   return admin_error(request, problem_type::refused, out->plan.refusal, {{"plan", std::move(plan)}});

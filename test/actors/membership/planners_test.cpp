@@ -25,6 +25,8 @@ struct reporting {
   std::vector<std::pair<node_id, std::uint64_t>> asked; ///< for the groups of the cluster, and the question's number
   std::vector<placement::node_order> ordered;
   placement::map_order known;
+  std::vector<operator_answer> answers;
+  int status_requests = 0;
 
   caf::actor start(placement::node_state state = placement::node_state::storage) {
     table->replica_says({0}, {});
@@ -37,9 +39,11 @@ struct reporting {
     o.known.map.shards[0].voters.push_back({{2}, {2}});
     o.known.map.shards[0].leaders.push_back({2});
     o.known.map.next_replica = {3};
+    o.known.nodes.push_back({{1}, "n1", "b", "10.0.0.1:7700", "", "", "1"});
+    o.known.nodes.push_back({{2}, "n2", "c", "10.0.0.2:7700", "", "", "1"});
     known = o.known;
-    o.supervisor = w.probe([](const get_status&) {}, [](const get_replicas&) {}, [](const host_shard&) {},
-                           [](const know_version&) {});
+    o.supervisor = w.probe([this](const get_status&) { ++status_requests; }, [](const get_replicas&) {},
+                           [](const host_shard&) {}, [](const know_version&) {});
     o.transport = network.join({9}, {});
     o.table = table;
     o.clock = [this] { return w.now(); };
@@ -60,6 +64,20 @@ struct reporting {
     auto made = spawn_placement_actor(w.system(), std::move(o));
     w.run(10ms); // it has gone by its map
     return made;
+  }
+
+  /// An operator undoes this node's drain, and the planner sends a view of its map with that epoch.
+  void undo_drain(const caf::actor& actor, std::uint64_t epoch) {
+    operator_request undo;
+    undo.what = operator_request::kind::undo;
+    undo.node = {9};
+    undo.from = w.probe([this](const operator_answer& m) { answers.push_back(m); });
+    caf::anon_send(actor, undo);
+    w.run(10ms);
+    REQUIRE_FALSE(asked.empty());
+    const placement::groups_reply view{asked.back().second, {known.cluster, epoch, {}, {}}};
+    caf::anon_send(actor, control_order_said{{2}, 1, codec::encode_admin(view)});
+    w.run(10ms);
   }
 };
 
@@ -134,40 +152,55 @@ TEST_CASE("an operator's order is repeated until the map shows it, and only then
   reporting r;
   const auto actor = r.start(placement::node_state::draining);
   const ended_at_last end{r, actor};
-  std::vector<operator_answer> answers;
-  operator_request undo;
-  undo.what = operator_request::kind::undo;
-  undo.node = {9};
-  undo.from = r.w.probe([&](const operator_answer& m) { answers.push_back(m); });
-  caf::anon_send(actor, undo);
-  r.w.run(10ms);
-  REQUIRE_FALSE(r.asked.empty());
-  const placement::groups_reply view{r.asked.back().second, {r.known.cluster, 1, {}, {}}};
-  caf::anon_send(actor, control_order_said{{2}, 1, codec::encode_admin(view)});
-  r.w.run(10ms);
+  r.undo_drain(actor, r.known.map.epoch);
   REQUIRE_FALSE(r.ordered.empty());
   r.ordered.clear(); // lost
   r.w.run(500ms);
   CHECK_FALSE(r.ordered.empty());
-  CHECK(answers.empty());
+  CHECK(r.answers.empty());
 
   SUBCASE("the leader of shard 0 carries it out") {
     ++r.known.map.epoch;
-    r.known.nodes = {{{1}, "n1", "b", "10.0.0.1:7700", "", "", "1"},
-                     {{2}, "n2", "c", "10.0.0.2:7700", "", "", "1"},
-                     {{9}, "n9", "a", "10.0.0.9:7700", "", "", "1"}};
+    r.known.nodes[0].state = placement::node_state::storage;
     caf::anon_send(actor, control_order_said{{2}, 1, codec::encode_admin(r.known)});
     r.w.run(10ms);
-    REQUIRE(answers.size() == 1);
-    CHECK(answers[0].begun);
+    REQUIRE(r.answers.size() == 1);
+    CHECK(r.answers[0].begun);
   }
   SUBCASE("it never arrives") {
     r.w.run(4s);
-    REQUIRE(answers.size() == 1);
-    CHECK_FALSE(answers[0].begun);
-    CHECK(answers[0].problem == errc::not_leader);
+    REQUIRE(r.answers.size() == 1);
+    CHECK_FALSE(r.answers[0].begun);
+    CHECK(r.answers[0].problem == errc::unknown_outcome);
   }
   r.ordered.clear();
   r.w.run(5s);
   CHECK(r.ordered.empty());
+}
+
+TEST_CASE("a node that has missed a map confirms no order") {
+  reporting r;
+  const auto actor = r.start();
+  const ended_at_last end{r, actor};
+  r.undo_drain(actor, r.known.map.epoch + 1);
+  REQUIRE(r.answers.size() == 1);
+  CHECK_FALSE(r.answers[0].begun);
+  CHECK(r.answers[0].problem == errc::not_leader);
+}
+
+TEST_CASE("nodes do not wait for their next tick after shard 0 has moved") {
+  reporting r;
+  const auto actor = r.start();
+  const ended_at_last end{r, actor};
+  const auto before = r.status_requests;
+  SUBCASE("the new leader publishes the map") {
+    caf::anon_send(actor, control_order_said{{2}, 1, codec::encode_admin(r.known)});
+  }
+  SUBCASE("this node is the new leader, and is asked for a view") {
+    r.table->replica_says({0}, {9});
+    caf::anon_send(actor,
+                   control_order_said{{2}, 1, codec::encode_admin(placement::groups_request{r.known.cluster, 1})});
+  }
+  r.w.run(10ms);
+  CHECK(r.status_requests == before + 1);
 }
