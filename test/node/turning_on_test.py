@@ -72,7 +72,7 @@ def prepared(c):
     put = c[0].client().call('PUT', '/v1.0/late/jobs/1', b'x').status
     checks.check('nobody is asked yet', put == 201, put)
     checks.check('without tenants the doctor speaks of none', warnings_of(c[0], 'tenants') == [])
-    made = burrow(c[0], 'tenant', 'create', 'load')
+    made = burrow(c[0], 'tenant', 'create', 'load', '--requests', '100000')  # the load can exceed the default
     key = burrow(c[1], 'key', 'import', 'load', '--id', ID, '--role', 'owner', given=SECRET + '\n')
     checks.check('tenant and key are made meanwhile', made.returncode == 0 and key.returncode == 0,
                  made.stderr + key.stderr)
