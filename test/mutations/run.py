@@ -79,9 +79,9 @@ def tests_of(program):
     return run([program, '--no-colors=1', '-ltc'], TEST_SECONDS).stdout
 
 
-def has_test(tests, name):
+def count_tests(tests, name):
     """`name` may end with *."""
-    return re.search('^' + re.escape(name).replace(r'\*', '.*') + '$', tests, re.M) is not None
+    return len(re.findall('^' + re.escape(name).replace(r'\*', '.*') + '$', tests, re.M))
 
 
 def check(builder, m):
@@ -122,8 +122,8 @@ def main():
     for m in wanted:
         try:
             patched_text(m)
-            if not has_test(tests[m.suite], m.test):
-                raise Failed(f'{m.suite} has no test "{m.test}"')
+            if (count := count_tests(tests[m.suite], m.test)) != 1:
+                raise Failed(f'{m.suite} has {count} tests "{m.test}", not one')
         except Failed as why:
             print(f'FAIL {m.name}: {why}', flush=True)
             wrong += 1

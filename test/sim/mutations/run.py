@@ -78,8 +78,10 @@ def sim_fails(program, arguments, limit_s=LIMIT_S):
 
 
 def unit_fails(program, name, pattern='*'):
-    """The name of a test that failed, of those of raft or of whole replicas, or None."""
+    """The name of a test that failed, or None. Without a pattern it runs those of raft or of whole replicas."""
     sources = '*replica/group_test*' if is_of_replicas(name) else '*cluster/raft/*,*raft_script_test*'
+    if pattern != '*':
+        sources = '*'
     command = [program, '--no-colors=1', f'-sf={sources}', f'-tc={pattern}']
     done = subprocess.run(command, capture_output=True, text=True, timeout=LIMIT_S)
     found = re.search(r'^TEST CASE:\s+(.*)$', done.stdout, re.M)
@@ -96,8 +98,13 @@ def read_caught():
     return caught
 
 
-def applies(name, _, caught):
+def applies(name, builder, caught):
     patched_sources(name)
+    kind, _, test = caught.get(name, '').partition(' ')
+    if kind == 'unit':
+        command = [os.path.join(builder.dir, 'test', 'burrow_unit'), '--count', f'-tc={test}']
+        if 'filters: 0\n' in subprocess.run(command, capture_output=True, text=True, timeout=LIMIT_S).stdout:
+            return name, False, f'no test "{test}"'
     return name, name in caught, caught.get(name, 'not in caught.txt: run.py --search')
 
 
