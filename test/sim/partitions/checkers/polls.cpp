@@ -1,6 +1,15 @@
 #include "test/sim/partitions/checkers/polls.hpp"
 
 namespace burrow::partition_sim {
+namespace {
+
+/// If the reply to such a take is lost, a resend cannot return its messages, and the dispatcher tries until it gives
+/// up.
+bool is_immediate_delete(const operation& what) {
+  return what.wait == 0ms && std::get<queue::take>(what.what).action == queue::take_action::remove;
+}
+
+} // namespace
 
 void polls::started(const std::shared_ptr<const client_request>& request) {
   if (std::holds_alternative<queue::take>(request->what.what)) open_.push_back(request);
@@ -27,6 +36,7 @@ void polls::tick() {
   if (prompt_from_ == no_instant || prompt_from_ > second_ago) return;
   for (const auto& take : open_) {
     if (take->started > second_ago || take->what.client->gone) continue;
+    if (take->started < prompt_from_ && is_immediate_delete(take->what)) continue;
     if (const auto* const overlooked = takeable_before(take->what.queue, second_ago))
       world_.fail("polls", "a take has waited for a second beside " + world_.name_of(overlooked->message.body.hash));
   }
