@@ -143,8 +143,11 @@ foreach(corner ${corners})
       COMMAND test/conformance/${dialect}/run --matrix ${corner})
   endforeach()
   burrow_test(zaqar:${corner} PART ${conformance_part} COST 20 COMMAND test/conformance/zaqar/run --matrix ${corner})
-  burrow_test(chaos:${corner} PART ${chaos_part} COST 100 ALONE
-    COMMAND python3 test/chaos/run.py --short --seconds 2 --seed 1 --matrix ${corner})
+  # scenarios/all runs every scenario in the plain corner.
+  if(NOT corner STREQUAL "plain")
+    burrow_test(chaos:${corner} PART ${chaos_part} COST 100 ALONE
+      COMMAND python3 test/chaos/run.py --short --seconds 2 --seed 1 --matrix ${corner})
+  endif()
 endforeach()
 
 # The parts that --full adds.

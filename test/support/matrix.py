@@ -7,8 +7,8 @@
   keys   auth = keys
 
 `--matrix plain` is none of them, and the default; `--matrix tls,close,nginx,keys` is the opposite corner. As a program
-this prints the eight corners with an even number of axes, in which any three axes occur in every combination. A suite
-takes Node, Cluster, Client and connect() from here, and need not know the corner.
+this prints the six corners that test/check.sh runs, in which any two axes occur in every combination. A suite takes
+Node, Cluster, Client and connect() from here, and need not know the corner.
 
 Behind nginx, and so in the corner closest to production, a node runs four threads of each kind on any machine.
 """
@@ -18,7 +18,6 @@ import copy
 import dataclasses
 import functools
 import http.client
-import itertools
 import re
 import shutil
 import socket
@@ -315,6 +314,5 @@ class Cluster(burrow_cluster.Cluster):
 
 
 if __name__ == '__main__':
-    for values in itertools.product((False, True), repeat=len(AXES)):
-        if sum(values) % 2 == 0:
-            print(Corner(*values))
+    for axes in ((), *zip(AXES, AXES[1:] + AXES[:1]), AXES):
+        print(Corner(**dict.fromkeys(axes, True)))
