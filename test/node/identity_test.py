@@ -17,25 +17,16 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
 from burrow_cluster import Cluster  # noqa: E402
 from burrow_node import BINARY, TIMING, Checks, Client, Node, latency  # noqa: E402
+from cli_run import cli as burrow  # noqa: E402
 
 checks = Checks()
 JSON = {'Content-Type': 'application/json'}
 secrets = []  # every one that was shown or sent: none may be found anywhere afterwards
 
 
-def burrow(member, *words, given='', key=None):
-    """The command as whoever may read the node's directory, or with a key on a file."""
-    env = {k: v for k, v in os.environ.items() if not k.startswith('BURROW_')}
-    env.update({'HOME': os.path.dirname(member.data), 'BURROW_DATA': member.data})
-    if key:
-        env['BURROW_KEY_FILE'] = key
-    return subprocess.run([BINARY, *words, '--endpoint', f'http://127.0.0.1:{member.admin}'], input=given, env=env,
-                          capture_output=True, text=True, timeout=60)
-
-
-def made(member, *words, **more):
+def made(member, *words):
     """What `key create` and its like say, as JSON."""
-    done = burrow(member, 'key', *words, '--output', 'json', **more)
+    done = burrow(member, 'key', *words, '--output', 'json')
     if done.returncode not in (0, 8):
         raise RuntimeError(f'key {words}: {done.returncode} {done.stderr}')
     out = json.loads(done.stdout)
@@ -327,7 +318,7 @@ def turned_on():
         key = made(node, 'create', 'shop')
         given = 'a-secret-of-a-deployment-of-thirty-two-or-more'
         secrets.append(given)
-        imported = burrow(node, 'key', 'import', 'shop', '--id', 'deployment0000000001', given=given + '\n')
+        imported = burrow(node, 'key', 'import', 'shop', '--id', 'deployment0000000001', stdin=given + '\n')
         checks.check('a secret of one\'s own comes from standard input', imported.returncode == 0, imported.stderr)
         early = client.call('GET', '/v1.0/shop/q', headers=bearer(key))
         checks.check('clients that send keys already go on', early.status == 200)

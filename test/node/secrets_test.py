@@ -16,16 +16,10 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
 import signed_request  # noqa: E402
 from burrow_node import BINARY, Checks, Client, Node  # noqa: E402
+from cli_run import cli as burrow  # noqa: E402
 
 checks = Checks()
 KEYS = ['--auth', 'keys', '--shards', '4', '--sqs', '127.0.0.1:0']
-
-
-def burrow(node, *words, given=''):
-    env = {k: v for k, v in os.environ.items() if not k.startswith('BURROW_')}
-    env.update({'HOME': os.path.dirname(node.data), 'BURROW_DATA': node.data})
-    return subprocess.run([BINARY, *words, '--endpoint', f'http://127.0.0.1:{node.admin}'], input=given, env=env,
-                          capture_output=True, text=True, timeout=60)
 
 
 def offline(*words):
@@ -218,7 +212,7 @@ def of_no_use(node):
                                (('create', 'shop', '--queue', '~stats'), '', 'reserved'),
                                (('create', 'shop', '--expires', '0s'), '', '--expires'),
                                (('import', 'shop', '--id', 'deployment0000000002'), two, 'more than one line')):
-        done = burrow(node, 'key', *words, given=given)
+        done = burrow(node, 'key', *words, stdin=given)
         checks.check(f'key {" ".join(words)} is refused', done.returncode != 0 and says in done.stderr, done)
     boss = made(node, '--role', 'operator')
     done = Client(node.admin).call('POST', '/admin/v1/keys', '{"action": "create", "tenant": "shop", "role": "owner", '
@@ -272,7 +266,7 @@ def told_nowhere(place):
         burrow(node, 'tenant', 'create', 'shop')
         keys = [made(node, 'shop'), made(node, '--role', 'operator')]
         given = 'a-secret-of-a-deployment-of-thirty-two-or-more'
-        burrow(node, 'key', 'import', 'shop', '--id', 'deployment0000000001', given=given + '\n')
+        burrow(node, 'key', 'import', 'shop', '--id', 'deployment0000000001', stdin=given + '\n')
         keys.append({'id': 'deployment0000000001', 'secret': given, 'token': f'brw_deployment0000000001_{given}'})
         answers, exposed = b'', []
         for key in keys:

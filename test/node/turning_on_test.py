@@ -5,14 +5,14 @@ import json
 import os
 import re
 import signal
-import subprocess
 import sys
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
 import signed_request  # noqa: E402
 from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import BINARY, Checks, Client  # noqa: E402
+from burrow_node import Checks, Client  # noqa: E402
+from cli_run import cli as burrow  # noqa: E402
 from cluster_load import Writers  # noqa: E402
 
 checks = Checks()
@@ -30,13 +30,6 @@ class KeyedWorkers(Writers):
 
     def request(self, name):
         return 'POST', f'{self.path}?limit=1&hide=1&on_empty=200&detail=id', None, KEY
-
-
-def burrow(member, *words, given=''):
-    env = {k: v for k, v in os.environ.items() if not k.startswith('BURROW_')}
-    env.update({'HOME': os.path.dirname(member.data), 'BURROW_DATA': member.data})
-    return subprocess.run([BINARY, *words, '--endpoint', f'http://127.0.0.1:{member.admin}'], input=given, env=env,
-                          capture_output=True, text=True, timeout=60)
 
 
 def warnings_of(member, check):
@@ -73,7 +66,7 @@ def prepared(c):
     checks.check('nobody is asked yet', put == 201, put)
     checks.check('without tenants the doctor speaks of none', warnings_of(c[0], 'tenants') == [])
     made = burrow(c[0], 'tenant', 'create', 'load', '--requests', '100000')  # the load can exceed the default
-    key = burrow(c[1], 'key', 'import', 'load', '--id', ID, '--role', 'owner', given=SECRET + '\n')
+    key = burrow(c[1], 'key', 'import', 'load', '--id', ID, '--role', 'owner', stdin=SECRET + '\n')
     checks.check('tenant and key are made meanwhile', made.returncode == 0 and key.returncode == 0,
                  made.stderr + key.stderr)
     for m in c.members:
