@@ -4,10 +4,8 @@ namespace burrow::partition_sim {
 namespace {
 
 /// If the reply to such a take is lost, a resend cannot return its messages, and the dispatcher tries until it gives
-/// up.
-bool is_immediate_delete(const operation& what) {
-  return what.wait == 0ms && std::get<queue::take>(what.what).action == queue::take_action::remove;
-}
+/// up. This applies to a long poll too, because it reads each partition without waiting.
+bool is_delete(const operation& what) { return std::get<queue::take>(what.what).action == queue::take_action::remove; }
 
 } // namespace
 
@@ -36,7 +34,7 @@ void polls::tick() {
   if (prompt_from_ == no_instant || prompt_from_ > second_ago) return;
   for (const auto& take : open_) {
     if (take->started > second_ago || take->what.client->gone) continue;
-    if (take->started < prompt_from_ && is_immediate_delete(take->what)) continue;
+    if (take->started < prompt_from_ && is_delete(take->what)) continue;
     if (const auto* const overlooked = takeable_before(take->what.queue, second_ago))
       world_.fail("polls", "a take has waited for a second beside " + world_.name_of(overlooked->message.body.hash));
   }
