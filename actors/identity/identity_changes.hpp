@@ -58,7 +58,7 @@ class identity_changes {
   /// When change() returns: once the other nodes have it, or at once.
   enum class answers : std::uint8_t { once_spread, once_changed };
   /// Edits the page that has this name or id, as shard 0 holds it; `edit` may be called several times. Returns the
-  /// names of nodes that do not have it a second later. Errors: those of `edit`; too_large (the page is full);
+  /// names of the nodes that did not confirm it in time. Errors: those of `edit`; too_large (the page is full);
   /// not_leader, and others of shard 0: nothing was changed, but for unknown_outcome.
   [[nodiscard]] result<std::vector<std::string>> change(std::string_view name_or_id,
                                                         const std::function<result<void>(identity::page&)>& edit,
