@@ -110,7 +110,7 @@ burrow_test(sim_mutations_apply PART suites COMMAND python3 test/sim/mutations/r
 
 # Every test/node/NAME_test.py is a quick suite unless it is listed here.
 set(timing_suites fairness rates weights)
-set(other_suites horizon keystone package prometheus sqs_move upgrade zone_leaders)
+set(other_suites horizon keystone package prometheus sqs_move unsaved_map upgrade zone_leaders)
 file(GLOB node_suites CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/node node/*_test.py)
 list(TRANSFORM node_suites REPLACE "_test\\.py$" "")
 list(REMOVE_ITEM node_suites ${timing_suites} ${other_suites})
@@ -181,6 +181,7 @@ endforeach()
 burrow_test(partitions PART scenarios COST 150 HEAVY COMMAND python3 test/node/partitions_test.py --full)
 burrow_test(account_limits_all_shards PART scenarios COST 90
   COMMAND python3 test/node/account_limits_test.py --all-shards)
+burrow_test(unsaved_map PART scenarios COST 15 COMMAND python3 test/node/unsaved_map_test.py)
 burrow_test(prometheus PART scenarios COST 240 COMMAND python3 test/node/prometheus_test.py)
 burrow_test(zone_leaders PART scenarios COST 150 COMMAND python3 test/node/zone_leaders_test.py)
 burrow_test(cluster_backup PART scenarios COST 200 COMMAND python3 test/node/cluster_backup_test.py --full)

@@ -124,6 +124,8 @@ void placement_shell::on_status(const node_status& m) {
     return tell_planner(mine);
   }
   if (!lead_) begin_leading();
+  // Saving the map has failed. Other nodes get it again in response to their reports, but this one sends none.
+  if (lead_->read && known_.map.epoch < lead_->map.epoch) take({o_.cluster, lead_->map, lead_->nodes});
   lead_->reports.take(std::move(mine.shards), now());
   lead_->reports.take_damaged(mine.damaged, now());
   answer_asking();

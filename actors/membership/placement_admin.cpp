@@ -93,7 +93,7 @@ void placement_shell::on_request(const operator_request& m) {
   look([this, m](bool whole, cluster_view seen) {
     operator_answer out;
     // An outdated map would give a wrong plan, and could confirm an order that was never carried out.
-    if (!whole || known_.map.epoch < planner_epoch_) {
+    if (!whole || known_.map.epoch < std::max(planner_epoch_, seen.map.epoch)) {
       out.problem = errc::not_leader;
       return self_->send(m.from, std::move(out));
     }

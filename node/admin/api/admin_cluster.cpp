@@ -145,11 +145,13 @@ http_response submit_change(const admin_context& admin, const admin_request& req
   self->receive([&](operator_answer& m) { out = std::move(m); }, caf::after(answer_time) >> [] {});
   if (!out) return actors_timed_out(request);
   if (out->problem == errc::unknown_outcome)
-    return admin_error(request, problem_type::no_leader,
-                       "The leader of the metadata shard (shard 0) did not confirm the change in time. It may still "
-                       "take effect; check burrow members and burrow shards before you retry.");
+    return admin_error(request, problem_type::commit_unknown,
+                       "The leader of the metadata shard (shard 0) did not confirm the change in time. Use burrow "
+                       "members and burrow shards to see the current state.");
   if (out->problem != errc::ok)
-    return admin_error(request, problem_type::no_leader, "The metadata shard (shard 0) has no leader. Retry later.");
+    return admin_error(request, problem_type::no_leader,
+                       "The metadata shard (shard 0) has no leader, its leader did not respond, or this node's shard "
+                       "map is outdated. Retry later or on another node.");
   auto plan = plan_json(*out, nodes);
   if (ask.dry_run || out->begun || ask.what == operator_request::kind::rebalance) return json_response(200, plan);
   return admin_error(request, problem_type::refused, out->plan.refusal, {{"plan", std::move(plan)}});

@@ -126,7 +126,7 @@ const admin_route admin_route_table[] = {
      .body = "Order",
      .success = {200, "Plan", "The plan; with dry_run, nothing was changed"},
      .problems = {malformed, node_not_found, no_cluster, refused, unsupported_media_type, not_written, no_leader,
-                  overloaded}},
+                  overloaded, commit_unknown}},
 
     {.method = post, .path = "/admin/v1/leave", .handler = serve_leave, .id = "leave",
      .need = right::operate,
