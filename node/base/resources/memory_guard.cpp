@@ -1,6 +1,7 @@
 #include "node/base/resources/memory_guard.hpp"
 
 #include "actors/common/thread_name.hpp"
+#include "cluster/base/limits.hpp"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -13,7 +14,13 @@
 namespace burrow {
 namespace {
 
-constexpr std::chrono::milliseconds memory_measured_every{5}, memory_released_every{50}, memory_wait_max{100};
+constexpr std::chrono::milliseconds memory_measured_every{5}, memory_released_every{50};
+constexpr std::chrono::milliseconds wait_when_full{100}, wait_when_critical{1000};
+
+/// Admitted work does not shrink with the limit: in a flood of 1 MiB bodies on three nodes it adds up to 85 MiB.
+std::uint64_t reserve_bytes(std::uint64_t limit_bytes) {
+  return std::max(limit_bytes / 100 * 35, std::min<std::uint64_t>(128 * limits::mib, limit_bytes / 2));
+}
 
 } // namespace
 
@@ -28,8 +35,9 @@ std::uint64_t anonymous_memory_bytes() {
 }
 
 memory_guard::memory_guard(std::uint64_t limit_bytes, std::function<std::uint64_t()> measure)
-    : short_bytes_(limit_bytes / 100 * 65)
-    , full_bytes_(limit_bytes / 100 * 70)
+    : short_bytes_(limit_bytes - reserve_bytes(limit_bytes))
+    , full_bytes_(short_bytes_ + limit_bytes / 20)
+    , critical_bytes_(short_bytes_ + limit_bytes / 10)
     , measure_(std::move(measure)) {}
 
 std::uint64_t memory_guard::used_bytes(clock::time_point now) {
@@ -47,9 +55,15 @@ std::uint64_t memory_guard::used_bytes(clock::time_point now) {
 
 bool memory_guard::check_short(clock::time_point now) { return used_bytes(now) > short_bytes_; }
 
+memory_guard::clock::duration memory_guard::read_delay(clock::time_point now) {
+  const auto used = used_bytes(now);
+  if (used > critical_bytes_) return wait_when_critical;
+  return used > full_bytes_ ? wait_when_full : clock::duration::zero();
+}
+
 void memory_guard::wait_for_room() {
-  const auto until = clock::now() + memory_wait_max;
-  for (auto now = clock::now(); now < until && used_bytes(now) > full_bytes_; now = clock::now())
+  const auto begin = clock::now();
+  for (auto now = begin; now - begin < read_delay(now); now = clock::now())
     std::this_thread::sleep_for(memory_measured_every);
 }
 

@@ -20,17 +20,20 @@ class memory_guard {
 
   explicit memory_guard(std::uint64_t limit_bytes, std::function<std::uint64_t()> measure = anonymous_memory_bytes);
 
-  /// Memory is short above 65 % of the limit. The rest is for work that was already admitted, and for the kernel's
-  /// socket buffers.
+  /// Memory is short above 65 % of the limit, or from 50 % if that would leave less than 128 MiB. The rest is for work
+  /// that was already admitted, and for the kernel's socket buffers.
   [[nodiscard]] bool check_short(clock::time_point now = clock::now());
-  /// Blocks above 70 % of the limit, but at most 100 ms: only takes can drain the backlog that may be the cause.
+  /// How long a large read may wait: 100 ms once another 5 % of the limit is used, and 1 s after 10 %. It cannot wait
+  /// indefinitely, because only takes can drain the backlog that may be the cause.
+  [[nodiscard]] clock::duration read_delay(clock::time_point now);
+  /// Blocks for that long, or until enough memory is free.
   void wait_for_room();
 
  private:
   /// Measures at most once per 5 ms, and never waits for another thread's measurement.
   [[nodiscard]] std::uint64_t used_bytes(clock::time_point now);
 
-  const std::uint64_t short_bytes_, full_bytes_;
+  const std::uint64_t short_bytes_, full_bytes_, critical_bytes_;
   const std::function<std::uint64_t()> measure_;
   std::atomic<std::uint64_t> used_bytes_{0};
   std::mutex mutex_; ///< guards what follows

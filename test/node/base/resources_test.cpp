@@ -128,16 +128,24 @@ TEST_CASE("a cluster before version 5 runs no more gateways than a shard remembe
   CHECK(http_threads_before_version_5(16, 64) == 1);
 }
 
-TEST_CASE("memory is short above 65 % of the limit") {
-  std::uint64_t used = 0;
-  memory_guard guard(1000, [&used] { return used; });
-  auto now = memory_guard::clock::now();
-  const auto is_short_at = [&](std::uint64_t bytes) {
-    used = bytes;
-    return guard.check_short(now += std::chrono::seconds(1));
-  };
-  CHECK_FALSE(is_short_at(640));
-  CHECK(is_short_at(660));
-  CHECK_FALSE(is_short_at(640));
+TEST_CASE("memory is short above 65 % of the limit, or earlier if the limit is small") {
+  using namespace std::chrono_literals;
+  for (const auto& row : std::map<std::uint64_t, std::uint64_t>{{256, 128}, {300, 172}, {1000, 650}}) {
+    const auto limit = row.first, threshold = row.second;
+    CAPTURE(limit);
+    std::uint64_t used = 0;
+    memory_guard guard(limit * limits::mib, [&used] { return used * limits::mib; });
+    auto now = memory_guard::clock::now();
+    const auto after_using = [&](std::uint64_t mib) {
+      used = mib;
+      return now += 1s;
+    };
+    CHECK_FALSE(guard.check_short(after_using(threshold - 1)));
+    CHECK(guard.check_short(after_using(threshold + 1)));
+    CHECK(guard.read_delay(now) == 0ms);
+    CHECK(guard.read_delay(after_using(threshold + limit * 7 / 100)) == 100ms);
+    CHECK(guard.read_delay(after_using(threshold + limit * 12 / 100)) == 1s);
+    CHECK_FALSE(guard.check_short(after_using(threshold - 1)));
+  }
   CHECK(anonymous_memory_bytes() > 0);
 }
