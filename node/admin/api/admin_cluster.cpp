@@ -143,8 +143,8 @@ http_response submit_change(const admin_context& admin, const admin_request& req
   ask.from = caf::actor_cast<caf::actor>(self);
   self->send(admin.facts.placement, ask);
   self->receive([&](operator_answer& m) { out = std::move(m); }, caf::after(answer_time) >> [] {});
-  if (!out) return actors_timed_out(request);
-  if (out->problem == errc::unknown_outcome)
+  if (!out && (ask.dry_run || ask.what == operator_request::kind::rebalance)) return actors_timed_out(request);
+  if (!out || out->problem == errc::unknown_outcome)
     return admin_error(request, problem_type::commit_unknown,
                        "The leader of the metadata shard (shard 0) did not confirm the change in time. Use burrow "
                        "members and burrow shards to see the current state.");
