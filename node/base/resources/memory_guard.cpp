@@ -15,7 +15,7 @@ namespace burrow {
 namespace {
 
 constexpr std::chrono::milliseconds memory_measured_every{5}, memory_released_every{50};
-constexpr std::chrono::milliseconds wait_when_full{100}, wait_when_critical{1000};
+constexpr std::chrono::milliseconds wait_when_full{100}, wait_when_critical{1000}, burst_duration_max{3000};
 
 /// Admitted work does not shrink with the limit: in a flood of 1 MiB bodies on three nodes it adds up to 85 MiB.
 std::uint64_t reserve_bytes(std::uint64_t limit_bytes) {
@@ -44,6 +44,7 @@ std::uint64_t memory_guard::used_bytes(clock::time_point now) {
   const std::unique_lock lock(mutex_, std::try_to_lock);
   if (!lock.owns_lock() || now - measured_at_ < memory_measured_every) return used_bytes_;
   measured_at_ = now;
+  if (used_bytes_ <= critical_bytes_) critical_since_ = now;
   used_bytes_ = measure_();
   if (used_bytes_ > short_bytes_ && now - released_at_ >= memory_released_every) {
     released_at_ = now;
@@ -57,7 +58,7 @@ bool memory_guard::check_short(clock::time_point now) { return used_bytes(now) >
 
 memory_guard::clock::duration memory_guard::read_delay(clock::time_point now) {
   const auto used = used_bytes(now);
-  if (used > critical_bytes_) return wait_when_critical;
+  if (used > critical_bytes_ && now - critical_since_.load() < burst_duration_max) return wait_when_critical;
   return used > full_bytes_ ? wait_when_full : clock::duration::zero();
 }
 

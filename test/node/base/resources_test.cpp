@@ -145,6 +145,8 @@ TEST_CASE("memory is short above 65 % of the limit, or earlier if the limit is s
     CHECK(guard.read_delay(now) == 0ms);
     CHECK(guard.read_delay(after_using(threshold + limit * 7 / 100)) == 100ms);
     CHECK(guard.read_delay(after_using(threshold + limit * 12 / 100)) == 1s);
+    CHECK(guard.read_delay(now += 2s) == 1s);
+    CHECK(guard.read_delay(now += 2s) == 100ms);
     CHECK_FALSE(guard.check_short(after_using(threshold - 1)));
   }
   CHECK(anonymous_memory_bytes() > 0);
