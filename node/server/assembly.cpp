@@ -8,6 +8,7 @@
 #include "actors/supervision/node_supervisor.hpp"
 #include "actors/transport/control/caf_config.hpp"
 #include "node/admin/api/admin_api.hpp"
+#include "node/admin/common/shard_questions.hpp"
 #include "node/admin/identity/keystone_service.hpp"
 #include "node/base/files/apply_guard.hpp"
 #include "node/base/files/data_directory.hpp"
@@ -166,16 +167,13 @@ void running_node::tell_ready(const node_status& now) {
 }
 
 result<void> running_node::wait_until_ready() {
-  caf::scoped_actor self(*system_);
   const bool checking = data_.loss->pending();
   if (checking)
     spdlog::warn("verifying shards against their hashes because data loss was accepted; this may take a while");
   const auto most = std::chrono::seconds(checking ? ready_time_checking : ready_time);
   const auto until = steady::now() + most;
   while (steady::now() < until) {
-    std::optional<node_status> known;
-    self->send(supervisor_, get_status{caf::actor_cast<caf::actor>(self)});
-    self->receive([&](node_status& status) { known = std::move(status); }, caf::after(5s) >> [] {});
+    const auto known = ask_status(*system_, supervisor_);
     if (known && known->settled) return checking ? note_checked(*known) : result<void>{};
     std::this_thread::sleep_for(checking ? 20ms : 1ms);
   }
@@ -284,7 +282,7 @@ result<void> running_node::start_gateway(std::vector<seal_key> keys, std::shared
   if (auto started = webhooks_->start(supervisor_, ports, registry_); !started) return started;
   // Whoever waits for the node to be ready finds the key there.
   if (auto written = write_operator_key(with_.values.data, facts_.admin, operator_); !written) return written;
-  gateway_->set_not_ready({});
+  if (!cluster_) gateway_->set_not_ready({}); // a single node has already waited for its shards
   return {};
 }
 
@@ -338,6 +336,8 @@ result<void> running_node::start(std::unique_ptr<startup_server> startup) {
                                                    rates_,
                                                    keystone_ ? keystone_->authenticator() : nullptr});
   if (auto serving = start_gateway(std::move(*keys), budgets); !serving) return serving;
+  // A member has waited only for shard 0, and its next regular status can be a second away.
+  if (const auto now = cluster_ ? ask_status(*system_, supervisor_) : std::nullopt) tell_ready(*now);
   facts_.new_cluster = data_.fresh && !(cluster_ && cluster_->joined());
   facts_.seconds = std::chrono::duration<double>(steady::now() - started_).count();
   return {};

@@ -1,0 +1,52 @@
+#!/usr/bin/env python3
+"""A node that starts while some of its shards cannot elect a leader must not report readiness, however briefly.
+
+usage: readiness_test.py     prints `N passed, N failed`"""
+import http.client
+import os
+import sys
+import time
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
+from burrow_cluster import Cluster  # noqa: E402
+from burrow_node import Checks  # noqa: E402
+
+PATIENCE = 90
+
+
+def probe_until_leaderless(member):
+    """Probes without a pause until the node reports shards without a leader. Returns the statuses seen."""
+    client, statuses, deadline = member.client(), set(), time.monotonic() + PATIENCE
+    while time.monotonic() < deadline:
+        try:
+            response = client.call('GET', '/healthz/ready')
+        except (OSError, http.client.HTTPException):
+            time.sleep(0.005)
+            continue
+        statuses.add(response.status)
+        if b'no known leader' in response.body:
+            return statuses
+    raise RuntimeError(f'{member.name} did not report shards without a leader: {statuses}\n{member.log_tail()}')
+
+
+def main():
+    checks = Checks()
+    # n1 and n2 hold every shard. n3 and n4 hold half of them each.
+    with Cluster(4, ['--shards', '8'], zones='abcc') as c:
+        c.form()
+        c.wait(lambda: c.settled() and c[0].plan(action='rebalance').get('replicas') == [], PATIENCE, 'the cluster')
+        metadata_voters = c[0].ask('/admin/v1/shards')['shards'][0]['voters']
+        restarted, spare = c[0], next(m for m in c.members if m.name not in metadata_voters)
+        for member in restarted, c[1], spare:
+            member.kill()
+        restarted.start()  # shard 0 gets a majority, so the start completes, but the shards of `spare` do not
+        statuses = probe_until_leaderless(restarted)
+        checks.check('a node with leaderless shards is not ready after its start', statuses == {503}, statuses)
+        spare.start()
+        checks.check('it is ready once they have a majority', c.wait(restarted.ready, PATIENCE, 'readiness'))
+    return checks.finish()
+
+
+if __name__ == '__main__':
+    sys.exit(main())
