@@ -49,7 +49,7 @@ def threads(options):
 def cluster(options):
     with Cluster(3, ['--resources-cores', str(options.cores)]) as nodes:
         nodes.form()
-        nodes.wait(lambda: nodes.settled() and all(m.ready() for m in nodes.members), 120, 'three voters')
+        nodes.wait(nodes.settled, 120, 'three voters')
         print_shares(nodes.members, options.seconds)
 
 

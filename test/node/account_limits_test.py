@@ -75,7 +75,7 @@ def main():
     checks = Checks()
     with Cluster(6, ARGUMENTS) as cluster:
         cluster.form()
-        cluster.wait(lambda: cluster.settled() and all(m.ready() for m in cluster.members), 180, 'six nodes')
+        cluster.wait(cluster.settled, 180, 'six nodes')
         stored_bytes(checks, Account(cluster, 'bytes'), 'six nodes')
         queues(checks, Account(cluster, 'queues'), 'six nodes')
         parallel(checks, cluster)

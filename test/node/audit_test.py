@@ -131,7 +131,7 @@ def main():
         port, = free_ports(1)
         c[2].arguments += ['--sqs', f'127.0.0.1:{port}']
         c.form()
-        c.wait(lambda: all(m.ready() for m in c.members) and c.settled(), 120, 'the cluster to form')
+        c.wait(c.settled, 120, 'the cluster to form')
         owner = keys(c)
         native(c, owner)
         subscriptions(c, owner)

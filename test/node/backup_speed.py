@@ -32,7 +32,7 @@ def main():
     checks, mebibytes = Checks(), int(sys.argv[1]) if len(sys.argv) > 1 else 1024
     with Cluster(3) as c:
         c.form()
-        c.wait(lambda: all(m.ready() for m in c.members) and c.settled(), 120, 'the cluster')
+        c.wait(c.settled, 120, 'the cluster')
         for n in range(16):
             fill(c[n % 3], f'account{n}/jobs', mebibytes * 8, size=8192)
         writers = Writers([m.http for m in c.members], threads=3, pause=0.005)

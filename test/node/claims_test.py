@@ -130,7 +130,7 @@ def main():
     matrix.choose('tls,close')
     with matrix.Cluster() as cluster:
         cluster.form()
-        cluster.wait(lambda: all(m.ready() for m in cluster.members) and cluster.settled(), 90, 'three voters')
+        cluster.wait(cluster.settled, 90, 'three voters')
         for member in cluster.members:  # the same names, so that two of the nodes forward
             claims_hold(lambda name, *more, m=member: check(f'at {m.name}: {name}', *more), member.front)
             matrix.Client(member.front).call('DELETE', '/v1.0/a')

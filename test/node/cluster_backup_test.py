@@ -27,7 +27,7 @@ DEAD_QUEUES = [f'dead{n}' for n in range(4)]
 
 def start(cluster):
     cluster.form()
-    cluster.wait(lambda: all(m.ready() for m in cluster.members) and cluster.settled(), 90, 'the cluster')
+    cluster.wait(cluster.settled, 90, 'the cluster')
 
 
 def fails(what, done, code, text):
@@ -63,7 +63,7 @@ def lose_and_restore(size):
 
         follow_manual(checks, new, new[0], '--data /var/lib', 'the backup is restored', target=target)
         new.grow()
-        new.wait(lambda: all(m.ready() for m in new.members) and new.settled(min(size, 3)), 180, 'the new cluster')
+        new.wait(lambda: new.settled(min(size, 3)), 180, 'the new cluster')
         checks.check(f'{size} restored nodes have the same messages in order', contents(new[-1], 'shop', 'orders') == orders)
         checks.check('and every acknowledged write', acknowledged <= set(names_stored(new[-1].endpoint)))
         new.wait(lambda: len(names_stored(new[0].endpoint, 'moving', 'jobs')) >= 1600, 60, 'the redrives to finish')
@@ -117,7 +117,7 @@ def restore_with_keys():
         checks.check('a restore disables the keys, and names the secret that they need',
                      restored['keys_off'] == 1 and len(restored['sealing_keys']) == 1, restored)
         new.grow()
-        new.wait(lambda: all(m.ready() for m in new.members) and new.settled(), 180, 'the new cluster')
+        new.wait(new.settled, 180, 'the new cluster')
         checks.check('no node accepts a restored key', statuses(owner) == {(401, 403)}, statuses(owner))
         as_operator(new[2], 'key', 'enable', '--restored')
         new.wait(lambda: statuses(owner) == {(200, 200)}, 60, 'every node to accept the enabled key')

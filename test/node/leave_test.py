@@ -24,7 +24,7 @@ def main():
     # With the metadata shard there are two shards, so one of the three nodes in zone a holds none.
     with Cluster(5, ['--shards', '1'], zones='abcaa') as c:
         c.form()
-        c.wait(lambda: all(m.ready() and len(names(m)) == 5 for m in c.members) and c.settled(), 90, 'five members')
+        c.wait(lambda: c.settled() and all(len(names(m)) == 5 for m in c.members), 90, 'five members')
 
         def empty_member():
             return next((m for m in c.members if (m.ask('/admin/v1/status') or {}).get('shards', {}).get('count') == 0), None)

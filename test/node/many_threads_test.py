@@ -49,7 +49,7 @@ def main():
     checks = Checks()
     with Cluster(3, ['--shards', '1', '--http-threads', str(THREADS)]) as cluster:
         cluster.form()
-        cluster.wait(lambda: cluster.settled() and all(m.ready() for m in cluster.members), 90, 'three voters')
+        cluster.wait(cluster.settled, 90, 'three voters')
         cluster.wait(lambda: is_upgraded(cluster[0]), 60, 'the shards to run the latest machine version')
         name = cluster.wait(lambda: leader_name(cluster[0]), 60, 'a leader')
         leader = next(m for m in cluster.members if m.name == name)

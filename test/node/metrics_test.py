@@ -89,7 +89,7 @@ def cluster():
             return sum(metric(m, name, **labels) for m in c.members if m.alive())
 
         c.form()
-        c.wait(lambda: all(m.ready() for m in c.members) and c.settled(), 120, 'the cluster to form')
+        c.wait(c.settled, 120, 'the cluster to form')
         for i in range(24):
             wait(lambda: c[i % 3].client().call('PUT', f'/v1.0/a{i % 4}/q{i}/1', b'x').status < 300, 'an insert')
         becomes('a sum over three nodes counts each message once',

@@ -268,7 +268,7 @@ def lost_home():
 
     with Cluster(4, ['--shards', '16', '--shards-per-account', '16']) as c:
         c.form()
-        c.wait(lambda: all(m.ready() for m in c.members) and c.settled(), 120, 'four nodes')
+        c.wait(c.settled, 120, 'four nodes')
         queue = next(f'q{n}' for n in range(200) if voters(f'?account=lost&queue=q{n}') != voters(''))
         path, home = 'lost/' + queue, voters(f'?account=lost&queue={queue}')
         configure(c[0], path, 'partitions=16', 'max_body=999')
@@ -309,7 +309,7 @@ def main():
     if '--full' in sys.argv:
         with Cluster(3, ['--shards', '16']) as c:
             c.form()
-            c.wait(lambda: all(m.ready() for m in c.members) and c.settled(), 120, 'three nodes')
+            c.wait(c.settled, 120, 'three nodes')
             configure(c[0], 'shop/orders', 'partitions=6')
             exercise(c.members, c.directory)
             backups_during_growth(c)

@@ -119,7 +119,7 @@ def through_a_follower(checks):
         for member in cluster.members:
             member.environment = SLOW
         cluster.form()
-        cluster.wait(lambda: all(m.ready() for m in cluster.members) and cluster.settled(), 90, 'three voters')
+        cluster.wait(cluster.settled, 90, 'three voters')
         zone = cluster[0].client().call('GET', QUEUE + '/~stats').json()['leader_zone']
         leader = next(m for m in cluster.members if m.zone == zone)
         entry = next(m for m in cluster.members if m is not leader)

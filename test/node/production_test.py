@@ -53,8 +53,7 @@ class Site:
         return {'BURROW_DATA': first.data, 'BURROW_ENDPOINT': f'http://{first.host}:{first.admin}'}
 
     def await_healthy(self):
-        self.cluster.wait(lambda: self.cluster.settled() and all(m.ready() for m in self.zones.members), PATIENCE,
-                          'three ready nodes')
+        self.cluster.wait(self.cluster.settled, PATIENCE, 'three ready nodes')
 
     @contextlib.contextmanager
     def serving(self, port, *command):

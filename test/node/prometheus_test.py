@@ -107,7 +107,7 @@ def lost_zones(c, prometheus):
 def main():
     with Cluster(3, ['--shards', '8']) as c:
         c.form()
-        c.wait(lambda: all(m.ready() for m in c.members) and c.settled(), PATIENCE, 'the cluster to form')
+        c.wait(c.settled, PATIENCE, 'the cluster to form')
         with Prometheus(c.directory, [m.admin for m in c.members], shortened_rules()) as prometheus:
             await_health(c, prometheus)
             endpoints, stopping = [m.endpoint for m in c.members], threading.Event()

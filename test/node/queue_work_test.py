@@ -144,7 +144,7 @@ def main():
             case(checks, node)
     with Cluster(arguments=[*SQS, '--shards', '2']) as cluster:
         cluster.form()
-        cluster.wait(lambda: all(m.ready() for m in cluster.members) and cluster.settled(), 60, 'three voters')
+        cluster.wait(cluster.settled, 60, 'three voters')
         deleted_queue(checks, cluster)
         recreated_queue(checks, cluster)
     return checks.finish()

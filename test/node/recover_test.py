@@ -93,7 +93,6 @@ def main():
         first = c.wait(c.voters, 60, 'the shards of the new cluster')
         checks.check('a new cluster begins with three voters a shard', set(first) == {3}, repr(first)[:200])
         c.wait(lambda: c.settled(3), 90, 'three voters a shard')
-        c.wait(lambda: all(m.ready() for m in c.members if m.alive()), 60, 'all nodes to be ready')
         fill(c[0])
         c.wait(lambda: level(c[0]), 60, 'all voters to have everything')
         third, fourth = c[2], c[3]

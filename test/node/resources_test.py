@@ -122,7 +122,7 @@ def three_nodes():
         for member, (prefix, environment) in zip(cluster.members, limits):
             member.prefix, member.environment = prefix, environment
         cluster.form()
-        cluster.wait(lambda: cluster.settled() and all(m.ready() for m in cluster.members), 120, 'three voters')
+        cluster.wait(cluster.settled, 120, 'three voters')
         flood('three nodes', cluster.members)
 
 

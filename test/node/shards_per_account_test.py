@@ -123,7 +123,7 @@ def three_nodes():
         founders = ['--join', ','.join(m.address for m in members), '--bootstrap-expect', '3', *ALL_SHARDS]
         for member in members:
             member.start(*founders)
-        c.wait(lambda: all(m.ready() for m in members) and c.settled(), 120, 'three nodes')
+        c.wait(c.settled, 120, 'three nodes')
         cli(c[0], 'tenant', 'create', 'shop')
         fill(members)
         check_operator_views(members, 'three nodes')
@@ -145,7 +145,7 @@ def three_nodes():
 def six_nodes():
     with Cluster(6, ALL_SHARDS) as c:
         c.form()
-        c.wait(lambda: all(m.ready() for m in c.members) and c.settled(), 180, 'six nodes')
+        c.wait(c.settled, 180, 'six nodes')
         c.wait(lambda: max(metric(m, 'burrow_shards_led') for m in c.members) <= 11, 180, 'even leaders')
         fill(c.members)
         led = messages_led(c.members)
@@ -162,7 +162,7 @@ def too_few_shards():
 
     with Cluster(4, ['--shards', '2']) as c:
         c.form()
-        c.wait(lambda: all(m.ready() for m in c.members) and c.settled(), 120, 'four nodes')
+        c.wait(c.settled, 120, 'four nodes')
         checks.check('an account has at most all shards', shards_per_account(c[0]) == 2)
         checks.check('doctor warns of too few shards per node', warns(c[0]))
         c[3].may_end = True

@@ -115,7 +115,6 @@ def form(checks, members, scratch, what, use):
             m.start()
         try:
             cluster.wait(cluster.settled, 60, 'three voters in every shard')
-            cluster.wait(lambda: all(m.ready() for m in members), 30, 'all to be ready')
             status = members[0].ask('/admin/v1/status')
             checks.check(f'{what} form one cluster over three zones', '1 zone' in status['can_lose'], repr(status['can_lose']))
             pasted(checks, use, scratch, '- a tenant and a key are made, and let a message in', BURROW_DATA=members[0].data,

@@ -206,7 +206,7 @@ def restore_single_node(node, receiver):
 def restore_cluster_and_tenant(receiver):
     with Cluster(3, ARGUMENTS) as old, Cluster(1, ARGUMENTS) as new:
         old.form()
-        old.wait(lambda: all(m.ready() for m in old.members) and old.settled(), 90, 'the cluster')
+        old.wait(old.settled, 90, 'the cluster')
         call(old[0], 'PUT', 'mall/orders/~settings', {'default_ttl': 3600})
         subscribe_both_kinds(old[0], receiver, '/cluster')
         backups = old.directory + '/backups'

@@ -21,7 +21,7 @@ def change(member, **request):
 def main():
     with Cluster(3, ('--shards', '2')) as c:
         c.form()
-        c.wait(lambda: c.settled() and all(m.ready() and m.leaders_at_rest() for m in c.members), PATIENCE,
+        c.wait(lambda: c.settled() and all(m.leaders_at_rest() for m in c.members), PATIENCE,
                'the leaders to come to rest')
         name = c[0].ask('/admin/v1/shards')['shards'][0]['leader']
         leader, follower, drained = sorted(c.members, key=lambda m: m.name != name)

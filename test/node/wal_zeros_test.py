@@ -106,12 +106,12 @@ def single_node(checks):
 def cluster_member(checks):
     with Cluster(3, ONE_SHARD) as cluster:
         cluster.form()
-        cluster.wait(lambda: cluster.settled() and cluster[2].ready(), 90, 'three voters')
+        cluster.wait(cluster.settled, 90, 'three voters')
         fill(cluster[2])
         cluster[2].kill()
         overwrite(cluster[2].data, 5 * BLOCK, b'\0')
         cluster[2].start()
-        cluster.wait(lambda: cluster[2].ready() and cluster.settled(), 90, 'the member to return')
+        cluster.wait(cluster.settled, 90, 'the member to return')
         checks.check('a member sets its store aside', glob.glob(os.path.join(cluster[2].data, 'lost', '*', 'rocks')))
         checks.check('and serves every message', read_all(cluster[2]) == [200] * COUNT)
 

@@ -257,7 +257,7 @@ def busy_member(cluster):
 def three_nodes(ending):
     with Receiver() as receiver, Cluster(3, [*ALLOW_RECEIVER, '--shards', '2']) as cluster:
         cluster.form()
-        cluster.wait(lambda: all(m.ready() for m in cluster.members) and cluster.settled(), 120, 'the cluster')
+        cluster.wait(cluster.settled, 120, 'the cluster')
         wait(lambda: cluster[0].client().call('DELETE', '/v1.0/shop/none/~subscriptions/' + '0' * 26).status == 404, 'version 5')
         checks.check('another node\'s listener is refused', 'listener' in refusal_of(cluster[0], f'http://127.0.0.1:{cluster[1].http}/'))
         released = threading.Event()

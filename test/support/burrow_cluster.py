@@ -149,6 +149,10 @@ class Cluster:
         return None
 
     def settled(self, voters=3):
+        """Whether every node that should be running is ready, and every shard has this many voters. A node can be
+        a voter while it still responds to clients with 503."""
+        if not all(m.ready() for m in self.members if m.process is not None and not m.may_end):
+            return False
         counts = self.voters()
         return bool(counts) and all(c == voters for c in counts)
 

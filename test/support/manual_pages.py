@@ -36,6 +36,7 @@ class Shipped(Member):
         self.command, self.environment = command, environment or {}
 
     def start(self, *_):
+        self.may_end = False
         with open(self.log_path, 'ab') as log:
             self.process = subprocess.Popen(self.command, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                                             env={**os.environ, **self.environment})

@@ -146,7 +146,7 @@ def an_election(c):
 def run(checks):
     with Cluster(arguments=['--sqs', '127.0.0.1:0']) as c:
         c.form()
-        c.wait(lambda: all(m.ready() for m in c.members) and c.settled(), 60, 'three voters a shard')
+        c.wait(c.settled, 60, 'three voters a shard')
         for name, function in {'a queue is the same through each of three nodes': through_each,
                                'a queue that ends has ended on all': ends_everywhere,
                                'large attributes, policies and tags are forwarded': large_through_each,

@@ -75,4 +75,4 @@ def keeps_order(c):
         eq(list(dict.fromkeys(numbers)), list(range(EACH)), f'first deliveries of {group}')
     eq(Sqs(ports[0]).counts(url), (0, 0, 0), 'nothing is left, and nothing was stored twice')
     leader.start()
-    c.wait(lambda: all(m.ready() for m in c.members) and c.settled(), 60, 'three voters a shard again')
+    c.wait(c.settled, 60, 'three voters a shard again')

@@ -43,7 +43,7 @@ def a_claim_survives_its_leader_before_and_after_a_renewal(cluster):
         eq(shown(z, claim), (777, hrefs))
     z.call(204, 'PATCH', claim, {'ttl': 888})
     killed.start()
-    cluster.wait(lambda: killed.ready() and cluster.settled(), 60, 'the killed node to return')
+    cluster.wait(cluster.settled, 60, 'the killed node to return')
     _, z = kill_leader(cluster, z)
     for _ in z.ports:
         eq(shown(z, claim), (888, hrefs))
