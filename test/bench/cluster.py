@@ -190,7 +190,7 @@ def grow(scale):
         cluster.wait(lambda: writers.count() > 200, 30, 'load')
         begin = time.monotonic()
         cluster.grow(1)
-        cluster.wait(cluster.settled, 300, 'three voters in every shard')
+        cluster.wait(cluster.has_voters, 300, 'three voters in every shard')
         seconds = time.monotonic() - begin
         for m in cluster.members:
             cluster.wait(m.ready, 60, f'{m.name} to be ready')

@@ -267,7 +267,7 @@ def leaves(c):
     checks.check('nothing is lost', not lost, repr(lost[:5]))
     names = [m['node'] for m in c[0].ask('/admin/v1/members')['members']]
     checks.check('it is no member any more', names == ['n1', 'n2', 'n3'], repr(names))
-    checks.check('every shard has three voters', set(c.voters() or ()) == {3})
+    checks.check('every shard has three voters', c.has_voters(3))
     done = burrow(c[0], 'doctor', '--output', 'json')
     checks.check('and the doctor does not miss it', not worse(done), repr(worse(done)))
     run = subprocess.run([BINARY, 'serve', '--node', 'n4', '--zone', 'a', '--data', c[3].data, '--http', '127.0.0.1:0',

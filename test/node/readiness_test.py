@@ -16,13 +16,13 @@ PATIENCE = 90
 
 
 def probe_until_leaderless(member):
-    """Probes without a pause until the node reports shards without a leader. Returns the statuses seen."""
+    """Probes every few milliseconds until the node reports shards without a leader. Returns the statuses seen."""
     client, statuses, deadline = member.client(), set(), time.monotonic() + PATIENCE
     while time.monotonic() < deadline:
+        time.sleep(0.002)
         try:
             response = client.call('GET', '/healthz/ready')
         except (OSError, http.client.HTTPException):
-            time.sleep(0.005)
             continue
         statuses.add(response.status)
         if b'no known leader' in response.body:
@@ -36,7 +36,7 @@ def main():
     with Cluster(4, ['--shards', '8'], zones='abcc') as c:
         c.form()
         c.wait(lambda: c.settled() and c[0].plan(action='rebalance').get('replicas') == [], PATIENCE, 'the cluster')
-        metadata_voters = c[0].ask('/admin/v1/shards')['shards'][0]['voters']
+        metadata_voters = c.wait(lambda: c[0].ask('/admin/v1/shards'), PATIENCE, 'the shard list')['shards'][0]['voters']
         restarted, spare = c[0], next(m for m in c.members if m.name not in metadata_voters)
         for member in restarted, c[1], spare:
             member.kill()

@@ -148,13 +148,13 @@ class Cluster:
                 return [len(s['voters']) for s in shards['shards']]
         return None
 
+    def has_voters(self, voters=3):
+        return set(self.voters() or ()) == {voters}
+
     def settled(self, voters=3):
-        """Whether every node that should be running is ready, and every shard has this many voters. A node can be
-        a voter while it still responds to clients with 503."""
-        if not all(m.ready() for m in self.members if m.process is not None and not m.may_end):
-            return False
-        counts = self.voters()
-        return bool(counts) and all(c == voters for c in counts)
+        """Whether every shard has this many voters, and every node that should be running is ready. Readiness is
+        checked last, because a node that is ready without replicas can lose readiness when it gets some."""
+        return self.has_voters(voters) and all(m.ready() for m in self.members if m.process and not m.may_end)
 
     def __enter__(self):
         return self
