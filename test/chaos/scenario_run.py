@@ -41,6 +41,11 @@ class Run:
     def leader(self, queue='work'):
         return self.world.wait(lambda: self.world.leader_of(self.account, queue), 30, f'a leader of {queue}')
 
+    def steady_leader(self):
+        """A new cluster spreads its leaders for several seconds. A fault that must affect the leader waits for that."""
+        self.world.wait(self.world.members[0].leaders_at_rest, 60, 'the leaders to stop moving')
+        return self.leader()
+
     def follower(self):
         return self.rng.choice(self.world.others(self.leader()))
 

@@ -16,7 +16,7 @@ DISK, LOW, STOP = 640 * MIB, 192 * MIB, 32 * MIB
     '0', '--disk-stop', str(STOP)])
 def disk_low(run):
     """Below the reserve at the leader: inserts are refused, claims and acknowledgements go on, and it ends by itself."""
-    with faults.disk_filled(run.world, run.leader(), LOW * 2 // 3):
+    with faults.disk_filled(run.world, run.steady_leader(), LOW * 2 // 3):
         time.sleep(3)
         claimed = run.load.workers.claimed
         run.last(4)
@@ -29,7 +29,7 @@ def disk_low(run):
     '--disk-low-per-cent', '0', '--disk-stop', str(STOP)])
 def disk_full(run):
     """Not a byte left at the leader, all at once: it may end, the others go on without it."""
-    leader = run.leader()
+    leader = run.steady_leader()
     leader.may_end = True
     with faults.disk_filled(run.world, leader, 0):
         run.wait_for_writes(8)

@@ -54,18 +54,20 @@ class Member:
     def client(self, timeout=20):
         return Client(self.http, timeout, self.host, self.context, self.token)
 
+    def admin_client(self, timeout=60):
+        return Client(self.admin, timeout, self.host, self.admin_context, self.operator or operator_token(self.data))
+
     def ask(self, path, timeout=5):
         """JSON of the admin listener; None if there is no answer."""
         try:
-            token = self.operator or operator_token(self.data)
-            answer = Client(self.admin, timeout, self.host, self.admin_context, token).call('GET', path)
+            answer = self.admin_client(timeout).call('GET', path)
             return answer.json() if answer.status == 200 else None
         except (OSError, http.client.HTTPException, json.JSONDecodeError):
             return None
 
     def plan(self, **request):
         """The plan for a change of the cluster, without carrying it out; empty if there is no answer."""
-        response = Client(self.admin).call('POST', '/admin/v1/cluster', {**request, 'dry_run': True})
+        response = self.admin_client().call('POST', '/admin/v1/cluster', {**request, 'dry_run': True})
         return response.json() if response.status == 200 else {}
 
     def leaders_at_rest(self):
