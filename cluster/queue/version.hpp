@@ -30,10 +30,20 @@ inline constexpr std::uint16_t version_named_claims = 5, version_list_filters = 
 inline constexpr std::uint16_t version_subscriptions = 5;
 /// A queue can have several partitions (partitions/README.md).
 inline constexpr std::uint16_t version_partitions = 5;
+/// The default ttl of a message with a long delay starts when the delay ends.
+inline constexpr std::uint16_t version_ttl_after_delay = 6;
+/// After a retryable refusal, the later entries of the same producer are refused too.
+inline constexpr std::uint16_t version_producer_order = 6;
+/// The metadata of copies counts towards the stored bytes of an account.
+inline constexpr std::uint16_t version_counts_copies = 6;
+/// The size limits of a partitioned queue apply to the whole queue instead of to equal shares.
+inline constexpr std::uint16_t version_whole_queue_limits = 6;
+/// A shard records how many messages each queue has discarded, and why.
+inline constexpr std::uint16_t version_discards = 6;
 /// The version of 0.1.0. Shards switch up to this one as soon as all nodes support it. A later one waits until the
 /// upgrade is finalized, so that the nodes can go back to the previous release.
 inline constexpr std::uint16_t version_automatic = 4;
 /// The highest that this binary can apply. The shard's record says which one is in force.
-inline constexpr std::uint16_t version_supported = 5;
+inline constexpr std::uint16_t version_supported = 6;
 
 } // namespace burrow::queue

@@ -12,15 +12,26 @@
 namespace burrow {
 namespace {
 
-// Revise both with each release that raises queue::version_supported.
-static_assert(queue::version_supported == 5);
-constexpr const char* previous_release = "0.1.0";
-constexpr const char* waiting_for_upgrade[] = {
-    "backups of a cluster",
-    "claims and queue metadata in the Zaqar API",
-    "SQS message attributes, policies and tags above the limits of 0.1.0",
-    "SQS retention, dead letters and DeleteQueue as on Amazon SQS",
-    "fixes to message groups, delayed messages, and retries after a leader change",
+// Extend both with each release that raises queue::version_supported.
+static_assert(queue::version_supported == 6);
+
+/// The oldest release that can open a data directory of this version.
+const char* oldest_release_for(std::uint16_t version) {
+  return version <= queue::version_automatic ? "0.1.0" : "0.2.0";
+}
+
+struct versioned_feature {
+  std::uint16_t version;
+  const char* description;
+};
+constexpr versioned_feature versioned_features[] = {
+    {5, "backups of a cluster"},
+    {5, "claims and queue metadata in the Zaqar API"},
+    {5, "SQS message attributes, policies and tags above the limits of 0.1.0"},
+    {5, "SQS retention, dead letters and DeleteQueue as on Amazon SQS"},
+    {5, "fixes to message groups, delayed messages, and retries after a leader change"},
+    {6, "fixes to long delays, producer sequences, quotas, and the limits of partitioned queues"},
+    {6, "counts of discarded messages that survive a restart"},
 };
 
 template <class T>
@@ -107,14 +118,15 @@ nlohmann::ordered_json upgrade_json(const upgrade_state& state) {
       {"supported", state.supported},
       {"finalized", finalized},
       {"complete", state.is_complete()},
-      {"can_go_back_to", finalized ? nlohmann::ordered_json() : nlohmann::ordered_json(previous_release)},
+      {"can_go_back_to",
+       finalized ? nlohmann::ordered_json() : nlohmann::ordered_json(oldest_release_for(state.version))},
       {"obstacle", obstacle.empty() ? nlohmann::ordered_json() : nlohmann::ordered_json(obstacle)},
       {"automatic_in_s", json_or_null(state.automatic_in_s())},
       {"waiting", nlohmann::ordered_json::array()},
       {"shards_behind", state.shards_behind().size()},
       {"nodes", nlohmann::ordered_json::array()}};
-  if (!finalized)
-    for (const auto* const feature : waiting_for_upgrade) out["waiting"].push_back(feature);
+  for (const auto& feature : versioned_features)
+    if (feature.version > state.version) out["waiting"].push_back(feature.description);
   for (const auto& node : state.nodes) out["nodes"].push_back(upgrade_node_json(node));
   return out;
 }
