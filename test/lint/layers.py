@@ -142,7 +142,8 @@ def main():
             found.append(f'{name}:1: not one of the agreed entries of the root')
     for room in sorted({room_of(p) for p in paths} - {None} - set(ROOMS)):
         found.append(f'cluster/{room}:1: unknown room; say in test/lint/layers.py what it may include')
-    sources = collections.Counter(os.path.dirname(p) for p in paths if p.endswith(('.cpp', '.hpp')))
+    stems = {os.path.splitext(p)[0] for p in paths if p.endswith(('.cpp', '.hpp'))}  # a header and its source are one
+    sources = collections.Counter(os.path.dirname(stem) for stem in stems)
     found += [f'{folder}:1: {count} C++ files, at most {SOURCES_MAX}; create subfolders'
               for folder, count in sorted(sources.items()) if count > SOURCES_MAX]
     for path in paths:

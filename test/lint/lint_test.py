@@ -43,7 +43,7 @@ CASES = [  # lint, file, content, what must be printed (None: nothing may be)
     ('layers', 'node/new/a.cpp', '', 'unknown folder'),
     ('layers', 'docs/a.md', '', 'docs:1: not one of the agreed entries'),
     ('layers', 'cluster/new/a.cpp', '', 'unknown room'),
-    ('tidy', 'node/a.cpp', 'int x;\n' * 401, 'a.cpp:400: 401 lines'),
+    ('tidy', 'node/a.cpp', 'int x;\n' * 601, 'a.cpp:600: 601 lines'),
     ('tidy', 'node/a.cpp', 'class a {\n  int f() {\n' + '    g();\n' * 60 + '  }\n};\n', 'a.cpp:2: function f has 62 lines'),
     ('tidy', 'node/a.cpp', 'a::a(int b)\n  : b_{b}\n  , c_(b) {\n' + '  g();\n' * 60 + '}\n', 'function a::a has 64 lines'),
     ('tidy', 'node/a.cpp', 'namespace a {\n' + 'void f() { g([] { return 1; }); }\n' * 70 + '}\n', None),

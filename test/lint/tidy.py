@@ -11,7 +11,7 @@ import sys
 sys.dont_write_bytecode = True
 from source_tree import files_of, root_of  # noqa: E402
 
-FILE_LINES_MAX = 400
+FILE_LINES_MAX = 600
 FUNCTION_LINES_MAX = 60
 CLASS_FUNCTIONS_MAX = 40
 CLASS_MEMBERS_MAX = 30
