@@ -18,10 +18,18 @@ add_library(burrow_test_options INTERFACE)
 # Sources that are compiled together see each other's globals.
 target_compile_options(burrow_test_options INTERFACE $<$<BOOL:${CMAKE_UNITY_BUILD}>:-Wno-shadow> ${BURROW_TEST_OPTIONS})
 
+set(BURROW_TEST_FILTER "" CACHE STRING "Build only the NAME_test.cpp files whose path matches this regular expression")
+
 # burrow_suite(name GLOB pattern... LINK library...)
 function(burrow_suite name)
   cmake_parse_arguments(arg "" "" "GLOB;LINK" ${ARGN})
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${arg_GLOB})
+  if(BURROW_TEST_FILTER)
+    set(skipped ${sources})
+    list(FILTER skipped INCLUDE REGEX "_test\\.cpp$")
+    list(FILTER skipped EXCLUDE REGEX "${BURROW_TEST_FILTER}")
+    list(REMOVE_ITEM sources ${skipped})
+  endif()
   if(NOT sources)
     return()
   endif()
