@@ -193,7 +193,7 @@ result<std::vector<std::string>> files_below(const std::string& directory) {
   std::vector<std::string> out;
   std::error_code wrong;
   for (fs::recursive_directory_iterator at(directory, wrong), end; !wrong && at != end; at.increment(wrong))
-    if (at->is_regular_file(wrong)) out.push_back(fs::relative(at->path(), directory, wrong).string());
+    if (at->is_regular_file(wrong)) out.push_back(at->path().lexically_relative(directory).string());
   if (wrong) return error{errc::io_failed, fmt::format("cannot list {}: {}", directory, wrong.message())};
   std::sort(out.begin(), out.end());
   return out;

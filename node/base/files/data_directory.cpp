@@ -172,15 +172,17 @@ result<int> lock_directory(const std::string& directory) {
   namespace fs = std::filesystem;
   std::error_code failed;
   std::vector<fs::path> made;
-  for (auto at = fs::absolute(directory, failed).lexically_normal(); !failed && !fs::exists(at, failed);
-       at = at.parent_path())
+  // A relative path stays relative: the node's user may be unable to enter the parents of its current directory.
+  for (auto at = fs::path(directory).lexically_normal();
+       !at.empty() && fs::status(at, failed).type() == fs::file_type::not_found; at = at.parent_path())
     made.push_back(at);
   fs::create_directories(directory, failed);
   if (failed)
     return error{errc::config_invalid, fmt::format("data: cannot create {}: {}", directory, failed.message())};
   // A new directory's own name must be on disk, or a power cut takes with it all that was synced inside.
   for (const auto& path : made)
-    if (auto synced = sync_directory(path.parent_path().string()); !synced) return synced.error();
+    if (auto synced = sync_directory(path.has_parent_path() ? path.parent_path().string() : "."); !synced)
+      return synced.error();
   const std::string path = directory + "/LOCK";
   const int file = ::open(path.c_str(), O_CREAT | O_RDWR | O_CLOEXEC, 0644);
   if (file < 0)

@@ -51,6 +51,7 @@ bool lies_in(const std::string& inner, const std::string& outer) {
   std::error_code wrong;
   const auto in = std::filesystem::weakly_canonical(inner, wrong),
              out = std::filesystem::weakly_canonical(outer, wrong);
+  if (out.empty()) return false; // this user cannot reach it by an absolute path, nor anything in it
   return std::mismatch(out.begin(), out.end(), in.begin(), in.end()).first == out.end();
 }
 

@@ -1,0 +1,139 @@
+#!/usr/bin/env python3
+"""deploy/run, the README's first command, with the built program: as root, through sudo and as a plain user.
+
+It needs root. It runs in a mount namespace of its own, so its users, sudo rules and installed files disappear with it.
+"""
+import contextlib
+import os
+import pwd
+import shutil
+import socket
+import subprocess
+import sys
+import tempfile
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
+from burrow_node import BINARY, FIXED_RESOURCES, ROOT, Checks, Client  # noqa: E402
+from ports import free_ports  # noqa: E402
+from waiting import wait  # noqa: E402
+
+USER = 'burrow-test-user'
+AS_ROOT = []
+AS_USER = ['setpriv', f'--reuid={USER}', f'--regid={USER}', '--init-groups', '--']
+WITH_SUDO = [*AS_USER, 'sudo', '--preserve-env']
+checks = Checks()
+
+
+def isolate(scratch):
+    for target in ('/etc', '/usr/local', '/var/log'):
+        upper, work = tempfile.mkdtemp(dir=scratch), tempfile.mkdtemp(dir=scratch)
+        os.chmod(upper, 0o755)
+        subprocess.run(['mount', '-t', 'overlay', '-o', f'lowerdir={target},upperdir={upper},workdir={work}', 'overlay',
+                        target], check=True)
+    subprocess.run(['/usr/sbin/useradd', '--user-group', '--no-create-home', USER], check=True)
+    with open('/etc/sudoers', 'w') as rules:
+        rules.write(f'Defaults !fqdn, !use_pty, !syslog\n{USER} ALL=(ALL) NOPASSWD:SETENV: ALL\n')
+
+
+def private_clone(scratch, owner):
+    """The scripts and the program in a home directory, with the modes that umask 077 gives."""
+    clone = tempfile.mkdtemp(dir=scratch) + '/my clone'
+    shutil.copytree(ROOT + '/deploy', clone + '/deploy')
+    shutil.copy(BINARY, clone + '/burrow')
+    subprocess.run(['chmod', '-R', 'go=', clone], check=True)
+    subprocess.run(['chown', '-R', owner + ':', os.path.dirname(clone)], check=True)
+    return clone
+
+
+class Run:
+    """deploy/run in a clone. Without `built` it would build, which fails, because the clone has no sources."""
+
+    def __init__(self, clone, prefix, *options, umask=0o022, built=True, **variables):
+        self.http, self.admin = free_ports(2)
+        self.log = tempfile.TemporaryFile('w+')
+        environment = {'PATH': os.environ['PATH'], **FIXED_RESOURCES, **variables}
+        if built:
+            environment['BURROW_BINARY'] = 'burrow'
+        self.process = subprocess.Popen(
+            [*prefix, 'deploy/run', '--http', f'127.0.0.1:{self.http}', f'--admin=127.0.0.1:{self.admin}', '--shards=4',
+             *options], cwd=clone, env=environment, umask=umask, stdin=subprocess.DEVNULL, stdout=self.log,
+            stderr=self.log)
+        wait(lambda: self.process.poll() is not None or '\nready in ' in self.output(), 'deploy/run')
+
+    def output(self):
+        return os.pread(self.log.fileno(), 100000, 0).decode()
+
+    def close(self):
+        self.process.terminate()
+        self.process.wait(60)
+
+
+def serves_twice(name, clone, prefix, umask, user):
+    for step in ('first', 'second'):
+        with contextlib.closing(Run(clone, prefix, umask=umask)) as run:
+            if not checks.check(f'{name}: the {step} run serves', run.process.poll() is None, run.output()):
+                return
+            client = Client(run.http)
+            if step == 'first':
+                client.call('PUT', '/v1.0/demo/jobs/first', b'hello')
+            else:
+                taken = client.call('DELETE', '/v1.0/demo/jobs?limit=1&detail=body')
+                checks.check(f'{name}: it has the message of the first', taken.body == b'["hello"]', taken.body)
+    owner = pwd.getpwuid(os.stat(clone + '/burrow-data/SYNCED').st_uid).pw_name
+    checks.check(f'{name}: the node ran as {user}', owner == user, owner)
+    checks.check(f'{name}: the home stays private', os.stat(os.path.dirname(clone)).st_mode & 0o77 == 0)
+
+
+def refuses(name, text, clone, prefix, *options, **variables):
+    with contextlib.closing(Run(clone, prefix, *options, built=False, **variables)) as run:
+        is_early = not os.path.exists(clone + '/build') and 'install:' not in run.output()
+        checks.check(f'{name} is reported before the build',
+                     run.process.poll() == 1 and text in run.output() and is_early, run.output())
+
+
+def check_refusals(scratch, clone):
+    with socket.create_server(('127.0.0.1', free_ports(1)[0])) as occupied:
+        address = f'127.0.0.1:{occupied.getsockname()[1]}'
+        refuses('a port in use', address, clone, AS_ROOT, '--sqs', address)
+        refuses('a port in use from a variable', address, clone, AS_ROOT, BURROW_ZAQAR=address)
+        with open(scratch + '/burrow.conf', 'w') as config:
+            config.write(f'sqs = {address}  # comment\r\n[limits]\r\nmax_body = 2MiB\r\n')
+        refuses('a port in use from a file', address, clone, AS_ROOT, '--config', config.name)
+    refuses('an unknown option', 'unknown option --htpp', clone, AS_ROOT, '--htpp', '127.0.0.1:0')
+    refuses('an address without a port', 'must be HOST:PORT', clone, AS_ROOT, '--sqs', '9324')
+    refuses('an open address without keys', '--insecure-http', clone, AS_ROOT, '--sqs', '0.0.0.0:0')
+    refuses('a private file', 'cannot read', clone, AS_ROOT, '--config', 'deploy/burrow.conf.example')
+    refuses('a directory with other files', 'cannot write', clone, AS_ROOT, '--data', 'deploy')
+    checks.check('that directory keeps its owner', os.stat(clone + '/deploy').st_uid == 0)
+    with contextlib.closing(Run(clone, AS_ROOT)) as run:
+        refuses('a data directory in use', 'another node', clone, AS_ROOT)
+        target = tempfile.mkdtemp(dir=scratch)
+        shutil.chown(target, 'burrow')
+        backup = subprocess.run([BINARY, 'backup', 'create', target + '/1', '--endpoint', f'http://127.0.0.1:{run.admin}'],
+                                capture_output=True, text=True, timeout=60)
+        checks.check('a node below a private home makes a backup', backup.returncode == 0, backup.stderr)
+
+
+def main(scratch):
+    isolate(scratch)
+    of_root, of_user = private_clone(scratch, 'root'), private_clone(scratch, USER)
+    serves_twice('root', of_root, AS_ROOT, 0o077, 'burrow')
+    serves_twice('root after sudo -i', of_root, ['env', 'SUDO_USER=' + USER], 0o022, 'burrow')
+    serves_twice('a user', of_user, AS_USER, 0o277, USER)
+    serves_twice("root in a user's clone", of_user, AS_ROOT, 0o027, 'burrow')
+    refuses("another user's data", 'cannot write', of_user, AS_USER)
+    serves_twice('sudo', of_user, WITH_SUDO, 0o077, USER)
+    check_refusals(scratch, of_root)
+    return checks.finish()
+
+
+if __name__ == '__main__':
+    if len(sys.argv) > 1:
+        sys.exit(main(sys.argv[1]))
+    if subprocess.run(['unshare', '--mount', 'true'], capture_output=True).returncode != 0:
+        checks.skip('deploy/run', 'needs root, to create a mount namespace')
+        print('0 passed, 0 failed')
+        sys.exit(0)
+    with tempfile.TemporaryDirectory(prefix='burrow-test-') as directory:
+        os.chmod(directory, 0o755)
+        sys.exit(subprocess.run(['unshare', '--mount', sys.executable, __file__, directory]).returncode)
