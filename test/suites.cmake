@@ -110,7 +110,7 @@ burrow_test(sim_mutations_apply PART suites COMMAND python3 test/sim/mutations/r
 
 # Every test/node/NAME_test.py is a quick suite unless it is listed here.
 set(timing_suites fairness rates weights)
-set(other_suites horizon keystone package prometheus sqs_move unsaved_map upgrade zone_leaders)
+set(other_suites horizon keystone package prometheus sqs_move unsaved_map upgrade upgrade_0_2 zone_leaders)
 file(GLOB node_suites CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/node node/*_test.py)
 list(TRANSFORM node_suites REPLACE "_test\\.py$" "")
 list(REMOVE_ITEM node_suites ${timing_suites} ${other_suites})
@@ -186,8 +186,10 @@ burrow_test(prometheus PART scenarios COST 240 COMMAND python3 test/node/prometh
 burrow_test(zone_leaders PART scenarios COST 150 COMMAND python3 test/node/zone_leaders_test.py)
 burrow_test(cluster_backup PART scenarios COST 200 COMMAND python3 test/node/cluster_backup_test.py --full)
 burrow_test(backup_speed PART timing COST 150 ALONE COMMAND python3 test/node/backup_speed.py)
-# The first run builds the last release from git.
-burrow_test(upgrade PART scenarios COST 200 TIMEOUT 3000 ALONE COMMAND python3 test/node/upgrade_test.py)
+# The first run builds the earlier releases from git.
+foreach(suite upgrade upgrade_0_2)
+  burrow_test(${suite} PART scenarios COST 200 TIMEOUT 3000 ALONE COMMAND python3 test/node/${suite}_test.py)
+endforeach()
 burrow_test(loop PART crash COST 300 COMMAND python3 test/node/crash_loop.py --rounds 100 --seconds 1200)
 burrow_test(keystone PART clients COST 150 COMMAND test/node/keystone_test.py)
 burrow_test(horizon PART clients COST 150 HEAVY COMMAND test/node/horizon_test.py)

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""The upgrade drill: three nodes of the last release under load are upgraded as the manual says, go back, are upgraded
+"""The upgrade drill: three nodes of 0.1.0 under load are upgraded as the manual says, go back, are upgraded
 again, and finalize. A single node does the same. finalize_test.py has the cases that need no older program.
 
-usage: upgrade_test.py [OLD_PROGRAM]     without it, the last release is built from git"""
+usage: upgrade_test.py [OLD_PROGRAM]     without it, the release is built from git"""
 import os
 import signal
 import subprocess
@@ -12,7 +12,7 @@ import zlib
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
 import burrow_node  # noqa: E402
-import last_release  # noqa: E402
+import releases  # noqa: E402
 from burrow_cluster import Cluster, Member  # noqa: E402
 from burrow_node import BINARY, Checks, Node  # noqa: E402
 from cli_run import cli  # noqa: E402
@@ -23,7 +23,7 @@ import large_values  # noqa: E402
 from sqs_client import Refused, Sqs  # noqa: E402
 
 ACCOUNTS, QUEUES = 160, 4  # an account has four shards of 64: enough for each to be written to
-OLD_VERSION, NEW_VERSION = 4, 5  # of the queue machine, in the last release and now
+OLD_VERSION, NEW_VERSION = 4, 6  # of the queue machine, in 0.1.0 and now
 SQS_QUEUES = [f'sqs{n}' for n in range(12)]  # on all four shards of their account
 SMALL_POLICY, SMALL_TAGS = '{"Id": "' + 'é' * 1000 + '"}', {f'k{n}': 'v' * 255 for n in range(20)}
 checks = Checks()
@@ -197,7 +197,7 @@ def replace(c, member, program):
     c.wait(member.ready, 120, f'{member.name} to be ready with {program}')
     if program == BINARY:
         own = next(m for m in member.ask('/admin/v1/members')['members'] if m['node'] == member.name)
-        checks.check('it reports its new release at once', own['version'] != '0.1.0', own)
+        checks.check('it reports its new release at once', own['version'] not in releases.COMMITS, own)
     succeeds('and the drain is undone', cli(other, 'node', 'drain', member.name, '--undo'))
 
 
@@ -344,7 +344,7 @@ def single_node(old_program):
 
 
 if __name__ == '__main__':
-    old = last_release.program(sys.argv[1:])
+    old = releases.program('0.1.0', sys.argv[1:])
     cluster(old)
     single_node(old)
     sys.exit(checks.finish())

@@ -1,30 +1,32 @@
-"""The program of the last release, for tests that upgrade from it. It is built from git once, under build/."""
+"""The programs of earlier releases, for tests that upgrade from them. Each is built from git once, under build/."""
 import os
 import shutil
 import subprocess
 
 from burrow_node import ROOT
 
-VERSION, COMMIT = '0.1.0', 'ed327ef'
+COMMITS = {'0.1.0': 'ed327ef', '0.2.0': '85918ec6'}
 
 
-def program(arguments):
-    """The first argument that is not a flag, or BURROW_LAST_RELEASE, or a build of the release's commit."""
-    named = next((word for word in arguments if not word.startswith('--')), os.environ.get('BURROW_LAST_RELEASE'))
-    path = os.path.abspath(named) if named else built()
-    version = subprocess.run([path, 'version'], capture_output=True, text=True, check=True, timeout=60).stdout
-    if not version.startswith(f'burrow {VERSION} '):
-        raise RuntimeError(f'{path} is not Burrow {VERSION}: {version}')
+def program(version, arguments):
+    """The first argument that is not a flag, or burrow-VERSION in the directory BURROW_RELEASES, or a new build."""
+    named = next((word for word in arguments if not word.startswith('--')), None)
+    if not named and 'BURROW_RELEASES' in os.environ:
+        named = os.path.join(os.environ['BURROW_RELEASES'], f'burrow-{version}')
+    path = os.path.abspath(named) if named else built(version)
+    printed = subprocess.run([path, 'version'], capture_output=True, text=True, check=True, timeout=60).stdout
+    if not printed.startswith(f'burrow {version} '):
+        raise RuntimeError(f'{path} is not Burrow {version}: {printed}')
     return path
 
 
-def built():
-    path, source = f'{ROOT}/build/burrow-{VERSION}', f'{ROOT}/build/source-{VERSION}'
+def built(version):
+    path, source = f'{ROOT}/build/burrow-{version}', f'{ROOT}/build/source-{version}'
     if os.path.exists(path):
         return path
-    archive = subprocess.run(['git', '-C', ROOT, 'archive', COMMIT], capture_output=True, check=False)
+    archive = subprocess.run(['git', '-C', ROOT, 'archive', COMMITS[version]], capture_output=True, check=False)
     if archive.returncode != 0:
-        raise RuntimeError(f'this clone lacks the commit of {VERSION}; fetch its history, or name the program')
+        raise RuntimeError(f'this clone lacks the commit of {version}; fetch its history, or name the program')
     os.makedirs(source, exist_ok=True)
     subprocess.run(['tar', '-x', '-C', source], input=archive.stdout, check=True)
     subprocess.run([f'{source}/deploy/build', 'first', 'burrow'], check=True)

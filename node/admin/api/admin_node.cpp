@@ -1,6 +1,7 @@
 // Routes about this node alone: the OpenAPI document, settings, branding, the audit log, and leaving the cluster.
 // Also the upgrade, whose work is in tasks/upgrade_task.hpp.
 #include "actors/gateway/access/forwarded.hpp"
+#include "cluster/queue/version.hpp"
 #include "node/admin/api/admin_context.hpp"
 #include "node/admin/api/admin_handlers.hpp"
 #include "node/admin/api/admin_openapi.hpp"
@@ -107,7 +108,10 @@ http_response serve_upgrade_finalize(admin_context& admin, const admin_request& 
   const auto state = admin.upgrade->state();
   if (!state) return actors_timed_out(request);
   // The caller names the version, so that a repeated request cannot finalize a later upgrade.
-  if (request.body.value("version", nlohmann::ordered_json()) != state->supported)
+  const auto version = request.body.value("version", nlohmann::ordered_json());
+  if (version != state->supported && version > queue::version_automatic && version <= state->version)
+    return serve_upgrade(admin, request);
+  if (version != state->supported)
     return admin_error(
         request, problem_type::malformed,
         fmt::format("The field version must be {}, the version that this node supports.", state->supported));

@@ -55,5 +55,6 @@ TEST_CASE("doctor warns of an upgrade that has waited for a week") {
   constexpr std::int64_t day = 86'400;
   CHECK(diagnose_upgrade(4, 6 * day).how == severity::ok);
   CHECK(diagnose_upgrade(4, 7 * day).how == severity::warn);
-  CHECK(diagnose_upgrade(5, 7 * day).how == severity::ok);
+  CHECK(diagnose_upgrade(5, 7 * day).how == severity::warn);
+  CHECK(diagnose_upgrade(6, 7 * day).how == severity::ok);
 }

@@ -1,0 +1,94 @@
+#!/usr/bin/env python3
+"""The upgrade drill of upgrade_test.py from 0.2.0, with what that release added: partitions, subscriptions and backups.
+
+usage: upgrade_0_2_test.py [OLD_PROGRAM]     without it, the release is built from git"""
+import os
+import sys
+
+from upgrade_test import (NEW_VERSION, SpreadWriters, check_undamaged, checks, comes_back, lost, machines, replace,
+                          succeeds, use_features, whole)
+import releases
+from burrow_cluster import Cluster
+from burrow_node import BINARY
+from cli_run import cli
+from cluster_load import stored
+
+OLD_VERSION, DAY = 5, 86400
+
+
+def use_version_5(c, name):
+    """Through every node, so that both programs send and serve each kind of request."""
+    client = c[0].client()
+    responses = [client.call('PUT', f'/v1.0/{name}/wide/~settings', {'partitions': 3, 'max_messages': 900}),
+                 client.call('POST', f'/v1.0/{name}/source/~subscriptions', {'queue': 'copies'})]
+    for member in c.members:
+        client = member.client()
+        responses += [client.call('POST', f'/v1.0/{name}/{queue}/~raw', member.name) for queue in ('wide', 'source')]
+        responses += [client.call('PUT', f'/v1.0/{name}/brief/{member.name}?ttl=1', 'x'),
+                      client.call('PUT', f'/v1.0/{name}/later/{member.name}?hide={7 * DAY}', 'x'),
+                      client.call('GET', f'/v1.0/{name}/wide/~stats')]
+        succeeds(f'{name}: {member.name} shows a queue', cli(member, 'queue', 'show', f'{name}/wide'))
+    failed = [(r.status, r.body) for r in responses if r.status >= 300]
+    checks.check(f'{name}: the features of 0.2.0 work', not failed, failed)
+    for queue in ('wide', 'copies'):
+        c.wait(lambda: len(stored(c[1].http, name, queue, 'body')) == 3, 60, f'three messages in {name}/{queue}')
+    use_features(c[0], name)
+
+
+def backs_up(c, name, verifier):
+    target = os.path.join(c.directory, name)
+    succeeds(f'{name} is created', cli(c[0], 'backup', 'create', target))
+    succeeds('and verified', cli(c[0], 'backup', 'verify', target, program=verifier))
+
+
+def upgrade(c, name):
+    replace(c, c[0], BINARY)
+    refused = cli(c[0], 'upgrade', 'finalize', '--yes')
+    checks.check('finalize names a node of 0.2.0', refused.returncode == 5 and 'n2 runs 0.2.0' in refused.stderr, refused)
+    use_version_5(c, name + '-mixed')
+    replace(c, c[1], BINARY)
+    replace(c, c[2], BINARY)
+    use_version_5(c, name + '-pending')
+    repeated = c[0].admin_client().call('POST', '/admin/v1/upgrade', {'version': OLD_VERSION})
+    checks.check('repeating the last finalization succeeds', repeated.status == 200, repeated.body)
+    state = c[0].ask('/admin/v1/upgrade')
+    checks.check('the cluster can still go back', (state['version'], state['can_go_back_to']) == (OLD_VERSION, '0.2.0'), state)
+    checks.check('no shard has switched', all(max(machines(m)) == OLD_VERSION for m in c.members))
+
+
+def main(old_program):
+    with Cluster(3, arguments=['--sqs', '127.0.0.1:0', '--shards', '8']) as c:
+        for member in c.members:
+            member.program = old_program
+        c.form()
+        c.wait(lambda: c.settled(3), 60, 'three voters in every shard')
+        use_version_5(c, 'old')
+        backs_up(c, 'backup-of-0.2.0', BINARY)
+        writers = SpreadWriters([m.http for m in c.members], threads=3, pause=0.05, timeout=60)
+        upgrade(c, 'first')
+        backs_up(c, 'backup-before-finalizing', old_program)
+        for member in c.members:
+            replace(c, member, old_program)
+        c.wait(lambda: whole(c[0]), 120, 'all replicas under the old program')
+        use_version_5(c, 'back')
+        check_undamaged(c, 'after going back')
+        upgrade(c, 'second')
+        succeeds('the upgrade is finalized', cli(c[1], 'upgrade', 'finalize', '--yes'))
+        checks.check('every shard has switched', all(OLD_VERSION not in machines(m) and NEW_VERSION in machines(m)
+                                                     for m in c.members))
+        use_version_5(c, 'new')
+        for name in ('old', 'first-mixed', 'first-pending', 'back'):
+            for queue in ('wide', 'source', 'copies'):
+                taken = c[2].client().call('DELETE', f'/v1.0/{name}/{queue}?detail=body&limit=10')
+                checks.check(f'{name}/{queue} still has its messages', sorted(taken.json()) == ['n1', 'n2', 'n3'], taken.body)
+        writers.stop()
+        checks.check(f'none of {writers.count()} requests failed', not writers.failures, writers.failures[:5])
+        checks.check('no acknowledged message is lost', not lost(c, writers))
+        backs_up(c, 'backup-after-finalizing', BINARY)
+        check_undamaged(c, 'after finalizing')
+        comes_back(c, old_program)
+    return checks.finish()
+
+
+if __name__ == '__main__':
+    sys.exit(main(releases.program('0.2.0', sys.argv[1:])))
