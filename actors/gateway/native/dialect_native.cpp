@@ -34,6 +34,22 @@ place_kind place_below_tail(const std::vector<std::string_view>& segments) {
   return rotates ? place_kind::rotate : place_kind::nowhere;
 }
 
+/// A DELETE of many messages that ignored a selection would delete more than the client selected.
+std::optional<problem> ignored_selection(const http_request& request, std::uint32_t known) {
+  parameters ignored;
+  if (auto invalid = read_parameters(request.query, {(with_prefix | with_match_meta | with_receipt) & ~known}, ignored))
+    return invalid;
+  const char* detail = nullptr;
+  if (!ignored.prefix.empty())
+    detail = "`prefix` selects accounts and queues in their lists, and does not apply to this DELETE.";
+  else if (!ignored.match_meta.empty())
+    detail = "`match_meta` selects the messages of one queue, and does not apply to this DELETE.";
+  else if (ignored.receipt || !request.field("burrow-receipt").empty())
+    detail = "A receipt applies to one message. Add the id of that message to the path.";
+  if (detail == nullptr) return std::nullopt;
+  return problem{problem_type::invalid_parameter, detail, {}};
+}
+
 } // namespace
 
 native_dialect::target_path native_dialect::target_path::of(std::string_view path) {
@@ -253,6 +269,8 @@ std::optional<problem> native_dialect::read_query(const http_request& request, p
   parameter_rule rule{parameters_at(kind, request.method) & mask};
   // A misspelt bound that is ignored makes a change one of everything.
   rule.strict = is_strict(request) || !(is_safe(request.method) || options_.unknown_parameters);
+  if (rule.strict && request.method == http_method::delete_ && kind != place_kind::message)
+    if (auto ignored = ignored_selection(request, rule.known)) return ignored;
   return read_parameters(request.query, rule, out);
 }
 

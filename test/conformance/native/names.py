@@ -136,6 +136,15 @@ def unknown(t):
     eq(want(t.delete(t.q + '?limit=1&hide=60&detail=id'), 200).json(), ['b'])
 
 
+@check('a DELETE of many messages refuses a selection that it would ignore')
+def ignored_selection(t):
+    t.put_all('ab')
+    for path in (t.q + '?prefix=z', t.q + '?receipt=r1.x', t.a + '?match_meta=k:v'):
+        want(t.delete(path), 400, 'invalid-parameter')
+    want(t.call('DELETE', t.q, None, {'Burrow-Receipt': 'r1.x'}), 400, 'invalid-parameter')
+    eq(t.ids(), ['a', 'b'])
+
+
 @check('so do batches: an entry with a misspelt member is refused, and a misspelt receipt finishes nothing')
 def unknown_members(t):
     t.put_all('ab')
