@@ -10,6 +10,8 @@ namespace {
 
 /// Each such step permanently passes up to 1000 hidden or expired messages.
 constexpr std::uint32_t empty_steps_max = 100'000;
+/// Each page examines about 10 000 messages. Beyond this number the client gets the empty page with its cursor.
+constexpr std::uint32_t empty_pages_max = 200;
 
 template <class... Ts>
 bool is_any(const operation_body& what) {
@@ -107,6 +109,11 @@ std::optional<queue::command> command_of(const queue_request& r) {
 }
 
 std::optional<queue::query> query_of(const queue_request& r) {
+  if (r.list_cursor) {
+    auto list = std::get<queue::list_messages>(r.what->what);
+    list.from = r.list_cursor->from();
+    return queue::query{r.what->queue, std::move(list), r.what->layout_revision};
+  }
   return std::visit(
       [&]<class T>(const T& body) -> std::optional<queue::query> {
         constexpr auto row = queue::traits<T>;
@@ -116,6 +123,16 @@ std::optional<queue::query> query_of(const queue_request& r) {
           return std::nullopt;
       },
       r.what->what);
+}
+
+bool continue_list(queue_request& r, const queue::messages_answer& page) {
+  const auto* const list = std::get_if<queue::list_messages>(&r.what->what);
+  if (list == nullptr || !page.items.empty() || !page.more) return false;
+  // The APIs promise that a search by a filter stops after a limited number of messages.
+  if (!list->match_meta.empty() || list->filter != queue::message_filter{}) return false;
+  if (client_gone(r) || ++r.empty_steps > empty_pages_max) return false;
+  if (!r.list_cursor) r.list_cursor.emplace();
+  return r.list_cursor->advance(page);
 }
 
 bool continue_take(queue_request& r, queue::take_reply& step) {

@@ -4,6 +4,7 @@
 #include "actors/common/actor_metrics.hpp"
 #include "actors/common/messages.hpp"
 #include "actors/common/tenant_budget.hpp"
+#include "cluster/queue/message_cursor.hpp"
 #include "cluster/routing/undo.hpp"
 
 #include <cstdint>
@@ -38,6 +39,7 @@ struct queue_request {
   queue::position next;               ///< in steps: where the next one begins
   std::optional<place> below;   ///< in steps: the bound that the first one set
   std::optional<bool> lifo;     ///< in steps: the order that the first one found
+  std::optional<queue::message_cursor> list_cursor; ///< of a list whose pages were empty so far
   bool further = false;         ///< `next` counts
   std::vector<queue::unclaim> claimed; ///< in steps: by those so far
   std::size_t claimed_places = 0;
@@ -73,6 +75,8 @@ struct queue_request {
 
 /// Takes a step's reply into account. True: there is another step to do. False: `step` is the answer to the whole.
 [[nodiscard]] bool continue_take(queue_request& r, queue::take_reply& step);
+/// Whether a list must read another page, because this one ended among expired or hidden messages.
+[[nodiscard]] bool continue_list(queue_request& r, const queue::messages_answer& page);
 
 /// Counts what the queue's own settings turned away or dropped.
 void count_rules(actor_metrics& metrics, const queue::reply& reply);

@@ -68,6 +68,8 @@ void queue_shell::hold(key k) {
   r.retry_until = duration{0};
   end_key(r); // who waits is not running
   r.further = false;
+  r.list_cursor.reset();
+  r.empty_steps = 0;
   r.counted = r.found = r.step = 0;
   r.below.reset();
   r.lifo.reset();

@@ -256,7 +256,7 @@ http_response native_dialect::listed(const http_request& request, const plan& ma
   }
   // What changes messages without showing them goes on until all are done; a count that was read stops like a list.
   const bool has_position = list.last.value != 0 || list.partitions;
-  const bool stopped = list.more && (meta || (list.count > 0 && (!silent || reads))) && has_position;
+  const bool stopped = list.more && (meta || reads || (list.count > 0 && !silent)) && has_position;
   if (stopped || (!silent && list.count > 0)) {
     const auto cursor = sealer_.seal(made.what->queue, list.cursor());
     out.fields.emplace_back("Burrow-Cursor", cursor);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "cluster/placement/route.hpp"
+#include "cluster/queue/message_cursor.hpp"
 #include "node/admin/common/shard_questions.hpp"
 
 namespace burrow {
@@ -15,6 +16,9 @@ struct queue_partitions {
   [[nodiscard]] shard_question query(std::size_t partition, decltype(queue::query::what) what) const {
     return {shards[partition], {name, std::move(what), queue::any_revision}};
   }
+  /// The query for the page at a cursor, with hidden messages and without bodies.
+  [[nodiscard]] shard_question page_query(std::size_t partition, const queue::message_cursor& cursor, std::size_t limit,
+                                          bool newest_first = false) const;
   [[nodiscard]] queue::command command(queue::action what) const {
     return {name, {}, std::move(what), queue::any_revision};
   }
@@ -23,5 +27,10 @@ struct queue_partitions {
 /// Reads the layout from the queue's home. Returns nothing if that shard did not respond. Blocks its caller.
 [[nodiscard]] std::optional<queue_partitions> ask_partitions(caf::actor_system& system, const shard_reach& shards,
                                                              const placement::routing& routing, const queue_ref& name);
+
+/// Reads the page at a cursor, and advances the cursor. The page may be empty before the end. Returns nothing, and
+/// leaves the cursor as it is, if the shard did not respond. Blocks its caller.
+[[nodiscard]] std::optional<queue::messages_answer> read_page(caf::actor_system& system, const shard_reach& shards,
+                                                              shard_question page_query, queue::message_cursor& cursor);
 
 } // namespace burrow

@@ -41,36 +41,36 @@ message_reader::message_reader(caf::actor_system& system, const shard_reach& sha
     , pages_(partitions.size())
     , newest_first_(newest_first) {
   position_.resize(partitions.size());
+  for (std::size_t i = 0; i < pages_.size(); ++i) pages_[i].cursor = queue::message_cursor{position_[i]};
 }
 
 bool message_reader::read_pages() {
   std::vector<shard_question> queries;
   std::vector<std::size_t> asked;
+  const auto limit = std::max(limits::list_items_max / pages_.size(), partition_page_min);
   for (std::size_t partition = 0; partition < pages_.size(); ++partition) {
-    if (!pages_[partition].is_used_up() || !pages_[partition].more) continue;
-    queue::list_messages list;
-    list.match_hidden = true;
-    list.lifo = newest_first_;
-    list.limit = static_cast<std::uint32_t>(std::max(limits::list_items_max / pages_.size(), partition_page_min));
-    if (position_[partition].value > 0) list.from.after = position_[partition];
-    queries.push_back(partitions_.query(partition, std::move(list)));
+    if (!pages_[partition].needs_read()) continue;
+    queries.push_back(partitions_.page_query(partition, pages_[partition].cursor, limit, newest_first_));
     asked.push_back(partition);
   }
-  if (queries.empty()) return true;
   std::size_t received = 0;
   ask_all(system_, shards_, queries, [&](std::size_t i, answer_effect& reply) {
     auto* const found = std::get_if<queue::messages_answer>(&*reply.outcome);
     if (found == nullptr) return;
+    auto& own = pages_[asked[i]];
+    if (!own.cursor.advance(*found)) return;
     ++received;
     queue_exists_ = queue_exists_ || found->queue_exists;
-    const bool more = found->more && !found->items.empty();
-    pages_[asked[i]] = {std::move(found->items), 0, found->now, more};
+    own.items = std::move(found->items);
+    own.next = 0;
+    own.now = found->now;
   });
   return received == queries.size();
 }
 
 result<std::optional<message_reader::item>> message_reader::peek() {
-  if (!read_pages()) return errc::not_leader;
+  while (std::ranges::any_of(pages_, &page::needs_read))
+    if (!read_pages()) return errc::not_leader;
   const auto created = [&](std::size_t partition) { return pages_[partition].items[pages_[partition].next].created; };
   std::optional<std::size_t> first;
   for (std::size_t partition = 0; partition < pages_.size(); ++partition) {
@@ -89,7 +89,7 @@ void message_reader::pop(std::size_t partition) {
 }
 
 bool message_reader::has_more() const {
-  return std::ranges::any_of(pages_, [](const page& one) { return one.more || !one.is_used_up(); });
+  return std::ranges::any_of(pages_, [](const page& one) { return !one.cursor.at_end() || !one.is_used_up(); });
 }
 
 } // namespace burrow

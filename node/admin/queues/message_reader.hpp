@@ -39,8 +39,9 @@ class message_reader {
     std::vector<queue::message> items{};
     std::size_t next = 0;
     instant now{};
-    bool more = true;
+    queue::message_cursor cursor{}; ///< behind `items`
     [[nodiscard]] bool is_used_up() const { return next == items.size(); }
+    [[nodiscard]] bool needs_read() const { return is_used_up() && !cursor.at_end(); }
   };
   [[nodiscard]] bool read_pages();
 

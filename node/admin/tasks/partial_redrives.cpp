@@ -76,7 +76,7 @@ struct partial_redrives::task {
   std::size_t partition = 0;                             ///< the current one; `at`, `walked` and `selected` are of it
   bool by_id = false;
   std::uint64_t total = 0, moved = 0, skipped = 0, failed = 0; ///< without the step under way
-  place at;
+  queue::message_cursor at;
   bool walked = false;
   bool step_failed = false; ///< the destination of a step did not exist
   redrive_selection selected;
@@ -339,15 +339,12 @@ bool partial_redrives::follow_step(task& one) {
 /// Hidden ones stay, as in every redrive.
 void partial_redrives::pick(task& one) {
   for (int pages = 0; pages < pages_at_once && !one.walked && one.selected.size() < limits::redrive_ids_max; ++pages) {
-    const auto page = redrive_source{system_, shards_, one.partitions}.page(one.partition, one.at, one.part.patterns);
+    auto next = one.at;
+    const auto page = redrive_source{system_, shards_, one.partitions}.page(one.partition, next, one.part.patterns);
     if (!page) return put_off(one);
-    one.walked = !page->more || page->items.empty();
     for (const auto& m : page->items) {
-      if (one.selected.size() == limits::redrive_ids_max) {
-        one.walked = false;
-        return;
-      }
-      one.at = m.place;
+      if (one.selected.size() == limits::redrive_ids_max) return;
+      one.at = queue::message_cursor{m.place};
       const auto& at_start = one.found[one.partition];
       if (at_start.last && m.place > *at_start.last) {
         one.walked = true;
@@ -358,6 +355,8 @@ void partial_redrives::pick(task& one) {
       if (fits == redrive_fit::moves) one.selected.add(m);
       if (fits == redrive_fit::stays) ++one.skipped;
     }
+    one.at = next;
+    one.walked = next.at_end();
   }
 }
 

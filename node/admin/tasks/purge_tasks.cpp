@@ -25,34 +25,25 @@ constexpr std::uint32_t removed_at_once = 500;
 
 } // namespace
 
-std::optional<queue::messages_answer> purge_tasks::next_page(const queue_partitions& of, std::size_t partition,
-                                                             place after, std::uint32_t limit) const {
-  queue::list_messages page;
-  page.match_hidden = true;
-  page.limit = limit;
-  if (after.value > 0) page.from.after = after;
-  return ask_one<queue::messages_answer>(system_, shards_, of.query(partition, std::move(page)));
-}
-
 std::optional<purge_tasks::forecast> purge_tasks::look(const purge_order& what) const {
   const auto partitions = ask_partitions(system_, shards_, routing_, what.queue);
   if (!partitions) return std::nullopt;
   forecast out;
-  place at;
+  queue::message_cursor cursor;
   std::size_t partition = 0;
   for (std::uint64_t seen = 0;;) {
-    const auto page = next_page(*partitions, partition, at, limits::list_items_max);
+    const auto page =
+        read_page(system_, shards_, partitions->page_query(partition, cursor, limits::list_items_max), cursor);
     if (!page) return std::nullopt;
     for (const auto& m : page->items) {
-      at = m.place;
       if (m.created + what.older_than > page->now) continue;
       ++out.messages;
       out.claimed += m.claimed && !m.is_visible(page->now) ? 1 : 0;
     }
     seen += page->items.size();
-    if (!page->more || page->items.empty()) {
+    if (cursor.at_end()) {
       if (++partition == partitions->size()) return out;
-      at = {};
+      cursor = {};
     }
     if (seen >= forecast_max) {
       out.exact = false;
@@ -116,10 +107,11 @@ void purge_tasks::carry_out(job& self, task& one) {
 /// Messages lie in the order in which they were put, but those that moved here keep the time of their insert: so all
 /// that is there at the start is looked at.
 std::string purge_tasks::purge_partition(job& self, task& one, std::size_t partition) {
-  place at;
+  queue::message_cursor cursor;
   for (int tries = 0;;) {
     if (self.is_cancelled()) return "cancelled";
-    const auto page = next_page(one.partitions, partition, at, removed_at_once);
+    auto next = cursor; // a page whose removal fails is read again
+    const auto page = read_page(system_, shards_, one.partitions.page_query(partition, cursor, removed_at_once), next);
     std::vector<queue::message> old;
     if (page)
       for (const auto& m : page->items)
@@ -140,8 +132,8 @@ std::string purge_tasks::purge_partition(job& self, task& one, std::size_t parti
     tries = 0;
     // What has been put since is none of it.
     const bool all_new = std::ranges::all_of(page->items, [&](const auto& m) { return m.created > one.began; });
-    if (all_new || !page->more) return "done";
-    at = page->items.back().place;
+    if (next.at_end() || (all_new && !page->items.empty())) return "done";
+    cursor = next;
   }
 }
 

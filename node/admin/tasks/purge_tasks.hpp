@@ -67,8 +67,6 @@ class purge_tasks {
                                const std::vector<queue::message>& which) const;
   [[nodiscard]] removal remove_without_receipt(const queue_partitions& from, std::size_t partition,
                                                std::vector<place> which) const;
-  [[nodiscard]] std::optional<queue::messages_answer> next_page(const queue_partitions& of, std::size_t partition,
-                                                                place after, std::uint32_t limit) const;
   [[nodiscard]] static nlohmann::ordered_json json_of(const task& one);
 
   job_runner& jobs_;

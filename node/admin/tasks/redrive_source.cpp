@@ -43,25 +43,20 @@ std::optional<queue::messages_answer> page_of_ids(const redrive_source& source, 
 
 /// Place 0 if the partition is empty, and nothing if its shard did not respond.
 std::optional<place> last_place_in(const redrive_source& source, std::size_t partition) {
-  queue::list_messages list;
-  list.match_hidden = list.lifo = true;
-  list.limit = 1;
-  const auto found = ask_one<queue::messages_answer>(source.system, source.shards,
-                                                     source.partitions.query(partition, std::move(list)));
-  // An empty page with `more` ended among expired messages, so the last place is not known yet.
-  if (!found || (found->items.empty() && found->more)) return std::nullopt;
-  return found->items.empty() ? place{} : found->items.front().place;
+  for (queue::message_cursor cursor; !cursor.at_end();) {
+    const auto newest =
+        read_page(source.system, source.shards, source.partitions.page_query(partition, cursor, 1, true), cursor);
+    if (!newest) return std::nullopt;
+    if (!newest->items.empty()) return newest->items.front().place;
+  }
+  return place{};
 }
 
 } // namespace
 
-std::optional<queue::messages_answer> redrive_source::page(std::size_t partition, place after,
+std::optional<queue::messages_answer> redrive_source::page(std::size_t partition, queue::message_cursor& cursor,
                                                            const std::vector<std::string>& patterns) const {
-  queue::list_messages list;
-  list.match_hidden = true;
-  list.limit = limits::list_items_max;
-  if (after.value > 0) list.from.after = after;
-  auto out = ask_one<queue::messages_answer>(system, shards, partitions.query(partition, std::move(list)));
+  auto out = read_page(system, shards, partitions.page_query(partition, cursor, limits::list_items_max), cursor);
   if (out)
     for (auto& m : out->items) hide_origin(patterns, m);
   return out;
@@ -80,8 +75,9 @@ std::optional<redrive_source::forecast> redrive_source::count(const queue::redri
       own.last = last_place_in(*this, partition);
       if (!own.last) return std::nullopt;
     }
-    for (place at;;) {
-      const auto found = by_id ? page_of_ids(*this, partition, ids, part.patterns) : page(partition, at, part.patterns);
+    for (queue::message_cursor cursor;;) {
+      const auto found =
+          by_id ? page_of_ids(*this, partition, ids, part.patterns) : page(partition, cursor, part.patterns);
       if (!found) return std::nullopt;
       own.now = found->now;
       for (const auto& m : found->items) {
@@ -91,8 +87,7 @@ std::optional<redrive_source::forecast> redrive_source::count(const queue::redri
         out.has_origin = out.has_origin || m.dead_letter.has_value();
         if (by_id && fits == redrive_fit::moves) own.by_id.add(m);
       }
-      if (!found->more || found->items.empty()) break;
-      at = found->items.back().place;
+      if (by_id || cursor.at_end()) break;
       seen += found->items.size();
       part.exact = seen < redrive_forecast_max;
       if (!part.exact) break;

@@ -25,8 +25,8 @@ struct redrive_source {
   };
   /// Counts into `part` what the order would move. Nothing: a shard did not answer.
   [[nodiscard]] std::optional<forecast> count(const queue::redrive& order, partial_redrive& part) const;
-  /// The messages after a place, without the origins that the patterns hide. Nothing: the shard did not answer.
-  [[nodiscard]] std::optional<queue::messages_answer> page(std::size_t partition, place after,
+  /// As read_page(), but without the origins that the patterns hide.
+  [[nodiscard]] std::optional<queue::messages_answer> page(std::size_t partition, queue::message_cursor& cursor,
                                                            const std::vector<std::string>& patterns) const;
 };
 

@@ -52,14 +52,21 @@ std::optional<cli_json> ask_about(const cli_context& context, const std::string&
 int messages(const cli_context& context) {
   int code = exit_done;
   const auto limit = context.number("limit", 50, 1, 200);
-  const auto page = ask_about(context, "messages", "messages",
-                              {{"state", context.option("state")},
-                               {"id", context.option("id")},
-                               {"order", context.has("newest") ? "newest" : ""},
-                               {"limit", std::to_string(limit)}},
-                              code);
-  if (!page) return code;
-  const auto& list = page->at("messages");
+  auto list = cli_json::array();
+  // The node examines a limited number of messages for one request, so a filter may need several.
+  std::string after;
+  do {
+    const auto page = ask_about(context, "messages", "messages",
+                                {{"state", context.option("state")},
+                                 {"id", context.option("id")},
+                                 {"order", context.has("newest") ? "newest" : ""},
+                                 {"limit", std::to_string(limit - list.size())},
+                                 {"after", after}},
+                                code);
+    if (!page) return code;
+    for (const auto& message : page->at("messages")) list.push_back(message);
+    after = page->at("next").is_string() ? text_of(*page, "next") : "";
+  } while (!after.empty() && list.size() < limit);
   if (print_json_list(context, list)) return exit_done;
   const auto now = std::time(nullptr);
   std::vector<std::vector<std::string>> rows;
@@ -72,8 +79,7 @@ int messages(const cli_context& context) {
     fmt::print("{}", table_text({"ID", "STATE", "AGE", "CLAIMS", "TYPE", "SIZE", "BODY"}, rows, context.heads));
   if (context.quiet) return exit_done;
   if (rows.empty()) fmt::print(stderr, "none\n");
-  if (page->at("next").is_string())
-    fmt::print(stderr, "more messages follow the {} that were examined\n", human_count(count_in(*page, "looked_at")));
+  if (!after.empty()) fmt::print(stderr, "more messages follow; raise --limit, or use burrow queue export\n");
   return exit_done;
 }
 
