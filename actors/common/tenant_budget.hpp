@@ -19,6 +19,8 @@ struct tenant_budget {
   std::size_t inflight_max = 1000, waiters_max = 1000;
   std::atomic<std::size_t> inflight{0}, waiters{0};
   std::atomic<std::size_t> remote_watches{0}; ///< reads that its dispatchers have waiting at partitions on other nodes
+  std::atomic<std::size_t> partition_reads{
+      0}; ///< reads without bodies, of which one request sends one to each partition
 };
 
 /// One place in a counter, given back when it goes out of scope: also when its actor dies.

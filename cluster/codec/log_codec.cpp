@@ -24,6 +24,12 @@ void write(proto::defaults& out, const queue::defaults& in) {
   out.set_claimed_max(in.claimed_max);
   out.set_tenant_bytes_max(in.tenant_bytes_max);
   out.set_tenant_queues_max(in.tenant_queues_max);
+  if (const auto& usage = in.other_partitions) {
+    auto& others = *out.mutable_other_partitions();
+    others.set_messages(usage->messages);
+    others.set_bytes(usage->bytes);
+    others.set_claimed(usage->claimed);
+  }
 }
 
 void write(proto::dedupe_bounds& out, const queue::dedupe_bounds& in) {
@@ -117,6 +123,10 @@ void write(proto::command& out, const queue::purge& in) {
   auto& c = *out.mutable_purge();
   c.set_forget_ids(in.forget_ids);
   c.set_unless_configured(in.unless_configured);
+  if (in.overflow) {
+    c.mutable_overflow()->set_last(in.overflow->last.value);
+    c.mutable_overflow()->set_count(in.overflow->count);
+  }
 }
 void write(proto::command& out, const queue::unclaim& in) { write(*out.mutable_unclaim(), in); }
 void write(proto::command& out, const queue::clock&) { out.mutable_clock(); }

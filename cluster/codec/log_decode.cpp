@@ -17,8 +17,19 @@ using codec::read; // functions of this name in here would hide them
 
 
 queue::defaults read(reader& r, const proto::defaults& in) {
-  return {r.time(in.ttl_ms()), r.time(in.hide_ms()),     in.body_bytes_max(),
-          in.claimed_max(),    in.tenant_bytes_max(), in.tenant_queues_max()};
+  queue::defaults out{r.time(in.ttl_ms()), r.time(in.hide_ms()),  in.body_bytes_max(),
+                      in.claimed_max(),    in.tenant_bytes_max(), in.tenant_queues_max()};
+  if (in.has_other_partitions()) {
+    const auto& others = in.other_partitions();
+    out.other_partitions = queue::queue_usage{others.messages(), others.bytes(), others.claimed()};
+  }
+  return out;
+}
+
+queue::action read(const proto::purge& in) {
+  queue::purge out{in.forget_ids(), in.unless_configured()};
+  if (in.has_overflow()) out.overflow = queue::overflow_range{place{in.overflow().last()}, in.overflow().count()};
+  return out;
 }
 
 queue::dedupe_bounds read(reader& r, const proto::dedupe_bounds& in) {
@@ -189,7 +200,7 @@ queue::action read_action(reader& r, const proto::command& in) {
   case proto::command::kRemove: return queue::remove{read_targets(in.remove())};
   case proto::command::kRenew:
     return queue::renew{{in.renew().claim()}, r.time(in.renew().hide_ms()), r.time(in.renew().grace_ms())};
-  case proto::command::kPurge: return queue::purge{in.purge().forget_ids(), in.purge().unless_configured()};
+  case proto::command::kPurge: return read(in.purge());
   case proto::command::kUnclaim: return read(in.unclaim());
   case proto::command::kClock: return queue::clock{};
   case proto::command::kRegistryPut:

@@ -127,7 +127,9 @@ bool fits(const queue::left& c) {
 bool fits(const queue::cancel_task&) { return true; }
 bool fits(const queue::begin_life&) { return true; }
 bool fits(const queue::hold_arrivals& c) { return c.length >= duration{0} && c.length <= std::chrono::minutes{1}; }
-bool fits(const queue::purge&) { return true; }
+bool fits(const queue::purge& c) {
+  return !c.overflow || (c.overflow->count >= 1 && c.overflow->count <= limits::entry_messages_max);
+}
 bool fits(const queue::clock&) { return true; }
 bool fits(const queue::set_version&) { return true; }
 

@@ -163,10 +163,18 @@ struct remove {
   bool operator==(const remove&) const = default;
 };
 
+/// The oldest messages of a partition, which `drop_oldest` discards because the whole queue is over its limit.
+struct overflow_range {
+  burrow::place last;      ///< no later message is dropped, so two routers that choose the same ones drop them once
+  std::uint32_t count = 1; ///< at most this many; 1 to limits::entry_messages_max
+  bool operator==(const overflow_range&) const = default;
+};
+
 /// Everything that is in the queue now is gone at once (purge mark); swept later by entries of bounded size.
 struct purge {
   bool forget_ids = false;        ///< and those of messages that were to be stored once
   bool unless_configured = false; ///< does nothing if the queue has settings (version_existence)
+  std::optional<overflow_range> overflow{}; ///< removes only these messages (version_whole_queue_limits)
   bool operator==(const purge&) const = default;
 };
 

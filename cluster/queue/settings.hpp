@@ -78,6 +78,12 @@ struct queue_rules {
   }
 };
 
+/// The quantities that max_messages, max_bytes and max_claimed limit.
+struct queue_usage {
+  std::uint64_t messages = 0, bytes = 0, claimed = 0;
+  bool operator==(const queue_usage&) const = default;
+};
+
 /// What the proposing gateway knows and apply may not look up: server-wide defaults, used where the queue's own
 /// settings are silent, and what is left of the account's quota elsewhere.
 struct defaults {
@@ -88,6 +94,9 @@ struct defaults {
   /// In the log: of this shard, 0 = no bound. On the way there: of the account (actors/common/tenant_account.hpp).
   std::uint64_t tenant_bytes_max = 0;
   std::uint64_t tenant_queues_max = 0;
+  /// How much of the queue's limits its other partitions use (version_whole_queue_limits). Without it, a partition has
+  /// an equal share of each limit.
+  std::optional<queue_usage> other_partitions{};
   bool operator==(const defaults&) const = default;
 };
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "cluster/placement/route.hpp"
+#include "cluster/queue/version.hpp"
 #include "cluster/routing/operation.hpp"
 
 #include <memory>
@@ -24,11 +25,13 @@ struct leader_location {
   zone_id zone;
 };
 
-/// What this node knows about the cluster. It may be out of date: only locality depends on it.
+/// What this node knows about the cluster. It may be out of date.
 class cluster_view {
  public:
   virtual ~cluster_view() = default;
   [[nodiscard]] virtual leader_location leader_of(shard_id shard) const = 0;
+  /// A version of the queue machine that all nodes can apply.
+  [[nodiscard]] virtual std::uint16_t machine_version() const { return queue::version_supported; }
 };
 
 struct router_options {

@@ -36,7 +36,7 @@ std::shared_ptr<operation_result> failed_result(error why) {
 dispatcher_state::dispatcher_state(caf::event_based_actor* self, dispatcher_options options)
     : self_(self)
     , options_(std::move(options))
-    , leaders_(options_.forward.net, self->clock())
+    , leaders_(options_.forward.net, self->clock(), options_.partitions.version)
     , router_(options_of_router(), leaders_) {
   if (!options_.forward.net) return;
   calls_ = std::make_unique<forward_calls>(options_.forward.net, caf::actor_cast<caf::actor>(self_));

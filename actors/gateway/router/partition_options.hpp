@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/common/actor_metrics.hpp"
+#include "actors/common/cluster_version.hpp"
 #include "actors/queue/tenant_budgets.hpp"
 #include "cluster/base/limits.hpp"
 
@@ -16,6 +17,7 @@ struct partition_options {
   std::shared_ptr<actor_metrics> metrics{}; ///< may be null
   /// Per account. Watches are forwarded operations, of which all accounts together have a limited number per peer.
   std::size_t remote_watches_max = limits::forward_flight_max / 2;
+  std::shared_ptr<const cluster_version> version{}; ///< null: the first version that has partitions
 };
 
 } // namespace burrow

@@ -4,6 +4,8 @@
 
 namespace burrow::queue::columns {
 
+std::size_t work_of(const purge& command) { return command.overflow ? command.overflow->count : 1; }
+
 std::size_t work_of(const take& command) {
   // The retry of an attempt first examines the messages of its earlier claim, whatever its own limit is.
   constexpr std::size_t attempt_messages_max = 10;

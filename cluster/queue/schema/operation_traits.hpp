@@ -58,6 +58,7 @@ inline constexpr auto whole_entry = [](const auto&) -> std::size_t { return limi
 inline constexpr auto per_item = [](const auto& command) -> std::size_t { return command.items.size(); };
 inline constexpr auto per_target = [](const auto& command) -> std::size_t { return command.targets.size(); };
 [[nodiscard]] std::size_t work_of(const insert& command);
+[[nodiscard]] std::size_t work_of(const purge& command);
 [[nodiscard]] std::size_t work_of(const subscribe& command);
 [[nodiscard]] std::size_t work_of(const take& command);
 [[nodiscard]] std::size_t work_of(const renew& command);
@@ -84,7 +85,7 @@ BURROW_OPERATION(take,          writes, on_queue,   refused_next,  deduplicated,
 BURROW_OPERATION(change,        writes, on_queue,   refused_last,  deduplicated, no_growth, per_target,  version_of);
 BURROW_OPERATION(remove,        writes, on_queue,   refused_last,  deduplicated, no_growth, per_target,  version_of);
 BURROW_OPERATION(renew,         writes, on_queue,   refused_last,  deduplicated, no_growth, work_of,     version_of);
-BURROW_OPERATION(purge,         writes, on_queue,   refused_next,  deduplicated, no_growth, one_message, version_of);
+BURROW_OPERATION(purge,         writes, on_queue,   refused_next,  deduplicated, no_growth, work_of,     version_of);
 BURROW_OPERATION(unclaim,       writes, on_queue,   refused_last,  deduplicated, no_growth, work_of,     any_version);
 BURROW_OPERATION(configure,     writes, on_queue,   refused_next,  deduplicated, no_growth, one_message, version_of);
 BURROW_OPERATION(subscribe,     writes, on_queue,   refused_next,  deduplicated, no_growth, work_of,     version_of);

@@ -14,6 +14,10 @@ std::uint16_t version_for(const message_attributes& attributes) {
   return version_if(attributes.trailer_bytes > 0, version_trailers);
 }
 
+std::uint16_t version_for(const defaults& fallback) {
+  return version_if(fallback.other_partitions.has_value(), version_whole_queue_limits);
+}
+
 std::uint16_t version_for(const std::vector<target>& targets) {
   return version_if(std::ranges::any_of(targets, [](const target& t) { return t.guard.held; }), version_groups);
 }
@@ -38,7 +42,8 @@ std::uint16_t version_needed(const settings_change& change) {
 }
 
 std::uint16_t version_of(const insert& command) {
-  std::uint16_t version = version_if(command.copies > 0, version_subscriptions);
+  std::uint16_t version =
+      std::max(version_if(command.copies > 0, version_subscriptions), version_for(command.fallback));
   for (const auto& item : command.items) {
     version =
         std::max({version, version_if(item.once != once_in::always, version_groups), version_for(item.attributes)});
@@ -64,7 +69,8 @@ std::uint16_t version_of(const configure& command) {
 }
 std::uint16_t version_of(const take& command) {
   const bool names = command.named || command.grace != duration{0};
-  return std::max(version_if(command.attempt, version_groups), version_if(names, version_named_claims));
+  return std::max({version_if(command.attempt, version_groups), version_if(names, version_named_claims),
+                   version_for(command.fallback)});
 }
 std::uint16_t version_of(const renew&) { return version_named_claims; }
 std::uint16_t version_of(const subscribe&) { return version_subscriptions; }
@@ -75,7 +81,9 @@ std::uint16_t version_of(const list_messages& read) {
 }
 std::uint16_t version_of(const change& command) { return version_for(command.targets); }
 std::uint16_t version_of(const remove& command) { return version_for(command.targets); }
-std::uint16_t version_of(const purge& command) { return version_if(command.forget_ids, version_groups); }
+std::uint16_t version_of(const purge& command) {
+  return command.overflow ? version_whole_queue_limits : version_if(command.forget_ids, version_groups);
+}
 
 std::uint16_t version_needed(const action& command) {
   return std::visit([]<class Command>(const Command& one) { return traits<Command>.version(one); }, command);
