@@ -1,5 +1,7 @@
 #include "cluster/queue/quota.hpp"
 
+#include "cluster/queue/size_limits.hpp"
+
 namespace burrow::queue {
 namespace {
 
@@ -40,8 +42,8 @@ errc admit(work& w, const queue_state& q, const defaults& bounds, std::uint64_t 
 }
 
 std::uint64_t claims_left(const queue_record& q, const defaults& bounds) {
-  const std::uint64_t most = q.share_of(q.rules.max_claimed.value_or(bounds.claimed_max));
-  if (most == 0) return ~std::uint64_t{0};
+  const auto most = own_limit(q, bounds, q.rules.max_claimed.value_or(bounds.claimed_max), &queue_usage::claimed);
+  if (most == size_limits::none) return most;
   return most > q.claimed ? most - q.claimed : 0;
 }
 
