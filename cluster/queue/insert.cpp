@@ -6,6 +6,7 @@
 #include "cluster/queue/retries/deduplication.hpp"
 #include "cluster/queue/retries/idempotency.hpp"
 #include "cluster/queue/shares.hpp"
+#include "cluster/queue/size_limits.hpp"
 #include "cluster/queue/subscriptions/copies.hpp"
 #include "cluster/queue/takes/walk.hpp"
 
@@ -73,17 +74,13 @@ errc replace_at_end(work& w, queue_state& q, held& h, const insert_item& item, c
 // lowered is reached in steps. One that is about to be replaced stays, and keeps its place. Errors: busy, when the work
 // bound does not even let go as much as comes in.
 // Hidden and claimed messages are dropped too; otherwise claims could fill the queue.
-errc drop_oldest(work& w, queue_state& q, std::uint64_t size, const held* replaced, std::uint64_t& dropped) {
+errc drop_oldest(work& w, queue_state& q, size_limits most, std::uint64_t size, const held* replaced,
+                 std::uint64_t& dropped) {
   const queue_record& r = q.record;
-  const std::uint64_t messages_max = r.share_of(r.rules.max_messages.value_or(0));
-  const std::uint64_t bytes_max = r.share_of(r.rules.max_bytes.value_or(0));
   const std::uint64_t kept = replaced != nullptr ? replaced->item().body.size : 0;
   const std::uint64_t count = r.messages(), bytes = r.bytes - kept;
   const std::uint64_t more = replaced != nullptr ? 0 : 1;
-  const auto over = [&] {
-    return (messages_max > 0 && r.messages() + more > messages_max) ||
-           (bytes_max > 0 && r.bytes - kept + size > bytes_max);
-  };
+  const auto over = [&] { return r.messages() + more > most.messages || r.bytes - kept + size > most.bytes; };
   if (!over()) return errc::ok;
   // The share of an item covers the first message that it displaces, or a full queue would need twice its share.
   if (w.version() >= version_shares) w.refund(1);
@@ -107,26 +104,25 @@ errc drop_oldest(work& w, queue_state& q, std::uint64_t size, const held* replac
     q.record.head = std::min(std::max(r.head, r.first), r.tail);
   }
   if (!over()) return errc::ok;
-  const bool grew = (messages_max > 0 && r.messages() + more > std::max(count, messages_max)) ||
-                    (bytes_max > 0 && r.bytes - kept + size > std::max(bytes, bytes_max));
+  const bool grew =
+      r.messages() + more > std::max(count, most.messages) || r.bytes - kept + size > std::max(bytes, most.bytes);
   return grew ? errc::busy : errc::ok;
 }
 
 // What the queue's own settings have against a message. Errors: ttl_too_long, durability_unavailable, queue_full, busy.
-errc admit_by_rules(work& w, queue_state& q, const insert_item& item, const held* replaced, std::uint64_t& dropped) {
+errc admit_by_rules(work& w, queue_state& q, const insert_item& item, const defaults& fallback, const held* replaced,
+                    std::uint64_t& dropped) {
   const std::uint64_t size = item.body_size;
   const queue_record& r = q.record;
   if (item.ttl && r.rules.too_long(bounded_ttl(item.ttl, {}))) return errc::ttl_too_long;
   if (r.rules.durability == durability_level::memory && item.attributes.persistent.value_or(false))
     return errc::durability_unavailable;
-  const std::uint64_t messages_max = r.share_of(r.rules.max_messages.value_or(0));
-  const std::uint64_t bytes_max = r.share_of(r.rules.max_bytes.value_or(0));
-  if (messages_max == 0 && bytes_max == 0) return errc::ok;
-  if (bytes_max > 0 && size > bytes_max) return errc::queue_full;
-  if (r.rules.overflow == overflow_rule::drop_oldest) return drop_oldest(w, q, size, replaced, dropped);
+  if (const errc problem = check_body_fits(w, r, fallback, size); problem != errc::ok) return problem;
+  const size_limits most = size_limits_of(r, fallback);
+  if (r.rules.overflow == overflow_rule::drop_oldest) return drop_oldest(w, q, most, size, replaced, dropped);
   const std::uint64_t kept = replaced != nullptr ? replaced->item().body.size : 0;
-  if (messages_max > 0 && replaced == nullptr && r.messages() >= messages_max) return errc::queue_full;
-  return bytes_max > 0 && size > kept && r.bytes - kept + size > bytes_max ? errc::queue_full : errc::ok;
+  if (replaced == nullptr && r.messages() >= most.messages) return errc::queue_full;
+  return size > kept && r.bytes - kept + size > most.bytes ? errc::queue_full : errc::ok;
 }
 
 // A default that nobody asked for is cut to what the queue allows.
@@ -158,7 +154,7 @@ errc store_one(work& w, queue_state& q, const insert_item& item, body_ref body, 
   if (const errc problem = admit(w, q, fallback, size, h ? h->item().body.size : 0); problem != errc::ok)
     return problem;
   if (q.record.has_settings()) {
-    const errc problem = admit_by_rules(w, q, item, h ? &*h : nullptr, dropped);
+    const errc problem = admit_by_rules(w, q, item, fallback, h ? &*h : nullptr, dropped);
     if (problem != errc::ok) return problem;
   }
 
@@ -259,6 +255,7 @@ void refuse(work& w, const insert& what, errc problem, insert_reply& out) {
 // All or nothing, and it was nothing: who is not at fault has failed without a problem of its own.
 void reject(work& w, queue_state& q, const insert& what, insert_reply& out) {
   w.roll_back(q);
+  mark_oversized_batch(w, q.record, what, out);
   out.problem = errc::batch_rejected;
   out.dropped = 0;
   for (auto& result : out.items) {

@@ -2,6 +2,7 @@
 #include "cluster/queue/commands.hpp"
 #include "cluster/queue/retries/deduplication.hpp"
 #include "cluster/queue/retries/idempotency.hpp"
+#include "cluster/queue/size_limits.hpp"
 #include "cluster/queue/sweep.hpp"
 #include "cluster/queue/takes/named_claims.hpp"
 
@@ -71,6 +72,7 @@ bool is_spared(work& w, const queue_state& q, const purge& what) {
 }
 
 purge_reply run(work& w, queue_state& q, const purge& what) {
+  if (what.overflow) return {drop_overflow(w, q, *what.overflow)};
   if (is_spared(w, q, what)) return {};
   if (what.forget_ids) forget_ids(w, q);
   // So that what is only logically gone is not counted, within bounds.
