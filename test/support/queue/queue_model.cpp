@@ -42,7 +42,8 @@ errc queue_model::overflow(turn& t, const insert_item& item, bool replaces, std:
     const auto messages_max = rules.max_messages.value_or(0), bytes_max = rules.max_bytes.value_or(0);
     return (messages_max > 0 && count > messages_max) || (bytes_max > 0 && bytes > bytes_max);
   };
-  if (rules.max_bytes.value_or(0) > 0 && item.body_size > *rules.max_bytes) return errc::queue_full;
+  if (rules.max_bytes.value_or(0) > 0 && item.body_size > *rules.max_bytes)
+    return version >= version_whole_queue_limits ? errc::body_too_large : errc::queue_full;
   if (rules.overflow == overflow_rule::drop_oldest) {
     std::uint64_t before = moving_bytes(t.ref);
     for (const auto& e : t.list) before += e.m.place == old ? 0 : e.m.body.size;
@@ -145,6 +146,21 @@ errc queue_model::store_one(turn& t, const insert_item& item, const queue::inser
   return errc::ok;
 }
 
+/// Whether the batch alone is more than the queue may hold.
+static bool exceeds_limits(const queue::insert& batch, const insert_reply& reply, const queue_rules& rules) {
+  std::uint64_t messages = 0, bytes = 0;
+  std::set<std::string> names;
+  for (std::size_t n = batch.items.size(); n-- > 0;) {
+    const auto& item = batch.items[n];
+    if (reply.items[n].status == insert_status::duplicate) continue;
+    if (!item.name.empty() && !names.insert(item.name).second) continue;
+    ++messages;
+    bytes += item.body_size;
+  }
+  const auto messages_max = rules.max_messages.value_or(0), bytes_max = rules.max_bytes.value_or(0);
+  return (messages_max > 0 && messages > messages_max) || (bytes_max > 0 && bytes > bytes_max);
+}
+
 insert_reply queue_model::insert(turn& t, const queue::insert& what, const insert_reply& real) {
   const messages before = t.list;
   const auto producers_before = t.memory.producers;
@@ -175,8 +191,9 @@ insert_reply queue_model::insert(turn& t, const queue::insert& what, const inser
   shown = shown_before;
   out.problem = errc::batch_rejected;
   out.dropped = 0;
+  const bool never_fits = version >= version_whole_queue_limits && exceeds_limits(what, out, rules_of(t.ref));
   for (auto& result : out.items) {
-    const errc problem = result.problem;
+    const errc problem = never_fits && result.problem == errc::queue_full ? errc::too_large : result.problem;
     result = {};
     result.problem = problem;
   }
