@@ -244,6 +244,7 @@ result<void> running_node::start_gateway(std::vector<seal_key> keys, std::shared
   options.seal_keys = std::move(keys);
   set_account_limits(s, options);
   options.partitions = {static_cast<std::uint16_t>(s.partitions), std::move(budgets), metrics_};
+  options.partitions.version = version_;
   webhooks_.emplace(*system_, s, identities_->keys(), cluster_ ? cluster_->listeners() : nullptr);
   options.webhooks = webhooks_->rules();
   options.public_metrics = s.http_metrics;
