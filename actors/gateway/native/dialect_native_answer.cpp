@@ -87,11 +87,11 @@ std::string_view body_at(const operation_result& outcome, std::size_t i) {
   return i < outcome.bodies.size() ? outcome.bodies[i].view() : std::string_view{};
 }
 
-/// The totals of a partitioned queue can be well below its limits when it refuses a message.
 std::string insert_refusal_detail(errc code, const operation_result& outcome) {
+  if (code == errc::too_large) return "The atomic batch exceeds the queue's max_messages or max_bytes. Split it.";
   if (code != errc::queue_full || outcome.shards.empty()) return {};
-  return "The partition has no room. Each partition has an equal share of max_messages and max_bytes, and a message "
-         "or an atomic batch must fit into one share.";
+  return "The queue has reached max_messages or max_bytes. Until an upgrade from 0.2.0 is finalized, each partition "
+         "has an equal share of them.";
 }
 
 void explain_refused_entries(native_context& context, const queue::insert_reply& reply,
@@ -318,6 +318,7 @@ http_response native_dialect::one(const http_request& request, const plan& made,
     const auto& item = reply->items[0];
     http_response out;
     if (reply->replayed) add_replayed(out);
+    if (reply->dropped > 0) out.fields.emplace_back("Burrow-Dropped", std::to_string(reply->dropped));
     if (item.status == queue::insert_status::duplicate) {
       out.status = 204;
       out.fields.emplace_back("Burrow-Duplicate", "true");
