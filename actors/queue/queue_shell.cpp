@@ -1,6 +1,7 @@
 #include "actors/queue/queue_shell.hpp"
 
 #include "cluster/base/limits.hpp"
+#include "cluster/routing/operation_traits.hpp"
 
 #include <algorithm>
 
@@ -11,6 +12,22 @@ namespace {
 constexpr duration contended_pause{10};
 /// Messages that come in hidden, or behind others of their group, are probably followed by more such.
 constexpr std::uint32_t claims_again_after = 64;
+/// An account may have this many times more reads of partitions in flight than other operations.
+constexpr std::size_t partition_reads_factor = 16;
+
+/// One poll or list sends a small read to each partition. Those have a budget of their own, so that idle workers cannot
+/// use up the operations of their account.
+budget_share share_for(const operation& what, const std::shared_ptr<tenant_budget>& budget) {
+  const bool is_query = queue::kind_of(what.what).access == queue::access_mode::reads;
+  if (what.layout_revision != 0 && is_query && !what.want_bodies)
+    return {budget, &tenant_budget::partition_reads, budget->inflight_max * partition_reads_factor};
+  return {budget, &tenant_budget::inflight, places_for(rank_of(what), budget->inflight_max)};
+}
+
+void count_overflow(actor_metrics& metrics, const operation& what, const queue::reply& reply) {
+  const auto* const purged = std::get_if<queue::purge_reply>(&reply);
+  if (purged != nullptr && std::get<queue::purge>(what.what).overflow) metrics.dropped(purged->count);
+}
 
 } // namespace
 
@@ -81,8 +98,7 @@ void queue_shell::take_in(submit& m) {
   r.what = std::move(m.what);
   if (r.what->layout_revision != 0) note_partition_request(*r.what);
   flush_later();
-  if (why == errc::ok)
-    r.share = {budget, &tenant_budget::inflight, places_for(rank_of(*r.what), budget->inflight_max)};
+  if (why == errc::ok) r.share = share_for(*r.what, budget);
   if (why == errc::ok && r.share.held()) return take_slot(k) ? begin(k) : finish(k, errc::too_many_waiters);
   if (o_.common->metrics) o_.common->metrics->refused(why == errc::draining ? refusal::draining : refusal::busy);
   finish(k, why == errc::ok ? errc::busy : why);
@@ -181,6 +197,7 @@ void queue_shell::on_reply(reply_effect& m) {
   }
   if (o_.common->metrics && m.repeated) o_.common->metrics->repeat(repeated::answered);
   else if (o_.common->metrics) count_rules(*o_.common->metrics, reply);
+  if (o_.common->metrics && !m.repeated) count_overflow(*o_.common->metrics, *at(k).what, reply);
   // It was done, but what it took cannot be shown any more.
   if (m.repeated && lacks_messages(*at(k).what, reply)) return finish(k, errc::unknown_outcome);
   if (auto* taken = std::get_if<queue::take_reply>(&reply)) return on_take(k, m, *taken);

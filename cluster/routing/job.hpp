@@ -38,7 +38,7 @@ class job : public std::enable_shared_from_this<job> {
   virtual void drain(queue_context&) {}
   /// The time given to wake_at() has come.
   virtual void wake(queue_context&) {}
-  /// The queue has another revision or other partitions. Called for the read job only.
+  /// The queue has another revision or other partitions. Called for the read job and the limit gate only.
   virtual void layout_changed(queue_context&) {}
 };
 using job_ptr = std::shared_ptr<job>;

@@ -24,11 +24,14 @@ known_queue::known_queue(router_state& router, queue_ref name)
     , name_(std::move(name))
     , home_(placement::shard_of(name_, router.options.shards))
     , layout_{.shards = {home_}}
-    , free_choice_(router.counters, router.options.seed) {}
+    , free_choice_(router.counters, router.options.seed)
+    , limits_(std::make_shared<limit_gate>(static_cast<part_control&>(*this)))
+    , shared_reads_(std::make_shared<shared_reads>(static_cast<part_control&>(*this))) {}
 
 instant known_queue::now() const { return router_.now; }
 bool known_queue::is_draining() const { return router_.draining; }
 const router_options& known_queue::options() const { return router_.options; }
+std::uint16_t known_queue::machine_version() const { return router_.view.machine_version(); }
 leader_location known_queue::leader_of(shard_id shard) const { return router_.view.leader_of(shard); }
 
 bool known_queue::is_local(shard_id shard) const {
@@ -119,14 +122,21 @@ void known_queue::delegate(request_number number, job_ptr to) {
 part_number known_queue::send(job& sender, shard_id shard, operation what, std::uint64_t tag) {
   const part_number number = ++router_.last_part;
   part_entry entry{this, sender.shared_from_this(), {number, shard, tag}, nullptr};
-  transmit(entry, std::move(what));
+  address(entry, std::move(what));
+  const operation_ptr addressed = entry.what;
   router_.parts.emplace(number, std::move(entry));
   ++uses_;
+  if (layout_.is_partitioned() && limit_gate::applies_to(*this, *addressed))
+    limits_->submit(*this, number, addressed, &sender);
+  else if (layout_.is_partitioned() && shared_reads::is_shareable(*addressed))
+    shared_reads_->submit(*this, number, addressed);
+  else
+    dispatch(number);
   refresh_if_due();
   return number;
 }
 
-void known_queue::transmit(part_entry& entry, operation what) {
+void known_queue::address(part_entry& entry, operation what) {
   what.queue = name_;
   what.shard = entry.id.shard;
   what.layout_revision = layout_.revision;
@@ -135,9 +145,19 @@ void known_queue::transmit(part_entry& entry, operation what) {
   entry.what = std::make_shared<operation>(std::move(what));
   entry.layout_changes = layout_changes_;
   entry.returned = false;
-  ++router_.counters.parts;
-  router_.effects.emplace_back(send_part{entry.id.number, entry.what});
 }
+
+void known_queue::dispatch(part_number number) {
+  ++router_.counters.parts;
+  router_.effects.emplace_back(send_part{number, router_.parts.at(number).what});
+}
+
+void known_queue::respond(part_number number, result_ptr outcome) {
+  router_.parts.at(number).returned = true;
+  defer([this, number, kept = std::move(outcome)] { hand_to_job(number, kept); });
+}
+
+void known_queue::defer(std::function<void()> call) { router_.deferred.push_back(std::move(call)); }
 
 void known_queue::withdraw(part_number number) {
   const auto found = router_.parts.find(number);
@@ -146,15 +166,26 @@ void known_queue::withdraw(part_number number) {
 }
 
 void known_queue::completed(part_number number, result_ptr outcome) {
+  for (const part_number other : shared_reads_->returned(*this, router_.parts.at(number).id.shard, number))
+    defer([this, other, copy = std::make_shared<operation_result>(*outcome)] { complete_one(other, copy); });
+  complete_one(number, std::move(outcome));
+}
+
+void known_queue::complete_one(part_number number, result_ptr outcome) {
   auto& entry = router_.parts.at(number);
   entry.returned = true;
   const auto* mismatch = std::get_if<queue::layout_mismatch>(&outcome->what);
   if (mismatch != nullptr && mismatch->problem == errc::behind) return repair(entry);
   learn_from(entry, *outcome);
+  learn_rules(*outcome);
   deliver(number, std::move(outcome));
 }
 
 void known_queue::deliver(part_number number, result_ptr outcome) {
+  if (!limits_->holds_result(*this, number, outcome)) hand_to_job(number, std::move(outcome));
+}
+
+void known_queue::hand_to_job(part_number number, result_ptr outcome) {
   const auto node = router_.parts.extract(number);
   --uses_;
   node.mapped().sender->completed(*this, node.mapped().id, std::move(outcome));
@@ -197,6 +228,14 @@ void known_queue::learn_from(const part_entry& entry, const operation_result& ou
   if (layout_.ending) complete_end();
 }
 
+void known_queue::learn_rules(const operation_result& outcome) {
+  const auto* const answer = std::get_if<queue::settings_answer>(&outcome.what);
+  const auto* const reply = std::get_if<queue::settings_reply>(&outcome.what);
+  if (answer != nullptr && answer->layout == layout_) limits_->learn(*this, answer->value.rules);
+  if (reply != nullptr && reply->problem == errc::ok && reply->layout == layout_)
+    limits_->learn(*this, reply->value.rules);
+}
+
 /// Responses overtake each other, so normally only a higher revision counts. But a response to a part that was sent
 /// under the current layout is newer than that layout, whatever its revision: the home may have been restored, or its
 /// tenant removed.
@@ -208,6 +247,7 @@ void known_queue::learn(const queue::layout& reported, bool is_fresh) {
   if (next == layout_) return;
   layout_ = std::move(next);
   ++layout_changes_;
+  limits_->layout_changed(*this);
   if (reads_) reads_->layout_changed(*this);
 }
 
@@ -252,15 +292,14 @@ void known_queue::end_repair(shard_id shard, const std::optional<error>& failed)
   for (const part_number number : waiting.mapped()) {
     auto& entry = router_.parts.at(number);
     if (entry.layout_changes != layout_changes_) {
-      auto moved = std::make_shared<operation_result>();
-      moved->what = queue::layout_mismatch{errc::moved, layout_};
-      deliver(number, std::move(moved));
+      deliver(number, moved_to(layout_));
     } else if (failed || entry.withdrawn) {
       deliver(number, failure(failed.value_or(errc::timed_out)));
     } else if (!layout_.index_of(shard)) {
       deliver(number, failure(errc::message_not_found)); // only a receipt leads to a shard outside the layout
     } else {
-      transmit(entry, *entry.what);
+      address(entry, *entry.what);
+      dispatch(number);
     }
   }
 }

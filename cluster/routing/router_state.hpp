@@ -4,6 +4,8 @@
 
 #include "cluster/routing/inserts/free_choice.hpp"
 #include "cluster/routing/job.hpp"
+#include "cluster/routing/limits/limit_gate.hpp"
+#include "cluster/routing/reads/shared_reads.hpp"
 
 #include <deque>
 #include <functional>
@@ -36,7 +38,7 @@ struct part_entry {
   bool withdrawn = false;
 };
 
-class known_queue final : public queue_context {
+class known_queue final : public queue_context, private part_control {
  public:
   known_queue(router_state& router, queue_ref name);
 
@@ -45,6 +47,7 @@ class known_queue final : public queue_context {
   [[nodiscard]] instant now() const override;
   [[nodiscard]] bool is_draining() const override;
   [[nodiscard]] const router_options& options() const override;
+  [[nodiscard]] std::uint16_t machine_version() const override;
   [[nodiscard]] leader_location leader_of(shard_id shard) const override;
   [[nodiscard]] bool is_local(shard_id shard) const override;
   part_number send(job& sender, shard_id shard, operation what, std::uint64_t tag) override;
@@ -66,10 +69,16 @@ class known_queue final : public queue_context {
   void route(request_number number);
   void run(request_number number, const job_ptr& owner);
   [[nodiscard]] job_ptr job_for(const operation& what);
-  void transmit(part_entry& entry, operation what);
+  void address(part_entry& entry, operation what);
+  void dispatch(part_number number) override;
+  void respond(part_number number, result_ptr outcome) override;
+  void defer(std::function<void()> call) override;
+  void complete_one(part_number number, result_ptr outcome);
   void deliver(part_number number, result_ptr outcome);
+  void hand_to_job(part_number number, result_ptr outcome);
 
   void learn_from(const part_entry& entry, const operation_result& outcome);
+  void learn_rules(const operation_result& outcome);
   void learn(const queue::layout& reported, bool is_fresh);
   void refresh_if_due();
   void complete_end();
@@ -87,6 +96,8 @@ class known_queue final : public queue_context {
   bool refreshing_ = false, completing_end_ = false;
   std::map<shard_id, std::vector<part_number>> repairs_; ///< parts that wait for their shard to get the layout
   free_choice free_choice_;
+  std::shared_ptr<limit_gate> limits_;
+  std::shared_ptr<shared_reads> shared_reads_;
   job_ptr reads_;        ///< created on first use
   std::size_t uses_ = 0; ///< requests, parts and timers
 };

@@ -89,7 +89,9 @@ class insert_job final : public job {
 
   void on_reply(const queue_context& queue, shard_id shard, const insert_share& share, operation_result& outcome) {
     auto& reply = std::get<queue::insert_reply>(outcome.what);
-    const bool spills = std::ranges::any_of(reply.items, found_no_room) && may_spill(queue, share);
+    // With limits for the whole queue, no other partition has room either.
+    const bool has_shares = queue.machine_version() < queue::version_whole_queue_limits;
+    const bool spills = has_shares && std::ranges::any_of(reply.items, found_no_room) && may_spill(queue, share);
     if (spills) choice_.avoid(shard, errc::queue_full, queue.now());
     if (spills && command().atomic) return spill(shard, share.items);
     results_.add_reply(reply, outcome.zone);

@@ -91,6 +91,12 @@ result_ptr failure(error why) {
   return outcome;
 }
 
+result_ptr moved_to(const queue::layout& layout) {
+  auto outcome = std::make_shared<operation_result>();
+  outcome->what = queue::layout_mismatch{errc::moved, layout};
+  return outcome;
+}
+
 bool is_unsure(errc code) { return code == errc::unknown_outcome || code == errc::session_lost; }
 
 error error_of(const operation_result& outcome) {

@@ -26,6 +26,8 @@ using result_handler = std::function<void(queue_context&, const operation_result
 /// Sends get_settings. If the shard is the home, the context has its layout by the time `then` is called.
 void read_settings(queue_context& queue, shard_id shard, result_handler then);
 
+/// The result of a part that was routed by an earlier layout, and did nothing.
+[[nodiscard]] result_ptr moved_to(const queue::layout& layout);
 /// Whether a part that failed with this code may have taken effect.
 [[nodiscard]] bool is_unsure(errc code);
 /// The error of a part whose result is not of the expected type.

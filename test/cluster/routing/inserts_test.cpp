@@ -77,7 +77,7 @@ TEST_CASE("routing: free items leave the zone when its partitions are overloaded
   CHECK(q.stored() == local_max + 5);
 }
 
-TEST_CASE("routing: a free insert is refused only when all partitions are full, a keyed one when its own is") {
+TEST_CASE("routing: in version 5, a free insert is refused when all partitions are full, a keyed one when its own is") {
   routed_queue q(3);
   queue::queue_rules rules;
   rules.max_messages = 6;

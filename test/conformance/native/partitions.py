@@ -237,23 +237,23 @@ def pipelined(t):
         eq(essence(got), essence(expected), f'request {number}')
 
 
-@check('each partition has its share of max_messages and max_claimed (68)')
+@check('max_messages and max_claimed limit the whole queue (68)')
 def limits(t):
     partition(t, max_messages=2 * COUNT, max_claimed=COUNT)
-    for _ in range(2 * COUNT):
-        want(t.post(t.q + '/~raw', b''), 201)
+    for n in range(2 * COUNT):
+        want(t.call('PUT', f'{t.q}/m{n}', b'', {'Burrow-Group': 'g'}), 201)
     want(t.post(t.q + '/~raw', b''), 429, 'queue-full')
-    full = (want(t.call('PUT', t.q + '/named', b''), 429, 'queue-full'), want(t.batch([{'body': ''}]), 200),
-            want(t.batch([{'body': ''}] * 3, atomic=True), 422, 'batch-rejected'))
-    that(all(b'Each partition has an equal share' in answer.body for answer in full), [answer.body for answer in full])
-    eq([len(items) for items in claim_all(t)], [1] * COUNT)
+    want(t.call('PUT', t.q + '/named', b''), 429, 'queue-full')
+    eq(want(t.batch([{'body': ''}] * 3, atomic=True), 422, 'batch-rejected').json()['retryable'], True)
+    eq([len(items) for items in claim_all(t)], [COUNT])
 
 
-@check('with drop_oldest a partition drops messages at its own share (68)')
+@check('drop_oldest drops only at the limit of the whole queue (68)')
 def drops(t):
     partition(t, max_messages=2 * COUNT, overflow='drop_oldest')
-    want(t.batch([{'id': f'm{n}', 'body': '', 'group': 'g'} for n in range(5)]), 200)
-    eq(t.ids(), ['m3', 'm4'])
+    names = [f'm{n}' for n in range(2 * COUNT + 2)]
+    want(t.batch([{'id': name, 'body': '', 'group': 'g'} for name in names]), 200)
+    eq(t.ids(), names[2:])
 
 
 @check('receipts of all partitions work in one ~extend or ~ack, and act on their own message only (69)')

@@ -139,7 +139,7 @@ def drops(t):
     patch(t, max_messages=0, max_bytes=10)
     t.put(t.q + '/g', b'x' * 10)
     eq(t.ids(), ['f', 'g'], 'an empty one is in nobody\'s way')
-    want(t.call('PUT', t.q + '/h', b'x' * 11), 429, 'queue-full')
+    want(t.call('PUT', t.q + '/h', b'x' * 11), 413, 'body-too-large')
     eq(t.ids(), ['f', 'g'])
 
 

@@ -40,6 +40,12 @@ partitioned_cluster::partitioned_cluster(std::uint16_t shards)
   }
 }
 
+void partitioned_cluster::finalize_upgrade() {
+  version_ = queue::version_supported;
+  for (const auto& [shard, unused] : machines_)
+    static_cast<void>(log(shard, {{}, {}, queue::set_version{version_}}, {}));
+}
+
 partitioned_cluster::dispatcher& partitioned_cluster::add_dispatcher(partitioning::router_options options) {
   options.shards = routing_;
   return dispatchers_.emplace_back(std::move(options), *this);
