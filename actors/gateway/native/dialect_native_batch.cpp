@@ -251,6 +251,7 @@ http_response inserted(const http_request& request, const plan& made, const queu
   http_response out = batch_response(failed, results);
   change_fields(out);
   if (reply.replayed) add_replayed(out);
+  if (reply.dropped > 0) out.fields.emplace_back("Burrow-Dropped", std::to_string(reply.dropped));
   return out;
 }
 

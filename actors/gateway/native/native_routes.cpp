@@ -45,12 +45,12 @@ constexpr native_answer of_removal[] = {
     {200, "The matching messages", media::json, "Messages", on_page | changed | out_no_store},
     {204, "With detail=none", media::none, {}, on_page | changed}};
 constexpr native_answer of_put[] = {
-    {201, "Inserted", media::none, {}, out_etag | out_ttl | out_location | out_durability | out_replayed},
+    {201, "Inserted", media::none, {}, out_etag | out_ttl | out_location | out_durability | out_replayed | out_dropped},
     {204,
      "The message was replaced, or was a duplicate",
      media::none,
      {},
-     out_etag | out_ttl | out_durability | out_replayed | out_duplicate}};
+     out_etag | out_ttl | out_durability | out_replayed | out_duplicate | out_dropped}};
 constexpr native_answer of_one[] = {
     {200, "The message, in the form that `detail` selects", media::one, "Message", out_etag | out_trace | out_no_store},
     {204, "With detail=none", media::none, {}, out_etag},
@@ -58,17 +58,18 @@ constexpr native_answer of_one[] = {
 constexpr native_answer of_one_changed[] = {{200, "The message, in the form that `detail` selects", media::one,
                                              "Message", out_trace | out_durability | out_no_store},
                                             {204, "Done", media::none, {}, out_durability}};
-constexpr native_answer of_batch[] = {
-    {200, "One result per entry, in request order", media::json, "Results", out_durability | out_replayed},
-    {201, "The single message that was inserted, if the body is not a batch", media::json, "Inserted",
-     out_etag | out_ttl | out_location | out_durability | out_replayed},
-    {204,
-     "A duplicate: the producer's sequence number was already seen",
-     media::none,
-     {},
-     out_etag | out_ttl | out_durability | out_replayed | out_duplicate}};
+constexpr native_answer of_batch[] = {{200, "One result per entry, in request order", media::json, "Results",
+                                       out_durability | out_replayed | out_dropped},
+                                      {201, "The single message that was inserted, if the body is not a batch",
+                                       media::json, "Inserted",
+                                       out_etag | out_ttl | out_location | out_durability | out_replayed | out_dropped},
+                                      {204,
+                                       "A duplicate: the producer's sequence number was already seen",
+                                       media::none,
+                                       {},
+                                       out_etag | out_ttl | out_durability | out_replayed | out_duplicate}};
 constexpr native_answer of_raw[] = {{201, "The message was stored", media::json, "Inserted",
-                                     out_etag | out_ttl | out_location | out_durability | out_replayed},
+                                     out_etag | out_ttl | out_location | out_durability | out_replayed | out_dropped},
                                     {204,
                                      "The producer has already sent this sequence number",
                                      media::none,

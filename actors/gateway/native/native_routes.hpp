@@ -60,6 +60,7 @@ enum answer_field : std::uint32_t {
   out_replayed = 512,
   out_duplicate = 1024,
   out_rate = 2048, ///< of an account that has a rate
+  out_dropped = 4096,
 };
 
 /// In what form the schema of an answer or of a body comes.

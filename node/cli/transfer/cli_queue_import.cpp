@@ -64,6 +64,8 @@ class message_importer {
   [[nodiscard]] std::uint64_t skipped() const { return skipped_; }
   /// Of the imported messages.
   [[nodiscard]] std::uint64_t replaced() const { return replaced_; }
+  /// If so, the same id cannot resume the import: the queue would skip the lines that it has dropped.
+  [[nodiscard]] bool has_dropped() const { return has_dropped_; }
 
  private:
   struct pending_lines {
@@ -95,10 +97,11 @@ class message_importer {
     const auto outcome = parse_answer(*reply);
     if (!outcome) return exit_failed;
     for (const auto& entry : outcome->at("results")) {
+      if (entry.at("status") >= 300) return cli_error(exit_failed, "the queue refused a line: " + entry.dump());
       ++(entry.at("status") == 208 ? skipped_ : imported_);
       replaced_ += entry.at("status") == 204 ? 1 : 0;
     }
-    return exit_done;
+    return stop_if_dropped(reply->field("burrow-dropped"));
   }
 
   int send_raw(std::string_view line, std::uint64_t number) {
@@ -109,7 +112,18 @@ class message_importer {
     const bool is_duplicate = reply->field("burrow-duplicate") == "true";
     ++(is_duplicate ? skipped_ : imported_);
     replaced_ += !is_duplicate && reply->status == 204 ? 1 : 0;
-    return exit_done;
+    return stop_if_dropped(reply->field("burrow-dropped"));
+  }
+
+  /// `count` is the header Burrow-Dropped.
+  int stop_if_dropped(std::string_view count) {
+    if (count.empty()) return exit_done;
+    has_dropped_ = true;
+    return cli_error(exit_limited,
+                     fmt::format("the queue is full and dropped {} of its oldest messages, which may include imported "
+                                 "ones (overflow=drop_oldest); raise max_messages or max_bytes, and import the file "
+                                 "again with a new --id",
+                                 count));
   }
 
   cli_client& client_;
@@ -117,6 +131,7 @@ class message_importer {
   const queue::layout layout_;
   std::vector<pending_lines> batches_; ///< by partition
   std::uint64_t imported_ = 0, skipped_ = 0, replaced_ = 0;
+  bool has_dropped_ = false;
 };
 
 /// The next line, checked. Errors: invalid_parameter, and those of line_reader.
@@ -166,21 +181,29 @@ bool is_import_id(std::string_view id) {
   return !id.empty() && id.size() <= import_id_bytes_max && std::ranges::all_of(id, is_allowed);
 }
 
-void print_import(const cli_context& context, const message_importer& importer, const std::string& id) {
-  if (importer.replaced() > 0 && !context.quiet)
-    fmt::print(stderr, "warning: {} replaced a message with the same id\n", human_count(importer.replaced(), "line"));
-  if (print_json_list(context, {{"imported", importer.imported()}, {"skipped", importer.skipped()}, {"id", id}}))
-    return;
-  if (!context.quiet) fmt::print("imported {}\n", human_count(importer.imported(), "message"));
-  if (!context.quiet && importer.skipped() > 0)
+/// Returns the exit code. In a queue that was empty, a line can only have replaced an earlier line.
+int print_import(const cli_context& context, const message_importer& importer, const std::string& id, bool was_empty) {
+  const bool has_merged = was_empty && importer.replaced() > 0;
+  const std::uint64_t stored = importer.imported() - (has_merged ? importer.replaced() : 0);
+  if (has_merged || (importer.replaced() > 0 && !context.quiet))
+    fmt::print(stderr, "warning: {} replaced {} with the same id\n", human_count(importer.replaced(), "line"),
+               has_merged ? "an earlier line" : "a message");
+  const int code = has_merged ? exit_warnings : exit_done;
+  const bool is_json = print_json_list(
+      context, {{"imported", stored}, {"skipped", importer.skipped()}, {"replaced", importer.replaced()}, {"id", id}});
+  if (is_json || context.quiet) return code;
+  fmt::print("imported {}\n", human_count(stored, "message"));
+  if (importer.skipped() > 0)
     fmt::print("skipped {} that an earlier run imported; to import them again, pass a new --id\n",
                human_count(importer.skipped(), "message"));
+  return code;
 }
 
 struct import_target {
   queue::layout layout;
   /// A key that may only insert cannot read the layout. Its import works if the queue has one partition.
   bool is_known = false;
+  bool is_empty = false; ///< false if that is not known
 };
 
 std::optional<import_target> read_import_target(const cli_context& context, const std::string& path, int& code) {
@@ -190,8 +213,11 @@ std::optional<import_target> read_import_target(const cli_context& context, cons
   client->allow_403();
   client->allow_404();
   const auto reply = client->call("GET", path + "/~stats");
-  if (reply && reply->status >= 400) return import_target{};
-  if (const auto stats = reply ? parse_answer(*reply) : std::nullopt) return import_target{layout_in(*stats), true};
+  if (reply && reply->status >= 400) return import_target{{}, false, reply->status == 404};
+  if (const auto stats = reply ? parse_answer(*reply) : std::nullopt) {
+    const bool is_empty = stats->at("visible") == 0 && stats->at("delayed") == 0 && stats->at("claimed") == 0;
+    return import_target{layout_in(*stats), true, is_empty};
+  }
   code = reply ? exit_failed : client->code();
   return std::nullopt;
 }
@@ -224,9 +250,8 @@ int import_messages(const cli_context& context) {
                     importer);
   if (client->code() == exit_usage && !target->is_known)
     fmt::print(stderr, "if the queue has partitions, use a key that may also read its ~stats, such as an owner's\n");
-  if (code == exit_done)
-    print_import(context, importer, id);
-  else if (const auto done = importer.imported() + importer.skipped(); done > 0)
+  if (code == exit_done) return print_import(context, importer, id, target->is_empty);
+  if (const auto done = importer.imported() + importer.skipped(); done > 0 && !importer.has_dropped())
     fmt::print(stderr, "the queue has {}{}; fix the cause and repeat the command with --id {}{}\n",
                is_partitioned ? "" : "the first ", human_count(done, "message"), id,
                is_partitioned ? ", but do not change the id or group of any line" : "");

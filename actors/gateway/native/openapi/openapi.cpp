@@ -93,6 +93,8 @@ constexpr named_bit answer_rows[] = {
      "Number of further requests that would be accepted immediately, and for how many seconds that applies"},
     {out_duplicate, "Burrow-Duplicate", R"({"type": "string", "const": "true"})",
      "The producer's sequence number was already seen, so nothing was stored"},
+    {out_dropped, "Burrow-Dropped", R"({"type": "integer", "minimum": 1})",
+     "How many of the queue's oldest messages were dropped to make room; pipelined inserts report them once"},
 };
 
 /// Appends members of objects: `"name": ` with the comma before it if need be.
