@@ -183,19 +183,19 @@ result<message_views::located_message> message_views::locate(const queue_partiti
     ask.push_back(partitions.query(partition, queue::queue_stats{}));
   }
   std::vector<queue::message_answer> found(partitions.size());
-  std::vector<std::uint64_t> claimed(partitions.size());
+  std::uint64_t claimed = 0;
   queue::activity minute;
   const bool answered = ask_all(system_, shards_, ask, [&](std::size_t i, answer_effect& reply) {
     if (auto* const one = std::get_if<queue::message_answer>(&*reply.outcome)) found[i / 2] = std::move(*one);
     if (const auto* const stats = std::get_if<queue::stats_answer>(&*reply.outcome)) {
-      claimed[i / 2] = stats->summary.claimed;
+      claimed += stats->summary.claimed;
       minute += stats->last_minute;
     }
   });
   if (!answered) return errc::not_leader;
   for (std::size_t i = 0; i < found.size(); ++i)
     if (auto& item = found[i].item)
-      return located_message{std::move(*item), found[i].now, partitions.shards[i], claimed[i], minute};
+      return located_message{std::move(*item), found[i].now, partitions.shards[i], claimed, minute};
   return std::ranges::any_of(found, &queue::message_answer::queue_exists) ? errc::message_not_found
                                                                           : errc::queue_not_found;
 }
@@ -215,7 +215,7 @@ result<json> message_views::why(const message_question& what) const {
   if (state == "delayed") reasons.push_back(reason_json("delayed", time_or_null(m.hidden_until)));
   if (rules.pause_take.value_or(false)) reasons.push_back(reason_json("taking_paused"));
   const auto most = rules.max_claimed.value_or(what.claimed_max);
-  if (most > 0 && found->claimed * partitions->size() >= most) reasons.push_back(reason_json("claimed_max", {}, most));
+  if (most > 0 && found->claimed >= most) reasons.push_back(reason_json("claimed_max", {}, most));
   if (found->minute.claimed + found->minute.deleted == 0) reasons.push_back(reason_json("nobody_takes"));
   bool exact = true;
   if (state == "visible") {

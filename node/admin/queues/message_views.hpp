@@ -85,7 +85,7 @@ class message_views {
     queue::message message;
     instant now;
     shard_id shard;
-    std::uint64_t claimed = 0; ///< in its partition
+    std::uint64_t claimed = 0; ///< in the whole queue
     queue::activity minute;    ///< of the whole queue
   };
   /// Errors: as why().
