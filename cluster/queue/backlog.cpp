@@ -6,6 +6,7 @@
 #include "cluster/queue/takes/groups.hpp"
 #include "cluster/queue/moves/moving.hpp"
 #include "cluster/queue/state/move_records.hpp"
+#include "cluster/queue/stored_size.hpp"
 
 #include <algorithm>
 
@@ -90,6 +91,8 @@ void enter(work& w, queue_state& q, stored_message& x, bool at_end) {
   }
   if (has_own_id(item)) w.state().put(key::id(r.number, item.id), encode_place(item.place), std::nullopt);
   r.bytes += item.body.size;
+  if (w.version() >= version_counts_copies) x.surcharge = surcharge_of(item, r.messages());
+  r.surcharge.messages += x.surcharge;
   r.raised += item.attributes.priority > 0 ? 1 : 0;
   r.moves.lettered += item.dead_letter ? 1 : 0;
   if (item.hidden_until != no_instant && is_fresh(r, item) && w.version() >= version_delay_ends_fresh)
@@ -265,6 +268,7 @@ void detach(work& w, queue_state& q, const held& h) {
   free_name(w, q, h.now);
   if (has_own_id(m)) w.state().erase(key::id(r.number, m.id), encode_place(m.place));
   r.bytes -= m.body.size;
+  r.surcharge.messages -= h.now.surcharge;
   r.raised -= m.attributes.priority > 0 ? 1 : 0;
   r.moves.lettered -= m.dead_letter ? 1 : 0;
   w.state().erase(key::message(r.number, m.place), h.stored);

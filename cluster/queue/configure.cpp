@@ -8,6 +8,7 @@
 #include "cluster/queue/partitions/layout_changes.hpp"
 #include "cluster/queue/quota.hpp"
 #include "cluster/queue/retries/deduplication.hpp"
+#include "cluster/queue/stored_size.hpp"
 #include "cluster/queue/subscriptions/lifecycle.hpp"
 #include "cluster/queue/sweep.hpp"
 
@@ -24,11 +25,12 @@ errc guarded(const condition& guard, const queue_record& q) {
   return errc::etag_mismatch;
 }
 
-void store_more(work& w, const queue_state& q, const settings& next) {
+void store_more(work& w, queue_state& q, const settings& next) {
   const std::string key = key::more_settings(q.ref);
   const auto stored = w.state().get(key);
   std::string bytes = encode_more(next);
   if (!w.ok() || stored.value_or(std::string()) == bytes) return;
+  q.record.surcharge.settings = w.version() >= version_counts_copies ? surcharge_of_definition(bytes.size()) : 0;
   if (bytes.empty()) w.state().erase(key, *stored);
   else w.state().put(key, std::move(bytes), stored);
 }
@@ -119,7 +121,11 @@ errc check_settings(work& w, const queue_state& q, const configure& what, const 
   if (const errc problem = check_groups(w, r, next.rules); problem != errc::ok) return problem;
   // Longer ways back are found by whoever reads the settings of each queue on the way.
   if (next.rules.dead_letter && next.rules.dead_letter->queue == q.ref.queue) return errc::dead_letter_loop;
-  return what.action == configure_action::forget ? errc::ok : admit_queue(w, q, what.fallback);
+  if (what.action == configure_action::forget) return errc::ok;
+  if (w.version() < version_counts_copies) return admit_queue(w, q, what.fallback);
+  const std::uint64_t size = surcharge_of_definition(encode_more(next).size());
+  const bool grows = size > surcharge_of_definition(encode_more(settings_of(w, q)).size());
+  return admit(w, q, what.fallback, grows ? size : 0, r.surcharge.settings);
 }
 
 /// A client's change. Sets the problem and value of the reply, and whether the settings are new.

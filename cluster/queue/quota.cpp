@@ -16,6 +16,7 @@ void add_change(tenant_record& sum, const queue_state& q) {
   sum.queues += std::uint64_t{q.record.is_counted()} - std::uint64_t{q.before.is_counted()};
   sum.messages += q.record.messages() - q.before.messages();
   sum.bytes += q.record.bytes - q.before.bytes;
+  sum.bytes += q.record.surcharge.total() - q.before.surcharge.total();
   sum.bytes += bytes_of_tombstone(q.record) - bytes_of_tombstone(q.before);
   sum.subscriptions += std::uint64_t{q.record.fanout.is_delivery} - std::uint64_t{q.before.fanout.is_delivery};
   if (q.memory) sum.bytes += q.memory->record.bytes() - q.memory->before.bytes();

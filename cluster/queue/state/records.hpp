@@ -89,6 +89,7 @@ struct retention_change {
   place next, end;              ///< messages in [next, end) are still stored with their old expiry
   std::uint32_t ttl_s = 0;      ///< the new retention; 0 = never
   std::uint32_t previous_s = 0; ///< the retention under which those messages were stored
+  bool spares_delays = false;   ///< it began under version_ttl_after_delay
   bool operator==(const retention_change&) const = default;
   [[nodiscard]] bool is_running() const { return end != place{}; }
 };
@@ -98,6 +99,13 @@ struct queue_incarnation {
   std::uint64_t created = 0; ///< first revision of the settings; 0 = none, or older than version_existence
   place purged;              ///< while messages are moving: those below this place were purged, and must not return
   bool operator==(const queue_incarnation&) const = default;
+};
+
+/// What a queue counts towards the stored bytes of its account besides bodies (stored_size.hpp).
+struct queue_surcharge {
+  std::uint64_t messages = 0, moving = 0, settings = 0, subscription = 0;
+  bool operator==(const queue_surcharge&) const = default;
+  [[nodiscard]] std::uint64_t total() const { return messages + moving + settings + subscription; }
 };
 
 struct subscriber {
@@ -157,6 +165,7 @@ struct queue_record {
   std::uint64_t settings_revision = 0; ///< 0 = no settings; never repeats in the shard
   queue_rules rules;          ///< what of the settings requests on messages go by
   queue_moves moves;
+  queue_surcharge surcharge;
   queue_groups groups;
   retention_change retention;
   queue_incarnation incarnation;
@@ -199,6 +208,8 @@ struct queue_record {
     r.partition = partition;
     r.bytes = moves.moving_bytes;
     r.moves = moves;
+    r.surcharge = surcharge;
+    r.surcharge.messages = 0;
     r.moves.lined = r.moves.lettered = 0;
     return r;
   }
@@ -220,6 +231,7 @@ struct stored_message {
   bool ended = false;           ///< in line since its ttl ran out: it has no deadline any more
   bool unnamed = false;         ///< its ttl has run out, and the queue has given its name to others
   bool reprieved = false;       ///< its dead-letter queue did not exist, so the next claim gets it
+  std::uint32_t surcharge = 0;  ///< counted in its queue's record (stored_size.hpp)
   bool operator==(const stored_message&) const = default;
 };
 

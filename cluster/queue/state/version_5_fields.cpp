@@ -58,6 +58,7 @@ void write_version_5_fields(byte_writer& out, const queue_record& x) {
     out.varint(x.retention.ttl_s);
     out.varint(x.retention.previous_s);
   }
+  write_accounting_fields(out, x);
   if (x.partition.has_layout()) write_partition(out, x.partition);
   if (x.fanout.is_used()) write_fanout(out, x.fanout);
 }
@@ -65,6 +66,7 @@ void write_version_5_fields(byte_writer& out, const queue_record& x) {
 bool read_version_5_fields(byte_reader& in, queue_record& x) {
   for (auto* n : {&x.incarnation.created, &x.incarnation.purged.value, &x.retention.end.value}) *n = in.varint();
   if (x.retention.is_running() && !read_retention_change(in, x.retention)) return false;
+  if (!read_accounting_fields(in, x)) return false;
   if (has_layout_next(in) && !read_partition(in, x.partition)) return false;
   return !in.ok() || in.left() == 0 || read_fanout(in, x.fanout);
 }

@@ -2,6 +2,8 @@
 
 #include "cluster/base/assert.hpp"
 #include "cluster/queue/commands.hpp"
+#include "cluster/queue/quota.hpp"
+#include "cluster/queue/stored_size.hpp"
 #include "cluster/queue/subscriptions/views.hpp"
 #include "cluster/queue/takes/claims.hpp"
 
@@ -40,6 +42,7 @@ void configure_delivery(work& w, queue_state& q, const stored_subscription& x, s
   queue_record& r = q.record;
   const queue_rules before = r.rules;
   r.fanout.is_delivery = true;
+  if (w.version() >= version_counts_copies) r.surcharge.subscription = surcharge_of(options);
   if (options.url.empty()) r.fanout.target = forward_target{options.queue, options.shard, x.fallback_ttl_s};
   r.rules.dead_letter.reset();
   if (!options.dead_letter.empty()) {
@@ -67,6 +70,7 @@ void erase_subscription(work& w, const stored_subscription& x) {
   if (w.ok()) delete_queue(w, q);
   if (!w.ok()) return;
   q.record.fanout = {};
+  q.record.surcharge.subscription = 0;
   std::erase_if(source.record.fanout.subscribers, [&](const subscriber& one) { return one.id == parsed_id(x); });
   source.changed = true;
   w.state().erase(key::subscription(x.source, x.record.id), encode(x));
@@ -113,6 +117,13 @@ void apply_members(const work& w, const subscribe& what, stored_subscription& x)
   if (what.attempt) r.last_attempt = delivery_attempt{w.now(), what.attempt->status, what.attempt->error};
 }
 
+/// Whether the account has room for options that replace those with the surcharge `before`.
+errc admit_options(work& w, const queue_state& delivery, const subscribe& what, std::uint64_t before) {
+  const std::uint64_t size = surcharge_of(what.options.value());
+  if (size <= before || w.version() < version_counts_copies) return errc::ok;
+  return join_bytes(w, delivery, what.fallback, size - delivery.record.surcharge.subscription);
+}
+
 errc check_room(work& w, const queue_state& source, const queue_state& delivery, const subscribe& what) {
   if (delivery.record.is_kept()) return errc::already_exists;
   if (source.record.fanout.subscribers.size() >= subscriptions_per_queue_max) return errc::too_many_subscriptions;
@@ -120,7 +131,7 @@ errc check_room(work& w, const queue_state& source, const queue_state& delivery,
   const std::uint64_t queues_max = what.fallback.tenant_queues_max, new_queues = source.record.is_in_use() ? 1 : 2;
   const bool is_over = (queues_max > 0 && used.queues + new_queues > queues_max) ||
                        (what.subscriptions_max > 0 && used.subscriptions >= what.subscriptions_max);
-  return is_over ? errc::quota_exceeded : errc::ok;
+  return is_over ? errc::quota_exceeded : admit_options(w, delivery, what, 0);
 }
 
 subscription_reply create_subscription(work& w, queue_state& source, const subscribe& what) {
@@ -160,7 +171,8 @@ subscription_reply change_subscription(work& w, queue_state& source, const subsc
         what.options->url.empty() != before->record.options.url.empty())
       return {errc::invalid_parameter};
     if (const auto same = find_same_target(w, source, what)) return {errc::subscription_exists, view_of(w, *same)};
-    if (!w.ok()) return {};
+    const errc problem = admit_options(w, q, what, surcharge_of(before->record.options));
+    if (problem != errc::ok || !w.ok()) return {problem};
   }
   stored_subscription x = *before;
   apply_members(w, what, x);

@@ -53,7 +53,7 @@ struct checker {
     expect(encode(r) == value, name + "record is not canonical");
     if (r.has_settings()) set_up.insert(key.substr(1));
     tenants[ref.tenant].queues += r.is_in_use() && r.partition.index == 0 ? 1 : 0;
-    tenants[ref.tenant].bytes += r.bytes + (r.partition.layout.is_tombstone() ? 256 : 0);
+    tenants[ref.tenant].bytes += r.bytes + r.surcharge.total() + (r.partition.layout.is_tombstone() ? 256 : 0);
     tenants[ref.tenant].messages += r.messages();
     expect(!r.partition.has_layout() || state.pairs.contains(key::wide(ref.tenant)), name + "no wide mark");
     expect(!r.partition.is_retired() || r.messages() == 0, name + "messages behind a tombstone");
@@ -86,6 +86,7 @@ struct checker {
     for (const auto& [group, members] : places) expect(members.empty(), name + "places missing in a group");
     expect(r.visible == sum.visible && r.delayed == sum.delayed && r.claimed == sum.claimed, name + "counters");
     expect(r.bytes == sum.bytes + r.moves.moving_bytes, name + "bytes");
+    expect(r.surcharge.messages == sum.surcharge.messages, name + "surcharge");
     expect(r.moves.lined == sum.moves.lined, name + "messages in line");
     expect(r.moves.lettered == sum.moves.lettered, name + "messages from elsewhere");
     expect(lines.empty(), name + "line keys missing");
@@ -115,6 +116,7 @@ struct checker {
     const message& m = x->item;
     see_body(m.body);
     sum.bytes += m.body.size;
+    sum.surcharge.messages += x->surcharge;
     if (!m.name.empty() && !x->unnamed) names[key::name(r.number, m.name)] = at.value;
     if (m.id.low != at.value) ids[key::id(r.number, m.id)] = at.value;
     sum.moves.lettered += m.dead_letter ? 1 : 0;
