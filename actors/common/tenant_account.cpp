@@ -3,6 +3,7 @@
 #include "actors/common/tenant_account.hpp"
 
 #include "cluster/base/limits.hpp"
+#include "cluster/queue/stored_size.hpp"
 
 #include <algorithm>
 
@@ -76,7 +77,7 @@ std::optional<account_share> tenant_account::ask(shard_id shard, queue::insert& 
   bool nameless = true;
   for (const auto& item : what.items) {
     if (!is_wanted(item)) continue;
-    size += item.body_size * (1 + std::uint64_t{what.copies}) + (item.sequence > 0 ? limits::dedupe_record_bytes : 0);
+    size += queue::counted_bytes(item, what.copies) + (item.sequence > 0 ? limits::dedupe_record_bytes : 0);
     nameless = nameless && item.name.empty() && !may_be_repeat(what, item);
   }
   const std::lock_guard lock(guard_);

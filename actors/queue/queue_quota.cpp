@@ -1,6 +1,7 @@
 // The part of a queue actor that holds a request back until the account's usage is known well enough (usage_gate.hpp).
 #include "actors/queue/queue_shell.hpp"
 #include "cluster/queue/quota_refusal.hpp"
+#include "cluster/queue/stored_size.hpp"
 
 #include <algorithm>
 
@@ -26,7 +27,7 @@ std::optional<usage_gate::request> usage_request_of(const operation& op, std::ui
     bounds = &insert->fallback;
     for (const auto& item : insert->items)
       if (item.refused == errc::ok)
-        bytes += item.body_size * (1 + copies) + (item.sequence > 0 ? limits::dedupe_record_bytes : 0);
+        bytes += queue::counted_bytes(item, copies) + (item.sequence > 0 ? limits::dedupe_record_bytes : 0);
   } else if (const auto* const configure = std::get_if<queue::configure>(&op.what)) {
     if (configure->action != queue::configure_action::forget && !configure->copied) bounds = &configure->fallback;
   } else if (const auto* const redrive = std::get_if<queue::redrive>(&op.what)) {

@@ -1,12 +1,14 @@
 #include "cluster/queue/takes/claims.hpp"
 #include "cluster/queue/commands.hpp"
 #include "cluster/queue/expiry/deadlines.hpp"
+#include "cluster/queue/expiry/long_delays.hpp"
 #include "cluster/queue/expiry/retention.hpp"
 #include "cluster/queue/quota.hpp"
 #include "cluster/queue/retries/deduplication.hpp"
 #include "cluster/queue/retries/idempotency.hpp"
 #include "cluster/queue/shares.hpp"
 #include "cluster/queue/size_limits.hpp"
+#include "cluster/queue/stored_size.hpp"
 #include "cluster/queue/subscriptions/copies.hpp"
 #include "cluster/queue/takes/walk.hpp"
 
@@ -16,8 +18,14 @@ namespace burrow::queue {
 
 namespace {
 
+/// The deadlines of an inserted message; no_instant = none.
+struct insert_times {
+  instant hidden_until, expires;
+  instant ttl_start; ///< if that is the end of the delay
+};
+
 // Sets all that an insert says of a message; a replaced one keeps id, place and name.
-void fill(message& m, const insert_item& item, const body_ref& body, work& w) {
+void fill(message& m, const insert_item& item, const body_ref& body, const insert_times& times, work& w) {
   m.body = body;
   const auto priority = m.attributes.priority; // already what the queue makes of it
   m.attributes = item.attributes;
@@ -26,7 +34,8 @@ void fill(message& m, const insert_item& item, const body_ref& body, work& w) {
   m.claim = {};
   m.claims = m.claims_total = 0;
   m.dead_letter.reset();
-  m.ttl_restarted = m.first_claimed = no_instant;
+  m.first_claimed = no_instant;
+  m.ttl_restarted = times.ttl_start;
   const ttl_source source = item.ttl ? ttl_source::own : ttl_source::queue;
   m.ttl_from = w.version() >= version_retention ? source : ttl_source::unknown;
 }
@@ -36,33 +45,36 @@ std::uint8_t priority_in(const queue_state& q, const insert_item& item) {
   return std::min(item.attributes.priority, q.record.rules.priority_max());
 }
 
-errc replace(work& w, queue_state& q, held& h, const insert_item& item, const body_ref& body, instant expires,
-             instant hidden_until) {
+errc replace(work& w, queue_state& q, held& h, const insert_item& item, const body_ref& body,
+             const insert_times& times) {
   w.body_gone(h.item().body);
   q.record.moves.lettered -= h.item().dead_letter ? 1 : 0;
   set_priority(w, q, h, priority_in(q, item));
   q.record.bytes += body.size;
   q.record.bytes -= h.item().body.size;
-  fill(h.item(), item, body, w);
+  fill(h.item(), item, body, times, w);
+  q.record.surcharge.messages -= h.now.surcharge;
+  h.now.surcharge = w.version() >= version_counts_copies ? surcharge_of(h.item(), q.record.messages() - 1) : 0;
+  q.record.surcharge.messages += h.now.surcharge;
   ++h.item().revision;
   h.now.changed = false;
-  set_expiry(w, q, h, expires);
-  set_hide(w, q, h, hidden_until, false);
+  set_expiry(w, q, h, times.expires);
+  set_hide(w, q, h, times.hidden_until, false);
   save(w, q, h);
   q.altered = true;
   return errc::ok;
 }
 
 // In a line of groups a message cannot change to another one where it stands: it comes in anew, with its id.
-errc replace_at_end(work& w, queue_state& q, held& h, const insert_item& item, const body_ref& body, instant expires,
-                    instant hidden_until) {
+errc replace_at_end(work& w, queue_state& q, held& h, const insert_item& item, const body_ref& body,
+                    const insert_times& times) {
   message m = h.item();
   w.body_gone(m.body);
   detach(w, q, h);
   m.attributes.priority = priority_in(q, item);
-  fill(m, item, body, w);
-  m.expires = expires;
-  m.hidden_until = hidden_until;
+  fill(m, item, body, times, w);
+  m.expires = times.expires;
+  m.hidden_until = times.hidden_until;
   m.claimed = m.in_ttl_order = false;
   ++m.revision;
   append_moved(w, q, std::move(m), h);
@@ -125,13 +137,14 @@ errc admit_by_rules(work& w, queue_state& q, const insert_item& item, const defa
   return size > kept && r.bytes - kept + size > most.bytes ? errc::queue_full : errc::ok;
 }
 
-// A default that nobody asked for is cut to what the queue allows.
-duration ttl_of(const queue_rules& rules, const insert_item& item, const defaults& fallback) {
-  return bounded_ttl(item.ttl, retention_of(rules, fallback.ttl));
-}
-duration hide_of(const queue_rules& rules, const insert_item& item, const defaults& fallback) {
-  const auto own = rules.default_hide_s;
-  return bounded_hide(item.hide, own ? duration(std::chrono::seconds(*own)) : fallback.hide);
+insert_times times_of(work& w, const queue_rules& rules, const insert_item& item, const defaults& fallback) {
+  const duration ttl = bounded_ttl(item.ttl, retention_of(rules, fallback.ttl));
+  const duration delay = delay_of(rules, item, fallback);
+  const bool starts_late = !item.ttl && is_long_delay(delay, ttl) && w.version() >= version_ttl_after_delay;
+  const instant start = starts_late ? w.now() + delay : w.now();
+  return {.hidden_until = delay.count() == 0 ? no_instant : w.now() + delay,
+          .expires = ttl.count() == 0 ? no_instant : start + ttl,
+          .ttl_start = starts_late ? start : no_instant};
 }
 
 errc store_one(work& w, queue_state& q, const insert_item& item, body_ref body, const insert& whole,
@@ -147,33 +160,33 @@ errc store_one(work& w, queue_state& q, const insert_item& item, body_ref body, 
   auto h = item.name.empty() ? std::nullopt : find(w, q, item.name);
   if (!w.ok()) return errc::not_here;
   if (const errc problem = check(item.guard, h ? &h->item() : nullptr); problem != errc::ok) return problem;
-  std::uint64_t size = body.size * (1 + copies.size());
+  const std::uint64_t others = q.record.messages() - (h ? 1 : 0);
+  std::uint64_t size = w.version() >= version_counts_copies ? counted_bytes(item, copies.size(), others)
+                                                            : body.size * (1 + copies.size());
+  const std::uint64_t replaced_size = h ? std::uint64_t{h->item().body.size} + h->now.surcharge : 0;
   if (const errc problem = known != nullptr ? room_for(w, q, *known, whole.bounds, size) : errc::ok;
       problem != errc::ok)
     return problem;
-  if (const errc problem = admit(w, q, fallback, size, h ? h->item().body.size : 0); problem != errc::ok)
-    return problem;
+  if (const errc problem = admit(w, q, fallback, size, replaced_size); problem != errc::ok) return problem;
   if (q.record.has_settings()) {
     const errc problem = admit_by_rules(w, q, item, fallback, h ? &*h : nullptr, dropped);
     if (problem != errc::ok) return problem;
   }
 
-  const duration ttl = ttl_of(q.record.rules, item, fallback), hide = hide_of(q.record.rules, item, fallback);
-  const instant expires = ttl.count() == 0 ? no_instant : w.now() + ttl;
-  const instant hidden_until = hide.count() == 0 ? no_instant : w.now() + hide;
+  const insert_times times = times_of(w, q.record.rules, item, fallback);
   errc problem = errc::ok;
   if (h) {
     result.status = insert_status::replaced;
     const bool other_group = q.record.has_groups() && h->item().attributes.group != item.attributes.group;
-    problem = (other_group ? replace_at_end : replace)(w, q, *h, item, body, expires, hidden_until);
+    problem = (other_group ? replace_at_end : replace)(w, q, *h, item, body, times);
   } else {
     result.status = insert_status::created;
     message m;
     m.name = item.name;
     m.attributes.priority = priority_in(q, item);
-    fill(m, item, body, w);
-    m.expires = expires;
-    m.hidden_until = hidden_until;
+    fill(m, item, body, times, w);
+    m.expires = times.expires;
+    m.hidden_until = times.hidden_until;
     problem = append(w, q, std::move(m), h.emplace());
   }
   if (problem != errc::ok) return problem;
@@ -185,12 +198,12 @@ errc store_one(work& w, queue_state& q, const insert_item& item, body_ref body, 
   result.place = m.place;
   result.revision = m.revision;
   result.expires = m.expires;
-  result.ttl = ttl;
+  result.ttl = m.expires == no_instant ? duration{0} : m.expires - w.now();
   return errc::ok;
 }
 
 errc put_one(work& w, queue_state& q, const insert_item& item, const body_ref& body, const insert& whole,
-             insert_result& result, std::uint64_t& dropped) {
+             insert_result& result, std::uint64_t& dropped, const refused_producers& refused) {
   std::optional<sequenced_item> known;
   if (is_sequenced(item)) {
     // Looked at first: the repeat of what was stored is none of what may refuse it by now.
@@ -202,6 +215,7 @@ errc put_one(work& w, queue_state& q, const insert_item& item, const body_ref& b
       result.name = item.name;
       return errc::ok;
     }
+    if (const errc problem = refused.problem_for(item); problem != errc::ok) return problem;
   }
   const errc problem = store_one(w, q, item, body, whole, known ? &*known : nullptr, result, dropped);
   if (known && problem == errc::ok) note_stored(w, q, item, *known);
@@ -215,10 +229,10 @@ body_ref body_of(const work& w, const insert_item& item) {
 // Stores an item, unless one with its id was stored before: then that one's answer is this one's, too. `ids` gets what
 // has to be forgotten one day.
 errc put_item(work& w, queue_state& q, const insert_item& item, const insert& whole, insert_result& result,
-              std::uint64_t& dropped, std::vector<std::string>& ids) {
+              std::uint64_t& dropped, std::vector<std::string>& ids, const refused_producers& refused) {
   const body_ref body = body_of(w, item);
   if (item.once == once_in::always || item.refused != errc::ok)
-    return put_one(w, q, item, body, whole, result, dropped);
+    return put_one(w, q, item, body, whole, result, dropped, refused);
   const known_id id = look_up_id(w, q, item);
   if (!w.ok()) return errc::not_here;
   if (id.first) {
@@ -230,7 +244,7 @@ errc put_item(work& w, queue_state& q, const insert_item& item, const insert& wh
     return errc::ok;
   }
   if (id.stored.empty() && w.memory(q).ids >= limits::dedupe_ids_max) return errc::dedupe_full;
-  const errc problem = put_one(w, q, item, body, whole, result, dropped);
+  const errc problem = put_one(w, q, item, body, whole, result, dropped, refused);
   if (problem != errc::ok || result.status != insert_status::created) return problem;
   note_id(w, q, id, result.place, whole.bounds.window);
   ids.push_back(id.rest);
@@ -284,10 +298,12 @@ insert_reply put_all(work& w, queue_state& q, const insert& what) {
   if (what.atomic) w.mark(q);
   bool failed = false;
   std::vector<std::string> ids;
+  refused_producers refused;
   for (const auto& item : what.items) {
     insert_result& result = out.items.emplace_back();
-    result.problem = put_item(w, q, item, what, result, out.dropped, ids);
+    result.problem = put_item(w, q, item, what, result, out.dropped, ids, refused);
     if (!w.ok()) return out;
+    if (!what.atomic) refused.note(w, item, result.problem);
     if (result.problem == errc::ok && result.status != insert_status::duplicate) continue;
     not_stored(w, item);
     if (result.problem == errc::ok) continue;
@@ -305,6 +321,7 @@ insert_reply put_rest(work& w, queue_state& q, const keyed_request& key, const i
   insert_reply out = repeat_of(w, *key.record, what);
   const bool paused = q.record.rules.pause_insert.value_or(false);
   std::vector<std::string> ids;
+  refused_producers refused;
   for (std::size_t n = 0; n < what.items.size(); ++n) {
     const insert_item& item = what.items[n];
     insert_result& result = out.items[n];
@@ -313,8 +330,9 @@ insert_reply put_rest(work& w, queue_state& q, const keyed_request& key, const i
       continue;
     }
     insert_result made;
-    made.problem = put_item(w, q, item, what, made, out.dropped, ids);
+    made.problem = put_item(w, q, item, what, made, out.dropped, ids, refused);
     if (!w.ok()) return out;
+    refused.note(w, item, made.problem);
     if (made.problem != errc::ok || made.status == insert_status::duplicate) not_stored(w, item);
     result = made.problem == errc::ok ? std::move(made) : failure(made.problem);
   }

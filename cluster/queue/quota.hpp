@@ -1,5 +1,5 @@
-// What a tenant holds on this shard, and whether more is admitted. Counts bodies, and a fixed size for each idempotency
-// key and producer: names and attributes are bounded per message. Taking and deleting is never refused here.
+// What a tenant holds on this shard, and whether more is admitted. Counts what stored_size.hpp says, and a fixed size
+// for each idempotency key and producer. Taking and deleting is never refused here.
 #pragma once
 
 #include "cluster/queue/state/work.hpp"

@@ -19,7 +19,9 @@ constexpr int number_bits = 16;
 /// As it was, with nothing in it but what leaves, if that was there first.
 void begin(queue_state& q, const queue_record& was) {
   const auto moves = q.record.moves;
+  const std::uint64_t moving_surcharge = q.record.surcharge.moving;
   q.record = was.emptied();
+  q.record.surcharge = {.moving = moving_surcharge, .settings = was.surcharge.settings};
   q.record.fanout = {}; // the records of the subscriptions bring it back
   q.record.number = was.number;
   q.record.moves = moves;
@@ -155,6 +157,7 @@ void rebuilder::put_leaving(work& w) {
     ++q.record.moves.moving;
     q.record.moves.moving_bytes += what.moved.what.body.size;
     q.record.bytes += what.moved.what.body.size;
+    q.record.surcharge.moving += what.surcharge;
     q.changed = true;
     ++w.edit_shard().moving;
     if (what.moved.what.body.shared) add_holder(w.state(), what.moved.what.body);

@@ -1,5 +1,7 @@
 #include "cluster/queue/expiry/deadlines.hpp"
 
+#include "cluster/queue/expiry/long_delays.hpp"
+
 namespace burrow::queue {
 namespace {
 
@@ -44,7 +46,9 @@ void enter_expiry(work& w, queue_state& q, stored_message& x, bool at_end) {
   x.ttl_group = 0;
   m.in_ttl_order = false;
   if (m.expires == no_instant) return;
-  if (at_end && m.expires >= r.ttl_last) {
+  // In the ttl order, a ttl that starts much later would force a deadline of its own on every following message.
+  const bool starts_late = m.ttl_restarted > w.now() + short_delay_max && w.version() >= version_ttl_after_delay;
+  if (at_end && m.expires >= r.ttl_last && !starts_late) {
     m.in_ttl_order = true;
     r.ttl_last = m.expires;
     if (r.ttl_due == no_instant) r.ttl_due = m.expires;

@@ -1,6 +1,7 @@
 #include "cluster/queue/expiry/retention.hpp"
 
 #include "cluster/queue/expiry/deadlines.hpp"
+#include "cluster/queue/expiry/long_delays.hpp"
 #include "cluster/queue/moves/moving.hpp"
 #include "cluster/queue/takes/claims.hpp"
 
@@ -69,7 +70,24 @@ void apply_retention(const retention_change& change, stored_message& x) {
   // An unnamed message has expired, and another may have its name by now.
   if (m.place < change.next || m.place >= change.end || replaced_since || x.unnamed) return;
   m.ttl_from = source_of_ttl(m, std::chrono::seconds(change.previous_s));
-  if (follows_retention(m.ttl_from)) m.expires = expiry_under(m, std::chrono::seconds(change.ttl_s));
+  if (!follows_retention(m.ttl_from)) return;
+  const duration retention = std::chrono::seconds(change.ttl_s);
+  const bool is_delayed = m.hidden_until != no_instant && !m.claimed && !x.lined;
+  if (change.spares_delays && is_delayed && is_long_delay(m.hidden_until - m.ttl_start(), retention))
+    m.ttl_restarted = m.hidden_until;
+  m.expires = expiry_under(m, retention);
+}
+
+void reschedule_ttl(work& w, queue_state& q, held& h, duration delay) {
+  message& m = h.item();
+  if (m.claimed || !follows_retention(m.ttl_from) || w.version() < version_ttl_after_delay) return;
+  const instant start = m.ttl_start(), due = w.now() + delay;
+  const duration ttl = m.expires == no_instant ? duration{0} : m.expires - start;
+  // The time that it has waited already counts as part of the delay.
+  const bool is_long = delay > short_delay_max && is_long_delay(due - start, ttl);
+  if (!is_long && start <= w.now()) return;
+  m.ttl_restarted = due;
+  if (m.expires != no_instant) set_expiry(w, q, h, due + ttl);
 }
 
 void begin_retention(work& w, queue_state& q, const queue_rules& before, duration fallback) {
@@ -78,6 +96,7 @@ void begin_retention(work& w, queue_state& q, const queue_rules& before, duratio
   // A running change has marked the messages that it reached. The others still have the ttl from before it.
   if (!r.retention.is_running()) r.retention.previous_s = whole_seconds(retention_of(before, fallback));
   r.retention.ttl_s = whole_seconds(retention_of(r.rules, fallback));
+  r.retention.spares_delays = w.version() >= version_ttl_after_delay;
   r.retention.next = r.ttl_from = r.first;
   r.retention.end = {w.number()};
   r.ttl_due = r.ttl_last = no_instant;

@@ -9,6 +9,8 @@
 
 namespace burrow::queue {
 
+struct held;
+
 /// The queue's default_ttl or else `fallback`, within its max_ttl. 0 = never.
 [[nodiscard]] duration retention_of(const queue_rules& rules, duration fallback);
 
@@ -21,6 +23,9 @@ namespace burrow::queue {
 [[nodiscard]] instant expiry_under(const message& m, duration retention);
 /// Updates a message in memory, if the change has not reached it yet.
 void apply_retention(const retention_change& change, stored_message& x);
+/// Called before an unclaimed message gets a new delay. Its ttl starts after that delay if it is long
+/// (long_delays.hpp), or if the ttl has not started yet. The caller saves the message.
+void reschedule_ttl(work& w, queue_state& q, held& h, duration delay);
 
 /// Applies the retention of the queue's current rules to its messages. It replaces a change that is still running.
 void begin_retention(work& w, queue_state& q, const queue_rules& before, duration fallback);

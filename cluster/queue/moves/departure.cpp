@@ -1,5 +1,7 @@
 #include "cluster/queue/moves/departure.hpp"
 
+#include "cluster/queue/stored_size.hpp"
+
 #include <utility>
 
 namespace burrow::queue {
@@ -19,6 +21,8 @@ move_key depart(work& w, queue_state& q, moved_message m, const message& origina
   m.what.claim = {};
   m.what.claimed = m.what.in_ttl_order = false;
   leaving_message leaving{std::move(m), q.ref, task.value};
+  if (w.version() >= version_counts_copies) leaving.surcharge = surcharge_of(leaving.moved.what, counts.moving - 1);
+  q.record.surcharge.moving += leaving.surcharge;
   if (leaving.moved.needs_queue) {
     leaving.original = original;
     leaving.original.attributes = {};

@@ -148,6 +148,7 @@ void end_move(work& w, queue_state& q, const leaving_message& m, bool refused) {
   --r.moves.moving;
   r.moves.moving_bytes -= body.size;
   r.bytes -= body.size;
+  r.surcharge.moving -= m.surcharge;
   q.changed = true;
   if (refused && m.original.place >= r.incarnation.purged)
     take_back(w, q, m);

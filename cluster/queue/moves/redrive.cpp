@@ -24,6 +24,8 @@ constexpr duration room_pause{50};
 constexpr std::size_t ids_a_page = 64;
 /// A slow task makes up for a step that came late, by up to half of the time between two messages.
 constexpr std::uint16_t version_keeps_pace = 5;
+/// A delivery queue must exist also if the task names it as its target.
+constexpr std::uint16_t version_checks_named_target = 6;
 
 std::uint64_t us(instant t) { return static_cast<std::uint64_t>(t.ms) * 1000; }
 std::uint64_t us_for(const task_record& t, std::uint64_t messages) {
@@ -149,8 +151,8 @@ bool step_one(work& w, queue_state& q, task_record& t, const held& h, const std:
     return true;
   }
   // If the subscription was deleted, nothing would deliver the message from a new queue of that name.
-  const bool needs_queue =
-      t.needs_queue || (!t.view.to && looks_like_delivery_queue(v.to.queue) && w.version() >= version_subscriptions);
+  const std::uint16_t checked_from = t.view.to ? version_checks_named_target : version_subscriptions;
+  const bool needs_queue = t.needs_queue || (looks_like_delivery_queue(v.to.queue) && w.version() >= checked_from);
   if (needs_queue && !far && !w.open(v.to).record.has_settings()) {
     ++t.view.failed;
     t.lacks_queue = true;

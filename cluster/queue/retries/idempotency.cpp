@@ -293,6 +293,16 @@ void note_stored(work& w, queue_state& q, const insert_item& item, const sequenc
   add_due(w, q, w.number(), w.now() + limits::producer_silence_max, remembered_kind::producer, producer);
 }
 
+void refused_producers::note(work& w, const insert_item& item, errc problem) {
+  if (is_passing(problem) && is_sequenced(item) && w.version() >= version_producer_order)
+    problems_.try_emplace(item.attributes.producer, problem);
+}
+
+errc refused_producers::problem_for(const insert_item& item) const {
+  const auto found = problems_.find(item.attributes.producer);
+  return found == problems_.end() || item.refused != errc::ok ? errc::ok : found->second;
+}
+
 // ---- time ---------------------------------------------------------------------------------------------------------
 
 namespace {

@@ -5,6 +5,7 @@
 
 #include "cluster/queue/state/work.hpp"
 
+#include <map>
 #include <string>
 #include <string_view>
 
@@ -65,6 +66,19 @@ struct sequenced_item {
                             std::uint64_t& bytes);
 /// It was stored.
 void note_stored(work& w, queue_state& q, const insert_item& item, const sequenced_item& known);
+
+/// The producers of one insert that have had an item refused for a passing reason. Their later items get the same
+/// problem, because storing a higher sequence would make the retry a duplicate (version_producer_order).
+class refused_producers {
+ public:
+  /// Records the result of an item, which must outlive this object.
+  void note(work& w, const insert_item& item, errc problem);
+  /// errc::ok if the item may be stored.
+  [[nodiscard]] errc problem_for(const insert_item& item) const;
+
+ private:
+  std::map<std::string_view, errc> problems_;
+};
 
 /// Removes what is due, oldest first, while more than `budget_left` of the work bound is left.
 void work_off_memory(work& w, std::size_t budget_left);

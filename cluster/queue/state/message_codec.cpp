@@ -38,6 +38,7 @@ enum flag : std::uint32_t {
   ttl_restarted = 1U << 28,
   reprieved = 1U << 29,
   body_shared = 1U << 30,
+  surcharged = 1U << 31,
 };
 constexpr unsigned ttl_from_shift = 24;
 
@@ -61,7 +62,7 @@ std::uint32_t flags_of(const stored_message& x) {
          (x.ended ? ended : 0U) | (x.unnamed ? unnamed : 0U) |
          (static_cast<std::uint32_t>(m.ttl_from) << ttl_from_shift) |
          (m.first_claimed == no_instant ? 0U : first_claimed) | (m.ttl_restarted == no_instant ? 0U : ttl_restarted) |
-         (x.reprieved ? reprieved : 0U) | (m.body.shared ? body_shared : 0U);
+         (x.reprieved ? reprieved : 0U) | (m.body.shared ? body_shared : 0U) | (x.surcharge == 0 ? 0U : surcharged);
 }
 
 void write_attributes(byte_writer& out, const message_attributes& a, std::uint32_t flags) {
@@ -157,6 +158,7 @@ std::string encode(const stored_message& x) {
   if (flags & dead_letter) write_origin(out, *m.dead_letter);
   if (flags & first_claimed) out.varint(ms(m.first_claimed));
   if (flags & ttl_restarted) out.varint(ms(m.ttl_restarted));
+  if (flags & surcharged) out.varint(x.surcharge);
   return bytes;
 }
 
@@ -203,6 +205,7 @@ bool decode_message(place at, std::string_view bytes, stored_message& x) {
   m.ttl_from = static_cast<ttl_source>((flags & ttl_from) >> ttl_from_shift);
   if (flags & first_claimed) m.first_claimed = read_instant(in);
   if (flags & ttl_restarted) m.ttl_restarted = read_instant(in);
+  if (flags & surcharged) x.surcharge = static_cast<std::uint32_t>(in.varint());
   x.reprieved = (flags & reprieved) != 0;
   return in.done() && m.attributes.trailer_bytes <= m.body.size;
 }

@@ -34,14 +34,16 @@ std::string timed(char family, instant at, task_id task) {
 }
 
 // A leaving message with fields of version 5 starts with a zero byte, which is the length of no tenant's name.
-enum leaving_flag : std::uint8_t { keeps_ttl_start = 1, needs_queue = 2, is_delayed = 4 };
+enum leaving_flag : std::uint8_t { keeps_ttl_start = 1, needs_queue = 2, is_delayed = 4, has_surcharge = 8 };
 
 void write_leaving_prefix(byte_writer& out, const leaving_message& x) {
   const bool delayed = x.moved.delayed_until != no_instant;
-  if (!x.moved.keeps_ttl_start && !x.moved.needs_queue && !delayed) return;
+  if (!x.moved.keeps_ttl_start && !x.moved.needs_queue && !delayed && x.surcharge == 0) return;
   out.u8(0);
   out.u8(static_cast<std::uint8_t>((x.moved.keeps_ttl_start ? keeps_ttl_start : 0) |
-                                   (x.moved.needs_queue ? needs_queue : 0) | (delayed ? is_delayed : 0)));
+                                   (x.moved.needs_queue ? needs_queue : 0) | (delayed ? is_delayed : 0) |
+                                   (x.surcharge > 0 ? has_surcharge : 0)));
+  if (x.surcharge > 0) out.varint(x.surcharge);
   if (delayed) out.varint(ms(x.moved.delayed_until));
   if (!x.moved.needs_queue) return;
   out.varint(x.original.place.value);
@@ -52,7 +54,9 @@ bool read_leaving_prefix(byte_reader& in, leaving_message& x) {
   const auto flags = in.u8();
   x.moved.keeps_ttl_start = (flags & keeps_ttl_start) != 0;
   x.moved.needs_queue = (flags & needs_queue) != 0;
-  if (flags == 0 || flags > (keeps_ttl_start | needs_queue | is_delayed)) return false;
+  if (flags == 0 || flags > (keeps_ttl_start | needs_queue | is_delayed | has_surcharge)) return false;
+  if ((flags & has_surcharge) != 0) x.surcharge = static_cast<std::uint32_t>(in.varint());
+  if ((flags & has_surcharge) != 0 && x.surcharge == 0) return false;
   if ((flags & is_delayed) != 0) x.moved.delayed_until = read_instant(in);
   if ((flags & is_delayed) != 0 && x.moved.delayed_until == no_instant) return false;
   if (!x.moved.needs_queue) return true;

@@ -32,6 +32,7 @@ struct leaving_message {
   std::uint64_t task = 0; ///< of `from`; 0 = none
   /// With moved.needs_queue: as it is put back if the target refuses it. Its attributes are stored only in `moved`.
   message original{};
+  std::uint32_t surcharge = 0; ///< counted in the record of `from` (stored_size.hpp)
   bool operator==(const leaving_message&) const = default;
 };
 

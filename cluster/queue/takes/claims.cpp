@@ -1,6 +1,7 @@
 #include "cluster/queue/takes/claims.hpp"
 
 #include "cluster/queue/expiry/deadlines.hpp"
+#include "cluster/queue/expiry/retention.hpp"
 #include "cluster/queue/moves/moving.hpp"
 
 #include <algorithm>
@@ -80,6 +81,7 @@ std::optional<move_key> change_attributes(work& w, queue_state& q, held& h, cons
     const duration left = bounded_hide(hide, {});
     if (left.count() == 0 && leaves_when_released(w, q.record, m)) return release_away(w, q, h);
     if (left.count() == 0) m.claim = {};
+    reschedule_ttl(w, q, h, left);
     set_hide(w, q, h, left.count() == 0 ? no_instant : w.now() + left, m.claim.value != 0);
   }
   ++m.revision;

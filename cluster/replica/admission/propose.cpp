@@ -1,4 +1,5 @@
 // What becomes an entry: what is refused at once, and what the shard adds by itself.
+#include "cluster/queue/expiry/long_delays.hpp"
 #include "cluster/queue/schema/version_needed.hpp"
 #include "cluster/queue/version.hpp"
 #include "cluster/replica/admission/flight_limit.hpp"
@@ -45,6 +46,23 @@ bool is_tenant_restore(const queue::action& command) {
   return arrival != nullptr && arrival->from.value == 0;
 }
 
+/// Until the machine starts the ttl of a long delay at its end, the leader gives such a message an explicit ttl.
+/// Errors: not_leader (retry in a moment), unavailable.
+result<void> protect_long_delays(replica_context& shard, proposal_queue& proposals, const queue_ref& name,
+                                 queue::insert& insert) {
+  const load_holder none;
+  auto state = shard.view(none);
+  const auto rules = shard.serves ? queue::loaded_rules(name, state) : std::nullopt;
+  if (rules && !state.failure()) {
+    if (queue::extend_ttls(insert, *rules)) return {};
+    return queue::upgrade_required(queue::version_ttl_after_delay);
+  }
+  if (!queue::asks_for_long_delay(insert)) return {};
+  // Applying this command changes nothing, but loads the queue's record for the retry.
+  if (shard.serves && proposals.has_room()) proposals.propose_own({name, {}, queue::unclaim{}});
+  return errc::not_leader;
+}
+
 } // namespace
 
 void replica::impl::propose(proposal what) {
@@ -79,6 +97,13 @@ void replica::impl::propose(proposal what) {
       return refuse(errc::not_leader);
     else
       what.what.revision = 0;
+  }
+  if (auto* const insert = std::get_if<queue::insert>(&what.what.what);
+      insert != nullptr && version.in_force < queue::version_ttl_after_delay) {
+    if (version.known >= queue::version_ttl_after_delay)
+      version.is_needed = version.is_needed || queue::asks_for_long_delay(*insert);
+    else if (auto fine = protect_long_delays(*this, proposals, what.what.queue, *insert); !fine)
+      return refuse(fine.error());
   }
   active = now.steady;
   const auto& tenant = what.what.queue.tenant;

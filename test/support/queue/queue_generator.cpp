@@ -74,7 +74,10 @@ struct queue_generator::drawing {
     return std::chrono::seconds(chance_.below(max + 1));
   }
   ttl_choice ttl() { return seconds(12); }
-  std::optional<duration> hide() { return chance_.chance(400) ? duration{0} : seconds(6); }
+  std::optional<duration> hide() {
+    if (chance_.chance(40)) return std::chrono::minutes(chance_.between(15, 16)); // around the limit of short delays
+    return chance_.chance(400) ? duration{0} : seconds(6);
+  }
   const message* any() {
     if (list_ == nullptr || list_->empty()) return nullptr;
     return &(*list_)[chance_.below(list_->size())].m;
@@ -161,7 +164,7 @@ struct queue_generator::drawing {
       item.body_hash = {chance_.next(), chance_.next()};
       item.ttl = ttl();
       if (chance_.chance(300)) item.hide = hide();
-      if (chance_.chance(200)) item.attributes.meta["region"] = "north";
+      if (chance_.chance(200)) item.attributes.meta["region"] = std::string(item.body_size % 2 == 0 ? 5 : 80, 'n');
       if (chance_.chance(400)) item.attributes.priority = static_cast<std::uint8_t>(chance_.below(10));
       if (chance_.chance(200)) item.attributes.persistent = chance_.chance(500);
       if (chance_.chance(200)) {

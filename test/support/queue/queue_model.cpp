@@ -83,6 +83,20 @@ void fill(message& m, const insert_item& item, const defaults& d, const queue_ru
   if (rules.too_long(ttl)) ttl = own(rules.max_ttl_s, {});
   m.expires = until(meta.now, ttl);
   m.hidden_until = until(meta.now, item.hide.value_or(own(rules.default_hide_s, d.hide)));
+  m.claim = {};
+  m.claimed = false;
+  m.claims = m.claims_total = 0;
+  m.dead_letter.reset();
+  m.first_claimed = m.ttl_restarted = no_instant;
+}
+
+/// As far as it determines the stored bytes.
+message message_of(const insert_item& item) {
+  message m;
+  m.name = item.name;
+  m.attributes = item.attributes;
+  m.body.size = item.body_size;
+  return m;
 }
 
 } // namespace
@@ -99,9 +113,10 @@ errc queue_model::store_one(turn& t, const insert_item& item, const queue::inser
   if (const errc problem = guarded(item.guard, found ? &at->m : nullptr); problem != errc::ok) return problem;
   if (new_producer && whole.bounds.producers_max > 0 && t.memory.producers.size() >= whole.bounds.producers_max)
     return errc::dedupe_full;
-  const std::uint64_t size = item.body_size + (new_producer ? limits::dedupe_record_bytes : 0);
+  const std::uint64_t counted = item.body_size + surcharge(message_of(item), t.list.size() - (found ? 1 : 0));
+  const std::uint64_t size = counted + (new_producer ? limits::dedupe_record_bytes : 0);
   const std::uint64_t bytes = size + stored_bytes(t.ref.tenant);
-  const std::uint64_t old = found ? at->m.body.size : 0;
+  const std::uint64_t old = found ? at->m.body.size + at->surcharge : 0;
   const bool is_there = !t.list.empty() || counts(t.ref);
   if (d.tenant_queues_max > 0 && !is_there && queue_count(t.ref.tenant) >= d.tenant_queues_max)
     return errc::quota_exceeded;
@@ -120,11 +135,10 @@ errc queue_model::store_one(turn& t, const insert_item& item, const queue::inser
   const instant was_hidden = m.hidden_until;
   e.changed = false;
   fill(m, item, d, rules, t.meta);
-  m.claim = {};
-  m.claimed = false;
-  m.claims = m.claims_total = 0;
-  m.dead_letter.reset();
-  m.first_claimed = m.ttl_restarted = no_instant;
+  if (!item.ttl && starts_ttl_late(m.hidden_until - t.now(), m.expires - t.now())) {
+    m.expires = m.hidden_until + (m.expires - t.now());
+    m.ttl_restarted = m.hidden_until;
+  }
   if (version >= 5) m.ttl_from = item.ttl ? ttl_source::own : ttl_source::queue;
   if (found) {
     ++m.revision;
@@ -137,6 +151,7 @@ errc queue_model::store_one(turn& t, const insert_item& item, const queue::inser
     if (real && m.id != message_id::make(t.now().ms, t.meta.shard, m.place.value)) wrong += "id of a new message\n";
     if (m.hidden_until == no_instant) ++shown[t.ref];
   }
+  e.surcharge = surcharge(m, t.list.size() - 1);
   out.status = found ? insert_status::replaced : insert_status::created;
   out.id = m.id;
   out.name = m.name;
@@ -211,6 +226,14 @@ bool queue_model::change(turn& t, entry& e, const ttl_choice& ttl, const std::op
     e.m.claimed = false;
     send_off(t.ref, away, t.now(), false);
     return true;
+  }
+  const bool has_default_ttl = e.m.ttl_from == ttl_source::queue || e.m.ttl_from == ttl_source::presumed;
+  if (hide && !e.m.claimed && has_default_ttl && version >= 6) {
+    const instant start = e.m.ttl_start(), due = t.now() + *hide;
+    if (start > t.now() || (*hide > std::chrono::minutes(15) && starts_ttl_late(due - start, e.m.expires - start))) {
+      if (e.m.expires != no_instant) e.m.expires = due + (e.m.expires - start);
+      e.m.ttl_restarted = due;
+    }
   }
   if (hide && hide->count() == 0) {
     show(t, e);

@@ -18,6 +18,7 @@ struct queue_model_state {
     queue::message m;
     bool changed = false;
     bool reprieved = false; ///< its dead-letter queue refused it
+    std::uint64_t surcharge = 0;
   };
   using messages = std::vector<entry>; ///< by place
 
@@ -56,6 +57,7 @@ struct queue_model_state {
     std::uint64_t size = 0, task = 0;
     std::optional<entry> original{}; ///< if its target may refuse it
     bool purged = false;
+    std::uint64_t surcharge = 0;
   };
   struct source {
     queue::move_number below{0, 0};
@@ -74,6 +76,11 @@ struct queue_model_state {
   [[nodiscard]] queue::queue_rules rules_of(const queue_ref& ref) const;
   [[nodiscard]] std::uint64_t queue_count(const tenant_id& tenant) const;
   [[nodiscard]] std::uint64_t stored_bytes(const tenant_id& tenant) const;
+  [[nodiscard]] bool starts_ttl_late(duration delay, duration ttl) const {
+    return version >= 6 && delay > std::chrono::minutes(15) && ttl.count() > 0 && delay > ttl / 2;
+  }
+  /// What a message counts beyond its body, next to so many `others`.
+  [[nodiscard]] std::uint64_t surcharge(const queue::message& m, std::uint64_t others) const;
   [[nodiscard]] std::uint64_t memory_bytes(const tenant_id& tenant) const;
   [[nodiscard]] std::uint64_t moving(const queue_ref& ref) const;
   [[nodiscard]] std::uint64_t moving_bytes(const queue_ref& ref) const;

@@ -17,6 +17,11 @@ duration window_of(const queue_rules& rules, const dedupe_bounds& bounds) {
   return rules.dedupe_window_s ? duration(std::chrono::seconds(*rules.dedupe_window_s)) : bounds.window;
 }
 
+bool may_pass(errc problem) {
+  return problem == errc::queue_full || problem == errc::quota_exceeded || problem == errc::dedupe_full ||
+         problem == errc::busy;
+}
+
 bool is_full(const queue_model::kept_memory& memory, const dedupe_bounds& bounds) {
   return bounds.keys_max > 0 && memory.keys.size() >= bounds.keys_max;
 }
@@ -49,11 +54,20 @@ bool queue_model_state::is_remembered(instant now, const queue_ref& ref, const s
   return at != memory->second.keys.end() && at->second.expires > now;
 }
 
+std::uint64_t queue_model_state::surcharge(const message& m, std::uint64_t others) const {
+  const auto& a = m.attributes;
+  std::string text = m.name + a.content_type + a.group + a.sender + a.producer + a.traceparent + a.tracestate;
+  for (const auto& [name, value] : a.meta) text.append(name).append(value);
+  if (m.dead_letter) text.append(m.dead_letter->queue).append(m.dead_letter->id);
+  const std::uint64_t least = text.size() > 64 ? text.size() : others >= 32 ? 64 : 0;
+  return version >= 6 && least > m.body.size ? least - m.body.size : 0;
+}
+
 std::uint64_t queue_model_state::stored_bytes(const tenant_id& tenant) const {
   std::uint64_t bytes = memory_bytes(tenant);
   for (const auto& [ref, list] : queues)
-    for (const auto& e : list) bytes += ref.tenant == tenant ? e.m.body.size : 0;
-  for (const auto& [key, one] : leaving) bytes += one.from.tenant == tenant ? one.size : 0;
+    for (const auto& e : list) bytes += ref.tenant == tenant ? e.m.body.size + e.surcharge : 0;
+  for (const auto& [key, one] : leaving) bytes += one.from.tenant == tenant ? one.size + one.surcharge : 0;
   return bytes;
 }
 
@@ -86,7 +100,11 @@ errc queue_model::insert_one(turn& t, const insert_item& item, const queue::inse
     out.name = item.name;
     return errc::ok;
   }
+  const auto refused = t.refused_producers.find(item.attributes.producer);
+  if (refused != t.refused_producers.end() && item.refused == errc::ok) return refused->second;
   const errc problem = store_one(t, item, whole, is_new, real, out, dropped);
+  if (version >= 6 && !whole.atomic && may_pass(problem))
+    t.refused_producers.emplace(item.attributes.producer, problem);
   if (problem != errc::ok) return problem;
   const instant look = is_new ? t.now() + limits::producer_silence_max : at->second.looked_at;
   producers[item.attributes.producer] = {item.sequence, t.now(), look};
@@ -100,10 +118,7 @@ insert_reply queue_model::insert_rest(turn& t, const queue::insert& what, const 
   out.dropped = 0;
   if (rules_of(t.ref).pause_insert == true) return out;
   for (std::size_t n = 0; n < out.items.size(); ++n) {
-    const errc before = out.items[n].problem;
-    const bool passing = before == errc::queue_full || before == errc::quota_exceeded ||
-                         before == errc::dedupe_full || before == errc::busy;
-    if (out.items[n].status != insert_status::failed || !passing) continue;
+    if (out.items[n].status != insert_status::failed || !may_pass(out.items[n].problem)) continue;
     insert_result now;
     now.problem = insert_one(t, what.items[n], what, &real.items[n], now, out.dropped);
     if (now.problem == errc::ok) first.inserted.items[n] = real.items[n];

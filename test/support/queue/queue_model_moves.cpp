@@ -55,6 +55,7 @@ void queue_model::deliver(const queue_ref& to, entry e, const move_terms& terms,
     m.place = real->place;
     highest_ = std::max(highest_, m.place.value);
   }
+  e.surcharge = surcharge(m, list.size());
   list.push_back(std::move(e));
   std::sort(list.begin(), list.end(), [](const entry& a, const entry& b) { return a.m.place < b.m.place; });
   ++shown[to];
@@ -64,6 +65,7 @@ void queue_model::move(const queue_ref& from, const queue_ref& to, shard_id shar
                        instant now, std::uint64_t task) {
   if (shard == own_shard) return deliver(to, std::move(e), terms, now);
   leaving_one gone{from, e.m.body.size, task, terms.original};
+  gone.surcharge = surcharge(e.m, moving(from));
   if (!learns) {
     leaving[{shard, {1, 1'000'000 + leaving.size()}}] = gone;
     return;

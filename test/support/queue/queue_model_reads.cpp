@@ -140,10 +140,10 @@ answer queue_model_state::tenants() const {
     auto& t = a.items.back();
     t.queues = queue_count(ref.tenant);
     t.messages += all.size();
-    for (const auto& e : all) t.bytes += e.m.body.size;
+    for (const auto& e : all) t.bytes += e.m.body.size + e.surcharge;
   }
   for (auto& t : a.items)
-    for (const auto& [key, one] : leaving) t.bytes += one.from.tenant == t.name ? one.size : 0;
+    for (const auto& [key, one] : leaving) t.bytes += one.from.tenant == t.name ? one.size + one.surcharge : 0;
   return a;
 }
 

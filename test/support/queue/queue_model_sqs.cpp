@@ -78,8 +78,14 @@ void queue_model::sqs_rules::retain(const queue_ref& to, message& m, const move_
 }
 
 void queue_model::sqs_rules::apply_retention(turn& t, const queue_rules& before, duration fallback) const {
-  for (auto& e : t.list)
-    if (adopt(e.m, model_retention(before, fallback))) follow(e.m, model_retention(model.rules_of(t.ref), fallback));
+  const duration retention = model_retention(model.rules_of(t.ref), fallback);
+  for (auto& e : t.list) {
+    message& m = e.m;
+    if (!adopt(m, model_retention(before, fallback))) continue;
+    if (!m.claimed && m.hidden_until != no_instant && model.starts_ttl_late(m.hidden_until - m.ttl_start(), retention))
+      m.ttl_restarted = m.hidden_until;
+    follow(m, retention);
+  }
   model.settle_queue(t.ref, t.now());
 }
 
@@ -109,6 +115,7 @@ void queue_model::sqs_rules::put_back(const leaving_one& refused, instant now) c
   m.id = real->id;
   m.name = real->name;
   model.highest_ = std::max(model.highest_, m.place.value);
+  e.surcharge = model.surcharge(m, list.size());
   list.push_back(std::move(e));
   std::ranges::sort(list, {}, [](const entry& x) { return x.m.place; });
   ++model.shown[refused.from];

@@ -15,6 +15,7 @@ struct queue_model::turn {
   const queue::apply_meta& meta;
   messages& list;
   kept_memory& memory;
+  std::map<std::string, errc> refused_producers{};
   instant now() const { return meta.now; }
   messages::iterator find(const std::string& id) {
     auto at = std::find_if(list.begin(), list.end(), [&](const entry& e) { return e.m.name == id; });

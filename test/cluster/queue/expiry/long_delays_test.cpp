@@ -1,0 +1,98 @@
+// The ttl of a message with a long delay.
+#include "cluster/queue/expiry/long_delays.hpp"
+#include "test/cluster/queue/moves/sqs_fixture.hpp"
+
+namespace burrow::test {
+namespace {
+
+struct delays_fixture : sqs_fixture {
+  static queue::insert delayed(duration delay, std::optional<duration> ttl = {}) {
+    auto command = items(1, ttl, delay);
+    command.items[0].name = "m";
+    command.fallback.ttl = 4 * day;
+    return command;
+  }
+  /// The time from now until the message expires.
+  duration insert_delayed(duration delay, std::optional<duration> ttl = {}) {
+    put(delayed(delay, ttl));
+    return read("m").expires - now;
+  }
+  duration reschedule(duration delay) {
+    run_one<queue::targets_reply>(queue::change{{{"m", {}}}, {}, delay});
+    CHECK(check() == "");
+    return read("m").expires - now;
+  }
+};
+
+} // namespace
+
+TEST_CASE_FIXTURE(delays_fixture, "long delays: the default ttl starts when the delay ends, from version 6") {
+  upgrade(5);
+  CHECK(insert_delayed(7 * day) == 4 * day);
+  upgrade();
+  CHECK(insert_delayed(2 * day) == 4 * day);
+  CHECK(insert_delayed(2 * day + 1s) == 6 * day + 1s);
+  CHECK(insert_delayed(7 * day, 1 * day) == 1 * day);
+  set_retention(ref, 60s, false);
+  CHECK(insert_delayed(15min) == 60s);
+  CHECK(insert_delayed(16min) == 17min);
+  pass(16min);
+  tick();
+  CHECK(stats().visible == 1);
+  pass(1min);
+  tick();
+  CHECK(stats().visible == 0);
+  CHECK(check() == "");
+}
+
+TEST_CASE_FIXTURE(delays_fixture, "long delays: later messages stay in the ttl order") {
+  upgrade();
+  insert_delayed(7 * day);
+  send();
+  CHECK(list().items.at(0).in_ttl_order);
+  CHECK(check() == "");
+}
+
+TEST_CASE_FIXTURE(delays_fixture, "long delays: rescheduling moves the ttl, but extending a claim does not") {
+  upgrade();
+  insert_delayed(0s);
+  pass(3 * day);
+  CHECK(reschedule(15min) == 1 * day);
+  CHECK(reschedule(36h) == 36h + 4 * day);
+  CHECK(reschedule(0s) == 4 * day);
+  REQUIRE(claim(1, 1min).count == 1);
+  CHECK(reschedule(7 * day) == 4 * day);
+  insert_delayed(0s, 1h);
+  CHECK(reschedule(7 * day) == 1h);
+}
+
+TEST_CASE_FIXTURE(delays_fixture, "long delays: a shorter retention starts when the delay ends") {
+  upgrade();
+  auto batch = items(500, {}, 1 * day);
+  batch.fallback.ttl = 4 * day;
+  for (int n = 0; n < 3; ++n) put(batch);
+  CHECK(insert_delayed(1 * day) == 4 * day);
+  set_retention(ref, 1h);
+  REQUIRE(record().retention.is_running());
+  CHECK(read("m").expires == now + 25h);
+  pass(2h);
+  work_off();
+  CHECK(stats().delayed == 1501);
+  CHECK(read("m").expires == now + 23h);
+  CHECK(check() == "");
+}
+
+TEST_CASE_FIXTURE(delays_fixture, "long delays: before version 6 an explicit ttl has the same effect") {
+  const auto extended = [](queue::insert command, const queue::queue_rules& rules) {
+    return queue::extend_ttls(command, rules) ? command.items[0].ttl.value_or(duration{0}) : duration{-1};
+  };
+  queue::queue_rules rules;
+  CHECK(extended(delayed(1 * day), rules) == 0s);
+  CHECK(extended(delayed(7 * day), rules) == 11 * day);
+  CHECK(extended(delayed(7 * day, 1h), rules) == 1h);
+  rules.max_ttl_s = 3600;
+  CHECK(extended(delayed(40min), rules) == 1h);
+  CHECK(extended(delayed(1h), rules) == duration{-1});
+}
+
+} // namespace burrow::test
