@@ -264,9 +264,10 @@ class tenant_sender {
   bool adjust_expiry(queue::moved_message& moved, bool is_due_to_move) {
     auto& message = moved.what;
     const auto now = cluster_.now();
-    if (options_.restarts_ttl) moved.keeps_ttl_start = false;
+    const bool restarts_ttl = options_.restarts_ttl && message.ttl_start() <= now; // else it starts after a delay
+    if (restarts_ttl) moved.keeps_ttl_start = false;
     if (moved.ttl || message.expires == no_instant) return true; // with `ttl`, its queue sets the expiry
-    if (options_.restarts_ttl) {
+    if (restarts_ttl) {
       message.expires = now + (message.expires - message.ttl_start());
       message.ttl_restarted = now;
     }
