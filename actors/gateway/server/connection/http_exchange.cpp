@@ -76,7 +76,7 @@ io_task<bool> http_exchange::serve() {
   }
   if (calls_.abandon_long_poll()) co_return false;
   hold_answer();
-  if (answer_.close || home_.shared().draining) keep_ = false;
+  if (answer_.close || home_.shared().draining || connection_.pipeline().producers().is_full()) keep_ = false;
   const bool whole = co_await write_answer();
   if (call_ && is_claim(*call_->made.what)) connection_.track_claim(std::move(call_), whole);
   call_.reset();
@@ -213,12 +213,19 @@ io_task<void> http_exchange::refuse(problem_type type) {
 }
 
 void http_exchange::refuse_sender() {
-  route_ = "none";
   if (access_.exposes_secret()) { // neither the logs nor the response may repeat the URL, or depend on it
     request_.path = request_.query = request_.target = {};
     select_dialect();
   }
   answer_ = access_.refuse_sender(*dialect_);
+  auto& pipeline = connection_.pipeline();
+  const bool is_retryable = answer_.status == 429 || answer_.status == 503;
+  if (is_retryable && parser_->done() && !dialect_->is_signed(request_) && pipeline.detect_pipelining()) {
+    plan_call(); // only the dialect can find the producers of a request that was refused after its headers
+    const auto type = answer_.status == 429 ? problem_type::rate_limited : problem_type::unavailable;
+    if (call_->made.what) pipeline.producers().note_refusal(*call_->made.what, type);
+  }
+  route_ = "none";
   call_.reset();
 }
 
@@ -253,6 +260,7 @@ std::size_t http_exchange::merge_ahead(operation& first) {
   // authorize() has set the tenant's quotas. They apply to the whole operation, and an operator's request has none.
   const auto* const insert = std::get_if<queue::insert>(&made.what->what);
   if (insert != nullptr && insert->fallback != std::get<queue::insert>(first.what).fallback) return 0;
+  if (connection_.pipeline().producers().admit(*made.what)) return 0; // it is refused when its turn comes
   const auto items = item_count(*made.what);
   merge_into(first, *made.what);
   return items;

@@ -64,6 +64,13 @@ io_task<bool> http_exchange::ask_dialect() {
     refuse_sender();
     co_return true;
   }
+  auto& producers = connection_.pipeline().producers();
+  if (const auto why = producers.admit(*call_->made.what)) {
+    producers.note_refusal(*call_->made.what, why->type);
+    answer_ = dialect_->refuse(request_, *why);
+    call_.reset();
+    co_return true;
+  }
   co_return co_await run_plan();
 }
 
@@ -96,7 +103,7 @@ io_task<bool> http_exchange::run_plan() {
   }
   if (is_mergeable(call_->made)) connection_.pipeline().gather(what);
   bool there = co_await calls_.carry_out_all();
-  if (there) connection_.pipeline().distribute(*call_->outcome);
+  if (there) connection_.pipeline().distribute(what, *call_->outcome);
   if (there) there = co_await go_on();
   if (!there) co_return false; // the outcome may be under way: it is not ours to look at
   if (!call_) co_return true;

@@ -18,11 +18,19 @@ io_task<void> http_pipeline::serve() {
   bool open = current_->keeps_alive();
   while (open && !connection_.is_closed()) {
     const bool served = co_await current_->serve();
+    has_pipelined_ = has_pipelined_ || has_next();
     merged_.clear();
     open = served && current_->keeps_alive();
     if (open && next_) current_ = std::move(next_); // it is served even if it has asked to close
   }
   next_.reset();
+}
+
+bool http_pipeline::has_next() const { return next_ || has_merged() || !connection_.input().unread().empty(); }
+
+bool http_pipeline::detect_pipelining() {
+  has_pipelined_ = has_pipelined_ || has_next() || connection_.read_available() > 0;
+  return has_pipelined_;
 }
 
 bool http_pipeline::is_over_share() const {
@@ -60,7 +68,8 @@ void http_pipeline::gather(operation& first) {
   if (has_merged()) home_.shared().metrics.pipelined(merged_.size());
 }
 
-void http_pipeline::distribute(operation_result& outcome) {
+void http_pipeline::distribute(const operation& merged, operation_result& outcome) {
+  if (producer_order::has_refusals(merged, outcome) && detect_pipelining()) producers_.note_outcome(merged, outcome);
   for (auto one = merged_.rbegin(); one != merged_.rend(); ++one)
     one->exchange->finish_merged(split_off(outcome, one->items));
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/gateway/server/connection/http_exchange.hpp"
+#include "actors/gateway/server/connection/producer_order.hpp"
 
 #include <memory>
 #include <string>
@@ -27,17 +28,23 @@ class http_pipeline {
   // For the current exchange, in this order.
   /// Merges into its operation the requests that have arrived behind it, up to the first that cannot join. Never waits.
   void gather(operation& first);
-  /// Gives each merged request its part of the outcome, and leaves that of the current one.
-  void distribute(operation_result& outcome);
+  /// Gives each merged request its part of the outcome, and leaves that of the current one. Records the
+  /// sequences that were refused.
+  void distribute(const operation& merged, operation_result& outcome);
   [[nodiscard]] bool has_merged() const { return !merged_.empty(); }
   /// Appends the responses of the merged requests. Returns whether the connection stays open, which needs `keep`.
   [[nodiscard]] bool append_responses(std::string& out, bool keep);
+  /// Whether the client has ever sent a request without waiting for the previous response. May read from the socket.
+  [[nodiscard]] bool detect_pipelining();
+  [[nodiscard]] producer_order& producers() { return producers_; }
 
  private:
   struct merged_request {
     std::unique_ptr<http_exchange> exchange;
     std::size_t items = 0;
   };
+  /// Whether a part of a later request has been read.
+  [[nodiscard]] bool has_next() const;
   /// Reads what the socket holds, and deducts it from `budget`. False: nothing was read.
   [[nodiscard]] bool read_more(std::size_t& budget);
   /// Reads `next_`. False: it has to wait for its own turn.
@@ -49,6 +56,8 @@ class http_pipeline {
   std::unique_ptr<http_exchange> current_; ///< never null
   std::vector<merged_request> merged_;
   std::unique_ptr<http_exchange> next_; ///< read in part or in full, but not carried out
+  producer_order producers_;
+  bool has_pipelined_ = false;
 };
 
 } // namespace burrow
