@@ -94,4 +94,9 @@ std::string* text_member(entry& of, std::string_view name) { return member_in(of
 integer* number_member(input& of, std::string_view name) { return member_in(of, input_numbers, name); }
 integer* number_member(entry& of, std::string_view name) { return member_in(of, entry_numbers, name); }
 
+void note_member(entry& of, std::string_view name) {
+  of.has_group = of.has_group || name == "MessageGroupId";
+  of.has_deduplication = of.has_deduplication || name == "MessageDeduplicationId";
+}
+
 } // namespace burrow::sqs

@@ -63,6 +63,7 @@ struct entry {
   std::string id, body, handle, group, deduplication;
   std::optional<std::int64_t> delay, visibility;
   std::vector<typed_value> attributes, system;
+  bool has_group = false, has_deduplication = false; ///< the request has the parameter, even if it is empty
 };
 
 using pairs = std::vector<std::pair<std::string, std::string>>;
@@ -89,5 +90,7 @@ struct input {
 [[nodiscard]] std::string* text_member(entry& of, std::string_view name);
 [[nodiscard]] std::optional<std::int64_t>* number_member(input& of, std::string_view name);
 [[nodiscard]] std::optional<std::int64_t>* number_member(entry& of, std::string_view name);
+/// Records that the request has this parameter.
+void note_member(entry& of, std::string_view name);
 
 } // namespace burrow::sqs

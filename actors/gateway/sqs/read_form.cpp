@@ -130,6 +130,7 @@ class form_reader {
   }
 
   bool entry_part(entry_parts& into, std::string_view name, std::string value) {
+    note_member(into.made, name);
     if (auto* text = text_member(into.made, name)) return *text = std::move(value), true;
     if (auto* to = number_member(into.made, name)) return number(name, value, *to);
     const auto head = next_part(name);

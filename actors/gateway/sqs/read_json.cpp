@@ -87,6 +87,7 @@ bool read_attributes(std::string_view raw, std::vector<typed_value>& out) {
 }
 
 bool read_entry_member(entry& into, std::string_view name, std::string_view raw) {
+  if (raw != "null") note_member(into, name);
   if (auto* text = text_member(into, name)) return read_text(raw, *text);
   if (auto* number = number_member(into, name)) return read_number(raw, *number);
   if (name == "MessageAttributes") return read_attributes(raw, into.attributes);

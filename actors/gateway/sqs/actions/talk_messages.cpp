@@ -153,8 +153,10 @@ class send_messages final : public message_conversation {
       return bad("One or more parameters are invalid. Reason: Message must be shorter than " + std::to_string(most) +
                  " bytes.");
     if (auto why = check_range("DelaySeconds", from.delay, 0, delay_max)) return *why;
-    if (!from.group.empty() && !is_fifo_id(from.group))
+    if (from.has_group && !is_fifo_id(from.group))
       return bad("MessageGroupId must be 1 to 128 letters, digits or ASCII punctuation characters.");
+    if (from.has_deduplication && from.deduplication.empty())
+      return bad("MessageDeduplicationId must be 1 to 128 letters, digits or ASCII punctuation characters.");
     if (!from.deduplication.empty() && !is_fifo(queue_))
       return bad("The request includes a parameter that is not valid for this queue type: MessageDeduplicationId.");
     queue::insert_item out;
