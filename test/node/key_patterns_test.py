@@ -163,6 +163,23 @@ def names(w):
                  all(s in (400, 422) for s in got) and (rule['queue'], rule['max_claims']) == ('wages', 5), (got, rule))
 
 
+def zaqar_metadata(w):
+    """Without _max_claim_count, _dead_letter_queue is stored as text and not as a rule."""
+    path, fields = '/v2/queues/orders-out', {'Client-ID': '3381af92-2b9e-11e3-b191-71861300734c'}
+    owner, some = (Client(w.zaqar, token=w.keys[who]['token']) for who in ('owner', 'some'))
+
+    def patch(client, operation, key, value=None):
+        return client.call('PATCH', path, [{'op': operation, 'path': '/metadata/' + key, 'value': value}],
+                           {**fields, 'Content-Type': 'application/openstack-messaging-v2.0-json-patch'})
+    patch(owner, 'remove', '_max_claim_count')
+    answers = [some.call('GET', path, None, fields), some.call('GET', '/v2/queues?detailed=true', None, fields),
+               w.some.call('GET', SHOP + 'orders-out/~settings?detail=full'), patch(some, 'add', '_default_message_ttl', 600)]
+    checks.check("Zaqar's _dead_letter_queue hides another queue's name",
+                 all(a.status == 200 and b'wages' not in a.body and b'~hidden' in a.body for a in answers), [a.body for a in answers])
+    checks.check('and the placeholder is not written back', patch(some, 'add', 'note', 1).status == 403
+                 and owner.call('GET', path, None, fields).json()['_dead_letter_queue'] == 'wages')
+
+
 def usage(w):
     """Of a key whose patterns cover more queues than one page holds, the usage is that of these alone."""
     def used(client):
@@ -185,18 +202,19 @@ def usage(w):
 
 
 def main():
-    port, = free_ports(1)
+    port, zaqar = free_ports(2)
     with Node(arguments=['--sqs', f'127.0.0.1:{port}', '--auth', 'keys', '--limits-requests', '0', '--shards', '4',
-                         '--http-dashboard', 'true']) as node:
+                         '--http-dashboard', 'true', '--zaqar', f'127.0.0.1:{zaqar}']) as node:
         node.start()
         w = World(node, port)
+        w.zaqar = zaqar
         w.owner, w.some = (Client(node.http, token=w.keys[who]['token']) for who in ('owner', 'some'))
         w.owner.call('PUT', DEAD + '/~settings', {})
         for queue in SOURCES:
             w.owner.call('PUT', f'{SHOP}{queue}/~settings', {'dead_letter': {'queue': 'orders-dead', 'max_claims': 1}})
         number, = (one['number'] for one in w.burrow('tenant', 'list') if one['tenant'] == 'shop')
         w.arn = lambda name: f'arn:aws:sqs:us-east-1:{number}:{name}'
-        for part in (redrives, name_passes_on, move_tasks, names, usage):
+        for part in (redrives, name_passes_on, move_tasks, names, zaqar_metadata, usage):
             part(w)
     return checks.finish()
 

@@ -147,6 +147,7 @@ std::shared_ptr<const dialect_description> describe() {
   out->name = "zaqar";
   out->create = [](const dialect_environment& node) { return std::make_unique<dialect_zaqar>(node); };
   out->routes.assign(metric_routes.begin(), metric_routes.end());
+  out->rename_queues = rename_dead_letter_queue;
   return out;
 }
 

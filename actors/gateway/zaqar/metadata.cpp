@@ -61,6 +61,14 @@ metadata from_fields(const json_fields& fields) {
   return out;
 }
 
+metadata stored_rest(const queue::settings& settings) {
+  const auto rest = settings.properties.find(rest_property);
+  // An owner can write any text to a property through other interfaces.
+  if (rest == settings.properties.end() || !utf8_is_valid(rest->second)) return {};
+  const auto fields = as_object(rest->second);
+  return fields ? from_fields(*fields) : metadata{};
+}
+
 bool has_dead_letter_rule(const metadata& of) { return of.contains(dead_queue_key) && of.contains(claim_count_key); }
 
 /// The value of rest_property: what no setting holds. That includes half of a dead-letter rule.
@@ -134,11 +142,19 @@ std::optional<refusal> check_retry_policy(std::string_view json) {
   return std::nullopt;
 }
 
+void rename_dead_letter_queue(queue::settings& settings,
+                              const std::function<std::string_view(std::string_view)>& shown) {
+  auto rest = stored_rest(settings);
+  const auto name = as_string(value_of(rest, dead_queue_key));
+  if (!name || shown(*name) == *name) return;
+  std::string& value = rest[dead_queue_key];
+  value.clear();
+  json_string(value, shown(*name));
+  settings.properties[rest_property] = object_text(rest);
+}
+
 metadata metadata_of(const queue::settings& settings) {
-  metadata out;
-  // An owner can write any text to a property through other interfaces.
-  if (const auto rest = settings.properties.find(rest_property); rest != settings.properties.end())
-    if (const auto fields = as_object(rest->second); fields && utf8_is_valid(rest->second)) out = from_fields(*fields);
+  metadata out = stored_rest(settings);
   if (settings.properties.contains(post_size_property)) out[post_size_key] = std::to_string(post_bytes_limit(settings));
   const auto& rules = settings.rules;
   if (rules.default_ttl_s)
@@ -206,8 +222,14 @@ checked<queue::settings_change> change_between(const queue::settings& current, m
   }
   if (differs(post_size_key)) set_property(change, post_size_property, value_of(wanted, post_size_key));
   // After a change of the rule, the property may still hold half of an earlier one, which `stored` does not show.
-  if (const auto rest = rest_of(wanted); rule_differs || rest != rest_of(stored))
+  if (const auto rest = rest_of(wanted); rule_differs || rest != rest_of(stored)) {
+    // The placeholder of a name that the key may not see must not replace that name.
+    if (!has_dead_letter_rule(wanted) && value_of(wanted, dead_queue_key).starts_with("\"~"))
+      return refusal{403, "403 Forbidden",
+                     "_dead_letter_queue names a queue that this key may not use. Remove or replace it in the same "
+                     "request, or use another key."};
     set_property(change, rest_property, rest);
+  }
   return change;
 }
 

@@ -6,6 +6,7 @@
 #include "cluster/queue/settings.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -28,6 +29,9 @@ using metadata = std::map<std::string, std::string, std::less<>>;
 [[nodiscard]] std::string shown_metadata(metadata stored);
 /// The limit of one post. Works on cached settings, which lack long properties.
 [[nodiscard]] std::size_t post_bytes_limit(const queue::settings& settings);
+/// Rewrites `_dead_letter_queue` where it is stored as a property, because `_max_claim_count` is not set.
+void rename_dead_letter_queue(queue::settings& settings,
+                              const std::function<std::string_view(std::string_view)>& shown);
 
 /// For the `_retry_policy` of a queue or a subscription.
 [[nodiscard]] std::optional<refusal> check_retry_policy(std::string_view json);
