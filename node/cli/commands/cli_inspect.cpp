@@ -88,6 +88,7 @@ std::string reason_text(const cli_json& r, const cli_json& page) {
              count = human_count(count_in(r, "count"));
   if (reason == "claimed") return fmt::format("a worker has claimed it until {}; it was taken {} times", until, count);
   if (reason == "delayed") return fmt::format("it is delayed until {}", until);
+  if (reason == "expires_first") return fmt::format("it will expire at {}, before it is due", until);
   if (reason == "taking_paused")
     return "taking is paused; resume it with: burrow queue settings QUEUE paused.take=false";
   if (reason == "claimed_max")
