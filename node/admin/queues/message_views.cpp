@@ -213,6 +213,7 @@ result<json> message_views::why(const message_question& what) const {
   json reasons = json::array();
   if (state == "claimed") reasons.push_back(reason_json("claimed", time_or_null(m.hidden_until), m.claims));
   if (state == "delayed") reasons.push_back(reason_json("delayed", time_or_null(m.hidden_until)));
+  instant due = state == "delayed" ? m.hidden_until : no_instant;
   if (rules.pause_take.value_or(false)) reasons.push_back(reason_json("taking_paused"));
   const auto most = rules.max_claimed.value_or(what.claimed_max);
   if (most > 0 && found->claimed >= most) reasons.push_back(reason_json("claimed_max", {}, most));
@@ -226,10 +227,12 @@ result<json> message_views::why(const message_question& what) const {
       reasons.insert(reasons.begin(), reason_json(first->claimed ? "group_claimed" : "group_delayed",
                                                   time_or_null(first->hidden_until)));
       reasons.front()["message"] = first->shown_id();
+      if (!first->claimed) due = first->hidden_until;
     }
     if (before->count > 0) reasons.push_back(reason_json("others_first", {}, before->count));
     if (!before->turns.empty()) reasons.push_back(reason_json("group_turns", {}, before->turns.size()));
   }
+  if (m.is_gone(due)) reasons.push_back(reason_json("expires_first", time_or_null(m.expires)));
   return json{{"state", state},
               {"reasons", std::move(reasons)},
               {"exact", exact},

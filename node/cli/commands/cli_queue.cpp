@@ -90,6 +90,13 @@ std::optional<http_reply> send_put(const cli_context& context, cli_client& clien
   return client.send_json("POST", path + "/~messages" + query, batch, fields);
 }
 
+void warn_if_ttl_ends_first(const cli_context& context) {
+  const auto ttl = parse_seconds(context.option("ttl")), hide = parse_seconds(context.option("hide"));
+  if (!ttl || !hide || *ttl == 0 || *ttl > *hide) return;
+  fmt::print(stderr, "warning: the message will expire before it is due, because --ttl is not longer than --hide. "
+                     "The ttl starts now; raise it or omit it\n");
+}
+
 int put(const cli_context& context) {
   int code = exit_usage;
   const auto path = queue_path(context.words[0]);
@@ -111,6 +118,7 @@ int put(const cli_context& context) {
     if (status >= 400) return cli_error(exit_failed, one.dump());
     shown = one.value("id", "");
   }
+  warn_if_ttl_ends_first(context);
   const bool duplicate = status == 208 || !reply->field("burrow-duplicate").empty();
   cli_json result{{"id", shown}, {"created", status == 201}};
   if (duplicate) result["duplicate"] = true;

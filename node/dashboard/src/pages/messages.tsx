@@ -240,6 +240,7 @@ function reasons({ reasons: all, exact, taken_per_second: pace }: api.Why): stri
       `A worker has claimed this message until ${until(r.until)}. ` +
       `It has been claimed ${r.count === 1 ? "once" : `${count(r.count)} times`}.`,
     delayed: r => `This message is delayed until ${until(r.until)}.`,
+    expires_first: r => `This message will expire before it is due: ${until(r.until)}.`,
     taking_paused: () => "Takes from this queue are paused.",
     claimed_max: r => `Workers have reached the limit of ${many(r.count!, "claimed message")}.`,
     nobody_takes: () => "No worker has taken a message from this queue in the last minute.",

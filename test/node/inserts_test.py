@@ -1,0 +1,220 @@
+#!/usr/bin/env python3
+"""Inserts that must neither lose their message nor evade the quota: long delays, producer sequences after a refusal,
+and metadata in copies. usage: inserts_test.py [--full], which adds three nodes"""
+import json
+import os
+import shutil
+import socket
+import sys
+import time
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
+from burrow_cluster import Cluster  # noqa: E402
+from burrow_node import ROOT, Checks, Client, Node  # noqa: E402
+from cli_run import cli  # noqa: E402
+from pipelined import Pipeline, request  # noqa: E402
+from ports import free_ports  # noqa: E402
+from waiting import wait  # noqa: E402
+
+SHOP, DAY, QUOTA = '/v1.0/shop/', 86400, 2**20
+checks = Checks()
+
+
+def kept_after_delay(client, message):
+    shown = client.call('GET', f'{SHOP}{message}?detail=all').json()
+    return shown['ttl'] - shown['hide']
+
+
+def long_inserts(node, where):
+    client = node.client()
+    client.call('PUT', SHOP + 'later/single?hide=604800', b'x')
+    client.call('PUT', SHOP + 'later/replaced', b'x')
+    client.call('POST', SHOP + 'later/~messages', {'messages': [{'id': 'replaced', 'body': 'x', 'hide': 7 * DAY}]})
+    client.call('PUT', SHOP + 'default/~settings', {'default_hide': 7200, 'default_ttl': 3600})
+    client.call('PUT', SHOP + 'default/m', b'x')
+    got = [kept_after_delay(client, m) for m in ('later/single', 'later/replaced', 'default/m')]
+    checks.check(f'{where}: the default ttl starts after a long delay', got == [4 * DAY, 4 * DAY, 3600], got)
+
+
+def long_delays(node):
+    client = node.client()
+    client.call('PUT', SHOP + 'later/moved', b'x')
+    client.call('POST', SHOP + 'later/moved?hide=604800')
+    checks.check('rescheduling moves the ttl', kept_after_delay(client, 'later/moved') == 4 * DAY)
+    first, again = (client.call('PUT', SHOP + 'later/keyed?hide=604800', b'x', {'Idempotency-Key': 'k'}) for _ in range(2))
+    checks.check('a response and its replay report the whole ttl',
+                 first.headers['burrow-ttl'] == again.headers['burrow-ttl'] == str(11 * DAY), again.headers)
+    short = cli(node, 'queue', 'put', 'shop/later', 'x', '--id', 'short', '--hide', '1h', '--ttl', '1h')
+    enough = cli(node, 'queue', 'put', 'shop/later', 'x', '--hide', '1h', '--ttl', '2h')
+    checks.check('the CLI warns of a ttl that is not longer than the delay',
+                 short.returncode == 0 and 'before it is due' in short.stderr and not enough.stderr, short.stderr)
+    why = [cli(node, 'queue', 'why', 'shop/later', name).stdout for name in ('short', 'single')]
+    checks.check('queue why says so', 'before it is due' in why[0] and 'before it is due' not in why[1], why)
+
+
+def before_finalizing():
+    with Node(arguments=['--upgrade-finalize', 'manual']) as node:
+        shutil.copytree(ROOT + '/test/golden/format-1-queue-v4', node.data)
+        node.start()
+        long_inserts(node, 'before finalizing')
+        client = node.client()
+        client.call('PUT', SHOP + 'capped/~settings', {'max_ttl': 3600})
+        refused = client.call('PUT', SHOP + 'capped/m?hide=7200', b'x')
+        checks.check('a delay beyond max_ttl is refused until then', refused.status == 503 and b'finalize' in refused.body,
+                     refused.body)
+        node.kill()
+        node.start()
+        client = node.client()
+        client.call('PUT', SHOP + 'default/cold?hide=10000', b'x')
+        checks.check('the first insert after a restart uses the settings', kept_after_delay(client, 'default/cold') == 3600)
+
+
+def entry(sequence, size, producer='p'):
+    return {'body': str(sequence).ljust(size), 'producer': producer, 'sequence': sequence}
+
+
+def numbered(queue, sequence, size=1, producer='p', **headers):
+    return request('POST', f'{SHOP}{queue}/~raw', str(sequence).ljust(size).encode(),
+                   {'Burrow-Producer': producer, 'Burrow-Sequence': sequence, **headers})
+
+
+def connect(node):
+    return Pipeline(socket.create_connection(('127.0.0.1', node.http), 60))
+
+
+def statuses(line, requests):
+    return [answer.status for answer in line.exchange(requests)]
+
+
+def nearly_full(client, queue):
+    """Leaves room for 50 bytes, until the message `filler` is deleted."""
+    client.call('PUT', f'{SHOP}{queue}/~settings', {'max_bytes': 1000})
+    client.call('PUT', f'{SHOP}{queue}/filler', b'x' * 950)
+
+
+def sequences_in_batches(node, where):
+    client = node.client()
+    for queue, headers in (('batch', {}), ('keyed-batch', {'Idempotency-Key': 'k'})):
+        nearly_full(client, queue)
+        batch = {'messages': [entry(1, 1), entry(2, 100), entry(3, 1), entry(1, 1), entry(9, 1, 'other')]}
+        got = []
+        for attempt in range(3):
+            if attempt == 2:
+                client.call('DELETE', f'{SHOP}{queue}/filler')
+            got.append([r['status'] for r in client.call('POST', f'{SHOP}{queue}/~messages', batch, headers).json()['results']])
+        checks.check(f'{where}, {queue}: the entries behind a refused one are refused, and their retries stored',
+                     got[0] == [201, 429, 429, 208, 201] and got[1][1:3] == [429, 429] and got[2][1:3] == [201, 201], got)
+
+
+def sequences_in_pipelines(node, where):
+    client = node.client()
+    for queue in ('merged', 'unmerged'):
+        nearly_full(client, queue)
+        requests = [numbered(queue, n, 100 if n == 2 else 1, **({'Idempotency-Key': n} if queue == 'unmerged' else {}))
+                    for n in range(1, 81)]
+        with connect(node) as line:
+            first = statuses(line, [*requests, numbered(queue, 1, producer='other')])
+            client.call('DELETE', f'{SHOP}{queue}/filler')
+            late = statuses(line, [numbered(queue, 81)])
+            again = statuses(line, [*requests[1:5], numbered(queue, 82)]) + statuses(line, requests[5:])
+            last = statuses(line, [numbered(queue, n) for n in (81, 82, 83)])
+        checks.check(f'{where}, {queue}: pipelined requests do not overtake a refused one',
+                     (first, late, again, last) == ([201] + [429] * 79 + [201], [429], [201] * 4 + [429] + [201] * 75, [201] * 3),
+                     (first, late, again, last))
+    nearly_full(client, 'gaps')
+    with connect(node) as line:
+        got = statuses(line, [numbered('gaps', 1, 100)]) + statuses(line, [numbered('gaps', 2)])
+    checks.check(f'{where}: a client that does not pipeline can skip a refused sequence', got == [429, 201], got)
+
+
+def sequences_over_the_rate():
+    """The last request of a pipeline arrives when the rate allows it again."""
+    def single(sequence):
+        return numbered('q', sequence)
+
+    def batch(sequence):
+        return request('POST', SHOP + 'q/~messages', {'messages': [entry(sequence, 1)]})
+
+    for build in (single, batch):
+        with Node(arguments=['--limits-requests', '5']) as node:
+            node.start()
+            with connect(node) as line:
+                first = statuses(line, [build(n) for n in range(1, 41)])
+                time.sleep(1)  # Retry-After
+                late, retry = line.exchange([build(41), build(first.index(429) + 1)])
+        checks.check(f'{build.__name__}: nothing overtakes a request that is over the rate',
+                     set(first[first.index(429):]) == {429} and late.status == 429 and b'producer p' in late.body
+                     and (retry.status == 201 or b'"status": 201' in retry.body), (first, late.body, retry.status))
+
+
+def quota_of_copies(node, where):
+    client, account = node.client(), '/v1.0/copies/'
+    for n in range(64):
+        client.call('POST', account + 'topic/~subscriptions', {'queue': f'target{n}'})
+    message = {'body': 'x', 'meta': {'k': 'v' * 4000}}
+    got = [client.call('POST', account + 'topic/~messages', {'messages': [message]}).json()['results'][0]['status']
+           for _ in range(8)]
+    checks.check(f'{where}: the metadata of copies count towards the quota', got[0] == 201 and got.count(201) <= 4, got)
+    wait(lambda: client.call('GET', account + '~limits').json()['stored_bytes']['used'] == got.count(201) * 65 * 4026, 'the usage')
+
+
+def redrive_to_deleted_subscription(node):
+    client = node.client()
+    created = client.call('POST', SHOP + 'source/~subscriptions', {'queue': 'target'}).json()
+    client.call('DELETE', f'{SHOP}source/~subscriptions/{created["id"]}')
+    client.call('PUT', SHOP + 'dead/m', b'x')
+    done = cli(node, 'queue', 'redrive', 'shop/dead', '--to', 'source@' + created['id'], '--wait')
+    checks.check('a redrive to a deleted delivery queue fails, and moves nothing',
+                 done.returncode == 1 and client.call('GET', SHOP + 'dead/m').status == 200
+                 and client.call('GET', f'{SHOP}source@{created["id"]}').status == 404, done.stdout + done.stderr)
+
+
+def empty_sqs_parameters(port):
+    def send(action, **members):
+        return Client(port).call('POST', '/', json.dumps(members),
+                                 {'Content-Type': 'application/x-amz-json-1.0', 'X-Amz-Target': 'AmazonSQS.' + action})
+    url = send('CreateQueue', QueueName='plain').json()['QueueUrl']
+    for name in ('MessageGroupId', 'MessageDeduplicationId'):
+        single = send('SendMessage', QueueUrl=url, MessageBody='x', **{name: ''})
+        form = Client(port).call('POST', '/', f'Action=SendMessage&QueueUrl={url}&MessageBody=x&{name}=',
+                                 {'Content-Type': 'application/x-www-form-urlencoded'})
+        batch = send('SendMessageBatch', QueueUrl=url, Entries=[{'Id': 'empty', 'MessageBody': 'x', name: ''},
+                                                                {'Id': 'null', 'MessageBody': 'x', name: None}]).json()
+        checks.check(f'an empty {name} is refused',
+                     all(a.status == 400 and b'InvalidParameterValue' in a.body for a in (single, form))
+                     and [(e['Id'], e['Code']) for e in batch['Failed']] == [('empty', 'InvalidParameterValue')],
+                     (single.body, form.body, batch))
+
+
+def on_any_node(node, where):
+    for part in (long_inserts, sequences_in_batches, sequences_in_pipelines, quota_of_copies):
+        part(node, where)
+
+
+def main():
+    sqs, = free_ports(1)
+    quota = ['--limits-stored-bytes', str(QUOTA)]
+    with Node(arguments=[*quota, '--sqs', f'127.0.0.1:{sqs}']) as node:
+        node.start()
+        redrive_to_deleted_subscription(node)
+        empty_sqs_parameters(sqs)
+        on_any_node(node, 'one node')
+        long_delays(node)
+        used = node.client().call('GET', '/v1.0/copies/~limits').json()['stored_bytes']['used']
+        node.kill()
+        node.start()
+        checks.check('the ttl and the usage survive kill -9', kept_after_delay(node.client(), 'later/single') == 4 * DAY
+                     and node.client().call('GET', '/v1.0/copies/~limits').json()['stored_bytes']['used'] == used)
+    before_finalizing()
+    sequences_over_the_rate()
+    if '--full' in sys.argv:
+        with Cluster(arguments=quota) as cluster:
+            cluster.form()
+            cluster.wait(cluster.settled, 180, 'three voters')
+            on_any_node(cluster[1], 'three nodes')
+    return checks.finish()
+
+
+if __name__ == '__main__':
+    sys.exit(main())
