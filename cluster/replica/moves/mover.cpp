@@ -10,6 +10,8 @@ duration doubled(duration from, unsigned times, duration most) {
   return times > 16 ? most : std::min(from * (std::int64_t{1} << times), most);
 }
 constexpr duration patience_max{8000};
+/// Large bodies get more time, because sending them again would hold each of them in memory twice.
+constexpr std::size_t patience_bytes_per_ms = 4096;
 
 } // namespace
 
@@ -22,18 +24,32 @@ void mover::note_open(shard_id to) {
 
 std::optional<mover::reading> mover::next_read(duration now) {
   if (bytes_ >= limits::moves_flight_bytes_max) return std::nullopt;
-  for (auto& [to, t] : targets_) {
-    if (!t.more || t.being_read || t.open >= batches_max(t) || t.not_before > now) continue;
-    t.being_read = true;
-    t.more = false; // what comes from now on is noted anew
-    return reading{to, t.read_up_to};
-  }
-  return std::nullopt;
+  const auto is_due = [now](const auto& one) { return needs_read(one.second) && one.second.not_before <= now; };
+  auto next = std::find_if(targets_.lower_bound(std::exchange(turn_, {})), targets_.end(), is_due);
+  if (next == targets_.end()) next = std::ranges::find_if(targets_, is_due);
+  if (next == targets_.end()) return std::nullopt;
+  auto& [to, t] = *next;
+  t.being_read = true;
+  t.more = false; // what comes from now on is noted anew
+  bytes_ += t.read_bytes;
+  turn_ = {static_cast<std::uint16_t>(to.value + 1)};
+  return reading{to, t.read_up_to, t.read_bytes};
+}
+
+void mover::end_read(target& t) {
+  if (std::exchange(t.being_read, false)) bytes_ -= t.read_bytes;
 }
 
 std::vector<queue::moved_message> mover::read_done(shard_id to, std::vector<queue::moved_message> found, bool more) {
   auto& t = targets_[to];
-  t.being_read = false;
+  end_read(t);
+  // A body that is larger than a batch is found alone.
+  if (!found.empty() && found.front().what.body.size > t.read_bytes && !t.answered.contains(found.front().number)) {
+    t.read_bytes = found.front().what.body.size;
+    t.more = true;
+    return {};
+  }
+  t.read_bytes = limits::move_batch_bytes_max;
   t.more = t.more || more;
   if (!found.empty()) t.read_up_to = found.back().number;
   t.in_order = std::any_of(found.begin(), found.end(), [](const auto& m) { return !m.what.attributes.group.empty(); });
@@ -43,7 +59,7 @@ std::vector<queue::moved_message> mover::read_done(shard_id to, std::vector<queu
 
 void mover::read_failed(shard_id to, duration now) {
   auto& t = targets_[to];
-  t.being_read = false;
+  end_read(t);
   again(t, to, now);
 }
 
@@ -55,7 +71,8 @@ std::size_t mover::sent(shard_id to, correlation_id number, batch what, duration
     resent += n <= t.sent_up_to ? 1 : 0;
     t.sent_up_to = std::max(t.sent_up_to, n);
   }
-  const auto late = now + doubled(limits::move_patience, t.failures, patience_max);
+  const auto late = now + doubled(limits::move_patience, t.failures, patience_max) +
+                    duration{static_cast<std::int64_t>(what.bytes / patience_bytes_per_ms)};
   bytes_ += what.bytes;
   calls_.emplace(number, call{to, std::move(what), late});
   return resent;
@@ -131,7 +148,7 @@ std::optional<duration> mover::wake() const {
   std::optional<duration> at;
   const auto by = [&](duration t) { at = at ? std::min(*at, t) : t; };
   for (const auto& [to, t] : targets_)
-    if (t.more && !t.being_read && t.open < batches_max(t) && bytes_ < limits::moves_flight_bytes_max) by(t.not_before);
+    if (needs_read(t) && bytes_ < limits::moves_flight_bytes_max) by(t.not_before);
   for (const auto& [number, c] : calls_) by(c.late);
   return at;
 }

@@ -24,10 +24,12 @@ public:
   struct reading {
     shard_id to;
     queue::move_number after;
+    std::uint32_t body_bytes_max = 0; ///< reserved for it: a larger body must not be loaded
   };
   /// The next piece to read; it counts as being read until read_done().
   [[nodiscard]] std::optional<reading> next_read(duration now);
-  /// These were found beyond `after`; `more`: there are others. Returns those to be sent now, in order.
+  /// These were found beyond `after`; `more`: there are others. Returns those to be sent now, in order. A
+  /// message whose body was too large to be loaded is read again when there is room for it.
   [[nodiscard]] std::vector<queue::moved_message> read_done(shard_id to, std::vector<queue::moved_message> found,
                                                             bool more);
   void read_failed(shard_id to, duration now);
@@ -55,9 +57,9 @@ public:
 
   /// When next_read() or give_up_late() has something to do because of time.
   [[nodiscard]] std::optional<duration> wake() const;
-  void clear() { targets_.clear(), calls_.clear(), bytes_ = 0; }
+  void clear() { *this = {}; }
 
-private:
+ private:
   struct call {
     shard_id to;
     batch what;
@@ -70,17 +72,21 @@ private:
     std::vector<queue::move_number> settled; ///< of these, those that nobody has logged
     std::set<queue::move_number> refused;    ///< of `settled`, those whose queue does not exist
     std::size_t open = 0;                  ///< calls
+    std::uint32_t read_bytes = limits::move_batch_bytes_max; ///< to reserve for the next read, or reserved for this one
     unsigned failures = 0;
     bool in_order = false; ///< what was read last has groups: it goes alone, or it might be overtaken
     duration not_before{0};
   };
   [[nodiscard]] static std::size_t batches_max(const target& t) { return t.in_order ? 1 : limits::move_batches_max; }
+  [[nodiscard]] static bool needs_read(const target& t) { return t.more && !t.being_read && t.open < batches_max(t); }
+  void end_read(target& t);
   void again(target& t, shard_id to, duration now);
   std::map<correlation_id, call>::iterator end_call(std::map<correlation_id, call>::iterator at);
 
   std::map<shard_id, target> targets_;
   std::map<correlation_id, call> calls_;
-  std::size_t bytes_ = 0; ///< of all calls
+  std::size_t bytes_ = 0; ///< of all calls and reads
+  shard_id turn_;         ///< the first target to be read when there is room again
 };
 
 /// Replies that are held until what they caused has left, or for a second.

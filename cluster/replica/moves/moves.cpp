@@ -51,10 +51,10 @@ void move_driver::reply(reply_effect what) {
 
 bool move_driver::is_own(correlation_id read) { return (read.value & own_bit) != 0; }
 
-void move_driver::start_read(queue::query what, bool want_bodies, read_purpose why) {
+void move_driver::start_read(queue::query what, std::uint32_t body_bytes_max, read_purpose why) {
   const correlation_id from{++last_read_ | own_bit};
   own_reads_.emplace(from, why);
-  reads_.add({from, std::move(what), want_bodies});
+  reads_.add({from, std::move(what), body_bytes_max > 0, body_bytes_max});
 }
 
 std::optional<queue::task_id> move_driver::read_done(answer_effect found) {
@@ -72,7 +72,7 @@ bool move_driver::start_reads() {
   put_off_late_tasks();
   bool reads = false;
   while (const auto next = moves_.next_read(in_.now.steady)) {
-    start_read({{}, queue::list_leaving{next->to, next->after}}, true, next->to);
+    start_read({{}, queue::list_leaving{next->to, next->after}}, next->body_bytes_max, next->to);
     reads = true;
   }
   return reads;
@@ -125,7 +125,7 @@ void move_driver::start_tasks(const queue::pending_work& due) {
     const auto [at, fresh] = tasks_.try_emplace(t.task);
     if (!fresh) continue;
     at->second = {t.queue, true, in_.now.steady + limits::move_patience + 1s, {}, {}, 0, {}};
-    start_read({t.queue, queue::look_ahead{t.task}}, false, t.task);
+    start_read({t.queue, queue::look_ahead{t.task}}, 0, t.task);
   }
 }
 

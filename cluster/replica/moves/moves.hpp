@@ -68,7 +68,8 @@ class move_driver {
   using read_purpose = std::variant<shard_id, queue::task_id>;
 
   void push(std::vector<reply_effect> replies);
-  void start_read(queue::query what, bool want_bodies, read_purpose why);
+  /// Loads the bodies up to `body_bytes_max` too; 0 = none.
+  void start_read(queue::query what, std::uint32_t body_bytes_max, read_purpose why);
   void send_leaving(shard_id to, answer_effect found);
   [[nodiscard]] std::optional<queue::task_id> ask_for_names(queue::task_id task, const result<queue::answer>& ahead);
   void put_off_late_tasks();

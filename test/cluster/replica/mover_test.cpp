@@ -91,6 +91,32 @@ TEST_CASE("bodies on their way are bounded") {
   CHECK(m.next_read(1ms));
 }
 
+TEST_CASE("large bodies are loaded one at a time, and their targets take turns") {
+  mover m;
+  for (std::uint16_t shard = 1; shard <= 20; ++shard) m.note({shard});
+  std::map<shard_id, std::uint64_t> sent;
+  std::uint64_t calls = 0;
+  for (int round = 0; round < 200 && calls < 40; ++round) {
+    std::vector<mover::reading> reads;
+    while (const auto read = m.next_read(0ms)) reads.push_back(*read);
+    std::size_t reserved = 0;
+    for (const auto& read : reads) {
+      reserved += read.body_bytes_max;
+      auto found = moved_messages(sent[read.to] + 1, 1);
+      found[0].what.body.size = limits::body_bytes_max;
+      found = m.read_done(read.to, found, true);
+      REQUIRE(found.empty() == (read.body_bytes_max < limits::body_bytes_max));
+      if (found.empty()) continue;
+      ++sent[read.to];
+      m.sent(read.to, {++calls}, batch_of(found), 0ms);
+      CHECK(m.answered({calls}, taken(1), 0ms));
+    }
+    CHECK(reserved < limits::moves_flight_bytes_max + limits::body_bytes_max);
+  }
+  CHECK(calls == 40);
+  for (const auto& [shard, count] : sent) CHECK(count > 0);
+}
+
 TEST_CASE("a reply waits for all its moves, and not beyond its time") {
   held_replies h;
   h.expect({1}, {{to, {1, 1}}, {to, {1, 2}}}, 1000ms);
