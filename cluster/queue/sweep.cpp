@@ -7,6 +7,7 @@
 #include "cluster/queue/moves/tasks.hpp"
 #include "cluster/queue/retries/idempotency.hpp"
 #include "cluster/queue/retries/retry_cache.hpp"
+#include "cluster/queue/subscriptions/attempts.hpp"
 #include "cluster/queue/subscriptions/lifecycle.hpp"
 
 #include <algorithm>
@@ -42,6 +43,7 @@ void settle(work& w, queue_state& q, const std::string& key, place at) {
     if (h->old_expiry) save(w, q, *h);
     return;
   }
+  discount_abandoned_claim(w, q, *h);
   if (leaves_when_released(w, q.record, m)) return static_cast<void>(send_off(w, q, *h, going::dead));
   set_hide(w, q, *h, no_instant, false);
   save(w, q, *h);

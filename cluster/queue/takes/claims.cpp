@@ -3,6 +3,7 @@
 #include "cluster/queue/expiry/deadlines.hpp"
 #include "cluster/queue/expiry/retention.hpp"
 #include "cluster/queue/moves/moving.hpp"
+#include "cluster/queue/subscriptions/attempts.hpp"
 
 #include <algorithm>
 
@@ -61,6 +62,7 @@ void set_own_ttl(work& w, queue_state& q, held& h, duration ttl) {
 }
 
 void grant(work& w, queue_state& q, held& h, claim_id claim, duration hide) {
+  discount_abandoned_claim(w, q, h);
   message& m = h.item();
   m.claim = claim;
   if (m.first_claimed == no_instant && w.version() >= version_first_claim) m.first_claimed = w.now();
