@@ -2,9 +2,10 @@
 """Delivery of subscriptions to URLs, on one node and on three. Every URL is on a server that this test has started.
 
 usage: webhooks_test.py [--full | --library | CASE...]
-  --full     the cases that wait for a request's timeout or a claim's expiry
+  --full     the cases that wait for a timeout, a back-off or a claim's expiry, and those with many large bodies
   --library  the npm package standardwebhooks verifies deliveries
 """
+import email.utils
 import itertools
 import json
 import os
@@ -20,6 +21,7 @@ from burrow_cluster import Cluster  # noqa: E402
 from burrow_node import BINARY, ROOT, Checks, Client, Node, latency  # noqa: E402
 from manual_pages import run  # noqa: E402
 from ports import free_ports  # noqa: E402
+from resource_usage import MIB, process_figure  # noqa: E402
 from waiting import wait  # noqa: E402
 from webhook_receiver import ALLOW_RECEIVER, Receiver  # noqa: E402
 
@@ -34,11 +36,22 @@ def call(node, method, path, body=None, headers=None):
     return response.json() if response.body else None
 
 
-class Hook:
-    """A subscription of the queue ACCOUNT/NAME to the receiver's path /NAME."""
+def send_large(node, source, count):
+    call(node, 'PATCH', source + '/~settings', {'max_body': 16 * MIB})
+    for n in range(count):
+        call(node, 'PUT', f'{source}/m{n}', bytes([n]) * (16 * MIB))
 
-    def __init__(self, node, receiver, name, reply=204, account='shop', host='127.0.0.1', **fields):
-        self.node, self.receiver, self.path, self.source = node, receiver, '/' + name, f'{account}/{name}'
+
+def stored(node, queue):
+    response = node.client().call('GET', f'/v1.0/{queue}/~stats')
+    return 0 if response.status == 404 else response.json()['visible']
+
+
+class Hook:
+    """A subscription of the queue ACCOUNT/NAME, or ACCOUNT/SOURCE, to the receiver's path /NAME."""
+
+    def __init__(self, node, receiver, name, reply=204, account='shop', host='127.0.0.1', source=None, **fields):
+        self.node, self.receiver, self.path, self.source = node, receiver, '/' + name, f'{account}/{source or name}'
         self.reply(reply)
         created = call(node, 'POST', self.source + '/~subscriptions', {'url': receiver.url(self.path, host), **fields})
         self.secret, self.resource = created['secret'], f'{self.source}/~subscriptions/{created["id"]}'
@@ -51,6 +64,9 @@ class Hook:
             messages = [{'body': n, **fields} for n in range(first, min(count, first + 100))]
             results = call(self.node, 'POST', self.source + '/~messages', {'messages': messages})
             assert results['failed'] == 0, results
+
+    def send_large(self, count):
+        send_large(self.node, self.source, count)
 
     def wait(self, count):
         return self.receiver.wait(count, self.path)
@@ -109,7 +125,7 @@ def backlog(node, receiver):
 
 
 def failures(node, receiver):
-    statuses = iter([RETRY_SOON, RETRY_SOON])
+    statuses = iter([RETRY_SOON])
     flaky = Hook(node, receiver, 'flaky', lambda _: next(statuses, 200))
     dead = Hook(node, receiver, 'dead', RETRY_SOON, dead_letter='failed', max_attempts=2)
     moved = Hook(node, receiver, 'moved', (307, {'Location': receiver.url('/elsewhere')}), max_attempts=1)
@@ -118,8 +134,9 @@ def failures(node, receiver):
         hook.send()
     for hook in flaky, dead, moved, endless:
         hook.wait_until_empty()
-    first, second, third = flaky.requests()
-    checks.check('retries keep the id and honour Retry-After', first.id == second.id == third.id and second.time - first.time > 0.9)
+    first, second = flaky.requests()
+    checks.check('a retry keeps the id', first.id == second.id)
+    checks.check('Retry-After does not shorten the back-off', second.time - first.time > 4.9, second.time - first.time)
     letters = wait(lambda: node.client().call('GET', '/v1.0/shop/failed?detail=full').status == 200
                    and call(node, 'GET', 'shop/failed?detail=full'), 'the dead letter')
     checks.check('after the last attempt a message is a dead letter', len(letters) == 1 and len(dead.requests()) == 2, letters)
@@ -130,6 +147,31 @@ def failures(node, receiver):
     dead.reply(204)
     call(node, 'POST', 'shop/failed/~redrive', {})
     checks.check('a redrive delivers it with the same id', len({request.id for request in dead.wait(3)}) == 1)
+
+
+class OnePerSecond:
+    """A reply that accepts one request per second."""
+
+    def __init__(self):
+        self.lock, self.accepted = threading.Lock(), []
+
+    def __call__(self, request):
+        with self.lock:
+            if self.accepted and request.time < self.accepted[-1].time + 1:
+                return 429, {'Retry-After': '1'}
+            self.accepted.append(request)
+            return 204
+
+
+def rate_limit(node, receiver, count=3):
+    limit = OnePerSecond()
+    hook = Hook(node, receiver, 'limited', limit, max_attempts=1)
+    hook.send(count)
+    for left in range(count - 1, -1, -1):
+        wait(lambda: sum(hook.show()['backlog'].values()) <= left, 'a delivery')
+    checks.check('a receiver with a rate limit gets every message', len({r.body for r in limit.accepted}) == count, len(limit.accepted))
+    checks.check('and few requests that it must refuse', len(hook.requests()) <= 2 * count + 8, len(hook.requests()))
+    checks.check('which are counted', metric(node, 'burrow_webhook_throttled_total') > 0)
 
 
 def gone(node, receiver):
@@ -171,7 +213,7 @@ def one_node():
     # A node that used the proxy would send its requests to this path of the receiver.
     with Receiver() as receiver, Node(arguments=ALLOW_RECEIVER, environment={'http_proxy': receiver.url('')}) as node:
         node.start()
-        for case in request_format, backlog, failures, gone, fifo, isolation:
+        for case in request_format, backlog, failures, rate_limit, gone, fifo, isolation:
             case(node, receiver)
         checks.check('the proxy in the environment is ignored', not any(path.startswith('http') for path in receiver.by_path))
 
@@ -231,7 +273,10 @@ def zaqar_formats():
         client, headers = Client(port), {'X-Project-ID': 'shop', 'Client-ID': '3381af92-2b9e-11e3-b191-71861300734c'}
         receiver.replies['/policy'] = 500
         policy = {'retries_with_no_delay': 2, 'minimum_delay_retries': 1, 'minimum_delay': 600, 'maximum_delay': 700}
+        receiver.replies['/busy'] = RETRY_SOON
+        slow = {'retries_with_no_delay': 0, 'minimum_delay_retries': 1, 'minimum_delay': 600, 'maximum_delay': 700}
         for subscriber, options in [(receiver.url('/plain'), {}), (receiver.url('/policy'), {'_retry_policy': policy}),
+                                    (receiver.url('/busy'), {'_retry_policy': slow}),
                                     (receiver.url('/data'), {'post_data': '{"alarm": "$zaqar_message$"}'}),
                                     ('mailto:ops@localhost?subject=Disk%20full', {})]:
             response = client.call('POST', '/v2/queues/fish/subscriptions', {'subscriber': subscriber, 'options': options}, headers)
@@ -246,6 +291,10 @@ def zaqar_formats():
                      ('ops@localhost', 'Disk full', plain), mail)
         attempts = receiver.wait(3, '/policy')
         checks.check('_retry_policy sets the delays', len(attempts) == 3 and attempts[2].time - attempts[0].time < latency(1, 14))
+        busy = next(one for one in call(node, 'GET', 'shop/fish/~subscriptions') if one['url'].endswith('/busy'))
+        hidden = wait(lambda: (left := call(node, 'GET', f'shop/fish@{busy["id"]}?match_hidden=true&detail=full'))
+                      and left[0]['hide'] > 30 and left[0]['hide'], 'the delay of the policy')
+        checks.check('and Retry-After does not shorten them', hidden > 500 and len(receiver.requests('/busy')) == 1, hidden)
 
 
 def busy_member(cluster):
@@ -305,6 +354,123 @@ def timeouts():
         checks.check('and then one is sent at a time', metric(node, 'burrow_webhook_requests_in_flight') <= 1)
 
 
+def throttling():
+    with Receiver() as receiver, Node(arguments=ALLOW_RECEIVER) as node:
+        node.start()
+        recovers = time.monotonic() + 25
+        down = [Hook(node, receiver, f'down{seconds}', lambda r, seconds=seconds: 204 if r.time > recovers else (503, {'Retry-After': seconds}),
+                     max_attempts=4) for seconds in ('0', '1')]
+        dated = Hook(node, receiver, 'dated', lambda _: (429, {'Retry-After': email.utils.formatdate(time.time() + 9, usegmt=True)}))
+        huge = Hook(node, receiver, 'huge', (503, {'Retry-After': '9' * 30}))
+        for hook in *down, dated, huge:
+            hook.send()
+        for hook in dated, huge:
+            hook.last_attempt()
+            hook.send(5)
+        rate_limit(node, receiver, 60)
+        for hook in down:
+            hook.wait_until_empty()
+            checks.check(f'{hook.path}: a message outlasts an outage with Retry-After', hook.requests()[-1].time > recovers)
+        times = [request.time for request in dated.requests()]
+        checks.check('a date holds back the whole subscription', len(times) > 2 and all(b - a > 7 for a, b in zip(times, times[1:])), times)
+        checks.check('so does a huge number', len(huge.requests()) == 1, len(huge.requests()))
+        huge.reply(204)
+        for paused in True, False:
+            call(node, 'PATCH', huge.resource, {'paused': paused})
+        checks.check('until the subscription is changed', len(huge.wait(6)) == 6)
+
+
+def large_backlog():
+    with Receiver(keeps_bodies=False) as receiver, Node(arguments=[*ALLOW_RECEIVER, '--resources-memory', '512MiB']) as node:
+        node.start()
+        hooks = [Hook(node, receiver, f'large{n}', source='large', paused=True, max_attempts=1, dead_letter='failed') for n in range(32)]
+        hooks[0].send_large(2)
+        for hook in hooks:
+            call(node, 'PATCH', hook.resource, {'paused': False})
+        for hook in hooks:
+            hook.wait_until_empty()
+        sent = [len(hook.requests()) for hook in hooks]
+        checks.check('each large body is sent once', set(sent) == {2}, sent)
+        checks.check('and none is a dead letter', stored(node, 'shop/failed') == 0)
+
+
+def interrupted_claims():
+    """The node ends while requests are in flight and further messages are claimed."""
+    with Receiver() as receiver, Node(arguments=ALLOW_RECEIVER) as killed, Node(arguments=ALLOW_RECEIVER) as stopped:
+        cases = []
+        for node, ending in (killed, signal.SIGKILL), (stopped, signal.SIGTERM):
+            node.start()
+            call(node, 'PATCH', f'shop/{ending.name}/~settings', {'groups': 'fifo'})
+            once = Hook(node, receiver, ending.name, receiver.hang, max_attempts=1, dead_letter='failed')
+            twice = Hook(node, receiver, ending.name + '-twice', receiver.hang, max_attempts=2)
+            for hook in once, twice:
+                hook.send(8, group='g')
+            once.wait(1)
+            twice.wait(8)
+            node.kill(ending)
+            once.reply(204)
+            twice.reply(500)
+            node.start()
+            cases.append((ending.name, once, twice))
+        for name, once, twice in cases:
+            once.wait_until_empty()
+            twice.wait_until_empty()
+            order = [int(request.body) for request in once.requests()]
+            checks.check(f'{name}: a claim that expires is no attempt', order == [0, *range(8)], order)
+            checks.check(f'{name}: and makes no dead letter', stored(once.node, 'shop/failed') == 0)
+            checks.check(f'{name}: a message is dropped only after all its failures', len(twice.requests()) == 8 * 3, len(twice.requests()))
+
+
+def check_memory_during(node, name, is_done):
+    """Another account inserts until the work is done."""
+    client, statuses = node.client(), set()
+
+    def insert():
+        statuses.add(client.call('PUT', '/v1.0/bank/other/m', b'x').status)
+        return is_done()
+    wait(insert, name)
+    peak = process_figure(node, 'status', 'VmHWM') // 1024
+    checks.check(f'{name}: a node with 512 MiB stays well below that ({peak} MiB)', peak < 400)
+    checks.check(f'{name}: another account is served', statuses <= {201, 204}, statuses)
+
+
+def large_fanout():
+    with Receiver(keeps_bodies=False) as receiver, Node(arguments=[*ALLOW_RECEIVER, '--resources-memory', '512MiB']) as node:
+        node.start()
+        released = threading.Event()
+        hooks = [Hook(node, receiver, f'wide{n}', lambda _: released.wait() and 204, source='wide') for n in range(64)]
+
+        def sent():
+            return [request.size for hook in hooks for request in hook.requests()]
+        hooks[0].send_large(1)
+        wait(sent, 'the first request')
+        small, large = Hook(node, receiver, 'small'), Hook(node, receiver, 'large', account='bank')
+        small.send()
+        large.send_large(1)
+        checks.check('large bodies that hang hold back neither small ones nor another account', small.wait(1) and large.wait(1))
+        checks.check('their memory is shown', 16 * MIB <= metric(node, 'burrow_webhook_reserved_bytes') < 40 * MIB)
+        released.set()
+        for count in 16, 32, 48:
+            wait(lambda: len(sent()) >= count, 'deliveries')
+        check_memory_during(node, '64 URLs', lambda: all(hook.requests() for hook in hooks))
+        checks.check('each gets the whole body', set(sent()) == {16 * MIB})
+
+
+def large_copies():
+    with Node(arguments=['--resources-memory', '512MiB', '--shards-per-account', '64']) as node:
+        node.start()
+        for n in range(64):
+            call(node, 'POST', 'shop/wide/~subscriptions', {'queue': f'copy{n}'})
+        send_large(node, 'shop/wide', 1)
+        waiting = [f'shop/copy{n}' for n in range(64)]
+
+        def have_arrived():
+            while waiting and stored(node, waiting[-1]):
+                waiting.pop()
+            return not waiting
+        check_memory_during(node, '64 queues', have_arrived)
+
+
 def library():
     folder = os.path.join(ROOT, 'build/standardwebhooks')
     os.makedirs(folder, exist_ok=True)
@@ -329,7 +495,8 @@ def library():
 
 
 def main():
-    quick, full = [one_node, guard_and_restart, https, zaqar_formats, stopped_leader], [killed_leader, timeouts]
+    quick = [one_node, guard_and_restart, https, zaqar_formats, stopped_leader]
+    full = [killed_leader, timeouts, throttling, large_backlog, interrupted_claims, large_fanout, large_copies]
     named = [case for case in quick + full if case.__name__ in sys.argv]
     for case in named or (full if '--full' in sys.argv else [library] if '--library' in sys.argv else quick):
         case()

@@ -16,7 +16,7 @@ ALLOW_RECEIVER = ['--webhooks-allow', '127.0.0.1/32']
 
 class Request:
     def __init__(self, path, headers, body):
-        self.path, self.body, self.time = path, body, time.monotonic()
+        self.path, self.body, self.size, self.time = path, body, len(body), time.monotonic()
         self.headers = {name.lower(): value for name, value in headers.items()}
         self.id = self.headers.get('webhook-id')
 
@@ -32,6 +32,8 @@ class _Handler(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         receiver = self.server.receiver
         request = Request(self.path, self.headers, self.rfile.read(int(self.headers.get('Content-Length', 0))))
+        if not receiver.keeps_bodies:
+            request.body = None
         with receiver.changed:
             receiver.by_path[self.path].append(request)
             receiver.changed.notify_all()
@@ -65,7 +67,8 @@ class Receiver:
 
     `certificates` is a directory of `burrow cert server`: then it speaks HTTPS."""
 
-    def __init__(self, certificates=None):
+    def __init__(self, certificates=None, keeps_bodies=True):
+        self.keeps_bodies = keeps_bodies
         self.port, = free_ports(1)
         self.scheme, self.replies = 'https' if certificates else 'http', {}
         self.by_path, self.changed, self.closing = collections.defaultdict(list), threading.Condition(), threading.Event()

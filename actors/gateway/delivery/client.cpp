@@ -6,13 +6,14 @@ namespace burrow::webhooks {
 
 client::client(client_options options)
     : options_(std::move(options))
-    , metrics_(options_.registry) {}
+    , metrics_(options_.registry)
+    , budget_(options_.limits) {}
 
 result<std::shared_ptr<client>> client::start(client_options options) {
   auto out = std::make_shared<client>(std::move(options));
   const auto rules = out->options_.rules;
   http_pool_options pool{.ca_file = out->options_.ca_file,
-                         .idle_connections_max = slot_limits{}.per_node,
+                         .idle_connections_max = out->options_.limits[resource::slots].per_node,
                          .response_bytes_max = std::size_t{64} * 1024,
                          .truncates_body = true};
   if (!rules->mail_url().empty()) {
@@ -31,38 +32,40 @@ result<std::shared_ptr<client>> client::start(client_options options) {
   return out;
 }
 
-account_slots client::join(account who, std::function<void()> wake) {
+account_budget client::join(account who, std::function<void()> wake) {
   {
     const std::lock_guard lock{mutex_};
     wakers_.emplace(who, std::move(wake));
   }
-  const auto acquire = [this, who] {
+  const auto acquire = [this, who](resource kind, std::size_t amount) {
     const std::lock_guard lock{mutex_};
-    return slots_.acquire(who);
+    const bool is_acquired = budget_.acquire(who, kind, amount);
+    after_budget_change();
+    return is_acquired;
   };
-  const auto charge = [this, who](std::size_t count) {
+  const auto release = [this, who](resource kind, std::size_t amount) {
     const std::lock_guard lock{mutex_};
-    slots_.charge(who, count);
+    budget_.release(who, kind, amount);
+    after_budget_change();
   };
-  const auto release = [this, who](std::size_t count) {
+  const auto withdraw = [this, who](resource kind) {
     const std::lock_guard lock{mutex_};
-    wake_all(slots_.release(who, count));
+    budget_.withdraw(who, kind);
+    after_budget_change();
   };
-  const auto withdraw = [this, who] {
-    const std::lock_guard lock{mutex_};
-    wake_all(slots_.withdraw(who));
-  };
-  return {acquire, charge, release, withdraw, slot_limits{}.per_account};
+  return {acquire, release, withdraw, options_.limits};
 }
 
 void client::leave(account who) {
   const std::lock_guard lock{mutex_};
-  wake_all(slots_.remove(who));
   wakers_.erase(who);
+  budget_.remove(who);
+  after_budget_change();
 }
 
-void client::wake_all(const slot_scheduler::woken& accounts) {
-  for (const auto who : accounts)
+void client::after_budget_change() {
+  metrics_.set_reserved_bytes(budget_.held(resource::small_bodies) + budget_.held(resource::large_bodies));
+  for (const auto who : budget_.take_woken())
     if (const auto found = wakers_.find(who); found != wakers_.end()) found->second();
 }
 

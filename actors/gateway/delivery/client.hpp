@@ -1,9 +1,9 @@
-// What the senders of all accounts share: the HTTP connections, the slots and the metrics. Thread-safe.
+// What the senders of all accounts share: the HTTP connections, the budget and the metrics. Thread-safe.
 #pragma once
 
+#include "actors/gateway/delivery/budget.hpp"
 #include "actors/gateway/delivery/metrics.hpp"
 #include "actors/gateway/delivery/sender.hpp"
-#include "actors/gateway/delivery/slot_scheduler.hpp"
 
 #include <functional>
 #include <memory>
@@ -17,18 +17,19 @@ struct client_options {
   std::string ca_file; ///< empty: trust the system's CAs
   std::function<clock_reading()> clock;
   std::shared_ptr<prometheus::Registry> registry;
+  budget_limits limits;
 };
 
 class client {
  public:
-  using account = slot_scheduler::account;
+  using account = budget::account;
 
   /// Errors: unavailable.
   [[nodiscard]] static result<std::shared_ptr<client>> start(client_options options);
   explicit client(client_options options);
 
-  /// `wake` is called on any thread when a slot has been reserved for the account. It must not block or call back.
-  [[nodiscard]] account_slots join(account who, std::function<void()> wake);
+  /// `wake` is called on any thread when something is reserved for the account. It must not block or call back.
+  [[nodiscard]] account_budget join(account who, std::function<void()> wake);
   void leave(account who);
 
   /// `done` is called on any thread, unless the client is stopped first.
@@ -38,12 +39,13 @@ class client {
   void stop();
 
  private:
-  void wake_all(const slot_scheduler::woken& accounts);
+  /// The mutex must be held.
+  void after_budget_change();
 
   const client_options options_;
   metrics metrics_;
   std::mutex mutex_; ///< guards the next two
-  slot_scheduler slots_;
+  budget budget_;
   std::unordered_map<account, std::function<void()>> wakers_;
   /// The mail relay is exempt from the guard. It has its own pool, so that no webhook can reuse its connections.
   std::unique_ptr<http_pool> pool_, relay_pool_;

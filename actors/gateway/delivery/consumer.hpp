@@ -2,6 +2,7 @@
 // its attempt. It keeps nothing that a new leader would need, because the queue counts attempts as claims. Pure.
 #pragma once
 
+#include "actors/gateway/delivery/budget.hpp"
 #include "actors/gateway/delivery/request.hpp"
 #include "cluster/queue/query.hpp"
 #include "cluster/replica/effect.hpp"
@@ -17,13 +18,20 @@ namespace burrow::webhooks {
 inline constexpr duration claim_time{30'000};
 inline constexpr std::size_t requests_per_subscription = 8;
 
+struct reservation {
+  resource kind = resource::small_bodies;
+  std::size_t bytes = 0;
+};
+
 struct claimed_message {
   queue::message message{};
   shared_bytes body{};
   duration claimed_at{}; ///< when the take was sent, so the claim lasts at least claim_time from then
+  reservation memory{};
 };
 
-enum class disposition : std::uint8_t { delivered, retried, dead_lettered, dropped, paused };
+/// After `paused` and `throttled` the request does not count as an attempt.
+enum class disposition : std::uint8_t { delivered, retried, dead_lettered, dropped, paused, throttled };
 
 /// All durations named `now` are steady time.
 class consumer {
@@ -45,9 +53,10 @@ class consumer {
   void looked(const queue::look_answer* answer, const clock_reading& at);
 
   [[nodiscard]] bool can_take(duration now) const;
-  /// With `only_one`, it claims no message ahead.
-  [[nodiscard]] queue::take begin_take(duration now, bool only_one);
-  /// Null if the take failed.
+  /// The memory that must be reserved for the next take. That take must not load a larger body.
+  [[nodiscard]] reservation take_memory() const;
+  [[nodiscard]] queue::take begin_take(duration now);
+  /// Null if the take failed. Messages that do not fit into the take's memory are unclaimed.
   void taken(queue::take_reply* reply, std::vector<shared_bytes> bodies, duration now);
 
   [[nodiscard]] bool can_send(duration now) const;
@@ -56,26 +65,36 @@ class consumer {
   disposition attempted(const claimed_message& sent, const destination& sent_to, const attempt_outcome& outcome,
                         duration now);
   [[nodiscard]] std::size_t in_flight() const { return in_flight_; }
-  /// Of the bodies that are claimed and not sent yet.
-  [[nodiscard]] std::size_t claimed_bytes() const;
+  /// For the open take, the claimed messages and the requests. Only begin_take() raises it.
+  [[nodiscard]] const per_resource<std::size_t>& memory() const { return memory_; }
   /// Its last attempt did not fail, and nothing suggests that its requests hang.
   [[nodiscard]] bool is_responsive(duration now) const;
 
-  /// The commands that are due. Each can be repeated safely. removed() must follow a `remove`.
+  /// The commands that are due. Each can be repeated safely. command_ended() must follow each.
   [[nodiscard]] std::vector<queue::command> take_commands(duration now);
-  void removed() { is_removing_ = false; }
+  void command_ended(const queue::command& command);
   /// The next time at which any answer above changes by itself.
   [[nodiscard]] duration next_wake(duration now) const;
 
  private:
+  struct open_take {
+    duration sent{};
+    reservation memory{};
+  };
+
   [[nodiscard]] bool is_active() const { return !is_retired_ && !to_->view.paused && to_->problem.empty(); }
   [[nodiscard]] bool is_failing() const;
-  [[nodiscard]] std::size_t concurrency() const { return is_failing() ? 1 : requests_per_subscription; }
+  [[nodiscard]] std::size_t concurrency() const;
   [[nodiscard]] std::size_t room() const;
   [[nodiscard]] std::deque<claimed_message>::const_iterator next_to_send() const;
   template <class Predicate>
   void unclaim_if(Predicate matches);
+  void unclaim(const queue::message& message);
+  void unclaim_all_with(const queue::message& message);
+  [[nodiscard]] bool is_over_rate_limit() const;
+  void throttle(duration pause, duration now);
   [[nodiscard]] disposition settle_failure(const queue::message& message, const attempt_outcome& outcome);
+  void give_up(const queue::message& message);
   void hide(const queue::message& message, duration delay);
   void adapt_pace(bool delivered, duration since_claim, duration now);
   void note_outcome(const attempt_outcome& outcome, duration now);
@@ -86,12 +105,17 @@ class consumer {
   std::set<std::string> groups_in_flight_; ///< only of an ordered queue
   std::vector<queue::target> to_remove_;
   std::vector<queue::command> commands_;
-  std::size_t in_flight_ = 0;
+  per_resource<std::size_t> memory_;
+  std::size_t claimed_bytes_ = 0; ///< the memory of `claimed_`
+  std::size_t message_bytes_ = 1; ///< the most that a message of the last take needed
+  std::size_t in_flight_ = 0, open_unclaims_ = 0;
   std::size_t prefetch_ = 0; ///< messages to claim beyond those that can be in flight
   std::size_t failures_ = 0; ///< in a row
-  duration not_before_{0}, responsive_until_{0};
+  std::size_t requests_since_throttle_ = 0;
+  std::optional<std::size_t> deliveries_since_throttle_; ///< nothing: the receiver has not asked for a pause
+  duration not_before_{0}, throttled_until_{0}, responsive_until_{0};
   duration look_at_ = duration::max();
-  std::optional<duration> take_sent_;
+  std::optional<open_take> take_;
   std::optional<attempt_outcome> reported_, unreported_;
   duration reported_at_{0};
   bool has_visible_ = false, is_looking_ = false, is_removing_ = false, is_retired_ = false;

@@ -29,6 +29,11 @@ metrics::metrics(std::shared_ptr<prometheus::Registry> registry)
                .Help("Responses with status 410, which pause their subscription.")
                .Register(*registry_)
                .Add({});
+  throttled_ = &prometheus::BuildCounter()
+                    .Name("burrow_webhook_throttled_total")
+                    .Help("Requests that a receiver's rate limit refused, and that did not count as attempts.")
+                    .Register(*registry_)
+                    .Add({});
   seconds_ = &prometheus::BuildHistogram()
                   .Name("burrow_webhook_request_seconds")
                   .Help("Duration of webhook requests.")
@@ -39,7 +44,14 @@ metrics::metrics(std::shared_ptr<prometheus::Registry> registry)
                     .Help("Webhook requests that are waiting for a response. The limit is 1024.")
                     .Register(*registry_)
                     .Add({});
+  reserved_bytes_ = &prometheus::BuildGauge()
+                         .Name("burrow_webhook_reserved_bytes")
+                         .Help("Memory that is reserved for messages that are being loaded or sent to webhooks.")
+                         .Register(*registry_)
+                         .Add({});
 }
+
+void metrics::set_reserved_bytes(std::size_t bytes) { reserved_bytes_->Set(static_cast<double>(bytes)); }
 
 void metrics::begin_request() { in_flight_->Increment(); }
 
@@ -53,6 +65,7 @@ void metrics::count(disposition what) {
   if (what == disposition::dead_lettered) dead_lettered_->Increment();
   if (what == disposition::dropped) dropped_->Increment();
   if (what == disposition::paused) gone_->Increment();
+  if (what == disposition::throttled) throttled_->Increment();
 }
 
 } // namespace burrow::webhooks

@@ -22,13 +22,14 @@ class metrics {
   void begin_request();
   void end_request(outcome_kind kind, double seconds);
   void count(disposition what);
+  void set_reserved_bytes(std::size_t bytes);
 
  private:
   std::shared_ptr<prometheus::Registry> registry_;
   std::array<prometheus::Counter*, 5> requests_{};
-  prometheus::Counter *dead_lettered_, *dropped_, *gone_;
+  prometheus::Counter *dead_lettered_, *dropped_, *gone_, *throttled_;
   prometheus::Histogram* seconds_;
-  prometheus::Gauge* in_flight_;
+  prometheus::Gauge *in_flight_, *reserved_bytes_;
 };
 
 } // namespace burrow::webhooks

@@ -10,6 +10,7 @@ namespace burrow::webhooks {
 namespace {
 
 constexpr const char* media_json = "application/json";
+constexpr std::uint16_t status_too_many_requests = 429;
 
 std::string storable_error(std::string_view text) {
   std::string out{text.substr(0, queue::attempt_error_bytes_max)};
@@ -46,6 +47,29 @@ std::string zaqar_notification(const destination& to, const queue::message& mess
   out += R"(, "queue_name": )";
   json_string(out, to.view.source.queue);
   return out + R"(, "Message_Type": "Notification"})";
+}
+
+bool is_notification(const destination& to) {
+  return to.mail || to.view.record.options.format == queue::delivery_format::zaqar;
+}
+
+/// An upper bound. JSON needs up to six bytes for one, and a mail escapes that text again.
+std::size_t notification_bytes(const destination& to, std::size_t body_bytes) {
+  constexpr std::size_t escaped = 6, frame_bytes = 128;
+  const auto& options = to.view.record.options;
+  const auto plain =
+      std::min(escaped * (body_bytes + to.view.source.queue.size()) + frame_bytes, notification_bytes_max);
+  if (to.mail) return 2 * plain + escaped * (options.url.size() + to.view.source.tenant.size()) + frame_bytes;
+  if (!options.post_data) return plain;
+  return std::min(to.placeholders * plain + options.post_data->size(), notification_bytes_max);
+}
+
+std::size_t count_placeholders(std::string_view post_data) {
+  std::size_t count = 0;
+  for (auto at = post_data.find(message_placeholder); at != std::string_view::npos;
+       at = post_data.find(message_placeholder, at + message_placeholder.size()))
+    ++count;
+  return count;
 }
 
 std::string with_message(std::string_view post_data, std::string_view json) {
@@ -93,11 +117,19 @@ destination_ptr destination_of(queue::subscription_view view, shard_id shard, co
   out->view = std::move(view);
   out->view.record.options.dialect_options = std::string{}; // large, and of no use here
   out->shard = shard;
+  out->placeholders = count_placeholders(out->view.record.options.post_data.value_or(""));
   const auto& source = out->view.source;
   out->delivery_queue = {source.tenant, queue::delivery_queue_name(source.queue, out->view.record.id)};
   const auto ready = is_mailto(out->view.record.options.url) ? prepare_mail(*out, rules) : prepare_http(*out, rules);
   if (!ready) out->problem = storable_error(ready.error().context);
   return out;
+}
+
+std::size_t memory_of(const destination& to, const queue::message& message) {
+  constexpr std::size_t map_node_bytes = 96;
+  std::size_t bytes = sizeof message + message.attributes.tracestate.size() + message.body.size;
+  for (const auto& [name, value] : message.attributes.meta) bytes += map_node_bytes + name.size() + value.size();
+  return bytes + (is_notification(to) ? notification_bytes(to, message.body.size) : 0);
 }
 
 result<outbound_request> request_of(const destination& to, const queue::message& message, std::string_view stored_body,
@@ -106,14 +138,14 @@ result<outbound_request> request_of(const destination& to, const queue::message&
   const auto body = message.client_body(stored_body);
   const auto id = message.id.text26();
   outbound_request out{.url = to.url, .timeout = request_timeout, .is_post = true};
-  const bool is_wrapped = to.mail || options.format == queue::delivery_format::zaqar;
-  const auto check_size = [&](std::string_view text) -> result<void> {
-    if (!is_wrapped || text.size() <= notification_bytes_max) return {};
+  const bool is_wrapped = is_notification(to);
+  const auto check_size = [&](std::size_t bytes) -> result<void> {
+    if (!is_wrapped || bytes <= notification_bytes_max) return {};
     return error{errc::too_large, "the notification would be larger than 4 MiB"};
   };
-  if (const auto fits = check_size(body); !fits) return fits.error();
+  if (const auto fits = check_size(body.size()); !fits) return fits.error();
   if (is_wrapped) out.body = zaqar_notification(to, message, body);
-  if (const auto fits = check_size(out.body); !fits) return fits.error();
+  if (const auto fits = check_size(out.body.size()); !fits) return fits.error();
   if (to.mail) { // the relay is the operator's, so it gets none of the tenant's headers
     out.headers = {{"content-type", media_json}, {"webhook-id", id}};
     out.body = mail_json(to, *to.mail, out.body);
@@ -121,8 +153,11 @@ result<outbound_request> request_of(const destination& to, const queue::message&
   }
   out.headers = options.headers;
   if (is_wrapped) {
-    if (options.post_data) out.body = with_message(*options.post_data, out.body);
-    if (const auto fits = check_size(out.body); !fits) return fits.error();
+    if (options.post_data) {
+      const auto rest = options.post_data->size() - to.placeholders * message_placeholder.size();
+      if (const auto fits = check_size(rest + to.placeholders * out.body.size()); !fits) return fits.error();
+      out.body = with_message(*options.post_data, out.body);
+    }
     add_default_header(out, "content-type", media_json);
   } else {
     out.body = body;
@@ -145,10 +180,12 @@ attempt_outcome outcome_of(const result<outbound_response>& response, instant no
   }
   const auto status = static_cast<std::uint16_t>(response->status);
   if (status / 100 == 2) return {.status = status};
+  auto pause = parse_retry_after(response->header("retry-after"), now);
+  if (!pause && status == status_too_many_requests) pause = retry_after_min;
   return {.kind = outcome_kind::http_error,
           .status = status,
           .error = status / 100 == 3 ? "redirects are not followed" : "",
-          .retry_after = parse_retry_after(response->header("retry-after"), now)};
+          .retry_after = pause};
 }
 
 } // namespace burrow::webhooks

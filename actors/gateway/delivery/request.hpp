@@ -25,12 +25,16 @@ struct destination {
   std::string url{}; ///< of the relay, if `mail` is set
   std::optional<mail_target> mail{};
   std::string key{}, previous_key{}; ///< empty = none
+  std::size_t placeholders = 0;      ///< in `post_data`
   /// Why this node cannot deliver at all. The backlog then waits, and uses up no attempts.
   std::string problem{};
 };
 using destination_ptr = std::shared_ptr<const destination>;
 
 [[nodiscard]] destination_ptr destination_of(queue::subscription_view view, shard_id shard, const policy& rules);
+
+/// An upper bound of the memory that a message occupies from its claim to the end of its request. It needs no body.
+[[nodiscard]] std::size_t memory_of(const destination& to, const queue::message& message);
 
 /// Error: too_large.
 [[nodiscard]] result<outbound_request> request_of(const destination& to, const queue::message& message,
@@ -42,7 +46,7 @@ struct attempt_outcome {
   outcome_kind kind = outcome_kind::delivered;
   std::uint16_t status = 0; ///< 0 = there was no response
   std::string error{};      ///< printable ASCII that fits the subscription's record
-  std::optional<duration> retry_after{};
+  std::optional<duration> retry_after{}; ///< the receiver asks for a pause
 };
 
 [[nodiscard]] attempt_outcome outcome_of(const result<outbound_response>& response, instant now);

@@ -9,10 +9,6 @@ namespace {
 
 /// A replica that is restarted does not reply.
 constexpr duration call_timeout{10'000}, call_retry_pause{200};
-/// A request takes one more slot for each of these in its body, so the slots also limit memory.
-constexpr std::size_t slot_bytes = std::size_t{256} << 10U;
-/// While an account has claimed more than this ahead, each take claims one message.
-constexpr std::size_t account_claimed_bytes_max = std::size_t{16} << 20U;
 
 template <class Action>
 bool has_action(const std::optional<queue::command>& command) {
@@ -71,12 +67,20 @@ void sender::call(entry& owner, std::optional<queue::command> command, duration 
 }
 
 void sender::send_call(std::uint64_t number, open_call& open, duration now) {
-  open.due = now + call_timeout;
+  const auto* const take = open.command ? std::get_if<queue::take>(&open.command->what) : nullptr;
+  // A late reply to a take still needs its memory, and its messages must be unclaimed.
+  open.due = now + (take != nullptr ? claim_time : call_timeout);
   wake_at_ = std::min(wake_at_, open.due);
   const auto& to = *open.owner->state.to();
   auto& out = effects_.calls[to.shard];
-  if (open.command)
-    out.proposals.push_back({{number}, *open.command, {}, has_action<queue::take>(open.command)});
+  if (take != nullptr)
+    out.proposals.push_back({.from = {number},
+                             .what = *open.command,
+                             .bodies = {},
+                             .want_bodies = true,
+                             .by_ref_above = static_cast<std::uint32_t>(take->bytes_max)});
+  else if (open.command)
+    out.proposals.push_back({{number}, *open.command, {}});
   else
     out.questions.push_back({{number}, {to.delivery_queue, queue::look{}}});
 }
@@ -112,9 +116,9 @@ void sender::end_call(std::uint64_t number, reply_effect* reply, const clock_rea
     owner.state.taken(std::get_if<queue::take_reply>(outcome),
                       outcome != nullptr ? std::move(reply->bodies) : std::vector<shared_bytes>{}, at.steady);
     // The first message inherits the take's slot. Otherwise each claim could go stale while it waits for one.
-    return slots_used_ <= slots_.limit && owner.state.can_send(at.steady) ? begin_request(owner, at) : release_slots(1);
+    return owner.state.can_send(at.steady) ? begin_request(owner, at) : release(resource::slots, 1);
   }
-  if (has_action<queue::remove>(command)) owner.state.removed();
+  owner.state.command_ended(*command);
   const auto* const targets = std::get_if<queue::targets_reply>(outcome);
   owner.state.notice(targets != nullptr && targets->visible_left, at.steady);
 }
@@ -138,17 +142,29 @@ void sender::begin_request(entry& owner, const clock_reading& at) {
   const auto& to = owner.state.to();
   const auto number = ++last_number_;
   auto http = request_of(*to, sent.message, sent.body.view(), at.wall);
-  const auto more_slots = http ? http->body.size() / slot_bytes : 0;
-  if (more_slots > 0) slots_.charge(more_slots);
-  slots_used_ += more_slots;
   effects_.requests.push_back({number, std::move(http), to->mail.has_value()});
   sent.body = {};
-  requests_.emplace(number, open_request{&owner, std::move(sent), to, 1 + more_slots});
+  requests_.emplace(number, open_request{&owner, std::move(sent), to});
 }
 
-void sender::release_slots(std::size_t count) {
-  slots_used_ -= count;
-  slots_.release(count);
+void sender::begin_take(entry& owner, duration now) {
+  auto take = owner.state.begin_take(now);
+  call(owner, queue::command{owner.state.to()->delivery_queue, {}, std::move(take)}, now);
+}
+
+bool sender::acquire(resource kind, std::size_t amount) {
+  if (!budget_.acquire(kind, amount)) {
+    is_refused_[kind] = is_waiting_[kind] = true;
+    return false;
+  }
+  used_[kind] += amount;
+  return true;
+}
+
+void sender::release(resource kind, std::size_t amount) {
+  if (amount == 0) return;
+  used_[kind] -= amount;
+  budget_.release(kind, amount);
 }
 
 void sender::responded(std::uint64_t number, const attempt_outcome& outcome, duration now) {
@@ -157,7 +173,7 @@ void sender::responded(std::uint64_t number, const attempt_outcome& outcome, dur
   const auto& request = done.mapped();
   effects_.settled.push_back(request.owner->state.attempted(request.sent, *request.to, outcome, now));
   changed_.insert(request.owner);
-  release_slots(request.slots);
+  release(resource::slots, 1);
 }
 
 /// May erase the entry.
@@ -165,8 +181,8 @@ void sender::advance(entry& one, duration now) {
   for (auto& command : one.state.take_commands(now)) call(one, std::move(command), now);
   if (one.state.begin_look(now)) call(one, std::nullopt, now);
   wake_at_ = std::min(wake_at_, one.state.next_wake(now));
-  claimed_bytes_ -= std::exchange(one.claimed_bytes, one.state.claimed_bytes());
-  claimed_bytes_ += one.claimed_bytes;
+  for (const auto kind : all_resources) release(kind, one.memory[kind] - one.state.memory()[kind]);
+  one.memory = one.state.memory();
   if (one.state.is_finished() && one.calls == 0) {
     std::erase(line_, &one);
     entries_.erase(entries_.find(one.state.to()->delivery_queue.queue));
@@ -175,39 +191,50 @@ void sender::advance(entry& one, duration now) {
   }
 }
 
-/// The subscription with the fewest requests goes first. The last quarter of the slots is only for responsive ones, so
-/// that receivers that fail or hang cannot take them all.
-std::deque<sender::entry*>::iterator sender::next_in_line(duration now) {
-  const bool is_scarce = slots_used_ >= slots_.limit - slots_.limit / 4;
-  const auto next = std::ranges::min_element(line_, {}, [&](const entry* one) {
-    const bool is_slow = !one->state.is_responsive(now);
-    return std::tuple{is_scarce && is_slow, one->state.in_flight(), is_slow};
-  });
-  return next == line_.end() || (is_scarce && !(*next)->state.is_responsive(now)) ? line_.end() : next;
+bool sender::is_scarce(resource kind) const {
+  const auto limit = budget_.limits[kind].per_account;
+  return used_[kind] >= limit - limit / 4;
 }
 
-/// A take needs a slot too, which limits the number of replies with bodies.
-void sender::use_slots(const clock_reading& at) {
+/// The subscription with the fewest requests goes first. The last quarter of the slots and of the memory for small
+/// bodies is only for responsive ones, so that receivers that fail or hang cannot take it all. Large bodies take turns
+/// regardless, because there may be room for only one.
+std::deque<sender::entry*>::iterator sender::next_in_line(duration now) {
+  const auto rank = [&](const entry* one) {
+    const auto& state = one->state;
+    const auto kind = state.take_memory().kind;
+    const bool is_slow = !state.is_responsive(now), is_small = kind == resource::small_bodies;
+    const bool lacks_memory = is_refused_[kind] || (is_slow && is_small && is_scarce(kind));
+    const bool must_wait = (is_slow && is_scarce(resource::slots)) || (lacks_memory && !state.can_send(now));
+    return std::tuple{must_wait, state.in_flight(), is_slow && is_small};
+  };
+  const auto next = std::ranges::min_element(line_, {}, rank);
+  return next == line_.end() || std::get<0>(rank(*next)) ? line_.end() : next;
+}
+
+/// A request needs a slot. A take needs a slot and the memory for its messages, which they keep until they are sent.
+void sender::use_budget(const clock_reading& at) {
+  is_refused_ = {};
   for (auto next = next_in_line(at.steady); next != line_.end(); next = next_in_line(at.steady)) {
     auto& owner = **next;
-    const bool sends = owner.state.can_send(at.steady), needs_slot = sends || owner.state.can_take(at.steady);
-    if (needs_slot && !slots_.acquire()) {
-      waits_for_slot_ = true;
-      return;
+    const bool sends = owner.state.can_send(at.steady), takes = !sends && owner.state.can_take(at.steady);
+    if ((sends || takes) && !acquire(resource::slots, 1)) return; // it keeps its turn for memory
+    const auto memory = owner.state.take_memory();
+    if (takes && !acquire(memory.kind, memory.bytes)) {
+      release(resource::slots, 1);
+      continue;
     }
     line_.erase(next);
-    owner.is_in_line = needs_slot;
-    if (!needs_slot) continue;
-    line_.push_back(&owner);
-    ++slots_used_;
-    if (sends) {
-      begin_request(owner, at);
-    } else {
-      auto take = owner.state.begin_take(at.steady, claimed_bytes_ > account_claimed_bytes_max);
-      call(owner, queue::command{owner.state.to()->delivery_queue, {}, std::move(take)}, at.steady);
+    owner.is_in_line = sends || takes;
+    if (owner.is_in_line) line_.push_back(&owner);
+    if (sends) begin_request(owner, at);
+    if (takes) {
+      owner.memory[memory.kind] += memory.bytes;
+      begin_take(owner, at.steady);
     }
   }
-  if (std::exchange(waits_for_slot_, false)) slots_.withdraw();
+  for (const auto kind : all_resources)
+    if (!is_refused_[kind] && std::exchange(is_waiting_[kind], false)) budget_.withdraw(kind);
 }
 
 sender_effects sender::take_effects(const clock_reading& at) {
@@ -217,7 +244,7 @@ sender_effects sender::take_effects(const clock_reading& at) {
     for (auto& named : entries_) changed_.insert(&named.second);
   }
   for (auto* const one : std::exchange(changed_, {})) advance(*one, at.steady);
-  use_slots(at);
+  use_budget(at);
   effects_.wake_at = wake_at_;
   return std::exchange(effects_, {});
 }

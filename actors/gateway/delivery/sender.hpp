@@ -1,4 +1,4 @@
-// All webhook subscriptions of one account whose shards lead on this node. It gives the account's slots to their
+// All webhook subscriptions of one account whose shards lead on this node. It gives the account's budget to their
 // consumers, and matches replies and responses to them. Pure: feed it inputs, then carry out take_effects().
 #pragma once
 
@@ -13,12 +13,12 @@
 
 namespace burrow::webhooks {
 
-/// The account's side of the slot_scheduler.
-struct account_slots {
-  std::function<bool()> acquire;
-  std::function<void(std::size_t)> charge, release;
-  std::function<void()> withdraw;
-  std::size_t limit = 0;
+/// The account's side of the budget.
+struct account_budget {
+  std::function<bool(resource, std::size_t)> acquire;
+  std::function<void(resource, std::size_t)> release;
+  std::function<void(resource)> withdraw;
+  budget_limits limits;
 };
 
 struct sender_effects {
@@ -39,8 +39,8 @@ struct sender_effects {
 
 class sender {
  public:
-  explicit sender(account_slots slots)
-      : slots_(std::move(slots)) {}
+  explicit sender(account_budget share)
+      : budget_(std::move(share)) {}
 
   /// Replaces the subscriptions of one queue.
   void assign(const std::string& source, const std::vector<destination_ptr>& destinations, duration now);
@@ -57,8 +57,8 @@ class sender {
  private:
   struct entry {
     consumer state;
-    std::size_t calls = 0;         ///< that point to it
-    std::size_t claimed_bytes = 0; ///< as counted in claimed_bytes_
+    std::size_t calls = 0;              ///< that point to it
+    per_resource<std::size_t> memory{}; ///< acquired for it
     bool is_in_line = false;
   };
   struct open_call {
@@ -71,7 +71,6 @@ class sender {
     entry* owner = nullptr;
     claimed_message sent{};
     destination_ptr to{};
-    std::size_t slots = 1;
   };
 
   void call(entry& owner, std::optional<queue::command> command, duration now);
@@ -80,21 +79,26 @@ class sender {
   void expire_calls(const clock_reading& at);
   void begin_request(entry& owner, const clock_reading& at);
   void advance(entry& one, duration now);
-  void release_slots(std::size_t count);
+  void begin_take(entry& owner, duration now);
+  [[nodiscard]] bool acquire(resource kind, std::size_t amount);
+  void release(resource kind, std::size_t amount);
+  [[nodiscard]] bool is_scarce(resource kind) const;
   [[nodiscard]] std::deque<entry*>::iterator next_in_line(duration now);
-  void use_slots(const clock_reading& at);
+  void use_budget(const clock_reading& at);
 
-  account_slots slots_;
+  account_budget budget_;
   std::map<std::string, entry> entries_; ///< by delivery queue
   std::set<entry*> changed_;
   std::deque<entry*> line_; ///< those that need a slot
   std::map<std::uint64_t, open_call> calls_;
   std::map<std::uint64_t, open_request> requests_;
   std::uint64_t last_number_ = 0;
-  std::size_t slots_used_ = 0, claimed_bytes_ = 0;
+  per_resource<std::size_t> used_;
+  per_resource<bool> is_refused_; ///< in this call of use_budget()
+  per_resource<bool> is_waiting_; ///< as the budget knows it
   sender_effects effects_;
   duration wake_at_ = duration::max();
-  bool waits_for_slot_ = false, is_stopping_ = false;
+  bool is_stopping_ = false;
 };
 
 } // namespace burrow::webhooks

@@ -63,11 +63,13 @@ duration retry_delay(const std::optional<queue::retry_policy>& policy, std::uint
 std::optional<duration> parse_retry_after(std::string_view value, instant now) {
   auto seconds = json_natural(value);
   if (!seconds) {
+    if (!value.empty() && value.find_first_not_of("0123456789") == std::string_view::npos) return longest_delay;
     const auto date = value.ends_with(" GMT") ? curl_getdate(std::string{value}.c_str(), nullptr) : -1;
     if (date < 0) return std::nullopt;
     seconds = date - now.ms / 1000;
   }
-  return std::chrono::seconds{std::clamp<std::int64_t>(*seconds, 1, longest_delay.count() / 1000)};
+  return std::chrono::seconds{
+      std::clamp<std::int64_t>(*seconds, retry_after_min.count() / 1000, longest_delay.count() / 1000)};
 }
 
 } // namespace burrow::webhooks

@@ -12,6 +12,7 @@ webhook_service::webhook_service(caf::actor_system& system, const settings& with
                                  std::shared_ptr<const secret_keys> keys, std::shared_ptr<listener_table> listeners)
     : system_(system)
     , ca_file_(with.webhooks_ca)
+    , memory_bytes_(with.memory)
     , listeners_(listeners ? std::move(listeners) : std::make_shared<listener_table>()) {
   const auto is_listener = [table = listeners_](const ip_address& address, std::uint16_t port) {
     return table->contains(address, port);
@@ -24,7 +25,8 @@ webhook_service::webhook_service(caf::actor_system& system, const settings& with
 result<void> webhook_service::start(const caf::actor& supervisor, const std::vector<std::uint16_t>& own_ports,
                                     std::shared_ptr<prometheus::Registry> registry) {
   listeners_->set_own_ports(own_ports);
-  auto started = webhooks::client::start({rules_, ca_file_, read_clocks, std::move(registry)});
+  auto started = webhooks::client::start(
+      {rules_, ca_file_, read_clocks, std::move(registry), webhooks::budget_limits_for(memory_bytes_)});
   if (!started) return started.error();
   client_ = std::move(*started);
   directory_ = webhooks::spawn_directory(system_, {supervisor, rules_, read_clocks});

@@ -39,6 +39,7 @@ class webhook_service {
  private:
   caf::actor_system& system_;
   const std::string ca_file_;
+  const std::uint64_t memory_bytes_;
   const std::shared_ptr<listener_table> listeners_;
   std::shared_ptr<const webhooks::policy> rules_;
   std::shared_ptr<webhooks::client> client_;

@@ -109,6 +109,20 @@ TEST_CASE("webhook request: a notification cannot grow beyond its limit") {
   CHECK(request_of(*destination_of(view, {1}, rules), {}, control_bytes, sent_time).code() == errc::too_large);
 }
 
+TEST_CASE("webhook request: the memory of a message covers its notification") {
+  const policy rules{{}};
+  auto view = view_with_secret(rules.create_secret().sealed);
+  view.record.options.format = queue::delivery_format::zaqar;
+  for (const char* const post_data : {"none", R"("$zaqar_message$")", R"(["$zaqar_message$", "$zaqar_message$"])"}) {
+    view.record.options.post_data = post_data;
+    const auto to = destination_of(view, {1}, rules);
+    queue::message message;
+    message.body.size = 10'000;
+    const std::string body(message.body.size, '\x01');
+    CHECK(memory_of(*to, message) >= body.size() + request_of(*to, message, body, sent_time)->body.size());
+  }
+}
+
 TEST_CASE("webhook request: only 2xx is success, and an error fits the record") {
   CHECK(outcome_of(outbound_response{299}, sent_time).kind == outcome_kind::delivered);
   for (const int status : {301, 404, 500})
@@ -141,6 +155,8 @@ TEST_CASE("webhook retries: Retry-After is seconds or a date, within limits") {
   CHECK(parse_retry_after("120", sent_time) == duration{120'000});
   CHECK(parse_retry_after("0", sent_time) == duration{1'000});
   CHECK(parse_retry_after("999999999999", sent_time) == duration{3'600'000});
+  CHECK(parse_retry_after(std::string(30, '9'), sent_time) == duration{3'600'000});
+  CHECK(parse_retry_after("Fri, 15 Jan 2021 08:01:00 GMT", sent_time) == duration{1'000});
   CHECK(parse_retry_after("Fri, 15 Jan 2027 08:01:00 GMT", sent_time) == duration{60'000});
   for (const char* const wrong : {"", "-1", "1.5", "soon GMT"})
     CHECK_FALSE(parse_retry_after(wrong, sent_time).has_value());

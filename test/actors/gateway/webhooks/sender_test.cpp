@@ -1,32 +1,41 @@
-// The sender's decisions over time, and the sharing of slots.
+// The sender's decisions over time, and the sharing of the budget.
 #include "actors/gateway/delivery/sender.hpp"
-#include "actors/gateway/delivery/slot_scheduler.hpp"
+
+#include "cluster/base/limits.hpp"
 
 #include <doctest/doctest.h>
 
 #include <algorithm>
-#include <tuple>
 
 namespace burrow::webhooks {
 namespace {
 
 using namespace std::chrono_literals;
 
+using accounts = std::vector<budget::account>;
+
+/// Of a node with 512 MiB.
+budget_limits limits_with_slots(std::size_t per_account = 64, std::size_t per_node = 1024) {
+  auto out = budget_limits_for(512 * limits::mib);
+  out[resource::slots] = {per_account, per_node};
+  return out;
+}
+
 /// A sender that starts with one subscription. Its delivery queues always have messages.
 struct sender_bench {
-  slot_scheduler slots;
+  budget shares;
   sender core;
-  shared_bytes body; ///< of each message
+  std::uint32_t body_bytes = 0; ///< of each message
   clock_reading at{1s, {1'000'000}};
   std::deque<proposal> proposals;
   std::deque<std::uint64_t> requests;
   std::uint64_t last_place = 0;
 
-  explicit sender_bench(slot_limits limits = {}, bool ordered = false)
-      : slots(limits)
-      , core({[this] { return slots.acquire(1); }, [this](std::size_t count) { slots.charge(1, count); },
-              [this](std::size_t count) { std::ignore = slots.release(1, count); },
-              [this] { std::ignore = slots.withdraw(1); }, limits.per_account}) {
+  explicit sender_bench(const budget_limits& sizes = limits_with_slots(), bool ordered = false)
+      : shares(sizes)
+      , core({[this](resource kind, std::size_t amount) { return shares.acquire(1, kind, amount); },
+              [this](resource kind, std::size_t amount) { shares.release(1, kind, amount); },
+              [this](resource kind) { shares.withdraw(1, kind); }, sizes}) {
     subscribe("orders", ordered);
   }
 
@@ -64,27 +73,50 @@ struct sender_bench {
     return out;
   }
 
-  /// Replies to the take with as many messages as it asked for, and returns that number.
+  /// Replies to the take with as many messages as its limits allow, and returns that number.
   std::uint32_t serve_take(std::uint32_t claims = 1) {
     const auto [number, take] = pop<queue::take>();
     queue::take_reply reply;
     reply.visible_left = true;
-    reply.items.resize(take.limit);
+    const auto count =
+        static_cast<std::uint32_t>(std::clamp<std::uint64_t>(take.bytes_max / std::max(body_bytes, 1U), 1, take.limit));
+    reply.items.resize(count);
     for (auto& message : reply.items) {
       message.place = {++last_place};
       message.claim = {number.value};
       message.claims = claims;
+      message.body.size = body_bytes;
       message.attributes.group = "g";
     }
-    core.replied({number, queue::reply{reply}, std::vector<shared_bytes>(take.limit, body)}, at);
+    core.replied({number, queue::reply{reply}, std::vector<shared_bytes>(count)}, at);
     run();
-    return take.limit;
+    return count;
   }
 
-  void respond(int status, std::size_t count = 1) {
+  /// Replies to all unclaims, and returns the number of their messages.
+  std::size_t serve_unclaims() {
+    std::size_t count = 0;
+    while (has<queue::unclaim>()) {
+      const auto [number, unclaim] = pop<queue::unclaim>();
+      count += unclaim.places.size();
+      core.replied({number, queue::reply{queue::done_reply{}}, {}}, at);
+    }
+    run();
+    return count;
+  }
+
+  void serve_all() {
+    while (has<queue::take>()) {
+      serve_take();
+      serve_unclaims();
+    }
+  }
+
+  void respond(int status, std::size_t count = 1, const std::string& retry_after = {}) {
+    const outbound_response response{status, {{"retry-after", retry_after}}};
     for (std::size_t i = 0; i < count; ++i) {
       REQUIRE_FALSE(requests.empty());
-      core.responded(requests.front(), outcome_of(outbound_response{status}, at.wall), at.steady);
+      core.responded(requests.front(), outcome_of(response, at.wall), at.steady);
       requests.pop_front();
     }
     run();
@@ -121,7 +153,7 @@ TEST_CASE("webhook sender: a failure hides the message, and after five one reque
 }
 
 TEST_CASE("webhook sender: a message that could outlast its claim is returned without using an attempt") {
-  sender_bench b{{.per_account = 1}};
+  sender_bench b{limits_with_slots(1)};
   b.serve_take();
   CHECK(b.requests.size() == 1);
   b.run(10s);
@@ -129,7 +161,7 @@ TEST_CASE("webhook sender: a message that could outlast its claim is returned wi
 }
 
 TEST_CASE("webhook sender: a group sends one message at a time, and a failure returns the rest") {
-  sender_bench b{{}, true};
+  sender_bench b{limits_with_slots(), true};
   b.serve_take();
   b.respond(204);
   CHECK(b.requests.size() == 1);
@@ -140,7 +172,7 @@ TEST_CASE("webhook sender: a group sends one message at a time, and a failure re
 }
 
 TEST_CASE("webhook sender: after the leader changes it finishes what it began, and frees its slots") {
-  sender_bench b{{.per_account = 2, .per_node = 2}};
+  sender_bench b{limits_with_slots(2, 2)};
   b.serve_take();
   b.core.assign("orders", {}, b.at.steady);
   b.respond(204, 2);
@@ -149,7 +181,7 @@ TEST_CASE("webhook sender: after the leader changes it finishes what it began, a
   b.core.replied({b.pop<queue::remove>().first, errc::not_leader, {}}, b.at);
   b.run(200ms);
   CHECK(b.pop<queue::remove>().second.targets.size() == 2);
-  CHECK((b.slots.acquire(2) && b.slots.acquire(2)));
+  for (const auto kind : all_resources) CHECK(b.shares.held(kind) == 0);
   b.core.stop();
   CHECK_FALSE(b.core.is_stopped());
   b.run(claim_time); // no reply came, and the claims have expired
@@ -157,11 +189,50 @@ TEST_CASE("webhook sender: after the leader changes it finishes what it began, a
 }
 
 TEST_CASE("webhook sender: a take without a reply gives its slot back") {
-  sender_bench b{{.per_account = 1}};
-  CHECK_FALSE(b.slots.acquire(1));
-  std::ignore = b.slots.withdraw(1);
-  b.run(10s);
-  CHECK(b.slots.acquire(1));
+  sender_bench b{limits_with_slots(1)};
+  CHECK(b.shares.held(resource::slots) == 1);
+  b.run(claim_time);
+  for (const auto kind : all_resources) CHECK(b.shares.held(kind) == 0);
+}
+
+TEST_CASE("webhook sender: the messages of a late reply are unclaimed") {
+  sender_bench b;
+  b.run(20s);
+  b.serve_take();
+  CHECK(b.requests.empty());
+  CHECK(b.serve_unclaims() == 8);
+}
+
+TEST_CASE("webhook sender: Retry-After pauses the subscription, and only a lone request counts as an attempt") {
+  sender_bench b;
+  b.serve_take();
+  b.respond(429, 8, "2");
+  CHECK(b.serve_unclaims() == 8);
+  b.run(1999ms);
+  CHECK_FALSE((b.has<queue::change>() || b.has<queue::take>()));
+  b.run(1ms);
+  CHECK(b.serve_take(3) == 1);
+  b.respond(503, 1, "0");
+  CHECK(b.pop<queue::change>().second.hide.value_or(0s) >= 20s);
+  b.run(1s);
+  b.serve_take();
+  b.respond(503, 1, "600");
+  CHECK(b.pop<queue::change>().second.hide == 600s);
+  b.run(600s);
+  b.serve_take();
+  b.respond(204);
+  b.serve_all();
+  CHECK(b.requests.size() == 1);
+  b.respond(429);
+  CHECK(b.serve_unclaims() > 0);
+  CHECK_FALSE(b.has<queue::change>());
+  b.run(1s);
+  for (int n = 0; n < 28; ++n) {
+    b.serve_all();
+    b.respond(204);
+  }
+  b.serve_all();
+  CHECK(b.requests.size() == 8);
 }
 
 TEST_CASE("webhook sender: receivers that hang leave slots for the account's other subscriptions") {
@@ -177,38 +248,86 @@ TEST_CASE("webhook sender: receivers that hang leave slots for the account's oth
   for (int n = 0; n < 7; ++n) b.respond(204);
 }
 
-TEST_CASE("webhook sender: large bodies use more slots, and end the claiming ahead") {
+TEST_CASE("webhook sender: a large body is loaded only after its memory is reserved") {
   sender_bench b;
-  b.body = shared_bytes{std::string(std::size_t{4} << 20U, 'x')};
-  for (int n = 0; n < 9; ++n) b.subscribe("large" + std::to_string(n));
-  while (b.has<queue::take>()) b.serve_take();
-  CHECK(b.requests.size() == 4);
-  b.core.assign("orders", {}, b.at.steady);
+  b.body_bytes = limits::body_bytes_max;
+  CHECK(b.proposals.back().by_ref_above == b.shares.held(resource::small_bodies));
+  b.serve_take();
+  CHECK_FALSE(b.has<queue::take>());
+  CHECK(b.serve_unclaims() == 1);
+  CHECK(b.proposals.back().by_ref_above == b.shares.held(resource::large_bodies));
+  for (int n = 1; n < 64; ++n) b.subscribe("large" + std::to_string(n));
+  std::set<std::string> served;
+  for (int n = 0; n < 64; ++n) {
+    b.serve_all();
+    REQUIRE(b.requests.size() == 1);
+    CHECK(b.shares.held(resource::large_bodies) < 17 * limits::mib);
+    b.respond(204);
+    for (const auto& one : b.proposals)
+      if (std::holds_alternative<queue::remove>(one.what.what)) served.insert(one.what.queue.queue);
+  }
+  CHECK(served.size() == 64);
+  b.serve_all();
+  b.body_bytes = 10;
   b.subscribe("small");
-  for (int n = 0; n < 20 && !b.has<queue::take>(); ++n) b.respond(204);
-  CHECK(b.serve_take() == 1);
+  CHECK(b.serve_take() == 8);
+  CHECK(b.requests.size() == 9);
 }
 
-TEST_CASE("webhook slots: an account cannot exceed its limit or the node's") {
-  slot_scheduler slots{{.per_account = 2, .per_node = 3}};
-  CHECK((slots.acquire(1) && slots.acquire(1)));
-  CHECK_FALSE(slots.acquire(1));
-  CHECK(slots.acquire(2));
-  CHECK_FALSE(slots.acquire(2));
-  CHECK(slots.remove(1) == slot_scheduler::woken{2});
-  CHECK(slots.acquire(2));
-  CHECK_FALSE(slots.acquire(2));
+TEST_CASE("webhook sender: receivers that hang leave memory for the account's other subscriptions") {
+  auto sizes = limits_with_slots();
+  sizes[resource::small_bodies].per_account = 4 * limits::mib;
+  sender_bench b{sizes};
+  b.body_bytes = 200'000;
+  for (int n = 0; n < 4; ++n) b.subscribe("hanging" + std::to_string(n));
+  b.serve_all();
+  CHECK(b.shares.held(resource::small_bodies) <= 4 * limits::mib);
+  b.subscribe("healthy");
+  CHECK(b.has<queue::take>());
 }
 
-TEST_CASE("webhook slots: a freed slot goes to the account with the fewest, and to equal ones in turn") {
-  slot_scheduler slots{{.per_account = 8, .per_node = 3}};
-  for (int i = 0; i < 3; ++i) CHECK(slots.acquire(1));
-  for (const slot_scheduler::account who : {1U, 2U, 3U}) CHECK_FALSE(slots.acquire(who));
-  CHECK(slots.release(1) == slot_scheduler::woken{2});
-  CHECK_FALSE(slots.acquire(1));
-  CHECK(slots.acquire(2));
-  CHECK(slots.release(2) == slot_scheduler::woken{3});
-  CHECK(slots.withdraw(3) == slot_scheduler::woken{2});
+TEST_CASE("webhook budget: an account cannot exceed its limit or the node's") {
+  budget shares{limits_with_slots(2, 3)};
+  const auto acquire = [&](budget::account who) { return shares.acquire(who, resource::slots, 1); };
+  CHECK((acquire(1) && acquire(1)));
+  CHECK_FALSE(acquire(1));
+  CHECK(acquire(2));
+  CHECK_FALSE(acquire(2));
+  shares.remove(1);
+  CHECK(shares.take_woken() == accounts{2});
+  CHECK(acquire(2));
+  CHECK_FALSE(acquire(2));
+}
+
+TEST_CASE("webhook budget: a freed slot goes to the account with the fewest, and to equal ones in turn") {
+  budget shares{limits_with_slots(8, 3)};
+  const auto acquire = [&](budget::account who) { return shares.acquire(who, resource::slots, 1); };
+  for (int i = 0; i < 3; ++i) CHECK(acquire(1));
+  for (const budget::account who : {1U, 2U, 3U}) CHECK_FALSE(acquire(who));
+  shares.release(1, resource::slots, 1);
+  CHECK(shares.take_woken() == accounts{2});
+  CHECK_FALSE(acquire(1));
+  CHECK(acquire(2));
+  shares.release(2, resource::slots, 1);
+  CHECK(shares.take_woken() == accounts{3});
+  shares.withdraw(3, resource::slots);
+  CHECK(shares.take_woken() == accounts{2});
+}
+
+TEST_CASE("webhook budget: an amount above the limits is granted alone, and smaller ones do not overtake it") {
+  constexpr auto kind = resource::large_bodies;
+  budget_limits sizes;
+  sizes[kind] = {4, 8};
+  budget shares{sizes};
+  CHECK(shares.acquire(1, kind, 2));
+  CHECK_FALSE(shares.acquire(2, kind, 16));
+  CHECK_FALSE(shares.acquire(3, kind, 1));
+  shares.release(1, kind, 2);
+  CHECK(shares.take_woken() == accounts{2});
+  CHECK(shares.acquire(2, kind, 16));
+  CHECK(shares.held(kind) == 16);
+  shares.remove(2);
+  CHECK(shares.acquire(3, kind, 1));
 }
 
 } // namespace
