@@ -319,7 +319,10 @@ problem problem_of(const identity::verdict& why, identity::right need) {
             {}};
   case identity::refusal::suspended: return {problem_type::forbidden, "The account is suspended.", {}};
   case identity::refusal::ownerless:
-    return {problem_type::forbidden, "This account has no tenant. Create one with burrow tenant create.", {}};
+    return {problem_type::forbidden,
+            "This account has no tenant. Create one with burrow tenant create. If its tenant is being deleted, wait "
+            "until burrow tenant list no longer shows it (10 minutes after its last request, by default).",
+            {}};
   case identity::refusal::forbidden: return {problem_type::forbidden, why_forbidden(why, need), {}};
   case identity::refusal::bodies:
     return {problem_type::forbidden,

@@ -40,6 +40,16 @@ identity::refusal judge_tenant(const gate& by, const identity::tenant* owner) {
   return owner->suspended ? identity::refusal::suspended : identity::refusal::none;
 }
 
+/// Without authentication the account of a deleted tenant is still reachable, but its removal takes whatever arrives.
+bool adds_to_deleted_tenant(const gate& by, const operation& requested) {
+  const auto& action = requested.what;
+  if (!std::holds_alternative<queue::insert>(action) && !std::holds_alternative<queue::configure>(action) &&
+      !std::holds_alternative<queue::subscribe>(action))
+    return false;
+  const auto owner = by.tenant_named(requested.queue.tenant);
+  return owner && owner->deleted;
+}
+
 /// What a request needs of its sender, unless it is signed.
 identity::demand demand_of_unsigned(const http_request& head, const gate& by, const dialect& spoken) {
   if (!is_of_admin(head.path)) return spoken.demand_of(head);
@@ -331,6 +341,10 @@ bool request_access::authorize(plan& next) {
   auto& what = *next.what;
   if (std::holds_alternative<read_limits>(what.what)) tell_limits(what);
   if (!admitted_.who) {
+    if (home_.gate().rehearses() && adds_to_deleted_tenant(home_.gate(), what)) {
+      admitted_.why = identity::refusal::ownerless;
+      return false;
+    }
     if (owner_) apply_bounds(*owner_, what); // of a pre-signed URL
     return true;
   }
