@@ -83,8 +83,8 @@ struct settings {
   std::uint64_t disk_low_per_cent = limits::disk_low_per_cent;
   std::uint64_t disk_stop = limits::disk_stop_bytes;
   std::string disk_failure_marker;
-  std::string backup_to, backup_s3_config;
-  std::uint64_t backup_every = 0, backup_keep = 7;
+  std::string backup_to, backup_s3_config, backup_key_file;
+  std::uint64_t backup_every = 0, backup_keep = 7, backup_max_age = 0;
   std::uint64_t backup_rate = 64 * limits::mib;
   std::string upgrade_finalize = "auto";
   std::uint64_t upgrade_finalize_after = 86'400;

@@ -223,6 +223,12 @@ const setting_row setting_rows[] = {
      "Interval between backups to backup.to. 0 disables the schedule. Use the same value on every node."},
     {"backup.keep", unit::count, &own::backup_keep, 0, 10'000, true,
      "Number of complete backups to keep in backup.to. Older ones are deleted after each backup. 0 keeps all."},
+    {"backup.max_age", unit::seconds, &own::backup_max_age, 0, std::uint64_t{3650} * 86'400, true,
+     "Age at which backups in backup.to are deleted, even if backup.keep allows more. The latest complete one always "
+     "stays. 0 means no limit."},
+    {"backup.key_file", unit::text, &own::backup_key_file, 0, 0, true,
+     "File with the keys that encrypt backups, as burrow cert secrets writes it. It is read again for each backup. "
+     "Without it, backups are not encrypted."},
     {"backup.s3_config", unit::text, &own::backup_s3_config, 0, 0, true,
      "File with the address and credentials of the server for s3:// targets. It is read again for each backup."},
     {"backup.rate", unit::bytes, &own::backup_rate, 0, 1024 * gib, true,
