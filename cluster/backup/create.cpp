@@ -68,11 +68,10 @@ result<void> cut_and_copy(cluster_access& cluster, target& to, const create_opti
 result<void> check_present(target& in, const manifest& backup) {
   const auto present = in.list();
   if (!present) return present.error();
-  for (const auto& [name, size] : backup.objects()) {
-    const auto found = present->find(name);
-    if (found == present->end() || found->second != size)
-      return error{errc::io_failed, name + " disappeared from the target during the backup"};
-  }
+  if (const auto absent = backup.absent_from(*present); !absent.empty())
+    return error{errc::io_failed, absent.front() + " disappeared from the target during the backup"};
+  if (present->contains(manifest_name(backup.id)))
+    return error{errc::io_failed, "a copy of this cluster created backup " + backup.id + " at the same time"};
   return {};
 }
 
@@ -91,39 +90,10 @@ result<manifest> create_backup(cluster_access& cluster, target& to, const create
   const copy_options copying{options.object_bytes, *previous ? &**previous : nullptr, &*existing};
   if (auto done = cut_and_copy(cluster, to, options, copying, out); !done) return done.error();
   if (auto present = check_present(to, out); !present) return present.error();
+  if (auto noted = options.before_seal(out.id); !noted) return noted.error();
   if (auto held = cluster.confirm_lease(); !held) return held.error();
   if (auto sealed = to.put(manifest_name(out.id), encode(out)); !sealed) return sealed.error();
   return out;
-}
-
-result<std::vector<std::string>> prune(target& in, const prune_options& options) {
-  auto unused = in.list();
-  if (!unused) return unused.error();
-  const auto ids = backup_ids(*unused, options.cluster);
-  std::vector<std::string> removed;
-  std::size_t complete = 0;
-  bool all_readable = true;
-  for (auto id = ids.rbegin(); id != ids.rend(); ++id) {
-    unused->erase(manifest_name(*id));
-    if (options.keep > 0 && complete >= options.keep) {
-      if (auto gone = in.remove(manifest_name(*id)); !gone) return gone.error();
-      removed.push_back(*id);
-      continue;
-    }
-    const auto kept = load_manifest(in, *id);
-    if (kept.code() == errc::io_failed) return kept.error();
-    all_readable = all_readable && kept.ok();
-    if (!kept) continue;
-    if (kept->missing.empty()) ++complete;
-    for (const auto& [name, size] : kept->objects()) unused->erase(name);
-  }
-  // Any object might belong to the unreadable manifest. They are removed once that backup is too old to be kept.
-  if (!all_readable) return removed;
-  for (const auto& [name, size] : *unused) {
-    if (!belongs_to(options.cluster, name)) continue;
-    if (auto gone = in.remove(name); !gone) return gone.error();
-  }
-  return removed;
 }
 
 } // namespace burrow::backup

@@ -133,6 +133,13 @@ listing manifest::objects() const {
   return all;
 }
 
+std::vector<std::string> manifest::absent_from(const listing& present) const {
+  std::vector<std::string> names;
+  for (const auto& [name, size] : objects())
+    if (const auto found = present.find(name); found == present.end() || found->second != size) names.push_back(name);
+  return names;
+}
+
 std::uint64_t manifest::bytes() const {
   std::uint64_t sum = 0;
   for (const auto& [name, size] : objects()) sum += size;

@@ -39,7 +39,7 @@ struct manifest {
   static constexpr std::uint64_t format = 2;
 
   std::string id, program;
-  hash128 cluster;
+  hash128 cluster; ///< the id of its series (series.hpp)
   placement::routing routing;
   instant created;
   std::vector<shard_copy> shards; ///< ascending
@@ -49,6 +49,8 @@ struct manifest {
   [[nodiscard]] const shard_copy* find(shard_id shard) const;
   /// All objects except the manifest itself.
   [[nodiscard]] listing objects() const;
+  /// The names of its objects that the listing lacks, or has with another size.
+  [[nodiscard]] std::vector<std::string> absent_from(const listing& present) const;
   [[nodiscard]] std::uint64_t bytes() const;
   [[nodiscard]] std::uint64_t messages() const;
 };

@@ -4,7 +4,6 @@
 usage: cluster_backup_test.py [--full] [DRILL...]
 """
 import glob
-import json
 import os
 import re
 import shutil
@@ -12,9 +11,9 @@ import sys
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'support'))
-import burrow_node  # noqa: E402
 import signed_request  # noqa: E402
-from backup_drills import as_json, burrow, call, contents, fill, follow_manual, job_after_running, s3_server  # noqa: E402
+from backup_drills import (as_json, as_operator, burrow, call, contents, fails, fill, follow_manual,  # noqa: E402
+                           job_after_running, run_drills, s3_server)
 from burrow_cluster import Cluster  # noqa: E402
 from burrow_node import Checks, Client  # noqa: E402
 from cluster_load import Writers, names_stored  # noqa: E402
@@ -28,10 +27,6 @@ DEAD_QUEUES = [f'dead{n}' for n in range(4)]
 def start(cluster):
     cluster.form()
     cluster.wait(cluster.settled, 90, 'the cluster')
-
-
-def fails(what, done, code, text):
-    checks.check(what, done.returncode == code and text in done.stdout + done.stderr, f'{done.returncode} {done.stdout}{done.stderr}')
 
 
 def last_success(member):
@@ -70,7 +65,7 @@ def lose_and_restore(size):
         moved = [name for queue in ['jobs', *DEAD_QUEUES] for name in names_stored(new[0].endpoint, 'moving', queue)]
         checks.check('each moving message exists once', sorted(moved) == sorted(f'm{n}' for n in range(1600)), len(moved))
         checks.check('the new cluster is backed up to the same place', as_json(new[-1], 'backup', 'create', target)['state'] == 'done')
-        fails('whose latest backup is then ambiguous', burrow(None, 'backup', 'verify', target), 3, '--id')
+        fails(checks, 'whose latest backup is then ambiguous', burrow(None, 'backup', 'verify', target), 3, '--id')
 
 
 def restore_to_one():
@@ -79,15 +74,6 @@ def restore_to_one():
 
 def restore_to_six():
     lose_and_restore(6)
-
-
-def as_operator(member, *words):
-    """Runs the CLI with this member's operator.key."""
-    process = burrow_node.burrow(member, *words, '--output=json', f'--endpoint=http://127.0.0.1:{member.admin}')
-    output, errors = process.communicate(timeout=120)
-    if process.returncode != 0:
-        raise RuntimeError(f'{words} exited with {process.returncode}: {output}{errors}')
-    return json.loads(output)
 
 
 def restore_with_keys():
@@ -137,8 +123,8 @@ def undo_a_purge():
         backups = [as_json(member, 'backup', 'create', target) for member in c.members]
         checks.check('a later backup copies little', backups[0]['bytes_copied'] < first['bytes_copied'] / 3, (first, backups))
         orders = contents(c[0], 'shop', 'orders')
-        fails('an account with messages is refused', burrow(c[0], 'restore', '--from', target, '--tenant', 'shop'), 1, '--as')
-        fails('so is an unknown tenant', burrow(c[0], 'restore', '--from', target, '--tenant', 'nobody'), 1, 'no queue')
+        fails(checks, 'an account with messages is refused', burrow(c[0], 'restore', '--from', target, '--tenant', 'shop'), 1, '--as')
+        fails(checks, 'so is an unknown tenant', burrow(c[0], 'restore', '--from', target, '--tenant', 'nobody'), 1, 'no queue')
         burrow(c[0], 'queue', 'purge', 'shop/orders', '--yes')
         follow_manual(checks, c, c[2], '--as shop2', 'a purged tenant is restored', target=target)
         checks.check('with the same messages in order', len(orders) == 2001 and contents(c[1], 'shop2', 'orders') == orders)
@@ -162,9 +148,9 @@ def failures():
         def checkpoints():
             return [m.name for m in c.members if m.alive() and os.path.exists(m.data + '/backup-checkpoint')]
 
-        fails('a directory with other files is refused', burrow(c[0], 'backup', 'create', c.directory), 2, 'other files')
+        fails(checks, 'a directory with other files is refused', burrow(c[0], 'backup', 'create', c.directory), 2, 'other files')
         begin_copying(c[0])
-        fails('a second backup is refused on another node', burrow(c[1], 'backup', 'create', target), 5, 'one backup')
+        fails(checks, 'a second backup is refused on another node', burrow(c[1], 'backup', 'create', target), 5, 'one backup')
         burrow(c[1], 'backup', 'cancel')
         checks.check('another node cancels the backup', job_after_running(c, c[0])['state'] == 'cancelled')
         checks.check('which leaves nothing', not glob.glob(target + '/*/*') and not checkpoints(), glob.glob(target + '/*/*'))
@@ -188,17 +174,17 @@ def failures():
 
 def damaged_backup(target, data):
     body = max(glob.glob(target + '/bodies/*'), key=os.path.getsize)
-    fails('one folder is not a backup', burrow(None, 'backup', 'verify', glob.glob(target + '/2*')[0]), 3, '--id')
+    fails(checks, 'one folder is not a backup', burrow(None, 'backup', 'verify', glob.glob(target + '/2*')[0]), 3, '--id')
     with open(body, 'r+b') as f:
         f.write(b'damage')
-    fails('verify names a damaged object', burrow(None, 'backup', 'verify', target), 5, os.path.basename(body))
+    fails(checks, 'verify names a damaged object', burrow(None, 'backup', 'verify', target), 5, os.path.basename(body))
     os.remove(body)
-    fails('restore names a missing one', burrow(None, 'restore', '--from', target, '--data', data), 5, 'is missing')
+    fails(checks, 'restore names a missing one', burrow(None, 'restore', '--from', target, '--data', data), 5, 'is missing')
     serve = burrow(None, 'serve', '--data', data, '--http', '127.0.0.1:0', '--admin', '127.0.0.1:0', timeout=30)
     checks.check('and no node starts on the result', serve.returncode != 0 and 'restore' in serve.stderr, serve.stderr)
     with open(glob.glob(target + '/*/manifest.json')[0], 'w') as f:
         f.write('{}')
-    fails('a file that is not a manifest is refused', burrow(None, 'backup', 'verify', target), 5, 'not a backup manifest')
+    fails(checks, 'a file that is not a manifest is refused', burrow(None, 'backup', 'verify', target), 5, 'not a backup manifest')
 
 
 def schedule():
@@ -245,8 +231,8 @@ def rolled_back_disk():
         as_json(node, 'backup', 'create', target, '--incremental')
         restart(lambda: (shutil.rmtree(node.data), os.rename(image, node.data)))
         fill(node, 'shop/orders', 2000, size=2000, first=100)
-        as_json(node, 'backup', 'create', target)
-        done = burrow(None, 'backup', 'verify', target)
+        latest = as_json(node, 'backup', 'create', target)
+        done = burrow(None, 'backup', 'verify', target, '--id', latest['id'])
         checks.check('a backup after a rollback verifies', done.returncode == 0, done.stdout)
 
 
@@ -303,18 +289,9 @@ def s3():
                                           ('an invalid file', 'secret', 2, 'line 1')):
             with open(config, 'w') as f:
                 f.write(text)
-            fails(f'{what} is reported', burrow(c[0], 'backup', 'create'), code, message)
-
-
-def main():
-    drills = [restore_to_one]
-    if '--full' in sys.argv:
-        drills += [restore_to_six, restore_with_keys, undo_a_purge, failures, schedule, rolled_back_disk,
-                   interrupted_restore, full_target, s3]
-    for drill in [globals()[name] for name in sys.argv[1:] if name != '--full'] or drills:
-        drill()
-    return checks.finish()
+            fails(checks, f'{what} is reported', burrow(c[0], 'backup', 'create'), code, message)
 
 
 if __name__ == '__main__':
-    sys.exit(main())
+    sys.exit(run_drills(checks, [restore_to_one], [restore_to_six, restore_with_keys, undo_a_purge, failures, schedule,
+                                                   rolled_back_disk, interrupted_restore, full_target, s3]))

@@ -3,7 +3,9 @@ import contextlib
 import json
 import os
 import subprocess
+import sys
 
+import burrow_node
 from burrow_node import BINARY, Client
 from cluster_load import stored
 from conda_tools import conda_tools
@@ -27,6 +29,32 @@ def as_json(member, *words):
     if done.returncode != 0:
         raise RuntimeError(f'{words} exited with {done.returncode}: {done.stdout}{done.stderr}')
     return json.loads(done.stdout)
+
+
+def as_operator(member, *words):
+    """Runs the CLI with this member's operator.key."""
+    process = burrow_node.burrow(member, *words, '--output=json', f'--endpoint=http://127.0.0.1:{member.admin}')
+    output, errors = process.communicate(timeout=120)
+    if process.returncode != 0:
+        raise RuntimeError(f'{words} exited with {process.returncode}: {output}{errors}')
+    return json.loads(output)
+
+
+def fails(checks, what, done, code, text):
+    checks.check(what, done.returncode == code and text in done.stdout + done.stderr, f'{done.returncode} {done.stdout}{done.stderr}')
+
+
+def backup_ids(target):
+    return {name for name in os.listdir(target) if os.path.exists(f'{target}/{name}/manifest.json')}
+
+
+def run_drills(checks, quick, long):
+    """Runs the drills that the command line names, or else the quick ones, and with --full the long ones too."""
+    by_name = {drill.__name__: drill for drill in quick + long}
+    named = [by_name[name] for name in sys.argv[1:] if name != '--full']
+    for drill in named or quick + (long if '--full' in sys.argv else []):
+        drill()
+    return checks.finish()
 
 
 def follow_manual(checks, cluster, member, text, what, **places):

@@ -1,5 +1,6 @@
 #include "cluster/sim/replicas/backup_driver.hpp"
 
+#include "cluster/backup/retention.hpp"
 #include "cluster/backup/tenant_copy.hpp"
 #include "cluster/backup/verify.hpp"
 #include "cluster/replica/log/stored_applied.hpp"

@@ -15,7 +15,8 @@ namespace {
 
 /// Replies to another node's query (other_nodes.hpp). Empty if the query is unknown or the actors do not respond.
 std::string reply_to_node(const admin_context& admin, const std::string& query) {
-  if (query.starts_with(checkpoint_asked) || query == backup_finished) return admin.backups->reply_to(query);
+  if (query.starts_with(checkpoint_asked) || query == backup_finished || query == directory_identity_asked)
+    return admin.backups->reply_to(query);
   if (query == "load") return own_load(admin).dump();
   if (query.starts_with(takers_asked)) return takers_told(*admin.facts.takers, query);
   if (query == refusals_asked) return refusals_told(*admin.facts.refusals, read_clocks().wall);

@@ -1,7 +1,11 @@
 // What a backup and a tenant restore do while they hold the lease (cluster_backups.hpp).
+#include "actors/gateway/text/json_document.hpp"
+#include "actors/identity/identity_changes.hpp"
 #include "cluster/backup/create.hpp"
+#include "cluster/backup/retention.hpp"
 #include "cluster/backup/tenant_restore.hpp"
 #include "node/admin/backup/cluster_backups.hpp"
+#include "node/base/files/data_directory.hpp"
 #include "node/base/node_process.hpp"
 #include "node/base/text.hpp"
 #include "node/version.hpp"
@@ -26,25 +30,44 @@ result<void> write_patiently(leased_job& work, const backup_registry& registry, 
   return written;
 }
 
-/// The ids of the latest backups, one per line. They are rolled back with the data if a disk image is restored.
-constexpr const char* sealed_key = "backup/sealed";
-constexpr std::size_t sealed_bytes_max = 4096;
-
-/// A cluster that was rolled back or cloned keeps its id and its lives, but has other bodies at the same log indices.
-/// So it may share objects only with a backup that it remembers.
-result<bool> remembers_latest(backup::target& in, const hash128& cluster, const std::string& sealed) {
-  const auto objects = in.list();
-  if (!objects) return objects.error();
-  const auto ids = backup::backup_ids(*objects, cluster);
-  return !ids.empty() && sealed.find(ids.back()) != std::string::npos;
+/// A time at which the directories of this cluster's nodes existed, unless they are copies.
+instant time_of_last_backup(backup_registry::values& values) {
+  if (const auto began = parse_number(values[backup::scheduled_key])) return {static_cast<std::int64_t>(*began)};
+  const auto last = parse_json(values[backup::last_key]);
+  return last.is_object() ? instant{(last.value("unix", std::int64_t{0}) + 1) * 1000} : no_instant;
 }
 
 } // namespace
 
+result<hash128> cluster_backups::begin_series(leased_job& work, backup::target& to, const std::string& location,
+                                              backup_registry::values& values) {
+  backup::series_evidence evidence{o_.identity.cluster,
+                                   backup::decode_series_record(values[backup::series_key]),
+                                   {values[backup::sealed_key]},
+                                   time_of_last_backup(values),
+                                   {{o_.identity.node, decode_directory_identity(describe_directory(o_.values.data))}}};
+  for (const auto& [node, reply] : work.ask_other_nodes(std::string(directory_identity_asked)))
+    evidence.directories.emplace(node, decode_directory_identity(reply));
+  const auto objects = to.list();
+  if (!objects) return objects.error();
+  const hash128 unused_id{random_number(), random_number()};
+  const auto record = backup::choose_series(evidence, *objects, unused_id);
+  if (record.series == unused_id)
+    spdlog::warn("this cluster was copied or rolled back, so it starts a new series of backups and deletes none of "
+                 "the earlier ones; see burrow backup list {}",
+                 location);
+  else if (is_configured_target(location) && !values[backup::scheduled_key].empty() &&
+           backup::backup_ids(*objects, record.series).empty())
+    spdlog::warn("{} lacks this cluster's previous backup; check that every node has it mounted", location);
+  if (record != evidence.stored)
+    if (auto noted = write_patiently(work, registry_, backup::series_key, backup::encode(record)); !noted)
+      return noted.error();
+  return record.series;
+}
+
 result<nlohmann::ordered_json> cluster_backups::run_backup(leased_job& work, backup::target& to,
                                                            const backup_request& request) {
   backup::create_options options;
-  options.cluster = o_.identity.cluster;
   options.routing = {o_.identity.shards, o_.identity.shards_per_tenant};
   options.program = version_text;
   for (std::uint16_t n = 0; n <= o_.identity.shards; ++n) options.shards.push_back({n});
@@ -53,25 +76,27 @@ result<nlohmann::ordered_json> cluster_backups::run_backup(leased_job& work, bac
   for (int tries = 0; !values && tries < registry_tries_max && work.pause(registry_pause); ++tries)
     values = registry_.read();
   if (!values) return values.error();
-  const auto& sealed = (*values)[sealed_key];
-  const auto is_continued = remembers_latest(to, options.cluster, sealed);
-  if (!is_continued) return is_continued.error();
-  const bool is_scheduled_target = is_configured_target(request.target);
-  if (!*is_continued && is_scheduled_target && values->contains(backup::scheduled_key))
-    spdlog::warn("{} does not end with this cluster's previous backup; check that every node has it mounted",
-                 request.target);
-  options.full = request.full || !*is_continued;
+  const auto series = begin_series(work, to, request.target, *values);
+  if (!series) return series.error();
+  options.cluster = *series;
+  options.full = request.full;
+  // The id is recorded first, so that a crash cannot make this backup look like that of a copy.
+  backup::sealed_ids sealed{(*values)[backup::sealed_key]};
+  options.before_seal = [&](const std::string& id) {
+    sealed = sealed.with(id);
+    return write_patiently(work, registry_, backup::sealed_key, sealed.text);
+  };
   const auto created = backup::create_backup(work, to, options);
 
   // A target that timed out may still store the manifest, so its objects are left to the next backup.
   if (created.code() == errc::io_failed) return created.error();
   // After another failure this only removes the objects that were left behind.
-  const backup::prune_options pruning{options.cluster, created && is_scheduled_target ? o_.values.backup_keep : 0};
-  const auto pruned = work.keep_lease() ? backup::prune(to, pruning) : std::vector<std::string>{};
+  const bool is_scheduled_target = is_configured_target(request.target);
+  const backup::prune_options pruning{*series, created && is_scheduled_target ? o_.values.backup_keep : 0,
+                                      [&](std::string_view id) { return sealed.covers(id); }};
+  const auto pruned = work.keep_lease() ? backup::prune(to, pruning) : backup::prune_report{};
   if (!created) return created.error();
   if (!pruned) spdlog::warn("cannot remove old backups: {}", pruned.error().context);
-  const auto remembered = (created->id + '\n' + sealed).substr(0, sealed_bytes_max);
-  static_cast<void>(write_patiently(work, registry_, sealed_key, remembered)); // or else the next backup is a full one
 
   json missing = json::array();
   for (const auto shard : created->missing) missing.push_back(shard.value);
@@ -98,6 +123,25 @@ void cluster_backups::record_success(leased_job& work, const json& last, bool is
   static_cast<void>(others_.ask_all(std::string(backup_finished)));
 }
 
+result<std::uint64_t> cluster_backups::tenant_in_service(const tenant_id& account) const {
+  // This node's copy of the table may be behind the node that removes tenants.
+  const auto index = identity::page_of(account);
+  const auto stored =
+      burrow::read_registry(system_, {o_.shards.shards.front(), o_.shards.router}, {identity::page_key(index)});
+  if (!stored) return error{errc::unavailable, "the metadata shard did not respond; retry later"};
+  if (stored->empty()) return std::uint64_t{0};
+  auto page = codec::decode_identity_page(index, stored->front().second);
+  if (!page) return error{errc::unavailable, "shard 0 has tenants that this version cannot read"};
+  const auto* const tenant = page->find_tenant(account);
+  if (tenant == nullptr) return std::uint64_t{0};
+  if (!tenant->deleted) return tenant->number;
+  return error{errc::unavailable,
+               fmt::format("tenant {} is being deleted, which would remove the restored messages too; wait until "
+                           "burrow tenant list no longer shows it (10 minutes after its last request, or longer with a "
+                           "larger dedupe_window or a redrive task), or restore into another account with --as",
+                           account)};
+}
+
 result<backup::restore_record> cluster_backups::begin_restore(const std::string& id,
                                                               const tenant_restore_request& request) {
   auto values = registry_.read();
@@ -120,6 +164,8 @@ result<nlohmann::ordered_json> cluster_backups::run_restore(leased_job& work, ba
                                                             const tenant_restore_request& request) {
   const auto manifest = backup::choose_backup(from, request.id);
   if (!manifest) return manifest.error();
+  const auto tenant = tenant_in_service(request.as);
+  if (!tenant) return tenant.error();
   auto record = begin_restore(manifest->id, request);
   if (!record) return record.error();
   if (auto noted = write_patiently(work, registry_, backup::restore_key, backup::encode(*record)); !noted)
@@ -142,9 +188,13 @@ result<nlohmann::ordered_json> cluster_backups::run_restore(leased_job& work, ba
   }();
   remove_staging();
   if (!counts) return counts.error();
+  const auto tenant_now = tenant_in_service(request.as);
+  if (!tenant_now) return tenant_now.error();
   record->finished = true;
   if (auto noted = write_patiently(work, registry_, backup::restore_key, backup::encode(*record)); !noted)
     return noted.error();
+  if (*tenant != 0 && *tenant_now != *tenant)
+    return error{errc::unavailable, "tenant " + request.as + " was deleted during the restore, with the messages"};
   return json{{"id", manifest->id},
               {"created", time_text(manifest->created.ms / 1000)},
               {"bytes_done", work.status()["bytes"]},

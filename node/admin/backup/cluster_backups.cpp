@@ -54,6 +54,7 @@ bool cluster_backups::is_configured_target(const std::string& target) const {
 }
 
 std::string cluster_backups::reply_to(const std::string& query) {
+  if (query == directory_identity_asked) return describe_directory(o_.values.data);
   const bool had_checkpoint = checkpoints_.cut().has_value();
   auto reply = query == backup_finished ? "ok" : checkpoints_.reply_to(query);
   if (watcher_ && !had_checkpoint) watcher_->wake();
@@ -86,6 +87,7 @@ result<void> cluster_backups::start_backup(const backup_request& request) {
 
 result<void> cluster_backups::start_restore(const tenant_restore_request& request) {
   if (auto usable = check_target(request.target, false); !usable) return usable;
+  if (const auto tenant = tenant_in_service(request.as); !tenant) return tenant.error();
   return start({"tenant-restore",
                 request.who,
                 "begins",

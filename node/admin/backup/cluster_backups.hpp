@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/common/cluster_version.hpp"
+#include "node/admin/backup/directory_identity.hpp"
 #include "node/admin/backup/leased_job.hpp"
 #include "node/admin/tasks/backup_task.hpp"
 #include "node/base/settings/settings.hpp"
@@ -56,7 +57,7 @@ class cluster_backups {
   [[nodiscard]] nlohmann::ordered_json status(instant since);
   [[nodiscard]] bool is_running() const { return running() != nullptr; }
   [[nodiscard]] bool is_configured_target(const std::string& target) const;
-  /// For queries that start with `checkpoint_asked`, and for `backup_finished`.
+  /// For queries that start with `checkpoint_asked`, and for `backup_finished` and `directory_identity_asked`.
   [[nodiscard]] std::string reply_to(const std::string& query);
 
  private:
@@ -76,9 +77,13 @@ class cluster_backups {
 
   // backup_jobs.cpp: what the jobs do
   result<json> run_backup(leased_job& work, backup::target& to, const backup_request& request);
+  result<hash128> begin_series(leased_job& work, backup::target& to, const std::string& location,
+                               backup_registry::values& values);
   void record_success(leased_job& work, const json& last, bool is_scheduled_target);
   result<json> run_restore(leased_job& work, backup::target& from, const tenant_restore_request& request);
   result<backup::restore_record> begin_restore(const std::string& id, const tenant_restore_request& request);
+  /// The number of the account's tenant, or 0 if it has none. Errors: unavailable, also while it is being deleted.
+  result<std::uint64_t> tenant_in_service(const tenant_id& account) const;
   void remove_staging() const;
   [[nodiscard]] std::string staging_directory() const { return o_.values.data + "/restore-staging"; }
 

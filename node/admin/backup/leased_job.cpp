@@ -154,13 +154,18 @@ std::vector<result<queue::reply>> leased_job::propose(std::vector<backup::shard_
   return replies;
 }
 
-std::map<node_id, std::string> leased_job::ask_every_node(const std::string& query) {
+std::map<node_id, std::string> leased_job::ask_other_nodes(const std::string& query) const {
   const auto seen = parts_.others.groups();
   auto nodes = seen ? other_nodes::answering(*seen) : std::vector<node_id>{};
   std::erase(nodes, parts_.self);
   std::map<node_id, std::string> replies;
   for (auto& [node, shown] : parts_.others.ask(nodes, query, checkpoint_patience))
     replies.emplace(node, std::move(shown.text));
+  return replies;
+}
+
+std::map<node_id, std::string> leased_job::ask_every_node(const std::string& query) {
+  auto replies = ask_other_nodes(query);
   replies.emplace(parts_.self, parts_.checkpoints.reply_to(query));
   return replies;
 }

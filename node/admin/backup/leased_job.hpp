@@ -39,6 +39,9 @@ class leased_job final : public backup::cluster_access {
   /// Stores the final status, which `fields` complete, and releases the lease.
   void finish(const nlohmann::ordered_json& fields);
 
+  /// The replies of the other nodes that respond.
+  [[nodiscard]] std::map<node_id, std::string> ask_other_nodes(const std::string& query) const;
+
   void cancel() { cancelled_ = true; }
   [[nodiscard]] bool is_cancelled() const { return cancelled_; }
   [[nodiscard]] nlohmann::ordered_json status() const;

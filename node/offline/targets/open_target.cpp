@@ -81,7 +81,7 @@ class directory_target final : public backup::target {
     if (!keep_going_()) return abandoned();
     const auto folder = (root_ / name).parent_path();
     std::error_code cause;
-    if (!fs::exists(folder, cause)) return {};
+    if (!fs::exists(folder, cause)) return cause ? file_error("examine", folder, cause) : result<void>{};
     auto removed = as_io_error(remove_file(folder, fs::path(name).filename()));
     if (folder.filename() != bodies_folder) fs::remove(folder, cause); // succeeds with its last file
     return removed;
@@ -98,12 +98,19 @@ class directory_target final : public backup::target {
   result<void> list_folder(const std::string& folder, backup::listing& objects) const {
     if (!keep_going_()) return abandoned();
     std::error_code cause;
+    // A prune on another node may remove entries meanwhile. Any other failure would make a backup look smaller.
+    const auto has_vanished = [&](const fs::path& path) {
+      struct stat unused {};
+      return cause == std::errc::no_such_file_or_directory && ::lstat(path.c_str(), &unused) != 0 && errno == ENOENT;
+    };
     for (fs::directory_iterator at(root_ / folder, cause), end; !cause && at != end; at.increment(cause)) {
-      std::error_code vanished;
-      const auto size = at->file_size(vanished);
-      if (!vanished) objects.emplace(folder + '/' + at->path().filename().string(), size);
+      const auto size = at->file_size(cause);
+      if (!cause)
+        objects.emplace(folder + '/' + at->path().filename().string(), size);
+      else if (cause != std::errc::is_a_directory && !has_vanished(at->path()))
+        return file_error("examine", at->path(), cause);
     }
-    if (cause && cause != std::errc::no_such_file_or_directory) return file_error("list", root_ / folder, cause);
+    if (cause && !has_vanished(root_ / folder)) return file_error("list", root_ / folder, cause);
     return {};
   }
 

@@ -94,16 +94,26 @@ class s3_target final : public backup::target {
       if (response->status != 200 || !page) return refusal("list", "", *response);
       for (const auto& [tag, item] : *page) {
         const auto key = item.get<std::string>("Key", "");
-        if (tag == "Contents" && key.starts_with(prefix_))
-          objects.emplace(key.substr(prefix_.size()), item.get<std::uint64_t>("Size", 0));
+        if (tag != "Contents") continue;
+        const auto size = item.get_optional<std::uint64_t>("Size");
+        if (!size || key.empty() || !key.starts_with(prefix_)) return incomplete_listing();
+        objects.emplace(key.substr(prefix_.size()), *size);
       }
-      if (page->get<std::string>("IsTruncated", "") != "true") return objects;
-      continuation = "continuation-token=" + url_segment(page->get<std::string>("NextContinuationToken", "")) + '&';
+      const auto truncated = page->get<std::string>("IsTruncated", "");
+      const auto token = page->get<std::string>("NextContinuationToken", "");
+      if (truncated == "false") return objects;
+      if (truncated != "true" || token.empty()) return incomplete_listing();
+      continuation = "continuation-token=" + url_segment(token) + '&';
     }
     return error{errc::io_failed, options_.location + " has too many objects; use a prefix of its own"};
   }
 
  private:
+  [[nodiscard]] error incomplete_listing() const {
+    return {errc::io_failed,
+            "cannot list " + options_.location + ": the response is not a complete ListObjectsV2 page"};
+  }
+
   [[nodiscard]] error refusal(std::string_view action, const std::string& name, const s3_response& response) const {
     const auto tree = parse_xml(response.body);
     const auto reason =

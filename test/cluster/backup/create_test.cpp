@@ -1,5 +1,7 @@
 // Incremental backups, damage, pruning, the manifest, and the records in the registry.
 #include "cluster/backup/registry.hpp"
+#include "cluster/backup/retention.hpp"
+#include "cluster/backup/series.hpp"
 #include "cluster/storage/keys.hpp"
 #include "test/cluster/backup/direct_cluster.hpp"
 
@@ -118,12 +120,52 @@ TEST_CASE_FIXTURE(filled_cluster, "pruning counts only complete backups and spar
   cluster.options.partial = true;
   const auto partial = cluster.back_up();
   cluster.target.objects["notes.txt"] = "kept";
-  CHECK(backup::prune(cluster.target, {own, 1}).value() == std::vector{oldest.id});
+  CHECK(backup::prune(cluster.target, {own, 1})->removed == std::vector{oldest.id});
   CHECK(ids() == std::vector{foreign.id, complete.id, partial.id});
   CHECK(cluster.target.objects.contains("notes.txt"));
   check_all_verify();
   CHECK(backup::choose_backup(cluster.target, {}).code() == errc::config_invalid);
   CHECK(backup::choose_backup(cluster.target, foreign.id).ok());
+}
+
+TEST_CASE_FIXTURE(filled_cluster, "pruning removes nothing unless it can read every kept manifest") {
+  const auto oldest = cluster.back_up();
+  const auto middle = cluster.back_up();
+  cluster.back_up();
+  cluster.target.objects.at(backup::manifest_name(middle.id)) = "{}";
+  const auto before = cluster.target.objects;
+  CHECK(backup::prune(cluster.target, {cluster.options.cluster, 2}).code() == errc::corrupt);
+  CHECK(cluster.target.objects == before);
+  const auto is_own = [&](std::string_view id) { return id != oldest.id; };
+  CHECK(backup::prune(cluster.target, {cluster.options.cluster, 1, is_own})->removed == std::vector{middle.id});
+  check_all_verify();
+}
+
+TEST_CASE("a cluster starts a new series of backups only if it is a copy") {
+  const hash128 own{7, 7}, unused{~0ULL, 9};
+  const instant backed_up{1'700'000'000'000};
+  const auto id = backup::make_id(backed_up, own);
+  backup::listing existing{{backup::manifest_name(id), 1}};
+  const backup::directory_identity original{1, backed_up - 1h}, copy{2, backed_up + 1h};
+  backup::series_evidence evidence{own, {}, backup::sealed_ids{}.with(id), backed_up, {}};
+  const auto series_on = [&](const backup::directory_identities& directories) {
+    evidence.directories = directories;
+    return backup::choose_series(evidence, existing, unused).series;
+  };
+  const node_id a{1}, b{2}, c{3};
+  CHECK(series_on({{a, copy}}) == unused);
+  CHECK(series_on({{a, copy}, {b, std::nullopt}}) == own);
+  CHECK(series_on({{a, original}, {b, original}}) == own);
+  evidence.stored = backup::decode_series_record(backup::encode(backup::choose_series(evidence, existing, unused)));
+  CHECK(series_on({{a, copy}, {b, original}}) == own);
+  CHECK(series_on({{c, copy}}) == own);
+  CHECK(series_on({{a, copy}, {b, copy}, {c, copy}}) == unused);
+  existing.emplace(backup::manifest_name(backup::make_id(backed_up + 1s, own)), 1);
+  CHECK(series_on({{a, original}}) == unused);
+
+  for (int n = 1; n <= 200; ++n) evidence.sealed = evidence.sealed.with(backup::make_id(backed_up + n * 2s, own));
+  CHECK(evidence.sealed.covers(id));
+  CHECK_FALSE(evidence.sealed.covers(backup::make_id(backed_up + 301s, own)));
 }
 
 TEST_CASE_FIXTURE(filled_cluster, "a manifest survives encoding and no changed digit goes unnoticed") {

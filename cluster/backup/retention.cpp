@@ -1,0 +1,75 @@
+#include "cluster/backup/retention.hpp"
+
+#include <algorithm>
+#include <set>
+
+namespace burrow::backup {
+namespace {
+
+/// The ids that have objects but no manifest: backups that are running, have failed, or were partly removed.
+std::set<std::string> unsealed_ids(const listing& objects) {
+  std::set<std::string> ids;
+  for (const auto& [name, size] : objects) {
+    auto folder = name.substr(0, name.find('/'));
+    if (is_id(folder) && !objects.contains(manifest_name(folder))) ids.insert(std::move(folder));
+  }
+  return ids;
+}
+
+/// Lists the objects of a series. A manifest that the listing omits would make its objects look unused, so the target
+/// must confirm each absence.
+result<listing> list_series(target& in, const std::function<bool(std::string_view name)>& is_in_series) {
+  auto objects = in.list();
+  if (!objects) return objects;
+  std::erase_if(*objects, [&](const auto& object) { return !is_in_series(object.first); });
+  for (const auto& id : unsealed_ids(*objects)) {
+    const auto found = in.get(manifest_name(id));
+    if (found) return error{errc::io_failed, "the target's listing omits " + manifest_name(id)};
+    if (found.code() != errc::corrupt) return found.error();
+  }
+  return objects;
+}
+
+void spare(const manifest& kept, listing& unused) {
+  unused.erase(manifest_name(kept.id));
+  for (const auto& [name, size] : kept.objects()) unused.erase(name);
+}
+
+result<void> remove_manifests_first(target& in, const std::vector<std::string>& ids, listing unused) {
+  for (const auto& id : ids) {
+    if (auto gone = in.remove(manifest_name(id)); !gone) return gone;
+    unused.erase(manifest_name(id));
+  }
+  for (const auto& [name, size] : unused)
+    if (auto gone = in.remove(name); !gone) return gone;
+  return {};
+}
+
+} // namespace
+
+result<prune_report> prune(target& in, const prune_options& options) {
+  const auto objects = list_series(in, [&](std::string_view name) { return belongs_to(options.series, name); });
+  if (!objects) return objects.error();
+  const auto ids = backup_ids(*objects);
+  auto unused = *objects;
+  prune_report report;
+  std::size_t complete = 0;
+  for (auto id = ids.rbegin(); id != ids.rend(); ++id) {
+    const bool is_own = options.is_own(*id);
+    if (is_own && options.keep > 0 && complete >= options.keep) {
+      report.removed.push_back(*id);
+      continue;
+    }
+    const auto kept = load_manifest(in, *id);
+    if (!kept) return kept.error();
+    spare(*kept, unused);
+    if (!kept->absent_from(*objects).empty())
+      report.damaged.push_back(*id);
+    else if (is_own && kept->missing.empty())
+      ++complete;
+  }
+  if (auto gone = remove_manifests_first(in, report.removed, std::move(unused)); !gone) return gone.error();
+  return report;
+}
+
+} // namespace burrow::backup
