@@ -27,6 +27,7 @@ using holders = std::map<shard_id, node_id>;
 struct job_progress {
   std::uint64_t total = 0, done = 0; ///< in bytes of message bodies, including those of an earlier backup
   std::uint64_t transferred = 0;     ///< bytes actually read, which the rate limit applies to
+  std::uint64_t checked = 0;         ///< bytes of earlier backups that were read back; the limit applies to them too
 };
 
 class cluster_access {

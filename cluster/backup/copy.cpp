@@ -10,9 +10,6 @@ namespace {
 
 /// What an object needs for a body besides its bytes, approximately.
 constexpr std::uint64_t body_overhead = 15;
-/// An object below this fraction of the full size is written again together with its neighbours, so that frequent
-/// backups do not pile up tiny objects.
-constexpr std::size_t small_object_divisor = 16;
 
 /// A range of log indices, and the bodies in it that the state refers to.
 struct segment {
@@ -64,7 +61,10 @@ class shard_copier {
     if (auto done = copy_state(); !done) return done;
     for (const auto& range : segments_) {
       if (range.count == 0) continue;
-      if (auto done = is_worth_sharing(range) ? share_bodies(range) : copy_bodies(range); !done) return done;
+      auto done = !is_worth_sharing(range)    ? copy_bodies(range)
+                  : is_intact(*range.earlier) ? share_bodies(range)
+                                              : replace_bodies(range);
+      if (!done) return done;
     }
     return store_bodies();
   }
@@ -146,10 +146,21 @@ class shard_copier {
   [[nodiscard]] bool is_worth_sharing(const segment& range) const {
     if (range.earlier == nullptr) return false;
     const auto size = range.earlier->content.size;
-    const auto listed = options_.existing->find(body_name(backup_.cluster, copy_.shard, *range.earlier));
-    return listed != options_.existing->end() && listed->second == size &&
-           size >= options_.object_bytes / small_object_divisor &&
+    return size >= options_.object_bytes / small_object_divisor &&
            2 * (range.bytes + range.count * body_overhead) >= size;
+  }
+
+  [[nodiscard]] bool is_intact(const body_object& object) const {
+    const auto listed = options_.existing->find(body_name(backup_.cluster, copy_.shard, object));
+    return listed != options_.existing->end() && listed->second == object.content.size;
+  }
+
+  /// Writes the range as an object of its own. If all its bodies are still there, that is the damaged object again, and
+  /// the earlier backups are repaired too.
+  result<void> replace_bodies(const segment& range) {
+    if (auto stored = store_bodies(); !stored) return stored;
+    if (auto copied = copy_bodies(range); !copied) return copied;
+    return store_bodies();
   }
 
   result<void> share_bodies(const segment& range) {
@@ -185,15 +196,20 @@ class shard_copier {
     return done;
   }
 
+  object_ref close_object() {
+    if (to_.cipher) pending_ = to_.cipher->encrypt(pending_);
+    return {pending_.size(), hash_of(pending_)};
+  }
+
   result<void> store_state() {
     if (pending_.empty()) return {};
-    copy_.state.push_back({pending_.size(), hash_of(pending_)});
+    copy_.state.push_back(close_object());
     return store_as(state_name(backup_.id, copy_.shard, copy_.state.size() - 1));
   }
 
   result<void> store_bodies() {
     if (pending_.empty()) return {};
-    open_.content = {pending_.size(), hash_of(pending_)};
+    open_.content = close_object();
     copy_.bodies.push_back(open_);
     return store_as(body_name(backup_.cluster, copy_.shard, open_));
   }

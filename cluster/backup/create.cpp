@@ -24,13 +24,47 @@ std::string next_id(instant now, const hash128& cluster, const listing& existing
 }
 
 /// The latest backup of this cluster. If its manifest is damaged, the next backup is a full one.
-result<std::optional<manifest>> previous_backup(target& in, const listing& existing, const create_options& options) {
+result<std::optional<manifest>> previous_backup(target& in, const listing& existing, const create_options& options,
+                                                const std::string& key_id) {
   const auto ids = backup_ids(existing, options.cluster);
   if (options.full || ids.empty()) return std::optional<manifest>{};
   auto latest = load_manifest(in, ids.back());
   if (latest.code() == errc::io_failed) return latest.error();
-  if (!latest || latest->cluster != options.cluster) return std::optional<manifest>{};
+  if (!latest || latest->cluster != options.cluster || latest->key_id != key_id) return std::optional<manifest>{};
   return std::optional(std::move(*latest));
+}
+
+/// Removes the damaged objects from `intact`. A missing one is always found, because that needs no reading.
+result<void> check_shared(cluster_access& cluster, target& in, const copy_options& copying, listing& intact,
+                          job_progress& progress, shared_check& check) {
+  constexpr std::uint64_t parts = 8;
+  const auto& previous = *copying.previous;
+  std::map<std::string, object_ref> shared;
+  for (const auto& copy : previous.shards) {
+    for (const auto& object : copy.bodies) {
+      if (object.content.size < copying.object_bytes / small_object_divisor) continue;
+      auto name = body_name(previous.cluster, copy.shard, object);
+      if (const auto listed = intact.find(name); listed == intact.end() || listed->second != object.content.size)
+        check.damaged.push_back(std::move(name));
+      else
+        shared.emplace(std::move(name), object.content);
+    }
+  }
+  const auto budget = std::max(check.bytes_min, previous.bytes() / parts);
+  auto next = shared.upper_bound(check.after);
+  for (std::size_t count = 0; count < shared.size() && progress.checked < budget; ++count, ++next) {
+    if (next == shared.end()) next = shared.begin();
+    const auto read = fetch_object(in, next->first, next->second);
+    if (!read && read.code() != errc::corrupt) return read.error();
+    if (!read) {
+      check.damaged.push_back(next->first);
+      intact.erase(next->first);
+    }
+    check.after = next->first;
+    progress.checked += next->second.size;
+    if (auto reported = cluster.report(progress); !reported) return reported;
+  }
+  return {};
 }
 
 result<std::vector<shard_id>> shards_to_copy(cluster_access& cluster, const create_options& options, manifest& out) {
@@ -46,8 +80,7 @@ result<std::vector<shard_id>> shards_to_copy(cluster_access& cluster, const crea
 
 /// A node that restarts or runs out of space loses its checkpoint, so the copy is repeated with the cut.
 result<void> cut_and_copy(cluster_access& cluster, target& to, const create_options& options,
-                          const copy_options& copying, manifest& out) {
-  job_progress progress;
+                          const copy_options& copying, job_progress& progress, manifest& out) {
   for (int attempt = 1;; ++attempt) {
     const auto shards = shards_to_copy(cluster, options, out);
     if (!shards) return shards.error();
@@ -77,18 +110,23 @@ result<void> check_present(target& in, const manifest& backup) {
 
 } // namespace
 
-result<manifest> create_backup(cluster_access& cluster, target& to, const create_options& options) {
-  const auto existing = to.list();
+result<manifest> create_backup(cluster_access& cluster, target& to, const create_options& options,
+                               shared_check* check) {
+  auto existing = to.list();
   if (!existing) return existing.error();
-  const auto previous = previous_backup(to, *existing, options);
-  if (!previous) return previous.error();
   manifest out;
+  if (to.cipher) out.key_id = to.cipher->key_id();
+  const auto previous = previous_backup(to, *existing, options, out.key_id);
+  if (!previous) return previous.error();
   out.id = next_id(cluster.now(), options.cluster, *existing);
   out.program = options.program;
   out.cluster = options.cluster;
   out.routing = options.routing;
   const copy_options copying{options.object_bytes, *previous ? &**previous : nullptr, &*existing};
-  if (auto done = cut_and_copy(cluster, to, options, copying, out); !done) return done.error();
+  job_progress progress;
+  if (check != nullptr && *previous)
+    if (auto done = check_shared(cluster, to, copying, *existing, progress, *check); !done) return done.error();
+  if (auto done = cut_and_copy(cluster, to, options, copying, progress, out); !done) return done.error();
   if (auto present = check_present(to, out); !present) return present.error();
   if (auto noted = options.before_seal(out.id); !noted) return noted.error();
   if (auto held = cluster.confirm_lease(); !held) return held.error();

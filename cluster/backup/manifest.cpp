@@ -102,6 +102,7 @@ manifest read_manifest_json(field_reader& in, const json& from) {
   manifest out;
   out.id = in.text(from, "id");
   out.program = in.text(from, "program");
+  if (in.number(from, "format") == manifest::format_encrypted) out.key_id = in.text(from, "key_id");
   out.cluster = in.hash(from, "cluster");
   out.routing = {in.number<std::uint16_t>(from, "shard_count", shards_max),
                  in.number<std::uint16_t>(from, "shards_per_tenant")};
@@ -156,15 +157,16 @@ std::string encode(const manifest& backup) {
   json shards = json::array(), missing = json::array();
   for (const auto& copy : backup.shards) shards.push_back(shard_json(copy));
   for (const auto shard : backup.missing) missing.push_back({{"shard", shard.value}});
-  const json content{{"format", manifest::format},
-                     {"id", backup.id},
-                     {"program", backup.program},
-                     {"cluster", hex_of(backup.cluster)},
-                     {"shard_count", backup.routing.shards},
-                     {"shards_per_tenant", backup.routing.per_tenant},
-                     {"created_ms", backup.created.ms},
-                     {"missing", std::move(missing)},
-                     {"shards", std::move(shards)}};
+  json content{{"format", backup.key_id.empty() ? manifest::format : manifest::format_encrypted},
+               {"id", backup.id},
+               {"program", backup.program},
+               {"cluster", hex_of(backup.cluster)},
+               {"shard_count", backup.routing.shards},
+               {"shards_per_tenant", backup.routing.per_tenant},
+               {"created_ms", backup.created.ms},
+               {"missing", std::move(missing)},
+               {"shards", std::move(shards)}};
+  if (!backup.key_id.empty()) content["key_id"] = backup.key_id;
   const auto text = content.dump();
   return std::string(before_checksum)
       .append(hex_of(hash_of(text)))
@@ -183,7 +185,7 @@ result<manifest> decode_manifest(std::string_view text) {
   const auto parsed = json::parse(content, nullptr, false);
   const error too_new{errc::config_invalid, "a later version of Burrow wrote it; use that version"};
   field_reader in;
-  if (in.number(parsed, "format") > manifest::format) return too_new;
+  if (in.number(parsed, "format") > manifest::format_encrypted) return too_new;
   auto out = read_manifest_json(in, parsed);
   if (!in.ok) return error{errc::corrupt, "a field is missing or invalid"};
   for (const auto& copy : out.shards)

@@ -34,12 +34,16 @@ struct shard_copy {
   bool operator==(const shard_copy&) const = default;
 };
 
+/// The program of an earlier machine version cannot restore an encrypted backup.
+inline constexpr std::uint16_t version_encrypted = 6;
+
 struct manifest {
   /// Format 1 is the single-node backup (node/offline/backup_manifest.hpp).
-  static constexpr std::uint64_t format = 2;
+  static constexpr std::uint64_t format = 2, format_encrypted = 3;
 
   std::string id, program;
-  hash128 cluster; ///< the id of its series (series.hpp)
+  std::string key_id; ///< empty unless the objects are encrypted
+  hash128 cluster;    ///< the id of its series (series.hpp)
   placement::routing routing;
   instant created;
   std::vector<shard_copy> shards; ///< ascending

@@ -15,6 +15,9 @@ inline constexpr const char* cancel_key = "backup/cancel";       ///< the decima
 inline constexpr const char* last_key = "backup/last";           ///< the last complete backup, as the API shows it
 inline constexpr const char* scheduled_key = "backup/scheduled"; ///< when the last one to `backup.to` began, in ms
 inline constexpr const char* restore_key = "backup/restore";     ///< a `restore_record`
+inline constexpr const char* problem_key = "backup/problem";     ///< what went wrong with the latest one to `backup.to`
+/// Where the check of shared objects stopped, in `backup.to` and in any other target.
+inline constexpr const char *checked_key = "backup/checked", *checked_elsewhere_key = "backup/checked-elsewhere";
 
 inline constexpr duration lease_length{30'000};
 

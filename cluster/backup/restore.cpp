@@ -3,6 +3,7 @@
 #include "cluster/replica/recovery/offline.hpp"
 #include "cluster/replica/recovery/pause_subscriptions.hpp"
 #include "cluster/replica/recovery/reidentify.hpp"
+#include "cluster/replica/recovery/repair.hpp"
 #include "cluster/storage/keys.hpp"
 
 #include <algorithm>
@@ -27,6 +28,14 @@ result<void> write_replica(store& into, const shard_copy& copy, const new_identi
   return into.write(batch);
 }
 
+result<void> rebuild_shard(store& data, const new_identity& identity, damage_report& damage) {
+  const auto repaired = repair_shard(data, identity);
+  if (!repaired) return repaired.error();
+  damage.lost_messages += repaired->state.lost_messages;
+  damage.lost.insert(damage.lost.end(), repaired->state.lost.begin(), repaired->state.lost.end());
+  return {};
+}
+
 result<void> forget_old_cluster(store& data, node_id self) {
   offline_replica metadata(data, {0}, self);
   if (auto started = metadata.start(); !started) return started;
@@ -43,14 +52,16 @@ result<void> forget_old_cluster(store& data, node_id self) {
 } // namespace
 
 result<void> restore_store(target& from, const manifest& backup, store& into, node_id self, random& replica_ids,
-                           const read_observer& observer) {
+                           const read_observer& observer, damage_report* damage) {
   const auto everything = [](std::string_view, std::string_view) { return true; };
   log_index newest;
   for (const auto& copy : backup.shards) {
     const new_identity identity{copy.shard, self, {replica_ids.next() | 1U}};
-    if (auto loaded = load_shard(from, backup, copy, into, everything, observer); !loaded) return loaded;
+    if (auto loaded = load_shard(from, backup, copy, into, everything, observer, damage); !loaded) return loaded;
     if (auto written = write_replica(into, copy, identity); !written) return written;
-    if (auto renewed = reidentify_replica(into, identity); !renewed) return renewed;
+    const bool has_loss = damage != nullptr && damage->shards.contains(copy.shard);
+    if (auto renewed = has_loss ? rebuild_shard(into, identity, *damage) : reidentify_replica(into, identity); !renewed)
+      return renewed;
     if (auto paused = pause_subscriptions(into, copy.shard, self); !paused) return paused;
     newest = std::max(newest, copy.applied.index);
   }

@@ -11,8 +11,10 @@ inline constexpr std::string_view registry_prefix = "backup/";
 
 /// Each shard gets a replica on `self`, in a new term and life (cluster/replica/README.md, "Re-identification"). Shards
 /// that a partial backup lacks start empty. Shard 0 keeps its registry, except for the old cluster's nodes, map and
-/// backups. The caller writes the node's record. Errors: those of load_shard().
+/// backups. A shard that has lost data is rebuilt from the rest. The caller writes the node's record. Errors: those of
+/// load_shard().
 [[nodiscard]] result<void> restore_store(target& from, const manifest& backup, store& into, node_id self,
-                                         random& replica_ids, const read_observer& observer);
+                                         random& replica_ids, const read_observer& observer,
+                                         damage_report* damage = nullptr);
 
 } // namespace burrow::backup

@@ -56,7 +56,8 @@ result<prune_report> prune(target& in, const prune_options& options) {
   std::size_t complete = 0;
   for (auto id = ids.rbegin(); id != ids.rend(); ++id) {
     const bool is_own = options.is_own(*id);
-    if (is_own && options.keep > 0 && complete >= options.keep) {
+    const bool has_expired = complete > 0 && *id < make_id(options.expired_before, options.series);
+    if (is_own && (has_expired || (options.keep > 0 && complete >= options.keep))) {
       report.removed.push_back(*id);
       continue;
     }
@@ -70,6 +71,34 @@ result<prune_report> prune(target& in, const prune_options& options) {
   }
   if (auto gone = remove_manifests_first(in, report.removed, std::move(unused)); !gone) return gone.error();
   return report;
+}
+
+result<bool> delete_backup(target& in, const std::string& id) {
+  const error unknown{errc::config_invalid, "the target has no backup with this id; see burrow backup list"};
+  if (!is_id(id)) return unknown;
+  // The manifest may be unreadable, so the series is known only by the start of its id.
+  const auto bodies = "bodies/" + std::string(cluster_in(id));
+  auto unused = list_series(in, [&](std::string_view name) {
+    const auto folder = name.substr(0, name.find('/'));
+    return name.starts_with(bodies) || (is_id(folder) && cluster_in(folder) == cluster_in(id));
+  });
+  if (!unused) return unused.error();
+  if (!unused->contains(manifest_name(id))) return unknown;
+  const auto ids = backup_ids(*unused);
+  const auto unsealed = unsealed_ids(*unused);
+  bool knows_bodies = unsealed.empty() || *unsealed.rbegin() < ids.back();
+  for (const auto& other : ids) {
+    if (other == id) continue;
+    const auto kept = load_manifest(in, other);
+    if (kept.code() == errc::io_failed) return kept.error();
+    if (kept) spare(*kept, *unused);
+    knows_bodies = knows_bodies && kept.ok();
+  }
+  std::erase_if(*unused, [&](const auto& object) {
+    return !object.first.starts_with(id) && !(knows_bodies && object.first.starts_with(bodies));
+  });
+  if (auto gone = remove_manifests_first(in, {id}, std::move(*unused)); !gone) return gone.error();
+  return knows_bodies;
 }
 
 } // namespace burrow::backup

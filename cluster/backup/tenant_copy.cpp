@@ -62,7 +62,7 @@ result<void> tenant_copy::load_one(target& from, const manifest& backup, shard_i
     default: return own.owner_of(key) != nullptr;
     }
   };
-  return load_shard(from, backup, *copy, scratch_, wanted, observer);
+  return load_shard(from, backup, *copy, scratch_, wanted, observer, &damage_);
 }
 
 void tenant_copy::note_queue(shard_id shard, std::string_view key, std::string_view value) {
@@ -175,6 +175,12 @@ result<void> tenant_copy::visit_message(shard_id shard, queue::moved_message mes
   const auto& ref = message.what.body;
   auto body = scratch_.get(family::body, keys::body(shard, generation{}, ref.index, ref.n), read_tier::disk);
   if (!body) return body.error();
+  if (damage_.shards.contains(shard) && (!body->found || hash_of(body->value) != ref.hash)) {
+    if (++damage_.lost_messages <= queue::rebuild_report::lost_named_max)
+      damage_.lost.push_back({message.to, message.what.shown_id(), "its body is lost"});
+    each.lost();
+    return {};
+  }
   if (!body->found) return error{errc::corrupt, about(shard) + "a body is missing"};
   return each.message(std::move(message), is_due_to_move, std::move(body->value));
 }

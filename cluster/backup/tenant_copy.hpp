@@ -15,8 +15,9 @@ class tenant_copy {
  public:
   /// `scratch` must be empty. `shards` are those of the tenant's account. If the account has had partitioned queues,
   /// load() reads the other shards too.
-  tenant_copy(store& scratch, tenant_id tenant, std::vector<shard_id> shards)
+  tenant_copy(store& scratch, tenant_id tenant, std::vector<shard_id> shards, damage_report& damage)
       : scratch_(scratch)
+      , damage_(damage)
       , tenant_(std::move(tenant))
       , shards_(std::move(shards)) {}
 
@@ -35,6 +36,8 @@ class tenant_copy {
     std::function<result<void>(queue::moved_message, bool is_due_to_move, std::string body)> message;
     /// Called with the index of the partition from which the following messages come.
     std::function<void(std::size_t)> partition = [](std::size_t) {};
+    /// Called instead of `message` if the body is lost, and that loss is accepted.
+    std::function<void()> lost = [] {};
   };
   /// Visits every message once, in the order of its partition, and always in the same sequence. A message that was
   /// between two queues comes last, for the queue that would have received it.
@@ -64,6 +67,7 @@ class tenant_copy {
                                            const visitor& each) const;
 
   store& scratch_;
+  damage_report& damage_;
   tenant_id tenant_;
   std::vector<shard_id> shards_;
   bool wide_ = false;

@@ -101,6 +101,9 @@ class tenant_sender {
     return send_copies(original.queue, stored->value, stored->layout);
   }
 
+  /// A lost message uses up its number, like an expired one.
+  void skip() { ++last_number_; }
+
   void enter_partition(std::size_t index) { partition_ = index; }
 
   result<void> add(queue::moved_message message, bool is_due_to_move, std::string body) {
@@ -323,13 +326,16 @@ class tenant_sender {
 result<tenant_restore_counts> restore_tenant(cluster_access& cluster, target& from, const manifest& backup,
                                              store& scratch, const tenant_restore_options& options) {
   job_progress progress;
-  tenant_copy copy(scratch, options.tenant, placement::shards_of(options.tenant, backup.routing));
+  damage_report damage{options.accepts_loss};
+  tenant_copy copy(scratch, options.tenant, placement::shards_of(options.tenant, backup.routing), damage);
   const auto loaded = copy.load(from, backup, [&](std::uint64_t bytes) {
     progress.transferred += bytes;
     progress.total = copy.body_bytes();
     return cluster.report(progress);
   });
   if (!loaded) return loaded.error();
+  if (copy.queues() == 0 && !damage.shards.empty())
+    return error{errc::corrupt, "no queue of this tenant is left in the backup: " + damage.objects.front()};
   if (copy.queues() == 0)
     return error{errc::config_invalid,
                  "backup " + backup.id + " has no queue of this tenant; burrow restore --dry-run lists its tenants"};
@@ -344,8 +350,10 @@ result<tenant_restore_counts> restore_tenant(cluster_access& cluster, target& fr
   each.message = [&](queue::moved_message message, bool is_due_to_move, std::string body) {
     return sender.add(std::move(message), is_due_to_move, std::move(body));
   };
+  each.lost = [&] { sender.skip(); };
   if (auto visited = copy.visit(each); !visited) return visited.error();
   if (auto sent = sender.flush(); !sent) return sent.error();
+  sender.counts.damage = std::move(damage);
   return sender.counts;
 }
 

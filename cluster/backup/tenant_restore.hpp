@@ -20,11 +20,13 @@ struct tenant_restore_options {
   std::uint64_t life = 1;
   bool restarts_ttl = false;                           ///< each message gets its whole ttl again, from now
   std::size_t partitions_max = limits::partitions_max; ///< a queue that had more partitions gets this many
+  bool accepts_loss = false;                           ///< restore the rest of a damaged backup
 };
 
 struct tenant_restore_counts {
   std::uint64_t queues = 0, messages = 0;
   std::uint64_t expired = 0; ///< left out, and not counted in `messages`
+  damage_report damage{};
 };
 
 /// `scratch` is an empty store with room for the tenant. Nothing is sent before all of it has been read and checked.

@@ -67,7 +67,7 @@ result<std::vector<std::string>> verify(target& from, const manifest& backup, co
 }
 
 result<std::map<tenant_id, tenant_census>> take_census(target& from, const manifest& backup, instant now,
-                                                       const read_observer& observer) {
+                                                       const read_observer& observer, damage_report* damage) {
   std::map<tenant_id, tenant_census> tenants;
   for (const auto& copy : backup.shards) {
     queue_index queues;
@@ -86,7 +86,7 @@ result<std::map<tenant_id, tenant_census>> take_census(target& from, const manif
       }
       return false;
     };
-    if (auto done = read_shard(from, backup, copy, {count, nullptr, observer}); !done) return done.error();
+    if (auto done = read_shard(from, backup, copy, {count, nullptr, observer, damage}); !done) return done.error();
   }
   return tenants;
 }

@@ -17,6 +17,7 @@ struct tenant_census {
 
 /// Counts the messages in queues, by tenant, as of `now`. Reads no bodies. Errors: those of read_shard().
 [[nodiscard]] result<std::map<tenant_id, tenant_census>> take_census(target& from, const manifest& backup, instant now,
-                                                                     const read_observer& observer);
+                                                                     const read_observer& observer,
+                                                                     damage_report* damage = nullptr);
 
 } // namespace burrow::backup

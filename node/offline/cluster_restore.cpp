@@ -29,7 +29,9 @@ result<void> check_free_space(const std::string& data, std::uint64_t needed) {
                fmt::format("{} has {} free, but the backup needs {}", data, human_size(available), human_size(needed))};
 }
 
-result<std::set<std::uint32_t>> sealing_keys_in(backup::target& from, const backup::manifest& manifest) {
+result<std::set<std::uint32_t>> sealing_keys_in(backup::target& from, const backup::manifest& manifest,
+                                                bool accepts_loss) {
+  backup::damage_report damage{accepts_loss};
   std::set<std::uint32_t> numbers;
   const auto note = [&](std::string_view key, std::string_view value) {
     const auto index = key.front() == queue::key::registry_family ? identity::page_in_key(key.substr(1)) : std::nullopt;
@@ -38,7 +40,7 @@ result<std::set<std::uint32_t>> sealing_keys_in(backup::target& from, const back
     return false;
   };
   const auto unobserved = [](std::uint64_t) { return result<void>{}; };
-  if (auto done = backup::read_shard(from, manifest, *manifest.find({0}), {note, nullptr, unobserved}); !done)
+  if (auto done = backup::read_shard(from, manifest, *manifest.find({0}), {note, nullptr, unobserved, &damage}); !done)
     return done.error();
   numbers.erase(0); // that key is in the backup
   return numbers;
@@ -51,7 +53,8 @@ result<void> fill_store(backup::target& from, const backup::manifest& manifest, 
   auto store = rocks_store::open(options);
   if (!store) return store.error();
   random replica_ids(random_number());
-  if (auto done = backup::restore_store(from, manifest, **store, out.identity.node, replica_ids, observer); !done)
+  if (auto done = backup::restore_store(from, manifest, **store, out.identity.node, replica_ids, observer, &out.damage);
+      !done)
     return done;
   if (mode == restored_keys::off) {
     const auto disabled = turn_keys_off(**store, out.identity.node);
@@ -68,7 +71,7 @@ result<void> fill_store(backup::target& from, const backup::manifest& manifest, 
 
 result<restored_cluster> restore_cluster(backup::target& from, const backup::manifest& manifest,
                                          const std::string& source, const std::string& data, restored_keys keys,
-                                         const backup::read_observer& observer) {
+                                         const backup::read_observer& observer, bool accepts_loss) {
   if (manifest.find({0}) == nullptr || manifest.shards.size() + manifest.missing.size() != manifest.routing.shards + 1U)
     return error{errc::corrupt, "the manifest does not describe every shard"};
   restored_cluster out;
@@ -77,7 +80,8 @@ result<restored_cluster> restore_cluster(backup::target& from, const backup::man
                   manifest.routing.shards,
                   manifest.routing.per_tenant,
                   keys::format_latest};
-  auto sealing = sealing_keys_in(from, manifest);
+  out.damage.accepts_loss = accepts_loss;
+  auto sealing = sealing_keys_in(from, manifest, accepts_loss);
   if (!sealing) return sealing.error();
   out.sealing_keys = std::move(*sealing);
   if (auto made = make_empty_directory(data); !made) return made.error();
@@ -93,12 +97,23 @@ result<restored_cluster> restore_cluster(backup::target& from, const backup::man
                         {},
                         {{"from", source},
                          {"id", manifest.id},
+                         {"lost_messages", std::to_string(out.damage.lost_messages)},
                          {"cluster_id_before", hex_id(manifest.cluster)},
                          {"cluster_id", hex_id(out.identity.cluster)}}});
   if (done) done = remove_file(data, restoring_file);
   ::close(*lock);
   if (!done) return error{done.code(), done.error().context + "; empty " + data + " before you restore again"};
   return out;
+}
+
+nlohmann::ordered_json loss_json(const backup::damage_report& damage, std::size_t listed_max) {
+  auto objects = nlohmann::ordered_json::array(), listed = nlohmann::ordered_json::array();
+  for (std::size_t n = 0; n < std::min(damage.objects.size(), listed_max); ++n) objects.push_back(damage.objects[n]);
+  for (std::size_t n = 0; n < std::min(damage.lost.size(), listed_max); ++n) {
+    const auto& one = damage.lost[n];
+    listed.push_back({{"account", one.queue.tenant}, {"queue", one.queue.queue}, {"id", one.id}, {"why", one.why}});
+  }
+  return {{"objects", std::move(objects)}, {"messages", damage.lost_messages}, {"listed", std::move(listed)}};
 }
 
 } // namespace burrow

@@ -4,6 +4,8 @@
 #include "cluster/backup/read.hpp"
 #include "node/offline/backup_verify.hpp"
 
+#include <nlohmann/json.hpp>
+
 #include <set>
 
 namespace burrow {
@@ -12,12 +14,17 @@ struct restored_cluster {
   codec::node_record identity;
   std::size_t keys_off = 0;             ///< keys that work once they are enabled
   std::set<std::uint32_t> sealing_keys; ///< the numbers that secret_key_file must contain
+  backup::damage_report damage;
 };
 
 /// Until this has succeeded, no node starts on the directory. `source` is for the audit log. Errors: config_invalid
 /// (`data` is not empty), no_space, corrupt, io_failed.
 [[nodiscard]] result<restored_cluster> restore_cluster(backup::target& from, const backup::manifest& manifest,
                                                        const std::string& source, const std::string& data,
-                                                       restored_keys keys, const backup::read_observer& observer);
+                                                       restored_keys keys, const backup::read_observer& observer,
+                                                       bool accepts_loss);
+
+/// The API's BackupLoss, with at most this many objects and messages.
+[[nodiscard]] nlohmann::ordered_json loss_json(const backup::damage_report& damage, std::size_t listed_max);
 
 } // namespace burrow

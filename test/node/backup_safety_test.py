@@ -30,7 +30,7 @@ def deleted_tenant():
         as_operator(node, 'tenant', 'create', 'shop')
         fill(node, 'shop/orders', 100)
         fill(node, 'other/orders', 10)
-        node.client().call('PUT', '/v1.0/shop/orders/keyed', 'x', {'Idempotency-Key': 'keeps the name in use'})
+        node.client().call('PUT', '/v1.0/shop/orders/keyed', 'x', {'Idempotency-Key': 'keeps-the-name-in-use'})
         as_json(node, 'backup', 'create', target, '--incremental')
         as_operator(node, 'tenant', 'delete', 'shop', '--yes')
         for words in (('--tenant', 'shop'), ('--tenant', 'other', '--as', 'shop')):

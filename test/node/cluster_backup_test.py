@@ -12,8 +12,8 @@ import sys
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'support'))
 import signed_request  # noqa: E402
-from backup_drills import (as_json, as_operator, burrow, call, contents, fails, fill, follow_manual,  # noqa: E402
-                           job_after_running, run_drills, s3_server)
+from backup_drills import (STORAGE_PAGE, as_json, as_operator, burrow, call, contents, fails, fill,  # noqa: E402
+                           follow_manual, job_after_running, metric, run_drills, s3_server)
 from burrow_cluster import Cluster  # noqa: E402
 from burrow_node import Checks, Client  # noqa: E402
 from cluster_load import Writers, names_stored  # noqa: E402
@@ -27,11 +27,6 @@ DEAD_QUEUES = [f'dead{n}' for n in range(4)]
 def start(cluster):
     cluster.form()
     cluster.wait(cluster.settled, 90, 'the cluster')
-
-
-def last_success(member):
-    page = Client(member.admin).call('GET', '/metrics').body.decode()
-    return float(re.search(r'^burrow_backup_last_success_timestamp_seconds (\S+)', page, re.M)[1])
 
 
 def lose_and_restore(size):
@@ -50,7 +45,7 @@ def lose_and_restore(size):
             acknowledged = set(writers.acknowledged)
         follow_manual(checks, old, old[1], 'backup create /mnt', 'three nodes are backed up and verified', target=target)
         writers.stop()
-        old.wait(lambda: all(last_success(m) > 0 for m in old.members), 30, 'every node to export the success')
+        old.wait(lambda: all(metric(m, 'burrow_backup_last_success_timestamp_seconds') > 0 for m in old.members), 30, 'every node to export the success')
         checks.check('another node shows the result', as_json(old[2], 'backup', 'status')['node'] == 'n2')
         orders = contents(old[0], 'shop', 'orders')
         for member in old.members:
@@ -275,7 +270,7 @@ def s3():
             member.arguments += ['--backup-s3-config', config, '--backup-to', 's3://backups/burrow', '--backup-keep', '1']
         start(c)
         fill(c[0], 'shop/orders', 5000, size=4000)
-        follow_manual(checks, c, c[0], 'create s3://', 'a backup to S3 verifies', s3_config=config)
+        follow_manual(checks, c, c[0], 'create s3://', 'a backup to S3 verifies', STORAGE_PAGE, s3_config=config)
         latest = as_json(c[1], 'backup', 'create')
         listed = as_json(None, 'backup', 'list', 's3://backups/burrow', '--s3-config', config)
         checks.check('the next one replaces it', [one['id'] for one in listed] == [latest['id']], listed)

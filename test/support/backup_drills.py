@@ -2,6 +2,7 @@
 import contextlib
 import json
 import os
+import re
 import subprocess
 import sys
 
@@ -14,6 +15,7 @@ from ports import free_ports
 from waiting import wait
 
 PAGE = 'deploy/manual/cluster-backup.md'
+STORAGE_PAGE = 'deploy/manual/backup-storage.md'
 JSON = {'Content-Type': 'application/json'}
 
 
@@ -44,6 +46,11 @@ def fails(checks, what, done, code, text):
     checks.check(what, done.returncode == code and text in done.stdout + done.stderr, f'{done.returncode} {done.stdout}{done.stderr}')
 
 
+def metric(member, name):
+    page = Client(member.admin).call('GET', '/metrics').body.decode()
+    return float(re.search(rf'^{name} (\S+)', page, re.M)[1])
+
+
 def backup_ids(target):
     return {name for name in os.listdir(target) if os.path.exists(f'{target}/{name}/manifest.json')}
 
@@ -57,11 +64,11 @@ def run_drills(checks, quick, long):
     return checks.finish()
 
 
-def follow_manual(checks, cluster, member, text, what, **places):
+def follow_manual(checks, cluster, member, text, what, page=PAGE, **places):
     """Runs the manual's block that contains this text, on this member's machine."""
     local = {'sudo -u burrow ': '', 'sudo ': '', '/mnt/backups': places.get('target', ''),
              '/var/lib/burrow': member.data, '/etc/burrow/s3.conf': places.get('s3_config', '')}
-    return pasted(checks, replaced(block_with(PAGE, text), local), cluster.directory, what,
+    return pasted(checks, replaced(block_with(page, text), local), cluster.directory, what,
                   BURROW_ENDPOINT=f'http://127.0.0.1:{member.admin}')
 
 
@@ -105,7 +112,7 @@ def s3_server(directory):
     with open(directory + '/identities.json', 'w') as f:
         json.dump({'identities': [identity]}, f)
     with open(directory + '/s3.conf', 'w') as f:
-        f.write(blocks(PAGE, 'ini')[0].replace('https://s3.example.org', f'http://127.0.0.1:{ports["s3.port"]}'))
+        f.write(blocks(STORAGE_PAGE, 'ini')[0].replace('https://s3.example.org', f'http://127.0.0.1:{ports["s3.port"]}'))
     with open(directory + '/log', 'w') as log:
         server = subprocess.Popen(
             [weed, 'server', '-dir=.', '-ip=127.0.0.1', '-s3', '-s3.config=identities.json', '-s3.port.iceberg=0',

@@ -26,9 +26,13 @@ http_response backup_response(const admin_context& admin, int status) {
     out = admin.backup->status();
   else
     out["last"] = admin.backup->last();
-  out["readable_secrets"] = count_readable_secrets(*admin.facts.identities);
-  if (const auto& s = admin.facts.with.values; !s.backup_to.empty())
+  out["readable_secrets"] =
+      admin.facts.with.values.backup_key_file.empty() ? count_readable_secrets(*admin.facts.identities) : 0;
+  if (const auto& s = admin.facts.with.values; !s.backup_to.empty()) {
     out["schedule"] = {{"to", s.backup_to}, {"every_s", s.backup_every}, {"keep", s.backup_keep}};
+    if (s.backup_max_age > 0) out["schedule"]["max_age_s"] = s.backup_max_age;
+  }
+  if (auto problem = admin.backups->problem(); !problem.empty()) out["problem"] = std::move(problem);
   return json_response(status, out);
 }
 
@@ -52,6 +56,7 @@ bool is_backup_order(const nlohmann::ordered_json& body) {
 
 /// A single node that is given a new directory copies its store there, in the format that 0.1.0 reads.
 bool is_single_node_backup(const admin_context& admin, const std::string& directory) {
+  if (!admin.facts.with.values.backup_key_file.empty()) return false; // that format is never encrypted
   if (is_s3(directory) || admin.backups->is_configured_target(directory) || is_directory_target(directory))
     return false;
   if (!admin.facts.placement) return true;
@@ -125,8 +130,9 @@ http_response serve_tenant_restore(admin_context& admin, const admin_request& re
   const auto invalid = [&](const char* detail) {
     return admin_error(request, problem_type::invalid_parameter, detail);
   };
-  if (!std::all_of(body.begin(), body.end(), [](const auto& value) { return value.is_string(); }))
-    return invalid("Every field must be a string.");
+  for (const auto& [name, value] : body.items())
+    if (name == "accept_loss" ? !value.is_boolean() : !value.is_string())
+      return invalid("Every field must be a string, except for the boolean accept_loss.");
   const auto tenant = body.value("tenant", ""), as = body.value("as", tenant), ttl = body.value("ttl", "keep");
   const auto from = body.value("from", admin.facts.with.values.backup_to);
   if (!name_problem(tenant).empty() || !name_problem(as).empty())
@@ -134,10 +140,11 @@ http_response serve_tenant_restore(admin_context& admin, const admin_request& re
   if (ttl != "keep" && ttl != "restart") return invalid("ttl must be keep or restart.");
   if (from.empty()) return invalid("Name the backup's location with from, or set backup.to on the node.");
   if (!is_path_text(from)) return invalid(invalid_path_detail);
-  const auto begun = is_copying_store(admin)
-                         ? result<void>(errc::busy)
-                         : admin.backups->start_restore({from, body.value("id", ""), tenant, as, ttl == "restart",
-                                                         request.client, request.request_id});
+  const auto begun =
+      is_copying_store(admin)
+          ? result<void>(errc::busy)
+          : admin.backups->start_restore({from, body.value("id", ""), tenant, as, ttl == "restart", request.client,
+                                          request.request_id, body.value("accept_loss", false)});
   return start_response(admin, request, "tenant-restore", from, begun);
 }
 

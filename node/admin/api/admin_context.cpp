@@ -23,10 +23,10 @@ admin_context::admin_context(caf::actor_system& actors, caf::actor node_supervis
   others = std::make_unique<other_nodes>(system, facts.identity.node, facts.placement, facts.status_server);
   backup = std::make_unique<backup_task>(
       jobs, backup_options{s.data, facts.store, s.node, s.backup_rate, s.disk_low, facts.audit, facts.metrics});
-  backups =
-      std::make_unique<cluster_backups>(jobs, system, *others, *backup,
-                                        cluster_backup_options{s, facts.identity, facts.store, reach(), supervisor,
-                                                               facts.version, facts.audit, facts.metrics});
+  backups = std::make_unique<cluster_backups>(jobs, system, *others, *backup,
+                                              cluster_backup_options{s, facts.identity, facts.store, reach(),
+                                                                     supervisor, facts.version, facts.audit,
+                                                                     facts.metrics, facts.registry});
   removal = std::make_unique<tenant_removal>(
       jobs, system, tenant_removal_options{reach(), routing, facts.identities, identity_table, facts.audit, s.node});
   queues = std::make_unique<queue_api>(

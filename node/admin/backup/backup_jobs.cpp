@@ -8,9 +8,11 @@
 #include "node/base/files/data_directory.hpp"
 #include "node/base/node_process.hpp"
 #include "node/base/text.hpp"
+#include "node/offline/cluster_restore.hpp"
 #include "node/version.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <spdlog/spdlog.h>
 
 #include <filesystem>
@@ -37,9 +39,39 @@ instant time_of_last_backup(backup_registry::values& values) {
   return last.is_object() ? instant{(last.value("unix", std::int64_t{0}) + 1) * 1000} : no_instant;
 }
 
+/// What the operator must look into after a backup that succeeded. Empty if there is nothing.
+std::string backup_warning(const backup::shared_check& check, const backup::manifest& created,
+                           const result<backup::prune_report>& pruned) {
+  std::vector<std::string> warnings;
+  const auto written = created.objects();
+  const auto is_repaired = [&](const std::string& name) { return written.contains(name); };
+  for (const auto& name : check.damaged)
+    spdlog::warn("{} was damaged or missing; {}", name,
+                 is_repaired(name) ? "it was written again" : "the new backup does not need it");
+  if (const auto unrepaired = std::ranges::find_if_not(check.damaged, is_repaired); unrepaired != check.damaged.end())
+    warnings.push_back(*unrepaired + " is damaged, so earlier backups may restore only with --accept-loss");
+  if (!pruned)
+    warnings.push_back("cannot remove old backups: " + pruned.error().context);
+  else if (!pruned->damaged.empty())
+    warnings.push_back(fmt::format("objects are missing from {}; see burrow backup list and burrow backup delete",
+                                   human_count(pruned->damaged.size(), "earlier backup")));
+  for (const auto& warning : warnings) spdlog::warn("{}", warning);
+  return fmt::format("{}", fmt::join(warnings, "; "));
+}
+
+/// The fields of a status that the record of the last backup has too.
+nlohmann::ordered_json backup_fields(const backup::manifest& created) {
+  auto missing = nlohmann::ordered_json::array();
+  for (const auto shard : created.missing) missing.push_back(shard.value);
+  return {{"id", created.id},
+          {"created", time_text(created.created.ms / 1000)},
+          {"bytes", created.bytes()},
+          {"not_whole", missing}};
+}
+
 } // namespace
 
-result<hash128> cluster_backups::begin_series(leased_job& work, backup::target& to, const std::string& location,
+result<hash128> cluster_backups::begin_series(leased_job& work, backup::target& to, const backup_request& request,
                                               backup_registry::values& values) {
   backup::series_evidence evidence{o_.identity.cluster,
                                    backup::decode_series_record(values[backup::series_key]),
@@ -52,13 +84,18 @@ result<hash128> cluster_backups::begin_series(leased_job& work, backup::target& 
   if (!objects) return objects.error();
   const hash128 unused_id{random_number(), random_number()};
   const auto record = backup::choose_series(evidence, *objects, unused_id);
+  // The others' backups would be on another disk than this one.
+  const auto last = parse_json(values[backup::last_key]);
+  if (request.is_scheduled && !is_s3(request.target) && evidence.directories.size() > 1 && objects->empty() &&
+      last.is_object() && is_configured_target(last.value("directory", "")))
+    return error{errc::config_invalid,
+                 fmt::format("{} lacks the previous backup on node {}; mount it on every node, or run burrow backup "
+                             "create if it was emptied on purpose",
+                             request.target, o_.values.node)};
   if (record.series == unused_id)
     spdlog::warn("this cluster was copied or rolled back, so it starts a new series of backups and deletes none of "
                  "the earlier ones; see burrow backup list {}",
-                 location);
-  else if (is_configured_target(location) && !values[backup::scheduled_key].empty() &&
-           backup::backup_ids(*objects, record.series).empty())
-    spdlog::warn("{} lacks this cluster's previous backup; check that every node has it mounted", location);
+                 request.target);
   if (record != evidence.stored)
     if (auto noted = write_patiently(work, registry_, backup::series_key, backup::encode(record)); !noted)
       return noted.error();
@@ -76,7 +113,7 @@ result<nlohmann::ordered_json> cluster_backups::run_backup(leased_job& work, bac
   for (int tries = 0; !values && tries < registry_tries_max && work.pause(registry_pause); ++tries)
     values = registry_.read();
   if (!values) return values.error();
-  const auto series = begin_series(work, to, request.target, *values);
+  const auto series = begin_series(work, to, request, *values);
   if (!series) return series.error();
   options.cluster = *series;
   options.full = request.full;
@@ -86,30 +123,33 @@ result<nlohmann::ordered_json> cluster_backups::run_backup(leased_job& work, bac
     sealed = sealed.with(id);
     return write_patiently(work, registry_, backup::sealed_key, sealed.text);
   };
-  const auto created = backup::create_backup(work, to, options);
+  const bool is_scheduled_target = is_configured_target(request.target);
+  const auto* const check_key = is_scheduled_target ? backup::checked_key : backup::checked_elsewhere_key;
+  backup::shared_check check{(*values)[check_key]};
+  const auto created = backup::create_backup(work, to, options, &check);
 
   // A target that timed out may still store the manifest, so its objects are left to the next backup.
   if (created.code() == errc::io_failed) return created.error();
   // After another failure this only removes the objects that were left behind.
-  const bool is_scheduled_target = is_configured_target(request.target);
-  const backup::prune_options pruning{*series, created && is_scheduled_target ? o_.values.backup_keep : 0,
-                                      [&](std::string_view id) { return sealed.covers(id); }};
+  backup::prune_options pruning{*series, 0, [&](std::string_view id) { return sealed.covers(id); }};
+  if (created && is_scheduled_target) {
+    pruning.keep = o_.values.backup_keep;
+    const duration max_age = std::chrono::seconds(o_.values.backup_max_age);
+    if (max_age > duration{0}) pruning.expired_before = {work.now().ms - max_age.count()};
+  }
   const auto pruned = work.keep_lease() ? backup::prune(to, pruning) : backup::prune_report{};
   if (!created) return created.error();
-  if (!pruned) spdlog::warn("cannot remove old backups: {}", pruned.error().context);
+  static_cast<void>(registry_.write(check_key, check.after)); // or else the next backup checks the same part
 
-  json missing = json::array();
-  for (const auto shard : created->missing) missing.push_back(shard.value);
-  json fields{{"id", created->id},
-              {"created", time_text(created->created.ms / 1000)},
-              {"bytes", created->bytes()},
-              {"not_whole", missing}};
-  if (missing.empty()) {
+  auto fields = backup_fields(*created);
+  if (created->missing.empty()) {
     auto last = fields;
     last.update({{"unix", work.now().ms / 1000}, {"directory", request.target}, {"seconds", work.status()["seconds"]}});
     record_success(work, last, is_scheduled_target);
   }
   fields.update({{"bytes_done", created->bytes()}, {"messages", created->messages()}});
+  if (!check.damaged.empty()) fields["damaged_objects"] = check.damaged.size();
+  if (auto warning = backup_warning(check, *created, pruned); !warning.empty()) fields["warning"] = std::move(warning);
   return fields;
 }
 
@@ -176,8 +216,9 @@ result<nlohmann::ordered_json> cluster_backups::run_restore(leased_job& work, ba
     return error{errc::no_space, "this node's disk is nearly full; free some space, then repeat the command"};
   };
   const backup::tenant_restore_options options{
-      request.tenant, request.as,           {o_.identity.shards, o_.identity.shards_per_tenant},
-      record->life,   request.restarts_ttl, o_.values.partitions};
+      request.tenant,      request.as,           {o_.identity.shards, o_.identity.shards_per_tenant},
+      record->life,        request.restarts_ttl, o_.values.partitions,
+      request.accepts_loss};
   const auto counts = [&]() -> result<backup::tenant_restore_counts> {
     rocks_options staging;
     staging.directory = staging_directory();
@@ -195,12 +236,19 @@ result<nlohmann::ordered_json> cluster_backups::run_restore(leased_job& work, ba
     return noted.error();
   if (*tenant != 0 && *tenant_now != *tenant)
     return error{errc::unavailable, "tenant " + request.as + " was deleted during the restore, with the messages"};
-  return json{{"id", manifest->id},
+  json fields{{"id", manifest->id},
               {"created", time_text(manifest->created.ms / 1000)},
               {"bytes_done", work.status()["bytes"]},
               {"queues", counts->queues},
               {"messages", counts->messages},
               {"expired", counts->expired}};
+  if (counts->damage.shards.empty()) return fields;
+  // The status must fit into one value of the registry.
+  constexpr std::size_t listed_max = 40;
+  fields["loss"] = loss_json(counts->damage, listed_max);
+  for (const auto& one : counts->damage.lost)
+    spdlog::warn("not restored: message {} of {}/{}", one.id, one.queue.tenant, one.queue.queue);
+  return fields;
 }
 
 void cluster_backups::remove_staging() const {

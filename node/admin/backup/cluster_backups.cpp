@@ -7,6 +7,8 @@
 #include "node/base/node_process.hpp"
 #include "node/base/text.hpp"
 
+#include <prometheus/gauge.h>
+#include <prometheus/registry.h>
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
@@ -36,10 +38,16 @@ cluster_backups::cluster_backups(job_runner& jobs, caf::actor_system& system, co
     , history_(history)
     , o_(std::move(options))
     , registry_(system, o_.shards)
-    , checkpoints_(o_.values.data, o_.store, [this] { return shards_led(ask_status(system_, o_.supervisor)); }) {
+    , checkpoints_(o_.values.data, o_.store, [this] { return shards_led(ask_status(system_, o_.supervisor)); })
+    , failing_(prometheus::BuildGauge()
+                   .Name("burrow_backup_failing")
+                   .Help("1 if the cluster's latest backup to backup.to failed, found damage that it could not repair, "
+                         "or could not delete old backups.")
+                   .Register(*o_.registry)
+                   .Add({})) {
   remove_staging();
-  // A single node without a schedule has nothing to watch.
-  if (o_.shards.router || o_.values.backup_every > 0)
+  // A single node without backup.to has nothing to watch.
+  if (o_.shards.router || !o_.values.backup_to.empty())
     watcher_ = jobs_.start_permanent([this](job& thread) { watch(thread); });
 }
 
@@ -61,10 +69,44 @@ std::string cluster_backups::reply_to(const std::string& query) {
   return reply;
 }
 
+// ---- problems
+
+std::string cluster_backups::problem() const {
+  const std::lock_guard lock(mutex_);
+  return problem_;
+}
+
+void cluster_backups::show_problem(std::string text) {
+  if (o_.values.backup_to.empty()) return;
+  const std::lock_guard lock(mutex_);
+  problem_ = std::move(text);
+  failing_.Set(problem_.empty() ? 0 : 1);
+}
+
+/// An empty text clears the problem.
+void cluster_backups::record_problem(const std::string& text) {
+  constexpr std::size_t columns_max = 1000;
+  const auto shown = one_line(text, columns_max);
+  if (const auto written = registry_.write(backup::problem_key, shown); !written)
+    spdlog::warn("cannot record the outcome of the backup in the cluster: {}", written.error().context);
+  show_problem(shown);
+  static_cast<void>(others_.ask_all(std::string(backup_finished)));
+}
+
 // ---- starting and finishing
+
+target_options cluster_backups::target_at(const std::string& location) const {
+  target_options options{location, o_.values.backup_s3_config, o_.values.disk_low};
+  options.key_file = o_.values.backup_key_file;
+  options.on_retry = [](const std::string& reason) { spdlog::warn("{}; retrying", reason); };
+  return options;
+}
 
 result<void> cluster_backups::check_target(const std::string& target, bool writes) const {
   if (o_.version->in_force() < queue::version_backups) return queue::upgrade_required(queue::version_backups);
+  if (writes && !o_.values.backup_key_file.empty() && o_.version->in_force() < backup::version_encrypted)
+    return error{errc::unavailable, "backup.key_file is set, but the previous release could not restore an encrypted "
+                                    "backup; run burrow upgrade finalize first, or remove the setting until then"};
   if (!is_s3(target)) {
     if (!target.starts_with('/'))
       return error{errc::config_invalid,
@@ -73,7 +115,7 @@ result<void> cluster_backups::check_target(const std::string& target, bool write
       return error{errc::config_invalid, "the directory must be outside the node's data directory"};
     if (auto prepared = writes ? prepare_directory_target(target) : result<void>{}; !prepared) return prepared;
   }
-  const auto opened = open_target({target, o_.values.backup_s3_config});
+  const auto opened = open_target(target_at(target));
   return opened ? result<void>{} : opened.error();
 }
 
@@ -114,9 +156,15 @@ result<void> cluster_backups::start(audit_event event, json status, job_body bod
   const auto run = [this, work, event, location, body = std::move(body)](job& thread) {
     work->run_in(thread);
     // After a cancellation, requests still get the time that they need to clean up.
-    const auto target =
-        open_target({location, o_.values.backup_s3_config, o_.values.disk_low, [&work] { return work->keep_lease(); }});
-    conclude(*work, event, target ? body(*work, **target) : target.error());
+    auto options = target_at(location);
+    options.keep_going = [&work] { return work->keep_lease(); };
+    options.keep_retrying = [&work] { return !work->is_cancelled(); };
+    const auto target = open_target(std::move(options));
+    const auto outcome = target ? body(*work, **target) : target.error();
+    if (work->status()["kind"] == "backup" && is_configured_target(location) && !work->is_cancelled() &&
+        !thread.is_cancelled())
+      record_problem(outcome ? outcome->value("warning", "") : "the latest backup failed: " + outcome.error().context);
+    conclude(*work, event, outcome);
   };
   auto started = o_.audit->write(event);
   if (started && !jobs_.start(run)) started = error{errc::io_failed, "cannot start the job; see the node's log"};
@@ -186,7 +234,9 @@ nlohmann::ordered_json cluster_backups::status(instant since) {
 
 result<backup_registry::values> cluster_backups::read_registry() {
   auto values = registry_.read();
-  if (values) history_.remember(parse_json((*values)[backup::last_key]));
+  if (!values) return values;
+  history_.remember(parse_json((*values)[backup::last_key]));
+  show_problem((*values)[backup::problem_key]);
   return values;
 }
 
@@ -219,11 +269,13 @@ duration cluster_backups::follow_schedule(backup_registry::values& values, const
   const auto latest_end = std::max(backup::decode_lease(values[backup::lease_key]).until, schedule_failed_);
   const auto due = backup::next_backup_time(last, latest_end, every, now);
   if (now < due) return std::min(interval, due - now);
-  const auto started = start_backup({.target = o_.values.backup_to, .who = "schedule", .request_id = {}});
+  const auto started =
+      start_backup({.target = o_.values.backup_to, .who = "schedule", .request_id = {}, .is_scheduled = true});
   if (!started && started.code() != errc::busy) {
     schedule_failed_ = now;
     o_.metrics->backup_ended(false, false);
     spdlog::error("cannot start the scheduled backup: {}", started.error().context);
+    record_problem("the scheduled backup cannot start: " + started.error().context);
   }
   return interval;
 }

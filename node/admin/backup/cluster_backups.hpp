@@ -23,12 +23,14 @@ struct cluster_backup_options {
   std::shared_ptr<const cluster_version> version;
   std::shared_ptr<audit_log> audit;
   std::shared_ptr<node_metrics> metrics;
+  std::shared_ptr<prometheus::Registry> registry;
 };
 
 struct backup_request {
   std::string target;
   bool partial = false, full = false;
   std::string who, request_id;
+  bool is_scheduled = false;
 };
 
 struct tenant_restore_request {
@@ -36,6 +38,7 @@ struct tenant_restore_request {
   tenant_id tenant, as;
   bool restarts_ttl = false;
   std::string who, request_id;
+  bool accepts_loss = false;
 };
 
 /// Thread-safe.
@@ -55,6 +58,8 @@ class cluster_backups {
   [[nodiscard]] result<void> cancel(const std::string& who, const std::string& request_id);
   /// The latest job of the cluster, unless it began before `since`. Null if there is none.
   [[nodiscard]] nlohmann::ordered_json status(instant since);
+  /// What went wrong with the cluster's latest backup to `backup.to`, as this node last read it. Empty if nothing did.
+  [[nodiscard]] std::string problem() const;
   [[nodiscard]] bool is_running() const { return running() != nullptr; }
   [[nodiscard]] bool is_configured_target(const std::string& target) const;
   /// For queries that start with `checkpoint_asked`, and for `backup_finished` and `directory_identity_asked`.
@@ -69,6 +74,9 @@ class cluster_backups {
   result<void> start(audit_event event, json status, job_body body);
   result<void> check_target(const std::string& target, bool writes) const;
   void conclude(leased_job& work, audit_event event, const result<json>& outcome);
+  [[nodiscard]] target_options target_at(const std::string& location) const;
+  void record_problem(const std::string& text);
+  void show_problem(std::string text);
   void watch(job& thread);
   duration watch_once();
   duration follow_schedule(backup_registry::values& values, const node_status& own);
@@ -77,7 +85,7 @@ class cluster_backups {
 
   // backup_jobs.cpp: what the jobs do
   result<json> run_backup(leased_job& work, backup::target& to, const backup_request& request);
-  result<hash128> begin_series(leased_job& work, backup::target& to, const std::string& location,
+  result<hash128> begin_series(leased_job& work, backup::target& to, const backup_request& request,
                                backup_registry::values& values);
   void record_success(leased_job& work, const json& last, bool is_scheduled_target);
   result<json> run_restore(leased_job& work, backup::target& from, const tenant_restore_request& request);
@@ -98,6 +106,8 @@ class cluster_backups {
   mutable std::mutex mutex_;
   std::shared_ptr<leased_job> latest_; ///< of this process; guarded by mutex_, like the next one
   bool running_ = false;
+  std::string problem_; ///< guarded by mutex_
+  prometheus::Gauge& failing_;
   // Only the watcher uses these.
   job::clock::time_point registry_read_ = job::clock::now();
   instant schedule_failed_;

@@ -120,7 +120,8 @@ result<void> leased_job::report(const backup::job_progress& amounts) {
     status_["bytes_copied"] = amounts.transferred;
   }
   if (auto allowed = guard ? guard() : result<void>{}; !allowed) return allowed;
-  const auto bytes = amounts.transferred - std::exchange(transferred_, amounts.transferred);
+  const auto read = amounts.transferred + amounts.checked;
+  const auto bytes = read - std::exchange(transferred_, read);
   if (parts_.bytes_per_s == 0) return check_running();
   // Only a short delay is made up for, so that a stall is not followed by a burst.
   paced_ = std::max(paced_, job::clock::now() - cancel_check_interval) +

@@ -11,7 +11,7 @@ namespace burrow {
   if (s.backup_to.empty() && s.backup_every > 0) return {{"backup.every", "requires backup.to"}};
   if (!s.backup_to.empty() && !is_bucket && !s.backup_to.starts_with('/'))
     return {{"backup.to", "must be an absolute path or s3://BUCKET/PREFIX"}};
-  if (is_bucket && s.backup_s3_config.empty()) return {{"backup.to", "requires backup.s3_config for an s3:// target"}};
+  if (s.backup_to.empty() && s.backup_max_age > 0) return {{"backup.max_age", "requires backup.to"}};
   return {};
 }
 

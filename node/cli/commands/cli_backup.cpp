@@ -52,6 +52,7 @@ void print_restore_state(const cli_json& s) {
              human_count(count_in(s, "queues"), "queue"), account, s.value("created", "?"));
   if (const auto expired = count_in(s, "expired"); expired > 0)
     fmt::print("expired   {} left out; --ttl restart would restore them\n", human_count(expired, "message"));
+  if (s.contains("loss")) print_loss(s.at("loss"));
   fmt::print(stderr, "any subscriptions are paused; resume them with: burrow subscription resume {} --all\n", account);
 }
 
@@ -60,7 +61,8 @@ int print_state(const cli_context& context, const cli_json& s) {
   const std::string state = s.value("state", "?");
   const auto failed = [&] { return state == "failed" || state == "cancelled"; };
   const bool partly = !s.value("not_whole", cli_json::array()).empty();
-  const int code = failed() ? exit_failed : partly && state == "done" ? exit_warnings : exit_done;
+  const bool has_warning = (partly && state == "done") || s.contains("loss");
+  const int code = failed() ? exit_failed : has_warning ? exit_warnings : exit_done;
   if (print_json_list(context, s)) return code;
   const std::string kind = s.value("kind", "backup");
   if (failed()) return cli_error(exit_failed, fmt::format("{} {}: {}", kind, state, s.value("why", "")));
@@ -79,6 +81,10 @@ int print_state(const cli_context& context, const cli_json& s) {
   if (s.contains("id"))
     fmt::print("id        {}, with {}; {} were copied\n", s.value("id", ""),
                human_count(count_in(s, "messages"), "message"), human_size(count_in(s, "bytes_copied")));
+  if (s.contains("damaged_objects"))
+    fmt::print("damage    {} of earlier backups; this backup does not depend on them\n",
+               human_count(count_in(s, "damaged_objects"), "object"));
+  if (s.contains("warning")) fmt::print(stderr, "warning: {}\n", s.value("warning", ""));
   if (partly)
     fmt::print(stderr, "warning: these shards are out of service and were {}: {}\n",
                s.contains("id") ? "left out" : "copied as they are", shards_text(s.at("not_whole")));
@@ -139,12 +145,13 @@ int create(const cli_context& context) {
 }
 
 int restore_one_tenant(const cli_context& context) {
-  for (const char* flag : {"data", "keys", "s3-config"})
+  for (const char* flag : {"data", "keys", "s3-config", "key-file"})
     if (context.has(flag))
       return cli_error(exit_usage, fmt::format("--{} cannot be used with --tenant, which asks a running node", flag));
   auto request = cli_json::object();
   for (const char* flag : {"tenant", "as", "id", "ttl"})
     if (context.has(flag)) request[flag] = context.option(flag);
+  if (context.has("accept-loss")) request["accept_loss"] = true;
   if (context.has("from")) request["from"] = absolute_target(context.option("from"));
   return run_job(context, "restore", request);
 }
@@ -154,7 +161,11 @@ int backup_status(const cli_context& context) {
   auto client = cli_client::make(context, code);
   if (!client) return code;
   const auto state = ask_state(*client, code);
-  return state ? print_state(context, *state) : code;
+  if (!state) return code;
+  code = print_state(context, *state);
+  if (code != exit_done || !state->contains("problem")) return code;
+  fmt::print(stderr, "warning: {}\n", state->value("problem", ""));
+  return exit_warnings;
 }
 
 int cancel(const cli_context& context) {
@@ -232,6 +243,8 @@ int restore_directory(const cli_context& context) {
   const auto mode = keys == "keep" ? restored_keys::on : restored_keys::off;
   if (is_cluster_backup(from)) return restore_cluster_backup(context, mode);
   if (is_folder_of_backup(from)) return refuse_folder_of_backup();
+  if (context.has("accept-loss"))
+    return cli_error(exit_usage, "--accept-loss needs a cluster backup; this is a copy of a single node's store");
   std::optional<result<restored_backup>> done;
   {
     progress_bar bar("restore", !context.quiet);
@@ -272,10 +285,14 @@ int restore(const cli_context& context) {
 }
 
 constexpr cli_flag backup_id_flag{"id", "ID", "Cluster backup to use, from burrow backup list. Default: the latest."};
-constexpr cli_flag s3_config_flag{"s3-config", "FILE",
-                                  "File with the address and credentials of the server, for s3://. Default: none."};
+constexpr cli_flag s3_config_flag{
+    "s3-config", "FILE",
+    "File with the address and credentials of the server, for s3://. Default: the AWS_ variables and the AWS profile."};
+constexpr cli_flag backup_key_flag{"key-file", "FILE", "File with the key of an encrypted backup. Default: none."};
+constexpr cli_flag backup_delete_flags[] = {{"id", "ID", "Backup to delete, from burrow backup list. Required."},
+                                            s3_config_flag};
 constexpr cli_flag backup_list_flags[] = {s3_config_flag};
-constexpr cli_flag backup_verify_flags[] = {backup_id_flag, s3_config_flag};
+constexpr cli_flag backup_verify_flags[] = {backup_id_flag, s3_config_flag, backup_key_flag};
 constexpr cli_flag backup_create_flags[] = {
     {"no-wait", "", "Return as soon as the backup has started."},
     {"incremental", "", "On a single node, write a cluster backup to a new directory instead of a copy of the store."},
@@ -287,7 +304,10 @@ constexpr cli_flag restore_flags[] = {
      "Directory or s3://BUCKET/PREFIX with the backup. Default: with --tenant, the node's backup.to."},
     backup_id_flag,
     s3_config_flag,
-    {"dry-run", "", "Count the messages of each tenant, and how many have expired. Change nothing."},
+    backup_key_flag,
+    {"dry-run", "",
+     "Count each tenant's messages and how many have expired, and report missing objects. Change nothing."},
+    {"accept-loss", "", "Restore what is left of a damaged cluster backup, list what is lost, and exit with 8."},
     {"data", "DIRECTORY", "Data directory to fill. It must be new or empty. Default: none; only --tenant needs none."},
     {"tenant", "NAME", "Restore only this tenant, into the running cluster. Default: the whole backup, into --data."},
     {"as", "NAME", "Account that receives the tenant. It must have no messages. Default: the tenant's own."},
@@ -313,6 +333,11 @@ std::vector<cli_command> backup_commands() {
        "List the cluster backups in a directory or bucket. This needs no running node.",
        "  burrow backup list /mnt/backups\n  burrow backup list s3://backups/burrow --s3-config s3.conf\n",
        backup_list_flags, 1, 1, list_cluster_backups},
+      {"backup delete", "burrow backup delete TARGET --id ID [--s3-config FILE]",
+       "Delete one cluster backup. Objects that other backups share stay. This needs no running node.",
+       "  burrow backup delete /mnt/backups --id 20261226T031500Z-5f0c19aa\n"
+       "  burrow backup delete s3://backups/burrow --id 20261226T031500Z-5f0c19aa --yes\n",
+       backup_delete_flags, 1, 1, delete_cluster_backup},
       {"backup status",
        "burrow backup status",
        "Show the progress of the current backup and the time of the last successful one.",
@@ -329,7 +354,7 @@ std::vector<cli_command> backup_commands() {
        0,
        0,
        cancel},
-      {"backup verify", "burrow backup verify TARGET [--id ID] [--s3-config FILE]",
+      {"backup verify", "burrow backup verify TARGET [--id ID] [--s3-config FILE] [--key-file FILE]",
        "Check that a backup is readable. This checks the hash of each file, then the state and message bodies of every "
        "shard. It needs no running node.",
        "  burrow backup verify /var/backups/burrow/monday\n  burrow backup verify /mnt/b --output json\n",

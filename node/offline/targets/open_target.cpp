@@ -3,6 +3,7 @@
 #include "cluster/backup/manifest.hpp"
 #include "node/base/files/durable_file.hpp"
 #include "node/base/text.hpp"
+#include "node/offline/targets/backup_keys.hpp"
 #include "node/offline/targets/s3_target.hpp"
 
 #include <fmt/format.h>
@@ -119,6 +120,14 @@ class directory_target final : public backup::target {
   const std::function<bool()> keep_going_;
 };
 
+result<std::unique_ptr<backup::target>> open_directory_target(target_options options) {
+  std::error_code cause;
+  if (!fs::is_directory(options.location, cause))
+    return error{errc::config_invalid,
+                 fmt::format("cannot open {}: {}", options.location, cause ? cause.message() : "not a directory")};
+  return std::unique_ptr<backup::target>(std::make_unique<directory_target>(std::move(options)));
+}
+
 } // namespace
 
 bool is_directory_target(const std::string& directory) {
@@ -147,12 +156,16 @@ result<void> prepare_directory_target(const std::string& directory) {
 }
 
 result<std::unique_ptr<backup::target>> open_target(target_options options) {
-  if (is_s3(options.location)) return open_s3_target(std::move(options));
-  std::error_code cause;
-  if (!fs::is_directory(options.location, cause))
-    return error{errc::config_invalid,
-                 fmt::format("cannot open {}: {}", options.location, cause ? cause.message() : "not a directory")};
-  return std::unique_ptr<backup::target>(std::make_unique<directory_target>(std::move(options)));
+  std::shared_ptr<const backup::object_cipher> cipher;
+  if (!options.key_file.empty()) {
+    auto keys = read_backup_keys(options.key_file);
+    if (!keys) return keys.error();
+    cipher = std::move(*keys);
+  }
+  const auto opener = is_s3(options.location) ? open_s3_target : open_directory_target;
+  auto target = opener(std::move(options));
+  if (target) (*target)->cipher = std::move(cipher);
+  return target;
 }
 
 } // namespace burrow

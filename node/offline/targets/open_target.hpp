@@ -10,10 +10,15 @@ namespace burrow {
 
 struct target_options {
   std::string location;      ///< a directory, or s3://BUCKET/PREFIX
-  std::string s3_config{};   ///< the file with the server's address and credentials
+  std::string s3_config{};   ///< the file with the server's address and credentials (s3_config.hpp)
   std::uint64_t reserve = 0; ///< bytes that must stay free in a directory's file system
   /// Called before each operation on a directory, and repeatedly during a request to S3. Returning false aborts it.
   std::function<bool()> keep_going = [] { return true; };
+  std::string key_file{}; ///< the keys that encrypt and decrypt objects
+  /// Called when a request to S3 has failed for the first time, and will be retried.
+  std::function<void(const std::string& reason)> on_retry = [](const std::string&) {};
+  /// Called repeatedly between two attempts. Returning false gives up.
+  std::function<bool()> keep_retrying = [] { return true; };
 };
 
 [[nodiscard]] inline bool is_s3(std::string_view location) { return location.starts_with("s3://"); }

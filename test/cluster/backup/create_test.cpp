@@ -77,6 +77,39 @@ TEST_CASE_FIXTURE(filled_cluster, "verification names a damaged or missing objec
   CHECK(cluster.problems_of(cluster.back_up()).empty());
 }
 
+TEST_CASE_FIXTURE(filled_cluster, "backups check the shared objects in turn and write a damaged one again") {
+  const auto first = cluster.back_up();
+  const auto name = backup::body_name(first.cluster, direct_cluster::source, first.shards[1].bodies[2]);
+  cluster.target.objects.at(name)[50] ^= 1;
+  backup::shared_check check{{}, 1};
+  std::size_t backups = 0;
+  for (; check.damaged.empty() && backups < 4; ++backups)
+    REQUIRE(backup::create_backup(cluster, cluster.target, cluster.options, &check).ok());
+  CHECK(backups > 1);
+  CHECK(check.damaged == std::vector{name});
+  check_all_verify();
+}
+
+TEST_CASE_FIXTURE(filled_cluster, "pruning by age keeps the latest complete backup") {
+  const auto oldest = cluster.back_up();
+  cluster.pass(10s);
+  const auto middle = cluster.back_up();
+  const auto latest = cluster.back_up();
+  backup::prune_options options{cluster.options.cluster};
+  options.expired_before = oldest.created + 5s;
+  CHECK(backup::prune(cluster.target, options)->removed == std::vector{oldest.id});
+  options.expired_before = latest.created + 1h;
+  CHECK(backup::prune(cluster.target, options)->removed == std::vector{middle.id});
+}
+
+TEST_CASE_FIXTURE(filled_cluster, "deleting a backup spares the bodies that a running one may share") {
+  const auto only = cluster.back_up();
+  cluster.target.objects[backup::state_name(backup::make_id(only.created + 1h, only.cluster), {0}, 0)] = "running";
+  CHECK_FALSE(backup::delete_backup(cluster.target, only.id).value());
+  CHECK(ids().empty());
+  CHECK(cluster.target.objects.size() == only.shards[1].bodies.size() + 1);
+}
+
 TEST_CASE_FIXTURE(filled_cluster, "a copy that lacks a body is not a backup") {
   auto& data = cluster.store_of(direct_cluster::source);
   write_batch batch;

@@ -1,6 +1,7 @@
 #include "node/cli/commands/backup/stored_backups.hpp"
 
 #include "cluster/backup/cut.hpp"
+#include "cluster/backup/retention.hpp"
 #include "cluster/backup/verify.hpp"
 #include "node/base/node_process.hpp"
 #include "node/base/text.hpp"
@@ -24,8 +25,16 @@ struct opened_backup {
 
 int backup_error(const error& why) { return cli_error(backup_exit_code(why), why.context); }
 
+result<std::unique_ptr<backup::target>> open_location(const cli_context& context, const std::string& location) {
+  target_options options{location, context.option("s3-config")};
+  options.key_file = context.option("key-file");
+  if (!context.quiet)
+    options.on_retry = [](const std::string& reason) { fmt::print(stderr, "warning: {}; retrying\n", reason); };
+  return open_target(std::move(options));
+}
+
 result<opened_backup> open_backup(const cli_context& context, const std::string& location) {
-  auto target = open_target({location, context.option("s3-config")});
+  auto target = open_location(context, location);
   if (!target) return target.error();
   auto manifest = backup::choose_backup(**target, context.option("id"));
   if (!manifest) return error{manifest.code(), location + ": " + manifest.error().context};
@@ -44,11 +53,12 @@ auto with_progress(const cli_context& context, const char* label, std::uint64_t 
 }
 
 result<census_by_tenant> count_messages(const cli_context& context, const opened_backup& opened) {
+  backup::damage_report damage{context.has("accept-loss")};
   std::uint64_t state_bytes = 0;
   for (const auto& copy : opened.manifest.shards)
     for (const auto& object : copy.state) state_bytes += object.size;
   return with_progress(context, "count", state_bytes, [&](const backup::read_observer& observer) {
-    return backup::take_census(*opened.target, opened.manifest, read_clocks().wall, observer);
+    return backup::take_census(*opened.target, opened.manifest, read_clocks().wall, observer, &damage);
   });
 }
 
@@ -71,6 +81,7 @@ cli_json manifest_facts(const backup::manifest& manifest) {
           {"shards", manifest.routing.shards},
           {"shards_per_account", manifest.routing.tenant_shards()},
           {"missing_shards", missing},
+          {"encrypted", !manifest.key_id.empty()},
           {"messages", manifest.messages()},
           {"bytes", manifest.bytes()}};
 }
@@ -97,7 +108,7 @@ void print_steps_after_restore(const cli_context& context) {
 }
 
 int list_cluster_backups(const cli_context& context) {
-  const auto target = open_target({context.words[0], context.option("s3-config")});
+  const auto target = open_location(context, context.words[0]);
   const auto objects = target ? (*target)->list() : target.error();
   if (!objects) return backup_error(objects.error());
   cli_json list = cli_json::array();
@@ -110,13 +121,51 @@ int list_cluster_backups(const cli_context& context) {
       code = exit_warnings;
       continue;
     }
+    const auto absent = manifest->absent_from(*objects);
+    if (!absent.empty()) {
+      fmt::print(stderr, "warning: backup {} lacks {}, such as {}\n", id, human_count(absent.size(), "object"),
+                 absent.front());
+      code = exit_warnings;
+    }
     list.push_back(manifest_facts(*manifest));
+    list.back()["missing_objects"] = absent;
     rows.push_back({id, time_text(manifest->created.ms / 1000), human_count(manifest->messages()),
-                    human_size(manifest->bytes()), manifest->missing.empty() ? "complete" : "partial"});
+                    human_size(manifest->bytes()),
+                    !absent.empty()             ? "damaged"
+                    : manifest->missing.empty() ? "complete"
+                                                : "partial"});
   }
   if (!print_json_list(context, list))
     fmt::print("{}", table_text({"ID", "CREATED", "MESSAGES", "SIZE", "STATE"}, rows, context.heads));
   return code;
+}
+
+int delete_cluster_backup(const cli_context& context) {
+  const auto id = context.option("id");
+  if (id.empty()) return cli_error(exit_usage, "--id is required\nusage: burrow backup delete TARGET --id ID");
+  const auto target = open_location(context, context.words[0]);
+  if (!target) return backup_error(target.error());
+  if (!cli_confirm(context, fmt::format("Delete backup {} permanently?", one_line(id, 40)))) return exit_refused;
+  const auto with_bodies = backup::delete_backup(**target, id);
+  if (!with_bodies) return backup_error(with_bodies.error());
+  if (!print_json_list(context, cli_json{{"id", id}, {"bodies_deleted", *with_bodies}}))
+    fmt::print("deleted   {}\n", id);
+  if (*with_bodies) return exit_done;
+  fmt::print(stderr, "warning: its message bodies stay until the next backup, because a later backup is unfinished or "
+                     "another manifest is unreadable\n");
+  return exit_warnings;
+}
+
+void print_loss(const cli_json& loss) {
+  for (const auto& object : loss.at("objects")) fmt::print("damaged   {}\n", one_line(object.get<std::string>(), 300));
+  const auto& listed = loss.at("listed");
+  for (const auto& one : listed)
+    fmt::print("lost      {}/{} {}: {}\n", one_line(one.value("account", ""), 300),
+               one_line(one.value("queue", ""), 300), one_line(one.value("id", ""), 300),
+               one_line(one.value("why", ""), 300));
+  const auto messages = count_in(loss, "messages");
+  fmt::print("loss      at least {}{}\n", human_count(messages, "message"),
+             messages > listed.size() ? "; not all of them are listed" : "");
 }
 
 int verify_cluster_backup(const cli_context& context) {
@@ -140,6 +189,9 @@ int verify_cluster_backup(const cli_context& context) {
 int preview_cluster_restore(const cli_context& context) {
   const auto opened = open_backup(context, context.option("from"));
   if (!opened) return backup_error(opened.error());
+  const auto objects = opened->target->list();
+  if (!objects) return backup_error(objects.error());
+  const auto absent = opened->manifest.absent_from(*objects);
   auto tenants = count_messages(context, *opened);
   if (!tenants) return backup_error(tenants.error());
   if (context.has("tenant")) {
@@ -147,7 +199,7 @@ int preview_cluster_restore(const cli_context& context) {
     if (tenants->empty()) return cli_error(exit_not_found, "the backup has no queue of this tenant");
   }
   auto out = manifest_facts(opened->manifest);
-  out.update({{"expired", total_of(*tenants).expired}, {"tenants", cli_json::array()}});
+  out.update({{"expired", total_of(*tenants).expired}, {"missing_objects", absent}, {"tenants", cli_json::array()}});
   std::vector<std::vector<std::string>> rows;
   for (const auto& [name, census] : *tenants) {
     out["tenants"].push_back({{"tenant", name},
@@ -161,8 +213,13 @@ int preview_cluster_restore(const cli_context& context) {
   if (!print_json_list(context, out)) {
     print_backup_heading(opened->manifest);
     fmt::print("{}", table_text({"TENANT", "QUEUES", "MESSAGES", "SIZE", "EXPIRED"}, rows, context.heads));
+    for (const auto& name : absent) fmt::print("missing   {}\n", name);
   }
-  return exit_code_of(opened->manifest);
+  if (absent.empty()) return exit_code_of(opened->manifest);
+  if (context.has("accept-loss")) return exit_warnings;
+  return cli_error(exit_refused, fmt::format("the backup lacks {}; choose another one with --id, or restore the rest "
+                                             "with --accept-loss",
+                                             human_count(absent.size(), "object")));
 }
 
 int restore_cluster_backup(const cli_context& context, restored_keys keys) {
@@ -180,7 +237,7 @@ int restore_cluster_backup(const cli_context& context, restored_keys keys) {
     if (!cli_confirm(context, "Restore anyway?")) return exit_refused;
   }
   const auto restored = with_progress(context, "restore", manifest.bytes(), [&](const backup::read_observer& observer) {
-    return restore_cluster(*opened->target, manifest, from, data, keys, observer);
+    return restore_cluster(*opened->target, manifest, from, data, keys, observer, context.has("accept-loss"));
   });
   if (!restored) return backup_error(restored.error());
   auto out = manifest_facts(manifest);
@@ -189,16 +246,20 @@ int restore_cluster_backup(const cli_context& context, restored_keys keys) {
               {"expired", total.expired},
               {"keys_off", restored->keys_off},
               {"sealing_keys", restored->sealing_keys}});
-  if (print_json_list(context, out)) return exit_code_of(manifest);
+  const bool has_loss = !restored->damage.shards.empty();
+  if (has_loss) out["loss"] = loss_json(restored->damage, SIZE_MAX);
+  const int code = has_loss ? exit_warnings : exit_code_of(manifest);
+  if (print_json_list(context, out)) return code;
   print_backup_heading(manifest);
   fmt::print("restored  into {}, as the first node of a new cluster\n", data);
+  if (has_loss) print_loss(out["loss"]);
   if (restored->keys_off > 0)
     fmt::print("keys      {} disabled; enable them with: burrow key enable --restored\n", restored->keys_off);
   if (!restored->sealing_keys.empty())
     fmt::print("secrets   secret_key_file must contain the old cluster's key {}\n",
                fmt::join(restored->sealing_keys, ", "));
   print_steps_after_restore(context);
-  return exit_code_of(manifest);
+  return code;
 }
 
 } // namespace burrow

@@ -11,13 +11,14 @@ const example = "/var/backups/burrow/monday";
 function jobText(b: api.Backup): string {
   const job = b.kind === "restore" ? `restore into account ${b.as}` : "backup";
   if (b.state === "running") return `The ${job} is in progress: ${size(b.bytes_done)} of ${size(b.bytes)}`;
-  return b.state === "failed" ? `The latest ${job} failed: ${b.why}` : "";
+  return b.state === "failed" ? `The latest ${job} failed: ${b.why}` : (b.problem ?? "");
 }
 
 function scheduleText({ schedule }: api.Backup): string {
   if (!schedule?.every_s) return "No backups are scheduled. Set backup.to and backup.every to schedule them.";
   const kept = schedule.keep ? `the last ${schedule.keep}` : "all";
-  return `Scheduled every ${age(schedule.every_s)} to ${schedule.to}, keeping ${kept}.`;
+  const limit = schedule.max_age_s ? ` for at most ${age(schedule.max_age_s)}` : "";
+  return `Scheduled every ${age(schedule.every_s)} to ${schedule.to}, keeping ${kept}${limit}.`;
 }
 
 function startBackup(configured: string) {
@@ -88,7 +89,7 @@ export function backups(at: Place) {
       b.last ? `Last backup: ${when(b.last.created)}, ${size(b.last.bytes)} in ${b.last.directory}` : "No backups yet.",
     );
     say(job, jobText(b));
-    tone(job, b.state === "failed" ? "bad" : "");
+    tone(job, b.state === "failed" || b.problem ? "bad" : "");
     job.hidden = !jobText(b);
     say(schedule, scheduleText(b));
     start.hidden = b.state === "running";

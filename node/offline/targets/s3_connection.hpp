@@ -1,0 +1,55 @@
+// HTTP requests to an S3 or STS server through libcurl, with the retry rules of the AWS SDKs.
+#pragma once
+
+#include "node/offline/targets/open_target.hpp"
+#include "node/offline/targets/s3_config.hpp"
+
+#include <boost/property_tree/ptree_fwd.hpp>
+#include <curl/curl.h>
+
+#include <array>
+#include <map>
+
+namespace burrow {
+
+struct s3_request {
+  std::string method, url;
+  std::map<std::string, std::string> headers{}; ///< with names in lower case
+  std::string_view body{};
+};
+
+struct s3_response {
+  long status = 0;
+  std::string body;
+
+  /// An empty tree if the body is not XML.
+  [[nodiscard]] boost::property_tree::ptree xml() const;
+  /// Such as `NoSuchKey`; empty unless the body is an error document.
+  [[nodiscard]] std::string error_code() const;
+  /// The status, the error's code and its message.
+  [[nodiscard]] std::string description() const;
+};
+
+class s3_connection {
+ public:
+  /// Both arguments must outlive it.
+  s3_connection(const target_options& options, const s3_config& config)
+      : options_(options)
+      , config_(config) {}
+
+  /// Sends an idempotent request until the response is final or `retry_for` has passed. `prepare` is called for each
+  /// attempt, because signatures and credentials expire. Errors: io_failed, and those of `prepare`.
+  [[nodiscard]] result<s3_response> exchange(const std::function<result<s3_request>()>& prepare);
+
+ private:
+  CURLcode send(const s3_request& request, s3_response& response);
+  [[nodiscard]] bool pause(int failures) const;
+
+  const target_options& options_;
+  const s3_config& config_;
+  bool has_responded_ = false;
+  std::array<char, CURL_ERROR_SIZE> detail_{};
+  std::unique_ptr<CURL, decltype(&curl_easy_cleanup)> curl_{curl_easy_init(), curl_easy_cleanup};
+};
+
+} // namespace burrow

@@ -1,0 +1,147 @@
+#!/usr/bin/env python3
+"""Backups in an object store: its rules, its failures, and the sources of credentials. Every address is on loopback.
+
+usage: backup_s3_test.py [--full] [DRILL...]
+"""
+import contextlib
+import os
+import sys
+import tempfile
+import time
+from unittest import mock
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'support'))
+from backup_drills import as_json, burrow, contents, fails, fill, job_after_running, metric, run_drills  # noqa: E402
+from burrow_cluster import Cluster  # noqa: E402
+from burrow_node import Checks  # noqa: E402
+from object_store import ObjectStore, failure  # noqa: E402
+
+checks = Checks()
+TARGET = 's3://backups/burrow'
+KEY = 'aws_access_key_id = EXAMPLEKEY\naws_secret_access_key = example-secret\n'
+
+
+def write(path, text, encoding='utf-8'):
+    with open(path, 'w', encoding=encoding, newline='') as f:
+        f.write(text)
+    return path
+
+
+@contextlib.contextmanager
+def cluster_with_store(size, options='', arguments=()):
+    with ObjectStore() as store, Cluster(size) as c:
+        config = write(c.directory + '/s3.conf', f'endpoint_url = {store.url}\n{KEY}{options}')
+        for member in c.members:
+            member.arguments += ['--shards', '2', '--backup-s3-config', config, '--backup-to', TARGET, '--backup-keep', '1', *arguments]
+        c.grow() if size == 1 else c.form()
+        c.wait(lambda: c.settled(size), 90, 'the cluster')
+        fill(c[0], 'shop/orders', 100)
+        yield c, store, config
+
+
+def in_turn(method, *responses):
+    """A fault that gives these responses to the next requests with this method."""
+    left = list(responses)
+    return lambda sent, key: left.pop(0) if left and sent == method and key else None
+
+
+def rules_and_retries():
+    with cluster_with_store(1, 'server_side_encryption = aws:kms\nsse_kms_key_id = alias/backups\n') as (c, store, config):
+        node = c[0]
+        store.fault = in_turn('PUT', failure(400, 'RequestTimeout'), 'cut', failure(503, 'SlowDown'))
+        as_json(node, 'backup', 'create')
+        checks.check('uploads survive a timeout, a cut and a 503, and ask for encryption',
+                     {(one['x-amz-server-side-encryption'], one['x-amz-server-side-encryption-aws-kms-key-id']) for one in store.uploads}
+                     == {('aws:kms', 'alias/backups')})
+        until = time.monotonic() + 3
+        store.fault = lambda method, key: time.monotonic() < until and failure(503, 'ServiceUnavailable')
+        as_json(node, 'restore', '--tenant', 'shop', '--as', 'shop2')
+        checks.check('a restore survives three seconds of 503', contents(node, 'shop2', 'orders') == contents(node, 'shop', 'orders'))
+
+        store.fault = lambda method, key: failure(503, 'ServiceUnavailable')
+        as_json(node, 'backup', 'create', '--no-wait')
+        burrow(node, 'backup', 'cancel')
+        checks.check('a cancellation ends the retries', job_after_running(c, node)['state'] == 'cancelled')
+        before = set(store.objects)
+        store.fault = lambda method, key: not key and (200, b'<ListBucketResult></ListBucketResult>')
+        fails(checks, 'an incomplete listing is an error', burrow(node, 'backup', 'create'), 1, 'not a complete')
+        checks.check('and deletes nothing', set(store.objects) == before)
+
+
+def denied_deletes(size=1):
+    with cluster_with_store(size) as (c, store, _):
+        as_json(c[0], 'backup', 'create')
+        store.fault = lambda method, key: method == 'DELETE' and failure(403, 'AccessDenied')
+        fails(checks, 'a backup warns of denied deletes', burrow(c[0], 'backup', 'create'), 0, 'AccessDenied')
+        c.wait(lambda: all(metric(member, 'burrow_backup_failing') == 1 for member in c.members), 60, 'the metric')
+        fails(checks, 'so does the status', burrow(c[-1], 'backup', 'status'), 8, 'AccessDenied')
+        c[-1].kill()
+        c[-1].start()
+        c.wait(lambda: c[-1].ready() and metric(c[-1], 'burrow_backup_failing') == 1, 60, 'the metric after a restart')
+        checks.check('and the doctor, also after a restart', 'AccessDenied' in burrow(c[-1], 'doctor').stdout)
+        store.fault = lambda method, key: None
+        as_json(c[0], 'backup', 'create')
+        c.wait(lambda: all(metric(member, 'burrow_backup_failing') == 0 for member in c.members), 60, 'the metric to clear')
+        checks.check('the next backup deletes them', sum(key.endswith('manifest.json') for key in store.objects) == 1)
+
+
+def denied_deletes_in_cluster():
+    denied_deletes(3)
+
+
+def failing_schedule():
+    with cluster_with_store(1, 'retry_for = 1\n', ['--backup-every', '2s']) as (c, store, _):
+        store.fault = lambda method, key: failure(500, 'InternalError')
+        c.wait(lambda: metric(c[0], 'burrow_backup_failing') == 1, 60, 'the metric')
+        checks.check('the doctor reports a failed scheduled backup', 'InternalError' in burrow(c[0], 'doctor').stdout)
+
+
+def files_and_credentials():
+    with ObjectStore() as store, tempfile.TemporaryDirectory() as home:
+        store.objects['burrow/bodies/x'] = b''
+
+        def listing(text=None, encoding='utf-8', **variables):
+            config = ['--s3-config', write(home + '/s3.conf', text, encoding)] if text is not None else []
+            with mock.patch.dict(os.environ, {'HOME': home, **variables}):
+                return burrow(None, 'backup', 'list', TARGET, *config)
+
+        def works(what, done):
+            checks.check(what, done.returncode == 0, done.stderr)
+        address = f'endpoint_url = {store.url}\n'
+        quoted = f'; saved\r\n[default]\r\nENDPOINT_URL="{store.url}/" # ours\r\noutput = json\r\n' + \
+            KEY.replace('= ', "= '").replace('\n', "'\r\n")
+        for encoding in ('utf-8', 'utf-8-sig', 'utf-16'):
+            works(f'a file with a section, quotes and CRLF in {encoding}', listing(quoted, encoding))
+        works('a file for a shell', listing(f'export AWS_ENDPOINT_URL={store.url}\n' + KEY.replace(' = ', '=').replace('aws_', 'export AWS_')))
+        fails(checks, 'a misspelt option', listing(address + KEY + 'regoin = x\n'), 3, 'line 4')
+        fails(checks, 'an open quote', listing(address + 'region = "x\n'), 3, 'line 2')
+        fails(checks, 'no credentials', listing(address), 3, 'no credentials')
+        fails(checks, 'a wrong secret', listing(address + KEY.replace('example', 'wrong')), 1, 'SignatureDoesNotMatch')
+        in_environment = {'AWS_ENDPOINT_URL': store.url, 'AWS_ACCESS_KEY_ID': 'EXAMPLEKEY', 'AWS_SECRET_ACCESS_KEY': 'example-secret'}
+        works('the environment', listing(**in_environment))
+        works("a file's key is not mixed with it", listing(KEY, **in_environment, AWS_SESSION_TOKEN='other'))
+        works('a virtual host', listing(address.replace('127.0.0.1', 'localhost') + KEY + 's3 =\n  addressing_style = virtual\n'))
+        checks.check('has the bucket in its name', 'backups.localhost' in store.hosts, store.hosts)
+
+        token = write(home + '/token', store.web_token + '\n')
+        role = {'AWS_ENDPOINT_URL': store.url, 'AWS_ENDPOINT_URL_STS': store.url, 'AWS_WEB_IDENTITY_TOKEN_FILE': token,
+                'AWS_ROLE_ARN': 'arn:aws:iam::1:role/backup'}
+        store.expired.add('ROLEKEY1')
+        works('a web identity', listing(**role))
+        checks.check('whose expired credentials are renewed', store.roles_assumed == 2, store.roles_assumed)
+        write(token, 'revoked')
+        fails(checks, 'a refused token', listing(**role), 1, 'InvalidIdentityToken')
+
+        os.mkdir(home + '/.aws')
+        write(home + '/.aws/credentials', f'[default]\n{KEY.replace("example", "wrong")}[ops]\n{KEY}')
+        write(home + '/.aws/config', f'[profile ops]\nregion = eu-west-1\nsso_region = x\n{address}')
+        works('a profile in the files of the AWS CLI', listing(AWS_PROFILE='ops'))
+        works('a profile that the file names', listing('profile = ops\n'))
+        fails(checks, 'an unknown profile', listing(address, AWS_PROFILE='typo'), 3, 'no profile typo')
+
+
+if __name__ == '__main__':
+    for name in [name for name in os.environ if name.startswith('AWS_') or name.lower().endswith('_proxy')]:
+        del os.environ[name]
+    sys.exit(run_drills(checks, [rules_and_retries, denied_deletes, files_and_credentials], [denied_deletes_in_cluster, failing_schedule]))
