@@ -105,6 +105,15 @@ groups:
           summary: 'No backup has succeeded in the last 26 hours.'
           runbook_url: alerts.md#burrowbackuptooold
 
+      # A failed backup is tried again within six minutes, so one failure does not fire this.
+      - alert: BurrowBackupFailing
+        expr: max by (cluster) (last_over_time(burrow_backup_failing[15m])) == 1
+        for: 35m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The latest backup failed, found damage, or could not delete old backups.'
+          runbook_url: alerts.md#burrowbackupfailing
+
   - name: burrow-nodes
     rules:
       - alert: BurrowScrapeFailing

@@ -24,6 +24,15 @@ tests:
       - {expr: *firing, eval_time: 26h, exp_samples: []}
       - {expr: *firing, eval_time: 27h, exp_samples: [{labels: '{alertname="BurrowBackupTooOld"}', value: 1}]}
 
+  - name: backups fail once, and later keep failing
+    interval: 5m
+    input_series:
+      - {series: 'burrow_backup_failing{instance="n1"}', values: '1x2 0x20 1x40'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x2500'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 1h, exp_samples: []}
+      - {expr: *firing, eval_time: 3h, exp_samples: [{labels: '{alertname="BurrowBackupFailing"}', value: 1}]}
+
   - name: a new cluster never gets a backup
     interval: 5m
     input_series:

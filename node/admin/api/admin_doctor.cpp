@@ -116,6 +116,9 @@ std::optional<std::vector<finding>> own_findings(const admin_context& admin) {
   if (last.is_object()) facts.backup_unix = last.value("unix", std::int64_t{0});
   facts.member = admin.facts.placement != nullptr;
   auto out = diagnose(facts);
+  if (auto problem = admin.backups->problem(); !problem.empty())
+    out.push_back({severity::warn, "backup", admin.facts.with.values.backup_to, std::move(problem),
+                   "fix the cause, then run burrow backup create"});
   const auto uptime = std::chrono::steady_clock::now() - admin.facts.started;
   out.push_back(diagnose_upgrade(admin.facts.version->in_force(), uptime / std::chrono::seconds(1)));
   std::ranges::move(secrets_locked(*admin.facts.identities), std::back_inserter(out));
