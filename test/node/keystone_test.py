@@ -14,6 +14,7 @@ import socket
 import subprocess
 import sys
 import time
+import uuid
 
 sys.dont_write_bytecode = True
 sys.path[:0] = [os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', name) for name in ('support', 'dashboard')]
@@ -64,6 +65,10 @@ def command(node, *words, **more):
     return ''.join(process.communicate())
 
 
+def metrics_of(node):
+    return Client(node.admin, token=operator_token(node.data)).call('GET', '/metrics').body.decode()
+
+
 def await_finding(what, node, text):
     checks.check(what, wait(lambda: text in command(node, 'doctor'), f'doctor to report "{text}"'))
 
@@ -108,6 +113,30 @@ def revocation(site):
         site.await_status('the new password needs no restart', node, site.alice(), 201)
 
 
+def trusts(site):
+    """Keystone responds 403 to a trust whose trustor is disabled or has lost the role."""
+    cloud = site.cloud
+    allow_reading_secrets(cloud)
+    with site.node('--keystone-cache=1', '--keystone-ec2') as node:
+        for trustor, method, path, body in (
+                ('tom', 'PATCH', '/users/{user}', {'user': {'enabled': False}}),
+                ('tina', 'DELETE', '/projects/{project}/users/{user}/roles/{role}', None)):
+            cloud.add_user(trustor, 'alpha', 'member')
+            ids = {'user': cloud.users[trustor], 'project': cloud.projects['alpha'], 'role': cloud.roles['member']}
+            trust = cloud.call('POST', '/OS-TRUST/trusts', {'trust': {
+                'trustor_user_id': ids['user'], 'trustee_user_id': cloud.users['bob'], 'project_id': ids['project'],
+                'impersonation': False, 'roles': [{'id': ids['role']}]}}, cloud.token(trustor, 'alpha')).json()['trust']['id']
+            token = cloud.token('bob', scope={'OS-TRUST:trust': {'id': trust}})
+            credential = cloud.chosen_ec2_credential('bob', 'alpha', uuid.uuid4().hex, trust_id=trust)
+            site.await_status(f'a trust of {trustor} works', node, token, 201)
+            checks.check('and so do its EC2 credentials', sqs(node.http, credential, 'ListQueues').status == 200)
+            cloud.call(method, path.format(**ids), body)
+            site.await_status('the token is 401 once the trust has ended', node, token, 401)
+            checks.check('the EC2 credentials are refused',
+                         wait(lambda: sqs(node.http, credential, 'ListQueues').status == 403, '403'))
+            checks.check('Keystone still counts as up', '\nburrow_keystone_up 1' in metrics_of(node))
+
+
 def outage(site):
     relay = StandIn(site.cloud.port, prefix='/identity')
     relay.rules['/v3'] = 'cut'
@@ -146,8 +175,7 @@ def flood(site):
     relay = StandIn(site.cloud.port, prefix='/identity')
     with contextlib.closing(relay), site.node(f'--keystone-url={relay.url}/v3', '--keystone-cache=1') as node:
         def misses():
-            metrics = Client(node.admin, token=operator_token(node.data)).call('GET', '/metrics').body.decode()
-            return int(re.search(r'burrow_keystone_checks_total{result="miss"} (\d+)', metrics)[1])
+            return int(re.search(r'burrow_keystone_checks_total{result="miss"} (\d+)', metrics_of(node))[1])
 
         token = site.alice()
         site.put(node, token)
@@ -336,7 +364,7 @@ def openstacksdk(site):
 
 def main():
     cases = [expiry, outage, flood, settings, three_nodes, tenants, presigned, ec2_secrets, ec2_failures, operators,
-             openstacksdk, revocation]
+             openstacksdk, trusts, revocation]
     with Cloud() as cloud:
         site = Site(cloud)
         for case in cases:

@@ -146,6 +146,12 @@ class Cloud:
         path = f'/users/{self.users[user]}/credentials/OS-EC2'
         return self.call('POST', path, {'tenant_id': self.projects[project]}).json()['credential']
 
+    def chosen_ec2_credential(self, user, project, access, **more):
+        """EC2 credentials with this access id, as `openstack credential create --type ec2` creates them."""
+        blob = {'access': access, 'secret': secrets.token_hex(16), **more}
+        self.create('credential', type='ec2', user_id=self.users[user], project_id=self.projects[project], blob=json.dumps(blob))
+        return blob
+
     def requests(self, text):
         """The number of requests so far whose method, path or X-Subject-Token contains the text."""
         with open(f'{self.directory}/requests.log') as log:

@@ -135,6 +135,8 @@ void client::update_health(call_kind kind, const result<outbound_response>& resp
     if (status == 200 || status == 403) health_.ec2_secrets_denied = status == 403;
     return;
   }
+  // Keystone checks the subject before its policy, so this shows nothing about the service user.
+  if (kind != call_kind::probe && rejects_subject(status, response->body)) return;
   // Any user may validate their own token, so a probe does not show whether the service user has its role.
   if (kind != call_kind::probe && (status == 200 || status == 403)) may_validate_ = status == 200;
   if (!may_validate_)

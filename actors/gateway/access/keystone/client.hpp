@@ -71,7 +71,7 @@ class client {
   std::string token_; ///< of the service user; empty: not signed in
   clock::time_point signed_in_at_{}, next_sign_in_at_{};
   bool is_signing_in_ = false;
-  bool may_validate_ = true;  ///< false from a 403 for a client's token until a validation succeeds
+  bool may_validate_ = true;  ///< false from a denial by Keystone's policy until a validation succeeds
   std::vector<call> waiting_; ///< for the sign-in
   mutable std::mutex health_mutex_;
   service_health health_;

@@ -35,7 +35,8 @@ validator::validator(const options& with, client& keystone, http_pool& pool, con
 void validator::validate_token(const std::string& token, const callbacks& to) {
   client_.validate_token(token, [this, to](const outbound_response& response) {
     auto facts = response.status == 200 ? parse_token_facts(response.body) : std::nullopt;
-    if (!facts) return refuse_with(response.status == 404 ? refusal::token : refusal::keystone, to);
+    if (rejects_subject(response.status, response.body)) return refuse_with(refusal::token, to);
+    if (!facts) return refuse_with(refusal::keystone, to);
     conclude(std::move(*facts), {}, to);
   });
 }
@@ -46,9 +47,11 @@ void validator::validate_signature(std::vector<signed_parts> candidates, const c
   auto done = [this, to, access_id = request.key_id,
                others = std::move(candidates)](const outbound_response& response) {
     if (response.status == 401 && !others.empty()) return validate_signature(others, to);
-    if (response.status == 401) return refuse_with(refusal::token, to);
+    if (response.status == 404) return refuse_with(refusal::unknown, to);
+    if (response.status == 401 || rejects_subject(response.status, response.body))
+      return refuse_with(refusal::token, to);
     auto facts = response.status == 200 ? parse_token_facts(response.body) : std::nullopt;
-    if (!facts) return refuse_with(response.status == 404 ? refusal::unknown : refusal::keystone, to);
+    if (!facts) return refuse_with(refusal::keystone, to);
     read_secret(std::move(*facts), access_id, to);
   };
   client_.verify_signature(request, std::move(done));

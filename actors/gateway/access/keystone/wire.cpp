@@ -36,6 +36,13 @@ bool is_lower_hex(std::string_view text, std::size_t digits) {
   return text.size() == digits && text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
 }
 
+/// The message of an error that Keystone itself sent with this status. Empty for any other body.
+std::string error_message_of(int status, std::string_view body) {
+  const auto response = parse_json(body);
+  const auto& failure = field_of(response, "error");
+  return field_of(failure, "code") == status ? text_field_of(failure, "message") : std::string{};
+}
+
 /// Clients choose some of the text, and it need not be UTF-8.
 std::string serialized(const document& body) { return body.dump(-1, ' ', false, document::error_handler_t::replace); }
 
@@ -96,6 +103,12 @@ std::string parse_ec2_secret(std::string_view body) {
   constexpr std::size_t secret_bytes_max = 256;
   auto secret = text_field_of(field_of(parse_json(body), "credential"), "secret");
   return secret.size() <= secret_bytes_max ? secret : std::string{};
+}
+
+bool rejects_subject(int status, std::string_view body) {
+  if (status != 400 && status != 403) return status == 404;
+  const auto message = error_message_of(status, body);
+  return !message.empty() && message.find("identity:") == std::string::npos;
 }
 
 std::string sign_in_body(const options& with, std::string_view password) {

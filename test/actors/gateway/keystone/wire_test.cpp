@@ -40,6 +40,16 @@ TEST_CASE("keystone: a malformed response grants nothing") {
   CHECK(parse_ec2_secret(R"({"credential": {"secret": "s"}})") == "s");
 }
 
+TEST_CASE("keystone: a 403 rejects the token unless it names a policy rule or comes from a proxy") {
+  const std::string denied = R"({"error": {"code": 403, "message": "Not authorized to perform the requested action)";
+  CHECK(rejects_subject(403, denied + R"(."}})"));
+  CHECK(rejects_subject(400, R"({"error": {"code": 400, "message": "Invalid input."}})"));
+  CHECK(rejects_subject(404, ""));
+  CHECK_FALSE(rejects_subject(403, denied + R"(: identity:validate_token."}})"));
+  CHECK_FALSE(rejects_subject(403, "<html>Forbidden</html>"));
+  CHECK_FALSE(rejects_subject(500, R"({"error": {"code": 500, "message": "An unexpected error."}})"));
+}
+
 TEST_CASE("keystone: times are UTC, with or without fraction and Z") {
   for (const auto* text : {"2015-08-30T12:36:00.000000Z", "2015-08-30T12:36:00Z", "2015-08-30T12:36:00",
                            "2015-08-30T12:36:00.9", "2015-08-30T12:36:00+00:00"})
