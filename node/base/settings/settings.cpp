@@ -266,12 +266,14 @@ class settings_reader {
     std::map<std::string_view, std::size_t> lines; // of each setting
     for (const auto& line : setting_lines(*text)) {
       const auto where = fmt::format("{}:{}", path, line.number);
-      const auto row = std::ranges::find(settings_table(), line.key, &setting_row::key);
+      // A name that includes its section is complete, so such a line can be appended to any file.
+      const bool is_complete = line.name.find('.') != std::string::npos;
+      const auto& key = is_complete ? line.name : line.key;
+      const auto row = std::ranges::find(settings_table(), key, &setting_row::key);
       if (!line.mistake.empty())
         mistakes_.push_back(fmt::format("{}: {}", where, line.mistake));
       else if (row == settings_table().end())
-        mistakes_.push_back(
-            fmt::format("{}: unknown setting {}{}", where, one_line(line.key, 60), suggestion(line.key, keys())));
+        mistakes_.push_back(fmt::format("{}: unknown setting {}{}", where, one_line(key, 60), suggestion(key, keys())));
       else {
         const auto [first, fresh] = lines.try_emplace(row->key, line.number);
         if (!fresh)

@@ -60,7 +60,8 @@ bool read_line(std::string_view raw, std::string_view content, std::string& sect
   } else if (equals == std::string_view::npos) {
     line.mistake = fmt::format("expected NAME = VALUE, not \"{}\"", one_line(content, 60));
   } else {
-    line.key = section + lower_case(trimmed(content.substr(0, content.find('='))));
+    line.name = lower_case(trimmed(content.substr(0, content.find('='))));
+    line.key = section + line.name;
     line.raw = raw.substr(equals + 1);
   }
   return true;

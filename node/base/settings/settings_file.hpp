@@ -15,6 +15,7 @@ struct setting_line {
   std::string key;     ///< in small letters, with its section
   std::string raw;     ///< all that stands behind the equals sign
   std::string mistake; ///< why this line is none; key and raw are empty then
+  std::string name{};  ///< the key without its section
 };
 
 /// Those of a file read by plain_text() that hold a setting or a mistake.

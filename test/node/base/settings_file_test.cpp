@@ -100,6 +100,15 @@ TEST_CASE("a # in a value is kept, or refused where nobody can tell") {
   CHECK(refusal_of_file("node = \"n1\n").find("missing closing quote") != std::string::npos);
 }
 
+TEST_CASE("a name that includes its section can follow any section") {
+  const auto loaded = load_file("[keystone]\ncache = 7\nproxy.trusted = 10.0.0.1\nkeystone.stale = 9\nec2 = true\n");
+  REQUIRE_MESSAGE(loaded, loaded.error().context);
+  CHECK(loaded->values.proxy_trusted == "10.0.0.1");
+  CHECK(loaded->values.keystone_stale == 9);
+  CHECK(loaded->values.keystone_ec2);
+  CHECK(refusal_of_file("[log]\nproxy.trustde = x\n").find("did you mean proxy.trusted?") != std::string::npos);
+}
+
 TEST_CASE("all mistakes are told at once, each with its line, in the order of the file") {
   const auto text = refusal_of_file("node = a b\nzone\n[limits]\nwaitres = 3\nmax_body = 17 MiB\n[disk]\nlow = much\n"
                                     "stop = 1000 GiB\n[x] y\n");
