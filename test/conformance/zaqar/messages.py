@@ -103,8 +103,30 @@ def pages_of_messages(z):
     second = z.get(link)
     eq(bodies(second['messages']), list(range(7, 12)))
     eq(z.get(second['links'][0]['href']), {'messages': [], 'links': []})
-    for marker in ('unknown', ids(paths)[6], '%00', 'x' * 300):
+    for marker in ('unknown', '%00', 'x' * 300):
         eq(z.get(f'{M}?echo=true&marker={marker}'), {'messages': [], 'links': []}, marker)
+
+
+@check
+def a_list_continues_after_a_deleted_marker(z):
+    z.post(*range(25))
+    eq(z.list_and_delete(lambda page: page[-1:]), list(range(25)))
+    eq(len(z.list_and_delete(lambda page: page)), 22)
+    eq(z.counts(), (0, 0, 0))
+    z.native(200, 'POST', 'q/~messages', {'messages': [{'id': f'm{n}', 'body': n} for n in range(25)]})
+    eq(z.list_and_delete(lambda page: page), list(range(25)), 'named messages')
+
+
+@check
+def a_list_of_dead_letters_skips_none_after_a_deleted_marker(z):
+    dead = '/v2/queues/dead'
+    z.create({'_dead_letter_queue': 'dead', '_max_claim_count': 1})
+    z.post(*range(25))
+    first, second = z.claim(15)[0], z.claim(15)[0]
+    for claim, count in ((second, 10), (first, 25)):  # they arrive in another order than that of their ids
+        z.call(204, 'DELETE', claim)
+        until(lambda: z.counts(dead)[2] == count, 'the dead letters')
+    eq(set(z.list_and_delete(lambda page: page[-1:], dead)), set(range(25)))
 
 
 @check

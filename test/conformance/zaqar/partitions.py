@@ -35,6 +35,17 @@ def partitions_store_and_pop_posts(z):
 
 
 @check
+def partitions_are_listed_after_a_deleted_marker(z):
+    z.configure(partitions=COUNT)
+    z.native(200, 'POST', 'q/~messages', {'messages': [{'body': n, 'group': f'g{n}'} for n in range(45)]})
+    spread = [one['visible'] for one in z.native(200, 'GET', 'q/~stats').json()['by_partition']]
+    that(all(spread), f'a partition is empty: {spread}')
+    eq(sorted(z.list_and_delete(lambda page: page[-1:])), list(range(45)))
+    z.list_and_delete(lambda page: page)
+    eq(z.counts(), (0, 0, 0))
+
+
+@check
 def partitions_are_listed_page_by_page(z):
     fill(z)
     seen, page = [], z.get(Q + '/messages?limit=3')

@@ -104,6 +104,16 @@ class Zaqar:
     def messages(self, query='echo=true', queue=queue):
         return self.get(f'{queue}/messages?{query}')['messages']
 
+    def list_and_delete(self, chosen, queue=queue):
+        """Pages by the last id, as openstacksdk does, and deletes the chosen messages of each page. Returns the bodies."""
+        seen, query = [], 'echo=true'
+        while len(seen) < 1000 and (page := self.messages(query, queue)):
+            seen += bodies(page)
+            for message in chosen(page):
+                self.call(204, 'DELETE', message['href'])
+            query = f'echo=true&marker={page[-1]["id"]}'
+        return seen
+
     def claim(self, limit=10, queue=queue, **terms):
         """The claim's path and its messages."""
         response = self.call(201, 'POST', f'{queue}/claims?limit={limit}', terms)

@@ -23,24 +23,87 @@ step show_by_ids(request& r) {
       });
 }
 
+step show_page(const request& r, const queue::messages_answer& page, message_bodies bodies) {
+  // A page that is empty because all its messages were left out still needs a link, or the rest is out of reach.
+  const place last = page.more || page.items.empty() ? page.last : page.items.back().place;
+  const bool has_position = last != place{} || bodies.outcome.cursor;
+  if (page.items.empty() && (!page.more || !has_position)) return page_response("messages", {});
+  const auto marker = r.with.seals.seal(r.ref(), place_cursor{.place = last, .partitions = bodies.outcome.cursor});
+  return page_response("messages", message_objects(r, page.items, bodies, page.now),
+                       r.query.link(r.queue_path() + "/messages", marker));
+}
+
 step read_page(const request& r, queue::list_messages list, std::optional<partition_cursor> cursor = std::nullopt) {
   auto next = perform<queue::messages_answer>(
-      r.ref(), std::move(list), [&r](const queue::messages_answer& page, message_bodies bodies) -> step {
-        // A page that is empty because all its messages were left out still needs a link, or the rest is out of reach.
-        const place last = page.more || page.items.empty() ? page.last : page.items.back().place;
-        const bool has_position = last != place{} || bodies.outcome.cursor;
-        if (page.items.empty() && (!page.more || !has_position)) return page_response("messages", {});
-        const auto marker =
-            r.with.seals.seal(r.ref(), place_cursor{.place = last, .partitions = bodies.outcome.cursor});
-        return page_response("messages", message_objects(r, page.items, bodies, page.now),
-                             r.query.link(r.queue_path() + "/messages", marker));
-      });
+      r.ref(), std::move(list),
+      [&r](const queue::messages_answer& page, message_bodies bodies) { return show_page(r, page, bodies); });
   next.what->cursor = std::move(cursor);
   return next;
 }
 
-/// A marker is the cursor of a next link, or the id of a message. Any other gives an empty page: starting from the
-/// beginning instead would make openstacksdk loop.
+/// Continues a list after a message that no longer exists. Its id contains the shard and place where it was created, so
+/// the list goes on after the nearest message before that. If the order is uncertain, because messages have moved here
+/// from another queue, the list starts again: it may repeat messages, but it skips none.
+struct deleted_marker {
+  const request& r;
+  queue::list_messages list;
+  message_id id;
+  std::vector<shard_id> shards{}; ///< the partitions up to the marker's, in order; empty if the queue has only one
+
+  [[nodiscard]] step read_layout() const {
+    return perform<queue::settings_answer>(
+        r.ref(), queue::get_settings{}, [*this](const queue::settings_answer& found) {
+          if (!found.layout.is_partitioned()) return find_predecessor(true);
+          const auto& all = found.layout.shards;
+          const auto own = std::ranges::find(all, id.shard());
+          if (own == all.end()) return read_page(r, list);
+          return deleted_marker{r, list, id, {all.begin(), own + 1}}.find_predecessor(true);
+        });
+  }
+
+  /// Reads the last of `shards`.
+  [[nodiscard]] step find_predecessor(bool is_own) const {
+    queue::list_messages last;
+    last.limit = 1;
+    last.match_hidden = last.lifo = true;
+    if (is_own) last.from.after = place{id.low};
+    auto next =
+        perform<queue::messages_answer>(r.ref(), std::move(last), [*this, is_own](const queue::messages_answer& found) {
+          return continue_after(found, is_own);
+        });
+    if (!shards.empty()) next.what->shard = shards.back();
+    return next;
+  }
+
+  [[nodiscard]] step continue_after(const queue::messages_answer& found, bool is_own) const {
+    if (found.items.empty()) {
+      if (found.more || shards.size() <= 1) return read_page(r, list);
+      return deleted_marker{r, list, id, {shards.begin(), shards.end() - 1}}.find_predecessor(false);
+    }
+    const auto& before = found.items.front();
+    const bool was_created_here = before.id.low == before.place.value;
+    if (!was_created_here || (is_own && (before.id.shard() != id.shard() || before.id > id))) return read_page(r, list);
+    auto rest = list;
+    if (shards.empty())
+      rest.from.after = before.place;
+    else
+      rest.from.marker = before.shown_id();
+    return read_page(r, std::move(rest));
+  }
+};
+
+/// A name says nothing about its position, so the list starts again. Zaqar responds to an invalid marker with an empty
+/// page, which is kept unless the page shows that the queue has named messages.
+step read_page_after_deleted_name(const request& r, queue::list_messages list) {
+  return perform<queue::messages_answer>(
+      r.ref(), std::move(list), [&r](const queue::messages_answer& page, message_bodies bodies) -> step {
+        const auto is_named = [](const queue::message& one) { return !one.name.empty(); };
+        if (std::ranges::none_of(page.items, is_named)) return page_response("messages", {});
+        return show_page(r, page, bodies);
+      });
+}
+
+/// A marker is the cursor of a next link, or the id of a message, which may have been deleted since.
 step read_page_after_marker(const request& r, queue::list_messages list) {
   const auto marker = r.query.text("marker");
   if (marker.empty()) return read_page(r, std::move(list));
@@ -50,10 +113,13 @@ step read_page_after_marker(const request& r, queue::list_messages list) {
   }
   auto id = stored_id(marker);
   if (!id) return page_response("messages", {});
+  const auto generated = message_id::parse26(*id);
   return perform<queue::message_answer>(
       r.ref(), queue::get_message{std::move(*id)},
-      [&r, first = std::move(list)](const queue::message_answer& found, const operation_result& outcome) -> step {
-        if (!found.item) return page_response("messages", {});
+      [&r, generated, first = std::move(list)](const queue::message_answer& found,
+                                               const operation_result& outcome) -> step {
+        if (!found.item && generated) return deleted_marker{r, first, *generated}.read_layout();
+        if (!found.item) return read_page_after_deleted_name(r, first);
         auto rest = first;
         if (outcome.shard_of(0) == shard_id{})
           rest.from.after = found.item->place;
