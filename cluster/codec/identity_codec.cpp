@@ -25,6 +25,9 @@ void write_record(proto::identity_tenant& out, const identity::tenant& in) {
   out.set_requests(in.requests);
   out.set_bytes(in.bytes);
   if (in.weight != 1) out.set_weight(in.weight); // as records without a weight are
+  out.set_project_name(in.project_name);
+  out.set_is_local(in.is_local);
+  out.set_urls_revoked_ms(in.urls_revoked.ms);
 }
 
 void write_record(proto::identity_credential& out, const identity::credential& in) {
@@ -44,8 +47,21 @@ void write_record(proto::identity_credential& out, const identity::credential& i
 }
 
 identity::tenant read_record(const proto::identity_tenant& in) {
-  return {in.name(),         in.number(),  in.suspended(),   in.stored_bytes(), in.queues(), in.label(),
-          {in.created_ms()}, in.deleted(), in.begins_anew(), in.requests(),     in.bytes(),  std::max(1U, in.weight())};
+  return {.name = in.name(),
+          .number = in.number(),
+          .suspended = in.suspended(),
+          .stored_bytes = in.stored_bytes(),
+          .queues = in.queues(),
+          .label = in.label(),
+          .created = {in.created_ms()},
+          .deleted = in.deleted(),
+          .begins_anew = in.begins_anew(),
+          .requests = in.requests(),
+          .bytes = in.bytes(),
+          .weight = std::max(1U, in.weight()),
+          .project_name = in.project_name(),
+          .is_local = in.is_local(),
+          .urls_revoked = {in.urls_revoked_ms()}};
 }
 
 /// Takes the texts out of `in`: a start reads all keys. `maker` is that of the record before, mostly the same.

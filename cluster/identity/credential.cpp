@@ -105,7 +105,8 @@ std::vector<name_range> ranges_of(const std::vector<std::string>& patterns, std:
 
 bool is_valid(const tenant& x) {
   return is_stored_name(x.name) && x.number >= tenant_number_min && x.number <= tenant_number_max && x.weight >= 1 &&
-         x.weight <= tenant_weight_max && is_plain_text(x.label, label_bytes_max);
+         x.weight <= tenant_weight_max && is_plain_text(x.label, label_bytes_max) &&
+         is_plain_text(x.project_name, label_bytes_max);
 }
 
 bool is_valid(const credential& x) {

@@ -54,6 +54,9 @@ using secret_hash = std::array<unsigned char, 32>;
 /// In a time that does not depend on where they differ.
 [[nodiscard]] bool same(const secret_hash& a, const secret_hash& b);
 
+/// The machine version from which all nodes keep a tenant's origin and honour the revocation of its URLs.
+inline constexpr std::uint16_t version_tenant_origins = 6;
+
 struct tenant {
   std::string name;
   std::uint64_t number = 0; ///< 12 digits, never 0: a name may be used again, a number is not
@@ -67,6 +70,10 @@ struct tenant {
   std::uint64_t requests = 0, bytes = 0; ///< a second, over all nodes; 0 likewise
   std::uint32_t weight =
       1; ///< how many turns it has where a shard has more to do than it can (replica/admission/admission.hpp)
+  // These are set only from version_tenant_origins on.
+  std::string project_name{}; ///< the last known name of its Keystone project; empty if it is not known to have one
+  bool is_local = false;      ///< an operator created it, and not a Keystone token
+  instant urls_revoked{};     ///< part of the signature of its pre-signed URLs; no_instant: never revoked
   bool operator==(const tenant&) const = default;
 };
 

@@ -15,7 +15,12 @@ std::string change_of(const tenant& before, const tenant& after) {
   if (before.number != after.number) return who + " was replaced";
   if (before.deleted != after.deleted) return who + " is being deleted";
   if (before.suspended != after.suspended) return who + (after.suspended ? " was suspended" : " was resumed");
-  return before == after ? "" : who + " has new limits";
+  if (before.urls_revoked != after.urls_revoked) return who + " has revoked its pre-signed URLs";
+  auto renamed = before;
+  renamed.label = after.label;
+  renamed.project_name = after.project_name;
+  if (renamed != after) return who + " has new limits";
+  return before.label == after.label ? "" : who + " has a new label";
 }
 
 std::string change_of(const credential& before, const credential& after) {

@@ -146,6 +146,12 @@ table::tenant_ptr table::named(std::string_view name) const {
   return found == nullptr ? nullptr : *found;
 }
 
+bool table::has_keys(std::uint64_t tenant_number) const {
+  return std::ranges::any_of(pages_, [&](const held& one) {
+    return std::ranges::any_of(one.credentials, [&](const auto& key) { return key->tenant == tenant_number; });
+  });
+}
+
 std::vector<table::tenant_ptr> table::tenants() const { return all_of<tenant>(pages_, &held::tenants); }
 std::vector<table::credential_ptr> table::credentials() const { return all_of<credential>(pages_, &held::credentials); }
 

@@ -58,6 +58,8 @@ class table {
   /// A page as it was applied, its records in order.
   [[nodiscard]] page page_at(std::uint16_t index) const;
 
+  /// Examines all keys.
+  [[nodiscard]] bool has_keys(std::uint64_t tenant_number) const;
   /// How many tenants are being removed.
   [[nodiscard]] std::size_t deleted() const { return deleted_; }
 

@@ -224,7 +224,7 @@ result<void> running_node::start_keystone(shard_reach shards) {
   if (!uses_keystone(with_.values)) return {};
   const auto spreader = cluster_ ? cluster_->identity_spreader() : caf::actor{};
   keystone_ = std::make_unique<keystone_service>(
-      identity_api{*system_, std::move(shards), identities_, spreader, audit_}, identities_);
+      identity_api{*system_, std::move(shards), identities_, spreader, audit_, version_}, identities_);
   return keystone_->start(with_.values, registry_);
 }
 

@@ -14,7 +14,7 @@ std::vector<configured_dialect> configured_dialects(const settings& s) {
       {describe_native({.unknown_parameters = s.unknown_parameters}), s.http, {}},
       {sqs::describe({.account = s.sqs_account, .region = s.sqs_region, .url = s.sqs_url}), s.sqs,
        fmt::format("account {}, region {}", s.auth != "none" ? "of the key" : s.sqs_account, s.sqs_region)},
-      {zaqar::describe(), s.zaqar, {}},
+      {zaqar::describe(std::chrono::seconds(s.zaqar_url_lifetime)), s.zaqar, {}},
   };
 }
 

@@ -132,6 +132,10 @@ gate_options access_rights(const settings& with, const hash128& cluster, std::sh
   out.operators_see_bodies = with.dashboard_bodies;
   out.admin_right = [](const http_request& r) { return right_of_admin(r.method, r.path); };
   if (with.http_dashboard) out.account_right = [](const http_request& r) { return right_of_account(r.method, r.path); };
+  if (out.keys)
+    out.owner_right = [](const http_request& r) {
+      return r.path == revoke_urls_path ? right_of_account(r.method, r.path) : std::nullopt;
+    };
   return out;
 }
 

@@ -8,6 +8,7 @@ import concurrent.futures
 import contextlib
 import datetime
 import http.client
+import json
 import os
 import re
 import socket
@@ -29,12 +30,17 @@ from waiting import wait  # noqa: E402
 
 checks = Checks()
 ZAQAR, SQS = free_ports(2)
+POSTED = '{"messages": [{"body": 1}]}'
 SDK_PROGRAM = '''
 import openstack
 queues = openstack.connect().message
 queues.create_queue(name="sdk")
 queues.post_message("sdk", [{"body": {"n": 1}, "ttl": 300}])
 print([queue.name for queue in queues.queues()], [message.body for message in queues.messages("sdk")])
+queues.post_message("sdk", [{"body": n, "ttl": 300} for n in range(24)])
+for message in queues.messages("sdk"):
+    queues.delete_message("sdk", message.id)
+print("left:", len(list(queues.messages("sdk"))))
 '''
 
 
@@ -75,21 +81,31 @@ def await_finding(what, node, text):
 
 def expiry(site):
     cloud = site.cloud
-
-    def application_token(**fields):
-        made = cloud.call('POST', f'/users/{cloud.users["alice"]}/application_credentials',
-                          {'application_credential': fields}, site.alice()).json()['application_credential']
-        return cloud.sign_in('application_credential', {'id': made['id'], 'secret': made['secret']})
-
     with site.node() as node:
         site.put(node, site.alice())
         end = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=10)
-        short = application_token(name='short', expires_at=end.strftime('%Y-%m-%dT%H:%M:%S'))
+        short = cloud.application_token('alice', 'alpha', expires_at=end.strftime('%Y-%m-%dT%H:%M:%S'))
         checks.check('the token of an application credential works', site.put(node, short).status == 201)
-        rules = [{'service': 'messaging', 'method': 'GET', 'path': '/v2/queues'}]
-        checks.check('unless it has access rules', site.put(node, application_token(name='ruled', access_rules=rules)).status == 401)
         site.await_status('it is refused once it expires', node, short, 401)
         checks.check('without another validation', cloud.requests(short) == 1)
+
+
+def access_rules(site):
+    cloud = site.cloud
+    rules = [{'service': service, 'method': method, 'path': path} for service, method, path in (
+        ('messaging', 'POST', '/v2/queues/*/messages'), ('messaging', 'GET', '/v1.0/{account}/ruled/**'),
+        ('compute', 'GET', '/v2/queues'))]
+    with site.node(f'--zaqar=127.0.0.1:{ZAQAR}', '--keystone-ec2') as node:
+        token = cloud.application_token('alice', 'alpha', access_rules=rules)
+        zaqar, native = with_token(ZAQAR, token), with_token(node.http, token)
+        refused = zaqar.call('GET', '/v2/queues')
+        checks.check("another service's rule allows nothing", refused.status == 401 and b'access rules' in refused.body, refused.body)
+        checks.check('a rule allows its request', zaqar.call('POST', '/v2/queues/ruled/messages', POSTED).status == 201)
+        checks.check('but no other method', zaqar.call('GET', '/v2/queues/ruled/messages').status == 401)
+        statuses = [native.call('GET', f'{site.alpha}/{queue}/~stats').status for queue in ('ruled', 'other')]
+        checks.check('the rules apply to the native API too', statuses == [200, 401], statuses)
+        foreign = with_token(ZAQAR, cloud.application_token('alice', 'alpha', access_rules=rules[2:]))
+        checks.check('without a rule for Burrow, nothing is allowed', foreign.call('GET', '/v2/queues').status == 401)
 
 
 def revocation(site):
@@ -223,14 +239,25 @@ def three_nodes(site):
         checks.check('it has one tenant', [(t['tenant'], t['label']) for t in tenants] == [(site.cloud.projects['alpha'], 'alpha')])
         cluster[0].kill()
         site.await_status('the token works after a node is killed', cluster[1], token, 201)
-        bob = with_token(cluster[2].http, site.cloud.token('bob', 'beta'))
-        checks.check('and so does another new project', wait(
-            lambda: bob.call('PUT', f'/v1.0/{site.cloud.projects["beta"]}/q/1', 'x').status < 300, 'a write'))
+        new = [site.cloud.new_project() for _ in range(20)]
+        with concurrent.futures.ThreadPoolExecutor(len(new)) as pool:
+            responses = list(pool.map(lambda one: with_token(cluster[2].http, one[1]).call('PUT', f'/v1.0/{one[0]}/q/1', 'x'), new))
+        checks.check('and so do 20 new projects at once', {one.status for one in responses} == {201},
+                     {one.body for one in responses})
+        cluster[1].kill()
+        project, token = site.cloud.new_project()
+        refused = with_token(cluster[2].http, token).call('GET', f'/v1.0/{project}/q')
+        checks.check('without a majority, the error blames the cluster',
+                     refused.status == 503 and b"project's tenant" in refused.body, refused.body)
+
+
+def tenants_of(node):
+    listed = Client(node.admin, token=operator_token(node.data)).call('GET', '/admin/v1/tenants').json()
+    return {tenant['tenant']: tenant for tenant in listed['tenants']}
 
 
 def tenant_numbers(node):
-    listed = Client(node.admin, token=operator_token(node.data)).call('GET', '/admin/v1/tenants').json()
-    return [tenant['number'] for tenant in listed['tenants']]
+    return [tenant['number'] for tenant in tenants_of(node).values()]
 
 
 def tenants(site):
@@ -252,20 +279,164 @@ def tenants(site):
         checks.check('as another one', len(first) == len(second) == 1 and first != second, (first, second))
 
 
+def labels(site):
+    cloud = site.cloud
+    with site.node('--keystone-cache=1') as node:
+        for may_read in (False, True):
+            cloud.allow_reading_projects(may_read)
+            project, token = cloud.new_project()
+
+            def rename(name):
+                cloud.call('PATCH', f'/projects/{project}', {'project': {'name': name}})
+                return with_token(node.http, token if may_read else cloud.token('bob', name))
+
+            with_token(node.http, token).call('GET', f'/v1.0/{project}/q')
+            name = 'Läden 項目 ' + project
+            client = rename(name)
+            checks.check('the label follows the name', wait(
+                lambda: client.call('GET', f'/v1.0/{project}/q') and tenants_of(node)[project]['label'] == name, 'the label'))
+        command(node, 'tenant', 'set', project, '--label', 'ours')
+        rename('last ' + project)
+        command(node, 'tenant', 'prune', '--dry-run')
+        checks.check("but an operator's label stays", tenants_of(node)[project]['label'] == 'ours')
+
+
+def prune(site):
+    cloud = site.cloud
+    cloud.allow_reading_projects(False)
+    relay = StandIn(cloud.port, prefix='/identity')
+    with contextlib.closing(relay), site.node(f'--keystone-url={relay.url}/v3') as node:
+        projects = [cloud.new_project() for _ in range(6)]
+        for project, token in projects:
+            with_token(node.http, token).call('PUT', f'/v1.0/{project}/q/1', 'x')
+        alive, disabled, *deleted = (project for project, _ in projects)
+        own = ['shop', uuid.uuid4().hex]
+        for name in own:
+            command(node, 'tenant', 'create', name)
+        cloud.call('PATCH', f'/projects/{disabled}', {'project': {'enabled': False}})
+        for project in deleted:
+            cloud.call('DELETE', f'/projects/{project}')
+        checks.check('prune names the missing role', '--system all reader' in command(node, 'tenant', 'prune', '--yes'))
+        await_finding('and so does doctor', node, 'may not read projects')
+        cloud.allow_reading_projects(True)
+        wait(lambda: 'MESSAGES' in command(node, 'tenant', 'prune', '--dry-run'), 'the role to count')
+        listed = json.loads(command(node, 'tenant', 'prune', '--dry-run', '--output', 'json'))
+        checks.check('it lists the tenants of deleted projects',
+                     {one['tenant']: one['messages'] for one in listed} == dict.fromkeys(deleted, 1), listed)
+        checks.check('it asks for confirmation', 'confirmation required' in command(node, 'tenant', 'prune'))
+        for rule in (404, 500, 403, 'cut', lambda _: ('text/html', '<html>')):
+            relay.rules[f'/projects/{alive}'] = rule
+            checks.check('an error is no deletion', 'did not say whether' in command(node, 'tenant', 'prune', '--yes'))
+        relay.rules.clear()
+        checks.check('nothing was deleted so far', not any(one['deleted'] for one in tenants_of(node).values()))
+        node.kill()
+        node.start()
+        command(node, 'tenant', 'prune', '--yes')
+        checks.check('it deletes only those', wait(lambda: set(tenants_of(node)) == {alive, disabled, *own}, 'the removal'))
+
+
+def share(token, **fields):
+    return with_token(ZAQAR, token).call('POST', '/v2/queues/shared/share', {'methods': ['POST'], **fields})
+
+
+def url_headers(url):
+    return {'URL-Signature': url['signature'], 'URL-Expires': url['expires'], 'URL-Methods': 'POST',
+            'URL-Paths': url['paths'][0], 'X-Project-ID': url['project'], 'Client-ID': url['project']}
+
+
+def post_to(url):
+    return Client(ZAQAR).call('POST', url['paths'][0], POSTED, url_headers(url)).status
+
+
+def urls_end_with_their_project(site):
+    cloud = site.cloud
+    cloud.allow_reading_projects(False)
+    relay = StandIn(cloud.port, prefix='/identity')
+    with contextlib.closing(relay), site.node(f'--zaqar=127.0.0.1:{ZAQAR}', f'--keystone-url={relay.url}/v3',
+                                              '--keystone-cache=1') as node:
+        def await_status(what, status):
+            checks.check(what, wait(lambda: post_to(url) == status, what))
+
+        domain = cloud.create('domain', name=uuid.uuid4().hex)
+        project, token = cloud.new_project(domain)
+        url = share(token, expires='9999-01-01T00:00:00').json()
+        checks.check('a URL works if Burrow may not read projects', post_to(url) == 201)
+        await_finding('but doctor warns', node, 'may not read projects')
+        cloud.allow_reading_projects(True)
+        for kind, its_id in (('project', project), ('domain', domain)):
+            cloud.call('PATCH', f'/{kind}s/{its_id}', {kind: {'enabled': False}})
+            await_status(f'a URL ends when its {kind} is disabled', 403)
+            cloud.call('PATCH', f'/{kind}s/{its_id}', {kind: {'enabled': True}})
+            await_status('and works again when that is undone', 201)
+        relay.rules['/v3'] = 500
+        statuses = set()
+        wait(lambda: statuses.add(post_to(url)) or re.search(r'checks_total{result="stale"} [1-9]', metrics_of(node)), 'stale use')
+        checks.check('an outage does not end it', statuses == {201}, statuses)
+        relay.rules.clear()
+        cloud.call('DELETE', f'/projects/{project}')
+        await_status('a deletion does', 403)
+
+
+def urls_are_revoked(site):
+    cloud, path = site.cloud, '/admin/v1/signed-urls/revoke'
+    project = cloud.projects['alpha']
+    with site.node(f'--zaqar=127.0.0.1:{ZAQAR}') as node:
+        alice, bob = site.alice(), cloud.token('bob', 'beta')
+        first, other = share(alice).json(), share(bob, expires='9999-01-01T00:00:00').json()
+        narrow = json.loads(command(node, 'key', 'create', project, '--queue', 'a*', '--output', 'json', '--quiet'))['token']
+        statuses = [with_token(ZAQAR, token).call('POST', path, {'tenant': project}).status
+                    for token in ('', bob, cloud.token('rita', 'alpha'), narrow)]
+        checks.check('only an owner of all queues revokes URLs', (statuses, post_to(first)) == ([401, 403, 403, 403], 201), statuses)
+        done = with_token(ZAQAR, alice).call('POST', path, {})
+        second = share(alice).json()
+        checks.check('that ends the earlier URLs of the account, and no others',
+                     [done.status, *map(post_to, (first, second, other))] == [200, 404, 201, 201], done.body)
+        command(node, 'tenant', 'revoke-urls', project)
+        checks.check('an operator revokes them too', post_to(second) == 404)
+        third = share(alice).json()
+        node.kill()
+        node.arguments.append('--zaqar-url-lifetime=100000')
+        node.start()
+        checks.check('revocations survive a crash', [post_to(url) for url in (first, second, third)] == [404, 404, 201])
+        checks.check('zaqar.url_lifetime refuses an existing URL beyond it', post_to(other) == 404)
+        refused = share(bob, expires='9999-01-01T00:00:00')
+        checks.check('and a new one', refused.status == 400 and b'100000 seconds' in refused.body, refused.body)
+
+
+def refusals(site):
+    def counted(status):
+        return sum(map(float, re.findall(rf'^burrow_http_requests_total{{route="(?:zaqar|sqs).*"{status}"}} (\S+)',
+                                         metrics_of(node), re.M)))
+
+    with site.node(f'--zaqar=127.0.0.1:{ZAQAR}', '--keystone-ec2', '--log-access') as node:
+        token, credential = site.alice(), site.cloud.ec2_credential('alice', 'alpha')
+        zaqar = with_token(ZAQAR, token)
+        url = sqs(node.http, credential, 'CreateQueue', QueueName='paused').json()['QueueUrl']
+        with_token(node.http, token).call('PUT', f'{site.alpha}/paused/~settings', {'paused': {'insert': True}})
+        responses = [zaqar.call('POST', '/v2/queues/paused/messages', POSTED),
+                     sqs(node.http, credential, 'SendMessage', QueueUrl=url, MessageBody='x')]
+        command(node, 'tenant', 'set', site.cloud.projects['alpha'], '--stored-bytes', '1KiB')
+        responses.append(zaqar.call('POST', '/v2/queues/full/messages', {'messages': [{'body': 'x' * 5000}]}))
+        checks.check('a paused queue and a quota are 503', {one.status for one in responses} == {503}, [one.body for one in responses])
+        checks.check('and count as refusals', (counted('4xx'), counted('5xx')) == (3, 0))
+        ids = [one.headers.get('x-openstack-request-id', '') for one in
+               (responses[0], zaqar.call('GET', '/v2/queues'), Client(ZAQAR).call('GET', '/v2/queues'))]
+        checks.check('each response has its own X-OpenStack-Request-Id', len(set(ids)) == 3 and
+                     all(re.fullmatch(r'req-[a-f0-9]{8}(-[a-f0-9]{4}){3}-[a-f0-9]{12}', one) for one in ids), ids)
+        checks.check('which the access log shows', wait(lambda: ids[1] in node.log_tail(), 'the log'))
+
+
 def presigned(site):
     project = site.cloud.projects['alpha']
     with site.node(f'--zaqar=127.0.0.1:{ZAQAR}') as node, socket.create_connection(('127.0.0.1', ZAQAR)) as sender:
-        url = with_token(ZAQAR, site.alice()).call('POST', '/v2/queues/shared/share', {'methods': ['POST']}).json()
-        body = '{"messages": [{"body": 1}]}'
-        headers = {'URL-Signature': url['signature'], 'URL-Expires': url['expires'], 'URL-Methods': 'POST',
-                   'URL-Paths': url['paths'][0], 'X-Project-ID': project, 'Client-ID': project}
-        checks.check('a pre-signed URL needs no token', Client(ZAQAR).call('POST', url['paths'][0], body, headers).status == 201)
-        headers.update({'Host': 'localhost', 'Expect': '100-continue', 'Content-Length': len(body)})
+        url = share(site.alice()).json()
+        checks.check('a pre-signed URL needs no token', post_to(url) == 201)
+        headers = {**url_headers(url), 'Host': 'localhost', 'Expect': '100-continue', 'Content-Length': len(POSTED)}
         lines = [f'POST {url["paths"][0]} HTTP/1.1', *(f'{name}: {value}' for name, value in headers.items()), '', '']
         sender.sendall('\r\n'.join(lines).encode())
         admitted = b' 100 ' in sender.recv(4096)
         command(node, 'tenant', 'suspend', project)
-        sender.sendall(body.encode())
+        sender.sendall(POSTED.encode())
         checks.check('a suspension stops one whose body is still arriving', admitted and b' 403 ' in sender.recv(4096))
 
 
@@ -285,6 +456,11 @@ def ec2_secrets(site):
         checks.check('a wrong secret is refused', sqs(node.http, {**credential, 'secret': 'x'}, 'ListQueues').status == 403)
         checks.check('and does not affect the right one', sqs(node.http, credential, 'ListQueues').status == 200 and
                      cloud.requests('/ec2tokens') == before + 1)
+        for access in ('alice', 'AKIAIOSFODNN7EXAMPLE', 'a.b+c@d?e#f%41'):
+            chosen, before = cloud.chosen_ec2_credential('alice', 'alpha', access), cloud.requests('/ec2tokens')
+            statuses = {sqs(node.http, chosen, 'ListQueues').status for _ in range(2)}
+            checks.check(f'the access id {access} works, and its secret is cached',
+                         statuses == {200} and cloud.requests('/ec2tokens') == before + 1, statuses)
     with site.node('--keystone-ec2', '--keystone-cache=1') as node:
         url = sqs(node.http, credential, 'CreateQueue', QueueName='large').json()['QueueUrl']
         large = sqs(node.http, cloud.ec2_credential('alice', 'alpha'), 'SendMessage', QueueUrl=url, MessageBody='x' * 200_000)
@@ -360,11 +536,13 @@ def openstacksdk(site):
         done = pasted(checks, f"python3 -c '{SDK_PROGRAM}'", site.cloud.directory, 'openstacksdk posts and lists',
                       **site.cloud.environment('alice', 'alpha'))
         checks.check('and finds its queue and message', "['sdk'] [{'n': 1}]" in done.stdout, done.stdout)
+        checks.check('it deletes 25 messages while it lists them', 'left: 0' in done.stdout, done.stdout)
 
 
 def main():
     cases = [expiry, outage, flood, settings, three_nodes, tenants, presigned, ec2_secrets, ec2_failures, operators,
-             openstacksdk, trusts, revocation]
+             openstacksdk, trusts, access_rules, labels, prune, urls_end_with_their_project, urls_are_revoked, refusals,
+             revocation]
     with Cloud() as cloud:
         site = Site(cloud)
         for case in cases:

@@ -40,12 +40,16 @@ def follow_the_manual(cloud, node):
     with open(f'{cloud.directory}/etc/burrow.conf', 'a') as file:
         file.write(f'[tls]\ncertificate = {cloud.certs}/http.pem\nkey = {cloud.certs}/http.key\n')
     paste(cloud, node, 'service create', 'Burrow is registered in Keystone', 'admin', 'admin')
-    paste(cloud, node, '[keystone]', 'the node is configured')
+    paste(cloud, node, 'keystone.url', 'the node is configured')
+    balancer = block_with('deploy/manual/production.md', 'proxy.trusted').replace('/etc/burrow', f'{cloud.directory}/etc')
+    pasted(checks, balancer, cloud.directory, 'and the step for a load balancer can follow')
     node.start()
     checks.check('doctor reports the sign-in', wait(lambda: 'signed in as burrow' in keystone_finding(node), 'the sign-in'))
     checks.check('the first message is claimed', 'resize' in paste(cloud, node, 'claim create', 'a member uses a queue'))
     checks.check('the CLI takes what curl sent', 'hello' in paste(cloud, node, 'token issue', 'a token works natively'))
     checks.check('the AWS CLI lists the queue', '/jobs' in paste(cloud, node, 'ec2 credentials', 'EC2 credentials work'))
+    pasted(checks, block_with(PAGE, 'tenant prune'), cloud.directory, 'the service user may look for deleted projects',
+           BURROW_ENDPOINT=f'http://127.0.0.1:{node.admin}', BURROW_DATA=node.data)
     checks.check('doctor reports the missing policy rule', 'EC2 secrets' in keystone_finding(node), keystone_finding(node))
 
 

@@ -138,6 +138,25 @@ class Cloud:
         proof = {'user': {'name': user, 'password': self.password, **DOMAIN}}
         return self.sign_in('password', proof, {'project': {'name': project, **DOMAIN}} if project else scope)
 
+    def application_token(self, user, project, **fields):
+        """The token of a new application credential."""
+        created = self.call('POST', f'/users/{self.users[user]}/application_credentials',
+                            {'application_credential': {'name': uuid.uuid4().hex, **fields}},
+                            self.token(user, project)).json()['application_credential']
+        return self.sign_in('application_credential', {'id': created['id'], 'secret': created['secret']})
+
+    def new_project(self, domain='default'):
+        """The id of a new project, and a token of a member."""
+        project = self.create('project', name=uuid.uuid4().hex, domain_id=domain)
+        self.call('PUT', f'/projects/{project}/users/{self.users["bob"]}/roles/{self.roles["member"]}')
+        return project, self.token('bob', scope={'project': {'id': project}})
+
+    def allow_reading_projects(self, allowed):
+        """Gives the service user the role reader on the system, or takes it away."""
+        path = f'/system/users/{self.users["burrow"]}/roles'
+        if allowed != bool(self.call('GET', path).json()['roles']):
+            self.call('PUT' if allowed else 'DELETE', f'{path}/{self.roles["reader"]}')
+
     def revoke(self, token):
         self.call('DELETE', '/auth/tokens', headers={'X-Subject-Token': token})
 

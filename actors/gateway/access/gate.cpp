@@ -120,6 +120,14 @@ std::function<std::uint64_t(std::string_view)> account_lives(const gate_options&
   };
 }
 
+std::function<instant(std::string_view)> url_revocations(const gate_options& options) {
+  if (!options.identities) return nullptr;
+  return [known = options.identities](std::string_view account) {
+    const auto owner = known->read([&](const auto& all) { return all.named(account); });
+    return owner ? owner->urls_revoked : no_instant;
+  };
+}
+
 std::string id_of_certificate(std::string_view subject) {
   const auto hash = hash_of_secret(subject);
   return identity::make_id({reinterpret_cast<const char*>(hash.data()), hash.size()});
@@ -189,9 +197,10 @@ identity::verdict gate::judge(const http_request& head, const identity::demand& 
   const auto sent = credential_in(head);
   if (sent.is_keystone_token) {
     auto checked = o_.keystone->check_token(sent.secret, hash_->of(sent.secret), head.client);
-    if (!checked.pending || waits_for == nullptr) return admit_validated(checked.known, what, head.admin);
-    *waits_for = std::move(checked);
-    return {identity::refusal::keystone, nullptr};
+    checked.known = checked.known.for_request(head.method_text, head.path);
+    if (waits_for != nullptr) *waits_for = checked;
+    if (checked.pending && waits_for != nullptr) return {identity::refusal::keystone, nullptr};
+    return admit_validated(checked.known, what, head.admin);
   }
   auto found = identify(head, sent);
   if (found.why == identity::refusal::none)
@@ -335,9 +344,7 @@ problem problem_of(const identity::verdict& why, identity::right need) {
             "operator can still run burrow on the node itself.",
             {}};
   case identity::refusal::token:
-    return {problem_type::unauthorized,
-            "The request has no valid Keystone token. It may be expired or revoked, or have access rules.",
-            {}};
+    return {problem_type::unauthorized, "The request has no valid Keystone token. It may be expired or revoked.", {}};
   case identity::refusal::unscoped:
     return {problem_type::unauthorized, "The token is not scoped to a project. Request a project-scoped token.", {}};
   case identity::refusal::roleless:

@@ -38,6 +38,8 @@ struct gate_options {
   std::function<identity::right(const http_request&)> admin_right;
   /// What an account's own people need of it on public listeners; nothing: it is not served there.
   std::function<std::optional<identity::right>(const http_request&)> account_right{};
+  /// The same for what all public listeners serve, even without the dashboard.
+  std::function<std::optional<identity::right>(const http_request&)> owner_right{};
   /// Where it is noted who would be refused, were `keys` true; null: nowhere.
   std::shared_ptr<keyless_accounts> keyless{};
   std::shared_ptr<const ended_sessions> signed_out{};  ///< null: there are none
@@ -47,6 +49,8 @@ struct gate_options {
 
 /// For the sealer: a tenant's own number where an earlier one may have had its name.
 [[nodiscard]] std::function<std::uint64_t(std::string_view)> account_lives(const gate_options& options);
+/// For pre-signed URLs: when an account last revoked them.
+[[nodiscard]] std::function<instant(std::string_view)> url_revocations(const gate_options& options);
 [[nodiscard]] identity::secret_hash hash_of_secret(std::string_view secret);
 /// Of the key that a certificate with this subject belongs to. It follows from the subject, so there is one at most.
 [[nodiscard]] std::string id_of_certificate(std::string_view subject);
@@ -76,7 +80,7 @@ class gate {
   }
   [[nodiscard]] bool is_on() const { return o_.keys; }
   /// Never waits. If Keystone must be asked first, the verdict is a refusal and `waits_for->pending` is set. Without
-  /// `waits_for`, the verdict is then based on what the cache has.
+  /// `waits_for`, the verdict is then based on what the cache has. For a token, `waits_for->known` is always set.
   [[nodiscard]] identity::verdict admit(const http_request& head, const identity::demand& what,
                                         keystone::check_result* waits_for = nullptr) const;
   /// The verdict on a request whose token or signature Keystone has validated.
@@ -103,7 +107,9 @@ class gate {
   }
   /// Nothing: it is no view for an account's own people, or not asked for on a public listener.
   [[nodiscard]] std::optional<identity::right> account_right(const http_request& head) const {
-    return o_.account_right && !head.admin && head.serves_dashboard ? o_.account_right(head) : std::nullopt;
+    if (head.admin) return std::nullopt;
+    const auto& right_of = o_.account_right && head.serves_dashboard ? o_.account_right : o_.owner_right;
+    return right_of ? right_of(head) : std::nullopt;
   }
   [[nodiscard]] std::shared_ptr<const identity::tenant> tenant_of(const identity::credential& who) const;
   /// For dialects whose requests are signed.

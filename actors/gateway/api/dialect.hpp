@@ -111,6 +111,8 @@ class dialect {
   [[nodiscard]] virtual http_response refuse(const http_request& request, const problem& why) const {
     return problem_response(request, why);
   }
+  /// Adds the dialect's own request id to any response. It may also replace the id that the logs show.
+  virtual void add_request_id(http_request&, http_response&) const {}
   /// What an outcome adds to a stream. Puts the operation that follows into the plan, without a wait.
   [[nodiscard]] virtual event_page events(const http_request&, plan&, operation_result&) const { return {}; }
 };

@@ -19,6 +19,8 @@ struct dialect_environment {
   std::string zone;
   std::vector<seal_key> seal_keys;
   sealer::life_of account_life;
+  /// When an account last revoked its pre-signed URLs; no_instant if never. Null: there are no tenants.
+  std::function<instant(std::string_view account)> urls_revoked{};
   queue::defaults defaults;
   queue::dedupe_bounds dedupe;
   std::size_t waiters_max = 0;

@@ -88,6 +88,10 @@ struct http_response {
   std::string body;
   bool close = false;
   bool has_policy = false; ///< a page of our own, whose fields say what it may do
+  /// The status for metrics, if a dialect must send a refusal of the client as a server error. 0: `status`.
+  int refusal_status = 0;
+
+  [[nodiscard]] int counted_status() const { return refusal_status != 0 ? refusal_status : status; }
 };
 
 } // namespace burrow

@@ -124,6 +124,7 @@ dialect_set create_dialects(const gateway_options& options) {
   const dialect_environment environment{.zone = options.zone,
                                         .seal_keys = options.seal_keys,
                                         .account_life = account_lives(options.gate),
+                                        .urls_revoked = url_revocations(options.gate),
                                         .defaults = options.defaults,
                                         .dedupe = options.dedupe,
                                         .waiters_max = options.waiters_max,

@@ -58,8 +58,8 @@ refusal refusal_of(const error& why) {
     return {fault::invalid_parameter, text_of(why, "A queue with several partitions does not support this.")};
   case errc::task_running: return {fault::invalid_parameter, "There is already a task running for this queue."};
   case errc::task_not_found: return {fault::not_found, "The resource that you specified for the task does not exist."};
-  case errc::queue_paused: return {fault::unavailable, "The queue is paused."};
-  case errc::too_many_waiters: return {fault::unavailable, "The account has too many open long polls. Try again."};
+  case errc::queue_paused: return {fault::unavailable, "The queue is paused.", 409};
+  case errc::too_many_waiters: return {fault::unavailable, "The account has too many open long polls. Try again.", 429};
   case errc::corrupt:
   case errc::io_failed:
   case errc::lost_writes:
@@ -74,7 +74,7 @@ refusal refusal_of(const problem& why) {
   if (facts.status >= 500) return {fault::unavailable, std::move(text)};
   if (facts.status == 401) return {fault::unknown_key, std::move(text)};
   if (facts.status == 403) return {fault::denied, std::move(text)};
-  if (facts.status == 429) return {fault::throttled, std::move(text)};
+  if (facts.status == 429) return {fault::throttled, std::move(text), 429};
   return {facts.status == 413 ? fault::invalid_parameter : fault::malformed, std::move(text)};
 }
 

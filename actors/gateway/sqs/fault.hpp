@@ -51,6 +51,7 @@ struct fault_names {
 struct refusal {
   fault why = fault::internal;
   std::string text;
+  int refusal_status = 0; ///< as in http_response
 };
 
 /// What an outcome of the actors is to a client. A change whose outcome nobody knows is none of the client's doing.

@@ -196,6 +196,7 @@ http_response refused(const refusal& why, bool xml, std::string_view request_id)
   auto out = response(names.status, xml, std::move(body), std::move(id));
   if (!xml) out.fields.emplace_back("x-amzn-query-error", std::string{names.code} + ";" + std::string{side});
   if (names.status == 503) {
+    out.refusal_status = why.refusal_status;
     out.fields.emplace_back("Retry-After", retry_after_s);
     out.fields.emplace_back("x-amz-retry-after", retry_after_ms);
   }

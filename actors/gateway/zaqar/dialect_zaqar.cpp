@@ -73,12 +73,12 @@ bool take_step(step next, conversation& talk, plan& made) {
 
 class dialect_zaqar final : public dialect {
  public:
-  explicit dialect_zaqar(const dialect_environment& node)
+  dialect_zaqar(const dialect_environment& node, duration url_lifetime)
       : seals_(node.seal_keys, node.account_life)
       , tools_{defaults_within(node.defaults),
                {.keys_max = node.dedupe.keys_max},
                seals_,
-               url_signer{seals_, node.keys},
+               url_signer{seals_, {node.keys, url_lifetime, node.urls_revoked}},
                node.keys,
                {node.webhooks, defaults_within(node.defaults), node.subscriptions_max}} {}
 
@@ -135,6 +135,13 @@ class dialect_zaqar final : public dialect {
     return error_response(refusal_of(why));
   }
 
+  /// OpenStack clients report this id, so the logs show it too, unless the client chose an id for them.
+  void add_request_id(http_request& http, http_response& response) const override {
+    auto id = openstack_request_id(http.request_id);
+    if (http.field("x-request-id") != http.request_id) http.request_id = id;
+    response.fields.emplace_back("X-OpenStack-Request-Id", std::move(id));
+  }
+
  private:
   const sealer seals_;
   const tools tools_;
@@ -142,10 +149,12 @@ class dialect_zaqar final : public dialect {
 
 } // namespace
 
-std::shared_ptr<const dialect_description> describe() {
+std::shared_ptr<const dialect_description> describe(duration url_lifetime) {
   auto out = std::make_shared<dialect_description>();
   out->name = "zaqar";
-  out->create = [](const dialect_environment& node) { return std::make_unique<dialect_zaqar>(node); };
+  out->create = [url_lifetime](const dialect_environment& node) {
+    return std::make_unique<dialect_zaqar>(node, url_lifetime);
+  };
   out->routes.assign(metric_routes.begin(), metric_routes.end());
   out->rename_queues = rename_dead_letter_queue;
   return out;

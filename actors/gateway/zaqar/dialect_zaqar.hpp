@@ -7,7 +7,7 @@
 
 namespace burrow::zaqar {
 
-/// The entry for the list of dialects.
-[[nodiscard]] std::shared_ptr<const dialect_description> describe();
+/// The entry for the list of dialects. `url_lifetime` limits pre-signed URLs; 0 means no limit.
+[[nodiscard]] std::shared_ptr<const dialect_description> describe(duration url_lifetime = duration{0});
 
 } // namespace burrow::zaqar

@@ -1,7 +1,9 @@
 #include "actors/gateway/zaqar/response.hpp"
 
+#include "actors/gateway/text/hex.hpp"
 #include "actors/gateway/text/json_scan.hpp"
 #include "actors/gateway/text/json_write.hpp"
+#include "cluster/base/ids.hpp"
 
 #include <algorithm>
 
@@ -49,6 +51,7 @@ refusal not_found(std::string description) { return {404, "404 Not Found", std::
 refusal refusal_of(const problem& why) {
   const auto& facts = facts_of(why.type);
   refusal out{status_known_to_clients(why.type), std::string{facts.title}, why.detail, std::max(facts.retry_after, 1)};
+  if (out.status == 503 && facts.status < 500) out.refusal_status = facts.status;
   if (why.type == problem_type::commit_unknown)
     out.description = "The request may or may not have taken effect. A retry can repeat it.";
   if (why.type == problem_type::receipt_required)
@@ -85,7 +88,19 @@ http_response error_response(const refusal& why) {
   }
   body += '}';
   auto out = json_response(why.status, std::move(body));
+  out.refusal_status = why.refusal_status;
   if (why.status == 503) out.fields.emplace_back("Retry-After", std::to_string(why.retry_after_s));
+  return out;
+}
+
+std::string openstack_request_id(std::string_view request_id) {
+  const auto hash = hash_of(request_id);
+  std::string out = "req-";
+  append_hex(out, hash.high >> 32U, 8);
+  append_hex(out += '-', hash.high >> 16U, 4);
+  append_hex(out += "-4", hash.high, 3);
+  append_hex(out += "-8", hash.low >> 48U, 3);
+  append_hex(out += '-', hash.low, 12);
   return out;
 }
 

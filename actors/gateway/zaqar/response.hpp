@@ -13,6 +13,7 @@ struct refusal {
   std::string title;
   std::string description; ///< empty: the response has none
   int retry_after_s = 1;   ///< of a 503
+  int refusal_status = 0;  ///< as in http_response
 };
 
 template <class Value>
@@ -30,6 +31,8 @@ using checked = std::variant<Value, refusal>;
 [[nodiscard]] http_response json_response(int status, std::string body);
 [[nodiscard]] http_response empty_response(int status = 204);
 [[nodiscard]] http_response error_response(const refusal& why);
+/// `req-` and a UUID, as oslo.middleware writes it. The same for the same id.
+[[nodiscard]] std::string openstack_request_id(std::string_view request_id);
 [[nodiscard]] http_response with_location(http_response response, std::string path);
 /// `items` are the elements of the array `name`; `next` is the path of the next page, or empty; `more_fields` start
 /// with a comma.

@@ -102,7 +102,8 @@ std::string iso_time(instant at) {
   return quoted.substr(1, std::string_view{"YYYY-MM-DDTHH:MM:SS"}.size());
 }
 
-checked<url_grant> read_grant(std::string_view body, std::string project, const std::string& queue_path, instant now) {
+checked<url_grant> read_grant(std::string_view body, std::string project, const std::string& queue_path, instant now,
+                              duration lifetime_max) {
   auto document = read_object(body);
   if (auto* const why = std::get_if<refusal>(&document)) return std::move(*why);
   const auto& fields = std::get<json_fields>(document);
@@ -113,12 +114,18 @@ checked<url_grant> read_grant(std::string_view body, std::string project, const 
   if (!paths) return invalid_request("paths must be a list of messages, claims or subscriptions.");
   auto methods = read_choices(fields["methods"], {"GET", "HEAD", "OPTIONS", "POST", "PUT", "PATCH", "DELETE"});
   if (!methods) return invalid_request("methods must be a list of HTTP methods in upper case.");
-  url_grant out{std::move(project), {}, std::move(*methods), instant{now.ms / 1000 * 1000} + std::chrono::hours{24}};
+  constexpr duration day = std::chrono::hours{24};
+  const bool is_limited = lifetime_max > duration{0};
+  const auto lifetime = is_limited ? std::min(day, lifetime_max) : day;
+  url_grant out{std::move(project), {}, std::move(*methods), instant{now.ms / 1000 * 1000} + lifetime};
   for (const auto& path : *paths) out.paths.insert(queue_path + '/' + path);
   if (const auto json = fields["expires"]; !json.empty() && json != "null") {
     const auto expires = parse_iso_time(as_string(json).value_or(""));
     if (!expires || *expires <= now)
       return invalid_request("expires must be a future time in ISO 8601, such as 2030-01-31T12:00:00Z.");
+    if (is_limited && *expires > now + lifetime_max)
+      return invalid_request("expires must be at most " + std::to_string(lifetime_max.count() / 1000) +
+                             " seconds from now (zaqar.url_lifetime).");
     out.expires = *expires;
   }
   return out;
@@ -127,12 +134,15 @@ checked<url_grant> read_grant(std::string_view body, std::string project, const 
 std::string url_signer::signed_text(const url_grant& grant) const {
   std::string text;
   byte_writer out{text};
-  out.u8(authenticates_ ? 1 : 0);
+  out.u8(rules_.authenticates ? 1 : 0);
   out.u64(static_cast<std::uint64_t>(grant.expires.ms));
   for (const auto* const list : {&grant.paths, &grant.methods}) {
     out.varint(list->size());
     for (const auto& item : *list) out.sized(item);
   }
+  // Left out until the first revocation, so that URLs from 0.2.0 keep their signature.
+  if (const auto revoked = rules_.revoked ? rules_.revoked(grant.project) : no_instant; revoked != no_instant)
+    out.u64(static_cast<std::uint64_t>(revoked.ms));
   return text;
 }
 
@@ -141,6 +151,8 @@ std::string url_signer::sign(const url_grant& grant) const { return seals_.sign(
 bool url_signer::allows(const http_request& head) const {
   const auto expires = parse_iso_time(head.field("url-expires"));
   if (!expires || *expires <= head.received) return false;
+  constexpr duration clock_skew{30'000}; // between this node and the one that signed
+  if (rules_.lifetime_max > duration{0} && *expires > head.received + rules_.lifetime_max + clock_skew) return false;
   const url_grant grant{std::string{head.field("x-project-id")}, header_set(head, "url-paths"),
                         header_set(head, "url-methods"), *expires};
   const auto covers_request = [&](std::string_view path) {

@@ -4,6 +4,7 @@
 #include "actors/gateway/api/seal.hpp"
 #include "actors/gateway/zaqar/response.hpp"
 
+#include <functional>
 #include <optional>
 #include <set>
 #include <string>
@@ -17,18 +18,26 @@ struct url_grant {
   instant expires; ///< whole seconds
 };
 
-/// The body of a request to share the queue at `queue_path`.
+/// The body of a request to share the queue at `queue_path`. `lifetime_max` is as in url_rules.
 [[nodiscard]] checked<url_grant> read_grant(std::string_view body, std::string project, const std::string& queue_path,
-                                            instant now);
+                                            instant now, duration lifetime_max);
+
+struct url_rules {
+  /// A URL is valid only while this is as it was. Otherwise anyone could sign URLs for any account before
+  /// authentication is turned on, and use them afterwards.
+  bool authenticates = false;
+  duration lifetime_max{0}; ///< 0: no limit
+  /// The time of an account's last revocation. The signature covers it, so a new one ends all URLs. May be null.
+  std::function<instant(std::string_view account)> revoked{};
+};
 
 class url_signer {
  public:
-  /// A URL is valid only while `authenticates` is as it was. Otherwise anyone could sign URLs for any account before
-  /// authentication is turned on, and use them afterwards.
-  url_signer(const sealer& seals, bool authenticates)
+  url_signer(const sealer& seals, url_rules rules)
       : seals_(seals)
-      , authenticates_(authenticates) {}
+      , rules_(std::move(rules)) {}
 
+  [[nodiscard]] duration lifetime_max() const { return rules_.lifetime_max; }
   [[nodiscard]] std::string sign(const url_grant& grant) const;
   /// Whether the URL-* headers are a valid signature that has not expired and covers the request.
   [[nodiscard]] bool allows(const http_request& head) const;
@@ -37,7 +46,7 @@ class url_signer {
   [[nodiscard]] std::string signed_text(const url_grant& grant) const;
 
   const sealer& seals_;
-  bool authenticates_;
+  url_rules rules_;
 };
 
 /// A date with an optional time, fraction and zone; UTC if it has no zone. The fraction is dropped.

@@ -24,6 +24,7 @@ admin_route_handler serve_members, serve_shards, serve_events, serve_cluster_cha
 admin_route_handler serve_doctor;
 // admin_identity.cpp
 admin_route_handler serve_keys, serve_key_change, serve_tenants, serve_tenant_change, serve_auth_change;
+admin_route_handler serve_orphans, serve_url_revocation;
 admin_route_handler serve_session, serve_sign_out;
 admin_header_reader read_session_headers;
 // admin_load.cpp

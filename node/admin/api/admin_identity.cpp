@@ -6,6 +6,7 @@
 #include "node/admin/identity/admin_session.hpp"
 #include "node/admin/identity/identity_api.hpp"
 #include "node/admin/identity/identity_audit.hpp"
+#include "node/admin/identity/orphans.hpp"
 #include "node/base/node_process.hpp"
 
 namespace burrow {
@@ -14,7 +15,20 @@ namespace {
 using json = nlohmann::ordered_json;
 
 identity_api identity_api_of(const admin_context& admin) {
-  return {admin.system, admin.reach(), admin.facts.identities, admin.facts.identity_spreader, admin.facts.audit};
+  const auto& facts = admin.facts;
+  return {admin.system, admin.reach(), facts.identities, facts.identity_spreader, facts.audit, facts.version};
+}
+
+/// Why an owner may not revoke the URLs of `tenant` now.
+std::optional<problem> check_owner_revocation(const admin_context& admin, const admin_request& request,
+                                              const std::string& tenant) {
+  if (tenant != request.viewer->account || !request.key || !request.key->queues.empty())
+    return problem{problem_type::forbidden, "Only an owner of all queues of the account can revoke its URLs.", {}};
+  // Each revocation is written to shard 0 and sent to all nodes.
+  const auto owner = admin.facts.identities->read([&](const identity::table& all) { return all.named(tenant); });
+  if (owner && std::chrono::abs(read_clocks().wall - owner->urls_revoked) < std::chrono::seconds{1})
+    return problem{problem_type::rate_limited, "The URLs were revoked less than a second ago. Retry.", {}};
+  return std::nullopt;
 }
 
 /// The people of an account learn nothing of nodes.
@@ -60,6 +74,27 @@ http_response serve_tenants(admin_context& admin, const admin_request& request) 
 http_response serve_tenant_change(admin_context& admin, const admin_request& request) {
   return admin_response(request,
                         identity_api_of(admin).order_tenants({request.body, request.client, request.request_id}));
+}
+
+http_response serve_orphans(admin_context& admin, const admin_request& request) {
+  const auto& facts = admin.facts;
+  const auto after = query_value(request.query, "after");
+  return admin_response(request, list_orphans(facts.keystone.get(), *facts.identities, facts.with.values, after));
+}
+
+http_response serve_url_revocation(admin_context& admin, const admin_request& request) {
+  order_reader reader(request.body);
+  auto tenant = reader.text("tenant");
+  if (!reader.has("tenant") && request.viewer) tenant = request.viewer->account;
+  if (tenant.empty()) reader.wrong("\"tenant\" is required.");
+  if (reader.mistake()) return admin_response(request, *reader.mistake());
+  if (const auto why = request.viewer ? check_owner_revocation(admin, request, tenant) : std::nullopt)
+    return admin_response(request, *why);
+  auto outcome = identity_api_of(admin).revoke_urls(tenant, {request.body, request.client, request.request_id});
+  // Tenants do not learn the names of nodes.
+  if (auto* const done = std::get_if<json>(&outcome); done != nullptr && request.viewer && !done->at("missing").empty())
+    (*done)["missing"] = json::array({"some nodes"});
+  return admin_response(request, outcome);
 }
 
 http_response serve_auth_change(admin_context& admin, const admin_request& request) {

@@ -292,6 +292,21 @@ const admin_route admin_route_table[] = {
      .success = {200, "TenantChanged", "The change was applied"},
      .problems = identity_change_problems},
 
+    {.method = get, .path = "/admin/v1/tenants/orphans", .handler = serve_orphans, .id = "orphans",
+     .need = right::entrust,
+     .summary = "List the tenants whose project was deleted in Keystone",
+     .parameters = {after_account},
+     .success = {200, "Orphans", "A page of such tenants, sorted by name; it may be empty before the last one"},
+     .problems = {refused, unavailable}},
+
+    {.method = post, .path = revoke_urls_path, .handler = serve_url_revocation, .id = "revokeUrls",
+     .need = right::entrust, .tenant_need = right::manage,
+     .summary = "Revoke all pre-signed URLs of a tenant",
+     .body = "UrlRevocation",
+     .success = {200, "TenantChanged", "URLs that were created until now are refused"},
+     .problems = {malformed, forbidden, tenant_not_found, refused, unsupported_media_type, rate_limited, not_written,
+                  no_leader, unavailable, commit_unknown}},
+
     {.method = post, .path = "/admin/v1/auth", .handler = serve_auth_change, .id = "orderAuth",
      .need = right::entrust,
      .summary = "Allow nodes to start with auth = none after authentication has been on",

@@ -23,6 +23,11 @@ finding diagnose_keystone(const settings& with, const keystone::service_health& 
                               with.keystone_project));
   case state::ok: break;
   }
+  if (health.projects_denied)
+    return report(severity::warn,
+                  std::string{"Burrow may not read projects, so pre-signed URLs do not end with their project"} +
+                      (health.ec2_secrets_denied ? ". It may not read EC2 secrets either" : ""),
+                  fmt::format("run openstack role add --user {} --system all reader", with.keystone_user));
   if (health.ec2_secrets_denied)
     return report(severity::warn, "Burrow may not read EC2 secrets, so each SQS request is verified by Keystone",
                   "allow identity:ec2_get_credential for the service user in Keystone's policy");

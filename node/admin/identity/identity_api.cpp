@@ -1,6 +1,8 @@
 #include "node/admin/identity/identity_api.hpp"
 
+#include "actors/gateway/access/keystone/project_tenants.hpp"
 #include "cluster/identity/token.hpp"
+#include "cluster/queue/schema/version_needed.hpp"
 #include "node/admin/common/cluster_names.hpp"
 #include "node/admin/identity/identity_audit.hpp"
 #include "node/admin/identity/key_secrets.hpp"
@@ -52,7 +54,7 @@ json tenant_json(const identity::tenant& one) {
           {"queues", one.queues},       {"requests", one.requests},
           {"bytes", one.bytes},         {"weight", one.weight},
           {"label", one.label},         {"created", time_json(one.created)},
-          {"deleted", one.deleted}};
+          {"deleted", one.deleted},     {"urls_revoked", time_json(one.urls_revoked)}};
 }
 
 problem unwritten(const error& why) { return {problem_type::not_written, why.context, {}}; }
@@ -138,6 +140,47 @@ identity_api::answer identity_api::order_tenants(const order& what) const {
   order_reader reader(what.body);
   auto wanted = read_tenant_order(reader, *known_);
   if (reader.mistake()) return *reader.mistake();
+  return change_tenant(std::move(wanted), what);
+}
+
+identity_api::answer identity_api::revoke_urls(const std::string& tenant, const order& what) const {
+  if (!records_origin()) return problem_from(queue::upgrade_required(identity::version_tenant_origins));
+  tenant_order wanted;
+  wanted.action = "revoke-urls";
+  wanted.tenant = tenant;
+  return change_tenant(std::move(wanted), what);
+}
+
+identity_api::answer identity_api::create_project_tenant(const std::string& id, const std::string& name,
+                                                         const std::string& who) const {
+  const json body{{"action", "create"}, {"tenant", id}, {"label", name}};
+  order_reader reader(body);
+  auto wanted = read_tenant_order(reader, *known_);
+  if (reader.mistake()) return *reader.mistake();
+  wanted.is_project = true;
+  return change_tenant(std::move(wanted), {body, who, {}});
+}
+
+bool identity_api::needs_rename(const std::string& id, const std::string& name) const {
+  const auto tenant = known_->read([&](const identity::table& all) { return all.named(id); });
+  if (!tenant || tenant->deleted) return false;
+  auto renamed = *tenant;
+  return keystone::follow_project_name(renamed, name, records_origin());
+}
+
+result<void> identity_api::rename_project_tenant(const std::string& id, const std::string& name) const {
+  const auto edit = [&](identity::page& page) -> result<void> {
+    auto* const tenant = page.find_tenant(id);
+    if (tenant == nullptr) return errc::account_not_found;
+    keystone::follow_project_name(*tenant, name, records_origin());
+    return {};
+  };
+  const auto done = table().change(id, edit, identity_changes::answers::once_changed);
+  return done ? result<void>{} : done.error();
+}
+
+identity_api::answer identity_api::change_tenant(tenant_order wanted, const order& what) const {
+  wanted.records_origin = records_origin();
   if (wanted.action == "create") {
     const auto held = await_usage_of(system_, shards_, wanted.tenant);
     if (!held.exact)

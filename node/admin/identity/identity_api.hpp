@@ -1,6 +1,7 @@
 // What /admin/v1/keys, tenants and auth do, apart from HTTP: who may do what, shown and ordered.
 #pragma once
 
+#include "actors/common/cluster_version.hpp"
 #include "actors/identity/identity_changes.hpp"
 #include "node/admin/doctor/doctor.hpp"
 #include "node/admin/identity/identity_orders.hpp"
@@ -14,12 +15,13 @@ namespace burrow {
 class identity_api {
  public:
   identity_api(caf::actor_system& system, shard_reach shards, std::shared_ptr<identity_store> known,
-               caf::actor spreader, std::shared_ptr<audit_log> audit)
+               caf::actor spreader, std::shared_ptr<audit_log> audit, std::shared_ptr<const cluster_version> version)
       : system_(system)
       , shards_(std::move(shards))
       , known_(std::move(known))
       , spreader_(std::move(spreader))
-      , audit_(std::move(audit)) {}
+      , audit_(std::move(audit))
+      , version_(std::move(version)) {}
 
   using answer = std::variant<nlohmann::ordered_json, problem>;
   /// A page of keys: of one tenant, or all (empty); behind the id `after`.
@@ -34,8 +36,19 @@ class identity_api {
   [[nodiscard]] answer order_tenants(const order& what) const;
   /// Takes the note away that keeps nodes with auth = none from starting.
   [[nodiscard]] answer order_auth(const order& what) const;
+  /// Ends all pre-signed URLs that the tenant has created so far.
+  [[nodiscard]] answer revoke_urls(const std::string& tenant, const order& what) const;
+
+  /// Creates the tenant of a Keystone project, unless it exists. Afterwards this node knows it.
+  [[nodiscard]] answer create_project_tenant(const std::string& id, const std::string& name,
+                                             const std::string& who) const;
+  /// Whether rename_project_tenant() would change anything. Does not block.
+  [[nodiscard]] bool needs_rename(const std::string& id, const std::string& name) const;
+  [[nodiscard]] result<void> rename_project_tenant(const std::string& id, const std::string& name) const;
 
  private:
+  [[nodiscard]] answer change_tenant(tenant_order wanted, const order& what) const;
+  [[nodiscard]] bool records_origin() const { return version_->in_force() >= identity::version_tenant_origins; }
   [[nodiscard]] answer order_all_keys(order_reader& reader, const order& what) const;
   [[nodiscard]] metadata_reach metadata() const { return {shards_.shards.front(), shards_.router}; }
   [[nodiscard]] identity_changes table() const { return {system_, metadata(), known_, spreader_}; }
@@ -45,6 +58,7 @@ class identity_api {
   std::shared_ptr<identity_store> known_;
   caf::actor spreader_;
   std::shared_ptr<audit_log> audit_;
+  std::shared_ptr<const cluster_version> version_;
 };
 
 /// Of keys that end within two weeks; nothing if there are none.

@@ -258,15 +258,18 @@ result<std::vector<std::string>> carry_out(identity_changes table, const key_cha
 }
 
 result<std::vector<std::string>> carry_out(identity_changes table, const tenant_order& what, instant now) {
-  return table.change(what.tenant, [&](identity::page& page) -> result<void> {
+  const auto edit = [&](identity::page& page) -> result<void> {
     auto* found = page.find_tenant(what.tenant);
     if (what.action == "create") {
+      if (found != nullptr && what.is_project) return {};
       if (found != nullptr) return found->deleted ? errc::task_running : errc::already_exists;
       found = &page.tenants.emplace_back();
       found->name = what.tenant;
       found->number = what.number;
       found->created = now;
       found->begins_anew = what.begins_anew;
+      found->is_local = what.records_origin && !what.is_project;
+      if (what.records_origin && what.is_project) found->project_name = what.label.value_or("");
     }
     if (found == nullptr) return errc::account_not_found;
     if (what.action == "delete") {
@@ -275,6 +278,8 @@ result<std::vector<std::string>> carry_out(identity_changes table, const tenant_
     }
     if (found->deleted) return errc::task_running;
     if (what.action == "suspend" || what.action == "resume") found->suspended = what.action == "suspend";
+    // It must differ from every earlier value, whatever the clocks say.
+    if (what.action == "revoke-urls") found->urls_revoked = std::max(now, found->urls_revoked + duration{1});
     found->stored_bytes = what.stored_bytes.value_or(found->stored_bytes);
     found->queues = what.queues.value_or(found->queues);
     found->requests = what.requests.value_or(found->requests);
@@ -282,7 +287,9 @@ result<std::vector<std::string>> carry_out(identity_changes table, const tenant_
     found->weight = std::max(1U, static_cast<std::uint32_t>(what.weight.value_or(found->weight)));
     found->label = what.label.value_or(found->label);
     return {};
-  });
+  };
+  using enum identity_changes::answers;
+  return table.change(what.tenant, edit, what.is_project ? once_changed : once_spread);
 }
 
 problem problem_of_order(const error& why) {

@@ -48,6 +48,10 @@ struct tenant_order {
   std::optional<std::string> label;
   std::uint64_t number = 0; ///< of a new one
   bool begins_anew = false; ///< likewise
+  bool records_origin = false; ///< version_tenant_origins is in force
+  /// A token creates it, and `label` is the project's name. It is no error if another node has done that first, and the
+  /// request does not wait for other nodes to confirm: they read the tenant from shard 0 if they lack it.
+  bool is_project = false;
 };
 [[nodiscard]] tenant_order read_tenant_order(order_reader& order, const identity_store& known);
 

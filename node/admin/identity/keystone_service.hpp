@@ -1,5 +1,5 @@
 // The node's side of Keystone authentication: creates the authenticator from the settings, and creates the tenant of
-// each project when its first token arrives.
+// each project when its first token arrives. The tenant's label follows the project's name.
 #pragma once
 
 #include "node/admin/identity/identity_api.hpp"
@@ -30,15 +30,21 @@ class keystone_service {
   [[nodiscard]] const std::shared_ptr<keystone::authenticator>& authenticator() const { return authenticator_; }
 
  private:
-  static constexpr std::size_t creations_max = 256;
+  static constexpr std::size_t creations_max = 1024, renames_max = 256;
+  /// A creation is retried for this long, which outlasts the elections after a node's death.
+  static constexpr std::chrono::seconds creation_time_max{12};
 
-  void create_tenant(const keystone::token_facts& project) const;
+  /// Returns the reason if it failed.
+  [[nodiscard]] std::string create_tenant(const keystone::token_facts& project,
+                                          std::chrono::steady_clock::time_point deadline) const;
+  void rename_tenant(const std::string& id, const std::string& name) const;
 
   const identity_api tenants_;
   const std::shared_ptr<const identity_store> known_;
   std::shared_ptr<keystone::authenticator> authenticator_;
   std::atomic<bool> stopping_ = false;
   background_thread creations_{creations_max};
+  background_thread renames_{renames_max}; ///< separate, because requests wait for creations
 };
 
 } // namespace burrow

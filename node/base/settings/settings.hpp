@@ -25,6 +25,7 @@ struct settings {
   std::string sqs; ///< empty: the dialect is off
   std::string sqs_account = "default", sqs_region = "us-east-1", sqs_url;
   std::string zaqar; ///< empty: the dialect is off
+  std::uint64_t zaqar_url_lifetime = 0;
   std::string auth = "none";
   std::uint64_t auth_stale = 30;
   std::string keystone_url, keystone_ca, keystone_password_file, keystone_operators;

@@ -113,6 +113,9 @@ const setting_row setting_rows[] = {
     {"sqs.region", unit::text, &own::sqs_region, 0, 0, true, "Region in queue ARNs."},
     {"sqs.url", unit::text, &own::sqs_url, 0, 0, true,
      "Prefix of queue URLs, such as https://sqs.example.com. Set it if clients connect through a proxy."},
+    {"zaqar.url_lifetime", unit::seconds, &own::zaqar_url_lifetime, 0, 315'360'000, true,
+     "Longest lifetime of a pre-signed URL. An existing URL is refused while its expiry is further away. 0 means no "
+     "limit."},
     {"resources.cores", unit::count, &own::cores, 1, 4096, true,
      "Number of cores that the automatic thread counts assume. With auto, it is the lower of the CPU affinity mask and "
      "the cgroup's CPU quota."},

@@ -6,6 +6,8 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstdio>
+#include <iterator>
 #include <thread>
 
 namespace burrow {
@@ -64,6 +66,22 @@ int usage(const cli_context& context) {
   return done;
 }
 
+int send_tenant_change(const cli_context& context, const char* path, const cli_json& body) {
+  int code = exit_done;
+  auto client = cli_client::make(context, code);
+  if (!client) return code;
+  const auto reply = client->send_json("POST", path, body);
+  if (!reply) return client->code();
+  const auto done = parse_answer(*reply);
+  if (!done) return exit_failed;
+  if (!print_json_list(context, *done) && !context.quiet) fmt::print("{}: done\n", one_line(context.words[0], 60));
+  return warn_of_missing(*done);
+}
+
+int revoke_urls(const cli_context& context) {
+  return send_tenant_change(context, "/admin/v1/signed-urls/revoke", {{"tenant", context.words[0]}});
+}
+
 int order_tenant(const cli_context& context, const char* action) {
   cli_json what{{"action", action}, {"tenant", context.words[0]}};
   for (const auto& [option, member] : {std::pair{"stored-bytes", "stored_bytes"}, {"bytes", "bytes"}}) {
@@ -79,15 +97,7 @@ int order_tenant(const cli_context& context, const char* action) {
   for (const char* count : {"queues", "requests"})
     if (context.has(count)) what[count] = context.number(count, 0, 0, 1'000'000'000);
   if (context.has("label")) what["label"] = context.option("label");
-  int code = exit_done;
-  auto client = cli_client::make(context, code);
-  if (!client) return code;
-  const auto reply = client->send_json("POST", "/admin/v1/tenants", what);
-  if (!reply) return client->code();
-  const auto done = parse_answer(*reply);
-  if (!done) return exit_failed;
-  if (!print_json_list(context, *done) && !context.quiet) fmt::print("{}: done\n", one_line(context.words[0], 60));
-  return warn_of_missing(*done);
+  return send_tenant_change(context, "/admin/v1/tenants", what);
 }
 
 /// What an account holds; nothing after an error.
@@ -150,6 +160,67 @@ int remove_tenant(const cli_context& context) {
   return warn_of_missing(*done);
 }
 
+/// The tenants that `tenant prune` would delete, with what they hold; nothing after an error.
+std::optional<cli_json> find_orphans(cli_client& client) {
+  cli_json out = cli_json::array();
+  for (std::string query;;) {
+    const auto page = ask_list(client, "/admin/v1/tenants/orphans" + query, "orphans");
+    if (!page) return std::nullopt;
+    for (const auto& one : page->at("orphans")) {
+      if (one.value("certain", false))
+        out.push_back({{"tenant", text_of(one, "tenant")}, {"label", text_of(one, "label")}});
+      else
+        fmt::print(stderr,
+                   "note: {} has no project, but it has keys and may never have had one; to delete it, use "
+                   "burrow tenant delete\n",
+                   one_line(text_of(one, "tenant"), 64));
+    }
+    if (!page->contains("next") || !page->at("next").is_string()) break;
+    query = "?after=" + url_segment(text_of(*page, "next"));
+  }
+  client.allow_404();
+  for (auto& one : out) {
+    const auto held = held_by(client, text_of(one, "tenant"));
+    if (!held) return std::nullopt;
+    for (const char* key : {"queues", "messages", "bytes"}) one[key] = count_in(*held, key);
+  }
+  return out;
+}
+
+int prune_tenants(const cli_context& context) {
+  int code = exit_done;
+  auto client = cli_client::make(context, code);
+  if (!client) return code;
+  const auto failed = [&] { return client->code() != exit_done ? client->code() : exit_failed; };
+  const auto orphans = find_orphans(*client);
+  if (!orphans) return failed();
+  std::vector<std::vector<std::string>> rows;
+  for (const auto& one : *orphans)
+    rows.push_back({one_line(text_of(one, "tenant"), 64), one_line(text_of(one, "label"), 40),
+                    human_count(count_in(one, "queues")), human_count(count_in(one, "messages")),
+                    human_size(count_in(one, "bytes"))});
+  if (!print_json_list(context, *orphans) && !rows.empty())
+    fmt::print("{}", table_text({"TENANT", "LABEL", "QUEUES", "MESSAGES", "SIZE"}, rows, context.heads));
+  if (rows.empty() && !context.quiet) fmt::print(stderr, "none\n");
+  if (rows.empty() || context.has("dry-run")) return exit_done;
+  const auto count = human_count(rows.size(), "tenant");
+  std::fflush(stdout);
+  if (!cli_confirm(context, fmt::format("This permanently deletes {} with all messages and keys.", count)))
+    return exit_refused;
+  cli_json last = cli_json::object();
+  for (const auto& one : *orphans) {
+    const auto reply =
+        client->send_json("POST", "/admin/v1/tenants", {{"action", "delete"}, {"tenant", one.at("tenant")}});
+    if (!reply) return failed();
+    if (reply->status == 404) continue; // another operator was faster
+    const auto done = parse_answer(*reply);
+    if (!done) return exit_failed;
+    if (!done->value("missing", cli_json::array()).empty()) last = *done;
+  }
+  if (!context.quiet) fmt::print(stderr, "removing {}; burrow tenant list shows the progress\n", count);
+  return warn_of_missing(last);
+}
+
 int list_tenants(const cli_context& context) {
   int code = exit_done;
   auto client = cli_client::make(context, code);
@@ -192,6 +263,24 @@ constexpr cli_flag tenant_limit_flags[] = {
     {"label", "TEXT", "Description shown by burrow tenant list. Default: none."},
 };
 constexpr cli_flag tenant_delete_flags[] = {{"no-wait", "", "Return without waiting for the data to be deleted."}};
+constexpr cli_flag tenant_prune_flags[] = {{"dry-run", "", "Only list the tenants."}};
+
+std::vector<cli_command> openstack_tenant_commands() {
+  return {
+      {"tenant prune", "burrow tenant prune [--dry-run]",
+       "List the tenants whose Keystone project was deleted, and delete them after confirmation. If Keystone fails, "
+       "nothing is deleted.",
+       "  burrow tenant prune --dry-run\n  burrow tenant prune --yes\n", tenant_prune_flags, 0, 0, prune_tenants},
+      {"tenant revoke-urls",
+       "burrow tenant revoke-urls TENANT",
+       "Revoke all pre-signed Zaqar URLs of a tenant. An owner can run this against a client listener.",
+       "  burrow tenant revoke-urls shop\n",
+       {},
+       1,
+       1,
+       revoke_urls},
+  };
+}
 
 } // namespace
 
@@ -201,7 +290,7 @@ std::vector<cli_command> tenant_commands() {
   const auto orders = [](const char* action) {
     return [action](const cli_context& context) { return order_tenant(context, action); };
   };
-  return {
+  std::vector<cli_command> out{
       {"tenant usage",
        "burrow tenant usage [TENANT]",
        "Show each tenant's queues, messages, bytes, and requests refused in the last hour.",
@@ -249,6 +338,8 @@ std::vector<cli_command> tenant_commands() {
        "minutes by default).",
        "  burrow tenant delete shop\n", tenant_delete_flags, 1, 1, remove_tenant},
   };
+  std::ranges::move(openstack_tenant_commands(), std::back_inserter(out));
+  return out;
 }
 
 } // namespace burrow

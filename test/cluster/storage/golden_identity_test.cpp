@@ -39,7 +39,32 @@ void play_identity(store& s) {
   shard.finish();
 }
 
+/// The fields of version_tenant_origins.
+identity::page golden_origins_page() {
+  auto tenant = golden_tenants().front();
+  tenant.project_name = "Läden";
+  tenant.is_local = true;
+  tenant.urls_revoked = {1'700'000'001'000};
+  return {1, {tenant}, {}};
+}
+
+void play_origins(store& s) {
+  direct_shard shard(s, metadata_shard);
+  const auto page = golden_origins_page();
+  const auto index = identity::page_of(page.tenants.front().name);
+  shard.run({{}, {}, queue::registry_put{identity::page_key(index), codec::encode_identity_page(index, page).value()}});
+  shard.finish();
+}
+
 } // namespace
+
+TEST_CASE("the origin of a tenant leaves the same bytes today, and is read back") {
+  const auto golden = source_directory() + "/test/golden/format-1-queue-v6-tenants";
+  check_golden("BURROW_GOLDEN_TENANTS_WRITE", golden, play_origins);
+  const auto page = golden_origins_page();
+  const auto index = identity::page_of(page.tenants.front().name);
+  CHECK(codec::decode_identity_page(index, codec::encode_identity_page(index, page).value()).value() == page);
+}
 
 TEST_CASE("the records of identity leave the same bytes today") {
   check_golden("BURROW_GOLDEN_IDENTITY_WRITE", golden_identity, play_identity);

@@ -5,13 +5,22 @@
 #include <algorithm>
 
 namespace burrow::keystone {
+namespace {
+
+outcome backlog_failure() {
+  return {identity::refusal::keystone, nullptr,
+          "Too many credentials are waiting for validation by Keystone on this node. Retry later."};
+}
+
+} // namespace
 
 authenticator::authenticator(options with, authenticator_parts parts)
     : options_(std::move(with))
     , parts_(std::move(parts))
     , metrics_(parts_.registry)
     , client_(options_, parts_.password, *parts_.pool, metrics_)
-    , validator_(options_, client_, *parts_.pool, *parts_.identities, parts_.create_tenant)
+    , projects_(options_, client_, parts_.password, *parts_.pool, metrics_)
+    , validator_(options_, client_, projects_, *parts_.pool, *parts_.identities, parts_.tenants)
     , cache_(cache_limits{.fresh = options_.cache, .stale = options_.stale}) {
   parts_.pool->post([this] { client_.probe(); });
 }
@@ -48,6 +57,21 @@ check_result authenticator::check_signature(request_signature& signature, const 
   return follow(advice, std::move(next), request.client);
 }
 
+check_result authenticator::check_project(const std::string& id, std::string_view source) {
+  const auto key = hash_of_secret("project " + id);
+  return follow(consult_cache(key), {.key = key, .project = id}, source);
+}
+
+void authenticator::read_project(const std::string& id, const project_reader::completion& done) const {
+  parts_.pool->post([this, id, done] { validator_.read_project(id, done); });
+}
+
+service_health authenticator::health() const {
+  auto out = client_.health();
+  out.projects_denied = projects_.is_denied();
+  return out;
+}
+
 cache::advice authenticator::consult_cache(const cache_key& key) {
   const auto now = parts_.clock();
   std::unique_lock lock{mutex_};
@@ -74,7 +98,7 @@ check_result authenticator::follow(const cache::advice& advice, job next, std::s
   metrics_.count_check(pending ? cache_result::miss : cache_result::overflow);
   // A full queue does not show that Keystone is down. Otherwise a client could keep a revoked token valid by filling
   // it.
-  return pending ? check_result{advice.known, std::move(pending)} : check_result{};
+  return pending ? check_result{advice.known, std::move(pending)} : check_result{backlog_failure()};
 }
 
 std::shared_ptr<validation> authenticator::enqueue(job next, std::string_view source) {
@@ -102,23 +126,27 @@ void authenticator::start_queued() {
       continue;
     }
     // A client can cause this delay with invalid tokens. While Keystone responds, it must not extend an old grant.
-    if (next->is_shared && health().is == service_health::state::ok) {
+    const bool is_up = health().is == service_health::state::ok;
+    if (next->is_shared && is_up) {
       lock.lock();
       if (cache_.find(next->key, now.steady, now.wall).is_stale) cache_.forget(next->key);
       lock.unlock();
     }
-    finish(*next, {});
+    finish(*next, is_up ? backlog_failure() : outcome{});
   }
 }
 
 void authenticator::start(const job& next) {
   ++running_;
-  const auto free_slot = [this] {
+  const auto free_slot = [this, pending = next.pending] {
+    pending->note_keystone_finished();
     --running_;
     parts_.pool->post([this] { start_queued(); });
   };
   const validator::callbacks to{free_slot, [this, next](outcome validated) { finish(next, std::move(validated)); }};
-  if (next.candidates.empty())
+  if (!next.project.empty())
+    validator_.validate_project(next.project, to);
+  else if (next.candidates.empty())
     validator_.validate_token(next.token, to);
   else
     validator_.validate_signature(next.candidates, to);
@@ -141,7 +169,8 @@ outcome authenticator::record(const job& done, outcome validated) {
     return validated;
   if (is_token || has_secret || validated.is_failure() || validated.why == identity::refusal::unknown) {
     // An operator is admitted even if the tenant of their project could not be created. The next request retries that.
-    const bool lacks_tenant = validated.granted && !validated.granted->member && options_.roles.role_for({"admin"});
+    const bool lacks_tenant = validated.granted && validated.granted->manager && !validated.granted->member &&
+                              options_.roles.role_for({"admin"});
     const auto age = lacks_tenant ? options_.cache * 4 / 5 : duration{0};
     return cache_.record(done.key, std::move(validated), parts_.clock().steady - age);
   }

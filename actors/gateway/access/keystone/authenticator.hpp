@@ -14,7 +14,7 @@ struct authenticator_parts {
   std::unique_ptr<http_pool> pool;
   password_source password;
   std::shared_ptr<const identity_store> identities;
-  tenant_creator create_tenant;
+  tenant_changes tenants;
   std::function<clock_reading()> clock;
   std::shared_ptr<prometheus::Registry> registry;
 };
@@ -37,9 +37,13 @@ class authenticator {
   [[nodiscard]] bool verifies(std::string_view key_id) const { return options_.ec2 && is_ec2_access_id(key_id); }
   /// Checks the signature of a complete request. A wrong one is refusal::token, and an unknown id refusal::unknown.
   [[nodiscard]] check_result check_signature(request_signature& signature, const http_request& request);
+  /// Checks that the project of a pre-signed URL is still enabled. The timing is the same as for a token.
+  [[nodiscard]] check_result check_project(const std::string& id, std::string_view source);
+  /// Asks Keystone, without the cache. `done` runs on the pool's thread. The caller limits the reads in flight.
+  void read_project(const std::string& id, const project_reader::completion& done) const;
 
   [[nodiscard]] const std::string& url() const { return options_.url; }
-  [[nodiscard]] service_health health() const { return client_.health(); }
+  [[nodiscard]] service_health health() const;
   /// Validations in progress never finish after this.
   void stop() { parts_.pool->stop(); }
 
@@ -48,6 +52,7 @@ class authenticator {
     cache_key key{};
     std::string token{};                    ///< empty for a signature
     std::vector<signed_parts> candidates{}; ///< empty for a token
+    std::string project{};                  ///< set instead of both, for a pre-signed URL
     /// Whether the outcome holds for every request with this key. False for a signature that this node could not
     /// verify.
     bool is_shared = true;
@@ -69,6 +74,7 @@ class authenticator {
   const authenticator_parts parts_;
   metrics metrics_;
   client client_;
+  project_reader projects_;
   validator validator_;
   std::size_t running_ = 0; ///< only the pool's thread uses it
   std::mutex mutex_;        ///< guards the next three

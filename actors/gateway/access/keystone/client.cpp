@@ -1,5 +1,7 @@
 #include "actors/gateway/access/keystone/client.hpp"
 
+#include "actors/gateway/api/names.hpp"
+
 #include <spdlog/spdlog.h>
 
 #include <utility>
@@ -12,6 +14,8 @@ using health_state = service_health::state;
 constexpr duration probe_interval{30'000}, probe_interval_after_failure{3000};
 /// Keystone can lock a user out after too many wrong passwords.
 constexpr duration sign_in_pause_after_rejection{10'000};
+/// The system scope is usually rejected for a missing role, which an operator adds and then tries at once.
+constexpr duration system_pause{1000};
 /// A wrong EC2 signature is 401, as an expired service token is. A token is not suspected while it is this new.
 constexpr duration new_token_time{10'000};
 constexpr const char* tokens_path = "/auth/tokens?nocatalog";
@@ -20,11 +24,12 @@ std::string unexpected_status(int status) { return "unexpected response with sta
 
 } // namespace
 
-client::client(const options& with, password_source password, http_pool& pool, metrics& counters)
+client::client(const options& with, password_source password, http_pool& pool, metrics& counters, token_scope scope)
     : options_(with)
     , password_(std::move(password))
     , pool_(pool)
-    , metrics_(counters) {}
+    , metrics_(counters)
+    , scope_(scope) {}
 
 void client::probe() {
   start({call_kind::probe, {options_.url + tokens_path}, [this](const outbound_response& response) {
@@ -33,8 +38,9 @@ void client::probe() {
 }
 
 void client::validate_token(const std::string& token, completion done) {
-  // Without the header OpenStack-Identity-Access-Rules, Keystone rejects tokens whose rules Burrow would not enforce.
-  start({call_kind::token, {options_.url + tokens_path, {{"X-Subject-Token", token}}}, std::move(done)});
+  // Keystone rejects a token with access rules unless the caller declares that it enforces them.
+  const outbound_headers headers{{"X-Subject-Token", token}, {"OpenStack-Identity-Access-Rules", "1"}};
+  start({call_kind::token, {options_.url + tokens_path, headers}, std::move(done)});
 }
 
 void client::verify_signature(const signed_parts& request, completion done) {
@@ -42,8 +48,13 @@ void client::verify_signature(const signed_parts& request, completion done) {
 }
 
 void client::read_ec2_secret(const std::string& user_id, const std::string& access_id, completion done) {
-  const auto url = options_.url + "/users/" + user_id + "/credentials/OS-EC2/" + access_id;
+  auto url = options_.url + "/users/" + user_id + "/credentials/OS-EC2/";
+  percent_append(url, access_id);
   start({call_kind::ec2_secret, {url}, std::move(done)});
+}
+
+void client::read_project(const std::string& id, completion done) {
+  start({call_kind::project, {options_.url + "/projects/" + id}, std::move(done)});
 }
 
 void client::start(call next) {
@@ -90,7 +101,7 @@ void client::handle_response(call sent, const std::string& used_token, const res
 void client::sign_in() {
   const auto password = password_();
   if (!password) return fail_sign_in(health_state::sign_in_rejected, password.error().context);
-  send(call_kind::sign_in, {options_.url + tokens_path, {}, sign_in_body(options_, *password)},
+  send(call_kind::sign_in, {options_.url + tokens_path, {}, sign_in_body(options_, *password, scope_)},
        [this](const result<outbound_response>& response) { finish_sign_in(response); });
 }
 
@@ -107,7 +118,8 @@ void client::finish_sign_in(const result<outbound_response>& response) {
 }
 
 void client::fail_sign_in(health_state why, std::string detail) {
-  if (why == health_state::sign_in_rejected) next_sign_in_at_ = clock::now() + sign_in_pause_after_rejection;
+  if (why == health_state::sign_in_rejected)
+    next_sign_in_at_ = clock::now() + (scope_ == token_scope::system ? system_pause : sign_in_pause_after_rejection);
   is_signing_in_ = false;
   set_state(why, std::move(detail));
   for (const auto& next : std::exchange(waiting_, {})) next.done({});
@@ -130,6 +142,10 @@ void client::send(call_kind kind, outbound_request request, http_pool::completio
 void client::update_health(call_kind kind, const result<outbound_response>& response) {
   if (!response) return set_state(health_state::unreachable, response.error().context);
   const int status = response->status;
+  if (kind == call_kind::project) {
+    if (scope_ == token_scope::system) set_state(health_state::ok, {});
+    return;
+  }
   if (kind == call_kind::ec2_secret) {
     const std::lock_guard lock{health_mutex_};
     if (status == 200 || status == 403) health_.ec2_secrets_denied = status == 403;
@@ -148,10 +164,11 @@ void client::update_health(call_kind kind, const result<outbound_response>& resp
 }
 
 void client::set_state(health_state now, std::string detail) {
-  metrics_.set_up(now == health_state::ok);
+  const bool reports = scope_ == token_scope::project;
+  if (reports) metrics_.set_up(now == health_state::ok);
   const std::lock_guard lock{health_mutex_};
   health_.detail = std::move(detail);
-  if (std::exchange(health_.is, now) == now) return;
+  if (std::exchange(health_.is, now) == now || !reports) return;
   if (now == health_state::ok)
     spdlog::info("keystone: validating tokens at {}", options_.url);
   else

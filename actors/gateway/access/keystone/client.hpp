@@ -24,6 +24,7 @@ struct service_health {
   state is = state::connecting;
   std::string detail{};            ///< what failed; never contains a credential
   bool ec2_secrets_denied = false; ///< Keystone's policy did not let Burrow read the last EC2 secret
+  bool projects_denied = false;    ///< the same for the last project; set by the authenticator
 };
 
 /// Returns the service user's password. Called for each sign-in, so that it can change without a restart.
@@ -34,14 +35,16 @@ class client {
   /// Gets status 0 if there was no response, or the service user could not sign in.
   using completion = std::function<void(const outbound_response&)>;
 
-  /// The references outlive the pool's thread.
-  client(const options& with, password_source password, http_pool& pool, metrics& counters);
+  /// The references outlive the pool's thread. Only the project's scope reports its health in the log and metrics.
+  client(const options& with, password_source password, http_pool& pool, metrics& counters,
+         token_scope scope = token_scope::project);
 
   /// Signs in, and from then on checks regularly that Keystone is usable, so that health() is current without traffic.
   void probe();
   void validate_token(const std::string& token, completion done);
   void verify_signature(const signed_parts& request, completion done);
   void read_ec2_secret(const std::string& user_id, const std::string& access_id, completion done);
+  void read_project(const std::string& id, completion done);
 
   /// Any thread.
   [[nodiscard]] service_health health() const;
@@ -68,6 +71,7 @@ class client {
   const password_source password_;
   http_pool& pool_;
   metrics& metrics_;
+  const token_scope scope_;
   std::string token_; ///< of the service user; empty: not signed in
   clock::time_point signed_in_at_{}, next_sign_in_at_{};
   bool is_signing_in_ = false;

@@ -9,7 +9,7 @@ namespace burrow::keystone {
 
 metrics::metrics(std::shared_ptr<prometheus::Registry> registry)
     : registry_(std::move(registry)) {
-  constexpr std::array call_names{"sign_in", "probe", "token", "ec2_signature", "ec2_secret"};
+  constexpr std::array call_names{"sign_in", "probe", "token", "ec2_signature", "ec2_secret", "project"};
   constexpr std::array result_names{"ok", "rejected", "failed"};
   auto& calls = prometheus::BuildCounter()
                     .Name("burrow_keystone_requests_total")
@@ -39,7 +39,7 @@ metrics::metrics(std::shared_ptr<prometheus::Registry> registry)
              .Add({});
   entries_ = &prometheus::BuildGauge()
                   .Name("burrow_keystone_cache_entries")
-                  .Help("Tokens and EC2 credentials in the validation cache.")
+                  .Help("Tokens, EC2 credentials and projects in the validation cache.")
                   .Register(*registry_)
                   .Add({});
 }

@@ -14,7 +14,7 @@ class Registry;
 
 namespace burrow::keystone {
 
-enum class call_kind : std::uint8_t { sign_in, probe, token, ec2_signature, ec2_secret };
+enum class call_kind : std::uint8_t { sign_in, probe, token, ec2_signature, ec2_secret, project };
 enum class call_result : std::uint8_t { ok, rejected, failed };
 enum class cache_result : std::uint8_t { hit, stale, miss, overflow };
 
@@ -29,7 +29,7 @@ class metrics {
 
  private:
   std::shared_ptr<prometheus::Registry> registry_;
-  std::array<std::array<prometheus::Counter*, 3>, 5> calls_{};
+  std::array<std::array<prometheus::Counter*, 3>, 6> calls_{};
   std::array<prometheus::Counter*, 4> checks_{};
   prometheus::Histogram* seconds_;
   prometheus::Gauge* up_;

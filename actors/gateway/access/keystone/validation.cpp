@@ -10,6 +10,13 @@ const identity::table::credential_ptr& grant::credential_for(const identity::dem
   return on_admin_listener || beyond_project ? manager : member;
 }
 
+outcome outcome::for_request(std::string_view method, std::string_view path) const {
+  if (!granted || !granted->rules || allows(*granted->rules, method, path)) return *this;
+  return {identity::refusal::token, nullptr,
+          "The access rules of the application credential do not allow this request. It needs a rule with the service "
+          "messaging, this method and this path."};
+}
+
 validation::waiter::waiter(std::shared_ptr<validation> on, std::function<void()> wake)
     : on_(std::move(on)) {
   const std::lock_guard lock{on_->mutex_};
@@ -28,9 +35,17 @@ void validation::finish(outcome with) {
   for (const auto& wake : waiters_) wake();
 }
 
-std::optional<outcome> validation::finished() const {
+void validation::note_keystone_finished() {
   const std::lock_guard lock{mutex_};
-  return outcome_;
+  has_keystone_finished_ = true;
+}
+
+outcome validation::outcome_or(outcome known) const {
+  const std::lock_guard lock{mutex_};
+  if (outcome_) return *outcome_;
+  if (known.granted || !has_keystone_finished_) return known;
+  return {identity::refusal::stale, nullptr,
+          "The credentials are valid, but the cluster has not created the project's tenant yet. Retry later."};
 }
 
 } // namespace burrow::keystone

@@ -2,15 +2,19 @@
 // pool's thread.
 #pragma once
 
-#include "actors/gateway/access/keystone/client.hpp"
+#include "actors/gateway/access/keystone/project_reader.hpp"
 #include "actors/gateway/access/keystone/validation.hpp"
 #include "actors/identity/identity_store.hpp"
 
 namespace burrow::keystone {
 
-/// Creates the tenant of a project without blocking the caller. Calls `done` once, from any thread, whether or not the
-/// tenant exists then.
-using tenant_creator = std::function<void(const token_facts& project, std::function<void()> done)>;
+/// Changes the tenants of projects without blocking the caller.
+struct tenant_changes {
+  /// Calls `done` once, from any thread, with the reason if the tenant could not be created.
+  std::function<void(const token_facts& project, std::function<void(const std::string& failure)> done)> create;
+  /// Does nothing if the tenant already has this name. A failure is not reported: the next validation tries again.
+  std::function<void(const std::string& project_id, const std::string& name)> rename;
+};
 
 class validator {
  public:
@@ -20,24 +24,34 @@ class validator {
   };
 
   /// The references outlive the pool's thread.
-  validator(const options& with, client& keystone, http_pool& pool, const identity_store& identities,
-            tenant_creator create_tenant);
+  validator(const options& with, client& keystone, project_reader& projects, http_pool& pool,
+            const identity_store& identities, tenant_changes tenants);
 
   void validate_token(const std::string& token, const callbacks& to);
   /// `candidates` is not empty. The signature is valid if it matches one of them.
   void validate_signature(std::vector<signed_parts> candidates, const callbacks& to);
+  /// Grants the pre-signed URLs of a project, unless it is known to be disabled or deleted.
+  void validate_project(const std::string& id, const callbacks& to) const;
+  /// Also updates the name of its tenant.
+  void read_project(const std::string& id, const project_reader::completion& done) const;
 
  private:
+  void follow_name(const token_facts& facts) const;
+  [[nodiscard]] outcome outcome_of_project(const std::string& id, project_state state) const;
+  /// The outcome if Keystone gave no decision.
+  [[nodiscard]] outcome failure() const;
   void read_secret(token_facts facts, const std::string& access_id, const callbacks& to);
   void conclude(token_facts facts, std::string ec2_secret, const callbacks& to);
   [[nodiscard]] identity::table::tenant_ptr tenant_of(const token_facts& facts) const;
-  [[nodiscard]] outcome outcome_of(const token_facts& facts, std::string ec2_secret) const;
+  [[nodiscard]] outcome outcome_of(const token_facts& facts, std::string ec2_secret,
+                                   const std::string& creation_failure = {}) const;
 
   const options& options_;
   client& client_;
+  project_reader& projects_;
   http_pool& pool_;
   const identity_store& identities_;
-  const tenant_creator create_tenant_;
+  const tenant_changes tenants_;
   /// After Keystone's policy has denied an EC2 secret, none is requested until then.
   std::chrono::steady_clock::time_point next_secret_at_{};
 };

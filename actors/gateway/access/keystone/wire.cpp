@@ -25,11 +25,34 @@ std::string text_field_of(const document& object, const char* name) {
 }
 
 std::string printable_name_of(const document& object) {
-  constexpr std::size_t name_bytes_max = 64;
-  auto name = text_field_of(object, "name").substr(0, name_bytes_max);
-  std::ranges::replace_if(
-      name, [](char c) { return c < 0x20 || c > 0x7E; }, '?');
-  return name;
+  const auto name = text_field_of(object, "name"); // the parser has checked that it is UTF-8
+  std::string out;
+  for (std::size_t at = 0; at < name.size();) {
+    const auto first = static_cast<unsigned char>(name[at]);
+    const std::size_t size = first < 0x80 ? 1 : first < 0xE0 ? 2 : first < 0xF0 ? 3 : 4;
+    const auto character = name.substr(at, size);
+    at += size;
+    if (out.size() + size > identity::label_bytes_max) break;
+    const bool is_c1 = first == 0xC2 && static_cast<unsigned char>(character.back()) < 0xA0;
+    out += first < 0x20 || first == 0x7F || is_c1 ? "?" : character;
+  }
+  return out;
+}
+
+/// The cache holds the rules with each token, so those beyond a total size are left out, and allow nothing.
+std::optional<std::vector<access_rule>> access_rules_of(const document& token) {
+  constexpr std::size_t rules_bytes_max = 16'384;
+  const auto& listed = field_of(field_of(token, "application_credential"), "access_rules");
+  if (listed.is_null()) return std::nullopt;
+  std::vector<access_rule> out;
+  std::size_t bytes = 0;
+  for (const auto& one : listed) {
+    if (text_field_of(one, "service") != service_type) continue;
+    access_rule rule{text_field_of(one, "method"), text_field_of(one, "path")};
+    if ((bytes += sizeof rule + rule.method.size() + rule.path.size()) > rules_bytes_max) break;
+    out.push_back(std::move(rule));
+  }
+  return out;
 }
 
 bool is_lower_hex(std::string_view text, std::size_t digits) {
@@ -55,7 +78,16 @@ bool may_be_token(std::string_view text) {
          text.find_first_not_of(alphabet) == std::string_view::npos && !identity::is_whole(text);
 }
 
-bool is_ec2_access_id(std::string_view text) { return is_lower_hex(text, 32); }
+bool is_ec2_access_id(std::string_view text) {
+  constexpr std::size_t access_id_bytes_max = 255;
+  const bool is_own = text.size() == 2 + identity::id_chance_bytes && text.starts_with("BK") &&
+                      text.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ234567") == std::string_view::npos;
+  const auto is_control = [](char c) { return static_cast<unsigned char>(c) < 0x20 || c == 0x7F; };
+  return !text.empty() && text.size() <= access_id_bytes_max && !is_own && !identity::has_secret(text) &&
+         std::ranges::none_of(text, is_control);
+}
+
+bool is_generated_id(std::string_view text) { return is_lower_hex(text, 32); }
 
 std::optional<instant> parse_time(std::string_view text) {
   constexpr std::string_view form = "0000-00-00T00:00:00";
@@ -88,6 +120,7 @@ std::optional<token_facts> parse_token_facts(std::string_view body) {
   if (!expires || *expires <= no_instant || !is_id(out.user_id)) return std::nullopt;
   out.expires = *expires;
   out.user_name = printable_name_of(field_of(token, "user"));
+  out.rules = access_rules_of(token);
   // A domain can act as a project. Its id may be an ordinary word such as "default", which may name another account.
   const auto& project = field_of(token, "project");
   if (project.is_null() || field_of(token, "is_domain") == true) return out;
@@ -97,6 +130,23 @@ std::optional<token_facts> parse_token_facts(std::string_view body) {
   if (!is_id(out.project_id) || !roles.is_array()) return std::nullopt;
   for (const auto& role : roles) out.roles.push_back(text_field_of(role, "name"));
   return out;
+}
+
+project_facts parse_project_facts(std::string_view id, int status, std::string_view body) {
+  if (status != 200) {
+    // A wrong URL is 404 too, but that message lacks the id, or has it in a path.
+    const auto message = error_message_of(status, body);
+    if (status == 404 && message.find(id) != std::string::npos && message.find('/') == std::string::npos)
+      return {project_state::deleted};
+    return {status == 403 && !message.empty() ? project_state::denied : project_state::unknown};
+  }
+  const auto response = parse_json(body);
+  const auto& project = field_of(response, "project");
+  const auto& enabled = field_of(project, "enabled");
+  if (text_field_of(project, "id") != id || !enabled.is_boolean()) return {};
+  const auto domain_id = text_field_of(project, "domain_id");
+  return {enabled == true ? project_state::enabled : project_state::disabled, printable_name_of(project),
+          is_id(domain_id) ? domain_id : std::string{}};
 }
 
 std::string parse_ec2_secret(std::string_view body) {
@@ -111,12 +161,15 @@ bool rejects_subject(int status, std::string_view body) {
   return !message.empty() && message.find("identity:") == std::string::npos;
 }
 
-std::string sign_in_body(const options& with, std::string_view password) {
+std::string sign_in_body(const options& with, std::string_view password, token_scope scope) {
   document body;
   body["auth"]["identity"]["methods"] = document::array({"password"});
   body["auth"]["identity"]["password"]["user"] = {
       {"name", with.user}, {"domain", {{"id", with.domain_id}}}, {"password", password}};
-  body["auth"]["scope"]["project"] = {{"name", with.project}, {"domain", {{"id", with.domain_id}}}};
+  if (scope == token_scope::system)
+    body["auth"]["scope"]["system"]["all"] = true;
+  else
+    body["auth"]["scope"]["project"] = {{"name", with.project}, {"domain", {{"id", with.domain_id}}}};
   return serialized(body);
 }
 

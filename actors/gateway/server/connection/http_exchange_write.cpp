@@ -104,16 +104,17 @@ void http_exchange::refuse_for_room(const plan& refused) {
 
 std::size_t http_exchange::begin_response(std::string& out, bool keep) {
   const auto start = out.size();
+  dialect_->add_request_id(request_, answer_);
   write_head(out, keep);
   const bool body = request_.method != http_method::head && answer_.status != 204 && answer_.status != 304;
   const std::size_t size = body ? answer_.body.size() : 0;
   const auto bytes_in = arena_.text.size() + body_read_, bytes_out = out.size() - start + size;
   const auto seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - began_).count();
-  home_.shared().metrics.answered(route_, answer_.status, seconds, bytes_in, bytes_out);
+  home_.shared().metrics.answered(route_, answer_.counted_status(), seconds, bytes_in, bytes_out);
   if (call_ && call_->made.what && std::holds_alternative<queue::insert>(call_->made.what->what))
     home_.shared().metrics.insert_answered(seconds);
   tell_answered(seconds, bytes_out);
-  access_.note_refusal(*dialect_, answer_.status);
+  access_.note_refusal(*dialect_, answer_.counted_status());
   access_.rate().took(bytes_in + bytes_out);
   return size;
 }

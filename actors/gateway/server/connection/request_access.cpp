@@ -2,6 +2,7 @@
 
 #include "actors/gateway/access/forwarded.hpp"
 #include "actors/gateway/access/keystone/authenticator.hpp"
+#include "actors/gateway/access/keystone/project_tenants.hpp"
 #include "actors/gateway/access/queue_rights.hpp"
 #include "actors/gateway/access/session.hpp"
 #include "actors/gateway/api/names.hpp"
@@ -97,6 +98,7 @@ bool request_access::admit(const dialect& spoken, std::size_t head_bytes) {
   head_bytes_ = head_bytes;
   admitted_ = {};
   owner_.reset();
+  url_owner_.reset();
   keystone_ = {};
   signature_.reset();
   request_.who.clear();
@@ -124,9 +126,14 @@ bool request_access::admit(const dialect& spoken, std::size_t head_bytes) {
 }
 
 io_task<bool> request_access::finish_admit(const dialect& spoken) {
-  const auto validated = co_await await_keystone();
+  co_await await_keystone();
+  if (url_owner_) {
+    // The tenant may have been suspended during the wait.
+    if (conclude_url(std::exchange(url_owner_, nullptr))) admit_again(spoken);
+    co_return !is_refused();
+  }
   const auto what = demand_of_unsigned(request_, home_.gate(), spoken);
-  accept_verdict(home_.gate().admit_validated(validated, what, request_.admin), what);
+  accept_verdict(home_.gate().admit_validated(keystone_.known, what, request_.admin), what);
   co_return conclude_admit(what);
 }
 
@@ -140,10 +147,25 @@ bool request_access::conclude_admit(const identity::demand& what) {
     auto owner = gate.tenant_named(what.account);
     admitted_.why = judge_tenant(gate, owner.get());
     if (admitted_.why != identity::refusal::none) return false;
+    if (auto* const tokens = gate.keystone_tokens(); tokens != nullptr && keystone::may_be_project(*owner)) {
+      keystone_ = tokens->check_project(owner->name, request_.client);
+      if (!is_pending()) return conclude_url(std::move(owner));
+      url_owner_ = std::move(owner);
+      admitted_.why = identity::refusal::keystone;
+      return false;
+    }
     owner_ = std::move(owner);
   }
   name_owner();
   return take_of_rates(what);
+}
+
+bool request_access::conclude_url(identity::table::tenant_ptr owner) {
+  admitted_.why = keystone_.known.why;
+  if (admitted_.why != identity::refusal::none) return false;
+  owner_ = std::move(owner);
+  name_owner();
+  return take_of_rates({});
 }
 
 void request_access::name_owner() {
@@ -229,6 +251,7 @@ http_response request_access::refuse_sender(const dialect& spoken) {
   const bool by_signature = signature_ && signature_->why != identity::refusal::none;
   const auto* const tokens = home_.gate().keystone_tokens();
   auto why = problem_of(admitted_, needed_);
+  if (keystone_.known.why == admitted_.why && !keystone_.known.cause.empty()) why.detail = keystone_.known.cause;
   if (tokens != nullptr &&
       (admitted_.why == identity::refusal::missing || admitted_.why == identity::refusal::malformed))
     why.detail = "The request has no valid credentials. Send a Keystone token in the X-Auth-Token header.";
@@ -270,9 +293,9 @@ bool request_access::verify_signature() {
   name_owner(); // take_origin() has cleared it
   if (!signature_) return true;
   if (is_ec2_signature_) {
-    auto checked = home_.gate().keystone_tokens()->check_signature(*signature_, request_);
-    if (!checked.pending) return accept_keystone_signature(checked.known);
-    keystone_ = std::move(checked);
+    keystone_ = home_.gate().keystone_tokens()->check_signature(*signature_, request_);
+    keystone_.known = keystone_.known.for_request(request_.method_text, request_.path);
+    if (!is_pending()) return accept_keystone_signature();
     admitted_.why = identity::refusal::keystone;
     return false;
   }
@@ -285,14 +308,20 @@ bool request_access::verify_signature() {
 }
 
 io_task<bool> request_access::finish_signature() {
-  const auto validated = co_await await_keystone();
-  co_return accept_keystone_signature(validated);
+  co_await await_keystone();
+  co_return accept_keystone_signature();
 }
 
-bool request_access::accept_keystone_signature(const keystone::outcome& validated) {
+bool request_access::accept_keystone_signature() {
+  const auto& validated = keystone_.known;
   admitted_ = home_.gate().admit_validated(validated, {}, false);
+  // The id may be that of an imported key which this node has not learned of yet.
+  if (admitted_.why == identity::refusal::unknown && !home_.gate().knows_all())
+    admitted_.why = identity::refusal::stale;
   if (admitted_.why == identity::refusal::unknown)
     signature_->refuse(admitted_.why, {});
+  else if (admitted_.why == identity::refusal::token && !validated.cause.empty())
+    admitted_.why = keystone_.known.why = identity::refusal::forbidden; // access rules; SQS calls that AccessDenied
   else if (admitted_.why == identity::refusal::token)
     signature_->refuse(admitted_.why, "The signature does not match these EC2 credentials, or their user has lost "
                                       "access to the project. Check the secret.");
@@ -313,7 +342,7 @@ bool request_access::conclude_signature() {
   return owner_ && take_of_rates({});
 }
 
-io_task<keystone::outcome> request_access::await_keystone() {
+io_task<void> request_access::await_keystone() {
   const auto checked = std::exchange(keystone_, {});
   const auto timer = std::make_shared<steady_timer>(home_.io(), keystone_wait_max);
   // The waiter ends with this coroutine, so nothing is posted to a thread that is gone.
@@ -325,7 +354,7 @@ io_task<keystone::outcome> request_access::await_keystone() {
   const keystone::validation::waiter waiter{checked.pending, wake};
   boost::system::error_code ec;
   co_await timer->async_wait(net::redirect_error(use_io_task, ec));
-  co_return checked.pending->finished().value_or(checked.known);
+  keystone_.known = checked.pending->outcome_or(checked.known).for_request(request_.method_text, request_.path);
 }
 
 void request_access::rehearse_signer(const dialect& spoken, const identity::demand& needs) const {

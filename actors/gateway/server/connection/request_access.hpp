@@ -85,10 +85,13 @@ class request_access {
   void accept_verdict(identity::verdict found, const identity::demand& what);
   /// Sets owner_, and checks the rates. For an unsigned request, after accept_verdict().
   [[nodiscard]] bool conclude_admit(const identity::demand& what);
-  /// The same for a signed request, whose signer is in admitted_.
+  /// Completes admit() for a pre-signed URL of `owner`, by the state of its project in keystone_.
+  [[nodiscard]] bool conclude_url(identity::table::tenant_ptr owner);
+  /// As conclude_admit(), for a signed request whose signer is in admitted_.
   [[nodiscard]] bool conclude_signature();
-  [[nodiscard]] bool accept_keystone_signature(const keystone::outcome& validated);
-  io_task<keystone::outcome> await_keystone();
+  [[nodiscard]] bool accept_keystone_signature();
+  /// Leaves the outcome in keystone_.known.
+  io_task<void> await_keystone();
   /// Copies owner_ into the request.
   void name_owner();
   /// Whether the signature in the headers can still turn out to be valid.
@@ -105,7 +108,8 @@ class request_access {
   identity::verdict admitted_;
   /// The tenant of the credential or of the pre-signed URL. Null if there is none, or the request is refused.
   identity::table::tenant_ptr owner_;
-  keystone::check_result keystone_; ///< while is_pending()
+  keystone::check_result keystone_;       ///< of the last check, which has the cause of a refusal
+  identity::table::tenant_ptr url_owner_; ///< while a pre-signed URL waits for the state of its project
   identity::right needed_ = identity::right::known;
   std::unique_ptr<request_signature> signature_; ///< null: none is required
   signing_secret secret_;                        ///< of the key that the signature names, until it is verified

@@ -162,7 +162,7 @@ step share_queue(request& r) {
   // An operator may be barred from reading bodies, and a URL would not be.
   if (r.with.authenticates && r.http.tenant.empty())
     return refusal{403, "403 Forbidden", "Only an owner of the project can create a pre-signed URL."};
-  const auto read = read_grant(r.http.body, r.account, r.queue_path(), r.http.received);
+  const auto read = read_grant(r.http.body, r.account, r.queue_path(), r.http.received, r.with.urls.lifetime_max());
   if (const auto* const why = std::get_if<refusal>(&read)) return *why;
   const auto& grant = std::get<url_grant>(read);
   std::string body = "{\"paths\": ";

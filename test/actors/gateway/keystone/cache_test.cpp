@@ -106,11 +106,13 @@ TEST_CASE("keystone: each waiter is woken once, also after the fact, unless it h
   {
     const validation::waiter gone{shared, [&] { woken += 100; }};
   }
-  CHECK_FALSE(shared->finished());
+  CHECK(shared->outcome_or({}).why == refusal::keystone);
+  shared->note_keystone_finished();
+  CHECK(shared->outcome_or({}).cause.find("tenant") != std::string::npos);
   shared->finish({refusal::token});
   const validation::waiter late{shared, [&] { woken += 10; }};
   CHECK(woken == 11);
-  CHECK(shared->finished().value_or(outcome{}).why == refusal::token);
+  CHECK(shared->outcome_or({}).why == refusal::token);
 }
 
 TEST_CASE("keystone: an operator acts as a member in their own project") {

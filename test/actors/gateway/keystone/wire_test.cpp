@@ -50,6 +50,38 @@ TEST_CASE("keystone: a 403 rejects the token unless it names a policy rule or co
   CHECK_FALSE(rejects_subject(500, R"({"error": {"code": 500, "message": "An unexpected error."}})"));
 }
 
+TEST_CASE("keystone: a name keeps its letters, and is cut between two of them") {
+  const auto name_of = [](const std::string& name) {
+    const auto scope = R"(, "roles": [], "project": {"id": "p1", "name": ")" + name + "\"}";
+    return parse_token_facts(token_response(scope)).value_or(token_facts{}).project_name;
+  };
+  CHECK(name_of(R"(L\u00e4den \u9805\u76ee\u009b\u001b)") == "L\u00e4den \u9805\u76ee??");
+  std::string long_name;
+  for (int i = 0; i < 64; ++i) long_name += "\u9805";
+  CHECK(name_of(long_name) == long_name.substr(0, 126));
+}
+
+TEST_CASE("keystone: only Keystone's own 404 for this project is a deletion") {
+  const auto state_of = [](int status, std::string_view body) { return parse_project_facts("p1", status, body).state; };
+  CHECK(state_of(404, R"({"error": {"code": 404, "message": "Could not find project: p1."}})") ==
+        project_state::deleted);
+  CHECK(state_of(200, R"({"project": {"id": "p1", "enabled": true}})") == project_state::enabled);
+  CHECK(state_of(200, R"({"project": {"id": "p1", "enabled": false}})") == project_state::disabled);
+  CHECK(state_of(403, R"({"error": {"code": 403, "message": "identity:get_project"}})") == project_state::denied);
+  for (const auto* body : {"", "<html>p1</html>", R"({"error": {"code": 404, "message": "Not found."}})",
+                           R"({"error": {"code": 404, "message": "No route for /v3/projects/p1"}})",
+                           R"({"project": {"id": "p2", "enabled": false}})"})
+    for (const int status : {0, 200, 401, 403, 404, 500}) CHECK(state_of(status, body) == project_state::unknown);
+}
+
+TEST_CASE("keystone: any access id but Burrow's own may be an EC2 credential") {
+  const auto secret = identity::make_secret(std::string(identity::secret_chance_bytes, 'x')).value_or("");
+  for (const auto* id : {"me", "AKIAIOSFODNN7EXAMPLE", "a.b+c@d"}) CHECK(is_ec2_access_id(id));
+  for (const auto& id : {std::string{}, std::string{"a\nb"}, std::string(256, 'a'), secret,
+                         identity::make_id(std::string(identity::id_chance_bytes, 'x'))})
+    CHECK_FALSE(is_ec2_access_id(id));
+}
+
 TEST_CASE("keystone: times are UTC, with or without fraction and Z") {
   for (const auto* text : {"2015-08-30T12:36:00.000000Z", "2015-08-30T12:36:00Z", "2015-08-30T12:36:00",
                            "2015-08-30T12:36:00.9", "2015-08-30T12:36:00+00:00"})

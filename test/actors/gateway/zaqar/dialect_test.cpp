@@ -63,6 +63,7 @@ TEST_CASE("zaqar: no error has a status that python-zaqarclient takes for succes
     CHECK((response.status == 503) == (response.fields.back().first == "Retry-After"));
     CHECK(nlohmann::json::parse(response.body).size() == 2);
     if (facts_of(type).status == 429 || facts_of(type).status == 504) CHECK(response.status == 503);
+    if (response.status == 503) CHECK((response.counted_status() >= 500) == (facts_of(type).status >= 500));
   }
 }
 
