@@ -118,7 +118,10 @@ void write(proto::command& out, const queue::change& in) {
   if (in.hide) c.set_hide_ms(ms(*in.hide));
 }
 
-void write(proto::command& out, const queue::remove& in) { write_targets(*out.mutable_remove(), in.targets); }
+void write(proto::command& out, const queue::remove& in) {
+  write_targets(*out.mutable_remove(), in.targets);
+  out.mutable_remove()->set_gives_up(in.gives_up);
+}
 void write(proto::command& out, const queue::purge& in) {
   auto& c = *out.mutable_purge();
   c.set_forget_ids(in.forget_ids);

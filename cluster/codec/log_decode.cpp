@@ -197,7 +197,7 @@ queue::action read_action(reader& r, const proto::command& in) {
   case proto::command::kInsert: return read(r, in.insert());
   case proto::command::kTake: return read(r, in.take());
   case proto::command::kChange: return read(r, in.change());
-  case proto::command::kRemove: return queue::remove{read_targets(in.remove())};
+  case proto::command::kRemove: return queue::remove{read_targets(in.remove()), in.remove().gives_up()};
   case proto::command::kRenew:
     return queue::renew{{in.renew().claim()}, r.time(in.renew().hide_ms()), r.time(in.renew().grace_ms())};
   case proto::command::kPurge: return read(in.purge());

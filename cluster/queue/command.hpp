@@ -160,6 +160,9 @@ struct change {
 /// DELETE on one message, ~ack.
 struct remove {
   std::vector<target> targets; ///< each stands alone
+  /// Their delivery has failed permanently, so they count as discarded. This changes the state only from
+  /// version_discards on, so it can be sent to a release that ignores it.
+  bool gives_up = false;
   bool operator==(const remove&) const = default;
 };
 
