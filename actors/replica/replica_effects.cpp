@@ -2,11 +2,25 @@
 #include "actors/replica/replica_shell.hpp"
 
 #include "cluster/base/limits.hpp"
+#include "cluster/queue/discards/wording.hpp"
 #include "cluster/queue/quota_refusal.hpp"
+
+#include <spdlog/spdlog.h>
 
 #include <algorithm>
 
 namespace burrow {
+namespace {
+
+void log_discards(shard_id shard, const queue::messages_discarded& line) {
+  const auto level = line.counts.unexpected.count > 0 ? spdlog::level::warn : spdlog::level::info;
+  const std::string counts = queue::describe_discards(line.counts);
+  if (line.queue.queue.empty()) return spdlog::log(level, "other queues of shard {} discarded {}", shard.value, counts);
+  const bool is_delivery_queue = queue::looks_like_delivery_queue(line.queue.queue);
+  spdlog::log(level, "queue {} discarded {}", queue::describe_queue(line.queue, is_delivery_queue), counts);
+}
+
+} // namespace
 
 void replica_shell::flush_later() {
   if (flushing_) return;
@@ -81,6 +95,8 @@ void replica_shell::carry_out(bodies_effect& e) {
 }
 
 void replica_shell::carry_out(notify_effect& e) {
+  if (const auto* const line = std::get_if<queue::messages_discarded>(&e.what))
+    return log_discards(o_.shard.shard, *line);
   const auto& directory = o_.helpers.webhooks.directory;
   if (auto* const changed = std::get_if<queue::subscriptions_changed>(&e.what)) {
     if (directory) self_->send(directory, subscriptions_notice{o_.shard.shard, std::move(changed->source)});

@@ -1,6 +1,7 @@
 #include "cluster/queue/backlog.hpp"
 
 #include "cluster/base/assert.hpp"
+#include "cluster/queue/discards/recording.hpp"
 #include "cluster/queue/expiry/deadlines.hpp"
 #include "cluster/queue/expiry/retention.hpp"
 #include "cluster/queue/takes/groups.hpp"
@@ -300,9 +301,17 @@ void line_up(work& w, queue_state& q, held& h, bool ended) {
 }
 
 void drop(work& w, queue_state& q, const held& h, going why) {
+  BURROW_ASSERT(why != going::dead); // send_off() moves those
   detach(w, q, h);
   w.body_gone(h.item().body);
-  ++(why == going::deleted ? q.did.deleted : why == going::expired ? q.did.expired : q.did.dead);
+  ++(why == going::expired ? q.did.expired : q.did.deleted);
+  switch (why) {
+  case going::deleted: return note_consumer(w, q);
+  case going::expired: return note_discard(w, q, discard_reason::expired, h.item());
+  case going::dropped: return note_discard(w, q, discard_reason::dropped, h.item());
+  case going::given_up: return note_discard(w, q, discard_reason::given_up, h.item());
+  case going::dead: break;
+  }
 }
 
 void set_hide(work& w, queue_state& q, held& h, instant until, bool by_claim) {

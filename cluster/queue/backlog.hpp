@@ -43,9 +43,9 @@ void put_back(work& w, queue_state& q, message m, held& made);
 /// anew (rebuild.hpp): nothing of its bookkeeping is believed. Its name must be free.
 void readmit(work& w, queue_state& q, stored_message m);
 
-/// Why a message goes, for the rates.
-enum class going : std::uint8_t { deleted, expired, dead };
-/// Removes a message with its name, deadlines and body.
+/// Why a message leaves its queue. `deleted` is an acknowledgement or a requested deletion, and `dead` is a move.
+enum class going : std::uint8_t { deleted, expired, dead, dropped, given_up };
+/// Removes a message with its name, deadlines and body. Unless it was `deleted`, it is reported as discarded.
 void drop(work& w, queue_state& q, const held& h, going why);
 /// The same, but its body stays, and it is not counted as gone.
 void detach(work& w, queue_state& q, const held& h);

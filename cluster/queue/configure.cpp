@@ -3,6 +3,7 @@
 #include "cluster/queue/takes/claims.hpp"
 #include "cluster/queue/commands.hpp"
 #include "cluster/queue/takes/groups.hpp"
+#include "cluster/queue/discards/recording.hpp"
 #include "cluster/queue/expiry/retention.hpp"
 #include "cluster/queue/moves/tasks.hpp"
 #include "cluster/queue/partitions/layout_changes.hpp"
@@ -84,6 +85,7 @@ void delete_queue(work& w, queue_state& q) {
   store_more(w, q, {});
   delete_contents(w, q);
   if (!w.ok()) return;
+  erase_discards(q);
   q.record.rules = {};
   q.record.settings_revision = q.record.incarnation.created = 0;
   q.changed = true;
@@ -146,6 +148,7 @@ void change_settings(work& w, queue_state& q, const configure& what, settings_re
   if (forgets && what.deletes_queue) delete_subscriptions(w, q);
   if (!w.ok()) return;
   if (forgets && what.deletes_queue && knows_existence && r.has_settings()) delete_contents(w, q);
+  if (forgets && what.deletes_queue) erase_discards(q);
   store_settings(w, q, next);
   if (!w.ok()) return;
   q.changed = q.changed || r.has_settings() || !forgets;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "cluster/base/ids.hpp"
+#include "cluster/queue/discards/counts.hpp"
 
 #include <cstdint>
 #include <variant>
@@ -20,7 +21,13 @@ struct subscriptions_changed {
   queue_ref source;
 };
 
-using effect = std::variant<became_visible, subscriptions_changed>;
+/// A line for the log. The leader derives these from `outcome::discards`, at a limited rate.
+struct messages_discarded {
+  queue_ref queue; ///< empty = several queues, too many to name
+  discard_counts counts;
+};
+
+using effect = std::variant<became_visible, subscriptions_changed, messages_discarded>;
 
 /// What one entry did to the messages of a queue, counted where it happens: for rates, no part of the state.
 struct activity {

@@ -99,10 +99,11 @@ answer_if_idle try_it(work& w, queue_state& q, const purge& what) {
 
 answer_if_idle try_it(work& w, queue_state& q, const configure& what) {
   const bool had_none = !q.record.has_settings() && !q.record.fanout.is_used() && !what.erases_layout && !what.copied;
+  const bool erases_discards = what.deletes_queue && !q.record.discards.counts.empty();
   auto made = run(w, q, what);
   // The entry may bring a later version of the machine, which busy has waited for.
   const bool is_refused = made.problem != errc::ok && made.problem != errc::busy;
-  const bool idle = is_refused || (had_none && what.action == configure_action::forget);
+  const bool idle = is_refused || (had_none && !erases_discards && what.action == configure_action::forget);
   return idle ? answer_if_idle{std::move(made)} : std::nullopt;
 }
 

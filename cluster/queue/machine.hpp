@@ -24,6 +24,7 @@ struct outcome {
       repeated; ///< which commands were answered by what is kept of an earlier one (retry_cache.hpp)
   std::vector<effect> effects;
   std::vector<queue_activity> activity; ///< of queues with any
+  std::vector<discard_change> discards; ///< also before version_discards
   std::vector<tenant_usage> usage;      ///< of tenants whose counters changed
   std::vector<shard_id> leaving_to;     ///< shards that something began to leave for, ascending
   std::uint16_t version = 0;            ///< of the machine, in force after the entry

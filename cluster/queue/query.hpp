@@ -56,6 +56,7 @@ struct list_queues {
   bool include_empty = false; ///< also queues that have only settings or subscriptions
   bool skips_delivery_queues = false;
   bool include_tombstones = false; ///< also tombstones, and queues that are ending
+  bool include_discards = false;   ///< also queues of which only counts of discarded messages are left
 };
 /// GET on /v1.0: tenants with messages on this shard, in byte order.
 struct list_tenants {
@@ -63,6 +64,7 @@ struct list_tenants {
   std::string prefix;
   std::uint32_t limit = 1000;
   bool include_empty = false; ///< also tenants whose queues have only settings
+  bool include_discards = false; ///< also tenants with counts of discarded messages
 };
 /// What one tenant holds on this shard, as its record says: one item, or none.
 struct tenant_total {
@@ -141,6 +143,8 @@ struct queue_summary {
   std::uint8_t partition = 0;      ///< which one this is; 0 = the home. Not 0 for a tombstone on another shard
   std::uint8_t partitions = 1, keyed = 1;
   std::uint64_t layout_revision = 0; ///< not 0: this shard has a layout or a tombstone
+  discard_counts discards{};
+  expiry_forecast next_expiry{};
 };
 struct stats_answer {
   queue_summary summary;

@@ -19,6 +19,8 @@ void add_change(tenant_record& sum, const queue_state& q) {
   sum.bytes += q.record.surcharge.total() - q.before.surcharge.total();
   sum.bytes += bytes_of_tombstone(q.record) - bytes_of_tombstone(q.before);
   sum.subscriptions += std::uint64_t{q.record.fanout.is_delivery} - std::uint64_t{q.before.fanout.is_delivery};
+  sum.discarding_queues +=
+      std::uint64_t{!q.record.discards.counts.empty()} - std::uint64_t{!q.before.discards.counts.empty()};
   if (q.memory) sum.bytes += q.memory->record.bytes() - q.memory->before.bytes();
 }
 

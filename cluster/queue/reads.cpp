@@ -3,6 +3,7 @@
 #include "cluster/base/assert.hpp"
 #include "cluster/queue/takes/claims.hpp"
 #include "cluster/queue/commands.hpp"
+#include "cluster/queue/discards/recording.hpp"
 #include "cluster/queue/moves/tasks.hpp"
 #include "cluster/queue/partitions/layout_changes.hpp"
 #include "cluster/queue/partitions/revision_check.hpp"
@@ -146,11 +147,19 @@ queue_summary summary_of(const queue_state& q) {
   s.partitions = static_cast<std::uint8_t>(own.layout.partitions());
   s.keyed = own.layout.keyed;
   s.layout_revision = own.layout.revision;
+  s.discards = q.record.discards.counts;
   return s;
 }
 
+void add_oldest(work& w, queue_state& q, queue_summary& s) {
+  const auto oldest = walk(w, q, {.match_hidden = true, .page = 1}).next();
+  if (!oldest) return;
+  s.oldest_created = oldest->item().created;
+  s.next_expiry = forecast_expiry(q.record, oldest->item());
+}
+
 void add_ages(work& w, queue_state& q, queue_summary& s) {
-  if (auto h = walk(w, q, {.match_hidden = true, .page = 1}).next()) s.oldest_created = h->item().created;
+  add_oldest(w, q, s);
   if (q.record.visible == 0) return;
   if (auto h = walk(w, q, {.page = 1}).next()) s.oldest_visible_created = h->item().created;
 }
@@ -165,6 +174,7 @@ answer read_queue(work& w, queue_state& q, const queue_stats&) {
     a.summary = summary_of(q);
     a.summary.oldest_created = ages.oldest_created;
     a.summary.oldest_visible_created = ages.oldest_visible_created;
+    a.summary.next_expiry = ages.next_expiry;
   }
   a.queue_exists = q.exists();
   return a;
@@ -228,7 +238,10 @@ answer read_queue(work& w, queue_state& q, const get_settings&) {
   return settings_answer{settings_of(w, q), q.record.settings_revision, own, own.is_partitioned() && is_blank(w, q)};
 }
 
-bool is_listed(const queue_record& r, const list_queues& what) {
+bool is_listed(work& w, const queue_record& r, const list_queues& what) {
+  // Before that version the leader adds its own counts to the result, and needs to know what kind of queue each is.
+  if (what.include_discards && (!r.discards.counts.empty() || (r.has_settings() && w.version() < version_discards)))
+    return true;
   return r.messages() > 0 || (what.include_empty && (r.has_settings() || r.fanout.is_used())) ||
          (what.include_tombstones && r.partition.has_layout());
 }
@@ -256,16 +269,13 @@ answer list(work& w, const list_queues& what) {
       if (what.skips_delivery_queues && q.record.fanout.is_delivery) continue;
       if (w.budget() > 0) work_off(w, q, w.budget());
       if (!w.ok()) return a;
-      if (!is_listed(q.record, what)) continue;
+      if (!is_listed(w, q.record, what)) continue;
       if (a.items.size() == limit) {
         a.more = true;
         return a;
       }
       a.items.push_back(summary_of(q));
-      if (w.budget() > 0) a.items.back().oldest_created = [&] {
-        auto h = walk(w, q, {.match_hidden = true, .page = 1}).next();
-        return h ? h->item().created : no_instant;
-      }();
+      if (w.budget() > 0) add_oldest(w, q, a.items.back());
       if (!w.ok()) return a;
     }
     complete = page.complete;
@@ -288,7 +298,8 @@ answer list(work& w, const list_tenants& what) {
       if (name.compare(0, what.prefix.size(), what.prefix) != 0) return a;
       from = key + '\0';
       const tenant_record held = w.usage(name);
-      if (held.messages == 0 && (held.queues == 0 || !what.include_empty)) continue;
+      const bool lists_discards = what.include_discards && held.discarding_queues > 0;
+      if (held.messages == 0 && (held.queues == 0 || !what.include_empty) && !lists_discards) continue;
       if (a.items.size() == limit) {
         a.more = true;
         return a;
@@ -304,7 +315,7 @@ answer list(work& w, const tenant_total& what) {
   tenants_answer a;
   a.wide = is_wide(w, what.tenant);
   const tenant_record held = w.usage(what.tenant);
-  if (held != tenant_record{})
+  if (held != tenant_record{.discarding_queues = held.discarding_queues})
     a.items.push_back({what.tenant, held.queues, held.messages, held.bytes, held.subscriptions});
   return a;
 }

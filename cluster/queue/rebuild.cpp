@@ -1,6 +1,7 @@
 #include "cluster/queue/rebuild.hpp"
 
 #include "cluster/queue/backlog.hpp"
+#include "cluster/queue/discards/recording.hpp"
 #include "cluster/queue/expiry/retention.hpp"
 #include "cluster/queue/state/idempotency_records.hpp"
 #include "cluster/queue/state/rehash.hpp"
@@ -23,6 +24,7 @@ void begin(queue_state& q, const queue_record& was) {
   q.record = was.emptied();
   q.record.surcharge = {.moving = moving_surcharge, .settings = was.surcharge.settings};
   q.record.fanout = {}; // the records of the subscriptions bring it back
+  q.record.discards = {.counts = was.discards.counts}; // storing it registers the deadline again
   q.record.number = was.number;
   q.record.moves = moves;
   q.record.bytes = moves.moving_bytes;
@@ -59,7 +61,7 @@ void rebuilder::pair(std::string_view key, std::string_view value) {
       return;
     case key::due_family:
       // A queue whose record is lost may have its name here.
-      if (key.size() == 17 && is_queue_name(value) && !is_subscription_deadline(value))
+      if (key.size() == 17 && is_queue_name(value) && !is_subscription_deadline(value) && !is_discard_deadline(value))
         registered_.emplace(key::last_number(key),
                             key::queue_of(std::string(1, key::queue_family) + std::string(value)));
       return;
@@ -90,7 +92,7 @@ void rebuilder::take_queue(std::string_view key, std::string_view value) {
   const auto read = decode_queue(value);
   if (!read || !is_queue_name(key.substr(1))) return void(++report_.lost_records);
   auto ref = key::queue_of(key);
-  const bool outlives_messages = read->has_settings() || read->partition.has_layout();
+  const bool outlives_messages = read->has_settings() || read->partition.has_layout() || !read->discards.counts.empty();
   // One that holds nothing has no number.
   if (read->number.value == 0) {
     if (!outlives_messages) return;

@@ -2,6 +2,7 @@
 
 #include "cluster/base/assert.hpp"
 #include "cluster/queue/commands.hpp"
+#include "cluster/queue/discards/recording.hpp"
 #include "cluster/queue/expiry/retention.hpp"
 #include "cluster/queue/moves/moving.hpp"
 #include "cluster/queue/moves/tasks.hpp"
@@ -133,6 +134,11 @@ void work_off_queues(work& w, std::size_t floor) {
     for (const auto& [key, name] : page.items) {
       // A queue costs one, even if its deadline turns out to be an old one: a million stale ones must be bounded too.
       if (w.budget() <= floor || !w.spend()) return;
+      if (is_discard_deadline(name)) {
+        expire_discards(w, name);
+        if (!w.ok()) return;
+        continue;
+      }
       if (is_subscription_deadline(name)) {
         expire_subscription(w, name);
         if (!w.ok()) return;

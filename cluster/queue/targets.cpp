@@ -64,7 +64,8 @@ targets_reply run(work& w, queue_state& q, const change& what) {
 }
 
 targets_reply run(work& w, queue_state& q, const remove& what) {
-  return each(w, q, what.targets, errc::ok, [&](held& h, targets_reply&) { drop(w, q, h, going::deleted); });
+  const going reason = what.gives_up ? going::given_up : going::deleted;
+  return each(w, q, what.targets, errc::ok, [&](held& h, targets_reply&) { drop(w, q, h, reason); });
 }
 
 bool is_spared(work& w, const queue_state& q, const purge& what) {

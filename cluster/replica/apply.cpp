@@ -139,6 +139,12 @@ void replica::impl::finish_entry(const local_entry& local, queue::outcome& out) 
     rates.add(now.steady, a.queue, a.did);
     did += a.did;
   }
+  const bool stores_discards = out.version >= queue::version_discards;
+  if (stores_discards) discards.unstored.clear();
+  for (const auto& change : out.discards) {
+    if (!stores_discards) discards.unstored.apply(change);
+    if (auto line = discards.log.add(now.steady, change)) effects.push_back(notify_effect{std::move(*line)});
+  }
   for (auto& e : out.effects) effects.push_back(notify_effect{std::move(e)});
 }
 

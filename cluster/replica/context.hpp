@@ -4,6 +4,7 @@
 
 #include "cluster/base/limits.hpp"
 #include "cluster/raft/raft.hpp"
+#include "cluster/replica/discards/discard_reports.hpp"
 #include "cluster/replica/local_bodies/body_read_queue.hpp"
 #include "cluster/replica/state/body_cache.hpp"
 #include "cluster/replica/state/loads.hpp"
@@ -57,6 +58,7 @@ struct replica_context {
   bool due_stale = true;  ///< the state may have other deadlines and tasks than those that were looked up
   replica_status counted; ///< the counters of status()
   queue::activity did;    ///< to messages, by entries that were applied while it led
+  discard_reports discards;
 };
 
 } // namespace burrow

@@ -71,6 +71,7 @@ void replica::impl::lose_leadership() {
     if (!move_driver::is_own(from)) effects.push_back(answer_effect{from, no, {}});
   }
   rates.clear();
+  discards.unstored.clear();
   moves.clear();
   reports.forget();
   catch_up.stop();

@@ -28,6 +28,7 @@ void replica::impl::answer_reads() {
     auto& [asked, found] = **next;
     if (auto* const stats = std::get_if<queue::stats_answer>(&found))
       stats->last_minute = rates.of(now.steady, asked.what.queue);
+    discards.unstored.add_to(asked.what, found);
     answer_effect answer{asked.from, std::move(found), {}};
     if (asked.want_bodies)
       respond_with_bodies(std::move(answer), asked.by_ref_above);
@@ -40,6 +41,9 @@ std::optional<queue::reply> replica::fruitless(clock_reading now, const queue::c
   auto& r = *impl_;
   r.advance_time(now);
   if (r.damaged || !r.serves) return std::nullopt;
+  // Deleting the queue has to erase these counts, of which the state knows nothing.
+  if (std::holds_alternative<queue::configure>(what.what) && r.discards.unstored.contains(what.queue))
+    return std::nullopt;
   const load_holder none;
   auto state = r.view(none);
   auto out = queue::fruitless({r.options.shard, {r.applied.index.value + 1}, r.shard_now()}, what, state);

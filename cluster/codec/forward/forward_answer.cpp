@@ -59,6 +59,28 @@ queue::message_answer read(reader& r, const proto::message_answer& in) {
   return out;
 }
 
+void write(proto::discard_tally& out, const queue::discard_tally& in) {
+  out.set_count(in.count);
+  out.set_last_ms(in.last.ms);
+}
+queue::discard_tally read(const proto::discard_tally& in) { return {in.count(), {in.last_ms()}}; }
+
+void write_discards(proto::queue_summary& out, const queue::queue_summary& in) {
+  out.set_oldest_ttl_start_ms(in.next_expiry.ttl_start.ms);
+  out.set_oldest_expires_ms(in.next_expiry.expires.ms);
+  if (in.discards.empty()) return;
+  for (const auto& tally : in.discards.by_reason) write(*out.add_discards(), tally);
+  write(*out.mutable_unexpected_discards(), in.discards.unexpected);
+}
+void read_discards(const proto::queue_summary& in, queue::queue_summary& out) {
+  out.next_expiry = {{in.oldest_ttl_start_ms()}, {in.oldest_expires_ms()}};
+  auto& by_reason = out.discards.by_reason;
+  // A later release may know more reasons.
+  const int known = std::min(in.discards_size(), static_cast<int>(by_reason.size()));
+  for (int i = 0; i < known; ++i) by_reason.at(static_cast<std::size_t>(i)) = read(in.discards(i));
+  out.discards.unexpected = read(in.unexpected_discards());
+}
+
 void write(proto::queue_summary& out, const queue::queue_summary& in) {
   out.set_name(in.name);
   out.set_visible(in.visible);
@@ -72,6 +94,7 @@ void write(proto::queue_summary& out, const queue::queue_summary& in) {
   out.set_blocked(in.blocked);
   out.set_is_delivery_queue(in.is_delivery_queue);
   out.set_subscriptions(in.subscriptions);
+  write_discards(out, in);
   if (in.layout_revision == 0) return;
   out.set_layout_revision(in.layout_revision);
   out.set_partition(in.partition);
@@ -92,6 +115,7 @@ queue::queue_summary read(reader& r, const proto::queue_summary& in) {
                            in.blocked(),
                            in.is_delivery_queue(),
                            in.subscriptions()};
+  read_discards(in, out);
   if (in.layout_revision() == 0) return out;
   out.layout_revision = in.layout_revision();
   out.partition = r.narrow<std::uint8_t>(in.partition());

@@ -47,6 +47,7 @@ void write(proto::query& out, const queue::list_queues& in) {
   q.set_include_empty(in.include_empty);
   q.set_skips_delivery_queues(in.skips_delivery_queues);
   q.set_include_tombstones(in.include_tombstones);
+  q.set_include_discards(in.include_discards);
 }
 void write(proto::query& out, const queue::list_subscriptions& in) { out.mutable_list_subscriptions()->set_id(in.id); }
 void write(proto::query& out, const queue::list_shard_subscriptions& in) {
@@ -61,6 +62,7 @@ void write(proto::query& out, const queue::list_tenants& in) {
   q.set_prefix(in.prefix);
   q.set_limit(in.limit);
   q.set_include_empty(in.include_empty);
+  q.set_include_discards(in.include_discards);
 }
 void write(proto::query& out, const queue::tenant_total& in) { out.mutable_tenant_total()->set_tenant(in.tenant); }
 void write(proto::query& out, const queue::registry_get& in) { out.mutable_registry_get()->set_prefix(in.prefix); }
@@ -115,10 +117,10 @@ queue::list_messages read(reader& r, const proto::list_messages& in) {
   return out;
 }
 queue::list_queues read(reader& r, const proto::list_queues& in) {
-  return {name(r, in.tenant()),   name(r, in.after()),
-          name(r, in.prefix()),   count(r, in.limit(), limits::list_items_max),
-          in.include_empty(),     in.skips_delivery_queues(),
-          in.include_tombstones()};
+  return {name(r, in.tenant()),    name(r, in.after()),
+          name(r, in.prefix()),    count(r, in.limit(), limits::list_items_max),
+          in.include_empty(),      in.skips_delivery_queues(),
+          in.include_tombstones(), in.include_discards()};
 }
 queue::list_shard_subscriptions read(reader& r, const proto::list_shard_subscriptions& in) {
   return {{name(r, in.after_tenant()), name(r, in.after_source())}, name(r, in.after_id())};
@@ -148,7 +150,7 @@ decltype(queue::query::what) read_what(reader& r, const proto::query& in) {
   case proto::query::kListTenants: {
     const auto& q = in.list_tenants();
     return queue::list_tenants{name(r, q.after()), name(r, q.prefix()), count(r, q.limit(), limits::list_items_max),
-                               q.include_empty()};
+                               q.include_empty(), q.include_discards()};
   }
   case proto::query::kTenantTotal: return queue::tenant_total{name(r, in.tenant_total().tenant())};
   case proto::query::kRegistryGet: return queue::registry_get{name(r, in.registry_get().prefix())};

@@ -314,7 +314,8 @@ std::string encode(const tenant_record& x) {
   out.varint(x.queues);
   out.varint(x.messages);
   out.varint(x.bytes);
-  if (x.subscriptions > 0) out.varint(x.subscriptions);
+  if (x.subscriptions > 0 || x.discarding_queues > 0) out.varint(x.subscriptions);
+  if (x.discarding_queues > 0) out.varint(x.discarding_queues);
   return bytes;
 }
 std::optional<tenant_record> decode_tenant(std::string_view bytes) {
@@ -325,7 +326,10 @@ std::optional<tenant_record> decode_tenant(std::string_view bytes) {
   x.bytes = in.varint();
   const bool has_subscriptions = in.ok() && in.left() > 0;
   if (has_subscriptions) x.subscriptions = in.varint();
-  if (!in.done() || has_subscriptions != (x.subscriptions > 0)) return std::nullopt;
+  const bool has_discards = in.ok() && in.left() > 0;
+  if (has_discards) x.discarding_queues = in.varint();
+  const bool is_canonical = has_discards ? x.discarding_queues > 0 : has_subscriptions == (x.subscriptions > 0);
+  if (!in.done() || !is_canonical) return std::nullopt;
   return x;
 }
 

@@ -4,6 +4,7 @@
 //   0x10                                     shard record: earliest deadline, open sweeps
 //   0x11 number:8                            a purged queue number whose keys are still to be swept; value empty
 //   0x12 deadline:8 number:8                 the queue's earliest deadline or earlier; value: its queue key's rest
+//                                            After 0x01: the deadline of its counts of discards (discards/README.md)
 //   0x13 number:8                            a queue whose messages are indexed anew; value: as of 0x12
 //   0x20 tenant 0x00 queue                   queue record
 //   0x21 tenant                              tenant record: counters of this shard
@@ -26,6 +27,7 @@
 // Numbers are big endian. Names have no byte below 0x20, so 0x00 sorts before all of them.
 #pragma once
 
+#include "cluster/queue/discards/counts.hpp"
 #include "cluster/queue/message.hpp"
 #include "cluster/queue/partitions/layout.hpp"
 #include "cluster/queue/settings.hpp"
@@ -142,6 +144,15 @@ struct queue_partition {
   [[nodiscard]] bool is_retired() const { return index != 0 && layout.is_tombstone(); }
 };
 
+/// What a queue has discarded (discards/README.md). Empty before version_discards.
+struct queue_discards {
+  discard_counts counts{};
+  instant last_consumed{};      ///< of a source of subscriptions: when a client last removed a message
+  instant due{};                ///< when the counts may be forgotten, or earlier; no_instant = never
+  std::uint64_t due_number = 0; ///< of that deadline's key
+  bool operator==(const queue_discards&) const = default;
+};
+
 /// One queue that holds messages or has settings, or tasks, or of which something is moving. Messages of the lowest
 /// priority in [head, tail) are fresh: a visible one has no ready key there, and has one everywhere else, as every
 /// visible one of a higher priority has.
@@ -171,6 +182,7 @@ struct queue_record {
   queue_incarnation incarnation;
   queue_fanout fanout;
   queue_partition partition;
+  queue_discards discards;
   bool operator==(const queue_record&) const = default;
   [[nodiscard]] std::uint64_t messages() const { return visible + delayed + claimed; }
   [[nodiscard]] bool has_settings() const { return settings_revision != 0; }
@@ -186,7 +198,7 @@ struct queue_record {
     return messages() > 0 || has_settings() || moves.moving > 0 || moves.tasks > 0 || !fanout.subscribers.empty();
   }
   /// Whether it has a record.
-  [[nodiscard]] bool is_kept() const { return is_in_use() || partition.has_layout(); }
+  [[nodiscard]] bool is_kept() const { return is_in_use() || partition.has_layout() || !discards.counts.empty(); }
   /// Whether it counts as a queue of its tenant.
   [[nodiscard]] bool is_counted() const { return is_in_use() && partition.index == 0; }
   /// This partition's part of a limit of the whole queue, rounded up. 0, for no limit, stays 0.
@@ -206,6 +218,7 @@ struct queue_record {
     r.incarnation = incarnation;
     r.fanout = fanout;
     r.partition = partition;
+    r.discards = discards;
     r.bytes = moves.moving_bytes;
     r.moves = moves;
     r.surcharge = surcharge;
@@ -218,6 +231,7 @@ struct queue_record {
 /// A tenant that has anything on this shard.
 struct tenant_record {
   std::uint64_t queues = 0, messages = 0, bytes = 0, subscriptions = 0;
+  std::uint64_t discarding_queues = 0; ///< records with counts of discarded messages; not all of them are in `queues`
   bool operator==(const tenant_record&) const = default;
 };
 

@@ -1,6 +1,7 @@
 #include "cluster/queue/state/work.hpp"
 
 #include "cluster/base/assert.hpp"
+#include "cluster/queue/discards/recording.hpp"
 #include "cluster/queue/quota.hpp"
 #include "cluster/queue/state/group_records.hpp"
 #include "cluster/queue/state/rehash.hpp"
@@ -196,6 +197,7 @@ void work::store(queue_state& q) {
   queue_record& r = q.record;
   if (r.fanout.target || q.before.fanout.target) register_backlog(*this, q);
   if (r.number.value != 0) register_due(q);
+  store_discards(*this, q);
   if (!r.is_kept()) {
     if (r.groups.was != 0 && version() >= version_repairs_regroups) note_regroup(q, false);
     if (!q.stored.empty()) draft_.erase(q.key, q.stored);
@@ -241,6 +243,7 @@ void work::store_tenants(outcome& out) {
     sum.messages += change.messages;
     sum.bytes += change.bytes;
     sum.subscriptions += change.subscriptions;
+    sum.discarding_queues += change.discarding_queues;
     out.usage.push_back({tenant, sum.queues, sum.bytes, sum.subscriptions, wide});
     if (sum != tenant_record{}) draft_.put(key::tenant(tenant), encode(sum), stored);
     else if (stored) draft_.erase(key::tenant(tenant), *stored);
@@ -289,6 +292,7 @@ void work::finish(outcome& out) {
     if (q.shown > 0) out.effects.emplace_back(became_visible{q.ref, q.shown, q.record.takeable()});
     if (q.altered) out.effects.emplace_back(became_visible{q.ref, 0});
     if (q.did != activity{}) out.activity.push_back({q.ref, q.did});
+    if (!q.discarded.empty() || q.discards_erased) out.discards.push_back({q.ref, q.discarded, q.discards_erased});
     if (q.before.settings_revision != q.record.settings_revision) report_subscription_change(q, out.effects);
   }
   out.changes.changes = draft_.take();

@@ -39,6 +39,8 @@ struct queue_state {
   bool altered = false;    ///< some came in hidden or are others now: who asks for just that may match
   bool diverted = false;   ///< a claim dead-lettered a message in this entry
   activity did;            ///< by this entry
+  discard_counts discarded;                    ///< by this entry
+  bool discards_erased = false;                ///< this entry deleted the queue
   std::uint64_t line_from = ~std::uint64_t{0}; ///< the first number at which a group got in line, for takes
   std::uint64_t line_begins = 0;               ///< takes of this entry have left nobody in line before it
   std::optional<memory_state> memory; ///< only if somebody has asked for it

@@ -2,6 +2,7 @@
 
 #include "cluster/base/assert.hpp"
 #include "cluster/queue/commands.hpp"
+#include "cluster/queue/discards/recording.hpp"
 #include "cluster/queue/quota.hpp"
 #include "cluster/queue/stored_size.hpp"
 #include "cluster/queue/subscriptions/views.hpp"
@@ -67,8 +68,10 @@ void erase_subscription(work& w, const stored_subscription& x) {
   // Requested even after a failed read, so that deleting many subscriptions takes few rounds of loading.
   static_cast<void>(w.state().get(key::more_settings(q.ref)));
   static_cast<void>(w.memory(q));
+  const std::uint64_t backlog = q.record.messages();
   if (w.ok()) delete_queue(w, q);
   if (!w.ok()) return;
+  if (has_expired(x, w.now())) note_discards(w, source, discard_reason::subscription_expired, backlog);
   q.record.fanout = {};
   q.record.surcharge.subscription = 0;
   std::erase_if(source.record.fanout.subscribers, [&](const subscriber& one) { return one.id == parsed_id(x); });

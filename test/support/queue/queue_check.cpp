@@ -1,5 +1,6 @@
 #include "test/support/queue/queue_check.hpp"
 
+#include "cluster/queue/discards/recording.hpp"
 #include "cluster/queue/state/group_records.hpp"
 #include "cluster/queue/state/idempotency_records.hpp"
 #include "cluster/queue/state/move_records.hpp"
@@ -44,6 +45,14 @@ struct checker {
     if (!right) wrong << what << '\n';
   }
 
+  void discards_of(const std::string& key, const queue_record& r) {
+    const queue_discards& stored = r.discards;
+    tenants[key::queue_of(key).tenant].discarding_queues += stored.counts.empty() ? 0 : 1;
+    expect(stored.counts.unexpected.count <= stored.counts.total().count, "more unexpected discards than discards");
+    expect((stored.due != no_instant) == (!stored.counts.empty() && !r.has_settings()), "deadline of discards");
+    if (stored.due != no_instant) due[key::due(stored.due, {stored.due_number})] = discard_deadline_value(key);
+  }
+
   void queue_of(const std::string& key, const std::string& value) {
     const auto ref = key::queue_of(key);
     const std::string name = ref.tenant + '/' + ref.queue + ": ";
@@ -57,6 +66,7 @@ struct checker {
     tenants[ref.tenant].messages += r.messages();
     expect(!r.partition.has_layout() || state.pairs.contains(key::wide(ref.tenant)), name + "no wide mark");
     expect(!r.partition.is_retired() || r.messages() == 0, name + "messages behind a tombstone");
+    discards_of(key, r);
     if (r.messages() == 0) {
       expect(r.is_kept(), name + "empty queue without settings has a record");
       auto empty = r.emptied();
