@@ -106,7 +106,7 @@ errc drop_oldest(work& w, queue_state& q, size_limits most, std::uint64_t size, 
       first_left = true;
       continue;
     }
-    drop(w, q, *h, going::deleted);
+    drop(w, q, *h, going::dropped);
     if (!w.ok()) return errc::not_here;
     ++dropped;
     // Those in line since their ttl ran out are passed over, and lie where they lie.

@@ -261,7 +261,9 @@ disposition consumer::settle_failure(const queue::message& message, const attemp
 }
 
 /// Drops a message whose last attempt has failed.
-void consumer::give_up(const queue::message& message) { to_remove_.push_back(receipt_of(message)); }
+void consumer::give_up(const queue::message& message) {
+  commands_.push_back({to_->delivery_queue, {}, queue::remove{{receipt_of(message)}, true}});
+}
 
 void consumer::hide(const queue::message& message, duration delay) {
   commands_.push_back({to_->delivery_queue, {}, queue::change{{receipt_of(message)}, std::nullopt, delay}});

@@ -3,6 +3,7 @@
 #include "cluster/base/assert.hpp"
 #include "cluster/queue/takes/claims.hpp"
 #include "cluster/queue/commands.hpp"
+#include "cluster/queue/discards/recording.hpp"
 #include "cluster/queue/expiry/retention.hpp"
 #include "cluster/queue/moves/departure.hpp"
 #include "cluster/queue/moves/hold.hpp"
@@ -131,6 +132,7 @@ void take_back(work& w, queue_state& q, leaving_message refused) {
   // Otherwise its expiry would send it to the same queue again.
   if (refused.task == 0 && m.is_gone(w.now())) {
     ++q.did.expired;
+    note_discard(w, q, discard_reason::expired, m);
     return w.body_gone(m.body);
   }
   m.expires = not_yet_due(m.expires, w.now());
