@@ -87,7 +87,7 @@ bool tenant_removal::empty_shard(const job& self, const identity::tenant& gone, 
   for (std::string after;;) {
     if (self.is_cancelled() || !is_wanted(gone)) return false;
     queue::list_queues list{gone.name, after, {}, queues_a_step, true};
-    list.include_tombstones = true;
+    list.include_tombstones = list.include_discards = true;
     shard_work ask;
     ask.questions.push_back({correlation_id{0}, {{gone.name, {}}, std::move(list)}, false});
     std::optional<queue::queues_answer> found;
@@ -108,10 +108,9 @@ bool tenant_removal::empty_shard(const job& self, const identity::tenant& gone, 
         continue;
       }
       order.proposals.push_back({correlation_id{++number}, {ref, {}, queue::purge{}}, {}, false});
-      if (!one.has_settings) continue;
       queue::configure forget;
       forget.action = queue::configure_action::forget;
-      forget.deletes_queue = one.is_delivery_queue; // and with it the subscription
+      forget.deletes_queue = true; // and with it its subscriptions and its counts of discarded messages
       order.proposals.push_back({correlation_id{++number}, {ref, {}, std::move(forget)}, {}, false});
     }
     // Whether each was done is seen when the shard is asked again.
