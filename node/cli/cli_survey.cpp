@@ -221,7 +221,8 @@ constexpr cli_flag queue_list_flags[] = {
     {"text", "T", "With --all, list only queues whose ACCOUNT/QUEUE contains T. Default: all queues."},
     {"where", "CONDITION",
      "With --all, list only queues that are growing, old (a message has waited 5 minutes), idle (no worker takes), "
-     "dead (have dead letters) or paused. Default: all queues."},
+     "dead (have dead letters), paused, discarded (have discarded messages) or expiring (a message has used 80 % of "
+     "its ttl). Default: all queues."},
     {"sort", "COLUMN", "With --all, sort by this column. Default: name."},
     {"limit", "N", "With --all, the maximum number of queues. Default: 100."},
 };
@@ -269,7 +270,7 @@ std::vector<cli_command> survey_commands() {
   return {
       {"queue list",
        "burrow queue list [ACCOUNT] [--prefix P]\n"
-       "       burrow queue list --all [ACCOUNT] [--text T] [--where growing|old|idle|dead|paused]\n"
+       "       burrow queue list --all [ACCOUNT] [--text T] [--where CONDITION]\n"
        "       [--sort visible|oldest|claimed|in|taken|growth|dead|bytes] [--limit N]",
        "List the queues of an account, or the accounts if none is given.",
        "  burrow queue list demo\n  burrow queue list --all --sort growth\n  burrow queue list --all --where idle\n",

@@ -340,6 +340,14 @@ def tenant(b, node, token):
     check('an account sees its limits', b.shows('of 50.0 GiB', '.limits'), b.text('main'))
     b.picture('tenant-account')
     check('the console is silent', not (said := b.complaints()), repr(said))
+    for queue in ('shop/missed', 'bank/missed'):
+        operator.call('PUT', f'/v1.0/{queue}/m1?ttl=1', b'x')
+    b.open('#queues')
+    check('a tenant learns of its own discarded messages',
+          b.shows('shop/missed: The queue has discarded 1 message (1 expired)') and 'bank' not in b.text('body'), b.text('main'))
+    b.picture('tenant-discards')
+    b.open('#queue/shop/missed')
+    check('also on the page of the empty queue', b.shows('Discarded messages: 1 expired'), b.text('main'))
     b.open('#queue/shop/orders/settings')
     check('who may not do something is told which role may', b.shows('requires a key with the role owner'), b.text('main'))
     b.open('#queue/bank/vault')

@@ -26,12 +26,13 @@ def queues_page(path):
     rates = {'insert': 1.5, 'claim': 1, 'delete': 1, 'expire': 0, 'dead': 0}
     one = {'account': 'wide', 'visible': 7, 'delayed': 0, 'claimed': 1, 'moving': 0, 'bytes': 900, 'oldest_visible_age': 5,
            'per_second': rates, 'growth': 0.5, 'paused': {'insert': False, 'take': False}, 'idle': False,
-           'dead_letter_queue': None, 'dead': None}
+           'dead_letter_queue': None, 'dead': None, 'discarded': {}, 'last_unexpected_discard': None, 'notes': []}
     rows = [{**one, 'queue': f'q{n:06}'} for n in range(after, min(after + limit, QUEUES))]
     total = {**{k: one[k] for k in ('visible', 'delayed', 'claimed', 'moving', 'bytes', 'oldest_visible_age')}, 'per_second': rates}
     return 'application/json', json.dumps({
         'as_of': '2026-01-31T12:00:00Z', 'complete': True, 'total': QUEUES, 'sum': total, 'queues': rows,
-        'counts': {'all': QUEUES, 'growing': 3, 'old': 0, 'idle': 0, 'dead': 0, 'paused': 0}, 'next': str(after + limit)})
+        'counts': {'all': QUEUES, 'growing': 3, 'old': 0, 'idle': 0, 'dead': 0, 'paused': 0, 'discarded': 0, 'expiring': 0},
+        'next': str(after + limit)})
 
 
 def large(b, check, s):

@@ -44,6 +44,22 @@ void append_stat_rates(std::string& out, const queue::activity& last_minute) {
   rate("dead", last_minute.dead, "}");
 }
 
+void append_stat_discards(std::string& out, const queue::queue_summary& summary, instant now) {
+  out += ", \"discarded\": {";
+  for (std::size_t i = 0; i < queue::discard_reason_names.size(); ++i)
+    append_stat(out, queue::discard_reason_names[i], summary.discards.by_reason[i].count);
+  out += "}, \"last_discard_age\": ";
+  if (summary.discards.empty())
+    out += "null";
+  else
+    append_number(out, age_s(summary.discards.total().last, now));
+  out += ", \"oldest_ttl_used\": ";
+  if (summary.next_expiry.empty())
+    out += "null";
+  else
+    append_rate(out, static_cast<double>(summary.next_expiry.used_per_mille(now)) / 1000);
+}
+
 void append_partition_stats(std::string& out, const operation_result& outcome, instant now,
                             const std::string& own_zone) {
   append_stat(out, "keyed_partitions", outcome.keyed_partitions);
@@ -70,6 +86,7 @@ http_response stats_response(const operation_result& outcome, const std::string&
   append_stat(body, "waiters", outcome.waiters);
   append_stat_ages(body, answer.summary, answer.now);
   append_stat_rates(body, answer.last_minute);
+  append_stat_discards(body, answer.summary, answer.now);
   body += ", \"leader_zone\": ";
   json_string(body, home_zone);
   append_stat(body, "partitions", std::max<std::size_t>(outcome.partitions.size(), 1));

@@ -1,5 +1,7 @@
 #include "node/admin/metrics/queue_figures.hpp"
 
+#include "cluster/queue/state/subscription_records.hpp"
+
 #include <algorithm>
 #include <tuple>
 
@@ -21,6 +23,32 @@ void add_queue_series(metric_page& page, const queue_figures& figures, instant n
   page.add("burrow_queue_last_minute_messages", figures.minute.inserted, {account, name, partition, "inserted"});
   page.add("burrow_queue_last_minute_messages", figures.minute.claimed, {account, name, partition, "claimed"});
   page.add("burrow_queue_last_minute_messages", figures.minute.deleted, {account, name, partition, "deleted"});
+}
+
+/// Younger messages get no series: nearly every queue would have one.
+constexpr std::int64_t reported_ttl_per_mille = 500;
+/// As in the rule BurrowMessagesDiscarded.
+constexpr duration discard_alert_lasts = std::chrono::hours(1);
+
+bool reports_ttl(const queue::expiry_forecast& next_expiry, instant now) {
+  return !next_expiry.empty() && next_expiry.used_per_mille(now) >= reported_ttl_per_mille;
+}
+
+void add_discard_series(metric_page& page, const discard_figures& figures, instant now) {
+  const std::string_view account = figures.name.tenant, name = figures.name.queue, partition = figures.partition;
+  const std::string source = figures.is_delivery_queue ? queue::source_of(figures.name).queue : std::string();
+  const std::string_view subscription = source.empty() ? std::string_view() : name.substr(source.size() + 1);
+  for (std::size_t i = 0; i < queue::discard_reason_names.size(); ++i)
+    if (const auto count = figures.counts.by_reason[i].count; count > 0)
+      page.add("burrow_queue_discarded_messages_total", count,
+               {account, name, partition, source, subscription, queue::discard_reason_names[i]});
+  if (const auto& unexpected = figures.counts.unexpected; unexpected.count > 0)
+    page.add("burrow_queue_unexpected_discard_age_seconds",
+             std::max(0.0, static_cast<double>(now.ms - unexpected.last.ms) / 1000),
+             {account, name, partition, source, subscription});
+  if (reports_ttl(figures.next_expiry, now))
+    page.add("burrow_queue_oldest_ttl_used_ratio", static_cast<double>(figures.next_expiry.used_per_mille(now)) / 1000,
+             {account, name, partition});
 }
 
 void add_account_series(metric_page& page, std::string_view account, const stored_counts& counts) {
@@ -66,6 +94,30 @@ void select_queues(std::vector<queue_figures*>& queues, std::size_t most) {
   queues = std::move(selected);
 }
 
+bool has_discard_series(const queue::queue_summary& summary, instant listed_until) {
+  return !summary.discards.empty() || reports_ttl(summary.next_expiry, listed_until);
+}
+
+void select_discards(std::vector<discard_figures>& queues, std::size_t most, instant now) {
+  if (queues.size() <= most) return;
+  const auto is_quiet = [&](const discard_figures& one) {
+    return one.counts.unexpected.last + discard_alert_lasts < now && !one.next_expiry.warns(now);
+  };
+  std::ranges::sort(queues, {}, [&](const discard_figures& one) {
+    return std::tuple<bool, std::int64_t, const queue_ref&, shard_id>{is_quiet(one), -one.counts.total().last.ms,
+                                                                      one.name, one.shard};
+  });
+  std::map<std::string_view, std::size_t> seen;
+  std::vector<std::tuple<bool, std::size_t, std::size_t>> order; // is quiet, rank in its account, position
+  order.reserve(queues.size());
+  for (const auto& one : queues) order.emplace_back(is_quiet(one), seen[one.name.tenant]++, order.size());
+  std::ranges::sort(order);
+  std::vector<discard_figures> selected;
+  selected.reserve(most);
+  for (std::size_t i = 0; i < most; ++i) selected.push_back(std::move(queues[std::get<2>(order[i])]));
+  queues = std::move(selected);
+}
+
 void limit_accounts(queue_sample& sample, std::size_t most) {
   std::map<std::string, std::uint64_t> totals;
   for (const auto& [shard, figures] : sample)
@@ -92,6 +144,7 @@ void add_queue_metrics(metric_page& page, const queue_sample& sample, const std:
       add_queue_series(page, one, now);
       shown_queues += one.counts.queues + one.counts.partitions;
     }
+    for (const auto& one : figures.discards) add_discard_series(page, one, now);
     for (const auto& [account, counts] : figures.accounts) {
       accounts[account] += counts;
       all_queues += counts.queues + counts.partitions;

@@ -34,8 +34,20 @@ struct queue_figures {
   bool holds_dead_letters = false;
 };
 
+/// A queue that has discarded messages, or may do so. These are selected apart from `queue_figures`, because depth says
+/// nothing about them.
+struct discard_figures {
+  queue_ref name;
+  shard_id shard{};
+  std::string partition{};
+  bool is_delivery_queue = false;
+  queue::discard_counts counts{};
+  queue::expiry_forecast next_expiry{};
+};
+
 struct shard_figures {
   std::vector<queue_figures> queues;
+  std::vector<discard_figures> discards;
   std::map<std::string, stored_counts> accounts; ///< all its queues are counted, not only those in `queues`
 };
 using queue_sample = std::map<shard_id, shard_figures>;
@@ -49,6 +61,10 @@ inline constexpr std::string_view other_accounts = "~other";
 /// Keeps at most `most`: the deepest queue of each account, then the second deepest of each, and so on. One account
 /// therefore cannot displace the others. Empty queues come last.
 void select_queues(std::vector<queue_figures*>& queues, std::size_t most);
+/// Keeps at most `most`, of each account in turn. Those that raise an alert come first, then the latest discards.
+void select_discards(std::vector<discard_figures>& queues, std::size_t most, instant now);
+/// Whether a queue needs `discard_figures` at any time until `listed_until`.
+[[nodiscard]] bool has_discard_series(const queue::queue_summary& summary, instant listed_until);
 /// Keeps the `most` accounts that have the most messages, and sums up the rest as `other_accounts`.
 void limit_accounts(queue_sample& sample, std::size_t most);
 

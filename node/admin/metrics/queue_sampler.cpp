@@ -47,11 +47,15 @@ void reuse_details(queue_figures& figures, const std::vector<queue_figures>& bef
 }
 
 shard_question accounts_page(shard_id shard, const tenant_id& after) {
-  return {shard, {{}, queue::list_tenants{after, {}, sampled_page_items}}};
+  return {
+      shard,
+      {{}, queue::list_tenants{.after = after, .prefix = {}, .limit = sampled_page_items, .include_discards = true}}};
 }
 
 shard_question queues_page(shard_id shard, const tenant_id& account, const std::string& after) {
-  return {shard, {{account, {}}, queue::list_queues{account, after, {}, sampled_page_items, false}}};
+  queue::list_queues list{account, after, {}, sampled_page_items};
+  list.include_discards = true;
+  return {shard, {{account, {}}, std::move(list)}};
 }
 
 /// Adds one page to `into`, and the queries that follow from it to `next`.
@@ -65,13 +69,16 @@ void take_listed_page(const shard_question& asked, const queue::answer& page, sh
   const auto* const queues = std::get_if<queue::queues_answer>(&page);
   if (queues == nullptr || queues->items.empty()) return;
   const auto& account = asked.what.queue.tenant;
-  auto& total = into.accounts[account];
   for (const auto& summary : queues->items) {
-    into.queues.push_back({.name = {account, summary.name},
-                           .shard = asked.shard,
-                           .partition = summary.partitions > 1 ? std::to_string(summary.partition) : "",
-                           .counts = stored_counts::of(summary)});
-    total += into.queues.back().counts;
+    const queue_ref name{account, summary.name};
+    const std::string partition = summary.partitions > 1 ? std::to_string(summary.partition) : "";
+    if (has_discard_series(summary, queues->now + shard_listing_age_max))
+      into.discards.push_back(
+          {name, asked.shard, partition, summary.is_delivery_queue, summary.discards, summary.next_expiry});
+    const auto counts = stored_counts::of(summary);
+    if (counts.messages() == 0) continue;
+    into.queues.push_back({.name = name, .shard = asked.shard, .partition = partition, .counts = counts});
+    into.accounts[account] += counts;
   }
   if (queues->more) next.push_back(queues_page(asked.shard, account, queues->items.back().name));
 }
@@ -99,6 +106,7 @@ void queue_sampler::list(queue_sample& into, const job& self) const {
       auto& figures = into.at(round[i].shard);
       take_listed_page(round[i], *page.outcome, figures, next);
       if (figures.queues.size() > 2 * most_.queues) trim_queues(figures.queues, most_.queues);
+      if (figures.discards.size() > 2 * most_.queues) select_discards(figures.discards, most_.queues, clock_().wall);
     });
     for (std::size_t i = 0; i < round.size(); ++i)
       if (!answered[i]) into.erase(round[i].shard);
@@ -160,7 +168,9 @@ queue_sample queue_sampler::take(const node_status& own, const job& self) {
 
   queue_sample out;
   std::vector<queue_figures*> selected;
+  std::vector<discard_figures> discards;
   for (auto& [shard, cached] : cache_) {
+    discards.insert(discards.end(), cached.figures.discards.begin(), cached.figures.discards.end());
     out[shard].accounts = cached.figures.accounts;
     for (auto& one : cached.figures.queues) selected.push_back(&one);
   }
@@ -170,6 +180,8 @@ queue_sample queue_sampler::take(const node_status& own, const job& self) {
     if (!one->has_details) reuse_details(*one, before[one->shard].figures.queues);
     out[one->shard].queues.push_back(*one);
   }
+  select_discards(discards, most_.queues, clock_().wall);
+  for (const auto& one : discards) out[one.shard].discards.push_back(one);
   limit_accounts(out, most_.accounts);
   return out;
 }

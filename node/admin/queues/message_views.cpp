@@ -4,7 +4,9 @@
 #include "actors/gateway/text/json_scan.hpp"
 #include "cluster/base/limits.hpp"
 #include "cluster/identity/credential.hpp"
+#include "cluster/routing/summary_sum.hpp"
 #include "node/admin/common/cluster_names.hpp"
+#include "node/admin/queues/discard_views.hpp"
 
 #include <algorithm>
 #include <tuple>
@@ -185,19 +187,23 @@ result<message_views::located_message> message_views::locate(const queue_partiti
   std::vector<queue::message_answer> found(partitions.size());
   std::uint64_t claimed = 0;
   queue::activity minute;
+  queue::queue_summary whole_queue;
   const bool answered = ask_all(system_, shards_, ask, [&](std::size_t i, answer_effect& reply) {
     if (auto* const one = std::get_if<queue::message_answer>(&*reply.outcome)) found[i / 2] = std::move(*one);
     if (const auto* const stats = std::get_if<queue::stats_answer>(&*reply.outcome)) {
       claimed += stats->summary.claimed;
       minute += stats->last_minute;
+      partitioning::add_summary(whole_queue, stats->summary);
     }
   });
   if (!answered) return errc::not_leader;
   for (std::size_t i = 0; i < found.size(); ++i)
     if (auto& item = found[i].item)
-      return located_message{std::move(*item), found[i].now, partitions.shards[i], claimed, minute};
-  return std::ranges::any_of(found, &queue::message_answer::queue_exists) ? errc::message_not_found
-                                                                          : errc::queue_not_found;
+      return located_message{std::move(*item), found[i].now, partitions.shards[i], claimed, minute, whole_queue};
+  const bool has_messages = std::ranges::any_of(found, &queue::message_answer::queue_exists);
+  const errc missing = has_messages ? errc::message_not_found : errc::queue_not_found;
+  if (whole_queue.discards.empty()) return missing;
+  return error{missing, "The message is not in the queue. " + discard_notes(whole_queue.discards, {}, {}).front()};
 }
 
 result<json> message_views::why(const message_question& what) const {
@@ -233,10 +239,12 @@ result<json> message_views::why(const message_question& what) const {
     if (!before->turns.empty()) reasons.push_back(reason_json("group_turns", {}, before->turns.size()));
   }
   if (m.is_gone(due)) reasons.push_back(reason_json("expires_first", time_or_null(m.expires)));
-  return json{{"state", state},
-              {"reasons", std::move(reasons)},
-              {"exact", exact},
-              {"taken_per_second", static_cast<double>(found->minute.claimed) / 60}};
+  json explanation{{"state", state},
+                   {"reasons", std::move(reasons)},
+                   {"exact", exact},
+                   {"taken_per_second", static_cast<double>(found->minute.claimed) / 60}};
+  put_discards(explanation, found->whole_queue.discards, found->whole_queue.next_expiry, found->now);
+  return explanation;
 }
 
 result<json> message_views::claims(const queue_ref& queue) const {

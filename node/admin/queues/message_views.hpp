@@ -52,7 +52,8 @@ class message_views {
   /// Errors: queue_not_found; not_leader, if its shard did not answer.
   [[nodiscard]] result<nlohmann::ordered_json> messages(const message_choice& what) const;
   /// Why no worker gets a message now: reasons, what hides it first; none: it is the next one.
-  /// Errors: queue_not_found; message_not_found; not_leader, if its shard did not answer.
+  /// Errors: queue_not_found or message_not_found, which say what the queue has discarded; not_leader, if its shard
+  /// did not answer.
   [[nodiscard]] result<nlohmann::ordered_json> why(const message_question& what) const;
   /// What workers hold, by the number of the claim and its shard (`claim`, `shard`, `is_home`).
   /// Errors: as messages().
@@ -87,6 +88,7 @@ class message_views {
     shard_id shard;
     std::uint64_t claimed = 0; ///< in the whole queue
     queue::activity minute;    ///< of the whole queue
+    queue::queue_summary whole_queue;
   };
   /// Errors: as why().
   [[nodiscard]] result<located_message> locate(const queue_partitions& partitions, const std::string& id) const;

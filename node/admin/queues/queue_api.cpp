@@ -2,6 +2,7 @@
 
 #include "actors/gateway/access/gate.hpp"
 #include "node/admin/common/admin_json.hpp"
+#include "node/admin/queues/discard_views.hpp"
 #include "node/admin/queues/queue_lists.hpp"
 #include "node/base/text.hpp"
 
@@ -105,7 +106,7 @@ usage_page queue_api::usage_seen_by(const account_view& of) {
   if (!seen) return out;
   auto& sum = out.accounts[of.account];
   for (const auto& one : *seen->queues) {
-    ++sum.queues;
+    sum.queues += one.is_gone ? 0 : 1;
     sum.messages += one.messages();
     sum.bytes += one.bytes;
   }
@@ -149,8 +150,12 @@ queue_api::answer queue_api::history(std::string_view query, const viewer& of) {
   else if (const auto named = read.text("of"); !named.empty() && named != "cluster")
     which = read.queue_in(named);
   if (read.mistake()) return *read.mistake();
-  static_cast<void>(survey_.latest()); // somebody watches: the next points are to come soon
-  return json_of(survey_.history().page(which, span, o_.clock().wall));
+  const auto seen = survey_.latest(); // somebody watches: the next points are to come soon
+  json page = json_of(survey_.history().page(which, span, o_.clock().wall));
+  // The series may have started after the last discard.
+  if (const auto* const q = seen && which ? seen->find(*which) : nullptr)
+    page["notes"] = discard_notes(q->discards, q->next_expiry, seen->at);
+  return page;
 }
 
 queue_api::answer queue_api::messages(std::string_view query, const viewer& of) {

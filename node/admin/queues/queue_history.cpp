@@ -17,9 +17,12 @@ float mean_of(std::uint64_t in_60_s) { return static_cast<float>(in_60_s) / 60; 
 
 history_point point_of(const surveyed_queue& q, instant now) {
   const auto oldest = q.oldest == no_instant || q.oldest > now ? 0 : (now - q.oldest).count() / 1000;
-  return {static_cast<float>(q.visible), static_cast<float>(q.delayed), static_cast<float>(q.claimed),
-          mean_of(q.minute.inserted),    mean_of(q.minute.claimed),     mean_of(q.minute.deleted),
-          mean_of(q.minute.dead),        static_cast<float>(oldest)};
+  const auto discarded = static_cast<float>(q.discards.total().count);
+  return {static_cast<float>(q.visible), static_cast<float>(q.delayed),
+          static_cast<float>(q.claimed), mean_of(q.minute.inserted),
+          mean_of(q.minute.claimed),     mean_of(q.minute.deleted),
+          mean_of(q.minute.dead),        discarded,
+          static_cast<float>(oldest)};
 }
 
 history_point point_of(const survey& all) {

@@ -1,6 +1,7 @@
 #include "node/admin/queues/queue_lists.hpp"
 
 #include "node/admin/common/cluster_names.hpp"
+#include "node/admin/queues/discard_views.hpp"
 
 #include <algorithm>
 #include <array>
@@ -11,9 +12,10 @@ namespace {
 
 using json = nlohmann::ordered_json;
 
-constexpr std::array<std::string_view, 5> conditions{"growing", "old", "idle", "dead", "paused"};
-constexpr std::array<std::string_view, 9> orders{"name",  "visible", "oldest", "claimed", "in",
-                                                 "taken", "growth",  "dead",   "bytes"};
+constexpr std::array<std::string_view, 7> conditions{"growing", "old",       "idle",    "dead",
+                                                     "paused",  "discarded", "expiring"};
+constexpr std::array<std::string_view, 10> orders{"name",  "visible", "oldest", "claimed", "in",
+                                                  "taken", "growth",  "dead",   "bytes",   "discarded"};
 
 json a_second(std::uint64_t in_60_s) { return std::round(static_cast<double>(in_60_s) / 6) / 10; }
 
@@ -47,7 +49,8 @@ unsigned conditions_of(const survey& all, const surveyed_queue& q) {
                     q.minute.claimed + q.minute.deleted == 0;
   const bool paused = q.insert_paused || q.take_paused;
   return unsigned{growing} | unsigned{age >= old_queue_age} << 1 | unsigned{idle} << 2 |
-         unsigned{dead_letters_of(all, q) > 0} << 3 | unsigned{paused} << 4;
+         unsigned{dead_letters_of(all, q) > 0} << 3 | unsigned{paused} << 4 | unsigned{!q.discards.empty()} << 5 |
+         unsigned{q.next_expiry.warns(all.at)} << 6;
 }
 /// 0: it is none, so that every queue is like that.
 unsigned bit_of(std::string_view condition) {
@@ -56,21 +59,23 @@ unsigned bit_of(std::string_view condition) {
 }
 
 json queue_json(const survey& all, const surveyed_queue& q) {
-  return {{"account", q.account},
-          {"queue", q.queue},
-          {"visible", q.visible},
-          {"delayed", q.delayed},
-          {"claimed", q.claimed},
-          {"moving", q.moving},
-          {"bytes", q.bytes},
-          {"oldest_visible_age", q.visible == 0 ? json() : json(age_of(q, all.at))},
-          {"per_second", rates_json(q.minute)},
-          {"growth", std::round(growth_of(q) * 10) / 10},
-          {"paused", {{"insert", q.insert_paused}, {"take", q.take_paused}}},
-          {"partitions", q.partitions},
-          {"idle", is_in("idle", all, q)},
-          {"dead_letter_queue", q.dead_letters.empty() ? json() : json(q.dead_letters)},
-          {"dead", q.dead_letters.empty() ? json() : json(dead_letters_of(all, q))}};
+  json row{{"account", q.account},
+           {"queue", q.queue},
+           {"visible", q.visible},
+           {"delayed", q.delayed},
+           {"claimed", q.claimed},
+           {"moving", q.moving},
+           {"bytes", q.bytes},
+           {"oldest_visible_age", q.visible == 0 ? json() : json(age_of(q, all.at))},
+           {"per_second", rates_json(q.minute)},
+           {"growth", std::round(growth_of(q) * 10) / 10},
+           {"paused", {{"insert", q.insert_paused}, {"take", q.take_paused}}},
+           {"partitions", q.partitions},
+           {"idle", is_in("idle", all, q)},
+           {"dead_letter_queue", q.dead_letters.empty() ? json() : json(q.dead_letters)},
+           {"dead", q.dead_letters.empty() ? json() : json(dead_letters_of(all, q))}};
+  put_discards(row, q.discards, q.next_expiry, all.at);
+  return row;
 }
 
 /// What to sort by, but for the name.
@@ -82,6 +87,7 @@ double figure_of(std::string_view order, const survey& all, const surveyed_queue
   if (order == "taken") return static_cast<double>(q.minute.claimed);
   if (order == "growth") return growth_of(q);
   if (order == "dead") return static_cast<double>(dead_letters_of(all, q));
+  if (order == "discarded") return static_cast<double>(q.discards.unexpected.last.ms);
   return static_cast<double>(q.bytes);
 }
 
@@ -146,10 +152,11 @@ json page_of(const survey& all, const queue_choice& what) {
   const auto wanted = bit_of(what.where);
   for (const auto& q : *all.queues) {
     if ((!what.account.empty() && q.account != what.account) || !has_text(q, what.text)) continue;
-    ++count;
+    count += q.is_gone ? 0 : 1;
     sum.add(q, all.at);
     const auto is = conditions_of(all, q);
     for (std::size_t i = 0; i < conditions.size(); ++i) counts[i] += is >> i & 1U;
+    if (q.is_gone && what.where != "discarded") continue;
     if ((wanted & ~is) == 0) found.emplace_back(what.sort == "name" ? 0 : figure_of(what.sort, all, q), &q);
   }
   // They come by name, which settles what is equal.

@@ -57,6 +57,8 @@ void add_partition(surveyed_queue& sum, const surveyed_queue& part) {
   sum.moving += part.moving;
   sum.bytes += part.bytes;
   sum.minute += part.minute;
+  sum.discards += part.discards;
+  sum.next_expiry.merge(part.next_expiry);
   if (part.oldest != no_instant && (sum.oldest == no_instant || part.oldest < sum.oldest)) sum.oldest = part.oldest;
 }
 
@@ -93,13 +95,19 @@ void take_counts(surveyed_queue& to, const queue::queue_summary& from) {
   to.partitions = from.partitions;
   to.keyed = from.keyed;
   to.layout_revision = from.layout_revision;
+  to.is_delivery_queue = from.is_delivery_queue;
+  to.is_gone = !from.discards.empty() && !from.has_settings && to.messages() + from.subscriptions == 0;
+  to.discards = from.discards;
+  to.next_expiry = from.next_expiry;
   if (from.has_settings) return;
   to.insert_paused = to.take_paused = false;
   to.dead_letters.clear();
 }
 
 shard_question queues_of(const tenant_id& tenant, shard_id shard) {
-  return {shard, {{tenant, {}}, queue::list_queues{tenant, {}, {}, queues_a_question, true}}};
+  queue::list_queues list{tenant, {}, {}, queues_a_question, true};
+  list.include_discards = true;
+  return {shard, {{tenant, {}}, std::move(list)}};
 }
 
 } // namespace
@@ -272,6 +280,7 @@ std::optional<bool> queue_survey::list_queues(const std::set<shard_id>& of, cons
   for (const auto shard : of) {
     queue::list_tenants tenants;
     tenants.limit = tenants_a_question;
+    tenants.include_discards = true;
     ask.push_back({shard, {{}, tenants}});
   }
   bool good = follow(std::move(ask), all, most);

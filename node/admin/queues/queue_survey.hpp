@@ -33,6 +33,10 @@ struct surveyed_queue {
   bool keeps_dead_letters = false;                       ///< of another queue: then nobody is missed who takes from it
   std::uint8_t partition = 0, partitions = 1, keyed = 1; ///< as in queue::queue_summary
   std::uint64_t layout_revision = 0;
+  bool is_delivery_queue = false;
+  bool is_gone = false; ///< only its counts of discarded messages are left, so it does not count as a queue
+  queue::discard_counts discards;
+  queue::expiry_forecast next_expiry;
 
   [[nodiscard]] std::uint64_t messages() const { return visible + delayed + claimed; }
   [[nodiscard]] queue_ref ref() const { return {account, queue}; }

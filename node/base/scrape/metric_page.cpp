@@ -22,6 +22,15 @@ constexpr scraped_metric scraped_metric_rows[] = {
      "Messages in a dead-letter queue, which is a queue whose oldest message is a dead letter; 0 for other queues."},
     {"burrow_queue_last_minute_messages", "account, queue, partition, event",
      "Messages inserted, claimed and deleted in the last 60 seconds. The count restarts when the leader changes."},
+    {"burrow_queue_discarded_messages_total", "account, queue, partition, source, subscription, reason",
+     "Messages that a queue has discarded: expired, dropped, given_up or subscription_expired. The series starts with "
+     "the first one, and remains while the queue is empty. Only a delivery queue has source and subscription."},
+    {"burrow_queue_unexpected_discard_age_seconds", "account, queue, partition, source, subscription",
+     "Time since a queue last discarded a message. Discards do not count while the queue has overflow = drop_oldest "
+     "or only feeds subscriptions."},
+    {"burrow_queue_oldest_ttl_used_ratio", "account, queue, partition",
+     "Share of its ttl that the oldest message of a queue has used. Only if it is at least 0.5, and the expiry would "
+     "be an unexpected discard."},
     {"burrow_queues_omitted", "", "Queues and partitions that have messages but no series, because of metrics.queues."},
     {"burrow_queue_sample_age_seconds", "", "Age of the queue and account figures in this scrape."},
     {"burrow_account_messages", "account, state",

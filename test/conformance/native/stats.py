@@ -4,7 +4,8 @@ import time
 from harness import check, eq, that, want
 
 MEMBERS = {'visible', 'delayed', 'claimed', 'blocked', 'moving', 'bytes', 'waiters', 'oldest_age',
-           'oldest_visible_age', 'per_second', 'leader_zone', 'partitions'}
+           'oldest_visible_age', 'per_second', 'discarded', 'last_discard_age', 'oldest_ttl_used', 'leader_zone',
+           'partitions'}
 COUNTS = ('visible', 'delayed', 'claimed', 'moving')
 
 

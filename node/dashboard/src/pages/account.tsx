@@ -7,6 +7,7 @@ import { burrow, command, link, Part, type Place } from "../place";
 import { shortList } from "./overview";
 import { bytes, count, share, size } from "../text";
 import { late, orderTenant, reasons, refusals } from "./accounts";
+import { discardNotice } from "./discards";
 import { keyList } from "./keys";
 
 const limits: [string, string, (n: number | null) => string][] = [
@@ -129,6 +130,7 @@ export function account(at: Place) {
           {keys && tenantActions(at, name)}
         </div>
       </div>
+      {discardNotice(at, name)}
       {now.root}
       <div class="two">
         {queues.root}

@@ -6,6 +6,7 @@ import { h, Rows, say, tone } from "../dom";
 import { brand, may } from "../me";
 import { burrow, command, link, Part, type Place } from "../place";
 import { age, count, many, rate, size, when } from "../text";
+import { discardText } from "./discards";
 import { pause } from "./queues";
 import { messages } from "./messages";
 import { leader } from "./queue_leader";
@@ -111,13 +112,21 @@ export function queue(at: Place) {
             q => q.queue === name,
           )?.paused ?? { insert: false, take: false },
         };
-  const part = new Part(<div>{reason}</div>);
+  const discards = <p class="why" data-tone="warn" hidden={true} />;
+  const part = new Part(
+    <div>
+      {reason}
+      {discards}
+    </div>,
+  );
   at.keep(2, part, async () => {
     const [now, set] = await Promise.all([ask<native.Stats>(`${path}/~stats`), rules()]);
     const [kind, bold, more] = why(now, set, (from ??= await sources().catch(() => [])));
     say(reason.children[0], bold);
     say(reason.children[1], ` ${more}`);
     tone(reason, kind);
+    say(discards, discardText(now));
+    discards.hidden = !discards.textContent;
     if (set.paused.take !== paused) set.paused.take && !brand.accounts ? told().catch(() => {}) : say(author, "");
     paused = set.paused.take;
     say(take, paused ? "Resume takes" : "Pause takes");

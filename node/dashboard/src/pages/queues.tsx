@@ -6,6 +6,7 @@ import { brand, may } from "../me";
 import { burrow, command, empty, link, Part, type Place } from "../place";
 import { Table } from "../table";
 import { age, count, growth, many, rate } from "../text";
+import { discardedTotal, discardNotice } from "./discards";
 
 const page = 100;
 const faint = (n: number | null) => (n ? "" : "soft"); // so that the eye finds the others
@@ -16,6 +17,8 @@ const conditions: [string, keyof api.Queues["counts"], string][] = [
   ["idle", "idle", "No workers"],
   ["dead", "dead", "Dead letters"],
   ["paused", "paused", "Paused"],
+  ["discarded", "discarded", "Discarded"],
+  ["expiring", "expiring", "Expiring"],
 ];
 export const name = (q: { account: string; queue: string }) => `${q.account}/${q.queue}`;
 export const split = (text: string) => ({
@@ -71,6 +74,13 @@ export function queues(at: Place) {
       },
       { name: "Growth", sort: "growth", show: q => growth(q.growth), tone: q => faint(q.growth), wide: true },
       { name: "Dead", sort: "dead", show: q => count(q.dead), tone: q => (q.dead ? "bad" : "soft"), wide: true },
+      {
+        name: "Discarded",
+        sort: "discarded",
+        show: q => count(discardedTotal(q.discarded)),
+        tone: q => (q.last_unexpected_discard ? "bad" : "soft"),
+        wide: true,
+      },
       { name: "State", text: true, part: 1.4, show: q => state(q)[0], tone: q => state(q)[1], wide: true },
     ],
     {
@@ -255,6 +265,7 @@ export function queues(at: Place) {
         {title}
         {seen}
       </div>
+      {discardNotice(at, account)}
       <div class="filters">
         {field}
         {only}

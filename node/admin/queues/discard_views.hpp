@@ -1,0 +1,28 @@
+// How discarded messages and imminent expiry appear in the admin API and in `doctor`. Pure.
+#pragma once
+
+#include "cluster/queue/discards/counts.hpp"
+#include "node/admin/doctor/doctor.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <string>
+#include <vector>
+
+namespace burrow {
+
+struct survey;
+
+/// `doctor` warns for this long after an unexpected discard.
+inline constexpr duration discard_warning_lasts = std::chrono::hours(24);
+
+/// One sentence about what a queue has discarded and one about its next expiry, each only if there is something to say.
+[[nodiscard]] std::vector<std::string> discard_notes(const queue::discard_counts& counts,
+                                                     const queue::expiry_forecast& next_expiry, instant now);
+/// Adds the members `discarded`, `last_discard`, `last_unexpected_discard` and `notes`.
+void put_discards(nlohmann::ordered_json& into, const queue::discard_counts& counts,
+                  const queue::expiry_forecast& next_expiry, instant now);
+
+[[nodiscard]] std::vector<finding> diagnose_discards(const survey& all);
+
+} // namespace burrow
