@@ -15,6 +15,7 @@
 #include "node/admin/doctor/partition_doctor.hpp"
 #include "node/admin/doctor/upgrade_doctor.hpp"
 #include "node/admin/doctor/zone_doctor.hpp"
+#include "node/admin/queues/discard_views.hpp"
 #include "node/base/node_process.hpp"
 
 #include <caf/all.hpp>
@@ -77,6 +78,7 @@ void add_partition_findings(const admin_context& admin, std::vector<finding>& fi
   if (std::ranges::count(findings, severity::bad, &finding::how) > 0) return;
   const auto seen = admin.queues->latest_survey();
   if (!seen) return;
+  std::ranges::move(diagnose_discards(*seen), std::back_inserter(findings));
   std::vector<partitioned_queue> queues;
   for (const auto& one : *seen->queues)
     if (one.partitions > 1) queues.push_back({one.ref(), one.partitions, one.keyed});

@@ -155,11 +155,14 @@ const admin_route admin_route_table[] = {
      .parameters = {
          {"account", any_string, "Only queues of this account"},
          {"text", any_string, "Only queues whose `account/queue` contains this text"},
-         {"where", R"({"enum": ["growing", "old", "idle", "dead", "paused"]})",
+         {"where", R"({"enum": ["growing", "old", "idle", "dead", "paused", "discarded", "expiring"]})",
           "growing: more messages arrive than leave; old: the first visible message has waited 5 minutes; "
-          "idle: no worker takes messages; dead: the queue's dead-letter queue is not empty"},
-         {"sort", R"({"enum": ["name", "visible", "oldest", "claimed", "in", "taken", "growth", "dead", "bytes"]})",
-          "Default: name"},
+          "idle: no worker takes messages; dead: the queue's dead-letter queue is not empty; "
+          "discarded: it has discarded messages, even if it no longer exists; "
+          "expiring: its oldest message has used 80 % of its ttl"},
+         {"sort", R"({"enum": ["name", "visible", "oldest", "claimed", "in", "taken", "growth", "dead", "bytes",
+                               "discarded"]})",
+          "Default: name. discarded is the time of the last unexpected discard"},
          {"order", R"({"enum": ["up", "down"]})", "Default: up (ascending) for names, down for numbers"},
          {"limit", up_to_1000, "Default: 100"},
          {"after", any_count, "Skip this many queues: `next` of the previous page"}},

@@ -102,6 +102,10 @@ std::string reason_text(const cli_json& r, const cli_json& page) {
                      page.value("exact", true) ? "" : "at least ", count, page.value("taken_per_second", 0.0));
 }
 
+void print_notes(const cli_json& page) {
+  for (const auto& note : page.value("notes", cli_json::array())) fmt::print("{}\n", note.get<std::string>());
+}
+
 int why(const cli_context& context) {
   int code = exit_done;
   const auto page = ask_about(context, "why", "reasons", {{"id", context.words[1]}}, code);
@@ -109,6 +113,7 @@ int why(const cli_context& context) {
   if (print_json_list(context, *page)) return exit_done;
   for (const auto& r : page->at("reasons")) fmt::print("{}\n", reason_text(r, *page));
   if (page->at("reasons").empty()) fmt::print("nothing blocks it: the next worker will receive it\n");
+  print_notes(*page);
   return exit_done;
 }
 
@@ -160,9 +165,14 @@ int history(const cli_context& context) {
                     : name == "visible" || name == "claimed" ? human_count(static_cast<std::uint64_t>(value))
                                                              : fmt::format("{:.1f}/s", value));
     }
+    // An older node has no such series.
+    const auto discarded = series.contains("discarded") ? series.at("discarded").at(i) : cli_json();
+    row.push_back(discarded.is_null() ? "-" : human_count(static_cast<std::uint64_t>(discarded.get<double>())));
     rows.push_back(std::move(row));
   }
-  fmt::print("{}", table_text({"UTC", "VISIBLE", "CLAIMED", "IN", "TAKEN", "DEAD", "OLDEST"}, rows, context.heads));
+  fmt::print("{}", table_text({"UTC", "VISIBLE", "CLAIMED", "IN", "TAKEN", "DEAD", "OLDEST", "DISCARDED"}, rows,
+                              context.heads));
+  if (!context.quiet) print_notes(*page);
   return exit_done;
 }
 

@@ -249,9 +249,11 @@ int show(const cli_context& context) {
     if (value.is_array()) continue; // the partitions get their own table
     if (value.is_object()) {
       for (const auto& [inner, rate] : value.items())
-        rows.push_back({inner + " " + key, fmt::format("{:.1f}", rate.get<double>())});
+        rows.push_back({inner + " " + key, key == "discarded" ? human_count(rate.get<std::uint64_t>())
+                                                              : fmt::format("{:.1f}", rate.get<double>())});
       continue;
     }
+    if (value.is_null()) continue;
     std::string text = value.is_string() ? value.get<std::string>() : value.dump();
     if (value.is_number_unsigned()) {
       const auto n = value.get<std::uint64_t>();

@@ -317,7 +317,7 @@ async function detail(
       </div>
       <div class="why">
         <b>Delivery status</b>
-        {reasons(why).map(text => (
+        {[...reasons(why), ...why.notes].map(text => (
           <p>{text}</p>
         ))}
       </div>
