@@ -316,6 +316,25 @@ groups:
           summary: '{{ $labels.account }}/{{ $labels.queue }} has received dead letters, and now has {{ $value }}.'
           runbook_url: alerts.md#burrowdeadlettersarriving
 
+      # An age instead of an increase, which would miss a queue's first discard. The range covers a change of leader.
+      - alert: BurrowMessagesDiscarded
+        expr: |
+          min by (cluster, account, queue, source, subscription) (
+            min_over_time(burrow_queue_unexpected_discard_age_seconds[2m])
+          ) < 3600
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.account }}/{{ $labels.queue }} has discarded messages.'
+          runbook_url: alerts.md#burrowmessagesdiscarded
+
+      - alert: BurrowMessagesAboutToExpire
+        expr: max by (cluster, account, queue) (burrow_queue_oldest_ttl_used_ratio) >= 0.8
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A message in {{ $labels.account }}/{{ $labels.queue }} has used {{ $value | humanizePercentage }} of its ttl.'
+          runbook_url: alerts.md#burrowmessagesabouttoexpire
+
       - alert: BurrowWebhooksDropped
         expr: sum by (cluster) (increase(burrow_webhook_given_up_total{action="dropped"}[15m])) > 0
         labels: {severity: warning}

@@ -322,6 +322,44 @@ tests:
       - {expr: *firing, eval_time: 20m, exp_samples: []}
       - {expr: *firing, eval_time: 34m, exp_samples: []}
 
+  - name: a queue discards its first message, and its leader changes
+    interval: 1m
+    input_series:
+      - {series: 'burrow_queue_unexpected_discard_age_seconds{instance="n1", account="shop", queue="orders"}', values: '_x5 10+60x9 stale'}
+      - {series: 'burrow_queue_unexpected_discard_age_seconds{instance="n2", account="shop", queue="orders"}', values: '_x16 670+60x60'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 3m, exp_samples: []}
+      - {expr: *firing, eval_time: 5m, exp_samples: [{labels: '{alertname="BurrowMessagesDiscarded"}', value: 1}]}
+      - {expr: *firing, eval_time: 15m, exp_samples: [{labels: '{alertname="BurrowMessagesDiscarded"}', value: 1}]}
+      - {expr: *firing, eval_time: 70m, exp_samples: []}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: BurrowMessagesDiscarded
+        exp_alerts:
+          - exp_labels: {severity: warning, account: shop, queue: orders}
+            exp_annotations:
+              summary: shop/orders has discarded messages.
+              runbook_url: alerts.md#burrowmessagesdiscarded
+
+  - name: expected discards raise no alert
+    interval: 1m
+    input_series:
+      - {series: 'burrow_queue_discarded_messages_total{instance="n1", account="shop", queue="ticks", reason="dropped"}', values: '1+50x20'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 18m, exp_samples: []}
+
+  - name: the oldest message uses up its ttl, until a worker takes it
+    interval: 1m
+    input_series:
+      - {series: 'burrow_queue_oldest_ttl_used_ratio{instance="n1", account="shop", queue="orders"}', values: '0.7 0.75 0.8 0.85 0.9 stale'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 1m, exp_samples: []}
+      - {expr: *firing, eval_time: 3m, exp_samples: [{labels: '{alertname="BurrowMessagesAboutToExpire"}', value: 1}]}
+      - {expr: *firing, eval_time: 6m, exp_samples: []}
+
   - name: a webhook message is dropped; dead letters have their own alert
     interval: 1m
     input_series:
