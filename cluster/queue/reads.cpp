@@ -147,7 +147,8 @@ queue_summary summary_of(const queue_state& q) {
   s.partitions = static_cast<std::uint8_t>(own.layout.partitions());
   s.keyed = own.layout.keyed;
   s.layout_revision = own.layout.revision;
-  s.discards = q.record.discards.counts;
+  // Before version_discards only this read's own are known here, and the leader adds those that it has applied.
+  s.discards = q.record.discards.counts.empty() ? q.discarded : q.record.discards.counts;
   return s;
 }
 

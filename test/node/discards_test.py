@@ -84,7 +84,7 @@ def reports(node, hook):
             [f'shop/feed@{hook} (subscription {hook} of feed)', 'shop/plain', 'shop/wide'])
     check('a queue that is gone is listed only on request',
           'plain' not in listed(node) and 'plain' in listed(node, '?where=discarded'))
-    check('the log names the queue', log_lines(node, 'queue shop/plain discarded 3 messages (3 expired)'), node.log_tail())
+    becomes('the log names the queue', lambda: len(log_lines(node, 'queue shop/plain discarded 3 messages (3 expired)')), 1)
     done = cli(node, 'queue', 'why', 'shop/plain', 'lost')
     check('queue why explains a missing message', done.returncode != 0 and '3 expired' in done.stderr, done.stderr)
     done = cli(node, 'queue', 'history', 'shop/wide')

@@ -87,6 +87,8 @@ struct drawing {
     queue_summary out{text(), number(), number(), number(), number(), number(),
                       time(), time(),   yes(),    number(), yes(),    small()};
     if (yes()) return out;
+    out.discards.by_reason.at(small() % discard_reason_names.size()) = out.discards.unexpected = {7, time()};
+    out.next_expiry = {time(), time()};
     out.partition = digit();
     out.partitions = 12;
     out.keyed = 3;
@@ -171,8 +173,8 @@ query some_query(random& chance) {
   case 1: out.what = get_message{d.text()}; break;
   case 2: break;
   case 3: out.what = look{d.yes(), d.text()}; break;
-  case 4: out.what = list_queues{d.text(), d.text(), d.text(), limit, d.yes(), d.yes(), d.yes()}; break;
-  case 5: out.what = list_tenants{d.text(), d.text(), limit}; break;
+  case 4: out.what = list_queues{d.text(), d.text(), d.text(), limit, d.yes(), d.yes(), d.yes(), d.yes()}; break;
+  case 5: out.what = list_tenants{d.text(), d.text(), limit, d.yes(), d.yes()}; break;
   case 6: out.what = tenant_total{d.text()}; break;
   case 7: out.what = registry_get{d.text()}; break;
   case 8: out.what = get_settings{}; break;
