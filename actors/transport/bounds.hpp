@@ -33,6 +33,8 @@ inline constexpr duration higher_dials_after = 100ms;     ///< the node of the l
 inline constexpr duration steady_after = 1s;              ///< a stream that lived so long starts the delays anew
 inline constexpr duration lookup_poll_every = 5ms;        ///< of a dial that waits for the first lookup of its name
 inline constexpr duration search_every = 1s;              ///< seeds are probed while a known peer is not connected
+inline constexpr duration eager_search_for = 60s;         ///< and for this long after the start
+inline constexpr duration idle_search_every = 5s;         ///< otherwise
 inline constexpr std::size_t seed_addresses_max = 128;
 inline constexpr duration sweep_every = 250ms, log_every = 5s, reload_every = 10s;
 

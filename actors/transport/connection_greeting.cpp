@@ -40,7 +40,11 @@ refusal judge_them(const core& home, const greeting& theirs, node_id meant, std:
     const auto names = peer_names(*tls);
     if (std::find(names.begin(), names.end(), them.name) == names.end()) return refusal::certificate;
   }
-  const auto why = judge(home.self(), theirs, home.standing_of(them), meant);
+  // A seed can lead back to this process, for example through a load balancer. That is not a copied data directory.
+  const auto& self = home.self();
+  const bool is_self = them.node == self.node && them.life == self.life && them.name == self.name;
+  if (is_self && theirs.stream == stream_kind::join && self.cluster != hash128{}) return refusal::crossed;
+  const auto why = judge(self, theirs, home.standing_of(them), meant);
   return why == refusal::other_cluster && home.has_outlived(them.cluster) ? refusal::recovered : why;
 }
 

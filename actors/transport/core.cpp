@@ -85,10 +85,10 @@ void core::sweep() {
     if (ec || ending_) return;
     const auto now = steady_clock::now();
     for (const auto& one : connections_) one->check(now);
-    if (std::ranges::any_of(peers_, [](const auto& p) { return p.second.known && !p.second.fast.up; })) {
-      const auto connected = [this](node_id id) { return peers_.contains(id) && peers_.at(id).fast.up != nullptr; };
-      for (auto& probe : discovery_.search(now, connected)) connections_.insert(std::move(probe));
-    }
+    const bool missing = std::ranges::any_of(peers_, [](const auto& p) { return p.second.known && !p.second.fast.up; });
+    const auto connected = [this](node_id id) { return peers_.contains(id) && peers_.at(id).fast.up != nullptr; };
+    for (auto& probe : discovery_.search(now, missing, connected)) connections_.insert(std::move(probe));
+    if (options_.sinks.seeds && self().cluster != hash128{}) options_.sinks.seeds(discovery_.reports());
     if (const auto news = certificates_.look(now)) {
       if (*news) {
         say(level::info, "certificates reloaded");

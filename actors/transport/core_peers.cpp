@@ -151,6 +151,7 @@ void core::ended(const std::shared_ptr<connection>& one) {
   one->finish();
   if (ending_ && connections_.empty()) end_timer_.cancel();
   const auto stream = one->stream();
+  if (stream == stream_kind::join) discovery_.ended(*one);
   const auto id = one->dialed() ? one->meant() : one->theirs().who.node;
   const auto found = peers_.find(id);
   if (stream == stream_kind::join || found == peers_.end()) return;

@@ -77,6 +77,7 @@ void core::refused(const connection& one, refusal why, std::string_view more) {
 }
 
 void core::refused_by(const connection& one, refusal why) {
+  discovery_.refused(one, why);
   if (!is_fault(why)) return;
   const auto sort = refusal_names.size() + std::min(static_cast<std::size_t>(why), refusal_names.size() - 1);
   if (!limiter_.next(sort, steady_clock::now())) return;

@@ -27,37 +27,78 @@ std::vector<net::ip::tcp::endpoint> discovery::dial_order(const resolved_host& h
 
 void discovery::resolve_seeds() {
   const auto before = std::exchange(seeds_, {});
+  unresolved_.clear();
   for (const auto& named : options_.seeds) {
-    for (auto& host : hosts_.lookup(named.host).addresses) {
-      const peer_address address{std::move(host), named.port};
+    const auto hosts = hosts_.lookup(named.host).addresses;
+    if (hosts.empty()) unresolved_.push_back(named);
+    for (const auto& host : hosts) {
+      const peer_address address{host, named.port};
       if (is_own(address) || seeds_.size() >= bounds::seed_addresses_max) continue;
       const auto known = before.find(address);
-      seeds_.emplace(address, known == before.end() ? seed{} : known->second);
+      auto& entry = seeds_.emplace(address, known == before.end() ? seed{} : known->second).first->second;
+      entry.host = hosts.size() == 1 ? named.host : host;
     }
   }
 }
 
-std::vector<std::shared_ptr<connection>> discovery::search(steady_time now,
+std::vector<std::shared_ptr<connection>> discovery::search(steady_time now, bool is_peer_missing,
                                                            const std::function<bool(node_id)>& connected) {
   std::vector<std::shared_ptr<connection>> probes;
-  if (now < search_at_ || options_.self.cluster == hash128{}) return probes;
-  search_at_ = now + bounds::search_every;
+  if (options_.self.cluster == hash128{}) return probes;
+  const bool is_eager = is_peer_missing || now < first_search_ + bounds::eager_search_for;
+  if (first_search_ == steady_time{})
+    first_search_ = now;
+  else if (now < last_search_ + (is_eager ? bounds::search_every : bounds::idle_search_every))
+    return probes;
+  last_search_ = now;
   resolve_seeds();
-  for (auto& [address, state] : seeds_) {
-    if (!state.probe.expired() || connected(state.node)) continue;
+  for (auto& [address, entry] : seeds_) {
+    if (!entry.probe.expired() || connected(entry.node)) continue;
     const auto& probe = probes.emplace_back(std::make_shared<connection>(home_, stream_kind::join, node_id{}));
-    state = {node_id{}, probe};
+    entry.node = {};
+    entry.probe = probe;
     probe->dial(address.host, address.port);
   }
   return probes;
 }
 
-void discovery::identified(const connection& probe) {
-  const auto& who = probe.theirs().who;
+std::pair<const peer_address, discovery::seed>* discovery::conclude(const connection& probe, seed_state state) {
   const auto at = std::ranges::find_if(seeds_, [&](const auto& s) { return s.second.probe.lock().get() == &probe; });
-  if (at == seeds_.end() || who.cluster != options_.self.cluster) return;
-  at->second.node = who.node;
-  home_.found_at(who, at->first);
+  if (at == seeds_.end()) return nullptr;
+  at->second.probe.reset();
+  at->second.state = state;
+  at->second.is_self = false;
+  return &*at;
+}
+
+void discovery::identified(const connection& probe) {
+  // The handshake succeeds only with a node of this cluster, or of none.
+  const auto& who = probe.theirs().who;
+  const bool is_member = who.cluster == options_.self.cluster;
+  auto* const found = conclude(probe, is_member ? seed_state::member : seed_state::empty);
+  if (found == nullptr || !is_member) return;
+  found->second.node = who.node;
+  home_.found_at(who, found->first);
+}
+
+void discovery::refused(const connection& probe, refusal why) {
+  const bool is_foreign = why == refusal::other_cluster || why == refusal::recovered || why == refusal::own_id;
+  auto* const found = conclude(probe, is_foreign ? seed_state::foreign : seed_state::silent);
+  if (found != nullptr) found->second.is_self = why == refusal::crossed;
+}
+
+void discovery::ended(const connection& probe) {
+  const bool is_closed = probe.why() == error_code(net::error::connection_refused).message();
+  conclude(probe, is_closed ? seed_state::closed : seed_state::silent);
+}
+
+std::vector<seed_report> discovery::reports() const {
+  std::vector<seed_report> out;
+  out.reserve(unresolved_.size() + seeds_.size());
+  for (const auto& named : unresolved_) out.push_back({named.host, named.port, seed_state::silent});
+  for (const auto& [address, entry] : seeds_)
+    if (!entry.is_self) out.push_back({entry.host, address.port, entry.state});
+  return out;
 }
 
 } // namespace burrow::transport

@@ -14,6 +14,20 @@ class Registry;
 
 namespace burrow {
 
+/// What the latest probe of a seed found.
+enum class seed_state : std::uint8_t {
+  silent,  ///< no result yet, no response, or a name that does not resolve: a node may be running there
+  closed,  ///< the host refused the connection, so no node is running there
+  empty,   ///< a node that belongs to no cluster yet
+  member,  ///< another node of this cluster
+  foreign, ///< a node of another cluster, or one that runs on a copy of this node's data directory
+};
+struct seed_report {
+  std::string host; ///< as configured, unless that name has several addresses
+  std::uint16_t port = 0;
+  seed_state state = seed_state::silent;
+};
+
 /// Called on the transport's thread, one after the other; none may block or throw.
 struct peer_transport_sinks {
   std::function<void(frame_received)> received;
@@ -23,6 +37,8 @@ struct peer_transport_sinks {
   /// One line for the operator. Refusals are limited to one line for each reason in five seconds.
   enum class level : std::uint8_t { info, warning, error };
   std::function<void(level, std::string)> log;
+  /// All seeds except this node itself, a few times per second once this node belongs to a cluster. May be empty.
+  std::function<void(std::vector<seed_report>)> seeds;
 };
 
 struct peer_transport_tls {
