@@ -107,6 +107,12 @@ void bootstrap::conclude() {
   }
   if (!creator_ || heard_.size() + 1 < options_.addresses.size()) return;
   if (!promise_) {
+    // A node that expects nobody is still starting, and may turn out to be a member. A promise would exclude its
+    // cluster.
+    const auto is_starting = [](const auto& item) {
+      return item.second.is == standing::empty && item.second.expect == 0;
+    };
+    if (std::ranges::any_of(heard_, is_starting)) return;
     // All are heard, and none is a member. An id that was promised to an earlier life of this node is taken over.
     std::optional<hash128> found;
     for (const auto& [address, answer] : heard_) {
@@ -148,6 +154,8 @@ std::string bootstrap::waiting_for() const {
       add(a, "refuses: " + answer.text);
     } else if (promise_ && answer.cluster && *answer.cluster != *promise_) {
       add(a, "belongs to or is reserved for another cluster: wipe that node or this one");
+    } else if (waits && answer.expect == 0) {
+      add(a, "is starting, or does not have bootstrap_expect");
     } else if (waits && answer.expect != expect) {
       add(a, "expects " + std::to_string(answer.expect) + " nodes, but this node expects " + std::to_string(expect));
     } else if (answer.is == standing::empty) {

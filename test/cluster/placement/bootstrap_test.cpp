@@ -187,6 +187,8 @@ TEST_CASE("bootstrap: nothing is created before the last one has promised") {
   CHECK(first.take_effects().size() == 2);
   heard(1, standing::empty, {});
   CHECK(first.take_effects().empty());
+  heard(2, standing::empty, {}, 0); // it is starting, and may be a member
+  CHECK(first.take_effects().empty());
   heard(2, standing::empty, {});
   auto effects = first.take_effects();
   REQUIRE(effects.size() == 1);
