@@ -4,7 +4,9 @@
 #include "cluster/routing/settings/busy_retry.hpp"
 #include "cluster/routing/settings/copies.hpp"
 #include "cluster/routing/settings/new_shards.hpp"
+#include "cluster/routing/settings/repair_plan.hpp"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -30,9 +32,7 @@ class settings_job final : public job {
     retry_ = busy_retry(queue.now());
     revision_ = queue.layout().revision;
     if (wanted() == 1) return wake(queue);
-    read_settings(
-        queue, queue.layout().shards.front(),
-        [self = shared()](queue_context& context, const operation_result& home) { self->plan(context, home); });
+    read_home(queue);
   }
 
   /// Sends the change. What it says about shards and blank partitions holds only for the revision that was read.
@@ -44,7 +44,7 @@ class settings_job final : public job {
   void completed(queue_context& queue, const part&, result_ptr outcome) override {
     if (is_moved(*outcome)) return queue.restart(number_);
     if (retry_.applies_to(*outcome, queue.now())) return queue.wake_at(*this, queue.now() + busy_retry::pause);
-    const auto* reply = std::get_if<queue::settings_reply>(&outcome->what);
+    auto* reply = std::get_if<queue::settings_reply>(&outcome->what);
     if (reply == nullptr || reply->problem != errc::ok || !reply->layout.is_partitioned())
       return queue.finish(number_, std::move(outcome));
     const auto respond = [number = number_, outcome](queue_context& context, bool copied) {
@@ -52,9 +52,13 @@ class settings_job final : public job {
                              "The change was stored, but has not reached every partition yet. Repeat the request."};
       context.finish(number, copied ? outcome : failure(incomplete));
     };
-    const auto& layout = reply->layout;
+    auto& layout = reply->layout;
     if (layout.ending) return end_partitions(queue, layout, respond);
-    copy_settings(queue, reply->value, layout, std::vector(layout.shards.begin() + 1, layout.shards.end()), respond);
+    // A home that lost its log numbers from the start again. Tombstones from before the loss would ignore its copies.
+    const bool is_outnumbered = layout.revision <= highest_revision();
+    if (is_outnumbered) reply->revision = layout.revision = highest_revision() + 1;
+    copy_settings(queue, reply->value, layout,
+                  std::vector(layout.shards.begin() + (is_outnumbered ? 0 : 1), layout.shards.end()), respond);
   }
 
  private:
@@ -63,6 +67,48 @@ class settings_job final : public job {
   }
   [[nodiscard]] queue::configure& command() { return std::get<queue::configure>(change_.what); }
   [[nodiscard]] std::size_t wanted() { return command().to.values.rules.partitions.value_or(1); }
+
+  [[nodiscard]] std::uint64_t highest_revision() const {
+    std::uint64_t highest = 0;
+    for (const auto& [shard, other] : others_) highest = std::max(highest, other.layout.revision);
+    return highest;
+  }
+
+  void read_home(queue_context& queue) {
+    read_settings(
+        queue, queue.layout().shards.front(),
+        [self = shared()](queue_context& context, const operation_result& home) { self->plan(context, home); });
+  }
+
+  /// A home that has lost data may not know all partitions, and new ones on other shards would cut off their messages.
+  /// Shards that do not respond are left to the node's periodic repair, so that they do not prevent growth.
+  void search_partitions(queue_context& queue) {
+    has_searched_ = true;
+    const auto home = queue.layout().shards.front();
+    for (std::uint32_t n = 1; n <= queue.options().shards.shards; ++n) {
+      const shard_id shard{static_cast<std::uint16_t>(n)};
+      if (shard == home || queue.leader_of(shard).node.value == 0) continue;
+      ++unchecked_;
+      read_settings(queue, shard, [self = shared(), shard](queue_context& context, const operation_result& other) {
+        if (const auto* found = std::get_if<queue::settings_answer>(&other.what)) self->others_.emplace(shard, *found);
+        if (--self->unchecked_ == 0) self->read_home(context);
+      });
+    }
+    if (unchecked_ == 0) read_home(queue);
+  }
+
+  /// Runs the steps from `next` on, and then starts the request again.
+  void repair(queue_context& queue, std::size_t next) {
+    if (next == repair_.steps.size()) return queue.restart(number_);
+    const auto& step = repair_.steps[next];
+    copy_settings(queue, step.value, step.layout, step.shards,
+                  [self = shared(), next](queue_context& context, bool copied) {
+                    if (copied) return self->repair(context, next + 1);
+                    context.finish(self->number_,
+                                   failure({errc::busy, "The queue has partitions from before a loss of data, which "
+                                                        "could not be repaired yet. See burrow doctor."}));
+                  });
+  }
 
   void plan(queue_context& queue, const operation_result& home) {
     const auto* current = std::get_if<queue::settings_answer>(&home.what);
@@ -73,6 +119,9 @@ class settings_job final : public job {
     if (wanted() > layout.partitions()) {
       if (auto refusal = check_partition_count(wanted(), queue.options()))
         return queue.finish(number_, failure(std::move(*refusal)));
+      if (!has_searched_) return search_partitions(queue);
+      repair_ = plan_repair(layout.shards.front(), *current, others_);
+      if (repair_.fault != layout_fault::interrupted && !repair_.steps.empty()) return repair(queue, 0);
       const bool merges = command().action == queue::configure_action::merge;
       const auto zone = queue::after_change(merges ? current->value : queue::settings{}, command().to).zone;
       command().new_shards =
@@ -106,6 +155,9 @@ class settings_job final : public job {
   std::uint64_t revision_ = 0;
   std::size_t unchecked_ = 0;
   std::optional<error> failed_;
+  bool has_searched_ = false;
+  shard_settings others_; ///< the result of the search
+  repair_plan repair_;
 };
 
 } // namespace
