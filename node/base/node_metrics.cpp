@@ -19,9 +19,20 @@ void mark_starting(prometheus::Registry& registry, bool starting) {
       ->Set(starting ? 1 : 0);
 }
 
+prometheus::Gauge& foreign_nodes_gauge(prometheus::Registry& registry) {
+  return *gauge(registry, "burrow_join_foreign_nodes",
+                "Addresses in this node's join setting at which a node of another cluster is running.");
+}
+
 node_metrics::node_metrics(const std::shared_ptr<prometheus::Registry>& registry) : registry_(registry) {
   auto& r = *registry_;
   mark_starting(r, false);
+  foreign_nodes_gauge(r);
+  layout_repairs_ = &prometheus::BuildCounter()
+                         .Name("burrow_layout_repairs_total")
+                         .Help("Repairs of partitioned queues whose shards disagreed after a loss of data.")
+                         .Register(r)
+                         .Add({});
   last_success_ = gauge(r, "burrow_backup_last_success_timestamp_seconds",
                         "Completion time of the cluster's last successful backup, in Unix time; 0 if there was none.");
   last_ = gauge(r, "burrow_backup_last_timestamp_seconds",
@@ -46,6 +57,8 @@ void node_metrics::backup_known(std::int64_t unix_seconds, std::uint64_t bytes, 
 }
 
 void node_metrics::store_set_aside(instant when) { set_aside_->Set(static_cast<double>(when.ms) / 1e3); }
+
+void node_metrics::layout_repaired() { layout_repairs_->Increment(); }
 
 void node_metrics::backup_ended(bool good, bool cancelled) {
   (good ? done_ : cancelled ? cancelled_ : failed_)->Increment();

@@ -16,6 +16,8 @@ namespace burrow {
 
 /// Sets burrow_node_starting, the one metric that exists before the node's other parts do.
 void mark_starting(prometheus::Registry& registry, bool starting);
+/// burrow_join_foreign_nodes, which is set before node_metrics exists.
+prometheus::Gauge& foreign_nodes_gauge(prometheus::Registry& registry);
 
 class node_metrics {
 public:
@@ -27,11 +29,12 @@ public:
  void backup_ended(bool good, bool cancelled);
  /// As last_set_aside() says.
  void store_set_aside(instant when);
+ void layout_repaired();
 
 private:
   std::shared_ptr<prometheus::Registry> registry_;
   prometheus::Gauge *last_, *last_success_, *bytes_, *seconds_, *set_aside_;
-  prometheus::Counter *done_, *failed_, *cancelled_;
+  prometheus::Counter *done_, *failed_, *cancelled_, *layout_repairs_;
 };
 
 } // namespace burrow

@@ -7,6 +7,7 @@
 #include "actors/membership/membership_actor.hpp"
 #include "actors/transport/control/control_transport.hpp"
 #include "actors/transport/start.hpp"
+#include "cluster/codec/admin_codec.hpp"
 #include "cluster/queue/version.hpp"
 #include "cluster/storage/keys.hpp"
 #include "node/base/files/durable_file.hpp"
@@ -14,6 +15,7 @@
 #include "node/base/logging.hpp"
 #include "node/base/node_process.hpp"
 #include "node/offline/recover.hpp"
+#include "node/server/join_watch.hpp"
 #include "node/server/placement_setup.hpp"
 #include "node/server/setup/listener_table.hpp"
 #include "node/server/transport_targets.hpp"
@@ -65,6 +67,7 @@ cluster_services::cluster_services(const settings& with, std::shared_ptr<prometh
     , registry_(std::move(registry))
     , targets_(std::make_shared<transport_targets>())
     , joins_(std::make_shared<join_handler>())
+    , join_watch_(std::make_shared<join_watch>(with.data, *registry_))
     , listeners_(std::make_shared<listener_table>()) {}
 
 cluster_services::~cluster_services() { stop(); }
@@ -90,6 +93,7 @@ result<void> cluster_services::start_transport(node_identity self) {
   o.sinks.join = [d = joins_](std::string question, std::string from, std::function<void(std::string)> answer) {
     d->ask(std::move(question), std::move(from), std::move(answer));
   };
+  o.sinks.seeds = [watch = join_watch_](const std::vector<seed_report>& seeds) { watch->update(seeds); };
   o.sinks.log = [](peer_transport_sinks::level level, const std::string& line) {
     using l = peer_transport_sinks::level;
     const auto to = level == l::error     ? spdlog::level::err
@@ -139,6 +143,9 @@ result<void> cluster_services::know(data_directory& data) {
   map_ = std::move(map).value();
   if (map_ && map_->cluster != identity_.cluster)
     return error{errc::corrupt, fmt::format("data: {}/{} belongs to another cluster", with_.data, cluster_file)};
+  // An earlier release may have run a cluster on the directory without removing the file.
+  const bool is_alone = !data.fresh && (!map_ || map_->nodes.size() < 2);
+  if (is_alone && !with_.join.empty() && is_freshly_restored(with_.data)) join_watch_->hold();
   auto stored = data.stored_replicas();
   if (!stored) return stored.error();
   if (auto fine = check_learners(data); !fine) return fine;
@@ -243,7 +250,10 @@ result<void> cluster_services::start(caf::actor_system& system, const caf::actor
   o.traffic = traffic_;
   o.metrics = metrics_;
   o.version = version_;
-  o.status = std::move(status);
+  o.status = [watch = join_watch_, report = std::move(status)](const node_status& now) {
+    watch->review();
+    report(now);
+  };
   o.lost = [net = net_](node_id peer) { net->lost(peer, false); };
   placement_ = spawn_placement_actor(system, std::move(o), true);
   on_transport_ = &loop_scheduler::of(system)->add(*transport_->loop());
@@ -254,10 +264,19 @@ result<void> cluster_services::start(caf::actor_system& system, const caf::actor
   caf::anon_send(membership_, get_members{placement_, true});
   caf::anon_send(supervisor, get_replicas{membership_}); // it wakes them when a node may be gone
   watch(system);
-  joins_->hand_to([to = placement_](std::string question, std::string from, join_handler::answer answer) {
-    caf::anon_send(to, join_in{std::move(question), std::move(from), std::move(answer)});
-  });
+  answer_join_requests();
   return {};
+}
+
+/// A node on hold admits no other, because its data may be the copy that the operator discards.
+void cluster_services::answer_join_requests() {
+  joins_->hand_to(
+      [to = placement_, watch = join_watch_](std::string question, std::string from, join_handler::answer answer) {
+        if (watch->is_on_hold())
+          return answer(codec::encode_admin(placement::no_admission(
+              placement::standing::empty, "this node was restored and is not serving yet; its log says why")));
+        caf::anon_send(to, join_in{std::move(question), std::move(from), std::move(answer)});
+      });
 }
 
 void cluster_services::start_identities(caf::actor_system& system, std::shared_ptr<identity_store> identities) {
@@ -360,6 +379,10 @@ forwarding cluster_services::forward() const {
 
 std::function<std::set<node_id>()> cluster_services::linked() const {
   return [targets = targets_] { return targets->linked(); };
+}
+
+std::function<std::vector<finding>()> cluster_services::join_findings() const {
+  return [watch = join_watch_] { return watch->findings(); };
 }
 
 std::function<bool()> cluster_services::leads_metadata() const {

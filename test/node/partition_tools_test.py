@@ -285,7 +285,7 @@ def lost_home():
             done = burrow(None, 'restore', '--from', target, '--data', copy.data, '--yes')
             assert done.returncode in (0, 8), done.stderr
             copy.start()
-            wait(lambda: admin(copy, 'queues') and stats(copy, path)['partitions'] == 16, 'the home to get its layout back')
+            wait(lambda: stats(copy, path)['partitions'] == 16, 'the home to get its layout back')
             check('the other partitions survive the loss of their home', 0 < kept == len(messages(copy, path)), kept)
             check('and so do the settings', call(copy, 'GET', path + '/~settings').json()['max_body'] == 999)
 

@@ -103,6 +103,8 @@ struct gateway_options {
   std::shared_ptr<recent_refusals> refusals{};    ///< null: nobody asks who is refused
   read_sink bodies_read;                          ///< null: nobody listens
   std::vector<std::string> not_ready{};           ///< why not, until set_not_ready() is called
+  /// While this returns true, every request for a dialect gets 503. Called on all threads; may be null.
+  std::function<bool()> is_on_hold{};
   std::shared_ptr<prometheus::Registry> registry; ///< /metrics shows it; the gateway's own figures join it
   /// Returns more metrics for /metrics, as Prometheus text. May block briefly; may be null. `with_names` is false for
   /// an anonymous client of a public listener, which must not learn the names of accounts and queues.

@@ -16,6 +16,7 @@
 #include "node/admin/common/job_runner.hpp"
 #include "node/admin/common/node_history.hpp"
 #include "node/admin/common/other_nodes.hpp"
+#include "node/admin/tasks/layout_repair.hpp"
 #include "node/admin/tasks/partial_redrives.hpp"
 #include "node/admin/queues/queue_api.hpp"
 #include "node/admin/common/shard_questions.hpp"
@@ -54,6 +55,7 @@ struct admin_facts {
   std::shared_ptr<ended_sessions> signed_out{};
   std::shared_ptr<rate_keeper> rates{};                      ///< null: accounts have none
   std::shared_ptr<const keystone::authenticator> keystone{}; ///< null: auth does not include keystone
+  std::function<std::vector<finding>()> join_findings{};     ///< null: a lone node
 };
 
 /// Shared by all request threads. The services are thread-safe.
@@ -79,6 +81,7 @@ struct admin_context {
   std::unique_ptr<cluster_backups> backups;
   instant single_backup_began; ///< only the operators' thread uses it
   std::unique_ptr<tenant_removal> removal;
+  std::unique_ptr<layout_repair> layouts;
   std::unique_ptr<queue_api> queues;
   std::unique_ptr<other_nodes> others;
   std::unique_ptr<partial_redrives> redrives;

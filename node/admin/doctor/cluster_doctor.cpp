@@ -5,6 +5,7 @@
 #include "node/base/text.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cmath>
@@ -308,5 +309,27 @@ private:
 } // namespace
 
 std::vector<finding> diagnose_cluster(const cluster_facts& facts) { return cluster_examiner(facts).run(); }
+
+std::vector<finding> diagnose_join(const join_facts& facts) {
+  const auto foreign = fmt::format("{}", fmt::join(facts.foreign, ", "));
+  if (!foreign.empty() && facts.is_on_hold)
+    return {
+        {severity::bad, "join", foreign,
+         "another cluster is running there, so this restored node serves no messages; they could be delivered twice",
+         "restore on one node only: stop all other nodes, empty their data directories and start them again. To keep "
+         "the other cluster instead, do that with this node. If that cluster is unrelated, remove it from join and "
+         "restart this node"}};
+  if (!foreign.empty())
+    return {
+        {severity::bad, "join", foreign,
+         "another cluster is running there; it does not share this node's queues and messages",
+         "choose the cluster to keep, and save what you need from the other with burrow queue export. Then stop its "
+         "nodes, empty their data directories and start them again. If that cluster is unrelated, remove it from "
+         "join and restart this node"}};
+  if (!facts.is_on_hold || facts.awaited.empty()) return {};
+  return {{severity::warn, "join", fmt::format("{}", fmt::join(facts.awaited, ", ")),
+           "no response yet; this restored node waits up to a minute in case the backup was restored there too",
+           "start these nodes with empty data directories, or wait"}};
+}
 
 } // namespace burrow

@@ -30,4 +30,13 @@ struct cluster_facts {
 /// Those of the cluster as a whole first, in a fixed order, at least one for each check; then each node's own.
 [[nodiscard]] std::vector<finding> diagnose_cluster(const cluster_facts& facts);
 
+/// What a node has found at the addresses in its `join` setting.
+struct join_facts {
+  bool is_on_hold = false;          ///< it was restored, and does not serve yet
+  std::vector<std::string> foreign; ///< addresses of nodes of other clusters
+  std::vector<std::string> awaited; ///< addresses that a node on hold is waiting for
+};
+/// At most one finding, and none if all is well.
+[[nodiscard]] std::vector<finding> diagnose_join(const join_facts& facts);
+
 } // namespace burrow

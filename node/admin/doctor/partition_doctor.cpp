@@ -3,14 +3,27 @@
 #include <fmt/format.h>
 
 namespace burrow {
+namespace {
+
+constexpr std::size_t named_queues_max = 10;
+
+} // namespace
+
+std::vector<finding> diagnose_unrepaired(const std::vector<unrepaired_queue>& queues) {
+  std::vector<finding> out;
+  for (const auto& one : queues)
+    if (out.size() < named_queues_max)
+      out.push_back({severity::bad, "partitions", one.name.tenant + '/' + one.name.queue,
+                     "some messages cannot be reached: " + one.reason, one.advice});
+  return out;
+}
 
 std::vector<finding> diagnose_partitions(const std::vector<partitioned_queue>& queues) {
-  constexpr std::size_t named_max = 10;
   std::vector<finding> out;
   std::size_t unnamed = 0;
   for (const auto& one : queues) {
     if (one.keyed >= one.partitions) continue;
-    if (out.size() == named_max) {
+    if (out.size() == named_queues_max) {
       ++unnamed;
       continue;
     }

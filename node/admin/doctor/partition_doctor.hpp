@@ -16,4 +16,12 @@ struct partitioned_queue {
 /// Warns of queues whose messages with a key use only some of the partitions. Names the first ten.
 [[nodiscard]] std::vector<finding> diagnose_partitions(const std::vector<partitioned_queue>& queues);
 
+/// A queue whose partitions cannot be reconciled after a loss of data.
+struct unrepaired_queue {
+  queue_ref name;
+  std::string reason, advice;
+};
+/// Names the first ten.
+[[nodiscard]] std::vector<finding> diagnose_unrepaired(const std::vector<unrepaired_queue>& queues);
+
 } // namespace burrow

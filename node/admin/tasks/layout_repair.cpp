@@ -1,50 +1,226 @@
 #include "node/admin/tasks/layout_repair.hpp"
 
 #include "cluster/queue/partitions/copy_command.hpp"
+#include "cluster/routing/settings/repair_plan.hpp"
 
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <set>
 
 namespace burrow {
 namespace {
 
-bool store_copy(caf::actor_system& system, const shard_reach& shards, shard_id shard, queue::command copy) {
-  const auto reply = order_one(system, shards, shard, std::move(copy));
-  const auto* const stored = reply ? std::get_if<queue::settings_reply>(&*reply) : nullptr;
-  return stored != nullptr && stored->problem == errc::ok;
+using partitioning::layout_fault;
+
+/// Every check wakes all shards, so a cluster without partitioned queues is checked rarely.
+constexpr std::chrono::seconds layout_retry_min{1}, layout_check_interval{60}, layout_idle_interval{600};
+/// A check takes at most this fraction of the time, unless it is a retry.
+constexpr int layout_check_share = 100;
+constexpr std::uint32_t layout_page_items = 200;
+/// A plan can uncover the next fault: an unfinished deletion, then a stale partition, then a stale home.
+constexpr int layout_rounds_max = 4;
+
+/// What the shards list of one name, if they have a layout or a tombstone.
+using listed_partitions = std::map<shard_id, queue::queue_summary>;
+
+/// Whether the lists prove that nothing is wrong. They omit the shards of a layout, so plan_repair() decides the rest.
+bool is_consistent(const listed_partitions& parts, shard_id home) {
+  const auto at_home = parts.find(home);
+  const bool is_live = at_home != parts.end() && at_home->second.partitions > 1;
+  const std::uint64_t revision = is_live ? at_home->second.layout_revision : 0;
+  std::size_t live = 0;
+  for (const auto& [shard, part] : parts) {
+    if (part.partitions > 1) ++live;
+    if (part.partitions > 1 ? part.layout_revision != revision : is_live && part.layout_revision >= revision)
+      return false;
+  }
+  return live == (is_live ? at_home->second.partitions : 0U);
 }
 
-/// The node that deleted the queue may have died before it had told all partitions. The home comes last.
-bool complete_deletion(caf::actor_system& system, const shard_reach& shards, const queue_ref& name,
-                       const queue::layout& ending) {
-  return std::all_of(ending.shards.rbegin(), ending.shards.rend(), [&](shard_id shard) {
-    return store_copy(system, shards, shard, {name, {}, queue::copy_of({}, ending)});
-  });
-}
+/// One check of all queues. It holds the partitioned queues of one account at a time.
+class layout_check {
+ public:
+  layout_check(caf::actor_system& system, const layout_repair_options& options, const job& self)
+      : system_(system)
+      , options_(options)
+      , job_(self) {
+    for (std::uint16_t n = 1; n <= options.routing.shards; ++n) responding_.insert({n});
+  }
+
+  void run() {
+    for (const auto& account : find_wide_accounts()) {
+      found_partitions = true;
+      for (const auto& [name, parts] : list_partitions(account)) {
+        const queue_ref ref{account, name};
+        const auto home = placement::shard_of(ref, options_.routing);
+        if (job_.is_cancelled() || is_being_removed(account)) break;
+        if (responding_.contains(home) && !is_consistent(parts, home)) repair(ref, home, parts);
+      }
+    }
+    if (responding_.size() < options_.routing.shards) needs_retry = true;
+  }
+
+  bool found_partitions = false, needs_retry = false;
+  std::vector<unrepaired_queue> unrepaired;
+
+ private:
+  /// Calls `take` with each question and its result. A shard that fails is left out of the rest of the check.
+  template <class Answer, class Take>
+  void read(std::vector<shard_question> questions, Take take) {
+    std::erase_if(questions, [&](const shard_question& one) { return !responding_.contains(one.shard); });
+    if (job_.is_cancelled()) return;
+    std::vector<bool> answered(questions.size());
+    ask_all(system_, options_.shards, questions, [&](std::size_t i, answer_effect& result) {
+      auto* const answer = std::get_if<Answer>(&*result.outcome);
+      answered[i] = answer != nullptr;
+      if (answer != nullptr) take(questions[i], *answer);
+    });
+    for (std::size_t i = 0; i < questions.size(); ++i)
+      if (!answered[i]) responding_.erase(questions[i].shard);
+  }
+
+  /// Calls `take` with each shard and each item of its list.
+  template <class Answer, class List, class Take>
+  void read_lists(const tenant_id& account, const List& list, Take take) {
+    std::vector<shard_question> next;
+    next.reserve(responding_.size());
+    for (const shard_id shard : responding_) next.push_back({shard, {{account, {}}, list}});
+    while (!next.empty())
+      read<Answer>(std::exchange(next, {}), [&](const shard_question& question, Answer& page) {
+        if (page.more && !page.items.empty()) {
+          auto rest = list;
+          rest.after = page.items.back().name;
+          next.push_back({question.shard, {{account, {}}, std::move(rest)}});
+        }
+        for (auto& item : page.items) take(question.shard, std::move(item));
+      });
+  }
+
+  /// The accounts that have had a partition on a shard on which they have a message or a queue.
+  std::set<tenant_id> find_wide_accounts() {
+    std::vector<shard_question> totals;
+    read_lists<queue::tenants_answer>(
+        {}, queue::list_tenants{{}, {}, layout_page_items, true},
+        [&](shard_id shard, const queue::tenant_summary& account) {
+          totals.push_back({shard, {{account.name, {}}, queue::tenant_total{account.name}}});
+        });
+    std::set<tenant_id> wide;
+    read<queue::tenants_answer>(std::move(totals), [&](const shard_question& question, const auto& total) {
+      if (total.wide) wide.insert(question.what.queue.tenant);
+    });
+    return wide;
+  }
+
+  std::map<std::string, listed_partitions> list_partitions(const tenant_id& account) {
+    queue::list_queues list{account, {}, {}, layout_page_items};
+    list.include_tombstones = true; // and every other queue that has a layout
+    std::map<std::string, listed_partitions> out;
+    read_lists<queue::queues_answer>(account, list, [&](shard_id shard, const queue::queue_summary& part) {
+      if (part.layout_revision != 0) out[part.name].emplace(shard, part);
+    });
+    return out;
+  }
+
+  /// The removal of a tenant erases the home first, which looks like a loss.
+  [[nodiscard]] bool is_being_removed(const tenant_id& account) const {
+    return options_.identities->read([&](const identity::table& all) {
+      const auto tenant = all.named(account);
+      return tenant && tenant->deleted;
+    });
+  }
+
+  partitioning::shard_settings read_settings(const queue_ref& name, const std::set<shard_id>& shards) {
+    std::vector<shard_question> questions;
+    questions.reserve(shards.size());
+    for (const shard_id shard : shards) questions.push_back({shard, {name, queue::get_settings{}}});
+    partitioning::shard_settings out;
+    read<queue::settings_answer>(std::move(questions), [&](const shard_question& question, auto& settings) {
+      out.emplace(question.shard, std::move(settings));
+    });
+    return out;
+  }
+
+  /// Returns the first problem.
+  errc carry_out(const queue_ref& name, const partitioning::repair_plan& plan) {
+    for (const auto& step : plan.steps)
+      for (const shard_id shard : step.shards) {
+        if (job_.is_cancelled() || !responding_.contains(shard)) return errc::not_leader;
+        const auto reply =
+            order_one(system_, options_.shards, shard, {name, {}, queue::copy_of(step.value, step.layout)});
+        const auto* const stored = reply ? std::get_if<queue::settings_reply>(&*reply) : nullptr;
+        if (stored == nullptr) return errc::not_leader;
+        if (stored->problem != errc::ok) return stored->problem;
+      }
+    return errc::ok;
+  }
+
+  void repair(const queue_ref& name, shard_id home, const listed_partitions& parts) {
+    std::set<shard_id> shards;
+    for (const auto& [shard, part] : parts) shards.insert(shard);
+    for (int round = 0; round < layout_rounds_max; ++round) {
+      shards.erase(home);
+      const auto others = read_settings(name, shards);
+      const auto at_home = read_settings(name, {home});
+      if (at_home.empty()) return;
+      const auto plan = partitioning::plan_repair(home, at_home.at(home), others);
+      // A partition that missed the creation lists nothing, so only the layout names its shard.
+      const auto known = shards.size() + 1;
+      shards.insert(home);
+      shards.insert(at_home.at(home).layout.shards.begin(), at_home.at(home).layout.shards.end());
+      if (plan.fault == layout_fault::none && shards.size() == known) return;
+      if (plan.fault == layout_fault::too_many)
+        return unrepaired.push_back({name, std::string(describe(plan.fault)), "empty the queue and delete it"});
+      const errc problem = carry_out(name, plan);
+      if (problem == errc::invalid_settings)
+        unrepaired.push_back({name, "its home has subscriptions, so it cannot get back the partitions that it lost",
+                              "delete the subscriptions of this queue"});
+      if (problem != errc::ok) break;
+      if (plan.fault == layout_fault::none || plan.fault == layout_fault::interrupted) continue;
+      options_.metrics->layout_repaired();
+      spdlog::warn("repaired the partitioned queue {}/{}: {}", name.tenant, name.queue, describe(plan.fault));
+    }
+    needs_retry = true;
+  }
+
+  caf::actor_system& system_;
+  const layout_repair_options& options_;
+  const job& job_;
+  std::set<shard_id> responding_;
+};
 
 } // namespace
 
-bool repair_layout(caf::actor_system& system, const shard_reach& shards, const queue_ref& name, shard_id shard) {
-  const auto settings_on = [&](shard_id where) {
-    return ask_one<queue::settings_answer>(system, shards, {where, {name, queue::get_settings{}}});
-  };
-  // The home changes first. If it is read last, only a loss can make it the older one.
-  const auto copy = settings_on(shard);
-  if (!copy) return false;
-  if (!copy->layout.is_partitioned()) return true;
-  const auto home = copy->layout.shards.front();
-  const auto original = settings_on(home);
-  if (!original) return false;
-  if (original->layout.ending) return complete_deletion(system, shards, name, original->layout);
-  if (original->layout.revision >= copy->layout.revision) return true;
-  // A layout that was created after the loss may have other shards, whose messages would be cut off in turn.
-  const auto& known = original->layout.shards;
-  if (std::ranges::mismatch(known, copy->layout.shards).in1 != known.end()) return true;
-  if (!store_copy(system, shards, home, {name, {}, queue::copy_of(copy->value, copy->layout)})) return false;
-  spdlog::warn("shard {} had lost the settings of {}/{}; restored them from its partition on shard {}", home.value,
-               name.tenant, name.queue, shard.value);
-  return true;
+layout_repair::layout_repair(job_runner& jobs, caf::actor_system& system, layout_repair_options options)
+    : system_(system)
+    , options_(std::move(options)) {
+  jobs.start_permanent([this](job& self) { run(self); });
+}
+
+std::vector<unrepaired_queue> layout_repair::unrepaired() const {
+  const std::lock_guard lock(mutex_);
+  return unrepaired_;
+}
+
+void layout_repair::run(job& self) {
+  job::clock::duration pause{0}, retry_pause = layout_retry_min;
+  for (bool is_pending = true; self.sleep_for(pause);) {
+    if (!is_pending && !options_.identities->leads()) continue;
+    const auto began = job::clock::now();
+    layout_check check(system_, options_, self);
+    check.run();
+    is_pending = check.needs_retry || !check.unrepaired.empty();
+    if (is_pending) {
+      pause = retry_pause;
+      retry_pause = std::min<job::clock::duration>(retry_pause * 2, layout_check_interval);
+    } else {
+      pause = std::max<job::clock::duration>(check.found_partitions ? layout_check_interval : layout_idle_interval,
+                                             (job::clock::now() - began) * layout_check_share);
+      retry_pause = layout_retry_min;
+    }
+    const std::lock_guard lock(mutex_);
+    unrepaired_ = std::move(check.unrepaired);
+  }
 }
 
 } // namespace burrow

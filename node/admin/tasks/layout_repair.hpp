@@ -1,15 +1,42 @@
-// Gives a queue's home its layout back after the home's shard has lost data: by an accepted loss, a recovery, or the
-// restore of a partial backup. Until then no node finds the messages in the other partitions.
+// The job that reconciles the shards of partitioned queues after a recovery, an accepted loss, a shard repair or the
+// restore of a partial backup. cluster/routing/settings/repair_plan.hpp decides what to do.
+//
+// Each of these losses involves the start of a node. Every node therefore checks all queues when it starts, and repeats
+// that until a check finds nothing left to do. Afterwards only the leader of shard 0 checks periodically.
 #pragma once
 
+#include "actors/identity/identity_store.hpp"
+#include "cluster/placement/route.hpp"
+#include "node/admin/common/job_runner.hpp"
 #include "node/admin/common/shard_questions.hpp"
+#include "node/admin/doctor/partition_doctor.hpp"
+#include "node/base/node_metrics.hpp"
+
+#include <mutex>
 
 namespace burrow {
 
-/// Copies the settings and the layout from the partition on `shard` to the home, unless the home's are as recent. That
-/// makes it safe on a mere suspicion, and on several nodes at once. If the queue is being deleted, completes that
-/// instead. Returns false if it should be tried again.
-[[nodiscard]] bool repair_layout(caf::actor_system& system, const shard_reach& shards, const queue_ref& name,
-                                 shard_id shard);
+struct layout_repair_options {
+  shard_reach shards;
+  placement::routing routing;
+  std::shared_ptr<identity_store> identities;
+  std::shared_ptr<node_metrics> metrics;
+};
+
+class layout_repair {
+ public:
+  layout_repair(job_runner& jobs, caf::actor_system& system, layout_repair_options options);
+
+  /// The queues that the latest check could not repair, although their shards responded. Any thread.
+  [[nodiscard]] std::vector<unrepaired_queue> unrepaired() const;
+
+ private:
+  void run(job& self);
+
+  caf::actor_system& system_;
+  const layout_repair_options options_;
+  mutable std::mutex mutex_;
+  std::vector<unrepaired_queue> unrepaired_;
+};
 
 } // namespace burrow

@@ -22,6 +22,8 @@ inline constexpr const char* left_file = "LEFT";
 /// What this node says of itself to others.
 [[nodiscard]] placement::node_entry own_entry(const settings& with, node_id self);
 
+/// Exists from a restore until the node first serves clients (node/server/join_watch.hpp).
+inline constexpr const char* restored_file = "RESTORED";
 /// Is there while a directory is being recovered, and says what it held before: no node starts on a half.
 inline constexpr const char* recovering_file = "RECOVERING";
 /// A line for each cluster that this directory's node has survived: its id, when, and why. Nodes of it are told so.

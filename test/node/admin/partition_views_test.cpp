@@ -10,22 +10,21 @@ using namespace burrow;
 
 namespace {
 
-surveyed_queue surveyed_partition(const std::string& name, std::uint8_t partition, std::uint64_t revision) {
+surveyed_queue surveyed_partition(const std::string& name, std::uint8_t partition, std::uint8_t partitions) {
   surveyed_queue out;
   out.account = "shop";
   out.queue = name;
   out.shard = {static_cast<std::uint16_t>(9 - partition)};
   out.partition = partition;
-  out.partitions = revision == 0 ? 1 : 3;
-  out.layout_revision = revision;
+  out.partitions = partitions;
   return out;
 }
 
 } // namespace
 
 TEST_CASE("the survey adds up the partitions of a queue") {
-  queue_list parts{surveyed_partition("a", 2, 7), surveyed_partition("a", 1, 7), surveyed_partition("a", 0, 7),
-                   surveyed_partition("b", 0, 0)};
+  queue_list parts{surveyed_partition("a", 2, 3), surveyed_partition("a", 1, 3), surveyed_partition("a", 0, 3),
+                   surveyed_partition("b", 0, 1)};
   parts[0].visible = 5;
   parts[0].oldest = {2000};
   parts[1].visible = 6;
@@ -39,17 +38,6 @@ TEST_CASE("the survey adds up the partitions of a queue") {
   CHECK(joined[0].minute.inserted == 20);
   CHECK(joined[0].take_paused);
   CHECK(joined[1].queue == "b");
-}
-
-TEST_CASE("the survey finds partitions whose home has lost its layout") {
-  const auto found = partitions_ahead_of_home(
-      {surveyed_partition("current", 1, 7), surveyed_partition("current", 0, 7), surveyed_partition("lost", 2, 7),
-       surveyed_partition("lost", 1, 7), surveyed_partition("plain", 0, 0), surveyed_partition("raised", 1, 7),
-       surveyed_partition("raised", 0, 8), surveyed_partition("stale", 1, 8), surveyed_partition("stale", 0, 7)});
-  REQUIRE(found.size() == 2);
-  CHECK(found[0].queue == "lost");
-  CHECK(found[1].queue == "stale");
-  CHECK(found[1].partition == 1);
 }
 
 TEST_CASE("a position has one number per partition") {
