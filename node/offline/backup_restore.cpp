@@ -10,6 +10,7 @@
 #include "cluster/storage/keys.hpp"
 #include "cluster/storage/rocks/rocks_store.hpp"
 #include "node/base/files/audit.hpp"
+#include "node/base/files/cluster_files.hpp"
 #include "node/base/files/data_directory.hpp"
 #include "node/base/files/durable_file.hpp"
 #include "node/base/text.hpp"
@@ -166,6 +167,7 @@ result<restored_backup> restore_backup(const std::string& directory, const std::
                                    {"node_id_before", fmt::format("{:016x}", out.manifest.identity.node.value)},
                                    {"node_id", fmt::format("{:016x}", out.identity.node.value)}}});
   if (!noted) return noted.error();
+  if (auto done = replace_file(data, restored_file, directory + '\n'); !done) return done.error();
   if (auto done = remove_file(data, restoring_file); !done) return done.error();
   ::close(*lock);
   return out;

@@ -7,6 +7,7 @@
 #include "cluster/storage/format.hpp"
 #include "cluster/storage/rocks/rocks_store.hpp"
 #include "node/base/files/audit.hpp"
+#include "node/base/files/cluster_files.hpp"
 #include "node/base/files/data_directory.hpp"
 #include "node/base/files/durable_file.hpp"
 #include "node/base/text.hpp"
@@ -100,6 +101,7 @@ result<restored_cluster> restore_cluster(backup::target& from, const backup::man
                          {"lost_messages", std::to_string(out.damage.lost_messages)},
                          {"cluster_id_before", hex_id(manifest.cluster)},
                          {"cluster_id", hex_id(out.identity.cluster)}}});
+  if (done) done = replace_file(data, restored_file, source + '\n');
   if (done) done = remove_file(data, restoring_file);
   ::close(*lock);
   if (!done) return error{done.code(), done.error().context + "; empty " + data + " before you restore again"};

@@ -22,6 +22,7 @@
 #include "node/server/cluster_services.hpp"
 #include "node/server/damage_watch.hpp"
 #include "node/server/identities.hpp"
+#include "node/server/join_watch.hpp"
 #include "node/server/listeners.hpp"
 #include "node/server/log_notices.hpp"
 #include "node/server/seal_keys.hpp"
@@ -158,6 +159,11 @@ void running_node::tell_ready(const node_status& now) {
   const std::lock_guard lock(gateway_mutex_);
   if (!gateway_) return;
   std::vector<std::string> reasons;
+  if (const auto& join = *cluster_->watched_join(); join.is_on_hold()) {
+    const auto found = join.findings();
+    reasons.push_back(found.empty() ? "it was restored, and is checking the nodes in join"
+                                    : join_finding_text(found[0]));
+  }
   if (now.disk_stop) reasons.push_back("the disk is full");
   const auto without = std::ranges::count_if(now.shards, [&](const shard_status& s) {
     return !s.settled(data_.identity.node);
@@ -267,6 +273,10 @@ result<void> running_node::start_gateway(std::vector<seal_key> keys, std::shared
   options.registry = registry_;
   options.more_metrics = [this](bool with_names) { return admin_->metrics(with_names); };
   if (cluster_) options.forward = cluster_->forward();
+  if (cluster_ && cluster_->watched_join()->is_on_hold())
+    options.is_on_hold = [join = cluster_->watched_join()] { return join->is_on_hold(); };
+  else if (auto removed = forget_restore(s.data); !removed)
+    return removed;
   startup_->release_ports();
   auto made = gateway::start(*system_, supervisor_, std::move(options));
   if (!made) return made.error();
@@ -335,7 +345,8 @@ result<void> running_node::start(std::unique_ptr<startup_server> startup) {
                                                    refusals_,
                                                    signed_out_,
                                                    rates_,
-                                                   keystone_ ? keystone_->authenticator() : nullptr});
+                                                   keystone_ ? keystone_->authenticator() : nullptr,
+                                                   cluster_ ? cluster_->join_findings() : nullptr});
   if (auto serving = start_gateway(std::move(*keys), budgets); !serving) return serving;
   // A member has waited only for shard 0, and its next regular status can be a second away.
   if (const auto now = cluster_ ? ask_status(*system_, supervisor_) : std::nullopt) tell_ready(*now);

@@ -273,7 +273,11 @@ io_task<bool> http_exchange::answer() {
     route_ = "none";
     answer_ = dialect_->refuse(request_, *why);
   } else if (is_for_dialect(request_, access_.pages())) {
-    co_return co_await ask_dialect();
+    if (const auto& is_on_hold = home_.shared().options.is_on_hold; !is_on_hold || !is_on_hold())
+      co_return co_await ask_dialect();
+    route_ = "none";
+    answer_ = dialect_->refuse(
+        request_, {problem_type::unavailable, "This node was restored and is not serving yet. Run burrow doctor.", {}});
   } else if (asks_for_page(request_, access_.pages())) {
     route_ = "document";
     answer_ = page_response(request_, access_.pages());
