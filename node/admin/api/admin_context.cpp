@@ -29,6 +29,8 @@ admin_context::admin_context(caf::actor_system& actors, caf::actor node_supervis
                                                                      facts.metrics, facts.registry});
   removal = std::make_unique<tenant_removal>(
       jobs, system, tenant_removal_options{reach(), routing, facts.identities, identity_table, facts.audit, s.node});
+  layouts = std::make_unique<layout_repair>(jobs, system,
+                                            layout_repair_options{reach(), routing, facts.identities, facts.metrics});
   queues = std::make_unique<queue_api>(
       jobs, system,
       queue_api_options{reach(), routing, supervisor, read_clocks, facts.audit, s.max_claimed, s.dashboard_bodies});
@@ -65,6 +67,7 @@ void admin_context::stop() {
   jobs.stop();
   backups.reset();
   removal.reset();
+  layouts.reset();
   queues.reset();
   redrives.reset();
   history.reset();

@@ -1,7 +1,5 @@
 #include "node/admin/queues/queue_survey.hpp"
 
-#include "node/admin/tasks/layout_repair.hpp"
-
 #include <algorithm>
 #include <iterator>
 #include <span>
@@ -94,7 +92,6 @@ void take_counts(surveyed_queue& to, const queue::queue_summary& from) {
   to.partition = from.partition;
   to.partitions = from.partitions;
   to.keyed = from.keyed;
-  to.layout_revision = from.layout_revision;
   to.is_delivery_queue = from.is_delivery_queue;
   to.is_gone = !from.discards.empty() && !from.has_settings && to.messages() + from.subscriptions == 0;
   to.discards = from.discards;
@@ -126,18 +123,6 @@ queue_list join_partitions(const queue_list& parts) {
     out.push_back(first);
     for (const auto& part : named)
       if (&part != &first) add_partition(out.back(), part);
-  });
-  return out;
-}
-
-queue_list partitions_ahead_of_home(const queue_list& parts) {
-  queue_list out;
-  for_each_name(parts, [&](std::span<const surveyed_queue> named) {
-    const auto& latest = *std::ranges::max_element(named, {}, &surveyed_queue::layout_revision);
-    const auto is_current_home = [&](const surveyed_queue& q) {
-      return q.partition == 0 && q.layout_revision == latest.layout_revision;
-    };
-    if (is_partition(latest) && std::ranges::none_of(named, is_current_home)) out.push_back(latest);
   });
   return out;
 }
@@ -196,19 +181,12 @@ void queue_survey::run(job& self) {
       history_.add(*made);
     else
       seen_.clear();
-    if (made && made->complete && (!before || made->parts != before->parts)) repair_layouts(*made, self);
     lock.lock();
     latest_ = std::move(made);
     ended_ = o_.clock().steady;
     took_ = ended_ - begin;
     self.add_progress(1);
   }
-}
-
-void queue_survey::repair_layouts(const survey& all, const job& self) {
-  if (all.parts == all.queues) return;
-  for (const auto& part : partitions_ahead_of_home(*all.parts))
-    if (!self.is_cancelled() && !repair_layout(system_, o_.shards, part.ref(), part.shard)) seen_.erase(part.shard);
 }
 
 /// Those that something was written to since they were listed, and all of which that cannot be told.

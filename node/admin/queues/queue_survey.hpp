@@ -32,7 +32,6 @@ struct surveyed_queue {
   bool looked_into = false;                              ///< its rates and settings were asked for
   bool keeps_dead_letters = false;                       ///< of another queue: then nobody is missed who takes from it
   std::uint8_t partition = 0, partitions = 1, keyed = 1; ///< as in queue::queue_summary
-  std::uint64_t layout_revision = 0;
   bool is_delivery_queue = false;
   bool is_gone = false; ///< only its counts of discarded messages are left, so it does not count as a queue
   queue::discard_counts discards;
@@ -46,8 +45,6 @@ using queue_list = std::vector<surveyed_queue>;
 void mark_dead_letter_queues(queue_list& all);
 /// Adds up the entries of each name, which must be adjacent. The settings are those of the first partition.
 [[nodiscard]] queue_list join_partitions(const queue_list& parts);
-/// The entries whose layout is later than that of their home, or whose home has none. A queue has at most one.
-[[nodiscard]] queue_list partitions_ahead_of_home(const queue_list& parts);
 
 struct survey {
   instant at;            ///< when it began
@@ -88,7 +85,6 @@ class queue_survey {
   void run(job& self);
   [[nodiscard]] duration pause() const;
   [[nodiscard]] std::shared_ptr<const survey> take(const survey& before, std::size_t most);
-  void repair_layouts(const survey& all, const job& self);
   [[nodiscard]] std::set<shard_id> changed_shards(duration now);
   struct listing {
     queue_list queues;
