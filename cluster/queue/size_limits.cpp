@@ -72,7 +72,7 @@ std::uint64_t drop_overflow(work& txn, queue_state& queue, const overflow_range&
   while (dropped < range.count) {
     const auto message = oldest.next();
     if (!txn.ok() || !message || message->item().place > range.last) break;
-    drop(txn, queue, *message, going::deleted);
+    drop(txn, queue, *message, going::dropped);
     if (!txn.ok()) break;
     ++dropped;
     // The walk skips expired messages that wait to move. Without those, no message remains below this one.
