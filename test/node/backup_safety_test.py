@@ -10,9 +10,11 @@ import sys
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'support'))
+import releases  # noqa: E402
 from backup_drills import as_json, as_operator, backup_ids, burrow, contents, fails, fill, run_drills  # noqa: E402
 from burrow_cluster import Cluster  # noqa: E402
 from burrow_node import ROOT, Checks  # noqa: E402
+from manual_pages import run  # noqa: E402
 
 checks = Checks()
 SMALL = ['--shards', '2']
@@ -95,12 +97,47 @@ def copied_directories(size=1, first_program=None):
         later = back_up(1)
         checks.check('and so does the original', backup_ids(target) == {first[1], *later, *copied[1:]}, backup_ids(target))
         checks.check('all of them verify',
-                     all(burrow(None, 'backup', 'verify', target, '--id', one).returncode == 0 for one in backup_ids(target)))
+                     all(run(first_program or program, 'backup', 'verify', target, '--id', one).returncode == 0 for one in backup_ids(target)))
 
 
 def copied_cluster():
     copied_directories(3)
 
 
+def copy_of_previous_release():
+    copied_directories(1, releases.program('0.2.0', []))
+
+
+def unfinalized_upgrade():
+    previous = releases.program('0.2.0', [])
+    with Cluster(1, SMALL) as c, Cluster(1) as back:
+        node, target, program = c[0], c.directory + '/backups', c[0].program
+        node.arguments += ['--backup-to', target]
+        node.program = back[0].program = previous
+        start(c, node)
+        fill(node, 'shop/orders', 100, size=8000)
+        old = as_json(node, 'backup', 'create')['id']
+        orders = contents(node, 'shop', 'orders')
+        node.kill()
+        node.program = program
+        start(c, node)
+        as_json(node, 'backup', 'create')
+        run(previous, 'restore', '--from', target, '--data', back[0].data).check_returncode()
+        start(back, back[0])
+        checks.check('0.2.0 restores a backup of an upgrade that is not finalized', contents(back[0], 'shop', 'orders') == orders)
+        node.kill()
+        as_json(None, 'cert', 'secrets', '--out', c.directory)
+        node.arguments += ['--backup-key-file', c.directory + '/secret-keys']
+        start(c, node)
+        done = burrow(node, 'backup', 'create')
+        checks.check('encryption waits for it', done.returncode != 0 and 'upgrade finalize' in done.stderr, done.stderr)
+        as_json(node, 'restore', '--tenant', 'shop', '--as', 'shop2', '--id', old)
+        checks.check('a backup of 0.2.0 is restored', contents(node, 'shop2', 'orders') == orders)
+        burrow(node, 'upgrade', 'finalize', '--yes').check_returncode()
+        c.wait(lambda: burrow(node, 'backup', 'create').returncode == 0, 60, 'an encrypted backup')
+        fails(checks, 'which 0.2.0 refuses', run(previous, 'backup', 'verify', target), 3, 'later version')
+
+
 if __name__ == '__main__':
-    sys.exit(run_drills(checks, [deleted_tenant, failing_stat, copied_directories], [copied_cluster]))
+    sys.exit(run_drills(checks, [deleted_tenant, failing_stat, copied_directories],
+                        [copied_cluster, copy_of_previous_release, unfinalized_upgrade]))
