@@ -47,8 +47,8 @@ struct repair_plan {
   std::vector<layout_copy> steps; ///< each must succeed before the next begins; afterwards, read and plan again
 };
 
-/// `others` may lack shards that did not respond. The home must be read after them: it changes first, so only a loss
-/// can then make it the older one.
+/// `others` may lack shards that did not respond. The home must have had the same revision before and after they were
+/// read, or an ordinary change would look like a loss.
 [[nodiscard]] repair_plan plan_repair(shard_id home, const queue::settings_answer& at_home,
                                       const shard_settings& others);
 

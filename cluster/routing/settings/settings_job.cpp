@@ -82,8 +82,8 @@ class settings_job final : public job {
 
   /// A home that has lost data may not know all partitions, and new ones on other shards would cut off their messages.
   /// Shards that do not respond are left to the node's periodic repair, so that they do not prevent growth.
-  void search_partitions(queue_context& queue) {
-    has_searched_ = true;
+  void search_partitions(queue_context& queue, std::uint64_t home_revision) {
+    searched_at_ = home_revision;
     const auto home = queue.layout().shards.front();
     for (std::uint32_t n = 1; n <= queue.options().shards.shards; ++n) {
       const shard_id shard{static_cast<std::uint16_t>(n)};
@@ -119,7 +119,8 @@ class settings_job final : public job {
     if (wanted() > layout.partitions()) {
       if (auto refusal = check_partition_count(wanted(), queue.options()))
         return queue.finish(number_, failure(std::move(*refusal)));
-      if (!has_searched_) return search_partitions(queue);
+      if (!searched_at_) return search_partitions(queue, current->layout.revision);
+      if (*searched_at_ != current->layout.revision) return queue.restart(number_);
       repair_ = plan_repair(layout.shards.front(), *current, others_);
       if (repair_.fault != layout_fault::interrupted && !repair_.steps.empty()) return repair(queue, 0);
       const bool merges = command().action == queue::configure_action::merge;
@@ -155,8 +156,8 @@ class settings_job final : public job {
   std::uint64_t revision_ = 0;
   std::size_t unchecked_ = 0;
   std::optional<error> failed_;
-  bool has_searched_ = false;
-  shard_settings others_; ///< the result of the search
+  std::optional<std::uint64_t> searched_at_; ///< the home's revision when the search began
+  shard_settings others_;                    ///< the result of the search
   repair_plan repair_;
 };
 

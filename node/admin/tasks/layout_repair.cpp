@@ -160,9 +160,11 @@ class layout_check {
     for (const auto& [shard, part] : parts) shards.insert(shard);
     for (int round = 0; round < layout_rounds_max; ++round) {
       shards.erase(home);
+      const auto before = read_settings(name, {home});
       const auto others = read_settings(name, shards);
       const auto at_home = read_settings(name, {home});
-      if (at_home.empty()) return;
+      if (before.empty() || at_home.empty()) return;
+      if (before.at(home).layout.revision != at_home.at(home).layout.revision) continue;
       const auto plan = partitioning::plan_repair(home, at_home.at(home), others);
       // A partition that missed the creation lists nothing, so only the layout names its shard.
       const auto known = shards.size() + 1;
