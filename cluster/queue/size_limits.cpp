@@ -16,12 +16,12 @@ bool exceeds_limit(std::uint64_t amount, const std::optional<std::uint64_t>& lim
 }
 
 /// What the batch would leave in an empty queue. Duplicates are not stored, and a name is stored once.
-queue_usage size_of_batch(const insert& command, const insert_reply& reply) {
+queue_usage size_of_batch(const insert& command, const insert_reply& outcome) {
   queue_usage size;
   std::map<std::string_view, std::uint64_t> named;
-  for (std::size_t n = 0; n < reply.items.size(); ++n) {
+  for (std::size_t n = 0; n < outcome.items.size(); ++n) {
     const insert_item& item = command.items[n];
-    if (reply.items[n].status == insert_status::duplicate) continue;
+    if (outcome.items[n].status == insert_status::duplicate) continue;
     size.bytes += item.body_size;
     if (item.name.empty()) {
       ++size.messages;
@@ -54,13 +54,13 @@ errc check_body_fits(work& txn, const queue_record& queue, const defaults& fallb
   return fallback.other_partitions ? errc::ok : errc::queue_full;
 }
 
-void mark_oversized_batch(work& txn, const queue_record& queue, const insert& command, insert_reply& reply) {
+void mark_oversized_batch(work& txn, const queue_record& queue, const insert& command, insert_reply& outcome) {
   const auto found_no_room = [](const insert_result& result) { return result.problem == errc::queue_full; };
-  if (std::ranges::none_of(reply.items, found_no_room) || txn.version() < version_whole_queue_limits) return;
-  const queue_usage size = size_of_batch(command, reply);
+  if (std::ranges::none_of(outcome.items, found_no_room) || txn.version() < version_whole_queue_limits) return;
+  const queue_usage size = size_of_batch(command, outcome);
   if (!exceeds_limit(size.messages, queue.rules.max_messages) && !exceeds_limit(size.bytes, queue.rules.max_bytes))
     return;
-  for (insert_result& result : reply.items)
+  for (insert_result& result : outcome.items)
     if (found_no_room(result)) result.problem = errc::too_large;
 }
 

@@ -24,7 +24,7 @@ struct size_limits {
 
 /// If an atomic insert would not fit into the empty queue either, its items fail with too_large instead of queue_full.
 /// Call it before the results of the stored items are cleared.
-void mark_oversized_batch(work& txn, const queue_record& queue, const insert& command, insert_reply& reply);
+void mark_oversized_batch(work& txn, const queue_record& queue, const insert& command, insert_reply& outcome);
 
 /// Drops messages of the range, oldest first, and returns their number. Check txn.ok().
 [[nodiscard]] std::uint64_t drop_overflow(work& txn, queue_state& queue, const overflow_range& range);

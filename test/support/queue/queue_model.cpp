@@ -162,12 +162,12 @@ errc queue_model::store_one(turn& t, const insert_item& item, const queue::inser
 }
 
 /// Whether the batch alone is more than the queue may hold.
-static bool exceeds_limits(const queue::insert& batch, const insert_reply& reply, const queue_rules& rules) {
+static bool exceeds_limits(const queue::insert& batch, const insert_reply& outcome, const queue_rules& rules) {
   std::uint64_t messages = 0, bytes = 0;
   std::set<std::string> names;
   for (std::size_t n = batch.items.size(); n-- > 0;) {
     const auto& item = batch.items[n];
-    if (reply.items[n].status == insert_status::duplicate) continue;
+    if (outcome.items[n].status == insert_status::duplicate) continue;
     if (!item.name.empty() && !names.insert(item.name).second) continue;
     ++messages;
     bytes += item.body_size;
