@@ -65,6 +65,8 @@ def drop_oldest(nodes):
     queue.fill(500)
     oldest = queue.call('GET', '?limit=1&detail=body').body
     check('the full queue drops its oldest messages', queue.stored() == 1000 and b'00106' in oldest, (queue.stored(), oldest))
+    discarded = queue.call('GET', '/~stats').json().get('discarded', {})
+    check('and reports them', discarded.get('dropped') == 106, discarded)
     for name, limit in ('count', {'max_messages': 100}), ('bytes', {'max_bytes': 500}):
         queue = Queue(nodes, name, partitions=4, overflow='drop_oldest', **limit)
         queue.send(60)
@@ -123,6 +125,9 @@ def imports(node):
         check(f'{partitions} partitions: an import that drops messages fails', code == 6 and not out and 'dropped' in errors, (out, errors, code))
     out, errors, code = run('merged', [{'id': 'same', 'group': group, 'body': group} for group in 'abc'])
     check('an import whose lines replace each other says so', code == 8 and 'imported 1 message' in out, (out, errors, code))
+    node.client().call('DELETE', '/v1.0/shop/import-reject?match_hidden=true')
+    results = [run(f'import-{overflow}', lines)[2] for overflow in ('reject', 'drop_oldest')]
+    check('a repeated import warns only if the skipped messages are gone', results == [8, 0], results)
 
 
 def idle_workers(node, sqs_port, zaqar_port):

@@ -181,14 +181,20 @@ bool is_import_id(std::string_view id) {
   return !id.empty() && id.size() <= import_id_bytes_max && std::ranges::all_of(id, is_allowed);
 }
 
-/// Returns the exit code. In a queue that was empty, a line can only have replaced an earlier line.
-int print_import(const cli_context& context, const message_importer& importer, const std::string& id, bool was_empty) {
-  const bool has_merged = was_empty && importer.replaced() > 0;
+/// Returns the exit code. `held_before` is the number of messages in the queue before the import, if that is known.
+int print_import(const cli_context& context, const message_importer& importer, const std::string& id,
+                 std::optional<std::uint64_t> held_before) {
+  // In a queue that was empty, a line can only have replaced an earlier line.
+  const bool has_merged = held_before == 0U && importer.replaced() > 0;
+  const bool skips_missing = importer.imported() == 0 && held_before && importer.skipped() > *held_before;
   const std::uint64_t stored = importer.imported() - (has_merged ? importer.replaced() : 0);
   if (has_merged || (importer.replaced() > 0 && !context.quiet))
     fmt::print(stderr, "warning: {} replaced {} with the same id\n", human_count(importer.replaced(), "line"),
                has_merged ? "an earlier line" : "a message");
-  const int code = has_merged ? exit_warnings : exit_done;
+  if (skips_missing)
+    fmt::print(stderr, "warning: nothing was imported, and the queue no longer has all messages of the earlier run; "
+                       "to import them again, pass a new --id\n");
+  const int code = has_merged || skips_missing ? exit_warnings : exit_done;
   const bool is_json = print_json_list(
       context, {{"imported", stored}, {"skipped", importer.skipped()}, {"replaced", importer.replaced()}, {"id", id}});
   if (is_json || context.quiet) return code;
@@ -203,7 +209,7 @@ struct import_target {
   queue::layout layout;
   /// A key that may only insert cannot read the layout. Its import works if the queue has one partition.
   bool is_known = false;
-  bool is_empty = false; ///< false if that is not known
+  std::optional<std::uint64_t> messages{};
 };
 
 std::optional<import_target> read_import_target(const cli_context& context, const std::string& path, int& code) {
@@ -213,10 +219,12 @@ std::optional<import_target> read_import_target(const cli_context& context, cons
   client->allow_403();
   client->allow_404();
   const auto reply = client->call("GET", path + "/~stats");
-  if (reply && reply->status >= 400) return import_target{{}, false, reply->status == 404};
+  if (reply && reply->status == 404) return import_target{{}, false, 0U};
+  if (reply && reply->status >= 400) return import_target{};
   if (const auto stats = reply ? parse_answer(*reply) : std::nullopt) {
-    const bool is_empty = stats->at("visible") == 0 && stats->at("delayed") == 0 && stats->at("claimed") == 0;
-    return import_target{layout_in(*stats), true, is_empty};
+    std::uint64_t messages = 0;
+    for (const char* const state : {"visible", "delayed", "claimed"}) messages += stats->at(state).get<std::uint64_t>();
+    return import_target{layout_in(*stats), true, messages};
   }
   code = reply ? exit_failed : client->code();
   return std::nullopt;
@@ -250,7 +258,7 @@ int import_messages(const cli_context& context) {
                     importer);
   if (client->code() == exit_usage && !target->is_known)
     fmt::print(stderr, "if the queue has partitions, use a key that may also read its ~stats, such as an owner's\n");
-  if (code == exit_done) return print_import(context, importer, id, target->is_empty);
+  if (code == exit_done) return print_import(context, importer, id, target->messages);
   if (const auto done = importer.imported() + importer.skipped(); done > 0 && !importer.has_dropped())
     fmt::print(stderr, "the queue has {}{}; fix the cause and repeat the command with --id {}{}\n",
                is_partitioned ? "" : "the first ", human_count(done, "message"), id,
