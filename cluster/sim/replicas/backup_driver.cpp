@@ -80,7 +80,8 @@ void backup_driver::check_target() {
 void backup_driver::check_messages(const backup::manifest& backup, const std::set<hash128>& stored_before,
                                    const std::set<hash128>& removed_before) {
   memory_store scratch;
-  backup::tenant_copy copy(scratch, tenant_id(moving_tenant), options_.shards);
+  backup::damage_report damage;
+  backup::tenant_copy copy(scratch, tenant_id(moving_tenant), options_.shards, damage);
   std::set<hash128> found;
   backup::tenant_copy::visitor each;
   each.settings = [](const queue_ref&, const queue::settings&) { return result<void>{}; };

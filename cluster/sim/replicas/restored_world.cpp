@@ -21,7 +21,8 @@ class restored_consumer {
 
   result<void> expect(backup::target& from, const backup::manifest& backup, std::string_view tenant) {
     memory_store scratch;
-    backup::tenant_copy copy(scratch, tenant_id(tenant), shards_);
+    backup::damage_report damage;
+    backup::tenant_copy copy(scratch, tenant_id(tenant), shards_, damage);
     backup::tenant_copy::visitor each;
     each.settings = [](const queue_ref&, const queue::settings&) { return result<void>{}; };
     each.message = [this](const queue::moved_message& message, bool, const std::string& body) {

@@ -13,7 +13,8 @@ constexpr auto cut_source = direct_cluster::source, cut_destination = direct_clu
 shard_id only_message_in(direct_cluster& cluster, const backup::manifest& backup) {
   CHECK(cluster.problems_of(backup).empty());
   memory_store scratch;
-  backup::tenant_copy copy(scratch, "shop", {cut_source, cut_destination});
+  backup::damage_report damage;
+  backup::tenant_copy copy(scratch, "shop", {cut_source, cut_destination}, damage);
   REQUIRE(copy.load(cluster.target, backup, test::unobserved).ok());
   std::vector<queue_ref> queues;
   backup::tenant_copy::visitor each;
