@@ -20,6 +20,8 @@ namespace {
 constexpr std::size_t page_keys = 64;
 /// Under an SQS rule, the next claim dead-letters a message, and only into a queue that exists (README.md).
 constexpr std::uint16_t version_sqs_rules = 5;
+/// One that moves under such a rule because it has expired starts its retention again, or it would expire on arrival.
+constexpr std::uint16_t version_restarts_expired = 6;
 
 bool may_go_on(const message& m) { return !m.dead_letter || m.dead_letter->hops < limits::dead_letter_hops_max; }
 bool moves_when_expired(const queue_record& q, const message& m) {
@@ -78,7 +80,8 @@ moved_message as_dead_letter(work& w, const queue_state& q, const dead_letter_ru
     out.needs_queue = true;
     out.what.ttl_from = source_under_rule(q.record.rules, rule, m);
     if (follows_retention(out.what.ttl_from)) out.ttl = std::chrono::seconds(rule.fallback_ttl_s);
-    out.keeps_ttl_start = q.record.rules.grouping() != group_mode::fifo;
+    const bool restarts = m.is_gone(w.now()) && w.version() >= version_restarts_expired;
+    out.keeps_ttl_start = q.record.rules.grouping() != group_mode::fifo && !restarts;
   }
   if (rule.resets_claims) out.what.claims = 0;
   const auto hops = static_cast<std::uint8_t>((m.dead_letter ? m.dead_letter->hops : 0) + 1);

@@ -219,7 +219,7 @@ result<json> message_views::why(const message_question& what) const {
   json reasons = json::array();
   if (state == "claimed") reasons.push_back(reason_json("claimed", time_or_null(m.hidden_until), m.claims));
   if (state == "delayed") reasons.push_back(reason_json("delayed", time_or_null(m.hidden_until)));
-  instant due = state == "delayed" ? m.hidden_until : no_instant;
+  instant due = state == "visible" ? no_instant : m.hidden_until;
   if (rules.pause_take.value_or(false)) reasons.push_back(reason_json("taking_paused"));
   const auto most = rules.max_claimed.value_or(what.claimed_max);
   if (most > 0 && found->claimed >= most) reasons.push_back(reason_json("claimed_max", {}, most));

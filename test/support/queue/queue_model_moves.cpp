@@ -84,6 +84,7 @@ void queue_model::send_off(const queue_ref& ref, entry e, instant now, bool expi
     m.ttl_from = ttl_source::unknown;
   } else if (sqs_rules{*this}.has_sqs_rule(ref)) {
     terms = sqs_rules{*this}.sqs_terms(ref, e);
+    if (version >= 6 && m.is_gone(now)) terms.keeps_start = false;
   }
   const int hops = (m.dead_letter ? m.dead_letter->hops : 0) + 1;
   dead_letter_origin origin{ref.queue, own_shard, m.shown_id(), expired ? "expired" : "max_claims", m.claims, now,

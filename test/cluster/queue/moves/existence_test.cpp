@@ -112,6 +112,20 @@ TEST_CASE_FIXTURE(existence_fixture, "a claim that delivers another group also w
   CHECK(other.moves.size() == 1);
 }
 
+TEST_CASE_FIXTURE(existence_fixture, "a dead letter that moves at its expiry does not expire on arrival") {
+  set_retention(ref, 60s);
+  set_retention(dead, 60s);
+  set_policy(here);
+  send();
+  fail_one();
+  pass(60s);
+  tick();
+  const auto moved = list_of("dead");
+  REQUIRE(moved.size() == 1);
+  CHECK(moved[0].expires == now + 60s);
+  CHECK(moved[0].dead_letter.value().reason == "max_claims");
+}
+
 TEST_CASE_FIXTURE(existence_fixture, "a refused dead letter is offered once more when it expires") {
   set_retention(ref, 60s);
   set_policy(test::far);
