@@ -23,10 +23,10 @@ std::string describe_directory(const std::string& data) {
       has_birth ? instant{file.stx_btime.tv_sec * 1000 + file.stx_btime.tv_nsec / 1'000'000} : no_instant;
   // A snapshot of the disk preserves both, but is mounted at another path or on another machine.
   const auto machine = read_file("/etc/machine-id");
-  const auto place = fmt::format("{} {} {}", std::uint64_t{file.stx_ino}, born.ms, path);
+  const auto location = fmt::format("{} {} {}", std::uint64_t{file.stx_ino}, born.ms, path);
   std::string reply;
   byte_writer out(reply);
-  out.u64(hash_of(place, machine ? machine->value_or("") : "").low);
+  out.u64(hash_of(location, machine ? machine->value_or("") : "").low);
   out.u64(static_cast<std::uint64_t>(born.ms));
   return reply;
 }
