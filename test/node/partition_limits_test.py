@@ -91,7 +91,7 @@ def reject(nodes):
     queue = Queue(nodes, 'claims', partitions=4, max_claimed=8)
     queue.send(20)
     claimed = len(queue.call('POST', '?hide=60&limit=20&detail=body').json())
-    check('one partition can use all of max_claimed, and no more', claimed == 8 and queue.call('POST', '?hide=60&detail=body').json() == [], claimed)
+    check('one partition can use all of max_claimed, and no more', claimed == 8 and queue.call('POST', '?hide=60').status == 404, claimed)
 
 
 def concurrent_inserts(nodes):
