@@ -42,6 +42,12 @@ def delete(endpoints, queue):
     assert call_when_led(endpoints, 'DELETE', queue + '/~settings?purge=true').status < 300
 
 
+def take(endpoints, queue):
+    response = call_when_led(endpoints, 'POST', queue + '?hide=300&detail=id&on_empty=200')
+    assert response.status == 200, response.body
+    return response.json()
+
+
 def stored_in_account(member):
     """Counted on all shards, whatever the layouts say."""
     page = member.ask('/admin/v1/usage')
@@ -113,9 +119,7 @@ def check_repair(cluster, current, stale, queues):
         if kind in ('created', 'grown'):
             check(f'{queue} has all partitions', stats_of(endpoints, queue)['partitions'] == SHARDS)
         fill(endpoints, queue, 'later')
-        taken = []
-        while page := call_when_led(endpoints, 'POST', queue + '?hide=300&detail=id&on_empty=200', {}).json():
-            taken += [one['id'] for one in page]
+        taken = [name for _ in range(SHARDS) for name in take(endpoints, queue)]  # a take reads one partition
         check(f'workers of {queue} get new messages', {f'later{n}' for n in range(MESSAGES)} <= set(taken), taken)
         call_when_led(endpoints, 'DELETE', queue + '?match_hidden=true&detail=none')
     check('purges remove everything', stored_in_account(current) == 0, stored_in_account(current))
