@@ -421,14 +421,15 @@ def interrupted_claims():
             checks.check(f'{name}: a message is dropped only after all its failures', len(twice.requests()) == 8 * 3, len(twice.requests()))
 
 
-def check_memory_during(node, name, is_done):
-    """Another account inserts until the work is done."""
+def check_memory_during(node, name, count_delivered):
+    """Another account inserts until all 64 copies are delivered."""
     client, statuses = node.client(), set()
 
     def insert():
         statuses.add(client.call('PUT', '/v1.0/bank/other/m', b'x').status)
-        return is_done()
-    wait(insert, name)
+        return count_delivered()
+    for count in range(8, 65, 8):
+        wait(lambda: insert() >= count, name)
     peak = process_figure(node, 'status', 'VmHWM') // 1024
     checks.check(f'{name}: a node with 512 MiB stays well below that ({peak} MiB)', peak < 400)
     checks.check(f'{name}: another account is served', statuses <= {201, 204}, statuses)
@@ -450,9 +451,7 @@ def large_fanout():
         checks.check('large bodies that hang hold back neither small ones nor another account', small.wait(1) and large.wait(1))
         checks.check('their memory is shown', 16 * MIB <= metric(node, 'burrow_webhook_reserved_bytes') < 40 * MIB)
         released.set()
-        for count in 16, 32, 48:
-            wait(lambda: len(sent()) >= count, 'deliveries')
-        check_memory_during(node, '64 URLs', lambda: all(hook.requests() for hook in hooks))
+        check_memory_during(node, '64 URLs', lambda: sum(bool(hook.requests()) for hook in hooks))
         checks.check('each gets the whole body', set(sent()) == {16 * MIB})
 
 
@@ -464,11 +463,10 @@ def large_copies():
         send_large(node, 'shop/wide', 1)
         waiting = [f'shop/copy{n}' for n in range(64)]
 
-        def have_arrived():
-            while waiting and stored(node, waiting[-1]):
-                waiting.pop()
-            return not waiting
-        check_memory_during(node, '64 queues', have_arrived)
+        def count_arrived():
+            waiting[:] = [queue for queue in waiting if not stored(node, queue)]
+            return 64 - len(waiting)
+        check_memory_during(node, '64 queues', count_arrived)
 
 
 def library():

@@ -329,7 +329,8 @@ std::vector<queue::command> consumer::take_commands(duration now) {
 }
 
 void consumer::command_ended(const queue::command& command) {
-  if (std::holds_alternative<queue::remove>(command.what)) is_removing_ = false;
+  const auto* const removal = std::get_if<queue::remove>(&command.what);
+  if (removal != nullptr && !removal->gives_up) is_removing_ = false;
   if (std::holds_alternative<queue::unclaim>(command.what)) --open_unclaims_;
 }
 

@@ -152,6 +152,19 @@ TEST_CASE("webhook sender: a failure hides the message, and after five one reque
   CHECK(b.serve_take() >= 8);
 }
 
+TEST_CASE("webhook sender: a message that is given up is not removed together with delivered ones") {
+  sender_bench b;
+  b.serve_take(queue::subscription_options{}.max_attempts);
+  b.respond(204);
+  CHECK_FALSE(b.pop<queue::remove>().second.gives_up);
+  b.respond(500);
+  const auto [number, removal] = b.pop<queue::remove>();
+  CHECK(removal.gives_up);
+  b.core.replied({number, queue::reply{queue::targets_reply{}}, {}}, b.at);
+  b.respond(204);
+  CHECK_FALSE(b.has<queue::remove>()); // the first removal is still open
+}
+
 TEST_CASE("webhook sender: a message that could outlast its claim is returned without using an attempt") {
   sender_bench b{limits_with_slots(1)};
   b.serve_take();
