@@ -148,7 +148,8 @@ void change_settings(work& w, queue_state& q, const configure& what, settings_re
   if (forgets && what.deletes_queue) delete_subscriptions(w, q);
   if (!w.ok()) return;
   if (forgets && what.deletes_queue && knows_existence && r.has_settings()) delete_contents(w, q);
-  if (forgets && what.deletes_queue) erase_discards(q);
+  // Before version_existence a deletion is logged without `deletes_queue`.
+  if (forgets && (what.deletes_queue || !knows_existence)) erase_discards(q);
   store_settings(w, q, next);
   if (!w.ok()) return;
   q.changed = q.changed || r.has_settings() || !forgets;

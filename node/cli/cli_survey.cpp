@@ -25,7 +25,10 @@ std::string trouble_of(const cli_json& queue) {
   const auto& paused = queue.at("paused");
   if (paused.value("take", false)) return paused.value("insert", false) ? "paused" : "taking paused";
   if (paused.value("insert", false)) return "inserts paused";
-  return queue.value("idle", false) ? "nobody takes" : "";
+  if (queue.value("idle", false)) return "nobody takes";
+  std::uint64_t discarded = 0;
+  for (const auto& count : queue.value("discarded", cli_json::object())) discarded += count.get<std::uint64_t>();
+  return discarded > 0 ? human_count(discarded) + " discarded" : "";
 }
 
 std::vector<std::string> row_of(const cli_json& q) {

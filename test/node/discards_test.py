@@ -135,6 +135,7 @@ def removal(node):
 
 def one_node():
     with Receiver() as receiver, Node(arguments=ALLOW_RECEIVER) as node:
+        node.host = '127.0.0.1'
         node.start()
         hook = discard_in_every_way(node, receiver)
         counts(node, hook)
@@ -151,6 +152,7 @@ def one_node():
 
 def before_finalizing():
     with Node(arguments=['--upgrade-finalize', 'manual']) as node:
+        node.host = '127.0.0.1'
         shutil.copytree(ROOT + '/test/golden/format-1-queue-v4', node.data)
         node.start()
         for queue in ('plain', 'deleted'):
