@@ -71,7 +71,9 @@ struct deleted_marker {
         perform<queue::messages_answer>(r.ref(), std::move(last), [*this, is_own](const queue::messages_answer& found) {
           return continue_after(found, is_own);
         });
-    if (!shards.empty()) next.what->shard = shards.back();
+    if (shards.empty()) return next;
+    next.what->shard = shards.back();
+    next.what->layout_revision = queue::any_revision;
     return next;
   }
 
