@@ -237,9 +237,12 @@ def three_nodes(site):
                           cluster.members))
         tenants = cluster[0].ask('/admin/v1/tenants')['tenants']
         checks.check('it has one tenant', [(t['tenant'], t['label']) for t in tenants] == [(site.cloud.projects['alpha'], 'alpha')])
+        new = [site.cloud.new_project() for _ in range(20)]
+        for _, one in new:  # fills Keystone's cache; its one process is too slow for 20 first validations at once
+            site.cloud.call('GET', '/auth/tokens?nocatalog', headers={'X-Subject-Token': one})
+        cluster.wait(cluster.settled, 120, 'three voters in each shard')
         cluster[0].kill()
         site.await_status('the token works after a node is killed', cluster[1], token, 201)
-        new = [site.cloud.new_project() for _ in range(20)]
         with concurrent.futures.ThreadPoolExecutor(len(new)) as pool:
             responses = list(pool.map(lambda one: with_token(cluster[2].http, one[1]).call('PUT', f'/v1.0/{one[0]}/q/1', 'x'), new))
         checks.check('and so do 20 new projects at once', {one.status for one in responses} == {201},
@@ -288,13 +291,18 @@ def labels(site):
 
             def rename(name):
                 cloud.call('PATCH', f'/projects/{project}', {'project': {'name': name}})
-                return with_token(node.http, token if may_read else cloud.token('bob', name))
+                return with_token(node.http, cloud.token('bob', name))
 
             with_token(node.http, token).call('GET', f'/v1.0/{project}/q')
             name = 'Läden 項目 ' + project
             client = rename(name)
             checks.check('the label follows the name', wait(
                 lambda: client.call('GET', f'/v1.0/{project}/q') and tenants_of(node)[project]['label'] == name, 'the label'))
+        # Keystone has cached the first token with the old name.
+        reads = cloud.requests(f'/projects/{project}')
+        wait(lambda: with_token(node.http, token).call('GET', f'/v1.0/{project}/q') and
+             cloud.requests(f'/projects/{project}') > reads + 1, 'two validations of the first token')
+        checks.check('an older token does not change it back', tenants_of(node)[project]['label'] == name)
         command(node, 'tenant', 'set', project, '--label', 'ours')
         rename('last ' + project)
         command(node, 'tenant', 'prune', '--dry-run')
