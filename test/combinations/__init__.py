@@ -1,0 +1,1 @@
+"""The combination test. README.md describes it."""

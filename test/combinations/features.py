@@ -1,0 +1,273 @@
+"""The features that the test combines, and the combinations that it leaves out. Add a new feature to FEATURES."""
+import dataclasses
+import functools
+import signal
+import threading
+import time
+import typing
+
+import last_release
+from openstack_cloud import Cloud
+
+from . import operations
+from .deployment import SHARDS, Refusal
+from .dialects import Native, Sqs, Zaqar
+from .ledger import DEAD_LETTERS, LONG_DELAY, QUEUE, SPARE, Route
+from .load import Sender
+
+GROUPS, LARGE_BODY = 5, 40000
+OUTAGE_SECONDS = 3  # shorter than the first delay between two attempts of a webhook
+
+
+@dataclasses.dataclass(eq=False)
+class Feature:
+    """Every field but the name is optional. A hook takes the Scenario, unless its comment says otherwise."""
+    name: str
+    needs: tuple = ()  # other features
+    options: dict = dataclasses.field(default_factory=dict)  # for scenario.Options
+    refusals: tuple = ()  # permanent errors that it may cause for senders and workers
+    set_up: typing.Callable = None  # before the first message
+    shape: typing.Callable = None  # (scenario, message): changes each new message,
+    shapes: str = None  # if the sender's API has this attribute
+    settings: dict = dataclasses.field(default_factory=dict)  # of the queue
+    enable: typing.Callable = None  # by default, it applies the settings
+    when: str = None  # `enable` runs 'first', or 'later' under load with a backlog; by default the seed decides
+    step: typing.Callable = None  # runs once, with a backlog; it starts its own load
+    finish: typing.Callable = None  # after the last audit, in the order of FEATURES
+    disturb: typing.Callable = None  # (deployment, scenarios): affects the cluster while the steps run
+    prepare: typing.Callable = None  # (deployment): before the nodes start
+
+    def __post_init__(self):
+        if self.settings and not self.enable:
+            self.enable = lambda scenario: scenario.configure(**self.settings)
+
+
+def sometimes(probability, **attributes):
+    def shape(scenario, message):
+        if scenario.random.random() < probability:
+            for name, value in attributes.items():
+                setattr(message, name, value(scenario, message) if callable(value) else value)
+    return shape
+
+
+def any_group(scenario, _):
+    return f'group-{scenario.random.randrange(GROUPS)}'
+
+
+def delay_long(_, message):
+    """Few and small, and without a group, so that they neither fill the queue nor block other messages."""
+    if message.number in (3, 40, 90):
+        message.delay, message.ttl, message.group, message.padding = LONG_DELAY, 0, None, 0
+
+
+def enlarge(_, message):
+    if message.number % 12 == 5:
+        message.padding = LARGE_BODY
+
+
+def name_or_replace(scenario, message):
+    """A name stays in its group, because it is unique only within a partition."""
+    if message.is_copy or message.delay == LONG_DELAY or scenario.random.random() < 0.3:
+        return
+    message.name = f'job-{message.number}'
+    ledger = scenario.ledger
+    earlier = [m for m in ledger.messages if m.name and m.outcome == 'confirmed' and m.number not in ledger.main.removed
+               and m.group == message.group and not m.ttl and 'released by a worker' not in m.history and not m.fails_once]
+    if earlier and scenario.random.random() < 0.3:
+        replaced = scenario.random.choice(earlier)
+        ledger.main.removed.add(replaced.number)
+        message.name, message.ttl, message.fails_once = replaced.name, 0, False
+
+
+def limit_amply(overflow):
+    def enable(scenario):
+        if overflow == 'drop_oldest':
+            scenario.ledger.drop_limit = scenario.ample_limit
+        scenario.configure(overflow=overflow, max_messages=scenario.ample_limit)
+    return enable
+
+
+def subscribe(scenario, source, **fields):
+    """Returns the name of the delivery queue."""
+    path = scenario.path('/~subscriptions', source)
+    try:
+        return scenario.deployment.call('POST', path, fields, scenario.keys['owner'].token).json()['delivery_queue']
+    except Refusal as refusal:
+        if refusal.response.status != 409:
+            raise
+        return f'{source}@{refusal.response.json()["id"]}'  # an attempt without a response has created it
+
+
+def later_originals(scenario):
+    first = len(scenario.ledger.messages)
+    return lambda message: message.number >= first and not message.is_copy
+
+
+def subscribe_queue(scenario):
+    delivery = subscribe(scenario, QUEUE, queue='jobs-copies')
+    scenario.ledger.subscriptions['queue_subscription'] = Route(
+        'the subscription to a queue', [delivery], ['jobs-copies'], later_originals(scenario))
+
+
+def subscribe_url(scenario):
+    """The receiver first asks for a pause, and never accepts one message. Each message has two attempts."""
+    ledger, receiver = scenario.ledger, scenario.deployment.receiver
+    # Until an upgrade is finalized, the death of a leader uses up an attempt.
+    attempts, unwanted = (30, None) if scenario.has('unfinalized_upgrade') else (2, len(ledger.messages) + 20)
+    dead_letter = 'jobs-failed' if scenario.has('dead_letters') else None
+    route = Route('the webhook', [], [dead_letter] if dead_letter else [], later_originals(scenario),
+                  lambda message: {'given_up'} if message.number == unwanted and not dead_letter else set())
+    path = f'/{scenario.name}/{len(scenario.steps_begun)}'
+
+    def respond(request):
+        message = ledger.identify(request.body)
+        is_down = request.time < receiver.requests(path)[0].time + OUTAGE_SECONDS
+        status = 503 if is_down else 500 if message.number == unwanted else 204
+        message.history.append(f'the receiver responded {status}' + (' with Retry-After: 1' if is_down else ''))
+        if status == 204:
+            route.finished.add(message.number)
+        return status, {'Retry-After': '1'} if is_down else {}
+
+    receiver.replies[path] = respond
+    route.passing.append(subscribe(scenario, QUEUE, url=receiver.url(path), max_attempts=attempts,
+                                   dead_letter=dead_letter))
+    ledger.subscriptions['webhook'] = route
+
+
+def feed_from_upstream(scenario):
+    scenario.ledger.main.passing.append(subscribe(scenario, 'jobs-upstream', queue=QUEUE))
+    client = Native(scenario, scenario.keys['producer'], 'jobs-upstream')
+    client.name, client.attributes = 'upstream', ('group', 'delay', 'meta')
+    scenario.senders.append(Sender(client, 0.3, is_upstream=True))
+
+
+def add_clients(dialect):
+    def set_up(scenario):
+        scenario.senders.append(Sender(dialect(scenario, scenario.keys['producer']), 0.3))
+        scenario.workers.append(dialect(scenario, scenario.keys['consumer']))
+    return set_up
+
+
+def restart_in_turn(deployment, _):
+    for member in deployment.cluster.members:
+        deployment.restart(member, signal.SIGTERM)
+
+
+def kill_leaders(deployment, scenarios):
+    """Kills the node that leads each scenario's queue, but each node only once."""
+    killed = set()
+    for scenario in scenarios:
+        leader_zone = scenario.stats()['leader_zone']
+        for member in deployment.cluster.members:
+            if member.zone == leader_zone and member not in killed:
+                killed.add(member)
+                time.sleep(0.3)
+                deployment.restart(member, signal.SIGKILL, seconds_down=1)
+
+
+def form_with_last_release(deployment):
+    deployment.first_program = last_release.program([])
+
+
+def use_keystone(deployment):
+    cloud, lock = deployment.enter_context(Cloud()), threading.Lock()
+    deployment.arguments = cloud.register('http://127.0.0.1')
+
+    def new_account(name):
+        with lock:
+            cloud.add_user(name, name, 'member')
+            return cloud.projects[name], cloud.token(name, name)
+    deployment.new_account = new_account
+
+
+DEAD_LETTER_RULE = Feature('dead_letters', settings={'dead_letter': {'queue': DEAD_LETTERS, 'max_claims': 1}},
+                           shape=sometimes(0.2, fails_once=True))
+
+# Messages are shaped in this order.
+FEATURES = [
+    Feature('batches', options={'batch': 10}),
+    Feature('pipelining', options={'pipeline': 8}),
+    Feature('idempotency_keys', options={'idempotency_keys': True}),
+    Feature('sequences', shapes='sequence', shape=sometimes(1, sequence=lambda _, message: message.number + 1)),
+    Feature('delays', shapes='delay', shape=sometimes(0.2, delay=1)),
+    Feature('ttl', shapes='ttl', shape=sometimes(0.15, ttl=1)),
+    Feature('large_bodies', shape=enlarge),
+    Feature('metadata', shapes='meta', shape=sometimes(0.7, meta=lambda _, message: f'{message.number}-' * 50)),
+
+    Feature('fifo_groups', settings={'groups': 'fifo'}, shapes='group', shape=sometimes(0.9, group=any_group)),
+    Feature('fair_groups', settings={'groups': 'fair'}, shapes='group', shape=sometimes(1, group=any_group)),
+    Feature('priorities', settings={'priorities': 3}, shapes='priority',
+            shape=sometimes(1, priority=lambda scenario, _: scenario.random.randrange(3))),
+    Feature('reject', settings={'overflow': 'reject'}, enable=limit_amply('reject'),
+            step=operations.reach_limit_with_reject, refusals=('OverLimit',)),
+    Feature('drop_oldest', settings={'overflow': 'drop_oldest'}, enable=limit_amply('drop_oldest'),
+            step=operations.reach_limit_with_drop_oldest),
+    Feature('max_claimed', settings={'max_claimed': 4}),
+    Feature('pause', step=operations.pause),
+
+    DEAD_LETTER_RULE,
+    Feature('redrive', needs=('dead_letters',), step=functools.partial(operations.redrive, dead_letters=DEAD_LETTER_RULE)),
+    Feature('redrive_to', needs=('dead_letters',), step=lambda scenario: operations.redrive(
+        scenario, DEAD_LETTER_RULE, scenario.random.choice((QUEUE, SPARE)))),
+    Feature('queue_subscription', enable=subscribe_queue),
+    Feature('webhook', enable=subscribe_url),
+    Feature('subscription_target', set_up=feed_from_upstream),
+
+    Feature('long_delays', shapes='delay', shape=delay_long),
+    Feature('named_ids', shapes='name', shape=name_or_replace),
+
+    Feature('partitions', settings={'partitions': 4}, when='first'),
+    Feature('partition_growth', settings={'partitions': SHARDS}, when='later'),
+    Feature('zone', settings={'zone': 'b'}),
+    Feature('quota', step=operations.reach_quota, refusals=('quota-exceeded', 'OverLimit')),
+    Feature('rate', step=lambda scenario: operations.limit_tenant(scenario, '--requests', 5)),
+
+    Feature('purge', step=operations.purge),
+    Feature('purge_by_age', step=operations.purge_by_age),
+    Feature('recreate', step=operations.delete_and_recreate,
+            refusals=('QueueDoesNotExist', 'AWS.SimpleQueueService.NonExistentQueue')),
+    Feature('tenant_delete', finish=operations.delete_tenant),
+    Feature('neighbour', set_up=operations.create_neighbour, finish=operations.check_neighbour),
+
+    Feature('export', step=operations.export_and_import),
+    Feature('backup', step=operations.back_up_and_restore),
+    Feature('rolling_restart', disturb=restart_in_turn),
+    Feature('leader_death', disturb=kill_leaders),
+    Feature('unfinalized_upgrade', prepare=form_with_last_release),
+
+    Feature('sqs', set_up=add_clients(Sqs)),
+    Feature('zaqar', set_up=add_clients(Zaqar)),
+    Feature('roles', options={'separate_roles': True}),
+    Feature('queue_patterns', options={'queue_patterns': (f'{QUEUE}*',)}),
+    Feature('keystone', prepare=use_keystone),
+]
+BY_NAME = {feature.name: feature for feature in FEATURES}
+
+# In the tables below, a combination has one feature of each word. `a|b` means either.
+PARTITIONED, RESTARTS = 'partitions|partition_growth', 'rolling_restart|leader_death'
+
+# Values of one setting.
+ALTERNATIVES = ['fifo_groups fair_groups', 'reject drop_oldest']
+
+# Burrow refuses whichever of the two is enabled second. The test checks that.
+REFUSED = [f'{PARTITIONED} priorities|queue_subscription|webhook', 'fifo_groups|fair_groups priorities']
+
+# Known to be broken. Delete a row when its fault is fixed.
+LEFT_OUT = {
+    f'{PARTITIONED} fifo_groups redrive_to|subscription_target':
+        'Redriven messages and copies arrive at the home of a partitioned queue, so two workers hold one group.',
+    'partition_growth fifo_groups redrive':
+        'If the queue was empty when it grew, a dead letter returns to a partition that its group no longer uses.',
+    'subscription_target drop_oldest':
+        'Copies do not make their target drop messages, so it exceeds its limit.',
+    'subscription_target recreate sqs':
+        'Copies create a deleted SQS queue again, without settings, where SQS clients cannot see them.',
+    f'{RESTARTS} purge_by_age':
+        'A purge by age runs in the memory of one node, and ends with it.',
+    f'{RESTARTS} redrive queue_patterns':
+        'For a key with queue patterns, a redrive without a destination runs in the memory of one node.',
+    f'unfinalized_upgrade {PARTITIONED} reject|drop_oldest':
+        'Until the upgrade is finalized, each partition has an equal share of the limit.',
+    'unfinalized_upgrade sequences reject|quota batches|pipelining':
+        'Until the upgrade is finalized, a sequence can overtake a refused one within one log entry.',
+}

@@ -1,0 +1,56 @@
+#!/usr/bin/env python3
+"""Combines features on three nodes and changes them under load. See test/combinations/README.md.
+
+Prints `N passed, N failed`, and for each failure the command that replays it."""
+import argparse
+import os
+import sys
+
+sys.dont_write_bytecode = True
+HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path[:0] = [os.path.join(HERE, '../support'), os.path.join(HERE, '..')]
+from burrow_node import Checks  # noqa: E402
+from combinations import runner, selection  # noqa: E402
+from combinations.features import BY_NAME  # noqa: E402
+
+# Seeds with the features that they drew, so that a new feature changes none of them. Each fails on 0.2.0.
+QUICK = {
+}
+
+
+def feature_names(text):
+    names = text.replace(',', ' ').split()
+    if unknown := [name for name in names if name not in BY_NAME]:
+        raise argparse.ArgumentTypeError(f'unknown feature {unknown[0]}; the features are {", ".join(BY_NAME)}')
+    return names
+
+
+def parse_arguments():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument('--full', action='store_true', help='run enough seeds to cover every pair of features')
+    parser.add_argument('--seed', type=int, nargs='+', default=[], help='run only these seeds')
+    parser.add_argument('--features', type=feature_names, help='use these features instead of those that a seed draws')
+    parser.add_argument('--without', type=feature_names, default=[], help='never draw these features')
+    arguments = parser.parse_args()
+    if arguments.features and not arguments.seed:
+        parser.error('--features needs --seed')
+    return arguments
+
+
+def main():
+    arguments, checks = parse_arguments(), Checks()
+    if arguments.seed:
+        cases = {seed: selection.with_needs(arguments.features or selection.draw(seed, arguments.without))
+                 for seed in arguments.seed}
+    elif arguments.full:
+        cases, pairs = selection.covering_seeds(arguments.without), selection.allowed_pairs(arguments.without)
+        uncovered = pairs.difference(*map(selection.pairs_of, cases.values()))
+        checks.check(f'{len(cases)} seeds cover all {len(pairs)} allowed pairs', not uncovered, sorted(uncovered))
+    else:
+        cases = {seed: feature_names(names) for seed, names in QUICK.items()}
+    runner.run_cases(checks, list(cases.items()), with_refusals=arguments.full)
+    return checks.finish()
+
+
+if __name__ == '__main__':
+    sys.exit(main())
