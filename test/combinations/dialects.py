@@ -70,7 +70,8 @@ class Native(Client):
         headers = {'Idempotency-Key': f'key-{first.number}'} if self.options.idempotency_keys else {}
         if self.options.batch > 1:
             return 'POST', f'{self.path}/~messages', {'messages': [self._entry(m) for m in messages]}, headers
-        query = without_none({'hide': first.delay or None, 'ttl': first.ttl or None, 'priority': first.priority or None})
+        query = without_none({'hide': first.delay or None, 'ttl': first.ttl or None,
+                              'priority': first.priority or None})
         headers.update(without_none({
             'Content-Type': 'application/json', 'Burrow-Group': first.group, 'Burrow-Meta-note': first.meta,
             'Burrow-Producer': 'till' if first.sequence else None, 'Burrow-Sequence': first.sequence or None}))
@@ -92,7 +93,8 @@ class Native(Client):
         code = problem['type'].removeprefix('/problems/')
         # The problem of a batch entry has no field `retryable`.
         by_status = status in (503, 504) or code in ('queue-full', 'queue-paused', 'dedupe-full', 'rate-limited')
-        return Result('unknown' if status == 504 else 'retry' if problem.get('retryable', by_status) else 'refused', code)
+        kind = 'retry' if problem.get('retryable', by_status) else 'refused'
+        return Result('unknown' if status == 504 else kind, code)
 
     def _decode(self, messages, response):
         if response.status >= 300:
@@ -111,7 +113,8 @@ class Native(Client):
                    for method, path, body, headers in map(self._encode, requests)]
         results = []
         try:
-            with pipelined.Pipeline(socket.create_connection(('127.0.0.1', self.deployment.any_port()), 60)) as pipeline:
+            connection = socket.create_connection(('127.0.0.1', self.deployment.any_port()), 60)
+            with pipelined.Pipeline(connection) as pipeline:
                 for messages, response in zip(requests, pipeline.exchange(encoded)):
                     results += self._decode(messages, response)
         except BROKEN_CONNECTION:
@@ -177,7 +180,8 @@ class Sqs(Client):
                 for item in response.json().get('Messages', [])]
 
     def _hide(self, claim, seconds):
-        return self._until_final('ChangeMessageVisibility', {'ReceiptHandle': claim.receipt, 'VisibilityTimeout': seconds})
+        fields = {'ReceiptHandle': claim.receipt, 'VisibilityTimeout': seconds}
+        return self._until_final('ChangeMessageVisibility', fields)
 
     def still_holds(self, claimed):
         return all(self._hide(claim, CLAIM_SECONDS).status == 200 for claim in claimed)
@@ -208,7 +212,8 @@ class Zaqar(Client):
         if response.status != 201:
             return [] if response.status == 204 else response
         claim_id = response.headers['location'].rpartition('/')[2]
-        return [Claimed(self.ledger.identify(item['body']), item['id'], claim_id) for item in response.json()['messages']]
+        return [Claimed(self.ledger.identify(item['body']), item['id'], claim_id)
+                for item in response.json()['messages']]
 
     def still_holds(self, claimed):
         response = self._until_final('GET', f'claims/{claimed[0].receipt}')

@@ -71,12 +71,13 @@ def name_or_replace(scenario, message):
         return
     message.name = f'job-{message.number}'
     ledger = scenario.ledger
-    earlier = [m for m in ledger.messages if m.name and m.outcome == 'confirmed' and m.number not in ledger.main.removed
-               and m.group == message.group and not m.ttl and 'released by a worker' not in m.history and not m.fails_once]
+    earlier = [m for m in ledger.messages
+               if m.name and m.outcome == 'confirmed' and m.number not in ledger.main.removed
+               and m.group == message.group and not m.ttl and not m.is_faulty]
     if earlier and scenario.random.random() < 0.3:
         replaced = scenario.random.choice(earlier)
         ledger.main.removed.add(replaced.number)
-        message.name, message.ttl, message.fails_once = replaced.name, 0, False
+        message.name, message.ttl, message.is_faulty = replaced.name, 0, False
 
 
 def limit_amply(overflow):
@@ -181,7 +182,7 @@ def use_keystone(deployment):
 
 
 DEAD_LETTER_RULE = Feature('dead_letters', settings={'dead_letter': {'queue': DEAD_LETTERS, 'max_claims': 1}},
-                           shape=sometimes(0.2, fails_once=True))
+                           shape=sometimes(0.2, is_faulty=True))
 
 # Messages are shaped in this order.
 FEATURES = [
@@ -206,7 +207,8 @@ FEATURES = [
     Feature('pause', step=operations.pause),
 
     DEAD_LETTER_RULE,
-    Feature('redrive', needs=('dead_letters',), step=functools.partial(operations.redrive, dead_letters=DEAD_LETTER_RULE)),
+    Feature('redrive', needs=('dead_letters',),
+            step=functools.partial(operations.redrive, dead_letters=DEAD_LETTER_RULE)),
     Feature('redrive_to', needs=('dead_letters',), step=lambda scenario: operations.redrive(
         scenario, DEAD_LETTER_RULE, scenario.random.choice((QUEUE, SPARE)))),
     Feature('queue_subscription', enable=subscribe_queue),

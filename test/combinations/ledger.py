@@ -23,7 +23,8 @@ class Message:
     ttl: int = 0  # 0: the default, which outlasts the test
     meta: str = None
     sequence: int = 0
-    fails_once: bool = False  # the first worker releases it
+    is_faulty: bool = False  # the first worker releases it
+    is_released: bool = False
     is_copy: bool = False  # it reaches the queue through a subscription
     outcome: str = None  # 'confirmed' or 'refused'
     unknown_attempts: int = 0  # each may have stored one more instance

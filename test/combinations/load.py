@@ -85,7 +85,8 @@ class Load:
                         + describe([message for message in messages if not message.outcome]))
 
     def _record(self, message, result):
-        if message.outcome:
+        if message.outcome:  # its batch was sent again with the same key, which repeats the entries that got 429
+            message.unknown_attempts += message.outcome == 'refused'
             return
         message.note(f'{result.kind} ({result.code}) during "{self.scenario.steps_begun[-1]}"')
         message.unknown_attempts += result.kind == 'unknown'
@@ -140,10 +141,10 @@ class Load:
                     self.ledger.holds[group].append(Hold(begin, end, worker, numbers))
 
     def _settle(self, client, claimed):
-        failed = [claim for claim in claimed if claim.message.fails_once]
+        failed = [claim for claim in claimed if claim.message.is_faulty and not claim.message.is_released]
         done = [claim for claim in claimed if claim not in failed]
         for claim in failed:
-            claim.message.fails_once = False
+            claim.message.is_released = True
             claim.message.note('released by a worker')
         for claim in done:
             self.ledger.main.finished.add(claim.message.number)

@@ -39,11 +39,12 @@ def require_gone(scenario, numbers, action):
 def purge(scenario, *flags):
     ledger, before = scenario.ledger, scenario.numbers_in(QUEUE)
     unclaimed = numbers_of(scenario, [item for item in scenario.stored[QUEUE] if not (item['hide'] and item['claims'])])
-    elsewhere = scenario.numbers_in(DEAD_LETTERS, SPARE) | {message.number for message in ledger.main.discarded}
-    most = sum(len(scenario.stored[queue]) for queue in ledger.main.passing) - ledger.offered()
+    # An expired message can still be stored, and is then purged instead of being counted.
+    elsewhere = scenario.numbers_in(DEAD_LETTERS, SPARE) | {m.number for m in ledger.main.discarded if not m.ttl}
     with scenario.load(takes=0):
         printed = scenario.command('queue', 'purge', f'{scenario.account}/{QUEUE}', *flags)
-    removed, most = printed.json()['removed'], most + ledger.offered()
+    removed = printed.json()['removed']
+    most = ledger.offered() - sum(message.is_deleted for message in ledger.messages)
     require_gone(scenario, before, f'queue purge {" ".join(flags)} printed that it removed {removed}')
     least = 0 if printed.is_repeated or ledger.drops_max() else len(lasting(scenario, unclaimed) - ledger.main.removed)
     if not least <= removed <= most:
@@ -96,7 +97,8 @@ def redrive(scenario, dead_letters, destination=None):
 def pause(scenario):
     with scenario.load():
         scenario.command('queue', 'pause', f'{scenario.account}/{QUEUE}')
-        if (paused := scenario.deployment.read(scenario.path('/~settings'))['paused']) != {'insert': True, 'take': True}:
+        paused = scenario.deployment.read(scenario.path('/~settings'))['paused']
+        if paused != {'insert': True, 'take': True}:
             raise Violation(f'FALSE SUCCESS: queue pause succeeded, but the setting paused is {paused}')
         time.sleep(0.2)
         scenario.command('queue', 'resume', f'{scenario.account}/{QUEUE}')
@@ -133,7 +135,8 @@ def reach_limit_with_drop_oldest(scenario):
     scenario.run_load()
     scenario.configure(max_messages=previous)
     scenario.is_limit_lowered = False
-    ledger.step_drops_max += max(0, stored + ledger.offered() - offered - int(0.9 * limit))
+    # Lists leave out expired messages, which count towards the limit until they are removed.
+    ledger.step_drops_max += max(0, stored + expiring_count(scenario) + ledger.offered() - offered - int(0.9 * limit))
 
 
 def find_wrong_copy(scenario, account, queues, expected, count, action):

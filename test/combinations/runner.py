@@ -10,7 +10,7 @@ from .features import BY_NAME, FEATURES, REFUSED
 from .scenario import Scenario
 from .selection import expand
 
-SCENARIOS_AT_ONCE = 6
+SCENARIOS_AT_ONCE = 7
 
 
 def features_of(names):

@@ -15,6 +15,20 @@ from combinations.features import BY_NAME  # noqa: E402
 
 # Seeds with the features that they drew, so that a new feature changes none of them. Each fails on 0.2.0.
 QUICK = {
+    1: 'pipelining idempotency_keys delays large_bodies dead_letters redrive webhook long_delays purge recreate '
+       'tenant_delete',
+    65: 'batches large_bodies metadata priorities max_claimed queue_subscription webhook named_ids quota '
+        'purge_by_age sqs',
+    162: 'sequences ttl metadata drop_oldest max_claimed dead_letters partition_growth quota purge_by_age '
+         'tenant_delete export',
+    207: 'idempotency_keys fifo_groups reject pause dead_letters partition_growth quota tenant_delete neighbour '
+         'zaqar roles',
+    241: 'large_bodies metadata fifo_groups max_claimed pause dead_letters redrive subscription_target named_ids '
+         'tenant_delete backup queue_patterns',
+    1337: 'batches pipelining sequences delays metadata fifo_groups drop_oldest partition_growth purge_by_age '
+          'neighbour sqs',
+    2286: 'pipelining sequences reject pause dead_letters recreate tenant_delete neighbour backup sqs '
+          'queue_patterns',
 }
 
 
