@@ -6,7 +6,7 @@ import threading
 import time
 import typing
 
-import last_release
+import releases
 from openstack_cloud import Cloud
 
 from . import operations
@@ -167,7 +167,7 @@ def kill_leaders(deployment, scenarios):
 
 
 def form_with_last_release(deployment):
-    deployment.first_program = last_release.program([])
+    deployment.first_program = releases.program(list(releases.COMMITS)[-1], [])
 
 
 def use_keystone(deployment):
