@@ -4,6 +4,7 @@
 #include "node/base/files/durable_file.hpp"
 
 #include <fmt/format.h>
+#include <spdlog/spdlog.h>
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -15,9 +16,12 @@ namespace burrow {
 std::string describe_directory(const std::string& data) {
   // RocksDB writes this file once. No tool that copies files can preserve its inode and its time of birth.
   std::error_code cause;
-  const std::string path = std::filesystem::canonical(data + "/IDENTITY", cause);
+  const std::string path = std::filesystem::canonical(data + "/rocks/IDENTITY", cause);
   struct statx file {};
-  if (cause || ::statx(AT_FDCWD, path.c_str(), 0, STATX_INO | STATX_BTIME, &file) != 0) return {};
+  if (cause || ::statx(AT_FDCWD, path.c_str(), 0, STATX_INO | STATX_BTIME, &file) != 0) {
+    spdlog::warn("cannot examine {}/rocks/IDENTITY, so backups cannot tell this directory from a copy of it", data);
+    return {};
+  }
   const bool has_birth = (file.stx_mask & STATX_BTIME) != 0 && file.stx_btime.tv_sec > 0;
   const instant born =
       has_birth ? instant{file.stx_btime.tv_sec * 1000 + file.stx_btime.tv_nsec / 1'000'000} : no_instant;
