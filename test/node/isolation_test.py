@@ -22,7 +22,7 @@ READ, TAKE = {'reader', 'consumer', 'owner', 'operator'}, {'consumer', 'owner', 
 INSERT, MANAGE = {'producer', 'owner', 'operator'}, {'owner', 'operator'}
 MARK = 'zqxwv'  # stands in every name and text of the other account, and in the name of the node
 OF_ACCOUNT = {'accounts': READ, 'queues': READ, 'history': READ, 'messages': READ, 'why': READ, 'takers': READ,
-              'dead': READ, 'purge': TAKE, 'session': set(ROLES[:4])}
+              'dead': READ, 'purge': TAKE, 'session': set(ROLES[:4]), 'signed-urls/revoke': MANAGE}
 VIEWED = '?account={account}&queue={queue}&id={message}'  # what views are about stands in their query
 draw = random.Random(1)
 
