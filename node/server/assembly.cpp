@@ -76,6 +76,7 @@ private:
   result<std::vector<caf::actor>> find_shards();
   result<std::vector<seal_key>> find_keys(const shard_reach& shards);
   result<void> start_keystone(shard_reach shards);
+  result<void> apply_hold(gateway_options& options) const;
   result<void> start_gateway(std::vector<seal_key> keys, std::shared_ptr<tenant_budgets> budgets);
 
   steady::time_point started_;
@@ -234,6 +235,13 @@ result<void> running_node::start_keystone(shard_reach shards) {
   return keystone_->start(with_.values, registry_);
 }
 
+/// A restored node that is not on hold is about to serve.
+result<void> running_node::apply_hold(gateway_options& options) const {
+  if (!cluster_ || !cluster_->watched_join()->is_on_hold()) return forget_restore(with_.values.data);
+  options.is_on_hold = [join = cluster_->watched_join()] { return join->is_on_hold(); };
+  return {};
+}
+
 result<void> running_node::start_gateway(std::vector<seal_key> keys, std::shared_ptr<tenant_budgets> budgets) {
   const auto& s = with_.values;
   gateway_options options;
@@ -273,10 +281,7 @@ result<void> running_node::start_gateway(std::vector<seal_key> keys, std::shared
   options.registry = registry_;
   options.more_metrics = [this](bool with_names) { return admin_->metrics(with_names); };
   if (cluster_) options.forward = cluster_->forward();
-  if (cluster_ && cluster_->watched_join()->is_on_hold())
-    options.is_on_hold = [join = cluster_->watched_join()] { return join->is_on_hold(); };
-  else if (auto removed = forget_restore(s.data); !removed)
-    return removed;
+  if (auto applied = apply_hold(options); !applied) return applied;
   startup_->release_ports();
   auto made = gateway::start(*system_, supervisor_, std::move(options));
   if (!made) return made.error();

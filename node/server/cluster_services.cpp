@@ -7,7 +7,6 @@
 #include "actors/membership/membership_actor.hpp"
 #include "actors/transport/control/control_transport.hpp"
 #include "actors/transport/start.hpp"
-#include "cluster/codec/admin_codec.hpp"
 #include "cluster/queue/version.hpp"
 #include "cluster/storage/keys.hpp"
 #include "node/base/files/durable_file.hpp"
@@ -66,8 +65,7 @@ cluster_services::cluster_services(const settings& with, std::shared_ptr<prometh
     : with_(with)
     , registry_(std::move(registry))
     , targets_(std::make_shared<transport_targets>())
-    , joins_(std::make_shared<join_handler>())
-    , join_watch_(std::make_shared<join_watch>(with.data, *registry_))
+    , joins_(std::make_shared<join_handler>(std::make_shared<join_watch>(with.data, *registry_)))
     , listeners_(std::make_shared<listener_table>()) {}
 
 cluster_services::~cluster_services() { stop(); }
@@ -93,7 +91,7 @@ result<void> cluster_services::start_transport(node_identity self) {
   o.sinks.join = [d = joins_](std::string question, std::string from, std::function<void(std::string)> answer) {
     d->ask(std::move(question), std::move(from), std::move(answer));
   };
-  o.sinks.seeds = [watch = join_watch_](const std::vector<seed_report>& seeds) { watch->update(seeds); };
+  o.sinks.seeds = [watch = watched_join()](const std::vector<seed_report>& seeds) { watch->update(seeds); };
   o.sinks.log = [](peer_transport_sinks::level level, const std::string& line) {
     using l = peer_transport_sinks::level;
     const auto to = level == l::error     ? spdlog::level::err
@@ -145,7 +143,7 @@ result<void> cluster_services::know(data_directory& data) {
     return error{errc::corrupt, fmt::format("data: {}/{} belongs to another cluster", with_.data, cluster_file)};
   // An earlier release may have run a cluster on the directory without removing the file.
   const bool is_alone = !data.fresh && (!map_ || map_->nodes.size() < 2);
-  if (is_alone && !with_.join.empty() && is_freshly_restored(with_.data)) join_watch_->hold();
+  if (is_alone && !with_.join.empty() && is_freshly_restored(with_.data)) watched_join()->hold();
   auto stored = data.stored_replicas();
   if (!stored) return stored.error();
   if (auto fine = check_learners(data); !fine) return fine;
@@ -250,7 +248,7 @@ result<void> cluster_services::start(caf::actor_system& system, const caf::actor
   o.traffic = traffic_;
   o.metrics = metrics_;
   o.version = version_;
-  o.status = [watch = join_watch_, report = std::move(status)](const node_status& now) {
+  o.status = [watch = watched_join(), report = std::move(status)](const node_status& now) {
     watch->review();
     report(now);
   };
@@ -264,19 +262,10 @@ result<void> cluster_services::start(caf::actor_system& system, const caf::actor
   caf::anon_send(membership_, get_members{placement_, true});
   caf::anon_send(supervisor, get_replicas{membership_}); // it wakes them when a node may be gone
   watch(system);
-  answer_join_requests();
+  joins_->hand_to([to = placement_](std::string question, std::string from, join_handler::answer answer) {
+    caf::anon_send(to, join_in{std::move(question), std::move(from), std::move(answer)});
+  });
   return {};
-}
-
-/// A node on hold admits no other, because its data may be the copy that the operator discards.
-void cluster_services::answer_join_requests() {
-  joins_->hand_to(
-      [to = placement_, watch = join_watch_](std::string question, std::string from, join_handler::answer answer) {
-        if (watch->is_on_hold())
-          return answer(codec::encode_admin(placement::no_admission(
-              placement::standing::empty, "this node was restored and is not serving yet; its log says why")));
-        caf::anon_send(to, join_in{std::move(question), std::move(from), std::move(answer)});
-      });
 }
 
 void cluster_services::start_identities(caf::actor_system& system, std::shared_ptr<identity_store> identities) {
@@ -382,7 +371,7 @@ std::function<std::set<node_id>()> cluster_services::linked() const {
 }
 
 std::function<std::vector<finding>()> cluster_services::join_findings() const {
-  return [watch = join_watch_] { return watch->findings(); };
+  return [watch = watched_join()] { return watch->findings(); };
 }
 
 std::function<bool()> cluster_services::leads_metadata() const {

@@ -20,7 +20,6 @@
 namespace burrow {
 
 struct finding;
-class join_watch;
 class listener_table;
 class loop_unit;
 class transport_targets;
@@ -62,7 +61,7 @@ public:
   [[nodiscard]] const caf::actor& status_server() const { return looks_; }
   [[nodiscard]] const std::shared_ptr<status_source>& source() const { return source_; }
   [[nodiscard]] const std::shared_ptr<listener_table>& listeners() const { return listeners_; }
-  [[nodiscard]] const std::shared_ptr<join_watch>& watched_join() const { return join_watch_; }
+  [[nodiscard]] const std::shared_ptr<join_watch>& watched_join() const { return joins_->watched_join(); }
   /// For the doctor. Any thread.
   [[nodiscard]] std::function<std::vector<finding>()> join_findings() const;
   /// Nodes that the peer transport has a connection with. Any thread.
@@ -78,7 +77,6 @@ public:
 private:
   [[nodiscard]] result<void> start_transport(node_identity self);
   void host_as_founder();
-  void answer_join_requests();
   [[nodiscard]] result<void> check_learners(const data_directory& data) const;
   void watch(caf::actor_system& system);
   void start_identities(caf::actor_system& system, std::shared_ptr<identity_store> identities);
@@ -90,7 +88,6 @@ private:
   std::shared_ptr<prometheus::Registry> registry_;
   std::shared_ptr<transport_targets> targets_;
   std::shared_ptr<join_handler> joins_;
-  std::shared_ptr<join_watch> join_watch_;
   std::shared_ptr<listener_table> listeners_;
   std::shared_ptr<peer_transport> transport_;
   loop_unit* on_transport_ = nullptr; ///< the actors on its thread

@@ -9,6 +9,7 @@
 #include "node/base/node_process.hpp"
 #include "node/base/text.hpp"
 #include "node/server/join_list.hpp"
+#include "node/server/join_watch.hpp"
 #include "node/version.hpp"
 
 #include <fmt/format.h>
@@ -313,6 +314,9 @@ void join_handler::hand_to(handler whom) {
 }
 
 void join_handler::ask(std::string question, std::string from, answer to) {
+  if (watch_->is_on_hold())
+    return to(codec::encode_admin(
+        no_admission(standing::empty, "this node was restored and is not serving yet; its log says why")));
   handler whom;
   {
     const std::lock_guard lock(mutex_);

@@ -12,15 +12,22 @@
 
 namespace burrow {
 
+class join_watch;
+
 /// Who answers questions of strangers; changes when the node is formed. Any thread.
 class join_handler {
 public:
   using answer = std::function<void(std::string)>;
   using handler = std::function<void(std::string question, std::string from, answer)>;
+  explicit join_handler(std::shared_ptr<join_watch> watch)
+      : watch_(std::move(watch)) {}
   void hand_to(handler whom);
+  /// A node on hold admits no other, because its data may be the copy that the operator discards.
   void ask(std::string question, std::string from, answer to);
+  [[nodiscard]] const std::shared_ptr<join_watch>& watched_join() const { return watch_; }
 
 private:
+  const std::shared_ptr<join_watch> watch_;
   std::mutex mutex_;
   handler whom_;
 };
