@@ -112,7 +112,8 @@ def readings(t):
         if 'get' in t.document.doc['paths'][path]:
             for method in ('GET', 'HEAD'):
                 answer = t.call(method, path + NEEDED.get(path, ''))
-                checks.check(f'{method} {path}', answer.status == 200, f'{answer.status} {answer.body[:200]}')
+                expected = 409 if path.endswith('orphans') else 200  # that route needs Keystone
+                checks.check(f'{method} {path}', answer.status == expected, f'{answer.status} {answer.body[:200]}')
 
 
 def lone(node):
