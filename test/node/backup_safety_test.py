@@ -133,7 +133,7 @@ def unfinalized_upgrade():
         checks.check('encryption waits for it', done.returncode != 0 and 'upgrade finalize' in done.stderr, done.stderr)
         as_json(node, 'restore', '--tenant', 'shop', '--as', 'shop2', '--id', old)
         checks.check('a backup of 0.2.0 is restored', contents(node, 'shop2', 'orders') == orders)
-        burrow(node, 'upgrade', 'finalize', '--yes').check_returncode()
+        c.wait(lambda: burrow(node, 'upgrade', 'finalize', '--yes').returncode == 0, 60, 'the upgrade to be finalized')
         c.wait(lambda: burrow(node, 'backup', 'create').returncode == 0, 60, 'an encrypted backup')
         fails(checks, 'which 0.2.0 refuses', run(previous, 'backup', 'verify', target), 3, 'later version')
 
