@@ -115,7 +115,7 @@ TEST_CASE_FIXTURE(existence_fixture, "a claim that delivers another group also w
 TEST_CASE_FIXTURE(existence_fixture, "a dead letter that moves at its expiry does not expire on arrival") {
   set_retention(ref, 60s);
   set_retention(dead, 60s);
-  set_policy(here);
+  set_policy(test::here);
   send();
   fail_one();
   pass(60s);
