@@ -250,6 +250,7 @@ TEST_CASE("a new cluster begins with three voters a shard, in as many zones as t
 TEST_CASE("bootstrap: a wiped creator joins the cluster it made, or goes on with the id it had") {
   bootstrap again({address(0), {address(0), address(1), address(2)}, {9, 9}, {}}, std::nullopt);
   join_answer promised, empty, member;
+  promised.expect = empty.expect = 3;
   promised.is = standing::promised;
   promised.cluster = hash128{7, 7};
   member.is = standing::member;
