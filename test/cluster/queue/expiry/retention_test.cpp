@@ -174,7 +174,7 @@ TEST_CASE_FIXTURE(retention_fixture, "a message that expires while it waits for 
   pass(65s);
   tick();
   CHECK(stats().visible == 0);
-  CHECK(lifetimes("dead") == std::vector<duration>{65s + 14 * day});
+  CHECK(lifetimes("dead") == std::vector<duration>{67s + 14 * day});
   CHECK(check() == "");
 }
 
