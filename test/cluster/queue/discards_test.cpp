@@ -114,8 +114,8 @@ TEST_CASE_FIXTURE(discards_fixture, "discards: expiry in a source is expected un
   CHECK(stats().discards.unexpected.count == 1);
   pass(8 * 24h);
   expire_messages(1);
-  CHECK(discarded(discard_reason::expired) == 4);
-  CHECK(stats().discards.unexpected.count == 1);
+  CHECK(discarded(discard_reason::expired) == 1); // it has no settings, so the earlier counts are forgotten
+  CHECK(stats().discards.unexpected.count == 0);
   CHECK(check() == "");
 }
 
