@@ -88,7 +88,8 @@ def refuses(name, text, clone, prefix, *options, **variables):
     with contextlib.closing(Run(clone, prefix, *options, built=False, **variables)) as run:
         is_early = not os.path.exists(clone + '/build') and 'install:' not in run.output()
         checks.check(f'{name} is reported before the build',
-                     run.process.poll() == 1 and text in run.output() and is_early, run.output())
+                     run.process.poll() == 1 and text in run.output() and 'unknown setting' not in run.output() and
+                     is_early, run.output())
 
 
 def check_refusals(scratch, clone):
@@ -97,7 +98,7 @@ def check_refusals(scratch, clone):
         refuses('a port in use', address, clone, AS_ROOT, '--sqs', address)
         refuses('a port in use from a variable', address, clone, AS_ROOT, BURROW_ZAQAR=address)
         with open(scratch + '/burrow.conf', 'w') as config:
-            config.write(f'sqs = {address}  # comment\r\n[limits]\r\nmax_body = 2MiB\r\n')
+            config.write(f'sqs = {address}  # comment\r\n[limits]\r\nmax_body = 2MiB\r\nhttp.idle = 9\r\n')
         refuses('a port in use from a file', address, clone, AS_ROOT, '--config', config.name)
     refuses('an unknown option', 'unknown option --htpp', clone, AS_ROOT, '--htpp', '127.0.0.1:0')
     refuses('an address without a port', 'must be HOST:PORT', clone, AS_ROOT, '--sqs', '9324')
@@ -123,6 +124,9 @@ def main(scratch):
     serves_twice("root in a user's clone", of_user, AS_ROOT, 0o027, 'burrow')
     refuses("another user's data", 'cannot write', of_user, AS_USER)
     serves_twice('sudo', of_user, WITH_SUDO, 0o077, USER)
+    service_data = scratch + '/service'
+    subprocess.run(['cp', '-a', of_root + '/burrow-data', service_data], check=True)
+    refuses("a service's data", 'cannot write', of_user, WITH_SUDO, '--data', service_data)
     check_refusals(scratch, of_root)
     return checks.finish()
 
