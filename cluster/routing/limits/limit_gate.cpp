@@ -12,7 +12,8 @@ namespace {
 /// Between surveys, a router adds at most room / (divisor * partitions), counting at most `racing_partitions_max`.
 constexpr std::uint64_t fresh_divisor = 2, stale_divisor = 50, racing_partitions_max = 8;
 constexpr duration figures_fresh_for{100}, figures_valid_for{10'000};
-/// Before version_whole_queue_limits, a partition may drop once the queue is within 1/20 of its limit.
+/// Before version_whole_queue_limits, a partition may drop once the queue is within 1/20 of max_bytes, because bodies
+/// rarely fill a share exactly.
 constexpr std::uint64_t nearly_full_divisor = 20;
 
 bool has_whole_limits(const queue_context& queue) {
@@ -276,8 +277,8 @@ bool limit_gate::would_drop_early(const queue_context& queue, shard_id shard, co
   const queue_usage own = survey_->at(shard).held, wanted = plus(plus(own, ledger_.at(shard)), amount);
   const queue_usage afterwards = plus(minus(survey_->total(), own), share);
   return std::ranges::any_of(std::array{&queue_usage::messages, &queue_usage::bytes}, [&](quantity which) {
-    return limits.*which > 0 && wanted.*which > share.*which &&
-           afterwards.*which < limits.*which - limits.*which / nearly_full_divisor;
+    const std::uint64_t tolerance = which == &queue_usage::bytes ? limits.bytes / nearly_full_divisor : 0;
+    return limits.*which > 0 && wanted.*which > share.*which && afterwards.*which < limits.*which - tolerance;
   });
 }
 

@@ -46,7 +46,7 @@ TEST_CASE("routing: a batch is split by partition and joined in order, at a disp
   CHECK(q.bodies_at(q.shard(1)) == body_list{"x1", "x2"});
   CHECK(q.bodies_at(q.shard(4)) == body_list{"y1", "y2"});
   CHECK(fresh.counters().moved == 1);
-  CHECK(fresh.counters().parts == 2);
+  CHECK(fresh.counters().parts == 4); // two of them read the limits
 }
 
 TEST_CASE("routing: a put with the id of a free message replaces it") {
