@@ -79,7 +79,7 @@ TEST_CASE_FIXTURE(filled_cluster, "verification names a damaged or missing objec
 
 TEST_CASE_FIXTURE(filled_cluster, "backups check the shared objects in turn and write a damaged one again") {
   const auto first = cluster.back_up();
-  const auto name = backup::body_name(first.cluster, direct_cluster::source, first.shards[1].bodies[2]);
+  const std::string name = first.objects().rbegin()->first; // the body object that is checked last
   cluster.target.objects.at(name)[50] ^= 1;
   backup::shared_check check{{}, 1};
   std::size_t backups = 0;
