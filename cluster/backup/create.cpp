@@ -98,11 +98,14 @@ result<void> cut_and_copy(cluster_access& cluster, target& to, const create_opti
 }
 
 /// Somebody may have removed an object meanwhile, such as a bucket's lifecycle rule.
-result<void> check_present(target& in, const manifest& backup) {
+result<void> check_present(target& in, const manifest& backup, const manifest* previous) {
   const auto present = in.list();
   if (!present) return present.error();
   if (const auto absent = backup.absent_from(*present); !absent.empty())
     return error{errc::io_failed, absent.front() + " disappeared from the target during the backup"};
+  // A deletion removes the manifest first, and the shared objects may follow after this listing.
+  if (previous != nullptr && !present->contains(manifest_name(previous->id)))
+    return error{errc::io_failed, "backup " + previous->id + " was deleted while this one, which shares objects, ran"};
   if (present->contains(manifest_name(backup.id)))
     return error{errc::io_failed, "a copy of this cluster created backup " + backup.id + " at the same time"};
   return {};
@@ -127,7 +130,7 @@ result<manifest> create_backup(cluster_access& cluster, target& to, const create
   if (check != nullptr && *previous)
     if (auto done = check_shared(cluster, to, copying, *existing, progress, *check); !done) return done.error();
   if (auto done = cut_and_copy(cluster, to, options, copying, progress, out); !done) return done.error();
-  if (auto present = check_present(to, out); !present) return present.error();
+  if (auto present = check_present(to, out, copying.previous); !present) return present.error();
   if (auto noted = options.before_seal(out.id); !noted) return noted.error();
   if (auto held = cluster.confirm_lease(); !held) return held.error();
   if (auto sealed = to.put(manifest_name(out.id), encode(out)); !sealed) return sealed.error();

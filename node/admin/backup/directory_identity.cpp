@@ -16,9 +16,12 @@ namespace burrow {
 std::string describe_directory(const std::string& data) {
   // RocksDB writes this file once. No tool that copies files can preserve its inode and its time of birth.
   std::error_code cause;
-  const std::string path = std::filesystem::canonical(data + "/rocks/IDENTITY", cause);
+  const std::string name = data + "/rocks/IDENTITY";
+  std::string path = std::filesystem::canonical(name, cause);
+  // The node's user may be unable to enter the parents of its current directory.
+  if (cause) path = std::filesystem::absolute(name, cause).lexically_normal();
   struct statx file {};
-  if (cause || ::statx(AT_FDCWD, path.c_str(), 0, STATX_INO | STATX_BTIME, &file) != 0) {
+  if (cause || ::statx(AT_FDCWD, name.c_str(), 0, STATX_INO | STATX_BTIME, &file) != 0) {
     spdlog::warn("cannot examine {}/rocks/IDENTITY, so backups cannot tell this directory from a copy of it", data);
     return {};
   }
