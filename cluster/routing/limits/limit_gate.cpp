@@ -184,9 +184,14 @@ void limit_gate::end_survey(queue_context& queue, std::uint64_t dropped) {
   ledger_.end_survey(queue.now() - usage_survey::step_timeout);
   advance_soon(queue);
   if (finished_ > outdated_) surveyed_at_ = queue.now();
-  std::set<const job*> informed;
-  for (const gated_part& stored : held_)
-    if (informed.insert(stored.sender).second) std::get<queue::insert_reply>(stored.outcome->what).dropped += dropped;
+  // Each drop is reported once: one for each inserted message, and the rest to the first insert.
+  for (const gated_part& stored : held_) {
+    auto& reply = std::get<queue::insert_reply>(stored.outcome->what);
+    const std::uint64_t share = std::min(dropped, minus(reply.items.size(), reply.dropped));
+    reply.dropped += share;
+    dropped -= share;
+  }
+  if (!held_.empty()) std::get<queue::insert_reply>(held_.front().outcome->what).dropped += dropped;
   for (; !held_.empty() && held_.front().surveys_before < finished_; held_.pop_front())
     parts_.respond(held_.front().number, held_.front().outcome);
 }
@@ -215,6 +220,7 @@ bool limit_gate::try_pass(const queue_context& queue, const gated_part& waiting,
   const bool is_confirmed = surveyed_at_ != no_instant && waiting.surveys_before < finished_;
   const bool is_alone = fits(amount, amount) || (waiting.sender == alone && fits(amount, room(queue, shard)));
   if (!is_overdue && !(is_confirmed && is_alone)) return false;
+  if (!is_whole && !is_overdue && survey_->is_running()) return false; // the figures are not current meanwhile
   if (is_insert(*waiting.command)) alone = waiting.sender;
   pass_near_limit(queue, waiting, amount);
   return true;
