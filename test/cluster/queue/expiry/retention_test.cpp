@@ -90,7 +90,7 @@ TEST_CASE_FIXTURE(retention_fixture, "a change of retention does not hold up the
   run({});
   run({});
   REQUIRE(record().retention.is_running());
-  CHECK_FALSE(state.pairs.contains(key::queue(dead)));
+  CHECK(decode_queue(state.pairs.at(key::queue(dead))).value().messages() == 0); // only its count of discards is left
 }
 
 TEST_CASE_FIXTURE(retention_fixture, "a change of retention leaves work for the purge of another queue") {
