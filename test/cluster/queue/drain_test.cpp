@@ -109,7 +109,7 @@ class drained_shard {
     look_at_lists();
     for (const auto& [ref, list] : lists_.queues)
       for (const auto& x : list)
-        if (!x.m.is_gone(now_)) return false;
+        if (!x.m.is_gone(now_) && x.m.hidden_until < now_ + 1min) return false; // long delays are not awaited
     return pending(state_).moving == 0;
   }
 
