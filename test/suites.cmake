@@ -175,9 +175,17 @@ burrow_test(dashboard PART timing COST 20 ALONE
   COMMAND test/dashboard/browser_test.py --timing large first_look many_messages)
 
 burrow_test(all PART scenarios COST 900 ALONE COMMAND python3 test/chaos/run.py)
-foreach(suite account_limits addresses partition_tools pinned_leader production queue_work resources shards_per_account webhooks zone_bodies)
+foreach(suite account_limits addresses partition_tools pinned_leader production queue_work resources shards_per_account zone_bodies)
   burrow_test(${suite} PART scenarios COST 90 COMMAND python3 test/node/${suite}_test.py --full)
 endforeach()
+foreach(suite backup_damage backup_s3 discards empty_pages foreign_cluster inserts layout_repair partition_limits)
+  burrow_test(${suite} PART scenarios COST 90 COMMAND python3 test/node/${suite}_test.py --full)
+endforeach()
+# The first run of these builds 0.2.0 from git.
+foreach(suite backup_safety combinations)
+  burrow_test(${suite} PART scenarios COST 300 TIMEOUT 3000 ALONE COMMAND python3 test/node/${suite}_test.py --full)
+endforeach()
+burrow_test(webhooks PART scenarios COST 300 COMMAND python3 test/node/webhooks_test.py --full)
 burrow_test(partitions PART scenarios COST 150 HEAVY COMMAND python3 test/node/partitions_test.py --full)
 burrow_test(account_limits_all_shards PART scenarios COST 90
   COMMAND python3 test/node/account_limits_test.py --all-shards)

@@ -53,6 +53,12 @@ struct checker {
     if (stored.due != no_instant) due[key::due(stored.due, {stored.due_number})] = discard_deadline_value(key);
   }
 
+  void add_to_tenant(const queue_ref& ref, const queue_record& r) {
+    tenants[ref.tenant].queues += r.is_in_use() && r.partition.index == 0 ? 1 : 0;
+    tenants[ref.tenant].bytes += r.bytes + r.surcharge.total() + (r.partition.layout.is_tombstone() ? 256 : 0);
+    tenants[ref.tenant].messages += r.messages();
+  }
+
   void queue_of(const std::string& key, const std::string& value) {
     const auto ref = key::queue_of(key);
     const std::string name = ref.tenant + '/' + ref.queue + ": ";
@@ -61,9 +67,7 @@ struct checker {
     const queue_record& r = *record;
     expect(encode(r) == value, name + "record is not canonical");
     if (r.has_settings()) set_up.insert(key.substr(1));
-    tenants[ref.tenant].queues += r.is_in_use() && r.partition.index == 0 ? 1 : 0;
-    tenants[ref.tenant].bytes += r.bytes + r.surcharge.total() + (r.partition.layout.is_tombstone() ? 256 : 0);
-    tenants[ref.tenant].messages += r.messages();
+    add_to_tenant(ref, r);
     expect(!r.partition.has_layout() || state.pairs.contains(key::wide(ref.tenant)), name + "no wide mark");
     expect(!r.partition.is_retired() || r.messages() == 0, name + "messages behind a tombstone");
     discards_of(key, r);
