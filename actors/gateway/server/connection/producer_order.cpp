@@ -51,6 +51,7 @@ std::optional<problem> producer_order::admit(const operation& request) {
   for (const auto& [key, sequence] : retried) {
     refusals& state = refused_.at(key);
     state.is_retrying = true;
+    unretried_ = 0;
     if (sequence >= state.highest) refused_.erase(key);
   }
   return std::nullopt;
@@ -58,6 +59,7 @@ std::optional<problem> producer_order::admit(const operation& request) {
 
 void producer_order::note_item(const queue_ref& queue, const queue::insert_item& item, problem_type type) {
   if (item.sequence == 0 || !invites_retry(type)) return;
+  ++unretried_;
   refusals& state = refused_[{queue, item.attributes.producer}];
   state = {item.sequence, std::max(state.highest, item.sequence), false, problem_of_followers(type)};
 }

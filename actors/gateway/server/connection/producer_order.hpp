@@ -27,11 +27,12 @@ class producer_order {
   void note_refusal(const operation& request, problem_type type);
   /// Records the items that a client may retry.
   void note_outcome(const operation& request, const operation_result& outcome);
-  /// The connection must be closed, because further refusals would need too much memory.
-  [[nodiscard]] bool is_full() const { return refused_.size() >= producers_max; }
+  /// The connection must be closed, because further refusals would need too much memory, or because a client that
+  /// never retries would be refused forever.
+  [[nodiscard]] bool is_full() const { return refused_.size() >= producers_max || unretried_ >= unretried_max; }
 
  private:
-  static constexpr std::size_t producers_max = 128;
+  static constexpr std::size_t producers_max = 128, unretried_max = 1000;
 
   struct refusals {
     std::uint64_t last = 0, highest = 0; ///< sequences
@@ -43,6 +44,7 @@ class producer_order {
   void note_item(const queue_ref& queue, const queue::insert_item& item, problem_type type);
 
   std::map<producer_key, refusals> refused_;
+  std::size_t unretried_ = 0; ///< messages refused since the last retry
 };
 
 } // namespace burrow
