@@ -99,7 +99,11 @@ std::optional<account_share> tenant_account::ask(shard_id shard, queue::insert& 
   }
   if (no_queue) refuse(what, [](const auto&) { return true; });
   else if (share.queues.bound > 0) bounds.tenant_queues_max = share.queues.bound;
-  if (no_bytes) refuse(what, [&](const auto& item) { return item.body_size + memory_of(what, item) > 0; });
+  const auto adds_bytes = [&](const auto& item) {
+    return queue::counted_bytes(item, what.copies, 0) + memory_of(what, item) > 0;
+  };
+  if (no_bytes)
+    refuse(what, adds_bytes);
   else if (share.bytes.bound > 0) bounds.tenant_bytes_max = share.bytes.bound;
   if (tight_bytes) {
     // Early and cheaply: what replaces nothing needs no entry to be refused.

@@ -157,6 +157,10 @@ void add_oldest(work& w, queue_state& q, queue_summary& s) {
   if (!oldest) return;
   s.oldest_created = oldest->item().created;
   s.next_expiry = forecast_expiry(q.record, oldest->item());
+  // A long delay or an unlimited ttl at the front must not hide the messages behind it.
+  if (q.record.visible == 0 || (oldest->item().is_visible(w.now()) && !s.next_expiry.empty())) return;
+  if (const auto visible = walk(w, q, {.page = 1}).next())
+    s.next_expiry.merge(forecast_expiry(q.record, visible->item()));
 }
 
 void add_ages(work& w, queue_state& q, queue_summary& s) {
@@ -247,6 +251,11 @@ bool is_listed(work& w, const queue_record& r, const list_queues& what) {
          (what.include_tombstones && r.partition.has_layout());
 }
 
+bool has_only_discards(std::string_view stored_queue) {
+  const auto record = decode_queue(stored_queue);
+  return record && !record->is_in_use() && !record->partition.has_layout() && !record->fanout.is_used();
+}
+
 // Queues and tenants are counted with what is due taken off, as far as the bound of one entry goes.
 answer list(work& w, const list_queues& what) {
   queues_answer a;
@@ -266,6 +275,7 @@ answer list(work& w, const list_queues& what) {
     if (!w.ok()) return a;
     for (const auto& [key, bytes] : page.items) {
       from = key + '\0';
+      if (!what.include_discards && has_only_discards(bytes)) continue; // an account can have thousands of them
       queue_state& q = w.open(key::queue_of(key));
       if (what.skips_delivery_queues && q.record.fanout.is_delivery) continue;
       if (w.budget() > 0) work_off(w, q, w.budget());

@@ -122,6 +122,12 @@ def sequences_in_pipelines(node, where):
         checks.check(f'{where}, {queue}: pipelined requests do not overtake a refused one',
                      (first, late, again, last) == ([201] + [429] * 79 + [201], [429], [201] * 4 + [429] + [201] * 75, [201] * 3),
                      (first, late, again, last))
+    nearly_full(client, 'abandoned')
+    with connect(node) as line:
+        statuses(line, [numbered('abandoned', 1, 100), numbered('abandoned', 2)])
+        for first in range(3, 1000, 100):
+            statuses(line, [numbered('abandoned', n) for n in range(first, min(first + 100, 1001))])
+        checks.check(f'{where}: a producer that never retries gets a new connection', not line.receive(1))
     nearly_full(client, 'gaps')
     with connect(node) as line:
         got = statuses(line, [numbered('gaps', 1, 100)]) + statuses(line, [numbered('gaps', 2)])
@@ -157,6 +163,26 @@ def quota_of_copies(node, where):
            for _ in range(8)]
     checks.check(f'{where}: the metadata of copies count towards the quota', got[0] == 201 and got.count(201) <= 4, got)
     wait(lambda: client.call('GET', account + '~limits').json()['stored_bytes']['used'] == got.count(201) * 65 * 4026, 'the usage')
+
+
+def quota_of_empty_bodies(node):
+    """A shard on which a full account holds nothing must refuse them too."""
+    client, account = node.client(), '/v1.0/full/'
+    client.call('PUT', account + 'wide/~settings', {'partitions': 16})
+    for size in (2**n for n in range(20, 5, -1)):
+        client.call('POST', account + 'filler/~raw', b'x' * size)
+    client.call('POST', account + 'filler/~raw', b'x' * (QUOTA - client.call('GET', account + '~limits').json()['stored_bytes']['used']))
+    for _ in range(16):
+        client.call('POST', account + 'wide/~messages', {'messages': [{'body': '', 'meta': {'k': 'v' * 3600}}] * 50})
+    stats = client.call('GET', account + 'wide/~stats').json()
+    checks.check('a full account stores no metadata with empty bodies', stats['visible'] == 0, stats)
+
+
+def ttl_warning_behind_a_delay(node):
+    client = node.client()
+    client.call('PUT', SHOP + 'warned/later?hide=604800', b'x')
+    client.call('PUT', SHOP + 'warned/soon?ttl=60', b'x')
+    wait(lambda: client.call('GET', SHOP + 'warned/~stats').json()['oldest_ttl_used'], 'the ttl behind a delay')
 
 
 def redrive_to_deleted_subscription(node):
@@ -201,6 +227,8 @@ def main():
         empty_sqs_parameters(sqs)
         on_any_node(node, 'one node')
         long_delays(node)
+        quota_of_empty_bodies(node)
+        ttl_warning_behind_a_delay(node)
         used = node.client().call('GET', '/v1.0/copies/~limits').json()['stored_bytes']['used']
         node.kill()
         node.start()

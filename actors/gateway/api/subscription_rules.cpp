@@ -40,9 +40,9 @@ std::string subscription_refusal_text(errc code, std::uint64_t per_account_max) 
            " subscriptions. Delete one first.";
   case errc::quota_exceeded:
     return "The account has reached its limit of " +
-           (per_account_max > 0 ? std::to_string(per_account_max) + " subscriptions (limits.subscriptions) or of "
+           (per_account_max > 0 ? std::to_string(per_account_max) + " subscriptions (limits.subscriptions), of "
                                 : std::string{}) +
-           "queues. Each subscription counts as a queue.";
+           "queues or of stored bytes. Each subscription counts as a queue.";
   case errc::invalid_name:
     return "A queue with subscriptions needs a name of at most " + std::to_string(queue::subscribed_name_bytes_max) +
            " bytes.";
