@@ -26,7 +26,7 @@ public:
   void ask(std::string question, std::string from, answer to);
   [[nodiscard]] const std::shared_ptr<join_watch>& watched_join() const { return watch_; }
 
-private:
+ private:
   const std::shared_ptr<join_watch> watch_;
   std::mutex mutex_;
   handler whom_;

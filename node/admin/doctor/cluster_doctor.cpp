@@ -318,7 +318,7 @@ std::vector<finding> diagnose_join(const join_facts& facts) {
          "another cluster is running there, so this restored node serves no messages; they could be delivered twice",
          "restore on one node only: stop all other nodes, empty their data directories and start them again. To keep "
          "the other cluster instead, do that with this node. If that cluster is unrelated, remove it from join and "
-         "restart this node"}};
+         "restart this node. Also restart it if this finding remains after the others have stopped or moved"}};
   if (!foreign.empty())
     return {
         {severity::bad, "join", foreign,
