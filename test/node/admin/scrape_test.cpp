@@ -53,8 +53,9 @@ TEST_CASE("scrape: one account's deep queues do not displace those of another") 
 TEST_CASE("scrape: only shards that are led here count, and limits keep the totals") {
   queue_sample sample;
   sample[{1}] = {{sampled_queue("a", "q\"\\", 5)},
+                 {},
                  {{"a", {.visible = 9, .queues = 3}}, {"b", {.visible = 2, .queues = 1}}, {"c", {.visible = 1}}}};
-  sample[{2}] = {{sampled_queue("a", "moved", 7)}, {{"a", {.visible = 7, .queues = 1}}}};
+  sample[{2}] = {{sampled_queue("a", "moved", 7)}, {}, {{"a", {.visible = 7, .queues = 1}}}};
   limit_accounts(sample, 1);
   metric_page page;
   add_queue_metrics(page, sample, {shard_id{1}}, instant{1000});
