@@ -9,6 +9,7 @@
 #include "cluster/queue/partitions/layout_changes.hpp"
 #include "cluster/queue/quota.hpp"
 #include "cluster/queue/retries/deduplication.hpp"
+#include "cluster/queue/retries/forgotten_producers.hpp"
 #include "cluster/queue/stored_size.hpp"
 #include "cluster/queue/subscriptions/lifecycle.hpp"
 #include "cluster/queue/sweep.hpp"
@@ -83,6 +84,7 @@ void store_settings(work& w, queue_state& q, const settings& next) {
 
 void delete_queue(work& w, queue_state& q) {
   store_more(w, q, {});
+  forgotten_producers(w, q).add_all();
   delete_contents(w, q);
   if (!w.ok()) return;
   erase_discards(q);
@@ -145,7 +147,10 @@ void change_settings(work& w, queue_state& q, const configure& what, settings_re
   const bool forgets = what.action == configure_action::forget;
   out.created = !r.has_settings() && !forgets;
   const bool knows_existence = w.version() >= version_existence;
-  if (forgets && what.deletes_queue) delete_subscriptions(w, q);
+  if (forgets && what.deletes_queue) {
+    delete_subscriptions(w, q);
+    forgotten_producers(w, q).add_all();
+  }
   if (!w.ok()) return;
   if (forgets && what.deletes_queue && knows_existence && r.has_settings()) delete_contents(w, q);
   // Before version_existence a deletion is logged without `deletes_queue`.

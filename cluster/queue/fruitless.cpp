@@ -5,6 +5,7 @@
 #include "cluster/queue/machine.hpp"
 #include "cluster/queue/partitions/revision_check.hpp"
 #include "cluster/queue/quota.hpp"
+#include "cluster/queue/retries/forgotten_producers.hpp"
 #include "cluster/queue/settings_guard.hpp"
 #include "cluster/queue/subscriptions/lifecycle.hpp"
 #include "cluster/queue/sweep.hpp"
@@ -100,10 +101,12 @@ answer_if_idle try_it(work& w, queue_state& q, const purge& what) {
 answer_if_idle try_it(work& w, queue_state& q, const configure& what) {
   const bool had_none = !q.record.has_settings() && !q.record.fanout.is_used() && !what.erases_layout && !what.copied;
   const bool erases_discards = what.deletes_queue && !q.record.discards.counts.empty();
+  const bool forgets_producers = what.deletes_queue && forgotten_producers(w, q).remembered_count() > 0;
   auto made = run(w, q, what);
   // The entry may bring a later version of the machine, which busy has waited for.
   const bool is_refused = made.problem != errc::ok && made.problem != errc::busy;
-  const bool idle = is_refused || (had_none && !erases_discards && what.action == configure_action::forget);
+  const bool has_nothing_to_delete = had_none && !erases_discards && !forgets_producers;
+  const bool idle = is_refused || (has_nothing_to_delete && what.action == configure_action::forget);
   return idle ? answer_if_idle{std::move(made)} : std::nullopt;
 }
 

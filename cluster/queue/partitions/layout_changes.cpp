@@ -4,6 +4,7 @@
 #include "cluster/queue/expiry/retention.hpp"
 #include "cluster/queue/moves/hold.hpp"
 #include "cluster/queue/retries/deduplication.hpp"
+#include "cluster/queue/retries/forgotten_producers.hpp"
 #include "cluster/queue/subscriptions/lifecycle.hpp"
 #include "cluster/queue/takes/claims.hpp"
 
@@ -128,7 +129,7 @@ bool is_blank(work& w, queue_state& q) {
   // A message that is moving comes back if its target refuses it.
   if (q.exists() || q.record.moves.moving > 0) return false;
   const memory_record& memory = w.memory(q);
-  return memory.keys == 0 && memory.producers == 0 && !has_ids_in_force(memory);
+  return memory.keys == 0 && forgotten_producers(w, q).remembered_count() == 0 && !has_ids_in_force(memory);
 }
 
 bool is_wide(work& w, const tenant_id& tenant) { return w.state().get(key::wide(tenant)).has_value(); }

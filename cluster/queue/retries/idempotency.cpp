@@ -6,6 +6,7 @@
 #include "cluster/queue/takes/claims.hpp"
 #include "cluster/queue/quota.hpp"
 #include "cluster/queue/retries/deduplication.hpp"
+#include "cluster/queue/retries/forgotten_producers.hpp"
 #include "cluster/queue/state/times.hpp"
 
 #include <algorithm>
@@ -260,24 +261,27 @@ sequenced_item look_up(work& w, queue_state& q, const insert_item& item) {
   if (memory.producers == 0 || !w.ok()) return out;
   const auto key = key::remembered(memory.number, remembered_kind::producer, item.attributes.producer);
   auto bytes = w.state().get(key);
+  const forgotten_producers forgotten(w, q);
   if (!bytes) return out;
   const auto read = decode_producer(*bytes);
   BURROW_ASSERT(read);
   out.counted = true;
   out.record = *read;
   out.stored = std::move(*bytes);
+  if (!w.ok() || forgotten.includes(*read)) return out;
   out.duplicate = read->used + limits::producer_silence_max > w.now() && item.sequence <= read->sequence;
-  if (!out.duplicate || read->used == w.now()) return out;
-  out.record.used = w.now();
+  if (!out.duplicate || read->used == forgotten.time_of_use()) return out;
+  out.record.used = forgotten.time_of_use();
   w.state().put(key, encode(out.record), out.stored);
   return out;
 }
 
 errc room_for(work& w, queue_state& q, const sequenced_item& known, const dedupe_bounds& bounds,
               std::uint64_t& bytes) {
-  if (known.counted) return errc::ok;
-  if (bounds.producers_max > 0 && w.memory(q).producers >= bounds.producers_max) return errc::dedupe_full;
-  bytes += limits::dedupe_record_bytes;
+  const forgotten_producers forgotten(w, q);
+  if (known.counted && !forgotten.includes(known.record)) return errc::ok;
+  if (bounds.producers_max > 0 && forgotten.remembered_count() >= bounds.producers_max) return errc::dedupe_full;
+  if (!known.counted) bytes += limits::dedupe_record_bytes;
   return errc::ok;
 }
 
@@ -285,9 +289,10 @@ void note_stored(work& w, queue_state& q, const insert_item& item, const sequenc
   memory_record& memory = w.memory(q);
   begin_memory(w, memory);
   const std::string& producer = item.attributes.producer;
+  forgotten_producers forgotten(w, q);
   w.state().put(key::remembered(memory.number, remembered_kind::producer, producer),
-                encode(remembered_producer{item.sequence, w.now()}), was(known.stored));
-  if (known.counted) return;
+                encode(remembered_producer{item.sequence, forgotten.time_of_use()}), was(known.stored));
+  if (known.counted) return forgotten.note_removed(known.record);
   ++memory.producers;
   // Not moved by what follows: when it is due, how long the producer was silent is looked up.
   add_due(w, q, w.number(), w.now() + limits::producer_silence_max, remembered_kind::producer, producer);
@@ -325,6 +330,7 @@ void settle(work& w, queue_state& q, const remembered_name& name, std::uint64_t 
   BURROW_ASSERT(x);
   const instant silent_at = x->used + limits::producer_silence_max;
   if (silent_at > w.now()) return add_due(w, q, w.number(), silent_at, name.kind, name.rest);
+  if (!name.rest.empty()) forgotten_producers(w, q).note_removed(*x);
   w.state().erase(key, *bytes);
   --memory.producers;
 }
@@ -346,6 +352,7 @@ void work_off_memory(work& w, std::size_t budget_left) {
       queue_state& q = w.open(name->queue);
       if (name->kind != remembered_kind::id)
         static_cast<void>(w.state().get(key::remembered(w.memory(q).number, name->kind, name->rest)));
+      if (name->kind == remembered_kind::producer) static_cast<void>(forgotten_producers(w, q));
       names.push_back(std::move(*name));
     }
     if (!w.ok()) return; // so that a page is loaded at once
@@ -368,6 +375,7 @@ void ask_ahead(work& w, queue_state& q, const insert& what) {
     if (number == 0) continue;
     static_cast<void>(w.state().get(key::remembered(number, remembered_kind::producer, item.attributes.producer)));
   }
+  if (std::ranges::any_of(what.items, is_sequenced)) static_cast<void>(forgotten_producers(w, q));
 }
 
 void ask_ahead(work& w, queue_state& q, const take& what) {

@@ -180,6 +180,21 @@ void settle_diverted(take_reply& out, bool keeps_order) {
   out.last = {};
 }
 
+constexpr std::uint16_t version_refuses_marker = 6;
+
+// A take from a line begins at the front, so it would delete the messages that the client wants to skip. The marker
+// or cursor of an earlier deletion names a message that is gone, and skips nothing.
+bool would_delete_skipped(const taking& t) {
+  const position& from = t.what.from;
+  if (t.what.action != take_action::remove || !t.is_from_line() || t.is_rest() || !t.what.only.empty()) return false;
+  if (!t.q.exists() || t.w.version() < version_refuses_marker) return false;
+  if (!from.after) return !from.marker.empty() && find(t.w, t.q, from.marker).has_value();
+  const auto h = read(t.w, t.q, *from.after);
+  if (!h || h->item().is_gone(t.w.now())) return false;
+  // A partition gets a marker as a place without a direction. A deletion's cursor can name a hidden message it passed.
+  return !from.lifo || h->item().is_visible(t.w.now());
+}
+
 take_reply take_now(work& w, queue_state& q, const take& what) {
   take_reply out;
   out.now = w.now();
@@ -207,6 +222,10 @@ take_reply take_now(work& w, queue_state& q, const take& what) {
   t.named = is_named_claim(w, what);
   if (t.named && q.record.takeable() > 0 && !has_room_for_name(w, q, what.bounds)) {
     out.problem = errc::dedupe_full;
+    return out;
+  }
+  if (would_delete_skipped(t)) {
+    out.problem = errc::invalid_parameter;
     return out;
   }
   const auto [from, to, priority] = range_of(w, q, what.from, out.lifo);
