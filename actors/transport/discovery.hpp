@@ -46,7 +46,7 @@ class discovery {
  private:
   /// One numeric address of a seed.
   struct seed {
-    node_id node; ///< who responded to the latest probe
+    node_id node;                    ///< who responded to the latest probe
     std::weak_ptr<connection> probe; ///< until it has a result
     std::string host;                ///< as in seed_report
     seed_state state = seed_state::silent;

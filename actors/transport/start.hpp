@@ -60,8 +60,8 @@ struct peer_transport_options {
   peer_transport_sinks sinks;
   std::optional<peer_transport_tls> tls; ///< none: plain text, and nobody is who he says he is
   std::shared_ptr<prometheus::Registry> registry;
-  duration patience = std::chrono::seconds(10); ///< of an join question, on both sides
-  std::uint64_t seed = 0;                       ///< of the delays between dials
+  duration patience = std::chrono::seconds(10);     ///< of an join question, on both sides
+  std::uint64_t seed = 0;                           ///< of the delays between dials
   duration reload_every = std::chrono::seconds(10); ///< how often the certificate files are looked at
   std::vector<peer_address> seeds{};                ///< where to look for peers that are not at their known addresses
 };

@@ -175,8 +175,8 @@ struct overflow_range {
 
 /// Everything that is in the queue now is gone at once (purge mark); swept later by entries of bounded size.
 struct purge {
-  bool forget_ids = false;        ///< and those of messages that were to be stored once
-  bool unless_configured = false; ///< does nothing if the queue has settings (version_existence)
+  bool forget_ids = false;                  ///< and those of messages that were to be stored once
+  bool unless_configured = false;           ///< does nothing if the queue has settings (version_existence)
   std::optional<overflow_range> overflow{}; ///< removes only these messages (version_whole_queue_limits)
   bool operator==(const purge&) const = default;
 };

@@ -63,7 +63,7 @@ struct list_tenants {
   tenant_id after;
   std::string prefix;
   std::uint32_t limit = 1000;
-  bool include_empty = false; ///< also tenants whose queues have only settings
+  bool include_empty = false;    ///< also tenants whose queues have only settings
   bool include_discards = false; ///< also tenants with counts of discarded messages
 };
 /// What one tenant holds on this shard, as its record says: one item, or none.

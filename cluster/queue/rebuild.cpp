@@ -23,7 +23,7 @@ void begin(queue_state& q, const queue_record& was) {
   const std::uint64_t moving_surcharge = q.record.surcharge.moving;
   q.record = was.emptied();
   q.record.surcharge = {.moving = moving_surcharge, .settings = was.surcharge.settings};
-  q.record.fanout = {}; // the records of the subscriptions bring it back
+  q.record.fanout = {};                                // the records of the subscriptions bring it back
   q.record.discards = {.counts = was.discards.counts}; // storing it registers the deadline again
   q.record.number = was.number;
   q.record.moves = moves;

@@ -20,18 +20,18 @@ void mark_starting(prometheus::Registry& registry, bool starting);
 prometheus::Gauge& foreign_nodes_gauge(prometheus::Registry& registry);
 
 class node_metrics {
-public:
- /// Created once the node has stopped waiting, so it also clears burrow_node_starting.
- explicit node_metrics(const std::shared_ptr<prometheus::Registry>& registry);
+ public:
+  /// Created once the node has stopped waiting, so it also clears burrow_node_starting.
+  explicit node_metrics(const std::shared_ptr<prometheus::Registry>& registry);
 
- /// The last good backup.
- void backup_known(std::int64_t unix_seconds, std::uint64_t bytes, double seconds);
- void backup_ended(bool good, bool cancelled);
- /// As last_set_aside() says.
- void store_set_aside(instant when);
- void layout_repaired();
+  /// The last good backup.
+  void backup_known(std::int64_t unix_seconds, std::uint64_t bytes, double seconds);
+  void backup_ended(bool good, bool cancelled);
+  /// As last_set_aside() says.
+  void store_set_aside(instant when);
+  void layout_repaired();
 
-private:
+ private:
   std::shared_ptr<prometheus::Registry> registry_;
   prometheus::Gauge *last_, *last_success_, *bytes_, *seconds_, *set_aside_;
   prometheus::Counter *done_, *failed_, *cancelled_, *layout_repairs_;

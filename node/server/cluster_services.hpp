@@ -25,7 +25,7 @@ class loop_unit;
 class transport_targets;
 
 class cluster_services {
-public:
+ public:
   cluster_services(const settings& with, std::shared_ptr<prometheus::Registry> registry);
   ~cluster_services();
   cluster_services(const cluster_services&) = delete;
@@ -74,7 +74,7 @@ public:
   /// No frame comes or goes any more.
   void stop();
 
-private:
+ private:
   [[nodiscard]] result<void> start_transport(node_identity self);
   void host_as_founder();
   [[nodiscard]] result<void> check_learners(const data_directory& data) const;
@@ -99,7 +99,7 @@ private:
   std::shared_ptr<const cluster_version> version_;
   std::shared_ptr<const rocks_store> store_;
   std::string listen_address_; ///< the host of `cluster`, resolved
-  std::string news_; ///< of this start, for the cluster's events
+  std::string news_;           ///< of this start, for the cluster's events
   std::uint64_t life_ = 0;
   std::optional<placement::map_order> map_;
   std::vector<hosted_replica> hosted_;

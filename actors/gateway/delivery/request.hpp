@@ -44,8 +44,8 @@ enum class outcome_kind : std::uint8_t { delivered, http_error, timeout, connect
 
 struct attempt_outcome {
   outcome_kind kind = outcome_kind::delivered;
-  std::uint16_t status = 0; ///< 0 = there was no response
-  std::string error{};      ///< printable ASCII that fits the subscription's record
+  std::uint16_t status = 0;              ///< 0 = there was no response
+  std::string error{};                   ///< printable ASCII that fits the subscription's record
   std::optional<duration> retry_after{}; ///< the receiver asks for a pause
 };
 

@@ -99,10 +99,10 @@ struct gateway_options {
   answered_sink administrative;         ///< of those on admin listeners; null: nobody listens
   operation_sink audited{};             ///< purges and settings changes on all listeners; may be null
   refused_sink refused;                 ///< null: they are only counted
-  std::shared_ptr<recent_takers> takers;          ///< null: nobody asks who takes
-  std::shared_ptr<recent_refusals> refusals{};    ///< null: nobody asks who is refused
-  read_sink bodies_read;                          ///< null: nobody listens
-  std::vector<std::string> not_ready{};           ///< why not, until set_not_ready() is called
+  std::shared_ptr<recent_takers> takers;       ///< null: nobody asks who takes
+  std::shared_ptr<recent_refusals> refusals{}; ///< null: nobody asks who is refused
+  read_sink bodies_read;                       ///< null: nobody listens
+  std::vector<std::string> not_ready{};        ///< why not, until set_not_ready() is called
   /// While this returns true, every request for a dialect gets 503. Called on all threads; may be null.
   std::function<bool()> is_on_hold{};
   std::shared_ptr<prometheus::Registry> registry; ///< /metrics shows it; the gateway's own figures join it

@@ -46,8 +46,8 @@ struct tenant_order {
   std::string action, tenant;
   std::optional<std::uint64_t> stored_bytes, queues, requests, bytes, weight;
   std::optional<std::string> label;
-  std::uint64_t number = 0; ///< of a new one
-  bool begins_anew = false; ///< likewise
+  std::uint64_t number = 0;    ///< of a new one
+  bool begins_anew = false;    ///< likewise
   bool records_origin = false; ///< version_tenant_origins is in force
   /// A token creates it, and `label` is the project's name. It is no error if another node has done that first, and the
   /// request does not wait for other nodes to confirm: they read the tenant from shard 0 if they lack it.

@@ -20,7 +20,7 @@ struct grant {
   identity::table::credential_ptr member{};  ///< its role in that account
   identity::table::credential_ptr manager{}; ///< the role operator, for an admin of the project keystone.operators
   instant expires{};
-  std::string ec2_secret{}; ///< set only if Keystone lets Burrow read it
+  std::string ec2_secret{};                        ///< set only if Keystone lets Burrow read it
   std::optional<std::vector<access_rule>> rules{}; ///< if set, only requests that one of them allows
 
   /// The credential that counts for a request. An operator who uses the public API in their own project acts as its
