@@ -2,7 +2,7 @@
 
 #include "actors/common/metric_table.hpp"
 #include "cluster/base/assert.hpp"
-#include "cluster/queue/effect.hpp"
+#include "cluster/queue/types/effect.hpp"
 
 #include <prometheus/counter.h>
 #include <prometheus/gauge.h>

@@ -1,6 +1,6 @@
 #include "actors/common/cluster_version.hpp"
 
-#include "cluster/queue/version.hpp"
+#include "cluster/queue/types/version.hpp"
 
 #include <prometheus/gauge.h>
 #include <prometheus/registry.h>

@@ -3,7 +3,7 @@
 #include "actors/common/tenant_account.hpp"
 
 #include "cluster/base/limits.hpp"
-#include "cluster/queue/stored_size.hpp"
+#include "cluster/queue/types/stored_size.hpp"
 
 #include <algorithm>
 

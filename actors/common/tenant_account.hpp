@@ -7,8 +7,8 @@
 #pragma once
 
 #include "cluster/base/result.hpp"
-#include "cluster/queue/command.hpp"
-#include "cluster/queue/effect.hpp"
+#include "cluster/queue/types/command.hpp"
+#include "cluster/queue/types/effect.hpp"
 #include "cluster/replica/admission/quota_pool.hpp"
 
 #include <atomic>

@@ -3,7 +3,7 @@
 #include "cluster/base/limits.hpp"
 #include "cluster/codec/forward/forward_parts.hpp"
 #include "cluster/codec/log_codec.hpp"
-#include "cluster/queue/schema/version_needed.hpp"
+#include "cluster/queue/types/version_needed.hpp"
 #include "cluster/routing/operation_traits.hpp"
 
 #include <google/protobuf/arena.h>

@@ -1,6 +1,6 @@
 #include "actors/membership/node_versions.hpp"
 
-#include "cluster/queue/version.hpp"
+#include "cluster/queue/types/version.hpp"
 
 #include <algorithm>
 

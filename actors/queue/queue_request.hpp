@@ -4,7 +4,7 @@
 #include "actors/common/actor_metrics.hpp"
 #include "actors/common/messages.hpp"
 #include "actors/common/tenant_budget.hpp"
-#include "cluster/queue/message_cursor.hpp"
+#include "cluster/queue/types/message_cursor.hpp"
 #include "cluster/routing/undo.hpp"
 
 #include <cstdint>

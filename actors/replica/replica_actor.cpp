@@ -2,7 +2,7 @@
 
 #include "actors/replica/replica_shell.hpp"
 #include "cluster/base/limits.hpp"
-#include "cluster/queue/schema/operation_traits.hpp"
+#include "cluster/queue/types/operation_traits.hpp"
 
 namespace burrow {
 namespace {

@@ -2,7 +2,7 @@
 // time. A node implements this with its actors, and the simulation by running its world until the result is there.
 #pragma once
 
-#include "cluster/queue/command.hpp"
+#include "cluster/queue/types/command.hpp"
 #include "cluster/storage/store.hpp"
 
 #include <map>

@@ -1,6 +1,6 @@
 #include "cluster/backup/cut.hpp"
 
-#include "cluster/queue/moves/hold.hpp"
+#include "cluster/queue/commands/moves/hold.hpp"
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #include "cluster/backup/manifest.hpp"
 
-#include "cluster/queue/version.hpp"
+#include "cluster/queue/types/version.hpp"
 
 #include <nlohmann/json.hpp>
 

@@ -1,7 +1,7 @@
 #include "cluster/backup/objects.hpp"
 
-#include "cluster/queue/state/move_records.hpp"
-#include "cluster/queue/state/subscription_records.hpp"
+#include "cluster/queue/records/move_records.hpp"
+#include "cluster/queue/records/subscription_records.hpp"
 
 namespace burrow::backup {
 

@@ -6,7 +6,7 @@
 #pragma once
 
 #include "cluster/backup/manifest.hpp"
-#include "cluster/queue/message.hpp"
+#include "cluster/queue/types/message.hpp"
 
 #include <functional>
 

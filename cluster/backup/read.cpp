@@ -1,6 +1,6 @@
 #include "cluster/backup/read.hpp"
 
-#include "cluster/queue/state/subscription_records.hpp"
+#include "cluster/queue/records/subscription_records.hpp"
 #include "cluster/storage/keys.hpp"
 
 #include <algorithm>

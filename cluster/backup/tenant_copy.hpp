@@ -3,9 +3,9 @@
 #pragma once
 
 #include "cluster/backup/read.hpp"
-#include "cluster/queue/state/move_records.hpp"
-#include "cluster/queue/state/records.hpp"
-#include "cluster/queue/state/subscription_records.hpp"
+#include "cluster/queue/records/move_records.hpp"
+#include "cluster/queue/records/records.hpp"
+#include "cluster/queue/records/subscription_records.hpp"
 
 #include <map>
 

@@ -2,8 +2,8 @@
 
 #include "cluster/backup/tenant_copy.hpp"
 #include "cluster/base/limits.hpp"
-#include "cluster/queue/partitions/copy_command.hpp"
-#include "cluster/queue/partitions/item_key.hpp"
+#include "cluster/queue/types/copy_command.hpp"
+#include "cluster/queue/types/item_key.hpp"
 
 #include <algorithm>
 #include <map>

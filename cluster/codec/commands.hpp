@@ -1,7 +1,7 @@
 // Commands and their parts as protobuf has them, for the codecs of the log and of forwarding. Private to both.
 #pragma once
 
-#include "cluster/queue/command.hpp"
+#include "cluster/queue/types/command.hpp"
 #include "cluster/raft/types.hpp"
 #include "proto/log.pb.h"
 

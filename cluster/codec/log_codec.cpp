@@ -5,7 +5,7 @@
 #include "cluster/codec/hashes.hpp"
 #include "cluster/codec/partitions/layout_codec.hpp"
 #include "cluster/codec/subscriptions/subscription_codec.hpp"
-#include "cluster/queue/schema/settings_table.hpp"
+#include "cluster/queue/types/settings_table.hpp"
 
 #include <array>
 #include <utility>

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "cluster/base/result.hpp"
-#include "cluster/queue/command.hpp"
+#include "cluster/queue/types/command.hpp"
 #include "cluster/raft/types.hpp"
 
 #include <memory>

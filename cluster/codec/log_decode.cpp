@@ -5,8 +5,8 @@
 #include "cluster/codec/log_codec.hpp"
 #include "cluster/codec/partitions/layout_codec.hpp"
 #include "cluster/codec/subscriptions/subscription_codec.hpp"
-#include "cluster/queue/schema/settings_table.hpp"
-#include "cluster/queue/version.hpp"
+#include "cluster/queue/types/settings_table.hpp"
+#include "cluster/queue/types/version.hpp"
 
 #include <google/protobuf/arena.h>
 

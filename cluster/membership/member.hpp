@@ -24,7 +24,7 @@ struct member_facts {
   std::uint32_t load = 0; ///< shards that it leads
   std::uint64_t disk_free = 0, disk_size = 0; ///< bytes
   bool draining = false;
-  std::uint16_t machine = 1; ///< the highest version of the queue machine that the program knows (queue/version.hpp)
+  std::uint16_t machine = 1; ///< the highest version of the queue machine that the program knows (queue/types/version.hpp)
   bool operator==(const member_facts&) const = default;
 };
 

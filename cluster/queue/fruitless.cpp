@@ -1,14 +1,14 @@
 // What a command would be answered that would do nothing: tried on a draft that is thrown away, by the code that
 // applies it. Whoever proposes asks first, so that a poll which finds nothing costs a read and no entry.
-#include "cluster/queue/takes/claims.hpp"
-#include "cluster/queue/commands.hpp"
+#include "cluster/queue/commands/commands.hpp"
+#include "cluster/queue/commands/partitions/revision_check.hpp"
+#include "cluster/queue/commands/quota.hpp"
+#include "cluster/queue/commands/retries/forgotten_producers.hpp"
+#include "cluster/queue/commands/subscriptions/lifecycle.hpp"
+#include "cluster/queue/commands/sweep.hpp"
+#include "cluster/queue/commands/takes/claims.hpp"
 #include "cluster/queue/machine.hpp"
-#include "cluster/queue/partitions/revision_check.hpp"
-#include "cluster/queue/quota.hpp"
-#include "cluster/queue/retries/forgotten_producers.hpp"
-#include "cluster/queue/settings_guard.hpp"
-#include "cluster/queue/subscriptions/lifecycle.hpp"
-#include "cluster/queue/sweep.hpp"
+#include "cluster/queue/types/settings_guard.hpp"
 #include "cluster/queue/work_bound.hpp"
 
 #include <algorithm>

@@ -2,10 +2,10 @@
 // It keeps nothing between two calls, draws nothing from outside, and reads only through the view.
 #pragma once
 
-#include "cluster/queue/command.hpp"
-#include "cluster/queue/effect.hpp"
-#include "cluster/queue/query.hpp"
-#include "cluster/queue/state/view.hpp"
+#include "cluster/queue/types/command.hpp"
+#include "cluster/queue/types/effect.hpp"
+#include "cluster/queue/types/query.hpp"
+#include "cluster/queue/types/view.hpp"
 
 namespace burrow::queue {
 
@@ -29,14 +29,14 @@ struct outcome {
   std::vector<shard_id> leaving_to;     ///< shards that something began to leave for, ascending
   std::uint16_t version = 0;            ///< of the machine, in force after the entry
   delta changes;
-  /// Set when a rehash completes (state/rehash.hpp): the hash of the state after `changes`. It replaces the running
+  /// Set when a rehash completes (records/rehash.hpp): the hash of the state after `changes`. It replaces the running
   /// one.
   std::optional<hash128> state_hash;
 };
 
 /// Applies one entry. Total: every decodable entry gets its replies. At most limits::entry_messages_max messages are
 /// examined or changed, due deadlines worked off before the commands included. The exception is an insert that is alone
-/// in its entry: the copies for its queue's subscriptions may exceed that limit (subscriptions/README.md).
+/// in its entry: the copies for its queue's subscriptions may exceed that limit (commands/subscriptions/README.md).
 [[nodiscard]] outcome apply(const apply_meta& meta, const entry_command& entry, view& state);
 
 /// What this command would be answered by an entry at `meta`, if it would do nothing there: then it need not be logged.

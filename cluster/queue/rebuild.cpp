@@ -1,13 +1,13 @@
 #include "cluster/queue/rebuild.hpp"
 
-#include "cluster/queue/backlog.hpp"
-#include "cluster/queue/discards/recording.hpp"
-#include "cluster/queue/expiry/retention.hpp"
-#include "cluster/queue/state/idempotency_records.hpp"
-#include "cluster/queue/state/rehash.hpp"
-#include "cluster/queue/state/retry_records.hpp"
-#include "cluster/queue/subscriptions/lifecycle.hpp"
-#include "cluster/queue/subscriptions/shared_bodies.hpp"
+#include "cluster/queue/commands/subscriptions/lifecycle.hpp"
+#include "cluster/queue/indexes/backlog.hpp"
+#include "cluster/queue/indexes/retention.hpp"
+#include "cluster/queue/records/discards.hpp"
+#include "cluster/queue/records/idempotency_records.hpp"
+#include "cluster/queue/records/rehash.hpp"
+#include "cluster/queue/records/retry_records.hpp"
+#include "cluster/queue/records/shared_bodies.hpp"
 
 #include <utility>
 

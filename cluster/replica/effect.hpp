@@ -7,10 +7,10 @@
 #pragma once
 
 #include "cluster/base/result.hpp"
-#include "cluster/queue/command.hpp"
-#include "cluster/queue/effect.hpp"
-#include "cluster/queue/query.hpp"
 #include "cluster/codec/peer.hpp"
+#include "cluster/queue/types/command.hpp"
+#include "cluster/queue/types/effect.hpp"
+#include "cluster/queue/types/query.hpp"
 #include "cluster/storage/store.hpp"
 
 #include <cstdint>

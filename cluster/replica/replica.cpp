@@ -1,6 +1,6 @@
 #include "cluster/replica/replica.hpp"
 
-#include "cluster/queue/version.hpp"
+#include "cluster/queue/types/version.hpp"
 #include "cluster/replica/impl.hpp"
 #include "cluster/storage/keys.hpp"
 

@@ -4,8 +4,8 @@
 #pragma once
 
 #include "cluster/base/result.hpp"
-#include "cluster/queue/command.hpp"
-#include "cluster/queue/query.hpp"
+#include "cluster/queue/types/command.hpp"
+#include "cluster/queue/types/query.hpp"
 
 #include <array>
 #include <atomic>
@@ -73,7 +73,7 @@ struct operation {
   queue_ref queue;
   operation_body what;
   /// Of one that changes something and may be sent again: its commands carry it. What whoever sets it has to
-  /// keep: cluster/queue/retries/retry_cache.hpp. gateway 0: it is sent once.
+  /// keep: cluster/queue/commands/retries/retry_cache.hpp. gateway 0: it is sent once.
   queue::request_id retry_id{};
   std::vector<shared_bytes> bodies; ///< those that the items of an insert index
   bool want_bodies = false;         ///< the result's messages are to come with their bodies

@@ -1,9 +1,9 @@
 // The traits of the operations that the dispatcher carries out itself. The columns are explained in
-// cluster/queue/schema/operation_traits.hpp.
+// cluster/queue/types/operation_traits.hpp.
 #pragma once
 
+#include "cluster/queue/types/operation_traits.hpp"
 #include "cluster/routing/operation.hpp"
-#include "cluster/queue/schema/operation_traits.hpp"
 
 namespace burrow::queue {
 

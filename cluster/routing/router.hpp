@@ -3,7 +3,7 @@
 #pragma once
 
 #include "cluster/placement/route.hpp"
-#include "cluster/queue/version.hpp"
+#include "cluster/queue/types/version.hpp"
 #include "cluster/routing/operation.hpp"
 
 #include <memory>

@@ -1,7 +1,7 @@
 // Adds up the partitions of a queue, for its statistics and for lists of queues.
 #pragma once
 
-#include "cluster/queue/query.hpp"
+#include "cluster/queue/types/query.hpp"
 
 namespace burrow::partitioning {
 

@@ -1,6 +1,6 @@
 // Clients that change every queue setting while messages come and go, and that purge and delete queues. Each shard has
 // three such queues per tenant. A queue's name contains its shard, as placement would decide it.
-#include "cluster/queue/schema/settings_table.hpp"
+#include "cluster/queue/types/settings_table.hpp"
 #include "cluster/sim/clients.hpp"
 
 #include <algorithm>

@@ -1,8 +1,8 @@
 // What clients did and what they heard: the history that is checked. An unknown outcome "may have happened".
 #pragma once
 
-#include "cluster/queue/command.hpp"
-#include "cluster/queue/query.hpp"
+#include "cluster/queue/types/command.hpp"
+#include "cluster/queue/types/query.hpp"
 #include "cluster/sim/plan.hpp"
 
 #include <optional>

@@ -5,7 +5,7 @@
 //   raft_state  shard:2                              replica id, term, vote, configuration, ... (`replica_record`)
 //   raft_state  0xFFFF "format"                      format version of the whole directory
 //   raft_state  0xFFFF "node"                        node id, cluster id, shard count (`node_record`)
-//   queue       shard:2 generation:4 relative key    state of the queue machine (queue/state/records.hpp)
+//   queue       shard:2 generation:4 relative key    state of the queue machine (queue/records/records.hpp)
 //   queue       shard:2 generation:4 0x01            `applied`: index, term, version, shard time, state hash
 //
 // Shard 0xFFFF is never a shard. Changing anything here is a new format version and a new directory in test/golden.

@@ -1,7 +1,7 @@
 #include "node/cli/cluster_reader.hpp"
 
 #include "actors/gateway/api/names.hpp"
-#include "cluster/queue/subscriptions/subscription.hpp"
+#include "cluster/queue/types/subscription.hpp"
 #include "node/base/text.hpp"
 
 #include <fmt/format.h>

@@ -1,7 +1,7 @@
 // What the commands need to know about a queue's partitions. They read it from ~stats.
 #pragma once
 
-#include "cluster/queue/partitions/layout.hpp"
+#include "cluster/queue/types/layout.hpp"
 #include "node/cli/cli_client.hpp"
 
 namespace burrow {

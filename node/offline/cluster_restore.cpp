@@ -3,7 +3,7 @@
 #include "actors/identity/secret_keys.hpp"
 #include "cluster/backup/restore.hpp"
 #include "cluster/codec/identity_codec.hpp"
-#include "cluster/queue/state/records.hpp"
+#include "cluster/queue/records/records.hpp"
 #include "cluster/storage/format.hpp"
 #include "cluster/storage/rocks/rocks_store.hpp"
 #include "node/base/files/audit.hpp"

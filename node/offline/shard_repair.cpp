@@ -1,8 +1,8 @@
 #include "node/offline/shard_repair.hpp"
 
-#include "cluster/queue/state/records.hpp"
-#include "cluster/storage/rocks/apply_marker.hpp"
+#include "cluster/queue/records/records.hpp"
 #include "cluster/storage/keys.hpp"
+#include "cluster/storage/rocks/apply_marker.hpp"
 #include "cluster/storage/rocks/recovery/rocks_rescue.hpp"
 #include "node/base/files/audit.hpp"
 #include "node/base/files/cluster_files.hpp"

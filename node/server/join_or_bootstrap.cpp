@@ -2,7 +2,7 @@
 
 #include "cluster/codec/admin_codec.hpp"
 #include "cluster/placement/bootstrap.hpp"
-#include "cluster/queue/version.hpp"
+#include "cluster/queue/types/version.hpp"
 #include "cluster/storage/format.hpp"
 #include "node/base/files/data_directory.hpp"
 #include "node/base/files/durable_file.hpp"

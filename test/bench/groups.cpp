@@ -1,7 +1,7 @@
 // What groups cost the queue machine, over a map in memory: inserts, takes and acknowledgements beside those of a queue
 // without them, a take behind a deep group that is held back, and the walk after a change of the setting.
 // usage: bench_groups [messages]      default: 1 000 000 for the deep ones
-#include "cluster/queue/version.hpp"
+#include "cluster/queue/types/version.hpp"
 #include "test/bench/queue_machine.hpp"
 
 #include <algorithm>

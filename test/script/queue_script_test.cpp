@@ -18,7 +18,7 @@
 //   redrive Q to=Q2 shard=9 limit=2 rate=9 [ID ...], step Q [upto=ID], cancel Q, tasks Q   its last task
 //   purge Q, clock, list Q, get Q ID, stats Q, look Q, settings Q, queues [include_empty], tenants, pending
 #include "cluster/queue/machine.hpp"
-#include "cluster/queue/schema/settings_table.hpp"
+#include "cluster/queue/types/settings_table.hpp"
 #include "test/support/cluster/map_view.hpp"
 #include "test/support/queue/queue_check.hpp"
 #include "test/support/queue/queue_text.hpp"

@@ -2,8 +2,8 @@
 
 #include "actors/gateway/text/json_write.hpp"
 #include "actors/gateway/webhooks/target.hpp"
-#include "cluster/queue/schema/version_needed.hpp"
-#include "cluster/queue/version.hpp"
+#include "cluster/queue/types/version.hpp"
+#include "cluster/queue/types/version_needed.hpp"
 
 #include <algorithm>
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/gateway/api/http.hpp"
-#include "cluster/queue/message.hpp"
+#include "cluster/queue/types/message.hpp"
 
 #include <string_view>
 

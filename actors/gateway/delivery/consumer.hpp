@@ -4,7 +4,7 @@
 
 #include "actors/gateway/delivery/budget.hpp"
 #include "actors/gateway/delivery/request.hpp"
-#include "cluster/queue/query.hpp"
+#include "cluster/queue/types/query.hpp"
 #include "cluster/replica/effect.hpp"
 
 #include <deque>

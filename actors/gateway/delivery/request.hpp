@@ -4,7 +4,7 @@
 #include "actors/gateway/webhooks/policy.hpp"
 #include "actors/gateway/webhooks/target.hpp"
 #include "actors/transport/outbound/http_pool.hpp"
-#include "cluster/queue/subscriptions/subscription.hpp"
+#include "cluster/queue/types/subscription.hpp"
 
 #include <memory>
 #include <optional>

@@ -5,7 +5,7 @@
 
 #include "actors/gateway/api/problem.hpp"
 #include "cluster/base/bytes.hpp"
-#include "cluster/queue/message.hpp"
+#include "cluster/queue/types/message.hpp"
 
 #include <optional>
 #include <string>

@@ -1,9 +1,9 @@
 // How the native API shows a message (native.md sections 4.2 and 4.3). Appends to the answer; builds nothing between.
 #pragma once
 
-#include "actors/gateway/native/parameters.hpp"
 #include "actors/gateway/api/seal.hpp"
-#include "cluster/queue/message.hpp"
+#include "actors/gateway/native/parameters.hpp"
+#include "cluster/queue/types/message.hpp"
 
 namespace burrow {
 

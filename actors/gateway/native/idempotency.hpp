@@ -4,7 +4,7 @@
 
 #include "actors/gateway/api/http.hpp"
 #include "actors/gateway/api/problem.hpp"
-#include "cluster/queue/command.hpp"
+#include "cluster/queue/types/command.hpp"
 
 #include <optional>
 #include <string>

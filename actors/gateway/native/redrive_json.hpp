@@ -1,9 +1,9 @@
 // ~redrive and ~tasks as JSON (native.md section 12): what is asked for, and how a task is shown.
 #pragma once
 
-#include "actors/gateway/api/problem.hpp"
 #include "actors/gateway/api/partial_redrive.hpp"
-#include "cluster/queue/command.hpp"
+#include "actors/gateway/api/problem.hpp"
+#include "cluster/queue/types/command.hpp"
 
 #include <string>
 #include <string_view>

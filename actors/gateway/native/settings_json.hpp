@@ -1,9 +1,9 @@
 // ~settings as JSON (native.md section 11): a change read from a request, and the values in force written, if wanted
-// with where each comes from. The settings are the rows of cluster/queue/schema/settings_table.hpp.
+// with where each comes from. The settings are the rows of cluster/queue/types/settings_table.hpp.
 #pragma once
 
 #include "actors/gateway/api/dialect.hpp"
-#include "cluster/queue/command.hpp"
+#include "cluster/queue/types/command.hpp"
 
 #include <string>
 #include <string_view>

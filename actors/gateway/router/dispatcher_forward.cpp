@@ -1,7 +1,7 @@
 // The half of the dispatcher that looks for the leader of a shard on other nodes. Nothing is repeated whose first
 // outcome nobody knows, but what may_repeat() says; whoever does not lead has done nothing, so that may always go on.
 #include "actors/gateway/router/dispatcher_state.hpp"
-#include "cluster/queue/schema/version_needed.hpp"
+#include "cluster/queue/types/version_needed.hpp"
 #include "cluster/routing/operation_traits.hpp"
 
 #include <algorithm>

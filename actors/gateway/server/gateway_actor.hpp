@@ -3,22 +3,22 @@
 #pragma once
 
 #include "actors/gateway/access/gate.hpp"
+#include "actors/gateway/access/proxies.hpp"
+#include "actors/gateway/access/recent_refusals.hpp"
 #include "actors/gateway/api/audited_operation.hpp"
 #include "actors/gateway/api/dialect_set.hpp"
 #include "actors/gateway/api/http.hpp"
-#include "actors/gateway/server/pages.hpp"
 #include "actors/gateway/api/partial_redrive.hpp"
-#include "actors/gateway/access/proxies.hpp"
-#include "actors/gateway/access/recent_refusals.hpp"
-#include "actors/gateway/server/recent_takers.hpp"
 #include "actors/gateway/router/forwarding.hpp"
 #include "actors/gateway/router/partition_options.hpp"
+#include "actors/gateway/server/pages.hpp"
+#include "actors/gateway/server/recent_takers.hpp"
 #include "actors/gateway/server/tls.hpp"
 #include "cluster/base/limits.hpp"
 #include "cluster/base/result.hpp"
 #include "cluster/base/time.hpp"
 #include "cluster/placement/route.hpp"
-#include "cluster/queue/command.hpp"
+#include "cluster/queue/types/command.hpp"
 
 #include <caf/fwd.hpp>
 

@@ -2,7 +2,7 @@
 // changes them forgets them at once; others find out within that second.
 #pragma once
 
-#include "cluster/queue/query.hpp"
+#include "cluster/queue/types/query.hpp"
 
 #include <chrono>
 #include <memory>

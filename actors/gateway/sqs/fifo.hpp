@@ -3,8 +3,8 @@
 #pragma once
 
 #include "actors/gateway/sqs/input.hpp"
-#include "cluster/queue/command.hpp"
-#include "cluster/queue/settings.hpp"
+#include "cluster/queue/types/command.hpp"
+#include "cluster/queue/types/settings.hpp"
 
 #include <optional>
 #include <string>

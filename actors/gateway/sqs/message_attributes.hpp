@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/gateway/sqs/input.hpp"
-#include "cluster/queue/message.hpp"
+#include "cluster/queue/types/message.hpp"
 
 #include <memory>
 #include <string>
@@ -41,7 +41,7 @@ class digester {
 [[nodiscard]] std::size_t size_of(const std::vector<typed_value>& attributes);
 
 /// Stores the attributes and the trace header in `to.meta`: each under its own name if the native rules allow it, and
-/// the others together under one name. The largest go into a trailer (cluster/queue/message.hpp) until the rest fits.
+/// the others together under one name. The largest go into a trailer (cluster/queue/types/message.hpp) until the rest fits.
 /// Returns the trailer, which the caller appends to the body.
 [[nodiscard]] std::string keep(const entry& from, queue::message_attributes& to);
 

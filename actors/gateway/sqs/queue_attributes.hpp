@@ -4,7 +4,7 @@
 
 #include "actors/gateway/sqs/input.hpp"
 #include "actors/gateway/sqs/queue_values.hpp"
-#include "cluster/queue/settings.hpp"
+#include "cluster/queue/types/settings.hpp"
 
 #include <functional>
 #include <optional>

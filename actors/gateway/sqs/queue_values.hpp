@@ -1,13 +1,13 @@
 // Storage for tags, and for the queue attributes that have no native setting. A value is a label if it fits into the
 // native limits, so that the native API and nodes of 0.1.0 see it. Otherwise it is a property
-// (cluster/queue/settings.hpp).
+// (cluster/queue/types/settings.hpp).
 //
 // A change is built in two steps: the setters write whole values into `values.labels`, and fit_into_labels() then
 // decides where each is stored. after_change() gives the right values before and after that step.
 #pragma once
 
 #include "actors/gateway/sqs/input.hpp"
-#include "cluster/queue/settings.hpp"
+#include "cluster/queue/types/settings.hpp"
 
 #include <optional>
 #include <string>

@@ -1,7 +1,7 @@
 // When a failed delivery is tried again.
 #pragma once
 
-#include "cluster/queue/subscriptions/subscription.hpp"
+#include "cluster/queue/types/subscription.hpp"
 
 #include <cstdint>
 #include <optional>

@@ -1,7 +1,7 @@
 #include "actors/gateway/webhooks/target.hpp"
 
 #include "actors/gateway/text/json_scan.hpp"
-#include "cluster/queue/subscriptions/subscription.hpp"
+#include "cluster/queue/types/subscription.hpp"
 
 #include <arpa/inet.h>
 #include <curl/curl.h>

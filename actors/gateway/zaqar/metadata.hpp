@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/gateway/zaqar/response.hpp"
-#include "cluster/queue/settings.hpp"
+#include "cluster/queue/types/settings.hpp"
 
 #include <cstdint>
 #include <functional>

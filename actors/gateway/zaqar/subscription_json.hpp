@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/gateway/zaqar/response.hpp"
-#include "cluster/queue/subscriptions/subscription.hpp"
+#include "cluster/queue/types/subscription.hpp"
 
 #include <optional>
 #include <string>

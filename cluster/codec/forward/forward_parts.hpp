@@ -4,7 +4,7 @@
 #pragma once
 
 #include "cluster/codec/commands.hpp"
-#include "cluster/queue/query.hpp"
+#include "cluster/queue/types/query.hpp"
 #include "proto/forward.pb.h"
 
 #include <cstddef>

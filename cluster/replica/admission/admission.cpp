@@ -1,7 +1,7 @@
 #include "cluster/replica/admission/admission.hpp"
 
 #include "cluster/base/limits.hpp"
-#include "cluster/queue/shares.hpp"
+#include "cluster/queue/types/shares.hpp"
 
 #include <algorithm>
 

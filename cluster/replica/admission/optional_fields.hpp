@@ -2,7 +2,7 @@
 // is logged without them, and has its earlier meaning.
 #pragma once
 
-#include "cluster/queue/command.hpp"
+#include "cluster/queue/types/command.hpp"
 
 #include <algorithm>
 

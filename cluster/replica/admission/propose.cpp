@@ -1,11 +1,11 @@
 // What becomes an entry: what is refused at once, and what the shard adds by itself.
-#include "cluster/queue/expiry/long_delays.hpp"
-#include "cluster/queue/schema/version_needed.hpp"
-#include "cluster/queue/version.hpp"
+#include "cluster/queue/types/long_delays.hpp"
+#include "cluster/queue/types/operation_traits.hpp"
+#include "cluster/queue/types/version.hpp"
+#include "cluster/queue/types/version_needed.hpp"
 #include "cluster/replica/admission/flight_limit.hpp"
 #include "cluster/replica/admission/optional_fields.hpp"
 #include "cluster/replica/impl.hpp"
-#include "cluster/queue/schema/operation_traits.hpp"
 
 #include <variant>
 

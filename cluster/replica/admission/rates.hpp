@@ -4,7 +4,7 @@
 #pragma once
 
 #include "cluster/base/time.hpp"
-#include "cluster/queue/effect.hpp"
+#include "cluster/queue/types/effect.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "cluster/base/limits.hpp"
-#include "cluster/queue/moves/moves.hpp"
+#include "cluster/queue/types/moves.hpp"
 #include "cluster/replica/effect.hpp"
 
 #include <map>

@@ -1,6 +1,6 @@
 #include "cluster/replica/snapshot_transfer/receiver.hpp"
 
-#include "cluster/queue/state/records.hpp"
+#include "cluster/queue/records/records.hpp"
 #include "cluster/storage/keys.hpp"
 
 namespace burrow {

@@ -8,7 +8,7 @@
 #pragma once
 
 #include "cluster/base/key_order.hpp"
-#include "cluster/queue/state/view.hpp"
+#include "cluster/queue/types/view.hpp"
 
 #include <cstdint>
 #include <map>

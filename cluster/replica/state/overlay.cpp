@@ -1,6 +1,6 @@
 #include "cluster/replica/state/overlay.hpp"
 
-#include "cluster/queue/state/records.hpp"
+#include "cluster/queue/records/records.hpp"
 #include "cluster/storage/keys.hpp"
 
 #include <algorithm>

@@ -5,7 +5,7 @@
 
 #include "cluster/base/key_order.hpp"
 #include "cluster/codec/log_codec.hpp"
-#include "cluster/queue/state/view.hpp"
+#include "cluster/queue/types/view.hpp"
 #include "cluster/replica/effect.hpp"
 #include "cluster/replica/state/empty_ranges.hpp"
 #include "cluster/replica/state/recent_values.hpp"

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "cluster/base/key_order.hpp"
-#include "cluster/queue/state/view.hpp"
+#include "cluster/queue/types/view.hpp"
 
 #include <deque>
 #include <functional>

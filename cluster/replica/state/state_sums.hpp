@@ -4,8 +4,8 @@
 
 #include "cluster/base/bytes.hpp"
 #include "cluster/base/result.hpp"
-#include "cluster/queue/state/move_records.hpp"
-#include "cluster/queue/state/subscription_records.hpp"
+#include "cluster/queue/records/move_records.hpp"
+#include "cluster/queue/records/subscription_records.hpp"
 
 namespace burrow {
 

@@ -1,6 +1,6 @@
 #include "cluster/replica/state/state_view.hpp"
 
-#include "cluster/queue/state/records.hpp"
+#include "cluster/queue/records/records.hpp"
 #include "cluster/storage/keys.hpp"
 
 #include <algorithm>

@@ -2,7 +2,7 @@
 // Notes what it did not have, in the store's own terms, so that one load brings all of it.
 #pragma once
 
-#include "cluster/queue/state/view.hpp"
+#include "cluster/queue/types/view.hpp"
 #include "cluster/replica/state/overlay.hpp"
 
 #include <map>

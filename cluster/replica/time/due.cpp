@@ -1,5 +1,5 @@
 // What a replica does by itself: deadlines, tasks and moves of its state, and the one timer that its shell keeps.
-#include "cluster/queue/state/rehash.hpp"
+#include "cluster/queue/records/rehash.hpp"
 #include "cluster/replica/impl.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "cluster/routing/inserts/keys.hpp"
 
-#include "cluster/queue/partitions/item_key.hpp"
+#include "cluster/queue/types/item_key.hpp"
 
 #include <algorithm>
 #include <utility>

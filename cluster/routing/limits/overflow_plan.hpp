@@ -1,7 +1,7 @@
 // Chooses the messages that `drop_oldest` discards: the oldest of the whole queue, whichever partitions hold them.
 #pragma once
 
-#include "cluster/queue/query.hpp"
+#include "cluster/queue/types/query.hpp"
 #include "cluster/routing/limits/usage.hpp"
 
 #include <map>

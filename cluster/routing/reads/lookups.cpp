@@ -1,6 +1,6 @@
 // Lists that name messages by id. A name does not determine its partition (it may have come with a group or by a move),
 // so these jobs ask all of them.
-#include "cluster/queue/partitions/layout.hpp"
+#include "cluster/queue/types/layout.hpp"
 #include "cluster/routing/reads/page.hpp"
 #include "cluster/routing/reads/read_jobs.hpp"
 

@@ -1,6 +1,6 @@
 // A list, or a take that one partition cannot satisfy. It probes all partitions at once, and then reads those that have
 // something one after the other until the page is full. If there is nothing, it may wait with a held probe on each.
-#include "cluster/queue/partitions/layout.hpp"
+#include "cluster/queue/types/layout.hpp"
 #include "cluster/routing/reads/page.hpp"
 #include "cluster/routing/reads/read_jobs.hpp"
 

@@ -1,6 +1,6 @@
 // The read job of a queue. It serves takes that want the next messages of any one partition, and delegates the rest.
 // A long poll waits here, never at a partition, so that a message in any partition can wake it.
-#include "cluster/queue/partitions/layout.hpp"
+#include "cluster/queue/types/layout.hpp"
 #include "cluster/routing/reads/poll.hpp"
 #include "cluster/routing/reads/read_jobs.hpp"
 #include "cluster/routing/reads/watch_set.hpp"

@@ -1,6 +1,6 @@
 #include "cluster/routing/reads/watch_set.hpp"
 
-#include "cluster/queue/partitions/layout.hpp"
+#include "cluster/queue/types/layout.hpp"
 #include "cluster/routing/reads/read_jobs.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "cluster/routing/settings/copies.hpp"
 
-#include "cluster/queue/partitions/copy_command.hpp"
+#include "cluster/queue/types/copy_command.hpp"
 #include "cluster/routing/settings/busy_retry.hpp"
 
 #include <utility>

@@ -9,11 +9,11 @@
 // - Messages are removed only if a tombstone proves that their queue was deleted. Any other partition that is not blank
 //   is appended to the layout.
 //
-// The plan consists of copies (queue/partitions/copy_command.hpp), so it can be repeated, interrupted, and run by
+// The plan consists of copies (queue/types/copy_command.hpp), so it can be repeated, interrupted, and run by
 // several nodes at once.
 #pragma once
 
-#include "cluster/queue/query.hpp"
+#include "cluster/queue/types/query.hpp"
 
 #include <map>
 #include <string_view>

@@ -1,7 +1,7 @@
 #include "cluster/sim/checkers/moves.hpp"
 
 #include "cluster/base/bytes.hpp"
-#include "cluster/queue/state/move_records.hpp"
+#include "cluster/queue/records/move_records.hpp"
 
 namespace burrow::sim {
 

@@ -2,7 +2,7 @@
 // the clocks but one. And checker 10's part of it: a read shows nothing that expired long before it began.
 #pragma once
 
-#include "cluster/queue/query.hpp"
+#include "cluster/queue/types/query.hpp"
 #include "cluster/sim/findings.hpp"
 
 namespace burrow::sim {

@@ -2,7 +2,7 @@
 // of which the first has a dead-letter queue on the next shard, a queue on the same shard, and a queue on the next one.
 #pragma once
 
-#include "cluster/queue/subscriptions/subscription.hpp"
+#include "cluster/queue/types/subscription.hpp"
 
 #include <string>
 #include <vector>

@@ -1,6 +1,6 @@
 // What a shell does with a replica's effects, and what is looked at after each input.
 #include "cluster/codec/peer_codec.hpp"
-#include "cluster/queue/state/records.hpp"
+#include "cluster/queue/records/records.hpp"
 #include "cluster/sim/replicas/replica_world.hpp"
 
 namespace burrow::sim {

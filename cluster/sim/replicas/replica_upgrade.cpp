@@ -1,10 +1,10 @@
 // An upgrade under faults. Until it is finalized, any node may restart with the previous release, so no entry and no
 // record may contain what that release cannot read. Afterwards the nodes learn the new version one by one, so leaders,
 // followers and the two ends of a move disagree about it for a while.
-#include "cluster/queue/schema/version_needed.hpp"
-#include "cluster/queue/state/move_records.hpp"
-#include "cluster/queue/state/records.hpp"
-#include "cluster/queue/version.hpp"
+#include "cluster/queue/records/move_records.hpp"
+#include "cluster/queue/records/records.hpp"
+#include "cluster/queue/types/version.hpp"
+#include "cluster/queue/types/version_needed.hpp"
 #include "cluster/replica/admission/optional_fields.hpp"
 #include "cluster/sim/replicas/replica_world.hpp"
 

@@ -2,7 +2,7 @@
 
 #include "cluster/backup/cut.hpp"
 #include "cluster/backup/restore.hpp"
-#include "cluster/queue/version.hpp"
+#include "cluster/queue/types/version.hpp"
 #include "cluster/replica/state/reading.hpp"
 
 #include <algorithm>

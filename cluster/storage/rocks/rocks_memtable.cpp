@@ -72,7 +72,7 @@ class hashed_hints final : public rocksdb::SliceTransform {
   }
 
  private:
-  static constexpr std::size_t queue_and_kind_bytes = keys::prefix_bytes + 10; ///< queue/state/records.hpp
+  static constexpr std::size_t queue_and_kind_bytes = keys::prefix_bytes + 10; ///< queue/records/records.hpp
   std::array<std::uint16_t, 8192> names_{};
 };
 

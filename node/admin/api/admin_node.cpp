@@ -1,7 +1,7 @@
 // Routes about this node alone: the OpenAPI document, settings, branding, the audit log, and leaving the cluster.
 // Also the upgrade, whose work is in tasks/upgrade_task.hpp.
 #include "actors/gateway/access/forwarded.hpp"
-#include "cluster/queue/version.hpp"
+#include "cluster/queue/types/version.hpp"
 #include "node/admin/api/admin_context.hpp"
 #include "node/admin/api/admin_handlers.hpp"
 #include "node/admin/api/admin_openapi.hpp"

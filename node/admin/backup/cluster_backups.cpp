@@ -1,8 +1,8 @@
 #include "node/admin/backup/cluster_backups.hpp"
 
 #include "actors/gateway/text/json_document.hpp"
-#include "cluster/queue/schema/version_needed.hpp"
-#include "cluster/queue/version.hpp"
+#include "cluster/queue/types/version.hpp"
+#include "cluster/queue/types/version_needed.hpp"
 #include "node/base/files/durable_file.hpp"
 #include "node/base/node_process.hpp"
 #include "node/base/text.hpp"

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "cluster/placement/route.hpp"
-#include "cluster/queue/message_cursor.hpp"
+#include "cluster/queue/types/message_cursor.hpp"
 #include "node/admin/common/shard_questions.hpp"
 
 namespace burrow {

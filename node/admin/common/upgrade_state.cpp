@@ -2,7 +2,7 @@
 
 #include "actors/gateway/text/json_document.hpp"
 #include "cluster/base/limits.hpp"
-#include "cluster/queue/version.hpp"
+#include "cluster/queue/types/version.hpp"
 
 #include <fmt/format.h>
 

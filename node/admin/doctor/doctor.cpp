@@ -1,6 +1,6 @@
 #include "node/admin/doctor/doctor.hpp"
 
-#include "cluster/queue/version.hpp"
+#include "cluster/queue/types/version.hpp"
 #include "cluster/storage/format.hpp"
 #include "cluster/storage/keys.hpp"
 #include "node/admin/doctor/recent_counters.hpp"

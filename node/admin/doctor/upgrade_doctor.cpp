@@ -1,6 +1,6 @@
 #include "node/admin/doctor/upgrade_doctor.hpp"
 
-#include "cluster/queue/version.hpp"
+#include "cluster/queue/types/version.hpp"
 #include "node/base/text.hpp"
 
 #include <fmt/format.h>

@@ -1,7 +1,7 @@
 // The figures of queues and accounts for /metrics, and which of them get a series. Pure.
 #pragma once
 
-#include "cluster/queue/query.hpp"
+#include "cluster/queue/types/query.hpp"
 #include "node/base/scrape/metric_page.hpp"
 
 #include <map>

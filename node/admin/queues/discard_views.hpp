@@ -1,7 +1,7 @@
 // How discarded messages and imminent expiry appear in the admin API and in `doctor`. Pure.
 #pragma once
 
-#include "cluster/queue/discards/counts.hpp"
+#include "cluster/queue/types/discard_counts.hpp"
 #include "node/admin/doctor/doctor.hpp"
 
 #include <nlohmann/json.hpp>

@@ -1,6 +1,6 @@
 #include "node/admin/tasks/layout_repair.hpp"
 
-#include "cluster/queue/partitions/copy_command.hpp"
+#include "cluster/queue/types/copy_command.hpp"
 #include "cluster/routing/settings/repair_plan.hpp"
 
 #include <spdlog/spdlog.h>

@@ -1,7 +1,7 @@
 #include "node/admin/tasks/tenant_removal.hpp"
 
 #include "actors/forwarding/shard_calls.hpp"
-#include "cluster/queue/partitions/copy_command.hpp"
+#include "cluster/queue/types/copy_command.hpp"
 
 #include <caf/all.hpp>
 #include <spdlog/spdlog.h>

@@ -1,7 +1,7 @@
 #include "node/admin/tasks/upgrade_task.hpp"
 
 #include "actors/replica/replica_actor.hpp"
-#include "cluster/queue/version.hpp"
+#include "cluster/queue/types/version.hpp"
 #include "cluster/replica/log/stored_applied.hpp"
 
 #include <caf/all.hpp>

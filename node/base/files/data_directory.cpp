@@ -2,10 +2,10 @@
 
 #include "cluster/base/assert.hpp"
 #include "cluster/placement/safety.hpp"
-#include "cluster/queue/version.hpp"
-#include "cluster/storage/rocks/apply_marker.hpp"
+#include "cluster/queue/types/version.hpp"
 #include "cluster/storage/format.hpp"
 #include "cluster/storage/keys.hpp"
+#include "cluster/storage/rocks/apply_marker.hpp"
 #include "cluster/storage/rocks/rocks_marker.hpp"
 #include "node/base/files/audit.hpp"
 #include "node/base/files/cluster_files.hpp"

@@ -7,7 +7,7 @@
 #include "actors/gateway/text/json_document.hpp"
 #include "cluster/base/ids.hpp"
 #include "cluster/base/limits.hpp"
-#include "cluster/queue/partitions/item_key.hpp"
+#include "cluster/queue/types/item_key.hpp"
 #include "node/base/files/data_directory.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"

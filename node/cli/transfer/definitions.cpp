@@ -4,8 +4,8 @@
 #include "actors/gateway/text/json_document.hpp"
 #include "actors/gateway/text/json_syntax.hpp"
 #include "cluster/identity/credential.hpp"
-#include "cluster/queue/schema/settings_table.hpp"
-#include "cluster/queue/subscriptions/subscription.hpp"
+#include "cluster/queue/types/settings_table.hpp"
+#include "cluster/queue/types/subscription.hpp"
 #include "node/base/text.hpp"
 
 #include <fmt/format.h>

@@ -1,7 +1,7 @@
 #include "node/server/audit/operation_line.hpp"
 
 #include "cluster/identity/credential.hpp"
-#include "cluster/queue/schema/settings_table.hpp"
+#include "cluster/queue/types/settings_table.hpp"
 
 #include <fmt/format.h>
 

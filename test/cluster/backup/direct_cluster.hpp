@@ -5,7 +5,7 @@
 #include "cluster/backup/create.hpp"
 #include "cluster/backup/memory_target.hpp"
 #include "cluster/backup/verify.hpp"
-#include "cluster/queue/version.hpp"
+#include "cluster/queue/types/version.hpp"
 #include "cluster/replica/log/stored_applied.hpp"
 #include "cluster/storage/memory_store.hpp"
 #include "test/support/cluster/direct_shard.hpp"

@@ -1,6 +1,6 @@
 // Backups and tenant restores of partitioned queues.
 #include "cluster/backup/tenant_restore.hpp"
-#include "cluster/queue/partitions/copy_command.hpp"
+#include "cluster/queue/types/copy_command.hpp"
 #include "test/cluster/backup/direct_cluster.hpp"
 
 using namespace burrow;

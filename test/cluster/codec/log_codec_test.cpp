@@ -2,8 +2,8 @@
 
 #include "cluster/base/limits.hpp"
 #include "cluster/base/random.hpp"
-#include "cluster/queue/schema/settings_table.hpp"
-#include "cluster/queue/version.hpp"
+#include "cluster/queue/types/settings_table.hpp"
+#include "cluster/queue/types/version.hpp"
 
 #include <doctest/doctest.h>
 

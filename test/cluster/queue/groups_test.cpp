@@ -1,7 +1,7 @@
 // Groups of messages: what comes out when (native.md section 11.3), and what it costs. That all that is stored of them
 // fits together, whatever happens to a queue, is model_test.cpp's affair.
-#include "cluster/queue/state/idempotency_records.hpp"
-#include "cluster/queue/version.hpp"
+#include "cluster/queue/records/idempotency_records.hpp"
+#include "cluster/queue/types/version.hpp"
 #include "test/cluster/queue/machine_fixture.hpp"
 
 using namespace burrow;

@@ -4,7 +4,7 @@
 #include "cluster/base/limits.hpp"
 #include "cluster/base/random.hpp"
 #include "cluster/queue/rebuild.hpp"
-#include "cluster/queue/state/move_records.hpp"
+#include "cluster/queue/records/move_records.hpp"
 #include "test/support/cluster/map_view.hpp"
 #include "test/support/queue/queue_check.hpp"
 #include "test/support/queue/queue_generator.hpp"

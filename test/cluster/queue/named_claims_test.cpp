@@ -1,6 +1,6 @@
 // Named claims and list filters. model_test.cpp mixes them with all other commands.
-#include "cluster/queue/schema/version_needed.hpp"
-#include "cluster/queue/state/idempotency_records.hpp"
+#include "cluster/queue/records/idempotency_records.hpp"
+#include "cluster/queue/types/version_needed.hpp"
 #include "test/cluster/queue/machine_fixture.hpp"
 
 namespace burrow::test {

@@ -1,5 +1,5 @@
 // Rules that every row of the operation traits must follow.
-#include "cluster/queue/schema/operation_traits.hpp"
+#include "cluster/queue/types/operation_traits.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 // The table of settings, the version that a command needs, and what version 5 stores for dialects.
-#include "cluster/queue/schema/settings_table.hpp"
-#include "cluster/queue/schema/version_needed.hpp"
+#include "cluster/queue/types/settings_table.hpp"
+#include "cluster/queue/types/version_needed.hpp"
 #include "test/cluster/queue/machine_fixture.hpp"
 
 #include <set>

@@ -1,4 +1,4 @@
-#include "cluster/queue/version.hpp"
+#include "cluster/queue/types/version.hpp"
 #include "test/cluster/queue/machine_fixture.hpp"
 
 using namespace burrow;

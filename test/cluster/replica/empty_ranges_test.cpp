@@ -3,7 +3,7 @@
 #include "cluster/replica/state/empty_ranges.hpp"
 
 #include "cluster/queue/machine.hpp"
-#include "cluster/queue/state/records.hpp"
+#include "cluster/queue/records/records.hpp"
 #include "cluster/replica/state/state_view.hpp"
 #include "cluster/storage/keys.hpp"
 #include "cluster/storage/memory_store.hpp"

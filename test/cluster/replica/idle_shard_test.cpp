@@ -1,5 +1,5 @@
 // What is due on a shard happens on time although no request comes, and then the replica sleeps.
-#include "cluster/queue/version.hpp"
+#include "cluster/queue/types/version.hpp"
 #include "test/support/cluster/replica_world.hpp"
 
 #include <doctest/doctest.h>

@@ -2,7 +2,7 @@
 // repeated and out of order. A failure prints the seed that replays it:
 //   BURROW_SEED=4711 burrow_unit -tc='moves*'
 // BURROW_MOVES_LIVES=500 runs that many seeds from there on.
-#include "cluster/queue/version.hpp"
+#include "cluster/queue/types/version.hpp"
 #include "test/support/queue/moves_world.hpp"
 #include "test/support/seeds.hpp"
 

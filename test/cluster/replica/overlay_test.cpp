@@ -2,7 +2,7 @@
 #include "cluster/replica/state/state_view.hpp"
 
 #include "cluster/base/random.hpp"
-#include "cluster/queue/state/records.hpp"
+#include "cluster/queue/records/records.hpp"
 #include "cluster/storage/keys.hpp"
 #include "cluster/storage/memory_store.hpp"
 

@@ -2,7 +2,7 @@
 
 #include "cluster/base/limits.hpp"
 #include "cluster/base/random.hpp"
-#include "cluster/queue/state/records.hpp"
+#include "cluster/queue/records/records.hpp"
 #include "test/support/cluster/map_view.hpp"
 
 #include <doctest/doctest.h>

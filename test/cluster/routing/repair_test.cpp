@@ -1,5 +1,5 @@
 // Partitioned queues whose shards have lost writes. A shard that missed a command is one to which it was not sent.
-#include "cluster/queue/partitions/copy_command.hpp"
+#include "cluster/queue/types/copy_command.hpp"
 #include "cluster/routing/settings/repair_plan.hpp"
 #include "test/cluster/routing/routed_queue.hpp"
 

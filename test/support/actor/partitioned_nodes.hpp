@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/replica/replica_actor.hpp"
-#include "cluster/queue/version.hpp"
+#include "cluster/queue/types/version.hpp"
 #include "test/support/actor/actor_nodes.hpp"
 #include "test/support/queue/queue_names.hpp"
 

@@ -1,7 +1,7 @@
 #include "test/support/cluster/forward_values.hpp"
 
 #include "cluster/base/limits.hpp"
-#include "cluster/queue/schema/settings_table.hpp"
+#include "cluster/queue/types/settings_table.hpp"
 
 namespace burrow::test {
 

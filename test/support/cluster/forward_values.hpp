@@ -2,8 +2,8 @@
 #pragma once
 
 #include "cluster/base/random.hpp"
-#include "cluster/queue/command.hpp"
-#include "cluster/queue/query.hpp"
+#include "cluster/queue/types/command.hpp"
+#include "cluster/queue/types/query.hpp"
 
 #include <string>
 #include <vector>

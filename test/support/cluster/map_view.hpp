@@ -4,7 +4,7 @@
 
 #include "cluster/base/random.hpp"
 #include "cluster/queue/machine.hpp"
-#include "cluster/queue/state/records.hpp"
+#include "cluster/queue/records/records.hpp"
 
 #include <algorithm>
 #include <functional>

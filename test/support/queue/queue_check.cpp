@@ -1,9 +1,9 @@
 #include "test/support/queue/queue_check.hpp"
 
-#include "cluster/queue/discards/recording.hpp"
-#include "cluster/queue/state/group_records.hpp"
-#include "cluster/queue/state/idempotency_records.hpp"
-#include "cluster/queue/state/move_records.hpp"
+#include "cluster/queue/records/discards.hpp"
+#include "cluster/queue/records/group_records.hpp"
+#include "cluster/queue/records/idempotency_records.hpp"
+#include "cluster/queue/records/move_records.hpp"
 
 #include <sstream>
 #include <utility>

@@ -1,8 +1,8 @@
 // Reads a whole state of the queue machine and says what in it does not fit together: counters, ready keys, deadlines,
-// names, tenants, bodies. Slow and plain on purpose; written against the layout in cluster/queue/state/records.hpp.
+// names, tenants, bodies. Slow and plain on purpose; written against the layout in cluster/queue/records/records.hpp.
 #pragma once
 
-#include "cluster/queue/state/records.hpp"
+#include "cluster/queue/records/records.hpp"
 #include "test/support/cluster/map_view.hpp"
 
 #include <map>

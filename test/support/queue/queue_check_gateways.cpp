@@ -1,4 +1,4 @@
-#include "cluster/queue/state/retry_records.hpp"
+#include "cluster/queue/records/retry_records.hpp"
 #include "test/support/queue/queue_check.hpp"
 
 #include <set>

@@ -1,5 +1,5 @@
-#include "cluster/queue/state/move_records.hpp"
-#include "cluster/queue/state/subscription_records.hpp"
+#include "cluster/queue/records/move_records.hpp"
+#include "cluster/queue/records/subscription_records.hpp"
 #include "test/support/queue/queue_check.hpp"
 
 namespace burrow::test {

@@ -1,6 +1,6 @@
 #include "test/support/queue/queue_generator.hpp"
 
-#include "cluster/queue/retries/retry_cache.hpp"
+#include "cluster/queue/commands/retries/retry_cache.hpp"
 #include "test/support/queue/queue_generator_claims.hpp"
 #include "test/support/queue/queue_generator_sqs.hpp"
 

@@ -1,6 +1,6 @@
 #include "test/support/queue/queue_generator_claims.hpp"
 
-#include "cluster/queue/version.hpp"
+#include "cluster/queue/types/version.hpp"
 
 namespace burrow::test {
 

@@ -1,6 +1,6 @@
 #include "test/support/queue/queue_generator_sqs.hpp"
 
-#include "cluster/queue/settings_guard.hpp"
+#include "cluster/queue/types/settings_guard.hpp"
 #include "test/support/queue/queue_generator.hpp"
 
 namespace burrow::test {

@@ -1,4 +1,4 @@
-#include "cluster/queue/version.hpp"
+#include "cluster/queue/types/version.hpp"
 #include "test/support/queue/queue_model_turn.hpp"
 
 namespace burrow::test {

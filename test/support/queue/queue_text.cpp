@@ -1,4 +1,4 @@
-#include "cluster/queue/schema/settings_table.hpp"
+#include "cluster/queue/types/settings_table.hpp"
 #include "test/support/queue/queue_text.hpp"
 
 #include <sstream>

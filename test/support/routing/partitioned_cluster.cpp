@@ -1,7 +1,7 @@
 #include "test/support/routing/partitioned_cluster.hpp"
 
 #include "cluster/base/assert.hpp"
-#include "cluster/queue/version.hpp"
+#include "cluster/queue/types/version.hpp"
 
 #include <type_traits>
 #include <utility>

@@ -1,12 +1,12 @@
 #include "test/support/storage/rocks_golden.hpp"
 
 #include "cluster/codec/log_codec.hpp"
-#include "cluster/queue/state/group_records.hpp"
-#include "cluster/queue/state/idempotency_records.hpp"
-#include "cluster/queue/state/move_records.hpp"
-#include "cluster/queue/state/records.hpp"
-#include "cluster/queue/state/rehash.hpp"
-#include "cluster/queue/state/retry_records.hpp"
+#include "cluster/queue/records/group_records.hpp"
+#include "cluster/queue/records/idempotency_records.hpp"
+#include "cluster/queue/records/move_records.hpp"
+#include "cluster/queue/records/records.hpp"
+#include "cluster/queue/records/rehash.hpp"
+#include "cluster/queue/records/retry_records.hpp"
 #include "cluster/storage/keys.hpp"
 #include "cluster/storage/memory_store.hpp"
 

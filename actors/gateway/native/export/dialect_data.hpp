@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/gateway/api/problem.hpp"
-#include "cluster/queue/settings.hpp"
+#include "cluster/queue/types/settings.hpp"
 
 #include <optional>
 #include <string>

@@ -1,9 +1,9 @@
-// The schema of ~settings, from the rows of cluster/queue/schema/settings_table.hpp. The dashboard's form and the
+// The schema of ~settings, from the rows of cluster/queue/types/settings_table.hpp. The dashboard's form and the
 // manual's table are generated from it, so it also has each setting's description, default and unit.
 #include "actors/gateway/native/openapi/openapi.hpp"
 #include "actors/gateway/native/settings_json.hpp"
 #include "actors/gateway/text/json_write.hpp"
-#include "cluster/queue/schema/settings_table.hpp"
+#include "cluster/queue/types/settings_table.hpp"
 
 namespace burrow {
 namespace {

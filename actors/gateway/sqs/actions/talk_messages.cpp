@@ -1,8 +1,8 @@
 // Sending and receiving (proto/api/sqs.md sections 5.1, 5.2 and 5.4).
-#include "actors/gateway/text/base64.hpp"
 #include "actors/gateway/sqs/conversation.hpp"
 #include "actors/gateway/sqs/fifo.hpp"
-#include "cluster/queue/settings_guard.hpp"
+#include "actors/gateway/text/base64.hpp"
+#include "cluster/queue/types/settings_guard.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -3,7 +3,7 @@
 #include "actors/gateway/zaqar/document.hpp"
 #include "actors/gateway/zaqar/handlers/handlers.hpp"
 #include "actors/gateway/zaqar/metadata.hpp"
-#include "cluster/queue/settings_guard.hpp"
+#include "cluster/queue/types/settings_guard.hpp"
 
 #include <algorithm>
 

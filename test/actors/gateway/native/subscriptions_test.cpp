@@ -3,8 +3,8 @@
 
 #include "actors/gateway/access/queue_rights.hpp"
 #include "actors/gateway/native/subscriptions/subscription_json.hpp"
-#include "cluster/queue/schema/version_needed.hpp"
-#include "cluster/queue/version.hpp"
+#include "cluster/queue/types/version.hpp"
+#include "cluster/queue/types/version_needed.hpp"
 
 #include <nlohmann/json.hpp>
 

@@ -2,7 +2,7 @@
 #include "test/support/gateway/gateway_sqs.hpp"
 
 #include "cluster/base/limits.hpp"
-#include "cluster/queue/settings_guard.hpp"
+#include "cluster/queue/types/settings_guard.hpp"
 
 namespace burrow::sqs {
 namespace {

@@ -3,9 +3,9 @@
 #include "actors/gateway/zaqar/dialect_zaqar.hpp"
 #include "actors/gateway/zaqar/signed_url.hpp"
 #include "actors/gateway/zaqar/subscription_json.hpp"
-#include "cluster/queue/schema/version_needed.hpp"
-#include "cluster/queue/settings_guard.hpp"
-#include "cluster/queue/version.hpp"
+#include "cluster/queue/types/settings_guard.hpp"
+#include "cluster/queue/types/version.hpp"
+#include "cluster/queue/types/version_needed.hpp"
 
 #include <doctest/doctest.h>
 #include <nlohmann/json.hpp>

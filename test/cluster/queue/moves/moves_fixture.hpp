@@ -1,7 +1,7 @@
 // The machine fixture with short ways to say what moves.
 #pragma once
 
-#include "cluster/queue/state/move_records.hpp"
+#include "cluster/queue/records/move_records.hpp"
 #include "test/cluster/queue/machine_fixture.hpp"
 
 namespace burrow::test {

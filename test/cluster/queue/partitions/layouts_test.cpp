@@ -1,6 +1,6 @@
 // The revision check, copies, and what a partitioned queue refuses.
-#include "cluster/queue/schema/version_needed.hpp"
-#include "cluster/queue/settings_guard.hpp"
+#include "cluster/queue/types/settings_guard.hpp"
+#include "cluster/queue/types/version_needed.hpp"
 #include "test/cluster/queue/partitions/partitions_fixture.hpp"
 
 namespace burrow::queue {

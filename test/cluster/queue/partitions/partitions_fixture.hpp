@@ -1,7 +1,7 @@
 // The queue machines of four shards, with short ways to partition a queue over them. Shard 1 is its home.
 #pragma once
 
-#include "cluster/queue/partitions/copy_command.hpp"
+#include "cluster/queue/types/copy_command.hpp"
 #include "test/cluster/queue/subscriptions/subscriptions_fixture.hpp"
 
 #include <array>

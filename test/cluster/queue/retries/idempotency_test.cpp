@@ -1,5 +1,5 @@
-#include "cluster/queue/retries/idempotency.hpp"
-#include "cluster/queue/version.hpp"
+#include "cluster/queue/commands/retries/idempotency.hpp"
+#include "cluster/queue/types/version.hpp"
 #include "test/cluster/queue/machine_fixture.hpp"
 
 #include <algorithm>

@@ -1,5 +1,5 @@
 // Retries when a shard hears from thousands of gateways, as in a large cluster with many HTTP threads.
-#include "cluster/queue/retries/retry_gateways.hpp"
+#include "cluster/queue/commands/retries/retry_gateways.hpp"
 #include "test/cluster/queue/retries/retries_fixture.hpp"
 
 using namespace burrow;

@@ -1,7 +1,7 @@
 // Sends numbered commands to the queue machine.
 #pragma once
 
-#include "cluster/queue/retries/retry_cache.hpp"
+#include "cluster/queue/commands/retries/retry_cache.hpp"
 #include "test/cluster/queue/machine_fixture.hpp"
 
 #include <algorithm>

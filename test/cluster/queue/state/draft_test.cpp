@@ -1,5 +1,5 @@
 #include "cluster/base/random.hpp"
-#include "cluster/queue/state/draft.hpp"
+#include "cluster/queue/records/draft.hpp"
 #include "test/support/cluster/map_view.hpp"
 
 #include <doctest/doctest.h>

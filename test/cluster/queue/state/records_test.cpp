@@ -1,7 +1,7 @@
-#include "cluster/queue/state/records.hpp"
+#include "cluster/queue/records/records.hpp"
 
-#include "cluster/queue/schema/settings_table.hpp"
-#include "cluster/queue/state/group_records.hpp"
+#include "cluster/queue/records/group_records.hpp"
+#include "cluster/queue/types/settings_table.hpp"
 
 #include <doctest/doctest.h>
 

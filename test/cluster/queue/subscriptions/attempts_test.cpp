@@ -1,5 +1,5 @@
 // Which claims of a webhook's delivery queue count as attempts.
-#include "cluster/queue/subscriptions/attempts.hpp"
+#include "cluster/queue/commands/subscriptions/attempts.hpp"
 
 #include "test/cluster/queue/subscriptions/subscriptions_fixture.hpp"
 

@@ -1,5 +1,5 @@
 // What an insert copies, how the copies share its body, and how they reach a target queue.
-#include "cluster/queue/shares.hpp"
+#include "cluster/queue/types/shares.hpp"
 #include "cluster/replica/admission/admission.hpp"
 #include "test/cluster/queue/subscriptions/subscriptions_fixture.hpp"
 

@@ -1,5 +1,5 @@
 // Creating, changing, listing and deleting subscriptions, and what a repair keeps of them.
-#include "cluster/queue/state/subscription_records.hpp"
+#include "cluster/queue/records/subscription_records.hpp"
 #include "test/cluster/queue/subscriptions/subscriptions_fixture.hpp"
 
 namespace burrow::test {

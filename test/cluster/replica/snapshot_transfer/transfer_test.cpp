@@ -1,5 +1,5 @@
 // Both sides of a snapshot transfer, with the test as the network, the readers and the log writers.
-#include "cluster/queue/state/records.hpp"
+#include "cluster/queue/records/records.hpp"
 #include "cluster/replica/snapshot_transfer/receiver.hpp"
 #include "cluster/replica/snapshot_transfer/sender.hpp"
 #include "cluster/storage/keys.hpp"

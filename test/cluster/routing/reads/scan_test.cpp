@@ -1,4 +1,4 @@
-#include "cluster/queue/partitions/copy_command.hpp"
+#include "cluster/queue/types/copy_command.hpp"
 #include "test/cluster/routing/reads/reads_fixture.hpp"
 
 namespace burrow::test {

@@ -2,15 +2,15 @@
 // same bytes today, and what was written then is read, found whole and written on. BURROW_GOLDEN_QUEUE_WRITE=DIR writes
 // the present form there instead.
 #include "cluster/codec/log_codec.hpp"
-#include "cluster/queue/state/idempotency_records.hpp"
-#include "cluster/queue/state/move_records.hpp"
-#include "cluster/queue/state/records.hpp"
+#include "cluster/queue/records/idempotency_records.hpp"
+#include "cluster/queue/records/move_records.hpp"
+#include "cluster/queue/records/records.hpp"
 #include "cluster/storage/keys.hpp"
 #include "cluster/storage/memory_store.hpp"
 #include "test/support/cluster/direct_shard.hpp"
 #include "test/support/queue/queue_names.hpp"
-#include "test/support/storage/rocks_golden.hpp"
 #include "test/support/source_directory.hpp"
+#include "test/support/storage/rocks_golden.hpp"
 
 #include <cstdlib>
 #include <doctest/doctest.h>

@@ -1,13 +1,13 @@
 // test/golden/format-N-queue-vM: what a shard writes from machine version M on that it did not write before.
 // BURROW_GOLDEN_VERSION_WRITE=DIR writes the present form there instead.
 #include "cluster/codec/log_codec.hpp"
-#include "cluster/queue/state/idempotency_records.hpp"
-#include "cluster/queue/version.hpp"
+#include "cluster/queue/records/idempotency_records.hpp"
+#include "cluster/queue/types/version.hpp"
 #include "cluster/storage/keys.hpp"
 #include "cluster/storage/memory_store.hpp"
 #include "test/support/cluster/direct_shard.hpp"
-#include "test/support/storage/rocks_golden.hpp"
 #include "test/support/source_directory.hpp"
+#include "test/support/storage/rocks_golden.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,0 +1,137 @@
+#include "cluster/queue/commands/partitions/layout_changes.hpp"
+
+#include "cluster/queue/commands/commands.hpp"
+#include "cluster/queue/commands/moves/hold.hpp"
+#include "cluster/queue/commands/retries/deduplication.hpp"
+#include "cluster/queue/commands/retries/forgotten_producers.hpp"
+#include "cluster/queue/commands/subscriptions/lifecycle.hpp"
+#include "cluster/queue/commands/takes/claims.hpp"
+#include "cluster/queue/indexes/retention.hpp"
+
+#include <algorithm>
+
+namespace burrow::queue {
+namespace {
+
+/// An SQS FIFO queue does so unless its DeduplicationScope is messageGroup. A retry in another group would then go to a
+/// partition that does not know its id.
+bool deduplicates_across_groups(const queue_ref& ref, const settings& x) {
+  if (!ref.queue.ends_with(".fifo") || x.rules.grouping() != group_mode::fifo) return false;
+  const std::string name = "sqs.DeduplicationScope";
+  const auto& values = x.properties.contains(name) ? x.properties : x.labels;
+  const auto scope = values.find(name);
+  return scope == values.end() || scope->second != "messageGroup";
+}
+
+bool allows_partitions(const queue_state& q, const settings& x) {
+  return x.rules.priority_max() == 0 && !x.rules.lifo.value_or(false) && !q.record.fanout.is_used() &&
+         !deduplicates_across_groups(q.ref, x);
+}
+
+/// Returns false if there are too few candidates, or the layout has more partitions already.
+bool grow_to(layout& x, std::size_t partitions, const std::vector<shard_id>& candidates) {
+  for (const shard_id shard : candidates)
+    if (x.shards.size() < partitions && shard.value != 0 && !x.index_of(shard)) x.shards.push_back(shard);
+  return x.shards.size() == partitions;
+}
+
+/// The dispatcher's word for the other partitions holds only if they have refused inserts since it looked.
+bool may_raise_keyed(work& w, queue_state& q, const configure& what, const layout& next) {
+  if ((what.to.named & bit_of(setting::partitions)) == 0 || next.keyed == next.shards.size()) return false;
+  const bool others_stay_blank = what.others_blank && q.record.rules.pause_insert.value_or(false);
+  return (next.keyed == 1 || others_stay_blank) && is_blank(w, q);
+}
+
+void set_layout(work& w, queue_state& q, layout next, std::size_t index) {
+  if (!q.record.partition.has_layout() && !is_wide(w, q.ref.tenant) && w.ok())
+    w.state().put(key::wide(q.ref.tenant), {}, std::nullopt);
+  q.record.partition = {std::move(next), static_cast<std::uint8_t>(index)};
+  q.changed = true;
+}
+
+errc end_partition(work& w, queue_state& q, const layout& ending, std::size_t index) {
+  const layout& own = q.record.partition.layout;
+  // A home without partitions holds a later queue of this name.
+  const bool is_due =
+      index == 0 ? own.is_partitioned() && own.revision <= ending.revision : own.revision < ending.revision;
+  if (!is_due) return errc::ok;
+  if (!pass_hold(w)) return errc::busy;
+  // The home was emptied when the end began. What has arrived since belongs to the next queue.
+  if (!own.ending) delete_queue(w, q);
+  if (w.ok()) set_layout(w, q, {.shards = {ending.shards.front()}, .revision = ending.revision}, index);
+  return errc::ok;
+}
+
+} // namespace
+
+layout_plan plan_layout(work& w, queue_state& q, const configure& what, const settings& next) {
+  const queue_partition& own = q.record.partition;
+  if (own.index != 0) return {errc::invalid_settings};
+  if (!own.layout.is_partitioned() && !next.rules.partitions) return {};
+  if (w.version() < version_partitions) return {errc::busy};
+  layout planned = own.layout.is_partitioned() ? own.layout : layout{.shards = {w.shard()}};
+  if (what.action == configure_action::forget && what.deletes_queue) {
+    planned.ending = true;
+  } else {
+    if (!allows_partitions(q, next) || !grow_to(planned, next.rules.partitions.value_or(1), what.new_shards))
+      return {errc::invalid_settings};
+    if (may_raise_keyed(w, q, what, planned)) planned.keyed = static_cast<std::uint8_t>(planned.shards.size());
+  }
+  if (!pass_hold(w)) return {errc::busy};
+  return {errc::ok, std::move(planned)};
+}
+
+void commit_layout(work& w, queue_state& q, const configure& what, layout next) {
+  queue_record& r = q.record;
+  // A home that got its layout back from a partition may have a revision beyond its own numbers.
+  next.revision = std::max(next.ending ? w.number() : r.settings_revision, r.partition.layout.revision + 1);
+  if (!next.ending) {
+    r.settings_revision = next.revision;
+    next.created = r.incarnation.created;
+  }
+  if (!next.ending && what.applies_retention) {
+    next.retention_revision = next.revision;
+    next.retention_fallback = bounded_ttl(std::nullopt, what.fallback.ttl);
+  }
+  set_layout(w, q, std::move(next), 0);
+}
+
+errc apply_copy(work& w, queue_state& q, const settings& value, const layout& copied) {
+  queue_record& r = q.record;
+  const auto index = copied.index_of(w.shard());
+  if (!index || !copied.is_partitioned() || !is_valid(copied)) return errc::invalid_settings;
+  if (w.version() < version_partitions) return errc::busy;
+  if (copied.ending) return end_partition(w, q, copied, *index);
+  if (copied.revision <= r.partition.layout.revision) return errc::ok;
+  if (!is_valid(value) || !allows_partitions(q, value) || value.rules.partitions.value_or(1) != copied.shards.size())
+    return errc::invalid_settings;
+  if (const errc problem = check_groups(w, r, value.rules); problem != errc::ok) return problem;
+  if (!pass_hold(w)) return errc::busy;
+  const queue_rules before = r.rules;
+  store_settings(w, q, value);
+  if (!w.ok()) return errc::not_here;
+  r.settings_revision = copied.revision;
+  r.incarnation.created = copied.created;
+  if (copied.retention_revision > r.partition.layout.revision) begin_retention(w, q, before, copied.retention_fallback);
+  if (w.ok()) set_layout(w, q, copied, *index);
+  return errc::ok;
+}
+
+errc erase_layout(work& w, queue_state& q) {
+  if (!pass_hold(w)) return errc::busy;
+  delete_subscriptions(w, q);
+  if (w.ok()) delete_queue(w, q);
+  q.record.partition = {};
+  return errc::ok;
+}
+
+bool is_blank(work& w, queue_state& q) {
+  // A message that is moving comes back if its target refuses it.
+  if (q.exists() || q.record.moves.moving > 0) return false;
+  const memory_record& memory = w.memory(q);
+  return memory.keys == 0 && forgotten_producers(w, q).remembered_count() == 0 && !has_ids_in_force(memory);
+}
+
+bool is_wide(work& w, const tenant_id& tenant) { return w.state().get(key::wide(tenant)).has_value(); }
+
+} // namespace burrow::queue

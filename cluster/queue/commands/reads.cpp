@@ -1,0 +1,390 @@
+// Queries. What is due is worked off first, on a draft that is thrown away: so a read sees exactly what the next entry
+// would, by the same code, and changes nothing.
+#include "cluster/base/assert.hpp"
+#include "cluster/queue/commands/commands.hpp"
+#include "cluster/queue/commands/moves/tasks.hpp"
+#include "cluster/queue/commands/partitions/layout_changes.hpp"
+#include "cluster/queue/commands/partitions/revision_check.hpp"
+#include "cluster/queue/commands/retries/idempotency.hpp"
+#include "cluster/queue/commands/subscriptions/views.hpp"
+#include "cluster/queue/commands/sweep.hpp"
+#include "cluster/queue/commands/takes/claims.hpp"
+#include "cluster/queue/commands/takes/named_claims.hpp"
+#include "cluster/queue/commands/walk.hpp"
+#include "cluster/queue/records/discards.hpp"
+
+#include <algorithm>
+
+namespace burrow::queue {
+
+namespace {
+
+bool matches(const message& m, const std::vector<std::pair<std::string, std::string>>& wanted) {
+  return std::all_of(wanted.begin(), wanted.end(), [&](const auto& pair) {
+    const auto at = m.attributes.meta.find(pair.first);
+    return at != m.attributes.meta.end() && at->second == pair.second;
+  });
+}
+
+bool passes(const message& m, const message_filter& filter, instant now) {
+  if (!filter.not_sender.empty() && m.attributes.sender == filter.not_sender) return false;
+  return m.hidden_until <= now || !(m.claimed ? filter.skips_claimed : filter.skips_delayed);
+}
+
+// A walk of visible messages does not have to step over hidden ones.
+bool wants_hidden(const queue_record& r, const list_messages& what) {
+  const auto& filter = what.filter;
+  if (!filter.skips_claimed && !filter.skips_delayed) return what.match_hidden;
+  return what.match_hidden && ((r.claimed > 0 && !filter.skips_claimed) || (r.delayed > 0 && !filter.skips_delayed));
+}
+
+void add_by_ids(work& w, queue_state& q, const list_messages& what, messages_answer& a) {
+  std::uint64_t bytes = 0;
+  for (const auto& id : what.filter.ids) {
+    auto h = find(w, q, id);
+    if (!h || !passes(h->item(), what.filter, w.now())) continue;
+    if (!what.match_hidden && !h->item().is_visible(w.now())) continue;
+    bytes += h->item().body.size;
+    a.more = !a.items.empty() && (a.items.size() >= what.limit || (what.bytes_max > 0 && bytes > what.bytes_max));
+    if (a.more) return;
+    a.items.push_back(as_seen(q.record, std::move(h->item()), w.now()));
+  }
+}
+
+// Time alone changes what a list shows only when something is due: then no tag is the same as another.
+std::uint64_t revision_at(const queue_state& q, bool had_due, instant now) {
+  return had_due ? q.before.revision + static_cast<std::uint64_t>(now.ms) : q.before.revision;
+}
+
+bool is_remembered(work& w, queue_state& q, const std::string& key) {
+  return !key.empty() && recall(w, q, key).is_repeat;
+}
+
+answer read_queue(work& w, queue_state& q, const list_messages& what) {
+  messages_answer a;
+  a.now = w.now();
+  a.revision = revision_at(q, q.changed, w.now());
+  a.queue_exists = q.exists();
+  a.remembered = is_remembered(w, q, what.idempotency_key);
+  if (a.remembered) return a;
+  if (!what.filter.ids.empty()) {
+    add_by_ids(w, q, what, a);
+    return a;
+  }
+  a.lifo = what.lifo;
+  if (what.taking) {
+    const taking_order order = order_of(q.record, *what.taking, what.order, what.from);
+    a.lifo = order.lifo;
+    a.by_priority = order.by_priority;
+    a.problem = order.problem;
+    if (a.problem != errc::ok) return a;
+  }
+  const auto [from, to, priority] = range_of(w, q, what.from, a.lifo);
+  if (!w.ok() || !q.exists()) return a;
+  const std::size_t limit = std::max<std::size_t>(what.limit, 1);
+  // Where there is an order, a take finds only what comes next.
+  const bool in_line =
+      what.taking && *what.taking != take_action::change && !a.lifo && q.record.rules.grouping() == group_mode::fifo;
+  if (in_line && q.record.sorts_first()) return a;
+  walk messages(w, q,
+                {.match_hidden = wants_hidden(q.record, what),
+                 .lifo = a.lifo,
+                 .by_priority = a.by_priority,
+                 .priority = priority,
+                 .in_line = in_line,
+                 .from = from,
+                 .to = to,
+                 .page = std::min<std::size_t>(limit, 255) + 1});
+  std::uint64_t bytes = 0;
+  while (a.items.size() < limit) {
+    auto h = messages.next();
+    if (!h) break;
+    const message& m = h->item();
+    const bool wanted = matches(m, what.match_meta) && passes(m, what.filter, w.now());
+    if (wanted && what.bytes_max > 0 && !a.items.empty() && bytes + m.body.size > what.bytes_max) {
+      a.more = true;
+      return a;
+    }
+    a.last = m.place;
+    a.last_priority = messages.last_priority();
+    if (!wanted) continue;
+    bytes += m.body.size;
+    a.items.push_back(as_seen(q.record, std::move(h->item()), w.now()));
+  }
+  if (messages.stopped()) {
+    a.last = messages.last();
+    a.last_priority = messages.last_priority();
+  }
+  a.more = messages.stopped() || (a.items.size() == limit && messages.more());
+  a.queue_exists = q.exists();
+  return a;
+}
+
+answer read_queue(work& w, queue_state& q, const get_message& what) {
+  message_answer a;
+  a.now = w.now();
+  if (auto h = find(w, q, what.id)) a.item = as_seen(q.record, std::move(h->item()), w.now());
+  a.queue_exists = q.exists();
+  return a;
+}
+
+answer read_queue(work& w, queue_state& q, const get_claim& what) { return read_named_claim(w, q, what.claim); }
+
+queue_summary summary_of(const queue_state& q) {
+  queue_summary s;
+  s.name = q.ref.queue;
+  s.visible = q.record.visible;
+  s.delayed = q.record.delayed;
+  s.claimed = q.record.claimed;
+  s.moving = q.record.moves.moving;
+  s.blocked = q.record.groups.behind;
+  s.bytes = q.record.bytes;
+  s.has_settings = q.record.has_settings();
+  s.is_delivery_queue = q.record.fanout.is_delivery;
+  s.subscriptions = static_cast<std::uint32_t>(q.record.fanout.subscribers.size());
+  const queue_partition& own = q.record.partition;
+  s.partition = own.index;
+  s.partitions = static_cast<std::uint8_t>(own.layout.partitions());
+  s.keyed = own.layout.keyed;
+  s.layout_revision = own.layout.revision;
+  // Before version_discards only this read's own are known here, and the leader adds those that it has applied.
+  s.discards = q.record.discards.counts.empty() ? q.discarded : q.record.discards.counts;
+  return s;
+}
+
+void add_oldest(work& w, queue_state& q, queue_summary& s) {
+  const auto oldest = walk(w, q, {.match_hidden = true, .page = 1}).next();
+  if (!oldest) return;
+  s.oldest_created = oldest->item().created;
+  s.next_expiry = forecast_expiry(q.record, oldest->item());
+  // A long delay or an unlimited ttl at the front must not hide the messages behind it.
+  if (q.record.visible == 0 || (oldest->item().is_visible(w.now()) && !s.next_expiry.empty())) return;
+  if (const auto visible = walk(w, q, {.page = 1}).next())
+    s.next_expiry.merge(forecast_expiry(q.record, visible->item()));
+}
+
+void add_ages(work& w, queue_state& q, queue_summary& s) {
+  add_oldest(w, q, s);
+  if (q.record.visible == 0) return;
+  if (auto h = walk(w, q, {.page = 1}).next()) s.oldest_visible_created = h->item().created;
+}
+
+answer read_queue(work& w, queue_state& q, const queue_stats&) {
+  stats_answer a;
+  a.now = w.now();
+  a.summary = summary_of(q);
+  if (q.exists()) {
+    add_ages(w, q, a.summary); // removes expired ones on its way, so the counts come after it
+    const auto ages = a.summary;
+    a.summary = summary_of(q);
+    a.summary.oldest_created = ages.oldest_created;
+    a.summary.oldest_visible_created = ages.oldest_visible_created;
+    a.summary.next_expiry = ages.next_expiry;
+  }
+  a.queue_exists = q.exists();
+  return a;
+}
+
+answer read_queue(work& w, queue_state& q, const look& what) {
+  look_answer a;
+  const queue_record& r = q.record;
+  // A message whose ttl runs out lets go what it holds back of its group.
+  const instant due = earlier(r.ttl_due, r.group_due);
+  const instant next = r.group_due == no_instant || r.groups.behind > 0 ? due : r.group_due;
+  const bool hidden = r.claimed + r.delayed > 0;
+  a.queue_exists = q.exists();
+  a.remembered = is_remembered(w, q, what.idempotency_key);
+  // A paused queue has a refusal for whoever takes, not nothing.
+  a.maybe = r.takeable() > 0 || r.rules.pause_take.value_or(false) || (hidden && what.match_hidden) ||
+            (hidden && r.group_due != no_instant && r.group_due <= w.now()) ||
+            (r.groups.behind > 0 && next != no_instant && next <= w.now()) || a.remembered;
+  if (!a.maybe && hidden) a.next_visible = next;
+  return a;
+}
+
+answer read_queue(work& w, queue_state& q, const list_subscriptions& what) { return list_of(w, q, what); }
+answer list(work& w, const list_shard_subscriptions& what) { return list_of(w, what); }
+
+answer read_queue(work& w, queue_state& q, const list_tasks&) { return read_tasks(w, q); }
+answer read_queue(work& w, queue_state& q, const get_task& what) { return read_task(w, q, what.task); }
+answer read_queue(work& w, queue_state& q, const look_ahead& what) { return look_ahead_of(w, q, what.task); }
+answer read_queue(work& w, queue_state& q, const names_taken& what) {
+  names_answer a;
+  for (const auto& name : what.names) a.taken.push_back(w.ok() && !is_free(w, q, name));
+  return a;
+}
+
+answer list(work& w, const list_leaving& what) {
+  leaving_answer a;
+  const pair_record& pair = w.pair(what.to);
+  a.done_below = pair.open > 0 ? pair.lowest : move_number{w.shard_state().life, pair.last + 1};
+  const move_number from{what.after.life, what.after.number + 1};
+  const auto page = w.state().scan({.from = key::leaving(what.to, from),
+                                    .to = key::leaving(what.to, {~std::uint64_t{0}, ~std::uint64_t{0}}),
+                                    .order = direction::ascending, .items_max = std::max<std::size_t>(what.limit, 1)});
+  if (!w.ok()) return a;
+  std::uint64_t bytes = 0;
+  a.more = !page.complete;
+  for (const auto& [key, value] : page.items) {
+    auto m = decode_leaving(key::move_of(key), value);
+    BURROW_ASSERT(m);
+    bytes += m->moved.what.body.size;
+    if (!a.items.empty() && bytes > what.bytes_max) {
+      a.more = true;
+      break;
+    }
+    a.items.push_back(std::move(m->moved));
+  }
+  return a;
+}
+
+answer read_queue(work& w, queue_state& q, const get_settings&) {
+  const layout& own = q.record.partition.layout;
+  return settings_answer{settings_of(w, q), q.record.settings_revision, own, own.is_partitioned() && is_blank(w, q)};
+}
+
+bool is_listed(work& w, const queue_record& r, const list_queues& what) {
+  // Before that version the leader adds its own counts to the result, and needs to know what kind of queue each is.
+  if (what.include_discards && (!r.discards.counts.empty() || (r.has_settings() && w.version() < version_discards)))
+    return true;
+  return r.messages() > 0 || (what.include_empty && (r.has_settings() || r.fanout.is_used())) ||
+         (what.include_tombstones && r.partition.has_layout());
+}
+
+bool has_only_discards(std::string_view stored_queue) {
+  const auto record = decode_queue(stored_queue);
+  return record && !record->is_in_use() && !record->partition.has_layout() && !record->fanout.is_used();
+}
+
+// Queues and tenants are counted with what is due taken off, as far as the bound of one entry goes.
+answer list(work& w, const list_queues& what) {
+  queues_answer a;
+  a.now = w.now();
+  if (!is_name(what.tenant)) return a;
+  a.wide = is_wide(w, what.tenant);
+  const std::string all = key::queue({what.tenant, what.prefix});
+  std::string from = all;
+  if (!what.after.empty()) from = std::max(from, key::queue({what.tenant, what.after}) + '\0');
+  std::string to = all;
+  while (!to.empty() && static_cast<unsigned char>(to.back()) == 0xFF) to.pop_back();
+  to.back() = static_cast<char>(to.back() + 1);
+  const std::size_t limit = std::max<std::size_t>(what.limit, 1);
+  for (bool complete = false; !complete;) {
+    const auto page = w.state().scan({.from = from, .to = to, .order = direction::ascending,
+                                      .items_max = std::min<std::size_t>(limit + 1, 256)});
+    if (!w.ok()) return a;
+    for (const auto& [key, bytes] : page.items) {
+      from = key + '\0';
+      if (!what.include_discards && has_only_discards(bytes)) continue; // an account can have thousands of them
+      queue_state& q = w.open(key::queue_of(key));
+      if (what.skips_delivery_queues && q.record.fanout.is_delivery) continue;
+      if (w.budget() > 0) work_off(w, q, w.budget());
+      if (!w.ok()) return a;
+      if (!is_listed(w, q.record, what)) continue;
+      if (a.items.size() == limit) {
+        a.more = true;
+        return a;
+      }
+      a.items.push_back(summary_of(q));
+      if (w.budget() > 0) add_oldest(w, q, a.items.back());
+      if (!w.ok()) return a;
+    }
+    complete = page.complete;
+  }
+  return a;
+}
+
+answer list(work& w, const list_tenants& what) {
+  tenants_answer a;
+  work_off_shard(w, limits::entry_messages_max);
+  std::string from = key::tenant(what.prefix);
+  if (!what.after.empty()) from = std::max(from, key::tenant(what.after) + '\0');
+  const std::size_t limit = std::max<std::size_t>(what.limit, 1);
+  for (bool complete = false; !complete && w.ok();) {
+    const auto page = w.state().scan({.from = from, .to = key::family_end(key::tenant_family),
+                                      .order = direction::ascending,
+                                      .items_max = std::min<std::size_t>(limit + 1, 256)});
+    for (const auto& [key, bytes] : page.items) {
+      const tenant_id name = key.substr(1);
+      if (name.compare(0, what.prefix.size(), what.prefix) != 0) return a;
+      from = key + '\0';
+      const tenant_record held = w.usage(name);
+      const bool lists_discards = what.include_discards && held.discarding_queues > 0;
+      if (held.messages == 0 && (held.queues == 0 || !what.include_empty) && !lists_discards) continue;
+      if (a.items.size() == limit) {
+        a.more = true;
+        return a;
+      }
+      a.items.push_back({name, held.queues, held.messages, held.bytes, held.subscriptions});
+    }
+    complete = page.complete;
+  }
+  return a;
+}
+
+answer list(work& w, const tenant_total& what) {
+  tenants_answer a;
+  a.wide = is_wide(w, what.tenant);
+  const tenant_record held = w.usage(what.tenant);
+  if (held != tenant_record{.discarding_queues = held.discarding_queues})
+    a.items.push_back({what.tenant, held.queues, held.messages, held.bytes, held.subscriptions});
+  return a;
+}
+
+answer list(work& w, const registry_get& what) {
+  registry_answer a;
+  std::string from = key::registry(what.prefix);
+  for (bool complete = false; !complete && w.ok();) {
+    auto page = w.state().scan({.from = from,
+                                .to = key::family_end(key::registry_family),
+                                .order = direction::ascending,
+                                .items_max = 64,
+                                .is_kept = true});
+    for (auto& [key, value] : page.items) {
+      from = key + '\0';
+      if (key.compare(1, what.prefix.size(), what.prefix) != 0) return a;
+      a.items.emplace_back(key.substr(1), std::move(value));
+    }
+    complete = page.complete;
+  }
+  return a;
+}
+
+std::size_t bound_of(const query& question) {
+  const auto* what = std::get_if<list_messages>(&question.what);
+  if (what != nullptr && (!what->match_meta.empty() || what->filter != message_filter{})) return what->examine_max;
+  return limits::entry_messages_max + (what != nullptr ? what->examine_max : 0);
+}
+
+template <class What>
+answer run(work& w, const query& question, const What& what) {
+  if constexpr (requires { list(w, what); }) {
+    return list(w, what);
+  } else {
+    const queue_ref& ref = question.queue;
+    queue_state nobody;
+    const bool named = is_name(ref.tenant) && is_name(ref.queue);
+    queue_state& q = named ? w.open(ref) : nobody;
+    if (w.ok() && involves_layout(q.record.partition, question.revision))
+      if (auto mismatch = find_mismatch(q.record.partition, question)) return *std::move(mismatch);
+    // A look must be cheap: it says "maybe" when something is due.
+    constexpr bool cheap = std::is_same_v<What, look> || std::is_same_v<What, get_settings> ||
+                           std::is_same_v<What, list_tasks> || std::is_same_v<What, get_task> ||
+                           std::is_same_v<What, list_subscriptions>;
+    if (!cheap && w.ok() && q.exists()) work_off(w, q, limits::entry_messages_max);
+    if (!w.ok()) return {};
+    return read_queue(w, q, what);
+  }
+}
+
+} // namespace
+
+query_outcome ask(shard_id shard, instant now, const query& question, view& state) {
+  work w({shard, {}, now}, state, bound_of(question));
+  query_outcome out;
+  out.result = std::visit([&](const auto& what) { return run(w, question, what); }, question.what);
+  out.missing = std::move(w.state().missing());
+  return out;
+}
+
+} // namespace burrow::queue

@@ -1,0 +1,86 @@
+#include "cluster/queue/commands/size_limits.hpp"
+
+#include "cluster/queue/commands/walk.hpp"
+#include "cluster/queue/indexes/backlog.hpp"
+#include "cluster/queue/types/version.hpp"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+namespace burrow::queue {
+namespace {
+
+bool exceeds_limit(std::uint64_t amount, const std::optional<std::uint64_t>& limit) {
+  return limit.value_or(0) > 0 && amount > limit.value_or(0);
+}
+
+/// What the batch would leave in an empty queue. Duplicates are not stored, and a name is stored once.
+queue_usage size_of_batch(const insert& command, const insert_reply& outcome) {
+  queue_usage size;
+  std::map<std::string_view, std::uint64_t> named;
+  for (std::size_t n = 0; n < outcome.items.size(); ++n) {
+    const insert_item& item = command.items[n];
+    if (outcome.items[n].status == insert_status::duplicate) continue;
+    size.bytes += item.body_size;
+    if (item.name.empty()) {
+      ++size.messages;
+    } else {
+      size.bytes -= std::exchange(named[item.name], item.body_size);
+    }
+  }
+  size.messages += named.size();
+  return size;
+}
+
+} // namespace
+
+std::uint64_t own_limit(const queue_record& queue, const defaults& fallback, std::uint64_t limit,
+                        std::uint64_t queue_usage::*quantity) {
+  if (limit == 0) return size_limits::none;
+  if (!fallback.other_partitions) return queue.share_of(limit);
+  return limit - std::min(limit, *fallback.other_partitions.*quantity);
+}
+
+size_limits size_limits_of(const queue_record& queue, const defaults& fallback) {
+  return {own_limit(queue, fallback, queue.rules.max_messages.value_or(0), &queue_usage::messages),
+          own_limit(queue, fallback, queue.rules.max_bytes.value_or(0), &queue_usage::bytes)};
+}
+
+errc check_body_fits(work& txn, const queue_record& queue, const defaults& fallback, std::uint64_t size) {
+  if (!exceeds_limit(size, queue.share_of(queue.rules.max_bytes.value_or(0)))) return errc::ok;
+  if (exceeds_limit(size, queue.rules.max_bytes))
+    return txn.version() >= version_whole_queue_limits ? errc::body_too_large : errc::queue_full;
+  return fallback.other_partitions ? errc::ok : errc::queue_full;
+}
+
+void mark_oversized_batch(work& txn, const queue_record& queue, const insert& command, insert_reply& outcome) {
+  const auto found_no_room = [](const insert_result& result) { return result.problem == errc::queue_full; };
+  if (std::ranges::none_of(outcome.items, found_no_room) || txn.version() < version_whole_queue_limits) return;
+  const queue_usage size = size_of_batch(command, outcome);
+  if (!exceeds_limit(size.messages, queue.rules.max_messages) && !exceeds_limit(size.bytes, queue.rules.max_bytes))
+    return;
+  for (insert_result& result : outcome.items)
+    if (found_no_room(result)) result.problem = errc::too_large;
+}
+
+std::uint64_t drop_overflow(work& txn, queue_state& queue, const overflow_range& range) {
+  queue_record& record = queue.record;
+  if (record.rules.overflow != overflow_rule::drop_oldest || !queue.exists()) return 0;
+  std::uint64_t dropped = 0;
+  walk oldest(txn, queue, {.match_hidden = true, .page = std::min<std::size_t>(range.count, 256)});
+  while (dropped < range.count) {
+    const auto message = oldest.next();
+    if (!txn.ok() || !message || message->item().place > range.last) break;
+    drop(txn, queue, *message, going::dropped);
+    if (!txn.ok()) break;
+    ++dropped;
+    // The walk skips expired messages that wait to move. Without those, no message remains below this one.
+    if (record.moves.lined > 0) continue;
+    record.first = {message->item().place.value + 1};
+    record.head = std::min(std::max(record.head, record.first), record.tail);
+  }
+  return dropped;
+}
+
+} // namespace burrow::queue

@@ -1,0 +1,26 @@
+// The copies that an insert makes for the subscriptions of its queue, and how they reach a target queue.
+#pragma once
+
+#include "cluster/queue/indexes/backlog.hpp"
+
+#include <vector>
+
+namespace burrow::queue {
+
+/// The delivery queues of the subscriptions that have not expired. The pointers are valid until work::roll_back().
+/// Check w.ok().
+[[nodiscard]] std::vector<queue_state*> open_delivery_queues(work& w, const queue_state& source);
+
+/// Gives each of them a copy of a message that was just stored with a shared body. It cannot fail: the caller has
+/// checked the work limit and the account's bytes.
+void make_copies(work& w, const std::vector<queue_state*>& delivery_queues, const message& original);
+
+/// Moves the backlog of a delivery queue to its target queue, oldest first, until the budget falls to `floor`. Returns
+/// false if it stopped for that reason.
+[[nodiscard]] bool forward_backlog(work& w, queue_state& q, std::size_t floor);
+
+/// Keeps a delivery queue in the shard's list of waiting moves while it has a backlog for a target queue and is not
+/// paused. Call it once, before the queue's record is stored.
+void register_backlog(work& w, const queue_state& q);
+
+} // namespace burrow::queue

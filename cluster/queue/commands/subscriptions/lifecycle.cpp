@@ -1,0 +1,224 @@
+#include "cluster/queue/commands/subscriptions/lifecycle.hpp"
+
+#include "cluster/base/assert.hpp"
+#include "cluster/queue/commands/commands.hpp"
+#include "cluster/queue/commands/quota.hpp"
+#include "cluster/queue/commands/subscriptions/views.hpp"
+#include "cluster/queue/commands/takes/claims.hpp"
+#include "cluster/queue/records/discards.hpp"
+#include "cluster/queue/types/stored_size.hpp"
+
+#include <algorithm>
+
+namespace burrow::queue {
+namespace {
+
+message_id parsed_id(const stored_subscription& x) { return message_id::parse26(x.record.id).value(); }
+
+/// Writes the record and what follows from its expiry. `before` is null for a new one.
+void store_subscription(work& w, const stored_subscription& x, const stored_subscription* before) {
+  const std::string key = key::subscription(x.source, x.record.id);
+  w.state().put(key, encode(x), before != nullptr ? std::optional(encode(*before)) : std::nullopt);
+  const instant expires = x.record.expires;
+  if (before != nullptr && before->record.expires == expires) return;
+  if (before != nullptr && before->record.expires != no_instant)
+    w.state().erase(key::due(before->record.expires, {x.number}), deadline_value(x));
+  if (expires != no_instant) {
+    w.state().put(key::due(expires, {x.number}), deadline_value(x), std::nullopt);
+    w.note_due(expires);
+  }
+  queue_state& source = w.open(x.source);
+  auto& list = source.record.fanout.subscribers;
+  const auto at = std::ranges::lower_bound(list, parsed_id(x), {}, &subscriber::id);
+  if (before != nullptr)
+    at->expires = expires;
+  else
+    list.insert(at, {parsed_id(x), expires});
+  source.changed = true;
+}
+
+/// Gives the delivery queue the rules that follow from the options, and a new revision.
+void configure_delivery(work& w, queue_state& q, const stored_subscription& x, std::optional<bool> paused) {
+  const subscription_options& options = x.record.options;
+  queue_record& r = q.record;
+  const queue_rules before = r.rules;
+  r.fanout.is_delivery = true;
+  if (w.version() >= version_counts_copies) r.surcharge.subscription = surcharge_of(options);
+  if (options.url.empty()) r.fanout.target = forward_target{options.queue, options.shard, x.fallback_ttl_s};
+  r.rules.dead_letter.reset();
+  if (!options.dead_letter.empty()) {
+    r.rules.dead_letter = dead_letter_rule{.queue = options.dead_letter,
+                                           .shard = options.shard,
+                                           .max_claims = options.max_attempts,
+                                           .expired = true,
+                                           .fallback_ttl_s = x.fallback_ttl_s};
+  }
+  if (paused) r.rules.pause_take = *paused;
+  if (r.rules.dead_letter != before.dead_letter && r.moves.lined > 0) w.edit_shard().line_moves = true;
+  if (r.rules != before) q.shown += r.takeable();
+  const bool is_new = !r.has_settings();
+  r.settings_revision = w.number();
+  if (is_new) r.incarnation.created = r.settings_revision;
+  q.changed = true;
+}
+
+void erase_subscription(work& w, const stored_subscription& x) {
+  queue_state& source = w.open(x.source);
+  queue_state& q = w.open(x.delivery_queue());
+  // Requested even after a failed read, so that deleting many subscriptions takes few rounds of loading.
+  static_cast<void>(w.state().get(key::more_settings(q.ref)));
+  static_cast<void>(w.memory(q));
+  const std::uint64_t backlog = q.record.messages();
+  if (w.ok()) delete_queue(w, q);
+  if (!w.ok()) return;
+  if (has_expired(x, w.now())) note_discards(w, source, discard_reason::subscription_expired, backlog);
+  q.record.fanout = {};
+  q.record.surcharge.subscription = 0;
+  std::erase_if(source.record.fanout.subscribers, [&](const subscriber& one) { return one.id == parsed_id(x); });
+  source.changed = true;
+  w.state().erase(key::subscription(x.source, x.record.id), encode(x));
+  if (x.record.expires != no_instant) w.state().erase(key::due(x.record.expires, {x.number}), deadline_value(x));
+}
+
+bool is_allowed_target(const queue_ref& source, const subscription_options& options) {
+  // Copies that went from one delivery queue to another could go round in a circle.
+  return is_valid(options) && options.queue != source.queue && !looks_like_delivery_queue(options.queue) &&
+         !looks_like_delivery_queue(options.dead_letter);
+}
+
+/// Another subscription of the source that has the same target. Expired ones are deleted on the way.
+std::optional<stored_subscription> find_same_target(work& w, const queue_state& source, const subscribe& what) {
+  const subscription_options& options = what.options.value();
+  std::optional<stored_subscription> found;
+  for (auto& one : read_subscriptions(w, source)) {
+    const bool is_other = what.action == subscribe_action::create || one.record.id != what.id;
+    if (has_expired(one, w.now()))
+      erase_subscription(w, one);
+    else if (is_other && one.record.options.url == options.url && one.record.options.queue == options.queue)
+      found = std::move(one);
+  }
+  return found;
+}
+
+void apply_members(const work& w, const subscribe& what, stored_subscription& x) {
+  subscription& r = x.record;
+  if (what.options) {
+    r.options = *what.options;
+    x.fallback_ttl_s = static_cast<std::uint32_t>(bounded_ttl(std::nullopt, what.fallback.ttl).count() / 1000);
+  }
+  if (what.ttl) {
+    r.ttl = bounded_ttl(what.ttl, {});
+    r.expires = r.ttl.count() == 0 ? no_instant : w.now() + r.ttl;
+  }
+  if (what.confirmed) r.confirmed = *what.confirmed;
+  if (what.secret && *what.secret != r.secret) {
+    const duration overlap = r.secret.empty() ? duration{0} : bounded_ttl(what.secret_overlap, {});
+    r.previous_secret = overlap.count() > 0 ? r.secret : std::string();
+    r.previous_secret_expires = overlap.count() > 0 ? w.now() + overlap : no_instant;
+    r.secret = *what.secret;
+  }
+  if (what.attempt) r.last_attempt = delivery_attempt{w.now(), what.attempt->status, what.attempt->error};
+}
+
+/// Whether the account has room for options that replace those with the surcharge `before`.
+errc admit_options(work& w, const queue_state& delivery, const subscribe& what, std::uint64_t before) {
+  const std::uint64_t size = surcharge_of(what.options.value());
+  if (size <= before || w.version() < version_counts_copies) return errc::ok;
+  return join_bytes(w, delivery, what.fallback, size - delivery.record.surcharge.subscription);
+}
+
+errc check_room(work& w, const queue_state& source, const queue_state& delivery, const subscribe& what) {
+  if (delivery.record.is_kept()) return errc::already_exists;
+  if (source.record.fanout.subscribers.size() >= subscriptions_per_queue_max) return errc::too_many_subscriptions;
+  const tenant_record used = w.usage(source.ref.tenant);
+  const std::uint64_t queues_max = what.fallback.tenant_queues_max, new_queues = source.record.is_in_use() ? 1 : 2;
+  const bool is_over = (queues_max > 0 && used.queues + new_queues > queues_max) ||
+                       (what.subscriptions_max > 0 && used.subscriptions >= what.subscriptions_max);
+  return is_over ? errc::quota_exceeded : admit_options(w, delivery, what, 0);
+}
+
+subscription_reply create_subscription(work& w, queue_state& source, const subscribe& what) {
+  const queue_partition& partition = source.record.partition;
+  if (partition.layout.is_partitioned() || partition.is_retired()) return {errc::partitioned};
+  if (source.ref.queue.size() > subscribed_name_bytes_max) return {errc::invalid_name};
+  if (source.record.fanout.is_delivery || !message_id::parse26(what.id) || !what.options ||
+      !is_allowed_target(source.ref, *what.options))
+    return {errc::invalid_parameter};
+  queue_state& q = w.open({source.ref.tenant, delivery_queue_name(source.ref.queue, what.id)});
+  if (const auto same = find_same_target(w, source, what)) return {errc::subscription_exists, view_of(w, *same)};
+  const errc problem = check_room(w, source, q, what);
+  if (problem != errc::ok || !w.ok()) return {problem};
+  stored_subscription x{.source = source.ref, .record = {.id = what.id, .created = w.now()}, .number = w.number()};
+  apply_members(w, what, x);
+  q.record.rules.default_ttl_s = limits::default_ttl_s;
+  // A target queue needs no groups here, because its copies leave in the order of their places.
+  if (!x.record.options.url.empty() && source.record.rules.grouping() == group_mode::fifo)
+    q.record.rules.groups = group_mode::fifo;
+  configure_delivery(w, q, x, what.paused);
+  store_subscription(w, x, nullptr);
+  return {errc::ok, view_of(w, x)};
+}
+
+subscription_reply change_subscription(work& w, queue_state& source, const subscribe& what) {
+  const auto before = read_subscription(w, key::subscription(source.ref, what.id));
+  if (!before || has_expired(*before, w.now())) return {errc::subscription_not_found};
+  queue_state& q = w.open(before->delivery_queue());
+  if (!w.ok()) return {};
+  if (what.if_revision != 0 && what.if_revision != q.record.settings_revision) return {errc::etag_mismatch};
+  if (what.action == subscribe_action::erase) {
+    erase_subscription(w, *before);
+    return {};
+  }
+  if (what.options) {
+    if (!is_allowed_target(source.ref, *what.options) ||
+        what.options->url.empty() != before->record.options.url.empty())
+      return {errc::invalid_parameter};
+    if (const auto same = find_same_target(w, source, what)) return {errc::subscription_exists, view_of(w, *same)};
+    const errc problem = admit_options(w, q, what, surcharge_of(before->record.options));
+    if (problem != errc::ok || !w.ok()) return {problem};
+  }
+  stored_subscription x = *before;
+  apply_members(w, what, x);
+  if (what.options || what.ttl || what.paused || what.confirmed || what.secret)
+    configure_delivery(w, q, x, what.paused);
+  store_subscription(w, x, &*before);
+  return {errc::ok, view_of(w, x)};
+}
+
+} // namespace
+
+subscription_reply run(work& w, queue_state& source, const subscribe& what) {
+  if (what.action == subscribe_action::create) return create_subscription(w, source, what);
+  if (what.action != subscribe_action::erase_all) return change_subscription(w, source, what);
+  if (!source.record.fanout.is_delivery) delete_subscriptions(w, source);
+  return {};
+}
+
+void delete_subscriptions(work& w, queue_state& q) {
+  if (q.record.fanout.is_delivery) {
+    if (const auto own = read_subscription(w, key::subscription_of(q.ref))) erase_subscription(w, *own);
+    return;
+  }
+  for (const auto& one : read_subscriptions(w, q)) erase_subscription(w, one);
+}
+
+void expire_subscription(work& w, std::string_view deadline_value) {
+  const auto expired = read_subscription(w, subscription_key_in(deadline_value));
+  BURROW_ASSERT(expired || !w.ok());
+  if (expired) erase_subscription(w, *expired);
+}
+
+void restore_subscription(work& w, const stored_subscription& x) {
+  queue_state& q = w.open(x.delivery_queue());
+  configure_delivery(w, q, x, q.record.has_settings() ? std::nullopt : std::optional(true));
+  store_subscription(w, x, nullptr);
+}
+
+bool fits_delivery_queue(const configure& what) {
+  constexpr std::uint32_t open_settings = bit_of(setting::default_ttl) | bit_of(setting::max_claimed) |
+                                          bit_of(setting::pause_take) | bit_of(setting::labels);
+  if (what.action == configure_action::forget) return what.deletes_queue;
+  return what.action == configure_action::merge && (what.to.named & ~open_settings) == 0;
+}
+
+} // namespace burrow::queue

@@ -1,0 +1,76 @@
+// Groups of messages, as they are stored: canonical keys and values like those of records.hpp. What they are for is in
+// groups.hpp.
+//
+//   0x30 number:8 0x07 mode:1 group 0x00           a group with messages
+//   0x30 number:8 0x08 mode:1 group 0x00 place:8   one that follows the next message of its group; value empty. In
+//                                                  `fifo` all others, in `fair` the visible ones, but for the first
+//                                                  few, which stand in the group's record from machine version 4 on
+#pragma once
+
+#include "cluster/queue/records/records.hpp"
+
+#include <algorithm>
+#include <array>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace burrow::queue {
+
+/// At most a few places, ascending, without an allocation: a take reads some for each message.
+class few_places {
+ public:
+  static constexpr std::size_t most = 8;
+
+  [[nodiscard]] bool empty() const { return size_ == 0; }
+  [[nodiscard]] std::size_t size() const { return size_; }
+  [[nodiscard]] const place* begin() const { return at_.data(); }
+  [[nodiscard]] const place* end() const { return begin() + size_; }
+  [[nodiscard]] place front() const { return at_[0]; }
+  [[nodiscard]] place back() const { return at_[size_ - 1]; }
+  void push_back(place x) { at_[size_++] = x; }
+  void pop_back() { --size_; }
+  /// Only if there is room.
+  void add(place x) {
+    auto* const to = at_.data() + (std::upper_bound(begin(), end(), x) - begin());
+    std::copy_backward(to, at_.data() + size_, at_.data() + size_ + 1);
+    *to = x;
+    ++size_;
+  }
+  /// False: it is none of them.
+  bool remove(place x) {
+    auto* const last = at_.data() + size_;
+    auto* const found = std::find(at_.data(), last, x);
+    if (found == last) return false;
+    std::copy(found + 1, last, found);
+    --size_;
+    return true;
+  }
+  bool operator==(const few_places& o) const { return std::equal(begin(), end(), o.begin(), o.end()); }
+
+ private:
+  std::array<place, most> at_{};
+  std::size_t size_ = 0;
+};
+
+struct group_record {
+  bool followers = false;    ///< there may be keys of followers: a search that finds none takes it back
+  place next;                ///< in `fifo` the oldest message, in `fair` the oldest visible one; 0 = none
+  std::uint64_t turn = 0;    ///< in `fair`: where the group stands in line; 0 = nowhere, as the next two in `fifo`
+  std::uint64_t claimed = 0; ///< messages in flight
+  std::uint64_t passes = 0;  ///< how often it has let others pass since its last message
+  few_places ahead;          ///< the first that follow `next`, ascending; all with a key lie behind them
+  bool operator==(const group_record&) const = default;
+};
+
+namespace key {
+[[nodiscard]] std::string message_group(queue_number number, group_mode mode, std::string_view group);
+[[nodiscard]] std::string follower(queue_number number, group_mode mode, std::string_view group, place at);
+[[nodiscard]] std::string regroup(queue_number number);
+} // namespace key
+
+[[nodiscard]] std::string encode(const group_record& x);
+/// Nothing if these are not bytes that encode() could have made.
+[[nodiscard]] std::optional<group_record> decode_group(std::string_view bytes);
+
+} // namespace burrow::queue

@@ -1,0 +1,104 @@
+#include "cluster/queue/records/version_5_fields.hpp"
+
+#include "cluster/base/limits.hpp"
+#include "cluster/queue/records/subscription_records.hpp"
+#include "cluster/queue/records/times.hpp"
+
+namespace burrow::queue {
+namespace {
+
+/// A layout, discards and a part in subscriptions are optional. The last starts with a role, which is never a marker.
+constexpr std::uint8_t layout_marker = 0x80, discards_marker = 0x81;
+
+void write_partition(byte_writer& out, const queue_partition& x) {
+  const layout& all = x.layout;
+  out.u8(layout_marker);
+  out.u8(x.index);
+  out.u8(all.keyed);
+  out.u8(all.ending ? 1 : 0);
+  out.u8(static_cast<std::uint8_t>(all.shards.size()));
+  for (const shard_id shard : all.shards) out.u16(shard.value);
+  for (const std::uint64_t n :
+       {all.revision, all.created, all.retention_revision, static_cast<std::uint64_t>(all.retention_fallback.count())})
+    out.varint(n);
+}
+
+bool read_partition(byte_reader& in, queue_partition& x) {
+  layout& all = x.layout;
+  static_cast<void>(in.u8());
+  x.index = in.u8();
+  all.keyed = in.u8();
+  const auto ending = in.u8();
+  all.ending = ending == 1;
+  all.shards.resize(in.u8());
+  for (shard_id& shard : all.shards) shard = {in.u16()};
+  for (auto* n : {&all.revision, &all.created, &all.retention_revision}) *n = in.varint();
+  all.retention_fallback = duration{static_cast<std::int64_t>(in.varint())};
+  const std::size_t indexes = all.is_tombstone() ? std::size_t{limits::partitions_max} : all.shards.size();
+  return ending <= 1 && x.index < indexes && is_valid(all);
+}
+
+void write_tally(byte_writer& out, const discard_tally& tally) {
+  out.varint(tally.count);
+  if (tally.count > 0) out.varint(ms(tally.last));
+}
+
+void read_tally(byte_reader& in, discard_tally& tally) {
+  tally.count = in.varint();
+  if (tally.count > 0) tally.last = read_instant(in);
+}
+
+void write_discards(byte_writer& out, const queue_discards& x) {
+  out.u8(discards_marker);
+  for (const auto& tally : x.counts.by_reason) write_tally(out, tally);
+  write_tally(out, x.counts.unexpected);
+  for (const std::uint64_t n : {ms(x.last_consumed), ms(x.due), x.due_number}) out.varint(n);
+}
+
+bool read_discards(byte_reader& in, queue_discards& x) {
+  static_cast<void>(in.u8());
+  for (auto& tally : x.counts.by_reason) read_tally(in, tally);
+  read_tally(in, x.counts.unexpected);
+  x.last_consumed = read_instant(in);
+  x.due = read_instant(in);
+  x.due_number = in.varint();
+  return x != queue_discards{};
+}
+
+/// Takes the reader by value, to look ahead.
+bool is_next(byte_reader in, std::uint8_t marker) { return in.ok() && in.left() > 0 && in.u8() == marker; }
+
+bool read_retention_change(byte_reader& in, retention_change& x) {
+  x.next = {in.varint()};
+  const auto ttl = in.varint(), previous = in.varint();
+  x.ttl_s = static_cast<std::uint32_t>(ttl);
+  x.previous_s = static_cast<std::uint32_t>(previous);
+  return ttl <= limits::ttl_s_max && previous <= limits::ttl_s_max;
+}
+
+} // namespace
+
+void write_version_5_fields(byte_writer& out, const queue_record& x) {
+  for (const std::uint64_t n : {x.incarnation.created, x.incarnation.purged.value, x.retention.end.value})
+    out.varint(n);
+  if (x.retention.is_running()) {
+    out.varint(x.retention.next.value);
+    out.varint(x.retention.ttl_s);
+    out.varint(x.retention.previous_s);
+  }
+  write_accounting_fields(out, x);
+  if (x.partition.has_layout()) write_partition(out, x.partition);
+  if (x.discards != queue_discards{}) write_discards(out, x.discards);
+  if (x.fanout.is_used()) write_fanout(out, x.fanout);
+}
+
+bool read_version_5_fields(byte_reader& in, queue_record& x) {
+  for (auto* n : {&x.incarnation.created, &x.incarnation.purged.value, &x.retention.end.value}) *n = in.varint();
+  if (x.retention.is_running() && !read_retention_change(in, x.retention)) return false;
+  if (!read_accounting_fields(in, x)) return false;
+  if (is_next(in, layout_marker) && !read_partition(in, x.partition)) return false;
+  if (is_next(in, discards_marker) && !read_discards(in, x.discards)) return false;
+  return !in.ok() || in.left() == 0 || read_fanout(in, x.fanout);
+}
+
+} // namespace burrow::queue

@@ -1,0 +1,16 @@
+// The end of a queue's record: the fields that machine versions 5 and 6 added. Private to records.cpp.
+#pragma once
+
+#include "cluster/queue/records/accounting_fields.hpp"
+#include "cluster/queue/records/records.hpp"
+
+namespace burrow::queue {
+
+[[nodiscard]] inline bool has_version_5_fields(const queue_record& x) {
+  return x.retention != retention_change{} || x.incarnation != queue_incarnation{} || x.fanout.is_used() ||
+         x.partition.has_layout() || has_accounting_fields(x) || x.discards != queue_discards{};
+}
+void write_version_5_fields(byte_writer& out, const queue_record& x);
+[[nodiscard]] bool read_version_5_fields(byte_reader& in, queue_record& x);
+
+} // namespace burrow::queue

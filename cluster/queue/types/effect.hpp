@@ -1,0 +1,60 @@
+// What a queue may ask of the outside. Effects are data, harmless when repeated, and dropped by followers.
+#pragma once
+
+#include "cluster/base/ids.hpp"
+#include "cluster/queue/types/discard_counts.hpp"
+
+#include <cstdint>
+#include <variant>
+
+namespace burrow::queue {
+
+/// Something in this queue may have become takeable: serve its waiters.
+struct became_visible {
+  queue_ref queue;
+  std::uint64_t count = 1; ///< 0: some came in hidden, or are others now: only who asks for just that may match
+  std::uint64_t left = ~std::uint64_t{0}; ///< of all that can be taken, when the entry ends: it may have claimed some
+};
+
+/// A subscription of this queue was created, changed, paused, resumed or deleted, or has expired.
+struct subscriptions_changed {
+  queue_ref source;
+};
+
+/// A line for the log. The leader derives these from `outcome::discards`, at a limited rate.
+struct messages_discarded {
+  queue_ref queue; ///< empty = several queues, too many to name
+  discard_counts counts;
+};
+
+using effect = std::variant<became_visible, subscriptions_changed, messages_discarded>;
+
+/// What one entry did to the messages of a queue, counted where it happens: for rates, no part of the state.
+struct activity {
+  std::uint64_t inserted = 0; ///< replaced ones too
+  std::uint64_t claimed = 0;
+  std::uint64_t deleted = 0;  ///< by id, take or purge
+  std::uint64_t expired = 0;
+  std::uint64_t dead = 0;     ///< moved to a dead-letter queue
+  bool operator==(const activity&) const = default;
+  activity& operator+=(const activity& more) {
+    inserted += more.inserted;
+    claimed += more.claimed;
+    deleted += more.deleted;
+    expired += more.expired;
+    dead += more.dead;
+    return *this;
+  }
+};
+struct queue_activity {
+  queue_ref queue;
+  activity did;
+};
+/// What a tenant holds on this shard after the entry.
+struct tenant_usage {
+  tenant_id tenant;
+  std::uint64_t queues = 0, bytes = 0, subscriptions = 0;
+  bool wide = false; ///< the entry touched a partitioned queue. False does not mean that the account has none
+};
+
+} // namespace burrow::queue

@@ -1,0 +1,103 @@
+// A message as the queue machine keeps it: everything but the body, which it only refers to.
+#pragma once
+
+#include "cluster/base/bytes.hpp"
+#include "cluster/base/ids.hpp"
+#include "cluster/base/time.hpp"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace burrow::queue {
+
+/// Where a body lies (storage/keys.hpp, family body) and what it must hash to. An empty body is stored like any other.
+struct body_ref {
+  log_index index;
+  std::uint32_t n = 0;
+  std::uint32_t size = 0;
+  hash128 hash;
+  bool shared = false; ///< other messages of the shard may refer to it too (records/shared_bodies.hpp)
+  bool operator==(const body_ref&) const = default;
+};
+
+/// Where a dead letter came from (native.md section 12).
+struct dead_letter_origin {
+  std::string queue;
+  shard_id shard; ///< on which that queue lies
+  std::string id; ///< what the message showed as its id there
+  std::string reason;
+  std::uint32_t claims = 0;
+  instant at;
+  std::uint8_t hops = 0; ///< dead-lettered so often since it was inserted or redriven
+  bool operator==(const dead_letter_origin&) const = default;
+};
+
+/// What an insert says of a message besides its body; kept unchanged until it is replaced.
+struct message_attributes {
+  std::string content_type; ///< empty = application/octet-stream
+  std::map<std::string, std::string> meta;
+  std::uint8_t priority = 0; ///< 9 is taken first
+  std::string group;         ///< empty = none
+  std::string sender;        ///< who posted it, for show; empty = nobody named
+  std::string producer;      ///< dedupe identity; empty = none
+  std::string traceparent, tracestate;
+  std::optional<bool> persistent; ///< what the insert asked for
+  /// This many bytes at the end of the stored body belong to the dialect that inserted it, and are not part of the
+  /// client's body. A dialect keeps large attributes there, so that they are read only when the body is.
+  std::uint32_t trailer_bytes = 0;
+  bool operator==(const message_attributes&) const = default;
+};
+
+/// What an ETag stands for: a message that was put again after it was deleted has another place, and must not pass for
+/// the one that was there. (Multiplied by 2^64 over the golden ratio, places that are d apart stay at least
+/// 2^64 / (2.3 d) apart, which is more than anybody raises a revision.)
+[[nodiscard]] constexpr std::uint64_t version_of(burrow::place at, std::uint64_t revision) {
+  return at.value * 0x9E3779B97F4A7C15ULL + revision;
+}
+
+/// Where the ttl of a message came from. Part of the disk format: never renumber.
+enum class ttl_source : std::uint8_t {
+  unknown = 0,  ///< it was stored before version_retention
+  queue = 1,    ///< a default: it follows the retention of the queue that holds it
+  presumed = 2, ///< unknown, but it looks like an SQS message: a retention can only extend it
+  own = 3,      ///< a request set it
+};
+
+struct message {
+  message_id id;
+  burrow::place place; ///< its position; shard-wide ascending, kept when replaced
+  std::string name;    ///< the client's own id; empty = none
+  body_ref body;
+  message_attributes attributes;
+  instant created;     ///< insert or last replacement
+  instant expires;     ///< no_instant = never
+  instant hidden_until;///< visible at or after this; no_instant = visible
+  claim_id claim;      ///< last claim that hid it; 0 = none since insert, replace, release. The receipt names it.
+  bool claimed = false;///< hidden by a claim (counts as claimed), else by a delay (counts as delayed)
+  std::uint32_t claims = 0;
+  std::uint32_t claims_total = 0;
+  std::uint64_t revision = 1; ///< raised by PUT, POST and claims
+  bool in_ttl_order = false;  ///< expires in the order of places, so the queue's one deadline serves it (sweep.hpp)
+  std::optional<dead_letter_origin> dead_letter;
+  ttl_source ttl_from = ttl_source::unknown;
+  instant ttl_restarted{}; ///< when a move last restarted its ttl; no_instant = none has
+  instant first_claimed{}; ///< since its insert or redrive; no_instant = never, or before version_first_claim
+  bool operator==(const message&) const = default;
+
+  [[nodiscard]] bool is_gone(instant now) const { return expires != no_instant && expires <= now; }
+  [[nodiscard]] bool is_visible(instant now) const { return !is_gone(now) && hidden_until <= now; }
+  [[nodiscard]] instant ttl_start() const { return ttl_restarted == no_instant ? created : ttl_restarted; }
+  [[nodiscard]] std::uint64_t version() const { return version_of(place, revision); }
+  /// The body as the client sent it: the stored bytes, which `body` describes, without the trailer.
+  [[nodiscard]] std::string_view client_body(std::string_view stored) const {
+    return attributes.trailer_bytes == 0 ? stored : stored.substr(0, body.size - attributes.trailer_bytes);
+  }
+  /// What this API calls its id: the name, or the 26 characters.
+  [[nodiscard]] std::string shown_id() const { return name.empty() ? id.text26() : name; }
+};
+
+} // namespace burrow::queue

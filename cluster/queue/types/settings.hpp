@@ -1,0 +1,133 @@
+// What a queue's owner may set (native.md section 11): the values, each either set or not, and how a change of them is
+// put together. Whoever asks for a value that nobody set takes the default of the dialect that inserts, so no default
+// stands here. types/settings_table.hpp has the name, type and range of each setting.
+#pragma once
+
+#include "cluster/queue/types/moves.hpp"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace burrow::queue {
+
+/// How the messages of one group are given out (groups.hpp).
+enum class group_mode : std::uint8_t {
+  none = 0, ///< a group is a name, and no more
+  fair = 1, ///< groups take turns
+  fifo = 2, ///< in the order of sending; what is hidden holds back what follows it
+};
+enum class overflow_rule : std::uint8_t { reject = 0, drop_oldest = 1 };
+/// The least that an answer waits for. All are served as `quorum` (cluster/README.md rule 3).
+enum class durability_level : std::uint8_t { memory = 0, local = 1, quorum = 2 };
+
+/// The members by number. Part of the disk format: never renumber.
+enum class setting : std::uint8_t {
+  default_ttl = 0,
+  default_hide = 1,
+  max_ttl = 2,
+  max_body = 3,
+  max_messages = 4,
+  max_bytes = 5,
+  max_claimed = 6,
+  overflow = 7,
+  durability = 8,
+  order = 9,
+  priorities = 10,
+  require_receipt = 11,
+  dedupe_window = 12,
+  pause_insert = 13,
+  pause_take = 14,
+  zone = 15,
+  labels = 16,
+  dead_letter = 17,
+  groups = 18,
+  max_group_claimed = 19,
+  partitions = 20,
+};
+[[nodiscard]] constexpr std::uint32_t bit_of(setting s) { return std::uint32_t{1} << static_cast<unsigned>(s); }
+
+/// Those that requests on messages go by. Kept in the queue's record, so that they cost no read of their own.
+struct queue_rules {
+  std::optional<std::uint32_t> default_ttl_s, default_hide_s, max_ttl_s; ///< 0: never, visible, no bound
+  std::optional<std::uint32_t> max_body, dedupe_window_s;
+  std::optional<std::uint64_t> max_messages, max_bytes, max_claimed; ///< 0: no bound
+  std::optional<overflow_rule> overflow;
+  std::optional<durability_level> durability;
+  std::optional<bool> lifo, require_receipt, pause_insert, pause_take;
+  std::optional<std::uint8_t> priorities;
+  std::optional<group_mode> groups;
+  std::optional<std::uint32_t> max_group_claimed; ///< 0: no bound
+  std::optional<std::uint8_t> partitions;         ///< the machine stores 1 as unset
+  std::optional<dead_letter_rule> dead_letter; ///< has a shape of its own: each_rule() does not visit it
+  bool operator==(const queue_rules&) const = default;
+
+  [[nodiscard]] std::uint8_t priority_max() const { return static_cast<std::uint8_t>(priorities.value_or(1) - 1); }
+  [[nodiscard]] group_mode grouping() const { return groups.value_or(group_mode::none); }
+  /// Groups know no priorities, and only one direction.
+  [[nodiscard]] bool fit_together() const {
+    return grouping() == group_mode::none || (priority_max() == 0 && !lifo.value_or(false));
+  }
+  /// Whether a ttl (0 = never) is over max_ttl.
+  [[nodiscard]] bool too_long(duration ttl) const {
+    const duration most = std::chrono::seconds(max_ttl_s.value_or(0));
+    return most.count() > 0 && (ttl.count() == 0 || ttl > most);
+  }
+};
+
+/// The quantities that max_messages, max_bytes and max_claimed limit.
+struct queue_usage {
+  std::uint64_t messages = 0, bytes = 0, claimed = 0;
+  bool operator==(const queue_usage&) const = default;
+};
+
+/// What the proposing gateway knows and apply may not look up: server-wide defaults, used where the queue's own
+/// settings are silent, and what is left of the account's quota elsewhere.
+struct defaults {
+  duration ttl{0}; ///< 0 = never
+  duration hide{0};
+  std::uint32_t body_bytes_max = 0;
+  std::uint64_t claimed_max = 0; ///< 0 = no bound
+  /// In the log: of this shard, 0 = no bound. On the way there: of the account (actors/common/tenant_account.hpp).
+  std::uint64_t tenant_bytes_max = 0;
+  std::uint64_t tenant_queues_max = 0;
+  /// How much of the queue's limits its other partitions use (version_whole_queue_limits). Without it, a partition has
+  /// an equal share of each limit.
+  std::optional<queue_usage> other_partitions{};
+  bool operator==(const defaults&) const = default;
+};
+
+/// Limits of `settings::properties`. The total counts names and values.
+inline constexpr std::size_t properties_max = 128, property_name_bytes_max = 1024, properties_bytes_max = 131'072;
+
+/// A property whose name starts with this is private to one dialect. The others do not show it, for example as a tag.
+inline constexpr std::string_view private_property_prefix = "burrow:";
+
+struct settings {
+  queue_rules rules;
+  std::map<std::string, std::string> labels;
+  std::optional<std::string> zone;
+  /// Values of a dialect that do not fit into labels. The machine does not interpret them, and the native API does not
+  /// show them. A name is either a label or a property: setting one erases the other.
+  std::map<std::string, std::string> properties{};
+  bool operator==(const settings&) const = default;
+};
+
+[[nodiscard]] bool is_valid(const dead_letter_rule& x);
+/// Whether every value is in its range, and labels, properties and zone within their limits.
+[[nodiscard]] bool is_valid(const settings& x);
+
+/// What is to become of a queue's settings.
+struct settings_change {
+  std::uint32_t named = 0; ///< bits of members that it speaks of; one that has no value in `values` becomes unset
+  settings values;         ///< its labels and properties are added, unless `named` has the bit of labels
+  std::vector<std::string> labels_erased; ///< names of labels or properties
+  bool operator==(const settings_change&) const = default;
+};
+/// The settings after the change. The result may have too many labels: is_valid() says so.
+[[nodiscard]] settings after_change(settings from, const settings_change& by);
+
+} // namespace burrow::queue

@@ -1,0 +1,201 @@
+// One row per queue setting. Validation, the stored and logged formats, the JSON of ~settings, OpenAPI, the dashboard's
+// form and the manual's table all come from these rows. README.md says how to add one.
+#pragma once
+
+#include "cluster/base/limits.hpp"
+#include "cluster/queue/types/settings.hpp"
+#include "cluster/queue/types/version.hpp"
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <utility>
+#include <variant>
+
+namespace burrow::queue {
+
+enum class setting_type : std::uint8_t {
+  // Scalars: one number in queue_rules.
+  count,
+  seconds,
+  bytes,
+  boolean,
+  choice,
+  // These have code of their own in each format.
+  flags, ///< an object whose fields are the boolean rows named `NAME.FIELD`
+  dead_letter,
+  zone,
+  labels,
+};
+
+/// Both ends are allowed.
+struct setting_range {
+  std::uint64_t low = 0, high = 0;
+};
+/// The largest number that the JSON of a request can have.
+inline constexpr std::uint64_t setting_unlimited = 999'999'999'999'999'999;
+
+template <class T>
+using rule_field = std::optional<T> queue_rules::*;
+
+struct setting_row {
+  std::optional<setting> number{}; ///< absent if nothing is stored under this row
+  std::string_view name;
+  setting_type type = setting_type::count;
+  std::variant<std::monostate, rule_field<bool>, rule_field<std::uint8_t>, rule_field<std::uint32_t>,
+               rule_field<std::uint64_t>, rule_field<overflow_rule>, rule_field<durability_level>,
+               rule_field<group_mode>>
+      field{};                               ///< where a scalar is stored
+  setting_range range{};                     ///< of a number
+  std::array<std::string_view, 3> choices{}; ///< of a choice, indexed by the stored value
+  std::uint64_t default_value = 0;           ///< of a scalar in the native API
+  std::string_view zero_means{};             ///< if 0 is a special value
+  std::uint16_t version = version_first;     ///< the first machine version that can apply it
+  std::string_view description;
+
+  [[nodiscard]] constexpr bool is_scalar() const { return field.index() != 0; }
+  /// Whether it is a field of a row of type `flags`.
+  [[nodiscard]] constexpr bool is_nested() const { return name.find('.') != std::string_view::npos; }
+  /// The name of its field in `parent`; empty if it does not belong to `parent`.
+  [[nodiscard]] constexpr std::string_view name_in(const setting_row& parent) const {
+    const auto dot = name.find('.');
+    return is_nested() && name.substr(0, dot) == parent.name ? name.substr(dot + 1) : std::string_view{};
+  }
+  /// The values that can be stored.
+  [[nodiscard]] constexpr setting_range values() const {
+    if (type == setting_type::boolean) return {0, 1};
+    if (type != setting_type::choice) return range;
+    std::uint64_t last = 0;
+    while (last + 1 < choices.size() && !choices[last + 1].empty()) ++last;
+    return {0, last};
+  }
+};
+
+/// In the order of the JSON output.
+// clang-format off
+inline constexpr std::array setting_rows = {
+    setting_row{.number = setting::default_ttl, .name = "default_ttl", .type = setting_type::seconds,
+                .field = &queue_rules::default_ttl_s, .range = {0, limits::ttl_s_max},
+                .default_value = limits::default_ttl_s, .zero_means = "never expires",
+                .description = "Time until a message expires, if the insert gives no ttl."},
+    setting_row{.number = setting::default_hide, .name = "default_hide", .type = setting_type::seconds,
+                .field = &queue_rules::default_hide_s, .range = {0, limits::hide_s_max}, .zero_means = "no delay",
+                .description = "Delay until a new message is visible, if the insert gives no hide."},
+    setting_row{.number = setting::max_ttl, .name = "max_ttl", .type = setting_type::seconds,
+                .field = &queue_rules::max_ttl_s, .range = {0, limits::ttl_s_max}, .zero_means = "no limit",
+                .description = "Maximum ttl that a request can give a message."},
+    setting_row{.number = setting::max_body, .name = "max_body", .type = setting_type::bytes,
+                .field = &queue_rules::max_body, .range = {1, limits::body_bytes_max},
+                .default_value = limits::body_default_max,
+                .description = "Maximum size of a message body."},
+    setting_row{.number = setting::max_messages, .name = "max_messages", .type = setting_type::count,
+                .field = &queue_rules::max_messages, .range = {0, setting_unlimited}, .zero_means = "no limit",
+                .description = "Maximum number of messages in the queue."},
+    setting_row{.number = setting::max_bytes, .name = "max_bytes", .type = setting_type::bytes,
+                .field = &queue_rules::max_bytes, .range = {0, setting_unlimited}, .zero_means = "no limit",
+                .description = "Maximum total size of the messages in the queue."},
+    setting_row{.number = setting::max_claimed, .name = "max_claimed", .type = setting_type::count,
+                .field = &queue_rules::max_claimed, .range = {0, setting_unlimited},
+                .default_value = limits::claimed_default_max, .zero_means = "no limit",
+                .description = "Maximum number of messages that are claimed at the same time."},
+    setting_row{.number = setting::overflow, .name = "overflow", .type = setting_type::choice,
+                .field = &queue_rules::overflow, .choices = {"reject", "drop_oldest"},
+                .description = "What an insert into a full queue does: reject fails with 429, and drop_oldest deletes "
+                               "the oldest messages."},
+    setting_row{.number = setting::durability, .name = "durability", .type = setting_type::choice,
+                .field = &queue_rules::durability, .choices = {"memory", "local", "quorum"}, .default_value = 2,
+                .description = "Minimum durability of a change. Burrow provides quorum at every level."},
+    setting_row{.number = setting::order, .name = "order", .type = setting_type::choice,
+                .field = &queue_rules::lifo, .choices = {"fifo", "lifo"},
+                .description = "Default order of takes: fifo is oldest first, and lifo is newest first."},
+    setting_row{.number = setting::priorities, .name = "priorities", .type = setting_type::count,
+                .field = &queue_rules::priorities, .range = {1, limits::priorities_max}, .default_value = 1,
+                .description = "Number of priority levels. Messages with a higher priority are taken first."},
+    setting_row{.number = setting::partitions, .name = "partitions", .type = setting_type::count,
+                .field = &queue_rules::partitions, .range = {1, limits::partitions_max}, .default_value = 1,
+                .version = version_partitions,
+                .description = "Number of shards that share the queue's messages. It can only be raised. With more "
+                               "than 1, order holds only within a group."},
+    setting_row{.number = setting::require_receipt, .name = "require_receipt", .type = setting_type::boolean,
+                .field = &queue_rules::require_receipt,
+                .description = "Require the receipt of a claim to acknowledge or extend it."},
+    setting_row{.number = setting::dead_letter, .name = "dead_letter", .type = setting_type::dead_letter,
+                .description = "The queue that receives a message after max_claims claims and, optionally, when it "
+                               "expires."},
+    setting_row{.number = setting::dedupe_window, .name = "dedupe_window", .type = setting_type::seconds,
+                .field = &queue_rules::dedupe_window_s, .range = {0, limits::dedupe_window_s_max},
+                .default_value = limits::dedupe_window_default_s,
+                .description = "How long idempotency keys are kept to detect retries."},
+    setting_row{.number = setting::groups, .name = "groups", .type = setting_type::choice,
+                .field = &queue_rules::groups, .choices = {"none", "fair", "fifo"}, .version = version_groups,
+                .description = "How takes treat message groups: none ignores them, fair serves them in turn, and fifo "
+                               "keeps each group in order."},
+    setting_row{.number = setting::max_group_claimed, .name = "max_group_claimed", .type = setting_type::count,
+                .field = &queue_rules::max_group_claimed, .range = {0, 999'999'999}, .zero_means = "no limit",
+                .version = version_groups,
+                .description = "Maximum number of claimed messages per group."},
+    setting_row{.number = setting::zone, .name = "zone", .type = setting_type::zone,
+                .description = "Preferred zone of the leader. Busier queues of the same shard can outvote it."},
+    setting_row{.name = "paused", .type = setting_type::flags,
+                .description = "Reject inserts, takes or both. Reads still work."},
+    setting_row{.number = setting::pause_insert, .name = "paused.insert", .type = setting_type::boolean,
+                .field = &queue_rules::pause_insert, .description = "Reject inserts."},
+    setting_row{.number = setting::pause_take, .name = "paused.take", .type = setting_type::boolean,
+                .field = &queue_rules::pause_take, .description = "Reject takes."},
+    setting_row{.number = setting::labels, .name = "labels", .type = setting_type::labels,
+                .description = "Free-form text for your own use."},
+};
+// clang-format on
+
+/// The position of a setting's row; setting_rows.size() if it has none.
+[[nodiscard]] constexpr std::size_t row_index(setting which) {
+  std::size_t at = 0;
+  while (at < setting_rows.size() && setting_rows[at].number != which) ++at;
+  return at;
+}
+
+namespace table_detail {
+
+/// A setting is one bit of a 32-bit mask.
+inline constexpr std::size_t numbers = 32;
+
+inline constexpr auto ranges = [] {
+  std::array<setting_range, numbers> out{};
+  for (const auto& row : setting_rows)
+    if (row.number) out.at(static_cast<std::size_t>(*row.number)) = row.values();
+  return out;
+}();
+
+template <std::size_t Number, class Visit>
+void visit_rule([[maybe_unused]] Visit& visit) {
+  constexpr auto which = static_cast<setting>(Number);
+  constexpr std::size_t at = row_index(which);
+  if constexpr (at < setting_rows.size()) {
+    if constexpr (setting_rows[at].is_scalar()) {
+      constexpr auto field = std::get<setting_rows[at].field.index()>(setting_rows[at].field);
+      visit(which, field);
+    }
+  }
+}
+
+template <class Visit, std::size_t... Numbers>
+void visit_rules(Visit& visit, std::index_sequence<Numbers...>) {
+  (visit_rule<Numbers>(visit), ...);
+}
+
+} // namespace table_detail
+
+/// The values that can be stored for a scalar.
+[[nodiscard]] constexpr setting_range range_of(setting rule) {
+  return table_detail::ranges[static_cast<std::size_t>(rule)];
+}
+
+/// Calls visit(setting, field of queue_rules) for each scalar, in the order of their numbers, which is the stored
+/// order. The loop is unrolled at compile time, because every log entry decodes and encodes its queue's rules.
+template <class Visit>
+void each_rule(Visit visit) {
+  table_detail::visit_rules(visit, std::make_index_sequence<table_detail::numbers>{});
+}
+
+} // namespace burrow::queue

@@ -1,0 +1,31 @@
+#include "cluster/queue/types/subscription.hpp"
+
+#include "cluster/base/limits.hpp"
+#include "cluster/queue/commands/takes/claims.hpp"
+
+namespace burrow::queue {
+
+static_assert(subscribed_name_bytes_max + 1 + subscription_id_bytes == limits::name_bytes_max);
+static_assert(atomic_messages_max == limits::entry_messages_max - limits::entry_due_max);
+
+bool looks_like_delivery_queue(std::string_view name) {
+  if (name.size() <= 1 + subscription_id_bytes) return false;
+  const auto suffix = name.substr(name.size() - 1 - subscription_id_bytes);
+  return suffix.front() == '@' && message_id::parse26(suffix.substr(1)).has_value();
+}
+
+bool is_valid(const subscription_options& options) {
+  std::size_t header_bytes = 0;
+  for (const auto& [name, value] : options.headers) header_bytes += name.size() + value.size();
+  const bool has_one_target =
+      options.url.empty() ? is_name(options.queue) && options.dead_letter.empty()
+                          : options.queue.empty() && (options.dead_letter.empty() || is_name(options.dead_letter));
+  return has_one_target && options.url.size() <= webhook_url_bytes_max && options.max_attempts >= 1 &&
+         options.max_attempts <= limits::dead_letter_claims_max && options.format <= delivery_format::zaqar &&
+         options.headers.size() <= webhook_headers_max && header_bytes <= webhook_headers_bytes_max &&
+         (!options.post_data || options.post_data->size() <= webhook_post_data_bytes_max) &&
+         (!options.retry || options.retry->backoff <= backoff_function::exponential) &&
+         options.dialect_options.size() <= dialect_options_bytes_max;
+}
+
+} // namespace burrow::queue

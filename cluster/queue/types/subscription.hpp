@@ -1,0 +1,146 @@
+// Subscriptions: what their commands and queries consist of. README.md explains how they work.
+#pragma once
+
+#include "cluster/base/error.hpp"
+#include "cluster/queue/types/settings.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace burrow::queue {
+
+inline constexpr std::size_t subscriptions_per_queue_max = 64;
+inline constexpr std::uint64_t subscriptions_per_account_default = 1000;
+/// An id is a message_id::text26(). The delivery queue's name adds it and an `@` to the name of the source.
+inline constexpr std::size_t subscription_id_bytes = 26, subscribed_name_bytes_max = 255 - 1 - subscription_id_bytes;
+/// An atomic insert may store this many messages, counting their copies.
+inline constexpr std::size_t atomic_messages_max = 800;
+
+// Limits of the stored record. The limit for headers counts names and values.
+inline constexpr std::size_t webhook_url_bytes_max = 2048, webhook_headers_max = 32, webhook_headers_bytes_max = 8192,
+                             webhook_post_data_bytes_max = 16'384, webhook_secret_bytes_max = 512,
+                             dialect_options_bytes_max = 65'536, attempt_error_bytes_max = 200;
+
+/// Part of the disk format: never renumber.
+enum class delivery_format : std::uint8_t { raw = 0, zaqar = 1 };
+enum class backoff_function : std::uint8_t { linear = 0, arithmetic = 1, geometric = 2, exponential = 3 };
+
+/// Zaqar's `_retry_policy`. Only the sender interprets it.
+struct retry_policy {
+  std::uint32_t no_delay_retries = 3, min_delay_retries = 3, min_delay_s = 5, max_delay_s = 30, max_delay_retries = 3;
+  backoff_function backoff = backoff_function::linear;
+  bool operator==(const retry_policy&) const = default;
+};
+
+/// Where and how messages are delivered. Exactly one of `url` and `queue` is set.
+struct subscription_options {
+  std::string url{};
+  std::string queue{};       ///< of the same tenant; neither the source nor a delivery queue
+  std::string dead_letter{}; ///< only with `url`; empty = the sender drops a message after its last attempt
+  /// Of `queue` or `dead_letter`. The dispatcher sets it, because apply cannot look it up.
+  shard_id shard{};
+  std::uint16_t max_attempts = 30; ///< 1 to limits::dead_letter_claims_max
+  delivery_format format = delivery_format::raw;
+  std::vector<std::pair<std::string, std::string>> headers{};
+  std::optional<std::string> post_data{};
+  std::optional<retry_policy> retry{};
+  std::string dialect_options{}; ///< text that the creating dialect shows again; nothing else interprets it
+  bool operator==(const subscription_options&) const = default;
+};
+
+/// The outcome of a request to the URL.
+struct delivery_attempt {
+  instant at{};             ///< apply sets it
+  std::uint16_t status = 0; ///< 0 = there was no response
+  std::string error{};
+  bool operator==(const delivery_attempt&) const = default;
+};
+
+/// The stored record. Secrets are sealed by the gateway, and the machine does not interpret them.
+struct subscription {
+  std::string id{};
+  subscription_options options{};
+  instant created{};
+  duration ttl{0};        ///< as it was last given; 0 = never
+  instant expires{};      ///< no_instant = never
+  bool confirmed = false; ///< for Zaqar's clients; delivery does not depend on it
+  std::string secret{}, previous_secret{};
+  instant previous_secret_expires{}; ///< `previous_secret` signs before this time
+  std::optional<delivery_attempt> last_attempt{};
+  bool operator==(const subscription&) const = default;
+};
+
+/// A record with the state of its delivery queue.
+struct subscription_view {
+  queue_ref source{};
+  subscription record{};
+  std::uint64_t revision = 0; ///< of the delivery queue's settings: each change but a new last attempt raises it
+  bool paused = false;
+  bool ordered = false;                                ///< the delivery queue has `groups = fifo`
+  std::uint64_t visible = 0, delayed = 0, claimed = 0; ///< the backlog; `claimed` includes copies that are moving
+  bool operator==(const subscription_view&) const = default;
+};
+
+/// Part of the log format: never renumber.
+enum class subscribe_action : std::uint8_t { create = 0, change = 1, erase = 2, erase_all = 3 };
+
+/// Creates, changes or deletes subscriptions of the command's queue. A change leaves unset members as they are.
+/// Deleting a subscription deletes its backlog.
+struct subscribe {
+  subscribe_action action = subscribe_action::create;
+  /// To create one, leave it empty: the dispatcher chooses an id that puts the delivery queue on the source's shard.
+  std::string id{};
+  /// Required to create one. A change replaces all options, and cannot switch between a URL and a queue.
+  std::optional<subscription_options> options{};
+  std::optional<duration> ttl{}; ///< from now; 0 = never; at most limits::ttl_s_max seconds
+  std::optional<bool> paused{}, confirmed{};
+  std::optional<std::string> secret{};
+  duration secret_overlap{0}; ///< how long the secret that `secret` replaces still signs
+  std::optional<delivery_attempt> attempt{};
+  std::uint64_t if_revision = 0; ///< a change or deletion requires this subscription_view::revision; 0 = any
+  /// Its ttl applies in a target or dead-letter queue without a default_ttl. A delivery queue counts as a queue.
+  defaults fallback{};
+  /// In the log: of this shard, 0 = no limit. Before that: of the account, as for `fallback`.
+  std::uint64_t subscriptions_max = 0;
+  bool operator==(const subscribe&) const = default;
+};
+
+struct subscription_reply {
+  /// subscription_not_found, subscription_exists, too_many_subscriptions (of the queue), quota_exceeded (the account's
+  /// subscriptions or queues), etag_mismatch, invalid_name (the source's name is too long), already_exists (a queue has
+  /// the delivery queue's name), invalid_parameter (see subscription_options; the source is a delivery queue), busy.
+  errc problem = errc::ok;
+  /// After a creation or change: as it is now. With subscription_exists: the one that has the target. When a retry is
+  /// answered after the subscription was deleted, only its source and id are set.
+  std::optional<subscription_view> item{};
+};
+
+/// The subscriptions of a queue, ordered by id. Expired ones are left out.
+struct list_subscriptions {
+  std::string id{}; ///< only this one; empty = all
+};
+/// A page of all subscriptions on a shard, ordered by tenant, source and id. Names no queue.
+struct list_shard_subscriptions {
+  queue_ref after_source{}; ///< with `after_id`: the last item of the previous page; empty = from the start
+  std::string after_id{};
+};
+struct subscriptions_answer {
+  std::vector<subscription_view> items{}; ///< at most subscriptions_per_queue_max
+  bool more = false;                      ///< of list_shard_subscriptions; `items` is then not empty
+  instant now{};
+};
+
+[[nodiscard]] inline std::string delivery_queue_name(std::string_view source, std::string_view id) {
+  return std::string(source).append(1, '@').append(id);
+}
+/// Whether the name has the form of a delivery queue's. Only its record tells whether it is one.
+[[nodiscard]] bool looks_like_delivery_queue(std::string_view name);
+/// Whether every value is within its limit, and there is exactly one target.
+[[nodiscard]] bool is_valid(const subscription_options& options);
+
+} // namespace burrow::queue

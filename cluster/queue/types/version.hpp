@@ -1,0 +1,49 @@
+// The machine version: which behaviour an entry is applied with. It is raised by a logged command (set_version), never
+// by a binary's build date, so that all replicas change at the same index. Numbers are never reused.
+#pragma once
+
+#include <cstdint>
+
+namespace burrow::queue {
+
+/// A state that never saw set_version is of this version.
+inline constexpr std::uint16_t version_first = 1;
+/// A take keeps how far it came through hidden messages also where it found nothing behind them. The repeat of a batch
+/// with a key tries again what was refused for a passing reason. A batch that is refused as a whole undoes what
+/// messages that expired meanwhile changed in other queues.
+inline constexpr std::uint16_t version_repeats_refused = 2, version_passes_hidden = 2, version_undoes_moves = 2;
+/// Settings may say how groups are served, and ids of messages are remembered (groups.hpp, deduplication.hpp).
+inline constexpr std::uint16_t version_groups = 3;
+/// The record of a group names the messages that come next, so that a take need not search for them.
+inline constexpr std::uint16_t version_groups_ahead = 4;
+/// A message records where its ttl came from, so that it can follow the retention of its queue (indexes/retention.hpp).
+inline constexpr std::uint16_t version_retention = 5;
+/// Arrivals can be held while a backup is cut, and a restored message arrives with the rest of its delay.
+inline constexpr std::uint16_t version_backups = 5;
+/// A message records when it was first claimed.
+inline constexpr std::uint16_t version_first_claim = 5;
+/// A command can depend on whether a queue exists, which means that it has settings. A queue is deleted in one step.
+inline constexpr std::uint16_t version_existence = 5;
+/// A claim can be read, renewed and released by its id (commands/takes/named_claims.hpp), and a list can have a filter.
+inline constexpr std::uint16_t version_named_claims = 5, version_list_filters = 5;
+/// A queue can have subscriptions (commands/subscriptions/README.md).
+inline constexpr std::uint16_t version_subscriptions = 5;
+/// A queue can have several partitions (commands/partitions/README.md).
+inline constexpr std::uint16_t version_partitions = 5;
+/// The default ttl of a message with a long delay starts when the delay ends.
+inline constexpr std::uint16_t version_ttl_after_delay = 6;
+/// After a retryable refusal, the later entries of the same producer are refused too.
+inline constexpr std::uint16_t version_producer_order = 6;
+/// The metadata of copies counts towards the stored bytes of an account.
+inline constexpr std::uint16_t version_counts_copies = 6;
+/// The size limits of a partitioned queue apply to the whole queue instead of to equal shares.
+inline constexpr std::uint16_t version_whole_queue_limits = 6;
+/// A shard records how many messages each queue has discarded, and why.
+inline constexpr std::uint16_t version_discards = 6;
+/// The version of 0.1.0. Shards switch up to this one as soon as all nodes support it. A later one waits until the
+/// upgrade is finalized, so that the nodes can go back to the previous release.
+inline constexpr std::uint16_t version_automatic = 4;
+/// The highest that this binary can apply. The shard's record says which one is in force.
+inline constexpr std::uint16_t version_supported = 6;
+
+} // namespace burrow::queue

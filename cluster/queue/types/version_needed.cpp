@@ -1,0 +1,104 @@
+#include "cluster/queue/types/version_needed.hpp"
+
+#include "cluster/queue/types/operation_traits.hpp"
+#include "cluster/queue/types/settings_table.hpp"
+
+#include <algorithm>
+
+namespace burrow::queue {
+namespace {
+
+std::uint16_t version_if(bool used, std::uint16_t version) { return used ? version : version_first; }
+
+std::uint16_t version_for(const message_attributes& attributes) {
+  return version_if(attributes.trailer_bytes > 0, version_trailers);
+}
+
+std::uint16_t version_for(const defaults& fallback) {
+  return version_if(fallback.other_partitions.has_value(), version_whole_queue_limits);
+}
+
+std::uint16_t version_for(const std::vector<target>& targets) {
+  return version_if(std::ranges::any_of(targets, [](const target& t) { return t.guard.held; }), version_groups);
+}
+
+/// Whether it sets a property, or erases more or longer names than labels can have.
+bool uses_properties(const settings_change& change) {
+  const auto& erased = change.labels_erased;
+  return !change.values.properties.empty() || erased.size() > limits::labels_max ||
+         std::ranges::any_of(erased, [](const auto& name) { return name.size() > limits::label_name_bytes_max; });
+}
+
+} // namespace
+
+std::uint16_t version_needed(const settings_change& change) {
+  std::uint16_t version = version_if(uses_properties(change), version_properties);
+  // 0.1.0 accepts `partitions` with its default, and ignores the bit.
+  const std::uint32_t named = change.named & ~bit_of(setting::partitions);
+  if (change.values.rules.partitions) version = std::max(version, version_partitions);
+  for (const auto& row : setting_rows)
+    if (row.number && (named & bit_of(*row.number)) != 0) version = std::max(version, row.version);
+  return version;
+}
+
+std::uint16_t version_of(const insert& command) {
+  std::uint16_t version =
+      std::max(version_if(command.copies > 0, version_subscriptions), version_for(command.fallback));
+  for (const auto& item : command.items) {
+    version =
+        std::max({version, version_if(item.once != once_in::always, version_groups), version_for(item.attributes)});
+  }
+  return version;
+}
+
+std::uint16_t version_of(const arrive& command) {
+  std::uint16_t version = version_first;
+  for (const auto& item : command.items) {
+    version = std::max(
+        {version, version_for(item.what.attributes), version_if(item.delayed_until != no_instant, version_backups)});
+  }
+  return version;
+}
+
+std::uint16_t version_of(const hold_arrivals&) { return version_backups; }
+
+std::uint16_t version_of(const configure& command) {
+  const bool has_layout =
+      command.copied || command.erases_layout || command.others_blank || !command.new_shards.empty();
+  return std::max(version_needed(command.to), version_if(has_layout, version_partitions));
+}
+std::uint16_t version_of(const take& command) {
+  const bool names = command.named || command.grace != duration{0};
+  return std::max({version_if(command.attempt, version_groups), version_if(names, version_named_claims),
+                   version_for(command.fallback)});
+}
+std::uint16_t version_of(const renew&) { return version_named_claims; }
+std::uint16_t version_of(const subscribe&) { return version_subscriptions; }
+std::uint16_t version_of(const list_subscriptions&) { return version_subscriptions; }
+std::uint16_t version_of(const get_claim&) { return version_named_claims; }
+std::uint16_t version_of(const list_messages& read) {
+  return version_if(read.filter != message_filter{}, version_list_filters);
+}
+std::uint16_t version_of(const change& command) { return version_for(command.targets); }
+std::uint16_t version_of(const remove& command) { return version_for(command.targets); }
+std::uint16_t version_of(const purge& command) {
+  return command.overflow ? version_whole_queue_limits : version_if(command.forget_ids, version_groups);
+}
+
+std::uint16_t version_needed(const action& command) {
+  return std::visit([]<class Command>(const Command& one) { return traits<Command>.version(one); }, command);
+}
+
+std::uint16_t version_needed(const command& whole) {
+  // Before that version every queue has one partition, so `any_revision` can be dropped.
+  const bool has_revision = whole.revision != 0 && whole.revision != any_revision;
+  return std::max(version_needed(whole.what), version_if(has_revision, version_partitions));
+}
+
+error upgrade_required(std::uint16_t version) {
+  return {errc::unavailable, "This request needs version " + std::to_string(version) +
+                                 " of the queue machine, which is not enabled yet. Upgrade all nodes, run "
+                                 "burrow upgrade finalize, then retry."};
+}
+
+} // namespace burrow::queue
