@@ -171,11 +171,13 @@ queue::subscription_reply read(reader& r, const proto::subscription_reply& in) {
 void write(proto::reply& out, const queue::arrive_reply& in) {
   auto& m = *out.mutable_arrive();
   for (const auto problem : in.items) m.add_items(code(problem));
+  if (in.latest) write(*m.mutable_latest(), *in.latest);
 }
 queue::arrive_reply read(reader& r, const proto::arrive_reply& in) {
   queue::arrive_reply out;
   bounded(r, in.items_size(), limits::move_batch_messages_max);
   for (const auto problem : in.items()) out.items.push_back(read_code(r, problem));
+  if (in.has_latest()) out.latest = read(in.latest());
   return out;
 }
 

@@ -394,6 +394,8 @@ struct task_reply {
 /// has to come again.
 struct arrive_reply {
   std::vector<errc> items;
+  /// For a command from shard 0 without items: the highest number that a restore has delivered. 0.2.0 leaves it unset.
+  std::optional<move_number> latest{};
 };
 
 /// To a command with a request id, whatever it is: nothing was done by it. session_lost: it may have been done before,

@@ -194,6 +194,18 @@ errc arrive_one(work& w, shard_id from, const moved_message& item, bool is_settl
   return errc::ok;
 }
 
+/// The highest number that has arrived from shard 0, which numbers restored messages.
+move_number latest_restored(work& txn) {
+  const auto stored = txn.state().get(key::source({0}));
+  move_number settled = stored ? decode_move(*stored).value_or(move_number{0, 0}) : move_number{0, 0};
+  if (settled.number > 0) --settled.number;
+  const auto page = txn.state().scan({.from = key::arrived({0}, settled),
+                                      .to = key::arrived({1}, {0, 0}),
+                                      .order = direction::descending,
+                                      .items_max = 1});
+  return page.items.empty() ? settled : key::move_of(page.items.front().first);
+}
+
 // Where a queue's line goes on: true if all of it was gone through, or nothing there may move now.
 bool advance_line(work& w, queue_state& q, std::size_t floor) {
   place from{};
@@ -326,6 +338,7 @@ void advance_lines(work& w, std::size_t messages_max) {
 // ---- commands -------------------------------------------------------------------------------------------------------
 
 arrive_reply run(work& w, const arrive& what) {
+  if (what.items.empty() && what.from == shard_id{0}) return {.items = {}, .latest = latest_restored(w)};
   if (auto refused = refuse_or_end_hold(w, what)) return std::move(*refused);
   arrive_reply out;
   const std::string key = key::source(what.from);
