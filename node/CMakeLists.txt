@@ -49,7 +49,7 @@ if(NOT type STREQUAL "INTERFACE_LIBRARY")
   target_compile_options(burrow_node PRIVATE ${BURROW_NODE_OPTIMIZE})
   add_dependencies(burrow_node burrow_version burrow_dashboard)
   target_include_directories(burrow_node PUBLIC ${generated})
-  target_link_libraries(burrow_node PRIVATE CURL::libcurl)
+  target_link_libraries(burrow_node PRIVATE CURL::libcurl yaml::cpp)
 endif()
 
 # burrow_program(target source...): all else is in the library, so that tests can link it.

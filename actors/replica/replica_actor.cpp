@@ -198,7 +198,7 @@ void replica_shell::propose(const clock_reading& at, const caf::actor& from,
     return core_->propose(at, std::move(p));
   }
   auto* insert = std::get_if<queue::insert>(&what);
-  if (insert != nullptr && account)
+  if (insert != nullptr && account && !insert->skips_copies)
     insert->copies = expected_copies(*core_, p.what.queue, account->subscriptions(o_.shard.shard));
   auto maker = insert == nullptr ? as_insert(what) : std::nullopt;
   if (maker) insert = &*maker;

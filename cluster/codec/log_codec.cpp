@@ -60,6 +60,7 @@ void write(proto::insert_item& out, const queue::insert_item& in) {
   if (!is_plain(in.guard)) write(*out.mutable_guard(), in.guard);
   out.set_refused(static_cast<std::uint32_t>(in.refused));
   out.set_once(static_cast<std::uint32_t>(in.once));
+  if (in.origin) codec::write(*out.mutable_origin(), *in.origin);
 }
 
 void write(proto::command& out, const queue::insert& in) {
@@ -67,6 +68,7 @@ void write(proto::command& out, const queue::insert& in) {
   for (const auto& item : in.items) write(*c.add_items(), item);
   c.set_atomic(in.atomic);
   c.set_copies(in.copies);
+  c.set_skips_copies(in.skips_copies);
   if (!in.idempotency_key.empty()) c.set_idempotency_key(in.idempotency_key);
   if (in.request_hash != hash128{}) write(*c.mutable_request_hash(), in.request_hash);
   if (in.fallback != queue::defaults{}) write(*c.mutable_fallback(), in.fallback);

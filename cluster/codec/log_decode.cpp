@@ -67,6 +67,7 @@ queue::insert_item read(reader& r, const proto::insert_item& in) {
   out.sequence = in.sequence();
   out.guard = read(in.guard());
   out.once = r.one_of(in.once(), queue::once_in::group);
+  if (in.has_origin()) out.origin = codec::read(r, in.origin());
   return out;
 }
 
@@ -76,6 +77,7 @@ queue::action read(reader& r, const proto::insert& in) {
   for (const auto& item : in.items()) out.items.push_back(read(r, item));
   out.atomic = in.atomic();
   out.copies = r.narrow<std::uint8_t>(in.copies());
+  out.skips_copies = in.skips_copies();
   out.idempotency_key = in.idempotency_key();
   out.request_hash = read(in.request_hash());
   out.fallback = read(r, in.fallback());

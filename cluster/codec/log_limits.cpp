@@ -36,8 +36,14 @@ bool fits(const queue::message_attributes& a) {
          fits(a.traceparent, limits::name_bytes_max) && fits(a.tracestate, limits::tracestate_bytes_max);
 }
 
+bool fits(const queue::dead_letter_origin& origin) {
+  return fits(origin.queue, limits::name_bytes_max) && fits(origin.id, limits::name_bytes_max) &&
+         fits(origin.reason, limits::name_bytes_max);
+}
+
 bool fits(const queue::insert& c) {
   for (const auto& i : c.items) {
+    if (i.origin && !fits(*i.origin)) return false;
     if (!fits(i.name, limits::name_bytes_max) || i.body_size > limits::body_bytes_max || !fits(i.guard) ||
         !fits(i.ttl, limits::ttl_s_max) || !fits(i.hide, limits::hide_s_max) || !fits(i.attributes) ||
         i.sequence > limits::sequence_max || (i.refused == errc::ok && i.attributes.trailer_bytes > i.body_size)) {
@@ -104,11 +110,8 @@ bool fits(const queue::redrive& c) {
 }
 bool fits(const queue::redrive_step& c) { return c.taken.size() <= limits::entry_messages_max; }
 bool fits(const queue::message& m) {
-  const auto& from = m.dead_letter;
   return fits(m.name, limits::name_bytes_max) && m.body.size <= limits::body_bytes_max && fits(m.attributes) &&
-         m.attributes.trailer_bytes <= m.body.size &&
-         (!from || (fits(from->queue, limits::name_bytes_max) && fits(from->id, limits::name_bytes_max) &&
-                    fits(from->reason, limits::name_bytes_max)));
+         m.attributes.trailer_bytes <= m.body.size && (!m.dead_letter || fits(*m.dead_letter));
 }
 bool fits(const queue::arrive& c) {
   for (const auto& i : c.items) {

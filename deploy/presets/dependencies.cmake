@@ -28,6 +28,7 @@ burrow_system_library(CAF::io caf/io/all.hpp caf_io CAF::core)
 burrow_system_library(CAF::openssl caf/openssl/all.hpp caf_openssl CAF::io OpenSSL::SSL OpenSSL::Crypto)
 burrow_system_library(xxhash::xxhash xxhash.h xxhash)
 burrow_system_library(lz4::lz4 lz4.h lz4)
+burrow_system_library(yaml::cpp yaml-cpp/parser.h yaml-cpp)  # its own target has another name in each version
 burrow_system_library(rocksdb::rocksdb rocksdb/db.h rocksdb)
 burrow_system_library(jemalloc::jemalloc jemalloc/jemalloc.h jemalloc)
 

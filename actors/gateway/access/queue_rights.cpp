@@ -184,6 +184,9 @@ bool confine_to_patterns(const std::vector<std::string>& patterns, plan& made, b
     const auto& options = subscribe->options;
     return !options || (covers(options->queue) && covers(options->dead_letter));
   }
+  if (const auto* const insert = std::get_if<queue::insert>(&made.what->what))
+    return std::ranges::all_of(insert->items,
+                               [&](const auto& item) { return !item.origin || covers(item.origin->queue); });
   const auto* const move = std::get_if<queue::redrive>(&made.what->what);
   if (move == nullptr) return true;
   if (!move->to && !made.part) {
@@ -197,6 +200,12 @@ bool confine_to_patterns(const std::vector<std::string>& patterns, plan& made, b
 bool reveals_bodies(const operation& what) {
   const auto* const subscribe = std::get_if<queue::subscribe>(&what.what);
   return what.want_bodies || (subscribe != nullptr && subscribe->options && !subscribe->options->url.empty());
+}
+
+bool uses_import_options(const operation& requested) {
+  const auto* const insert = std::get_if<queue::insert>(&requested.what);
+  const auto has_origin = [](const queue::insert_item& item) { return item.origin.has_value(); };
+  return insert != nullptr && (insert->skips_copies || std::ranges::any_of(insert->items, has_origin));
 }
 
 void apply_bounds(const identity::tenant& owner, operation& what) {

@@ -15,6 +15,8 @@ namespace burrow {
 [[nodiscard]] bool confine_to_patterns(const std::vector<std::string>& patterns, plan& made, bool node_redrives);
 /// Whether the operation returns bodies, or sets the options of a subscription that sends them to a URL.
 [[nodiscard]] bool reveals_bodies(const operation& what);
+/// Whether it is an insert that bypasses subscribers or chooses where a redrive leads. That needs the right to manage.
+[[nodiscard]] bool uses_import_options(const operation& requested);
 /// Bounds that a tenant has of its own take the place of the node's.
 void apply_bounds(const identity::tenant& owner, operation& what);
 

@@ -98,6 +98,7 @@ std::string unknown_member(std::string_view name, std::span<const std::string_vi
 struct raw_message {
   std::string_view id, body, body_base64, content_type, ttl, hide, meta, priority, group, persistent, traceparent,
       tracestate, producer, sequence, dialect_data;
+  std::string_view dead_letter; ///< used only with keep_origin
 
   std::string unknown; ///< what is said of the first member that is none of these
 
@@ -115,6 +116,7 @@ bool read_raw(field_scan& scan, raw_message& out) {
   return object(scan, [&](std::string_view name) {
     const auto value = raw_value(scan);
     if (!value) return false;
+    if (name == "dead_letter") out.dead_letter = *value;
     if (auto* member = out.member(name)) *member = *value == "null" && name != "body" ? std::string_view{} : *value;
     else if (out.unknown.empty() && !is_shown(name))
       out.unknown = unknown_member(name, message_members);
@@ -281,6 +283,7 @@ std::variant<message_batch, problem> read_message_batch(std::string_view text, u
       if (out.entries.size() == limits::batch_entries_max) return too_long = true, false;
       auto& entry = out.entries.emplace_back();
       entry.refused = interpret(raw, entry);
+      entry.dead_letter = raw.dead_letter;
       if (strict && !entry.refused && !raw.unknown.empty()) {
         entry.refused = problem_type::invalid_parameter;
         entry.why = std::move(raw.unknown);

@@ -3,6 +3,7 @@
 #include "actors/gateway/native/batch_json.hpp"
 #include "actors/gateway/native/dialect_native_json.hpp"
 #include "actors/gateway/native/dialect_native_path.hpp"
+#include "actors/gateway/native/export/import_options.hpp"
 #include "actors/gateway/native/idempotency.hpp"
 
 #include <algorithm>
@@ -19,6 +20,13 @@ errc code_of(problem_type type) {
 
 unknown_members unknown_of(const native_options& options) {
   return options.unknown_parameters ? unknown_members::ignored : unknown_members::refused;
+}
+
+void keep_entry_origin(batch_message& entry, const queue_ref& target, queue::insert_item& item) {
+  auto invalid = entry.refused ? std::nullopt : read_dead_letter_origin(entry.dead_letter, target.queue, item);
+  if (!invalid) return;
+  entry.refused = invalid->type;
+  entry.why = std::move(invalid->detail);
 }
 
 /// Nobody knows the id of some entries: it is left out then.
@@ -96,6 +104,7 @@ plan native_dialect::messages(http_request& request, const queue_ref& queue) con
   what->queue = queue;
   queue::insert insert;
   insert.atomic = batch.atomic;
+  insert.skips_copies = !given.copies;
   insert.fallback = options_.defaults;
   if (auto p = read_key(request, hash_of(request.body), insert)) return at_once(request, *p);
   bool bounded = !insert.idempotency_key.empty();
@@ -103,6 +112,7 @@ plan native_dialect::messages(http_request& request, const queue_ref& queue) con
   for (std::size_t i = 0; i < batch.entries.size(); ++i) {
     auto& entry = batch.entries[i];
     auto& item = insert.items.emplace_back();
+    if (given.keep_origin) keep_entry_origin(entry, queue, item);
     if (entry.refused) {
       context->refused.push_back({i, *entry.refused, std::move(entry.why)});
       item.refused = code_of(*entry.refused);

@@ -2,6 +2,7 @@
 #include "actors/gateway/native/batch_json.hpp"
 #include "actors/gateway/native/dialect_native_path.hpp"
 #include "actors/gateway/native/etags.hpp"
+#include "actors/gateway/native/export/import_options.hpp"
 #include "actors/gateway/native/idempotency.hpp"
 #include "actors/gateway/api/trace_context.hpp"
 
@@ -246,7 +247,11 @@ plan native_dialect::put(http_request& request, const queue_ref& queue, std::str
   if (auto p = attributes_of(request, given, item.attributes)) return at_once(request, *p);
   if (auto p = guard_of(request, queue, {}, item.guard)) return at_once(request, *p);
   if (auto p = read_producer(request, item)) return at_once(request, *p);
+  if (given.keep_origin)
+    if (auto p = read_dead_letter_origin(request.field("burrow-dead-letter"), queue.queue, item))
+      return at_once(request, *p);
   queue::insert insert;
+  insert.skips_copies = !given.copies;
   if (auto p = read_key(request, item.body_hash, insert)) return at_once(request, *p);
   if (!insert.idempotency_key.empty() || item.sequence > 0) insert.bounds = options_.dedupe;
   auto context = std::make_unique<native_context>();

@@ -43,8 +43,18 @@ enum class place_kind : std::uint8_t {
 
 /// Header fields that a request may bring. Bits of a set; their names and meaning: openapi.cpp.
 enum request_field : std::uint32_t {
-  in_prefer = 1, in_if_match = 2, in_if_none_match = 4, in_none_match = 8, in_receipt = 16, in_group = 32,
-  in_meta = 64, in_trace = 128, in_last_event = 256, in_key = 512, in_producer = 1024,
+  in_prefer = 1,
+  in_if_match = 2,
+  in_if_none_match = 4,
+  in_none_match = 8,
+  in_receipt = 16,
+  in_group = 32,
+  in_meta = 64,
+  in_trace = 128,
+  in_last_event = 256,
+  in_key = 512,
+  in_producer = 1024,
+  in_origin = 2048,
 };
 /// Header fields of an answer beside those that every answer has.
 enum answer_field : std::uint32_t {

@@ -35,6 +35,8 @@ constexpr std::array known_names = {
     name_bit{"match_meta", with_match_meta},
     name_bit{"take", with_take},
     name_bit{"purge", with_purge},
+    name_bit{"copies", with_copies},
+    name_bit{"keep_origin", with_keep_origin},
 };
 
 /// Its place in `known_names`; their size: there is none.
@@ -116,6 +118,8 @@ bool set(std::uint32_t bit, std::string& value, std::uint32_t known, parameters&
     case with_include_empty: return set_bool(value, out.include_empty);
     case with_take: return set_bool(value, out.take);
     case with_purge: return set_bool(value, out.purge);
+    case with_copies: return set_bool(value, out.copies);
+    case with_keep_origin: return set_bool(value, out.keep_origin);
     default: return false;
   }
 }
@@ -143,6 +147,8 @@ std::string allowed(std::uint32_t bit, std::uint32_t known) {
   case with_persistent:
   case with_take:
   case with_purge:
+  case with_copies:
+  case with_keep_origin:
   case with_include_empty: return "must be true or false.";
   case with_order: return "must be fifo or lifo.";
   case with_on_empty: return "must be 404 or 200.";

@@ -39,6 +39,8 @@ enum parameter_name : std::uint32_t {
   settings_only = 131072,
   with_take = 262144,
   with_purge = 524288,
+  with_copies = 1048576,
+  with_keep_origin = 2097152,
 };
 
 struct parameters {
@@ -56,6 +58,8 @@ struct parameters {
   bool include_empty = false;
   bool take = false;
   bool purge = false;
+  bool copies = true;
+  bool keep_origin = false;
   std::vector<std::pair<std::string, std::string>> match_meta;
 };
 

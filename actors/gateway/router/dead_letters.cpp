@@ -131,6 +131,9 @@ bool start_set_rule(dispatcher_state& dispatcher, const call_ptr& what) {
 void place_target(operation& what, const placement::routing& how) {
   if (auto* const subscribe = std::get_if<queue::subscribe>(&what.what))
     place_subscription(what.queue, *subscribe, how);
+  if (auto* const insert = std::get_if<queue::insert>(&what.what))
+    for (auto& item : insert->items)
+      if (item.origin) item.origin->shard = placement::shard_of({what.queue.tenant, item.origin->queue}, how);
   auto* const move = std::get_if<queue::redrive>(&what.what);
   if (move != nullptr && move->to) move->to_shard = placement::shard_of({what.queue.tenant, *move->to}, how);
 }

@@ -1,6 +1,7 @@
 #include "actors/gateway/zaqar/signed_url.hpp"
 
 #include "actors/gateway/text/json_write.hpp"
+#include "actors/gateway/text/timestamp.hpp"
 #include "actors/gateway/zaqar/document.hpp"
 #include "cluster/base/bytes.hpp"
 
@@ -10,52 +11,6 @@
 
 namespace burrow::zaqar {
 namespace {
-
-/// Reads a time from left to right.
-class time_reader {
- public:
-  explicit time_reader(std::string_view text)
-      : rest_(text) {}
-
-  /// Fails unless the next `size` characters are a number up to `high`.
-  int number(std::size_t size, int high) {
-    const auto digits = rest_.substr(0, size);
-    const auto value = digits.size() == size && !digits.starts_with('-') ? as_integer(digits) : std::nullopt;
-    rest_.remove_prefix(digits.size());
-    failed_ = failed_ || !value || *value > high;
-    return static_cast<int>(value.value_or(0));
-  }
-  bool skip(char c) {
-    const bool found = rest_.starts_with(c);
-    if (found) rest_.remove_prefix(1);
-    return found;
-  }
-  void expect(char c) { failed_ = !skip(c) || failed_; }
-  void skip_digits() { rest_.remove_prefix(std::min(rest_.size(), rest_.find_first_not_of("0123456789"))); }
-  [[nodiscard]] bool at_end() const { return rest_.empty(); }
-  [[nodiscard]] bool failed() const { return failed_; }
-
- private:
-  std::string_view rest_;
-  bool failed_ = false;
-};
-
-/// Seconds since midnight in UTC, which a zone can make negative.
-int read_time_of_day(time_reader& in) {
-  int seconds = in.number(2, 23) * 3600;
-  in.expect(':');
-  seconds += in.number(2, 59) * 60;
-  if (in.skip(':')) seconds += in.number(2, 59);
-  if (in.skip('.')) in.skip_digits();
-  const int sign = in.skip('+') ? 1 : in.skip('-') ? -1 : 0;
-  if (sign == 0) {
-    in.skip('Z');
-    return seconds;
-  }
-  int offset = in.number(2, 23) * 3600;
-  if (in.skip(':') || !in.at_end()) offset += in.number(2, 59) * 60;
-  return seconds - sign * offset;
-}
 
 /// An array of some of the `allowed` strings. If it is absent, null or empty: the first of them.
 std::optional<std::set<std::string>> read_choices(std::string_view json,
@@ -81,19 +36,8 @@ std::set<std::string> header_set(const http_request& head, std::string_view lowe
 } // namespace
 
 std::optional<instant> parse_iso_time(std::string_view text) {
-  namespace chrono = std::chrono;
-  constexpr std::int64_t year_10000_s = 253'402'300'800;
-  time_reader in{text};
-  const chrono::year year{in.number(4, 9999)};
-  in.expect('-');
-  const chrono::month month{static_cast<unsigned>(in.number(2, 12))};
-  in.expect('-');
-  const chrono::year_month_day date{year, month, chrono::day{static_cast<unsigned>(in.number(2, 31))}};
-  const int time_of_day = in.skip('T') || in.skip(' ') ? read_time_of_day(in) : 0;
-  if (in.failed() || !in.at_end() || !date.ok()) return std::nullopt;
-  const auto seconds = std::int64_t{chrono::sys_days{date}.time_since_epoch().count()} * 86'400 + time_of_day;
-  if (seconds <= 0 || seconds >= year_10000_s) return std::nullopt;
-  return instant{seconds * 1000};
+  const auto at = parse_timestamp(text);
+  return at ? std::optional{instant{at->ms / 1000 * 1000}} : std::nullopt;
 }
 
 std::string iso_time(instant at) {

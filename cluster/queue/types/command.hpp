@@ -71,6 +71,7 @@ struct insert_item {
   once_in once = once_in::always;
   condition guard;
   errc refused = errc::ok;    ///< the gateway already found this entry bad; kept so that replies line up
+  std::optional<dead_letter_origin> origin{}; ///< of an imported dead letter (version_imports)
   bool operator==(const insert_item&) const = default;
 };
 
@@ -85,6 +86,7 @@ struct insert {
   /// The queue's subscriptions, as far as the leader knew. It only sizes the command's share of an entry (shares.hpp)
   /// and of the account: apply makes a copy for each subscription that exists.
   std::uint8_t copies = 0;
+  bool skips_copies = false; ///< the subscribers get no copies (version_imports)
   bool operator==(const insert&) const = default;
 };
 

@@ -40,6 +40,8 @@ inline constexpr std::uint16_t version_counts_copies = 6;
 inline constexpr std::uint16_t version_whole_queue_limits = 6;
 /// A shard records how many messages each queue has discarded, and why.
 inline constexpr std::uint16_t version_discards = 6;
+/// An insert can skip the copies for subscribers, and can give a dead letter its origin.
+inline constexpr std::uint16_t version_imports = 6;
 /// The version of 0.1.0. Shards switch up to this one as soon as all nodes support it. A later one waits until the
 /// upgrade is finalized, so that the nodes can go back to the previous release.
 inline constexpr std::uint16_t version_automatic = 4;

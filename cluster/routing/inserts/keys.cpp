@@ -61,7 +61,8 @@ operation insert_part(const operation& whole, const item_list& items, shard_id s
                      .idempotency_key = all.idempotency_key,
                      .request_hash = all.request_hash,
                      .fallback = all.fallback,
-                     .bounds = all.bounds};
+                     .bounds = all.bounds,
+                     .skips_copies = all.skips_copies};
   some.items.reserve(items.size());
   for (const std::size_t n : items) {
     auto& item = some.items.emplace_back(all.items[n]);

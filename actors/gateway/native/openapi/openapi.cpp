@@ -42,6 +42,9 @@ constexpr named_bit parameter_rows[] = {
      "Include queues that have settings but no messages"},
     {with_purge, "purge", R"({"type": "boolean"})",
      "Delete the whole queue: its messages, subscriptions and partitions too"},
+    {with_copies, "copies", R"({"type": "boolean"})", "false makes no copies for subscribers; needs the role owner"},
+    {with_keep_origin, "keep_origin", R"({"type": "boolean"})",
+     "Store the `dead_letter` of each message, so that it can be redriven; needs the role owner"},
     {with_match_meta, "match_meta", R"({"type": "array", "items": {"type": "string", "pattern": "^[^:]+:"}})",
      "`name:value`, repeatable: match only messages whose meta has all of these pairs"},
 };
@@ -65,6 +68,7 @@ constexpr named_bit field_rows[] = {
      "Metadata of the message: up to 16 headers, each with a suffix matching [a-z0-9-]{1,64}"},
     {in_trace, "traceparent", text_schema, "W3C trace context, stored with the message; ignored if invalid"},
     {in_trace, "tracestate", text_schema, "Stored if traceparent is valid; at most 512 bytes"},
+    {in_origin, "Burrow-Dead-Letter", text_schema, "With `keep_origin`: the `dead_letter` of the message, as JSON"},
     {in_last_event, "Last-Event-ID", text_schema, "Resume a stream after the event with this id"},
     {in_key, "Idempotency-Key", R"({"type": "string", "minLength": 1, "maxLength": 255})",
      "A retry with the same key returns the original response and has no effect"},

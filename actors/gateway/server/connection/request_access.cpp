@@ -383,6 +383,11 @@ bool request_access::authorize(plan& next) {
     if (admitted_.why != identity::refusal::none) return false;
   }
   const auto& who = *admitted_.who;
+  if (!identity::may(who.role, identity::right::manage) && uses_import_options(what)) {
+    needed_ = identity::right::manage;
+    admitted_.why = identity::refusal::forbidden;
+    return false;
+  }
   // The operation decides, not the method, so that nothing is claimed or deleted unseen.
   if (reveals_bodies(what) && !home_.gate().shows_bodies_to(who)) {
     admitted_.why = identity::refusal::bodies;

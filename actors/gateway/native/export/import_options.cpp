@@ -1,0 +1,47 @@
+#include "actors/gateway/native/export/import_options.hpp"
+
+#include "actors/gateway/api/names.hpp"
+#include "actors/gateway/text/json_members.hpp"
+#include "actors/gateway/text/timestamp.hpp"
+
+#include <limits>
+
+namespace burrow {
+namespace {
+
+/// Unknown fields are ignored, because a later release may export more.
+bool read_origin_field(std::string_view name, std::string_view json, queue::dead_letter_origin& origin) {
+  const auto text = json.starts_with('"') ? json_unquoted(json) : std::string{};
+  if (name == "queue") origin.queue = text;
+  if (name == "id") origin.id = text;
+  if (name == "reason") origin.reason = text;
+  if (name == "at") origin.at = parse_timestamp(text).value_or(no_instant);
+  if (name != "claims") return true;
+  const auto claims = json_natural(json).value_or(-1);
+  origin.claims = static_cast<std::uint32_t>(claims);
+  return claims >= 0 && claims <= std::numeric_limits<std::uint32_t>::max();
+}
+
+} // namespace
+
+std::optional<problem> read_dead_letter_origin(std::string_view json, std::string_view target,
+                                               queue::insert_item& item) {
+  if (json.empty() || json == "null") return std::nullopt;
+  queue::dead_letter_origin origin;
+  origin.hops = 1;
+  json_scan scan{json};
+  const auto read_field = [&](std::string_view name, std::string_view value) {
+    return read_origin_field(name, value, origin);
+  };
+  const bool is_valid_origin = json_is_valid(json) && json_object(scan, read_field) &&
+                               name_problem(origin.queue).empty() && name_problem(origin.id).empty() &&
+                               (origin.reason == "max_claims" || origin.reason == "expired") && origin.at != no_instant;
+  if (!is_valid_origin)
+    return problem{problem_type::invalid_parameter,
+                   "Field dead_letter must have queue, id, reason, claims and at, as detail=full returns them.",
+                   {}};
+  if (origin.queue != target) item.origin = std::move(origin);
+  return std::nullopt;
+}
+
+} // namespace burrow

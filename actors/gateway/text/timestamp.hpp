@@ -1,0 +1,14 @@
+// Reads dates and times in the format of ISO 8601.
+#pragma once
+
+#include "cluster/base/time.hpp"
+
+#include <optional>
+#include <string_view>
+
+namespace burrow {
+
+/// A date from 1970 to 9999 with an optional time, fraction and zone; UTC if it has no zone. Precise to a millisecond.
+[[nodiscard]] std::optional<instant> parse_timestamp(std::string_view text);
+
+} // namespace burrow
