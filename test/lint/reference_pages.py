@@ -52,7 +52,7 @@ def native_schemas():
 
 def queue_settings():
     schemas = native_schemas()
-    yield '[HTTP API](../http-api.md#queue-settings) shows how to read and change these settings.\n'
+    yield '[Configure a queue](../queues.md#queue-settings) shows how to read and change these settings.\n'
     yield '| Setting | Values | Default | Description |\n|---|---|---|---|'
     for name, schema in schemas['SettingsValues']['properties'].items():
         allowed = values(schema, schemas)

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The examples of README.md and of the manual work as printed.
 
-Blocks marked `sh` or `python` are run. In http-api.md each curl command names its expected status after a #. In all
+Blocks marked `sh` or `python` are run. In API_PAGES each curl command names its expected status after a #. In all
 other blocks, the `burrow` commands and their flags must exist. production_test.py runs production.md.
 """
 import glob
@@ -24,6 +24,7 @@ from webhook_receiver import ALLOW_RECEIVER  # noqa: E402
 
 MANUAL = 'deploy/manual/'
 HTTP_API = MANUAL + 'http-api.md'
+API_PAGES = ('http-api.md', 'errors.md', 'queues.md')
 SHOWN = '127.0.0.1:8080'
 # The statuses go to standard error, in order; what curl prints is left as it is.
 CURL = 'curl() { command curl -sS -w "%{stderr}<%{http_code}>\\n" "$@"; }\n'
@@ -52,19 +53,20 @@ def first_message(node, checks, scratch):
 
 
 def api_examples(node, checks, scratch):
-    script = ''.join(blocks(HTTP_API, 'sh'))
-    wanted = re.findall(r'# (\d{3})$', script, re.M)
-    done = session(node, checks, scratch, CURL + script, 'the examples of http-api.md run')
-    got = re.findall(r'<(\d{3})>', done.stderr)
-    checks.check('each curl command names its status', len(wanted) == len(re.findall(r'^curl ', script, re.M)))
-    checks.check('and gets that status', got == wanted, f'{got} for {wanted}: {done.stdout[-500:]}')
+    for page in API_PAGES:
+        script = ''.join(blocks(MANUAL + page, 'sh'))
+        wanted = re.findall(r'# (\d{3})$', script, re.M)
+        done = session(node, checks, scratch, CURL + script, f'the examples of {page} run')
+        got = re.findall(r'<(\d{3})>', done.stderr)
+        checks.check('each curl command names its status', 0 < len(wanted) == len(re.findall(r'^curl ', script, re.M)))
+        checks.check('and gets that status', got == wanted, f'{got} for {wanted}: {done.stdout[-500:]}')
 
 
 def api_tables(node, checks, _):
     client = node.client()
-    named = set(re.findall(r'`([\w-]+)`', read(f'{ROOT}/{HTTP_API}')))
+    named = set(re.findall(r'`([\w-]+)`', read(f'{ROOT}/{MANUAL}errors.md')))
     problems = set(re.findall(r'/problems/([a-z-]+)', client.call('GET', '/openapi.json').body.decode()))
-    checks.check('http-api.md lists every problem', len(problems) > 40 and problems <= named, sorted(problems - named))
+    checks.check('errors.md lists every problem', len(problems) > 40 and problems <= named, sorted(problems - named))
     settings = set(client.call('GET', '/v1.0/shop/orders/~settings').json())
     named = set(re.findall(r'`(\w+)', read(f'{ROOT}/deploy/manual/reference/queue-settings.md')))
     checks.check('the reference lists every queue setting', len(settings) > 10 and settings <= named, sorted(settings - named))
@@ -103,7 +105,8 @@ def monitoring(node, checks, scratch):
 
 
 def security(node, checks, scratch):
-    done = session(node, checks, scratch, ''.join(blocks(MANUAL + 'security.md', 'sh')), 'the examples of security.md run')
+    script = ''.join(blocks(MANUAL + 'security.md', 'sh') + blocks(MANUAL + 'rate-limits.md', 'sh'))
+    done = session(node, checks, scratch, script, 'the examples of security.md and rate-limits.md run')
     checks.check('and create both keys', 'till-7' in done.stdout and os.path.exists(scratch + '/anna.key'), done.stdout)
 
 
