@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
-# Installs what the tests need, builds, and runs the suites of test/suites.cmake with CTest. CI runs it without arguments.
-# usage: test/check.sh            the quick check: lint build suites node chaos
-#        test/check.sh --full     those, and: asan fuzz sim mutations timing scenarios crash matrix bench clients package
-#                                 kubernetes
+# Installs what the tests need, builds, and runs the suites of test/suites.cmake with CTest. CI runs `lint`, and then the
+# quick check.
+# usage: test/check.sh            the quick check: build suites node chaos
+#        test/check.sh --full     those, and: lint asan fuzz sim mutations timing scenarios crash matrix bench clients
+#                                 package kubernetes
 #        test/check.sh PART...    only these parts; `tsan` and `debian13` run only by name
 # The last line is `N passed, N failed`. The exit status is 1 if anything failed. Logs are in build/check/.
 set -uo pipefail
@@ -11,8 +12,8 @@ export BURROW_QUIET=1 BURROW_NEED_TESTS=1
 unset BURROW_BINARY BURROW_SEED BURROW_SEED_PERCENT BURROW_CHAOS_SEED
 # Debian 13 keeps /tmp in memory, but the tests of syncs, disk space and memory need a disk.
 if [ -z "${TMPDIR:-}" ] && [ "$(stat --file-system --format=%T /tmp)" = tmpfs ]; then export TMPDIR=/var/tmp; fi
-quick=(lint build suites node chaos)
-long=(asan fuzz sim mutations timing scenarios crash matrix bench clients package kubernetes)
+quick=(build suites node chaos)
+long=(lint asan fuzz sim mutations timing scenarios crash matrix bench clients package kubernetes)
 by_name=(tsan debian13)
 logs=$PWD/build/check
 cores=$(nproc)
@@ -33,7 +34,9 @@ done
 
 # suites TREE JOBS: runs the suites of the current part.
 suites() {
-  ctest --test-dir "build/$1/test" --label-regex "^$part\$" --parallel "$2" --no-tests=error --output-on-failure \
+  local ctest=(ctest --test-dir "build/$1/test" --label-regex "^$part\$")
+  "${ctest[@]}" --show-only=json-v1 | sed -n '/^{/,$p' | python3 test/support/expected_time.py "$2"
+  "${ctest[@]}" --parallel "$2" --no-tests=error --output-on-failure \
     --output-junit "$logs/$part.xml" --test-output-size-passed 10000000 --test-output-size-failed 10000000 </dev/null
   local status=$?
   cp "build/$1/test/Testing/Temporary/LastTest.log" "$logs/$part.log"
