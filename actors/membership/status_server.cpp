@@ -60,7 +60,7 @@ private:
     for (const auto node : m.nodes) {
       if (asked_.size() >= asked_max) return;
       asked_.emplace(++last_number_, pending{node, now, m.from});
-      o_.send(node, codec::encode_status(codec::status_question{last_number_, m.what}));
+      o_.send(node, codec::encode_status(codec::status_question{last_number_, m.query}));
     }
   }
 
@@ -69,10 +69,10 @@ private:
     if (answering_ >= answering_max) return;
     ++answering_;
     const auto heard = o_.clock().wall;
-    o_.source->ask(std::move(q.what), [self = caf::actor_cast<caf::actor>(self_), to, heard,
-                                       number = q.number](std::string text) {
-      caf::anon_send(self, look_said{to, number, heard, std::move(text)});
-    });
+    o_.source->ask(std::move(q.query),
+                   [self = caf::actor_cast<caf::actor>(self_), to, heard, number = q.number](std::string text) {
+                     caf::anon_send(self, look_said{to, number, heard, std::move(text)});
+                   });
   }
 
   void said(look_said& m) {
@@ -114,9 +114,10 @@ void status_source::hand_to(handler whom) {
   whom_ = std::move(whom);
 }
 
-void status_source::ask(std::string what, answer to) {
+void status_source::ask(codec::admin_query query, answer to) {
   const std::lock_guard lock(mutex_);
-  if (whom_) whom_(std::move(what), std::move(to));
+  if (whom_)
+    whom_(std::move(query), std::move(to));
   else to({});
 }
 

@@ -26,12 +26,12 @@ inline constexpr std::uint32_t look_order_kind = 2;
 class status_source {
 public:
   using answer = std::function<void(std::string)>;
-  using handler = std::function<void(std::string what, answer)>;
+  using handler = std::function<void(codec::admin_query, answer)>;
   void hand_to(handler whom);
   /// Nobody there: the answer is empty.
-  void ask(std::string what, answer to);
+  void ask(codec::admin_query query, answer to);
 
-private:
+ private:
   std::mutex mutex_;
   handler whom_;
 };
@@ -47,7 +47,7 @@ struct status_server_options {
 /// To the status server. Each node's answer comes as a `node_shown`; none from a node that does not answer.
 struct look_at_nodes {
   std::vector<node_id> nodes;
-  std::string what; ///< at most codec::status_what_max bytes
+  codec::admin_query query;
   caf::actor from;
 };
 struct node_shown {

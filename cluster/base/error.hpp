@@ -68,13 +68,25 @@ enum class errc : std::uint16_t {
 /// The stable name of a code, lower case with dashes, for logs and problem types.
 [[nodiscard]] std::string_view to_string(errc code);
 
-/// A code and what a person needs to know besides. `context` never holds secrets or bodies.
+/// Distinguishes errors that share a code, for callers that treat them differently. The numbers are sent between nodes.
+enum class error_cause : std::uint8_t {
+  none = 0,
+  upgrade_pending = 1,  ///< unavailable until an operator finalizes an upgrade
+  directory_in_use = 2, ///< config_invalid: another process has locked the data directory
+  not_connected = 3,    ///< unavailable: the server did not accept a connection
+};
+
+/// A code and what a person needs to know besides. `context` never holds secrets or bodies, and is never parsed.
 struct error {
   errc code = errc::ok;
+  error_cause cause = error_cause::none;
   std::string context;
 
   error(errc c) : code(c) {} // NOLINT: a bare code is an error on purpose
-  error(errc c, std::string text) : code(c), context(std::move(text)) {}
+  error(errc c, std::string text, error_cause why = error_cause::none)
+      : code(c)
+      , cause(why)
+      , context(std::move(text)) {}
   bool operator==(errc c) const { return code == c; }
 };
 

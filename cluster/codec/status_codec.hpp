@@ -1,10 +1,10 @@
-// What nodes show each other of themselves for an operator: proto/status.proto. The text stays text, which
-// administration makes and reads.
+// The encoding of admin queries between nodes, and of their replies: proto/status.proto. A reply is opaque here.
 #pragma once
 
 #include "cluster/base/limits.hpp"
 #include "cluster/base/result.hpp"
 #include "cluster/base/time.hpp"
+#include "cluster/codec/admin_query.hpp"
 
 #include <string>
 #include <string_view>
@@ -12,14 +12,12 @@
 
 namespace burrow::codec {
 
-/// Version 0.1.0 drops a question of more than 64 bytes, so those that it has to answer must stay within that.
-inline constexpr std::size_t status_what_max = 16 * limits::kib;
 /// Leaves room in an order for what is around the text.
 inline constexpr std::size_t status_text_max = limits::control_order_bytes_max - limits::kib;
 
 struct status_question {
   std::uint64_t number = 0; ///< the asker's
-  std::string what;         ///< at most status_what_max bytes
+  admin_query query;
   bool operator==(const status_question&) const = default;
 };
 struct status_answer {

@@ -279,8 +279,7 @@ int cli_error(int code, std::string_view text) {
 
 int cli_offline_error(const error& why) {
   const auto text = why.context.empty() ? std::string(to_string(why.code)) : why.context;
-  const bool in_use = text.find("has") != std::string::npos && text.find("open; each node") != std::string::npos;
-  if (in_use) return cli_error(exit_refused, text + ". Stop the node first");
+  if (why.cause == error_cause::directory_in_use) return cli_error(exit_refused, text + ". Stop the node first");
   if (why == errc::config_invalid) return cli_error(exit_usage, text);
   const bool refused = why == errc::no_space || why == errc::invalid_parameter;
   return cli_error(refused ? exit_refused : exit_failed, text);

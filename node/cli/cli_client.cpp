@@ -2,6 +2,7 @@
 
 #include "actors/gateway/text/base64.hpp"
 #include "actors/gateway/text/json_document.hpp"
+#include "cluster/codec/release_0_2.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/keys.hpp"
 
@@ -29,7 +30,7 @@ int exit_of(int status) {
 /// Such a 503 is not an outage, and waiting does not end it.
 bool needs_finalized_upgrade(const cli_json& problem) {
   return text_of(problem, "type") == "/problems/unavailable" &&
-         text_of(problem, "detail").find("burrow upgrade finalize") != std::string::npos;
+         (problem.contains("upgrade_pending") || codec::release_0_2::is_upgrade_pending(text_of(problem, "detail")));
 }
 
 } // namespace
@@ -91,7 +92,7 @@ std::optional<http_reply> cli_client::call(std::string_view method, const std::s
   reached_ = reached_ || reply.ok();
   if (!reply) {
     const bool gone = reply.error().code == errc::unavailable || reply.error().code == errc::timed_out;
-    const std::string hint = reply.error().context.starts_with("cannot reach")
+    const std::string hint = reply.error().cause == error_cause::not_connected
                                  ? ". Start a node with burrow serve, or select another with --endpoint URL"
                                  : "";
     code_ = cli_error(gone ? exit_unreachable : exit_failed, reply.error().context + hint);

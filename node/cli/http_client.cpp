@@ -1,15 +1,15 @@
 #include "node/cli/http_client.hpp"
 
+#include "actors/transport/outbound/curl_request.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/http_credentials.hpp"
 
 #include <fmt/format.h>
 
-#include <curl/curl.h>
 #include <openssl/ssl.h>
 
 #include <algorithm>
-#include <array>
+#include <cerrno>
 #include <chrono>
 #include <cstring>
 #include <optional>
@@ -19,15 +19,10 @@ namespace {
 
 constexpr std::size_t reply_bytes_max = std::size_t{64} << 20;
 
-using curl_header_list = std::unique_ptr<curl_slist, decltype(&::curl_slist_free_all)>;
-
 /// The state of one request, which libcurl's callbacks fill in.
 struct http_transfer {
-  http_reply reply;
   bool started = false; ///< a connection was ready, so the server may have received the request
-  bool headers_complete = false;
-  std::string alert; ///< the fatal TLS alert that the server sent
-  std::array<char, CURL_ERROR_SIZE> detail{};
+  std::string alert;    ///< the fatal TLS alert that the server sent
 };
 
 /// If a reused connection closes before the first byte of the response, libcurl sends the request again on a new one,
@@ -38,30 +33,6 @@ int allow_one_attempt(void* data, char* /*remote_ip*/, char* /*local_ip*/, int /
   return std::exchange(static_cast<http_transfer*>(data)->started, true) ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
 }
 
-std::size_t store_reply_header(char* bytes, std::size_t /*one*/, std::size_t size, void* data) {
-  auto& transfer = *static_cast<http_transfer*>(data);
-  if (transfer.headers_complete) return size; // a trailer
-  std::string_view line(bytes, size);
-  line = line.substr(0, line.find_last_not_of(" \t\r\n") + 1);
-  if (line.empty()) {
-    transfer.headers_complete = transfer.reply.status >= 200;
-  } else if (line.starts_with("HTTP/")) {
-    transfer.reply = {}; // drops an interim response
-    transfer.reply.status = static_cast<int>(parse_number(line.substr(line.find(' ') + 1, 3)).value_or(0));
-  } else if (const auto colon = line.find(':'); colon != std::string_view::npos) {
-    const auto value = std::min(line.find_first_not_of(" \t", colon + 1), line.size());
-    transfer.reply.fields.emplace_back(lower_case(line.substr(0, colon)), line.substr(value));
-  }
-  return size;
-}
-
-std::size_t store_reply_body(char* bytes, std::size_t /*one*/, std::size_t size, void* data) {
-  auto& body = static_cast<http_transfer*>(data)->reply.body;
-  if (body.size() + size > reply_bytes_max) return 0; // fails with CURLE_WRITE_ERROR
-  body.append(bytes, size);
-  return size;
-}
-
 /// libcurl has no error code for an alert, and reports some as a fault of the server's certificate.
 void store_tls_alert(const SSL* connection, int event, int alert) {
   if (event != SSL_CB_READ_ALERT || alert >> 8 != SSL3_AL_FATAL) return;
@@ -69,22 +40,6 @@ void store_tls_alert(const SSL* connection, int event, int alert) {
   transfer->alert = SSL_alert_desc_string_long(alert);
   // OpenSSL 3.0 has no text for this alert.
   if ((alert & 0xff) == SSL_AD_CERTIFICATE_REQUIRED) transfer->alert = "certificate required";
-}
-
-/// Returns null if memory is exhausted.
-curl_header_list request_header_list(const http_client::fields& headers, const std::string& token) {
-  // "Name:" suppresses a header that libcurl would add, and "Name;" sends an empty value.
-  std::vector<std::string> lines{"Accept:", "Content-Type:", "Expect:"};
-  if (!token.empty()) lines.push_back("Authorization: Bearer " + token);
-  for (const auto& [name, value] : headers)
-    lines.push_back(value.empty() ? name + ';' : fmt::format("{}: {}", name, value));
-  curl_header_list list{nullptr, ::curl_slist_free_all};
-  for (const auto& line : lines) {
-    auto* const first = curl_slist_append(list.get(), line.c_str());
-    if (first == nullptr) return {nullptr, ::curl_slist_free_all};
-    if (!list) list.reset(first);
-  }
-  return list;
 }
 
 } // namespace
@@ -97,66 +52,53 @@ class http_client::session {
       , port_(std::move(port)) {}
 
   /// Returns the result of the transfer. After a failure the next request opens a new connection.
-  CURLcode send(std::string_view method, std::string_view target, std::string_view body, curl_slist* headers,
+  CURLcode send(std::string_view method, std::string_view target, std::string_view body, const fields& headers,
                 std::chrono::milliseconds timeout) {
+    request_ = std::make_unique<curl_request>();
     transfer_ = {};
-    system_error_ = 0;
-    if (headers == nullptr) return CURLE_OUT_OF_MEMORY;
     // libcurl would read these as the end of a user name or the start of a query, and connect to another host.
     if (host_.find_first_of("@?#") != std::string::npos) return CURLE_URL_MALFORMAT;
     if (!connections_) connections_.reset(curl_multi_init());
-    request_.reset(curl_easy_init());
-    if (!connections_ || !request_) return CURLE_FAILED_INIT;
-    setup_ = CURLE_OK;
+    if (!connections_) return CURLE_FAILED_INIT;
     set_connection_options(timeout);
     if (credentials) set_tls_options();
     set_request_options(method, target, body, headers);
-    auto code = setup_ == CURLE_OK ? run(timeout) : setup_;
+    auto code = request_->setup() == CURLE_OK ? run(timeout) : request_->setup();
     // libcurl reports success if the connection closes in the middle of the headers.
-    if (code == CURLE_OK && !transfer_.headers_complete) code = CURLE_PARTIAL_FILE;
-    curl_easy_getinfo(request_.get(), CURLINFO_OS_ERRNO, &system_error_);
-    request_.reset();
+    if (code == CURLE_OK && !request_->has_all_headers()) code = CURLE_PARTIAL_FILE;
     if (code != CURLE_OK) connections_.reset();
     return code;
   }
 
-  http_reply take_reply() { return std::move(transfer_.reply); }
+  http_reply take_reply() {
+    auto response = request_->take_response();
+    return {response.status, std::move(response.headers), std::move(response.body)};
+  }
 
   [[nodiscard]] error describe(CURLcode code, const std::string& url) const {
-    const auto detail = one_line(transfer_.detail[0] != 0 ? transfer_.detail.data() : curl_easy_strerror(code), 200);
-    return transfer_.started ? transfer_error(code, url) : connect_error(code, url, detail);
+    if (transfer_.started) return transfer_error(code, url);
+    return connect_error(code, url, one_line(request_->describe(code), 200));
   }
 
   std::optional<http_credentials> credentials; ///< empty for http://
 
  private:
-  template <class Value>
-  void set(CURLoption option, Value value) {
-    if (setup_ == CURLE_OK) setup_ = curl_easy_setopt(request_.get(), option, value);
-  }
-
   void set_connection_options(std::chrono::milliseconds timeout) {
     const auto host = host_.find(':') == std::string::npos ? host_ : '[' + host_ + ']';
-    set(CURLOPT_ERRORBUFFER, transfer_.detail.data());
-    set(CURLOPT_URL, fmt::format("{}://{}:{}/", credentials ? "https" : "http", host, port_).c_str());
-    set(CURLOPT_PROTOCOLS_STR, "http,https");
-    set(CURLOPT_PROXY, ""); // overrides the proxy variables
-    set(CURLOPT_FOLLOWLOCATION, 0L);
-    set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
-    set(CURLOPT_NOSIGNAL, 1L);
-    set(CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(timeout.count()));
-    set(CURLOPT_PREREQFUNCTION, allow_one_attempt);
-    set(CURLOPT_PREREQDATA, &transfer_);
+    request_->begin(fmt::format("{}://{}:{}/", credentials ? "https" : "http", host, port_), {reply_bytes_max});
+    request_->connect_directly();
+    request_->set(CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(timeout.count()));
+    request_->set(CURLOPT_PREREQFUNCTION, allow_one_attempt);
+    request_->set(CURLOPT_PREREQDATA, &transfer_);
   }
 
   void set_tls_options() {
-    set(CURLOPT_SSLVERSION, long{CURL_SSLVERSION_TLSv1_2}); // the minimum
-    set(CURLOPT_SSL_SESSIONID_CACHE, 0L);                   // every connection checks both certificates
+    request_->set(CURLOPT_SSL_SESSIONID_CACHE, 0L); // every connection checks both certificates
     // The CAs come from `credentials`. libcurl would fail if its own bundle is missing, as in the container image.
-    set(CURLOPT_CAINFO, static_cast<const char*>(nullptr));
-    set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
-    set(CURLOPT_SSL_CTX_FUNCTION, prepare_tls);
-    set(CURLOPT_SSL_CTX_DATA, this);
+    request_->set(CURLOPT_CAINFO, static_cast<const char*>(nullptr));
+    request_->set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
+    request_->set(CURLOPT_SSL_CTX_FUNCTION, prepare_tls);
+    request_->set(CURLOPT_SSL_CTX_DATA, this);
   }
 
   static CURLcode prepare_tls(CURL* /*request*/, void* ssl_context, void* data) {
@@ -168,21 +110,15 @@ class http_client::session {
   }
 
   void set_request_options(std::string_view method, std::string_view target, std::string_view body,
-                           curl_slist* headers) {
-    set(CURLOPT_CUSTOMREQUEST, std::string(method).c_str());
+                           const fields& headers) {
+    request_->set(CURLOPT_CUSTOMREQUEST, std::string(method).c_str());
     // Unlike the path of a URL, the target is sent as it is: "." and ".." are not removed.
-    set(CURLOPT_REQUEST_TARGET, std::string(target).c_str());
-    set(CURLOPT_HTTPHEADER, headers);
-    if (method == "HEAD") set(CURLOPT_NOBODY, 1L);
-    if (!body.empty() || method == "PUT" || method == "POST") {
-      set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(body.size()));
-      set(CURLOPT_POSTFIELDS, body.empty() ? "" : body.data()); // with null, libcurl would read stdin
-    }
-    set(CURLOPT_MAXFILESIZE_LARGE, static_cast<curl_off_t>(reply_bytes_max));
-    set(CURLOPT_HEADERFUNCTION, store_reply_header);
-    set(CURLOPT_HEADERDATA, &transfer_);
-    set(CURLOPT_WRITEFUNCTION, store_reply_body);
-    set(CURLOPT_WRITEDATA, &transfer_);
+    request_->set(CURLOPT_REQUEST_TARGET, std::string(target).c_str());
+    for (const char* const suppressed : {"Accept:", "Content-Type:", "Expect:"}) request_->add_header_line(suppressed);
+    request_->add_headers(headers);
+    if (method == "HEAD") request_->set(CURLOPT_NOBODY, 1L);
+    if (!body.empty() || method == "PUT" || method == "POST") request_->set_body(body);
+    request_->set(CURLOPT_MAXFILESIZE_LARGE, static_cast<curl_off_t>(reply_bytes_max));
   }
 
   /// Runs the transfer until it ends or is idle for `timeout`. curl_easy_perform() has no such limit: CURLOPT_TIMEOUT
@@ -190,7 +126,7 @@ class http_client::session {
   CURLcode run(std::chrono::milliseconds timeout) {
     using std::chrono::steady_clock;
     auto* const multi = connections_.get();
-    if (curl_multi_add_handle(multi, request_.get()) != CURLM_OK) return CURLE_FAILED_INIT;
+    if (curl_multi_add_handle(multi, request_->handle()) != CURLM_OK) return CURLE_FAILED_INIT;
     auto code = CURLE_FAILED_INIT;
     auto deadline = steady_clock::now() + timeout;
     for (int count = 0; curl_multi_perform(multi, &count) == CURLM_OK;) {
@@ -209,11 +145,11 @@ class http_client::session {
         break;
       }
     }
-    curl_multi_remove_handle(multi, request_.get());
+    curl_multi_remove_handle(multi, request_->handle());
     return code;
   }
 
-  /// The request was not sent. cli_client adds a hint to messages that start with "cannot reach".
+  /// The request was not sent.
   [[nodiscard]] error connect_error(CURLcode code, const std::string& url, const std::string& detail) const {
     if (!transfer_.alert.empty())
       return {errc::unavailable, fmt::format("{} rejected the TLS handshake: {}", url, transfer_.alert)};
@@ -229,13 +165,12 @@ class http_client::session {
       return {errc::unavailable,
               fmt::format("the TLS handshake with {} failed ({}). If the port serves plain HTTP, use http://", url,
                           detail)};
-    case CURLE_OPERATION_TIMEDOUT:
-      return {errc::unavailable, fmt::format("cannot reach {}: Connection timed out", url)};
-    default:
-      return {errc::unavailable,
-              fmt::format("cannot reach {}: {}", url,
-                          system_error_ != 0 ? std::strerror(static_cast<int>(system_error_)) : detail.c_str())};
+    default: break;
     }
+    long system_error = code == CURLE_OPERATION_TIMEDOUT ? ETIMEDOUT : 0;
+    if (system_error == 0) curl_easy_getinfo(request_->handle(), CURLINFO_OS_ERRNO, &system_error);
+    const auto reason = system_error != 0 ? std::strerror(static_cast<int>(system_error)) : detail;
+    return {errc::unavailable, fmt::format("cannot reach {}: {}", url, reason), error_cause::not_connected};
   }
 
   /// The server may have received the request.
@@ -257,12 +192,9 @@ class http_client::session {
   }
 
   std::string host_, port_;
-  http_transfer transfer_;    ///< declared before the handles, whose callbacks use it until they are destroyed
-  CURLcode setup_ = CURLE_OK; ///< the first failure of set()
-  long system_error_ = 0;
-  /// Keeps the connection open between requests.
-  std::unique_ptr<CURLM, decltype(&::curl_multi_cleanup)> connections_{nullptr, ::curl_multi_cleanup};
-  std::unique_ptr<CURL, decltype(&::curl_easy_cleanup)> request_{nullptr, ::curl_easy_cleanup};
+  http_transfer transfer_; ///< declared before the handles, whose callbacks use it until they are destroyed
+  curl_multi_ptr connections_{nullptr, ::curl_multi_cleanup}; ///< keeps the connection open between requests
+  std::unique_ptr<curl_request> request_;
 };
 
 std::string_view http_reply::field(std::string_view name) const {
@@ -294,9 +226,7 @@ result<http_client> http_client::make(const std::string& url, double timeout_s, 
   if (host.empty() || host.find('/') != std::string_view::npos || !port || *port == 0 || *port > 65'535)
     return error{errc::config_invalid,
                  fmt::format("invalid endpoint \"{}\"; use http://HOST:PORT or https://HOST:PORT", one_line(url, 80))};
-  static const CURLcode initialized = curl_global_init(CURL_GLOBAL_DEFAULT);
-  if (initialized != CURLE_OK)
-    return error{errc::config_invalid, fmt::format("cannot initialize libcurl: {}", curl_easy_strerror(initialized))};
+  if (!initialize_curl()) return error{errc::config_invalid, "cannot initialize libcurl"};
   http_client client;
   client.url_ = fmt::format("{}://{}", https ? "https" : "http", rest);
   client.timeout_s_ = timeout_s;
@@ -313,9 +243,10 @@ result<void> http_client::show_certificate(const std::string& file) {
 result<http_reply> http_client::call(std::string_view method, std::string_view target, std::string_view body,
                                      const fields& more, double timeout_s) {
   const std::chrono::duration<double> timeout(timeout_s > 0 ? timeout_s : timeout_s_);
-  const auto headers = request_header_list(more, token_);
+  auto headers = more;
+  if (!token_.empty()) headers.emplace(headers.begin(), "Authorization", "Bearer " + token_);
   const auto code =
-      session_->send(method, target, body, headers.get(), std::chrono::ceil<std::chrono::milliseconds>(timeout));
+      session_->send(method, target, body, headers, std::chrono::ceil<std::chrono::milliseconds>(timeout));
   if (code != CURLE_OK) return session_->describe(code, url_);
   return session_->take_reply();
 }

@@ -246,11 +246,12 @@ json top_chosen(json figures, const top_look& look) {
 
 std::string top_text(const json& chosen, const top_look& look) {
   const auto hint = text(chosen, "hint"), said = text(chosen, "can_lose_text");
-  const auto loss = said.starts_with("no node") ? said : "can lose " + text(chosen, "can_lose");
+  const bool loses_nothing = text(chosen, "can_lose") == "nothing" && !said.empty(); // 0.1.0 has no sentence
+  const auto loss = loses_nothing ? said : "can lose " + text(chosen, "can_lose");
   const auto& total = chosen.at("total");
-  std::string out = fmt::format("{}   {} of {} nodes respond   {}{}\n", text(chosen, "at"), count_text(chosen, "up"),
-                                count_text(chosen, "nodes"), loss,
-                                hint.empty() || loss.starts_with("no node") ? "" : "   (" + hint + ")");
+  std::string out =
+      fmt::format("{}   {} of {} nodes respond   {}{}\n", text(chosen, "at"), count_text(chosen, "up"),
+                  count_text(chosen, "nodes"), loss, hint.empty() || loses_nothing ? "" : "   (" + hint + ")");
   out += fmt::format("in {}/s   taken {}/s   requests {}/s   failed {}/s   changes {}/s   over {}\n\n",
                      rate_text(total, "inserted_per_s"), rate_text(total, "taken_per_s"),
                      rate_text(total, "requests_per_s"), rate_text(total, "failed_per_s"),

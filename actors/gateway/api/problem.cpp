@@ -172,7 +172,8 @@ problem_type problem_of(errc code) {
 problem problem_from(const error& failure) {
   // The title of this type also covers a node that is starting, and Keystone.
   const bool is_shard = failure.code == errc::unavailable && failure.context.empty();
-  return {problem_of(failure.code), is_shard ? "The queue's shard is out of service." : failure.context, {}};
+  return {problem_of(failure.code), is_shard ? "The queue's shard is out of service." : failure.context,
+          failure.cause == error_cause::upgrade_pending ? R"(, "upgrade_pending": true)" : ""};
 }
 
 http_response problem_response(const http_request& request, const problem& what) {

@@ -131,7 +131,7 @@ const queue::subscriptions_answer* subscriptions_in(const operation_result& outc
   static const queue::subscriptions_answer none;
   const auto* const failure = outcome.failed();
   if (failure == nullptr) return std::get_if<queue::subscriptions_answer>(&outcome.what);
-  return failure->context == queue::upgrade_required(queue::version_subscriptions).context ? &none : nullptr;
+  return failure->cause == error_cause::upgrade_pending ? &none : nullptr;
 }
 
 problem too_many_copies_problem() {

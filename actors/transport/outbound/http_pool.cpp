@@ -1,12 +1,12 @@
 #include "actors/transport/outbound/http_pool.hpp"
 
-#include <curl/curl.h>
+#include "actors/transport/outbound/curl_request.hpp"
+
 #include <netdb.h>
 #include <sys/socket.h>
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <charconv>
 #include <chrono>
 #include <map>
@@ -17,90 +17,52 @@
 namespace burrow {
 namespace {
 
-using curl_multi_ptr = std::unique_ptr<CURLM, decltype(&::curl_multi_cleanup)>;
-
 /// One request, from its libcurl handle to its completion.
 class outbound_transfer {
  public:
   outbound_transfer(outbound_request request, http_pool::completion done, const http_pool_options& options)
       : options_(options)
       , request_(std::move(request))
-      , done_(std::move(done))
-      , bytes_left_(options.response_bytes_max) {
-    if (!handle_) return;
-    setup_ = CURLE_OK;
+      , done_(std::move(done)) {
+    curl_.begin(request_.url, {.bytes = options.response_bytes_max, .includes_headers = true});
     set_connection_options(options);
-    set_request_options();
+    curl_.add_header_line("Expect:");
+    curl_.add_headers(request_.headers);
+    curl_.set(CURLOPT_USERAGENT, "burrow");
+    if (request_.is_post || !request_.body.empty()) curl_.set_body(request_.body);
   }
 
-  [[nodiscard]] CURL* handle() const { return handle_.get(); }
+  [[nodiscard]] CURL* handle() const { return curl_.handle(); }
   /// Anything but CURLE_OK: the transfer cannot start.
-  [[nodiscard]] CURLcode setup() const { return setup_; }
+  [[nodiscard]] CURLcode setup() const {
+    constexpr std::string_view line_breaks{"\r\n\0", 3};
+    for (const auto& [name, value] : request_.headers)
+      if ((name + value).find_first_of(line_breaks) != std::string::npos) return CURLE_BAD_FUNCTION_ARGUMENT;
+    return curl_.setup();
+  }
 
   void complete(CURLcode code) {
-    if (code != CURLE_OK && !is_truncated_) return done_(error_of(code));
-    long status = 0;
-    curl_easy_getinfo(handle(), CURLINFO_RESPONSE_CODE, &status);
-    response_.status = static_cast<int>(status);
-    done_(std::move(response_));
+    if (code != CURLE_OK && !(options_.truncates_body && curl_.is_body_truncated())) return done_(error_of(code));
+    done_(curl_.take_response());
   }
 
  private:
-  template <class Value>
-  void set(CURLoption option, Value value) {
-    if (setup_ == CURLE_OK) setup_ = curl_easy_setopt(handle(), option, value);
-  }
-
   void set_connection_options(const http_pool_options& options) {
-    set(CURLOPT_ERRORBUFFER, detail_.data());
-    set(CURLOPT_URL, request_.url.c_str());
-    set(CURLOPT_PROTOCOLS_STR, "http,https");
-    set(CURLOPT_PROXY, ""); // overrides the proxy variables
-    set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
-    set(CURLOPT_NOSIGNAL, 1L);
-    set(CURLOPT_TIMEOUT_MS, static_cast<long>(request_.timeout.count()));
-    set(CURLOPT_SSLVERSION, long{CURL_SSLVERSION_TLSv1_2}); // the minimum
+    curl_.connect_directly();
+    curl_.set(CURLOPT_TIMEOUT_MS, static_cast<long>(request_.timeout.count()));
 #if LIBCURL_VERSION_NUM >= 0x075700
-    set(CURLOPT_QUICK_EXIT, 1L); // otherwise a timeout waits for a hanging name resolution, and stalls the pool
+    curl_.set(CURLOPT_QUICK_EXIT, 1L); // otherwise a timeout waits for a hanging name resolution, and stalls the pool
 #endif
     if (options.check_address) {
-      set(CURLOPT_OPENSOCKETFUNCTION, open_socket);
-      set(CURLOPT_OPENSOCKETDATA, this);
+      curl_.set(CURLOPT_OPENSOCKETFUNCTION, open_socket);
+      curl_.set(CURLOPT_OPENSOCKETDATA, this);
     }
     // With a CA directory, libcurl parses the whole bundle again for each connection, which stalls the pool.
     const char* const bundle =
         options.ca_file.empty() ? curl_version_info(CURLVERSION_NOW)->cainfo : options.ca_file.c_str();
     if (bundle == nullptr) return;
-    set(CURLOPT_CAINFO, bundle);
-    set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
-  }
-
-  void set_request_options() {
-    add_header("Expect:"); // suppresses the header
-    for (const auto& [name, value] : request_.headers) add_header(value.empty() ? name + ";" : name + ": " + value);
-    set(CURLOPT_HTTPHEADER, headers_.get());
-    set(CURLOPT_USERAGENT, "burrow");
-    if (request_.is_post || !request_.body.empty()) {
-      set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request_.body.size()));
-      set(CURLOPT_POSTFIELDS, request_.body.data());
-    }
-    set(CURLOPT_HEADERFUNCTION, store_header);
-    set(CURLOPT_HEADERDATA, this);
-    set(CURLOPT_WRITEFUNCTION, store_body);
-    set(CURLOPT_WRITEDATA, this);
-  }
-
-  void add_header(const std::string& line) {
-    if (line.find_first_of(std::string_view{"\r\n\0", 3}) != std::string::npos) setup_ = CURLE_BAD_FUNCTION_ARGUMENT;
-    auto* const first = curl_slist_append(headers_.get(), line.c_str());
-    if (first == nullptr) setup_ = CURLE_OUT_OF_MEMORY;
-    if (!headers_) headers_.reset(first);
-  }
-
-  [[nodiscard]] bool reserve(std::size_t bytes) {
-    if (bytes > bytes_left_) return false;
-    bytes_left_ -= bytes;
-    return true;
+    curl_.set(CURLOPT_CAINFO, bundle);
+    curl_.set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
   }
 
   [[nodiscard]] result<void> check_address(const curl_sockaddr& to) const {
@@ -124,33 +86,6 @@ class outbound_transfer {
     return ::socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
   }
 
-  // Returning 0 from these two fails the transfer with CURLE_WRITE_ERROR.
-  static std::size_t store_header(char* bytes, std::size_t /*one*/, std::size_t size, void* data) {
-    auto& self = *static_cast<outbound_transfer*>(data);
-    if (!self.reserve(size)) return 0;
-    std::string_view line{bytes, size};
-    line = line.substr(0, line.find_last_not_of(" \t\r\n") + 1);
-    if (line.starts_with("HTTP/")) {
-      self.response_.headers.clear(); // drops those of an interim response
-    } else if (const auto colon = line.find(':'); colon != std::string_view::npos) {
-      std::string name{line.substr(0, colon)};
-      for (auto& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-      const auto value = std::min(line.find_first_not_of(" \t", colon + 1), line.size());
-      self.response_.headers.emplace_back(std::move(name), line.substr(value));
-    }
-    return size;
-  }
-
-  static std::size_t store_body(char* bytes, std::size_t /*one*/, std::size_t size, void* data) {
-    auto& self = *static_cast<outbound_transfer*>(data);
-    if (!self.reserve(size)) {
-      self.is_truncated_ = self.options_.truncates_body;
-      return 0;
-    }
-    self.response_.body.append(bytes, size);
-    return size;
-  }
-
   [[nodiscard]] error error_of(CURLcode code) const {
     if (refusal_ && !has_allowed_address_) return *refusal_;
     switch (code) {
@@ -158,22 +93,16 @@ class outbound_transfer {
       return {errc::timed_out, "no response within " + std::to_string(request_.timeout.count()) + " ms"};
     case CURLE_WRITE_ERROR: return {errc::too_large, "the response is too large"};
     case CURLE_BAD_FUNCTION_ARGUMENT: return {errc::malformed, "a request header contains a line break"};
-    default: return {errc::unavailable, detail_[0] != 0 ? detail_.data() : curl_easy_strerror(code)};
+    default: return {errc::unavailable, curl_.describe(code)};
     }
   }
 
   const http_pool_options& options_;
   const outbound_request request_;
   const http_pool::completion done_;
-  std::size_t bytes_left_;
-  outbound_response response_;
   std::optional<error> refusal_; ///< of the last address that was refused
-  bool has_allowed_address_ = false, is_truncated_ = false;
-  std::array<char, CURL_ERROR_SIZE> detail_{};
-  CURLcode setup_ = CURLE_FAILED_INIT;
-  std::unique_ptr<curl_slist, decltype(&::curl_slist_free_all)> headers_{nullptr, ::curl_slist_free_all};
-  /// Last, because it points to the members above.
-  const std::unique_ptr<CURL, decltype(&::curl_easy_cleanup)> handle_{curl_easy_init(), ::curl_easy_cleanup};
+  bool has_allowed_address_ = false;
+  curl_request curl_; ///< last, because it points to the members above
 };
 
 class curl_http_pool final : public http_pool {
@@ -272,8 +201,7 @@ std::string_view outbound_response::header(std::string_view lower) const {
 }
 
 result<std::unique_ptr<http_pool>> http_pool::start(http_pool_options options) {
-  static const CURLcode initialized = curl_global_init(CURL_GLOBAL_DEFAULT);
-  curl_multi_ptr multi{initialized == CURLE_OK ? curl_multi_init() : nullptr, ::curl_multi_cleanup};
+  curl_multi_ptr multi{initialize_curl() ? curl_multi_init() : nullptr, ::curl_multi_cleanup};
   if (!multi) return error{errc::unavailable, "cannot initialize libcurl"};
   curl_multi_setopt(multi.get(), CURLMOPT_MAXCONNECTS, static_cast<long>(options.idle_connections_max));
   return std::unique_ptr<http_pool>{std::make_unique<curl_http_pool>(std::move(options), std::move(multi))};

@@ -3,6 +3,7 @@
 
 #include "cluster/base/limits.hpp"
 #include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/release_0_2.hpp"
 
 namespace burrow::codec {
 
@@ -37,11 +38,14 @@ std::vector<shared_bytes> read(reader& r, body_fields& in) {
 void write(proto::forward_error& out, const error& in) {
   out.set_code(static_cast<std::uint32_t>(in.code));
   out.set_context(in.context);
+  out.set_cause(static_cast<std::uint32_t>(in.cause));
 }
 error read(reader& r, const proto::forward_error& in) {
   const auto code = read_code(r, in.code());
   if (code == errc::ok) r.ok = false;
-  return {code, in.context()};
+  if (!in.has_cause() && release_0_2::is_upgrade_pending(in.context()))
+    return {code, in.context(), error_cause::upgrade_pending};
+  return {code, in.context(), static_cast<error_cause>(in.cause() > UINT8_MAX ? 0 : in.cause())};
 }
 
 void write(proto::body_reference& out, const queue::body_ref& in) {

@@ -42,11 +42,11 @@ std::uint16_t version_needed(const settings_change& change) {
 }
 
 std::uint16_t version_of(const insert& command) {
-  std::uint16_t version =
-      std::max(version_if(command.copies > 0, version_subscriptions), version_for(command.fallback));
+  std::uint16_t version = std::max({version_if(command.copies > 0, version_subscriptions),
+                                    version_for(command.fallback), version_if(command.skips_copies, version_imports)});
   for (const auto& item : command.items) {
-    version =
-        std::max({version, version_if(item.once != once_in::always, version_groups), version_for(item.attributes)});
+    version = std::max({version, version_if(item.once != once_in::always, version_groups), version_for(item.attributes),
+                        version_if(item.origin.has_value(), version_imports)});
   }
   return version;
 }
@@ -96,9 +96,11 @@ std::uint16_t version_needed(const command& whole) {
 }
 
 error upgrade_required(std::uint16_t version) {
-  return {errc::unavailable, "This request needs version " + std::to_string(version) +
-                                 " of the queue machine, which is not enabled yet. Upgrade all nodes, run "
-                                 "burrow upgrade finalize, then retry."};
+  return {errc::unavailable,
+          "This request needs version " + std::to_string(version) +
+              " of the queue machine, which is not enabled yet. Upgrade all nodes, run burrow upgrade finalize, then "
+              "retry.",
+          error_cause::upgrade_pending};
 }
 
 } // namespace burrow::queue

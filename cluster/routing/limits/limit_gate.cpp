@@ -60,8 +60,10 @@ std::uint64_t racing_partitions(const queue_context& queue) {
 }
 
 error early_drop_refusal() {
-  return {errc::unavailable, "The message's partition would drop messages although the queue is below its limit. "
-                             "Upgrade all nodes and run burrow upgrade finalize, or raise the limit."};
+  return {errc::unavailable,
+          "The message's partition would drop messages although the queue is below its limit. Upgrade all nodes and "
+          "run burrow upgrade finalize, or raise the limit.",
+          error_cause::upgrade_pending};
 }
 
 } // namespace

@@ -42,7 +42,7 @@ http_response serve_accounts(admin_context& admin, const admin_request& request)
   if (!account.empty()) std::erase_if(tenants, [&](const auto& one) { return one->name != account; });
   std::vector<std::string> told;
   if (!has_patterns) { // refusals are counted for the whole account
-    told = admin.others->ask_all(std::string(refusals_asked));
+    told = admin.others->ask_all(codec::simple_query::refusals);
     told.push_back(refusals_told(*admin.facts.refusals, read_clocks().wall));
   }
   auto out = accounts_json(page, after, tenants, told, admin.facts.with.values, admin.facts.rates.get());

@@ -1,12 +1,12 @@
 #include "node/admin/api/admin_api.hpp"
 
 #include "node/admin/api/admin_dispatch.hpp"
+#include "node/admin/backup/directory_identity.hpp"
 #include "node/admin/common/admin_json.hpp"
 #include "node/admin/common/cluster_audit.hpp"
 #include "node/admin/queues/account_views.hpp"
 #include "node/admin/queues/taker_views.hpp"
 #include "node/base/node_process.hpp"
-#include "node/base/text.hpp"
 
 #include <caf/all.hpp>
 
@@ -14,26 +14,40 @@ namespace burrow {
 namespace {
 
 /// Replies to another node's query (other_nodes.hpp). Empty if the query is unknown or the actors do not respond.
-std::string reply_to_node(const admin_context& admin, const std::string& query) {
-  if (query.starts_with(checkpoint_asked) || query == backup_finished || query == directory_identity_asked)
-    return admin.backups->reply_to(query);
-  if (query == "load") return own_load(admin).dump();
-  if (query.starts_with(takers_asked)) return takers_told(*admin.facts.takers, query);
-  if (query == refusals_asked) return refusals_told(*admin.facts.refusals, read_clocks().wall);
-  if (query.starts_with(redrives_asked) || query.starts_with(redrive_ended)) return admin.redrives->told(query);
-  if (query.starts_with(audit_query_prefix)) return reply_to_audit_query(admin.facts.with.values.data, query);
-  if (query.starts_with(sign_outs_asked)) return admin.sessions->reply_to(query);
-  if (query.starts_with(history_asked))
-    return admin.history->page(std::chrono::seconds(parse_number(query.substr(history_asked.size())).value_or(0)))
-        .dump();
-  if (query == upgrade_asked) {
-    const auto report = admin.upgrade->own_report();
-    return report ? encode_upgrade_report(*report) : std::string{};
+struct query_handler {
+  const admin_context& admin;
+
+  std::string operator()(codec::simple_query query) const {
+    switch (query) {
+    case codec::simple_query::unknown: break;
+    case codec::simple_query::load: return own_load(admin).dump();
+    case codec::simple_query::refusals: return refusals_told(*admin.facts.refusals, read_clocks().wall);
+    case codec::simple_query::directory_identity: return describe_directory(admin.facts.with.values.data);
+    case codec::simple_query::backup_finished: admin.backups->wake_watcher(); return "ok";
+    case codec::simple_query::upgrade:
+      if (const auto report = admin.upgrade->own_report()) return encode_upgrade_report(*report);
+      break;
+    case codec::simple_query::doctor:
+      if (const auto found = own_findings(admin))
+        return to_json(*found).dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
+      break;
+    }
+    return {};
   }
-  if (query != "doctor") return {};
-  const auto found = own_findings(admin);
-  return found ? to_json(*found).dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace) : std::string{};
-}
+  std::string operator()(const codec::history_query& query) const {
+    return admin.history->page(std::chrono::seconds(query.seconds)).dump();
+  }
+  std::string operator()(const codec::audit_query& query) const {
+    return reply_to_audit_query(admin.facts.with.values.data, query);
+  }
+  std::string operator()(const codec::takers_query& query) const {
+    return takers_told(*admin.facts.takers, query.queue);
+  }
+  std::string operator()(const codec::sign_outs_query& query) const { return admin.sessions->reply_to(query); }
+  std::string operator()(const codec::redrives_query& query) const { return admin.redrives->reply_to(query); }
+  std::string operator()(const codec::cancel_redrive_query& query) const { return admin.redrives->reply_to(query); }
+  std::string operator()(const codec::checkpoint_query& query) const { return admin.backups->reply_to(query); }
+};
 
 } // namespace
 
@@ -41,9 +55,10 @@ admin_api::admin_api(caf::actor_system& system, caf::actor supervisor, std::vect
                      admin_facts facts)
     : context_(system, std::move(supervisor), std::move(shards), std::move(facts)) {
   if (!context_.facts.source) return;
-  context_.facts.source->hand_to([this](std::string query, status_source::answer reply) {
-    auto& thread = query.starts_with(checkpoint_asked) ? for_backups_ : for_others_;
-    if (!thread.add([this, query = std::move(query), reply] { reply(reply_to_node(context_, query)); })) reply({});
+  context_.facts.source->hand_to([this](codec::admin_query query, status_source::answer reply) {
+    auto& thread = std::holds_alternative<codec::checkpoint_query>(query) ? for_backups_ : for_others_;
+    auto work = [this, query = std::move(query), reply] { reply(std::visit(query_handler{context_}, query)); };
+    if (!thread.add(std::move(work))) reply({});
   });
 }
 

@@ -85,11 +85,11 @@ http_response start_response(const admin_context& admin, const admin_request& re
                                               failed ? "failed" : "refused",
                                               request.request_id,
                                               {{"directory", directory}, {"why", why.context}}}));
+  if (why == errc::unavailable) return admin_response(request, problem_from(why));
   return admin_error(request,
-                     why == errc::no_space      ? problem_type::no_room
-                     : why == errc::unavailable ? problem_type::unavailable
-                     : failed                   ? problem_type::backup_failed
-                                                : problem_type::invalid_directory,
+                     why == errc::no_space ? problem_type::no_room
+                     : failed              ? problem_type::backup_failed
+                                           : problem_type::invalid_directory,
                      why.context);
 }
 

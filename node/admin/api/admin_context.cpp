@@ -18,7 +18,7 @@ admin_context::admin_context(caf::actor_system& actors, caf::actor node_supervis
   const placement::routing routing{facts.identity.shards, facts.identity.shards_per_tenant};
   const metadata_reach metadata{shards.front(), facts.router};
   const identity_changes identity_table{system, metadata, facts.identities, facts.identity_spreader};
-  const auto ask_others = [this](const std::string& question) { return others->ask_all(question); };
+  const auto ask_others = [this](const codec::admin_query& query) { return others->ask_all(query); };
   facts.identities->watch([to = key_events](const std::string& text) { to->note(text); });
   others = std::make_unique<other_nodes>(system, facts.identity.node, facts.placement, facts.status_server);
   backup = std::make_unique<backup_task>(

@@ -170,7 +170,8 @@ http_response serve_doctor(admin_context& admin, const admin_request& request) {
     if (entry->node == facts.asked) return json_response(200, to_json(*own));
     others = {entry->node};
   }
-  const auto answers = admin.others->ask(others, "doctor");
+  constexpr duration patience{4000}; // each node times a few syncs
+  const auto answers = admin.others->ask(others, codec::simple_query::doctor, patience);
   facts.reports.push_back({facts.asked, true, 0, 0, std::move(*own)});
   for (const auto node : others) {
     auto& report = facts.reports.emplace_back();

@@ -109,7 +109,7 @@ http_response serve_load(admin_context& admin, const admin_request& request) {
   if (!seen) return actors_timed_out(request);
   std::vector<node_id> others = other_nodes::answering(*seen);
   std::erase(others, admin.facts.identity.node);
-  const auto answers = admin.others->ask(others, "load");
+  const auto answers = admin.others->ask(others, codec::simple_query::load);
   json nodes = json::array();
   for (const auto& n : seen->view.nodes) {
     if (n.state == placement::node_state::gone) continue;

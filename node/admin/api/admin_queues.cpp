@@ -42,7 +42,7 @@ queue_api::answer history_of_node(const admin_context& admin, const admin_reques
   const auto* const found = seen ? named(seen->view.nodes, std::string(node)) : nullptr;
   if (found == nullptr) return problem{problem_type::node_not_found, {}, {}};
   if (found->node == admin.facts.identity.node) return admin.history->page(back);
-  for (auto& [id, shown] : admin.others->ask({found->node}, fmt::format("{}{}", history_asked, *span)))
+  for (auto& [id, shown] : admin.others->ask({found->node}, codec::history_query{*span}))
     if (auto told = parse_json(shown.text); told.is_object()) return told;
   return unknown_history(back, read_clocks().wall);
 }
@@ -73,9 +73,9 @@ http_response serve_takers(admin_context& admin, const admin_request& request) {
   auto outcome = admin.queues->takers(request.query, request.viewer);
   if (auto* const claims = std::get_if<json>(&outcome)) {
     const auto account = request.viewer ? request.viewer->account : query_value(request.query, "account");
-    const auto question = takers_question({account, query_value(request.query, "queue")});
-    auto replies = admin.others->ask_all(question);
-    replies.push_back(takers_told(*admin.facts.takers, question));
+    const auto queue = recent_takers::name_hash({account, query_value(request.query, "queue")});
+    auto replies = admin.others->ask_all(codec::takers_query{queue});
+    replies.push_back(takers_told(*admin.facts.takers, queue));
     name_takers(*claims, replies, *admin.facts.identities, request.viewer.has_value());
   }
   return admin_response(request, outcome);

@@ -1,5 +1,6 @@
 #include "node/admin/api/admin_request.hpp"
 
+#include "actors/gateway/text/json_document.hpp"
 #include "node/admin/common/admin_json.hpp"
 
 namespace burrow {
@@ -15,9 +16,10 @@ http_response actors_timed_out(const admin_request& request) {
 
 http_response admin_response(const admin_request& request,
                              const std::variant<nlohmann::ordered_json, problem>& outcome) {
-  if (const auto* const failure = std::get_if<problem>(&outcome))
-    return admin_error(request, failure->type, failure->detail);
-  return json_response(200, std::get<nlohmann::ordered_json>(outcome));
+  const auto* const failure = std::get_if<problem>(&outcome);
+  if (failure == nullptr) return json_response(200, std::get<nlohmann::ordered_json>(outcome));
+  const auto members = failure->members.empty() ? "" : failure->members.substr(1); // without the first comma
+  return admin_error(request, failure->type, failure->detail, parse_json('{' + members + '}'));
 }
 
 } // namespace burrow

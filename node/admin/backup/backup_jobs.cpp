@@ -78,7 +78,7 @@ result<hash128> cluster_backups::begin_series(leased_job& work, backup::target& 
                                    {values[backup::sealed_key]},
                                    time_of_last_backup(values),
                                    {{o_.identity.node, decode_directory_identity(describe_directory(o_.values.data))}}};
-  for (const auto& [node, reply] : work.ask_other_nodes(std::string(directory_identity_asked)))
+  for (const auto& [node, reply] : work.ask_other_nodes(codec::simple_query::directory_identity))
     evidence.directories.emplace(node, decode_directory_identity(reply));
   const auto objects = to.list();
   if (!objects) return objects.error();
@@ -160,7 +160,7 @@ void cluster_backups::record_success(leased_job& work, const json& last, bool is
   if (written && is_scheduled_target)
     written = write_patiently(work, registry_, backup::scheduled_key, std::to_string(work.began().ms));
   if (!written) spdlog::warn("cannot record the backup in the cluster: {}", written.error().context);
-  static_cast<void>(others_.ask_all(std::string(backup_finished)));
+  static_cast<void>(others_.ask_all(codec::simple_query::backup_finished));
 }
 
 result<std::uint64_t> cluster_backups::tenant_in_service(const tenant_id& account) const {

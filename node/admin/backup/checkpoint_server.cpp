@@ -9,27 +9,17 @@
 
 #include <filesystem>
 #include <thread>
+#include <utility>
 
 namespace burrow {
 namespace {
-
-// A query is `checkpoint_asked`, the action, the cut's id and the arguments. A reply is an errc and then the result or
-// the error's text.
-enum class checkpoint_action : std::uint8_t { create = 1, scan = 2, drop = 3 };
 
 constexpr std::size_t slice_bytes = codec::status_text_max - 16;
 /// Leaves room for the last pair and for the framing, so that most pages are one slice.
 constexpr std::size_t checkpoint_page_bytes = 160 * limits::kib, checkpoint_page_items = 4096;
 constexpr auto barrier_patience = std::chrono::seconds(3);
 
-std::string checkpoint_query(checkpoint_action action, std::uint64_t cut_id) {
-  std::string query(checkpoint_asked);
-  byte_writer out(query);
-  out.u8(static_cast<std::uint8_t>(action));
-  out.u64(cut_id);
-  return query;
-}
-
+/// A reply is an errc, and then the result or the error's text.
 result<std::string_view> checkpoint_result(std::string_view reply) {
   byte_reader in(reply);
   const errc code{in.u16()};
@@ -40,16 +30,6 @@ result<std::string_view> checkpoint_result(std::string_view reply) {
 
 } // namespace
 
-std::string create_checkpoint_query(std::uint64_t cut_id, const backup::barriers& reached) {
-  auto query = checkpoint_query(checkpoint_action::create, cut_id);
-  byte_writer out(query);
-  for (const auto& [shard, index] : reached) {
-    out.u16(shard.value);
-    out.u64(index.value);
-  }
-  return query;
-}
-
 std::vector<shard_id> checkpointed_shards(std::string_view reply) {
   std::vector<shard_id> shards;
   if (const auto list = checkpoint_result(reply))
@@ -57,19 +37,12 @@ std::vector<shard_id> checkpointed_shards(std::string_view reply) {
   return shards;
 }
 
-std::string drop_checkpoint_query(std::uint64_t cut_id) { return checkpoint_query(checkpoint_action::drop, cut_id); }
-
 result<scan_page> scan_checkpoint(const checkpoint_channel& ask, std::uint64_t cut_id, family where,
                                   const std::string& from, const std::string& to) {
   std::string encoded;
   for (bool more = true; more;) {
-    auto query = checkpoint_query(checkpoint_action::scan, cut_id);
-    byte_writer out(query);
-    out.u64(encoded.size());
-    out.u8(static_cast<std::uint8_t>(where));
-    out.sized(from);
-    out.sized(to);
-    const auto reply = ask(query);
+    const auto reply =
+        ask({checkpoint_action::scan, cut_id, {}, static_cast<std::uint8_t>(where), from, to, encoded.size()});
     const auto slice = checkpoint_result(reply);
     if (!slice) return slice.error();
     encoded += *slice;
@@ -100,20 +73,16 @@ std::optional<std::uint64_t> checkpoint_server::cut() const {
   return cut_;
 }
 
-std::string checkpoint_server::reply_to(std::string_view query) {
-  byte_reader in(query.substr(checkpoint_asked.size()));
-  const checkpoint_action action{in.u8()};
-  const auto cut_id = in.u64();
+std::string checkpoint_server::reply_to(const codec::checkpoint_query& query) {
   const std::lock_guard lock(mutex_);
   result<std::string> outcome =
       error{errc::unavailable, "the checkpoint is gone, after a restart or for lack of space"};
-  if (action == checkpoint_action::create) {
-    outcome = create(cut_id, in);
+  if (query.action == checkpoint_action::create) {
+    outcome = create(query.cut, query.barriers);
     if (!outcome) spdlog::warn("cannot create a checkpoint for a backup: {}", outcome.error().context);
-  } else if (cut_ == cut_id && action == checkpoint_action::scan) {
-    const auto offset = in.u64();
-    outcome = slice(in.rest(), offset);
-  } else if (cut_ == cut_id && action == checkpoint_action::drop) {
+  } else if (cut_ == query.cut && query.action == checkpoint_action::scan) {
+    outcome = slice(query);
+  } else if (cut_ == query.cut && query.action == checkpoint_action::drop) {
     drop();
   }
   std::string reply;
@@ -121,18 +90,17 @@ std::string checkpoint_server::reply_to(std::string_view query) {
   return reply + (outcome ? *outcome : outcome.error().context);
 }
 
-result<std::string> checkpoint_server::create(std::uint64_t cut_id, byte_reader& in) {
+result<std::string> checkpoint_server::create(std::uint64_t cut_id, const backup::barriers& barriers) {
   drop();
   // Only a leader's state has all of its bodies (cluster/README.md rule 5).
   const auto led = led_shards_();
   const auto deadline = std::chrono::steady_clock::now() + barrier_patience;
   std::string shards;
-  while (in.left() > 0) {
-    const shard_id shard{in.u16()};
-    const log_index barrier{in.u64()};
+  for (const auto& barrier : barriers) {
+    const shard_id shard = barrier.first;
     if (!led.contains(shard)) continue;
     // A replica writes its state within limits::delta_delay_max.
-    const auto is_stored = [&] { return stored_applied(*store_, shard).index >= barrier; };
+    const auto is_stored = [&] { return stored_applied(*store_, shard).index >= barrier.second; };
     while (!is_stored() && std::chrono::steady_clock::now() < deadline)
       std::this_thread::sleep_for(std::chrono::milliseconds(5));
     if (is_stored()) byte_writer(shards).u16(shard.value);
@@ -148,22 +116,21 @@ result<std::string> checkpoint_server::create(std::uint64_t cut_id, byte_reader&
   return shards;
 }
 
-result<std::string> checkpoint_server::slice(std::string_view request, std::uint64_t offset) {
-  if (request != page_request_ || page_.empty())
-    if (auto read = read_page(request); !read) return read.error();
+result<std::string> checkpoint_server::slice(codec::checkpoint_query query) {
+  const auto offset = std::exchange(query.offset, 0);
+  if (query != page_query_ || page_.empty())
+    if (auto read = read_page(query); !read) return read.error();
   return page_.substr(std::min<std::size_t>(offset, page_.size()), slice_bytes);
 }
 
-result<void> checkpoint_server::read_page(std::string_view request) {
-  byte_reader in(request);
-  const auto where = in.u8();
+result<void> checkpoint_server::read_page(const codec::checkpoint_query& query) {
   scan_request range;
-  range.from = in.sized();
-  range.to = in.sized();
+  range.from = query.from;
+  range.to = query.to;
   range.items_max = checkpoint_page_items;
   range.bytes_max = checkpoint_page_bytes;
   range.is_kept = true;
-  if (!in.done() || where >= family_count) return error{errc::malformed, "the query cannot be decoded"};
+  if (query.family >= family_count) return error{errc::malformed, "the query names an unknown column family"};
   if (!opened_) {
     rocks_options options;
     options.directory = directory_;
@@ -173,9 +140,9 @@ result<void> checkpoint_server::read_page(std::string_view request) {
     if (!store) return store.error();
     opened_ = std::move(*store);
   }
-  const auto page = opened_->scan(family{where}, range, read_tier::disk);
+  const auto page = opened_->scan(family{query.family}, range, read_tier::disk);
   if (!page) return page.error();
-  page_request_ = request;
+  page_query_ = query;
   page_.assign(1, page->complete ? '\1' : '\0');
   for (const auto& [key, value] : page->items) backup::append_pair(page_, key, value);
   return {};

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "cluster/backup/cluster_access.hpp"
+#include "cluster/codec/admin_query.hpp"
 #include "cluster/storage/rocks/rocks_store.hpp"
 
 #include <functional>
@@ -14,16 +15,12 @@
 
 namespace burrow {
 
-/// The start of every query to a checkpoint_server.
-inline constexpr std::string_view checkpoint_asked = "checkpoint:";
-
+using checkpoint_action = codec::checkpoint_query::kind;
 /// Sends a query to one node. Returns an empty string if there was no reply.
-using checkpoint_channel = std::function<std::string(const std::string& query)>;
+using checkpoint_channel = std::function<std::string(const codec::checkpoint_query& query)>;
 
-[[nodiscard]] std::string create_checkpoint_query(std::uint64_t cut_id, const backup::barriers& reached);
-/// The shards in the reply to that query.
+/// The shards in the reply to checkpoint_action::create.
 [[nodiscard]] std::vector<shard_id> checkpointed_shards(std::string_view reply);
-[[nodiscard]] std::string drop_checkpoint_query(std::uint64_t cut_id);
 /// Errors: timed_out (no reply), unavailable, corrupt.
 [[nodiscard]] result<scan_page> scan_checkpoint(const checkpoint_channel& ask, std::uint64_t cut_id, family where,
                                                 const std::string& from, const std::string& to);
@@ -38,14 +35,14 @@ class checkpoint_server {
   checkpoint_server(const checkpoint_server&) = delete;
   checkpoint_server& operator=(const checkpoint_server&) = delete;
 
-  [[nodiscard]] std::string reply_to(std::string_view query);
+  [[nodiscard]] std::string reply_to(const codec::checkpoint_query& query);
   /// The cut whose checkpoint this node has, if any.
   [[nodiscard]] std::optional<std::uint64_t> cut() const;
 
  private:
-  result<std::string> create(std::uint64_t cut_id, byte_reader& in);
-  result<std::string> slice(std::string_view request, std::uint64_t offset);
-  result<void> read_page(std::string_view request);
+  result<std::string> create(std::uint64_t cut_id, const backup::barriers& barriers);
+  result<std::string> slice(codec::checkpoint_query query);
+  result<void> read_page(const codec::checkpoint_query& query);
   void drop();
 
   const std::string directory_;
@@ -54,7 +51,8 @@ class checkpoint_server {
   mutable std::mutex mutex_;
   std::optional<std::uint64_t> cut_;
   std::unique_ptr<rocks_store> opened_; ///< at the first read, which is after the hold
-  std::string page_request_, page_;     ///< the page whose slices are being fetched
+  codec::checkpoint_query page_query_;  ///< with offset 0
+  std::string page_;                    ///< the page whose slices are being fetched
 };
 
 } // namespace burrow

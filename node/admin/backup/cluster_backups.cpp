@@ -61,11 +61,14 @@ bool cluster_backups::is_configured_target(const std::string& target) const {
   return !o_.values.backup_to.empty() && trimmed(target) == trimmed(o_.values.backup_to);
 }
 
-std::string cluster_backups::reply_to(const std::string& query) {
-  if (query == directory_identity_asked) return describe_directory(o_.values.data);
+void cluster_backups::wake_watcher() {
+  if (watcher_) watcher_->wake();
+}
+
+std::string cluster_backups::reply_to(const codec::checkpoint_query& query) {
   const bool had_checkpoint = checkpoints_.cut().has_value();
-  auto reply = query == backup_finished ? "ok" : checkpoints_.reply_to(query);
-  if (watcher_ && !had_checkpoint) watcher_->wake();
+  auto reply = checkpoints_.reply_to(query);
+  if (!had_checkpoint) wake_watcher();
   return reply;
 }
 
@@ -90,7 +93,7 @@ void cluster_backups::record_problem(const std::string& text) {
   if (const auto written = registry_.write(backup::problem_key, shown); !written)
     spdlog::warn("cannot record the outcome of the backup in the cluster: {}", written.error().context);
   show_problem(shown);
-  static_cast<void>(others_.ask_all(std::string(backup_finished)));
+  static_cast<void>(others_.ask_all(codec::simple_query::backup_finished));
 }
 
 // ---- starting and finishing
@@ -105,8 +108,10 @@ target_options cluster_backups::target_at(const std::string& location) const {
 result<void> cluster_backups::check_target(const std::string& target, bool writes) const {
   if (o_.version->in_force() < queue::version_backups) return queue::upgrade_required(queue::version_backups);
   if (writes && !o_.values.backup_key_file.empty() && o_.version->in_force() < backup::version_encrypted)
-    return error{errc::unavailable, "backup.key_file is set, but the previous release could not restore an encrypted "
-                                    "backup; run burrow upgrade finalize first, or remove the setting until then"};
+    return error{errc::unavailable,
+                 "backup.key_file is set, but the previous release could not restore an encrypted backup; run burrow "
+                 "upgrade finalize first, or remove the setting until then",
+                 error_cause::upgrade_pending};
   if (!is_s3(target)) {
     if (!target.starts_with('/'))
       return error{errc::config_invalid,
@@ -255,7 +260,7 @@ duration cluster_backups::watch_once() {
                                 : job::clock::now() < registry_read_ + backup::lease_length;
   // A checkpoint keeps the files that compactions replace.
   if (cut && (!is_leased || (own && own->disk_low)))
-    static_cast<void>(checkpoints_.reply_to(drop_checkpoint_query(*cut)));
+    static_cast<void>(checkpoints_.reply_to({checkpoint_action::drop, *cut}));
   if (!values || !own || cut || is_leased) return busy_watch_interval;
   return o_.values.backup_every > 0 ? follow_schedule(*values, *own) : idle_watch_interval;
 }

@@ -11,9 +11,6 @@
 
 namespace burrow {
 
-/// The query with which a coordinator tells the other nodes to read the registry.
-inline constexpr std::string_view backup_finished = "backup-finished";
-
 struct cluster_backup_options {
   settings values;
   codec::node_record identity;
@@ -62,8 +59,9 @@ class cluster_backups {
   [[nodiscard]] std::string problem() const;
   [[nodiscard]] bool is_running() const { return running() != nullptr; }
   [[nodiscard]] bool is_configured_target(const std::string& target) const;
-  /// For queries that start with `checkpoint_asked`, and for `backup_finished` and `directory_identity_asked`.
-  [[nodiscard]] std::string reply_to(const std::string& query);
+  [[nodiscard]] std::string reply_to(const codec::checkpoint_query& query);
+  /// For when another node has finished a backup.
+  void wake_watcher();
 
  private:
   using json = nlohmann::ordered_json;

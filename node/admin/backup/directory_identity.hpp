@@ -5,9 +5,6 @@
 
 namespace burrow {
 
-/// The query for another node's directory. The reply is that of describe_directory().
-inline constexpr std::string_view directory_identity_asked = "backup-directory";
-
 /// Empty if the directory cannot be examined.
 [[nodiscard]] std::string describe_directory(const std::string& data);
 [[nodiscard]] std::optional<backup::directory_identity> decode_directory_identity(std::string_view reply);

@@ -155,7 +155,7 @@ std::vector<result<queue::reply>> leased_job::propose(std::vector<backup::shard_
   return replies;
 }
 
-std::map<node_id, std::string> leased_job::ask_other_nodes(const std::string& query) const {
+std::map<node_id, std::string> leased_job::ask_other_nodes(const codec::admin_query& query) const {
   const auto seen = parts_.others.groups();
   auto nodes = seen ? other_nodes::answering(*seen) : std::vector<node_id>{};
   std::erase(nodes, parts_.self);
@@ -165,7 +165,7 @@ std::map<node_id, std::string> leased_job::ask_other_nodes(const std::string& qu
   return replies;
 }
 
-std::map<node_id, std::string> leased_job::ask_every_node(const std::string& query) {
+std::map<node_id, std::string> leased_job::ask_every_node(const codec::checkpoint_query& query) {
   auto replies = ask_other_nodes(query);
   replies.emplace(parts_.self, parts_.checkpoints.reply_to(query));
   return replies;
@@ -173,18 +173,18 @@ std::map<node_id, std::string> leased_job::ask_every_node(const std::string& que
 
 backup::holders leased_job::checkpoint(std::uint64_t cut_id, const backup::barriers& reached) {
   backup::holders nodes;
-  for (const auto& [node, reply] : ask_every_node(create_checkpoint_query(cut_id, reached)))
+  for (const auto& [node, reply] : ask_every_node({checkpoint_action::create, cut_id, reached}))
     for (const auto shard : checkpointed_shards(reply)) nodes.emplace(shard, node);
   return nodes;
 }
 
 void leased_job::drop_checkpoints(std::uint64_t cut_id) {
-  if (!thread_->is_cancelled()) ask_every_node(drop_checkpoint_query(cut_id));
+  if (!thread_->is_cancelled()) ask_every_node({checkpoint_action::drop, cut_id});
 }
 
 result<scan_page> leased_job::scan(node_id node, std::uint64_t cut_id, family where, const std::string& from,
                                    const std::string& to) {
-  const checkpoint_channel ask = [&](const std::string& query) {
+  const checkpoint_channel ask = [&](const codec::checkpoint_query& query) {
     if (node == parts_.self) return parts_.checkpoints.reply_to(query);
     return std::move(parts_.others.ask({node}, query, checkpoint_patience)[node].text);
   };

@@ -40,7 +40,7 @@ class leased_job final : public backup::cluster_access {
   void finish(const nlohmann::ordered_json& fields);
 
   /// The replies of the other nodes that respond.
-  [[nodiscard]] std::map<node_id, std::string> ask_other_nodes(const std::string& query) const;
+  [[nodiscard]] std::map<node_id, std::string> ask_other_nodes(const codec::admin_query& query) const;
 
   void cancel() { cancelled_ = true; }
   [[nodiscard]] bool is_cancelled() const { return cancelled_; }
@@ -63,7 +63,7 @@ class leased_job final : public backup::cluster_access {
   result<void> store_lease();
   result<void> check_running();
   result<void> wait_until(job::clock::time_point deadline);
-  std::map<node_id, std::string> ask_every_node(const std::string& query);
+  std::map<node_id, std::string> ask_every_node(const codec::checkpoint_query& query);
 
   const leased_job_parts parts_;
   const job::clock::time_point started_ = job::clock::now();

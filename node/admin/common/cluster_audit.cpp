@@ -1,11 +1,7 @@
 #include "node/admin/common/cluster_audit.hpp"
 
 #include "actors/gateway/text/json_document.hpp"
-#include "node/admin/common/admin_json.hpp"
 #include "node/admin/common/cluster_names.hpp"
-#include "node/base/text.hpp"
-
-#include <fmt/format.h>
 
 #include <algorithm>
 
@@ -17,7 +13,6 @@ using json = nlohmann::ordered_json;
 /// Enough for 1000 entries of 3 KB each.
 constexpr int audit_pages_max = 16;
 constexpr std::size_t audit_page_bytes_max = codec::status_text_max - 64;
-static_assert(3 * audit_about_bytes_max + 160 <= codec::status_what_max);
 
 std::string audit_json_text(const json& value) { return value.dump(-1, ' ', false, json::error_handler_t::replace); }
 
@@ -37,35 +32,28 @@ bool read_audit_pages(const other_nodes& others, node_id from, std::string reply
     if (!is_audit_page(page)) return false;
     for (auto& entry : page["entries"]) into.push_back(std::move(entry));
     if (!page["more"].get<bool>() || into.size() >= what.limit) return true;
-    reply = others.ask({from}, audit_query(what, into))[from].text;
+    reply = others.ask({from}, next_audit_query(what, into))[from].text;
   }
   return false;
 }
 
 } // namespace
 
-std::string audit_query(const audit_choice& what, const json& received) {
-  auto out = fmt::format("{}limit={}&since={}&about={}", audit_query_prefix, what.limit - received.size(),
-                         url_segment(what.since), url_segment(what.about));
-  if (received.empty()) return out;
+audit_choice next_audit_query(audit_choice query, const json& received) {
+  if (received.empty()) return query;
+  query.limit -= received.size();
   // A position by time stays valid while the node appends entries or its file is rotated.
-  const auto& until = time_of_entry(received.back());
-  const auto skip =
-      std::count_if(received.begin(), received.end(), [&](const json& entry) { return time_of_entry(entry) == until; });
-  return out + fmt::format("&until={}&skip={}", until.substr(0, 20), skip);
+  query.until = time_of_entry(received.back());
+  for (const auto& entry : received) query.skip += time_of_entry(entry) == query.until ? 1 : 0;
+  return query;
 }
 
-std::string reply_to_audit_query(const std::string& directory, std::string_view query) {
-  query.remove_prefix(audit_query_prefix.size());
-  auto parsed = parse_audit_choice(query);
-  auto* const what = std::get_if<audit_choice>(&parsed);
-  if (what == nullptr) return {};
-  what->until = query_value(query, "until");
-  what->skip = parse_number(query_value(query, "skip")).value_or(0);
+std::string reply_to_audit_query(const std::string& directory, const audit_choice& query) {
+  if (query.limit == 0 || query.limit > audit_lines_max) return {};
   json entries = json::array();
   std::size_t bytes = 0;
   bool more = false;
-  for (auto& entry : read_audit_entries(directory, *what)) {
+  for (auto& entry : read_audit_entries(directory, query)) {
     bytes += audit_json_text(entry).size() + 1;
     more = bytes > audit_page_bytes_max;
     if (more) break;
@@ -92,7 +80,7 @@ json read_cluster_audit(const other_nodes& others, const cluster_groups& cluster
                         const std::string& directory, const audit_choice& what) {
   auto asked = other_nodes::answering(cluster);
   std::erase(asked, self);
-  auto replies = others.ask(asked, audit_query(what, json::array()));
+  auto replies = others.ask(asked, what);
   std::map<std::string, json> by_node;
   by_node[name_of(cluster.view.nodes, self)] = read_audit_entries(directory, what);
   json missing = json::array();

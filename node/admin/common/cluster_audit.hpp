@@ -6,15 +6,13 @@
 
 namespace burrow {
 
-/// How a query to another node begins. The parameters follow, as in a URL.
-inline constexpr std::string_view audit_query_prefix = "audit ";
-/// A longer filter might not fit into that query.
+/// A longer filter might not fit into a query to another node.
 inline constexpr std::size_t audit_about_bytes_max = 600;
 
 /// The query for the entries that follow those already `received` from a node.
-[[nodiscard]] std::string audit_query(const audit_choice& what, const nlohmann::ordered_json& received);
+[[nodiscard]] audit_choice next_audit_query(audit_choice query, const nlohmann::ordered_json& received);
 /// As many of this node's entries as fit into one message: {"entries": [...], "more": true or false}.
-[[nodiscard]] std::string reply_to_audit_query(const std::string& directory, std::string_view query);
+[[nodiscard]] std::string reply_to_audit_query(const std::string& directory, const audit_choice& query);
 
 /// Merges the entries of each node, by name, and adds the field `node` to them. Newest first.
 [[nodiscard]] nlohmann::ordered_json merge_audit_entries(std::map<std::string, nlohmann::ordered_json> by_node,

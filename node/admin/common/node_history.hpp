@@ -14,8 +14,6 @@
 
 namespace burrow {
 
-/// How a question to another node begins; the span in seconds follows.
-inline constexpr std::string_view history_asked = "history ";
 /// cpu: cores; memory, disk: bytes in use; the others a second.
 inline constexpr std::array<std::string_view, 7> node_series{"cpu",    "memory", "disk", "requests",
                                                              "failed", "insert", "claim"};

@@ -10,8 +10,6 @@ namespace burrow {
 namespace {
 
 constexpr auto groups_time = std::chrono::seconds(5);
-/// The doctor times a few syncs; whoever watches the load wants the others' soon.
-constexpr auto doctor_answer_time = std::chrono::seconds(4), load_answer_time = std::chrono::seconds(2);
 
 } // namespace
 
@@ -34,16 +32,12 @@ std::vector<node_id> other_nodes::answering(const cluster_groups& seen) {
   return out;
 }
 
-std::map<node_id, node_shown> other_nodes::ask(const std::vector<node_id>& nodes, const std::string& what) const {
-  return ask(nodes, what, what == "doctor" ? doctor_answer_time : load_answer_time);
-}
-
-std::map<node_id, node_shown> other_nodes::ask(const std::vector<node_id>& nodes, const std::string& what,
+std::map<node_id, node_shown> other_nodes::ask(const std::vector<node_id>& nodes, const codec::admin_query& query,
                                                duration patience) const {
   std::map<node_id, node_shown> out;
   if (nodes.empty()) return out;
   caf::scoped_actor self(system_);
-  self->send(status_server_, look_at_nodes{nodes, what, caf::actor_cast<caf::actor>(self)});
+  self->send(status_server_, look_at_nodes{nodes, query, caf::actor_cast<caf::actor>(self)});
   const auto until = std::chrono::steady_clock::now() + patience;
   bool late = false;
   while (out.size() < nodes.size() && !late) {
@@ -54,12 +48,12 @@ std::map<node_id, node_shown> other_nodes::ask(const std::vector<node_id>& nodes
   return out;
 }
 
-std::vector<std::string> other_nodes::ask_all(const std::string& what) const {
+std::vector<std::string> other_nodes::ask_all(const codec::admin_query& query) const {
   const auto seen = groups();
   auto others = seen ? answering(*seen) : std::vector<node_id>{};
   std::erase(others, self_);
   std::vector<std::string> out;
-  for (auto& [node, shown] : ask(others, what)) out.push_back(std::move(shown.text));
+  for (auto& [node, shown] : ask(others, query)) out.push_back(std::move(shown.text));
   return out;
 }
 

@@ -24,12 +24,11 @@ class other_nodes {
   [[nodiscard]] std::optional<cluster_groups> groups() const;
   /// Those that membership hears, this one too.
   [[nodiscard]] static std::vector<node_id> answering(const cluster_groups& seen);
-  /// One that does not answer in time is left out.
-  [[nodiscard]] std::map<node_id, node_shown> ask(const std::vector<node_id>& nodes, const std::string& what) const;
-  [[nodiscard]] std::map<node_id, node_shown> ask(const std::vector<node_id>& nodes, const std::string& what,
-                                                  duration patience) const;
-  /// What each of the others answers that does.
-  [[nodiscard]] std::vector<std::string> ask_all(const std::string& what) const;
+  /// A node that does not reply within `patience` is left out.
+  [[nodiscard]] std::map<node_id, node_shown> ask(const std::vector<node_id>& nodes, const codec::admin_query& query,
+                                                  duration patience = duration{2000}) const;
+  /// The replies of the other nodes that respond.
+  [[nodiscard]] std::vector<std::string> ask_all(const codec::admin_query& query) const;
 
  private:
   caf::actor_system& system_;

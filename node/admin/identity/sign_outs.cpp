@@ -32,7 +32,7 @@ void sign_outs::start_catching_up(job_runner& jobs) {
   jobs.start_permanent([this](job& self) {
     auto interval = catch_up_interval_min;
     while (self.sleep_for(interval)) {
-      for (const auto& entries : ask_(std::string{sign_outs_asked})) keep(entries);
+      for (const auto& entries : ask_(codec::sign_outs_query{})) keep(entries);
       interval = std::min(2 * interval, catch_up_interval_max);
     }
   });
@@ -40,13 +40,12 @@ void sign_outs::start_catching_up(job_runner& jobs) {
 
 void sign_outs::sign_out(const session& which) {
   const auto entry = ended_sessions::entry_of(which);
-  if (keep(entry)) ask_(std::string{sign_outs_asked} + entry);
+  if (keep(entry)) ask_(codec::sign_outs_query{entry});
 }
 
-std::string sign_outs::reply_to(std::string_view question) {
-  const auto entry = question.substr(sign_outs_asked.size());
-  if (entry.empty()) return sessions_->entries().substr(0, codec::status_text_max); // merge() skips a cut line
-  keep(entry);
+std::string sign_outs::reply_to(const codec::sign_outs_query& query) {
+  if (query.entry.empty()) return sessions_->entries().substr(0, codec::status_text_max); // merge() skips a cut line
+  keep(query.entry);
   return {};
 }
 

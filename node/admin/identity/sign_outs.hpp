@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/gateway/access/ended_sessions.hpp"
+#include "cluster/codec/admin_query.hpp"
 #include "node/admin/common/job_runner.hpp"
 
 #include <functional>
@@ -14,12 +15,9 @@
 
 namespace burrow {
 
-/// A question to another node. Alone it asks for that node's list; followed by an entry it adds to it.
-inline constexpr std::string_view sign_outs_asked = "sign-outs ";
-
 class sign_outs {
  public:
-  using ask_others = std::function<std::vector<std::string>(const std::string& question)>;
+  using ask_others = std::function<std::vector<std::string>(const codec::admin_query& query)>;
 
   /// Loads the list from the data directory into `sessions`.
   sign_outs(std::shared_ptr<ended_sessions> sessions, std::string directory, ask_others ask);
@@ -27,7 +25,7 @@ class sign_outs {
   void start_catching_up(job_runner& jobs);
   /// Blocks until the other nodes have replied or timed out.
   void sign_out(const session& which);
-  [[nodiscard]] std::string reply_to(std::string_view question);
+  [[nodiscard]] std::string reply_to(const codec::sign_outs_query& query);
 
  private:
   /// Adds entries, and stores the list if that changes it. Returns whether it did.

@@ -14,8 +14,7 @@
 
 namespace burrow {
 
-/// To other nodes; an older one has no answer to it.
-inline constexpr std::string_view refusals_asked = "refusals";
+/// This node's reply to simple_query::refusals.
 [[nodiscard]] std::string refusals_told(const recent_refusals& known, instant now);
 
 /// The page with the tenants that belong to it, those that hold nothing, too. `after`: where it begins; `told`: what

@@ -82,8 +82,6 @@ class query_reader {
 constexpr duration page_good_for{5'000};
 
 problem no_survey() { return {problem_type::overloaded, "The queues are still being counted. Retry later.", {}}; }
-problem problem_of_error(const error& why) { return {problem_of(why.code), why.context, {}}; }
-
 } // namespace
 
 problem not_theirs() { return problem_of(identity::verdict{identity::refusal::forbidden, nullptr}); }
@@ -175,7 +173,7 @@ queue_api::answer queue_api::messages(std::string_view query, const viewer& of) 
   if (of) what.patterns = of->queues;
   if (read.mistake()) return *read.mistake();
   auto found = views_.messages(what);
-  if (!found) return problem_of_error(found.error());
+  if (!found) return problem_from(found.error());
   return std::move(*found);
 }
 
@@ -185,7 +183,7 @@ queue_api::answer queue_api::why(std::string_view query, const viewer& of) {
   if (what.id.empty()) read.wrong("The parameter id is required.");
   if (read.mistake()) return *read.mistake();
   auto found = views_.why(what);
-  if (!found) return problem_of_error(found.error());
+  if (!found) return problem_from(found.error());
   return std::move(*found);
 }
 
@@ -194,7 +192,7 @@ queue_api::answer queue_api::takers(std::string_view query, const viewer& of) {
   const auto queue = read.queue();
   if (read.mistake()) return *read.mistake();
   auto found = views_.claims(queue);
-  if (!found) return problem_of_error(found.error());
+  if (!found) return problem_from(found.error());
   return std::move(*found);
 }
 
@@ -221,9 +219,9 @@ queue_api::answer queue_api::purge(const order& what) {
   if (const auto task = text("cancel"); !task.empty()) {
     const auto theirs = purges_seen_by(what.of);
     if (what.of && std::ranges::none_of(theirs, [&](const json& one) { return one.at("task") == task; }))
-      return problem_of_error(errc::task_not_found);
+      return problem_from(errc::task_not_found);
     auto ended = purges_.cancel(task);
-    if (!ended) return problem_of_error(ended.error());
+    if (!ended) return problem_from(ended.error());
     return json{{"begun", false}, {"task", std::move(*ended)}};
   }
   const json age = body.value("older_than_s", json(0U));
@@ -252,7 +250,7 @@ queue_api::answer queue_api::purge(const order& what) {
       !noted)
     return problem{problem_type::not_written, noted.error().context, {}};
   auto begun = purges_.begin(wanted);
-  if (!begun) return problem_of_error(begun.error());
+  if (!begun) return problem_from(begun.error());
   out["begun"] = true;
   out["task"] = std::move(*begun);
   return out;

@@ -6,15 +6,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 
 namespace burrow {
 namespace {
 
 using json = nlohmann::ordered_json;
 using taker = recent_takers::taker;
-
-constexpr std::size_t hash_digits = 16;
 
 /// For other nodes, of which an older one does not know the question.
 json text_of_takers(const std::vector<taker>& all) {
@@ -78,17 +75,7 @@ json shown_taker(const json& one, const identity_store& keys, bool for_account) 
 
 } // namespace
 
-std::string takers_question(const queue_ref& queue) {
-  const auto hash = recent_takers::name_hash(queue);
-  return fmt::format("{}{:016x}{:016x}", takers_asked, hash.high, hash.low);
-}
-
-std::string takers_told(const recent_takers& known, std::string_view question) {
-  hash128 queue;
-  const auto hash = question.substr(takers_asked.size());
-  if (hash.size() != 2 * hash_digits) return {};
-  std::from_chars(hash.data(), hash.data() + hash_digits, queue.high, 16);
-  std::from_chars(hash.data() + hash_digits, hash.data() + hash.size(), queue.low, 16);
+std::string takers_told(const recent_takers& known, hash128 queue) {
   return text_of_takers(known.of(queue)).dump(-1, ' ', false, json::error_handler_t::replace);
 }
 

@@ -12,11 +12,8 @@
 
 namespace burrow {
 
-/// How a question to other nodes begins; an older one has no answer to it.
-inline constexpr std::string_view takers_asked = "takers ";
-[[nodiscard]] std::string takers_question(const queue_ref& queue);
-/// Empty: it is no such question.
-[[nodiscard]] std::string takers_told(const recent_takers& known, std::string_view question);
+/// This node's reply to a takers_query.
+[[nodiscard]] std::string takers_told(const recent_takers& known, hash128 queue);
 
 /// Completes what message_views::claims() says by what each node told: whose the claims are, and who took of late.
 void name_takers(nlohmann::ordered_json& out, const std::vector<std::string>& told, const identity_store& keys,

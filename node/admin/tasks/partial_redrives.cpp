@@ -24,7 +24,7 @@ constexpr int redrive_tries_max = 600;
 constexpr int pages_at_once = 10;
 
 std::string hash_text(const hash128& x) { return fmt::format("{:016x}{:016x}", x.high, x.low); }
-std::string hash_text(const queue_ref& queue) { return hash_text(hash_of(queue.tenant, queue.queue)); }
+codec::redrives_query redrives_of(const queue_ref& queue) { return {hash_of(queue.tenant, queue.queue)}; }
 
 json json_of(const queue::task_view& t) {
   return {{"id", t.id.value},        {"state", static_cast<int>(t.state)},
@@ -106,8 +106,7 @@ partial_redrives::partial_redrives(job_runner& jobs, caf::actor_system& system, 
 std::optional<queue::task_id> partial_redrives::running_task(const queue_ref& queue) {
   auto own = ask_one<queue::tasks_answer>(system_, shards_,
                                           {placement::shard_of(queue, routing_), {queue, queue::list_tasks{}}});
-  const auto all = all_tasks(std::move(own).value_or(queue::tasks_answer{}).items,
-                             ask_all_nodes(std::string(redrives_asked) + hash_text(queue)));
+  const auto all = all_tasks(std::move(own).value_or(queue::tasks_answer{}).items, ask_all_nodes(redrives_of(queue)));
   const auto found = std::ranges::find(all.items, queue::task_state::running, &queue::task_view::state);
   return found == all.items.end() ? std::nullopt : std::optional{found->id};
 }
@@ -121,7 +120,7 @@ queue::task_id partial_redrives::next_id(instant now) {
 
 std::optional<queue::task_reply> partial_redrives::repeated(const queue_ref& queue, const queue::redrive& order) {
   if (order.idempotency_key.empty()) return std::nullopt;
-  for (const auto& one : ask_all_nodes(std::string(redrives_asked) + hash_text(queue))) {
+  for (const auto& one : ask_all_nodes(redrives_of(queue))) {
     if (one.value("key", "") != order.idempotency_key) continue;
     if (one.value("request", "") != hash_text(order.request_hash))
       return queue::task_reply{errc::idempotency_key_reused, {}};
@@ -183,25 +182,24 @@ queue::task_reply partial_redrives::begin(const queue_ref& queue, const queue::r
   return {errc::ok, one->shown};
 }
 
-json partial_redrives::ask_all_nodes(const std::string& question) {
+json partial_redrives::ask_all_nodes(const codec::admin_query& query) {
   json out = json::array();
-  auto all = others_(question);
-  all.push_back(told(question));
+  auto all = others_(query);
+  all.push_back(reply_to(query));
   for (const auto& text : all)
     if (const auto more = parse_json(text); more.is_array()) out.insert(out.end(), more.begin(), more.end());
   return out;
 }
 
-std::string partial_redrives::told(std::string_view question) {
-  const bool ends = question.starts_with(redrive_ended);
-  if (!ends && !question.starts_with(redrives_asked)) return {};
-  const auto which = question.substr(question.find(' ') + 1);
+std::string partial_redrives::reply_to(const codec::admin_query& query) {
+  const auto* const cancel = std::get_if<codec::cancel_redrive_query>(&query);
   json out = json::array();
   const std::lock_guard lock(mutex_);
   for (const auto& one : all_) {
-    const bool wanted = ends ? queue::text_of(one->shown.id) == which : hash_text(one->queue) == which;
+    const bool wanted =
+        cancel != nullptr ? one->shown.id.value == cancel->task : query == codec::admin_query{redrives_of(one->queue)};
     if (!wanted || out.size() == shown_max) continue;
-    if (ends && one->shown.state == queue::task_state::running) {
+    if (cancel != nullptr && one->shown.state == queue::task_state::running) {
       one->cancelled = true;
       one->shown.state = queue::task_state::cancelled;
       one->shown.finished = clock_().wall;
@@ -216,7 +214,7 @@ std::string partial_redrives::told(std::string_view question) {
 
 operation_result partial_redrives::carry_out(const operation& what, partial_redrive& part) {
   operation_result out;
-  const auto of_queue = std::string(redrives_asked) + hash_text(what.queue);
+  const auto of_queue = redrives_of(what.queue);
   const auto find = [&](queue::task_id id) -> std::optional<queue::task_view> {
     for (const auto& one : ask_all_nodes(of_queue))
       if (one.value("id", std::uint64_t{0}) == id.value) return view_of(one);
@@ -235,7 +233,7 @@ operation_result partial_redrives::carry_out(const operation& what, partial_redr
       out.what = queue::task_reply{errc::task_not_found, {}};
       return out;
     }
-    const auto told = ask_all_nodes(std::string(redrive_ended) + queue::text_of(ended->task));
+    const auto told = ask_all_nodes(codec::cancel_redrive_query{ended->task.value});
     out.what =
         told.empty() ? queue::task_reply{errc::task_not_found, {}} : queue::task_reply{errc::ok, view_of(told.front())};
   } else {

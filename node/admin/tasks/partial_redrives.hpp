@@ -7,6 +7,7 @@
 
 #include "actors/common/shell.hpp"
 #include "actors/gateway/api/partial_redrive.hpp"
+#include "cluster/codec/admin_query.hpp"
 #include "cluster/placement/route.hpp"
 #include "node/admin/common/job_runner.hpp"
 #include "node/admin/tasks/redrive_source.hpp"
@@ -19,14 +20,11 @@
 
 namespace burrow {
 
-/// How questions to other nodes begin.
-inline constexpr std::string_view redrives_asked = "redrives ", redrive_ended = "redrive-end ";
-
 class partial_redrives {
  public:
   static constexpr std::size_t running_max = 64, running_of_account_max = 8, kept_max = 500, shown_max = 50;
   /// What the other nodes answer to a question.
-  using questioner = std::function<std::vector<std::string>(const std::string& question)>;
+  using questioner = std::function<std::vector<std::string>(const codec::admin_query& query)>;
 
   partial_redrives(job_runner& jobs, caf::actor_system& system, shard_reach shards, placement::routing routing,
                    clock_source clock, node_id self, questioner others);
@@ -35,8 +33,8 @@ class partial_redrives {
 
   /// Begins one, or only counts; shows or ends it. Blocks; any thread.
   [[nodiscard]] operation_result carry_out(const operation& what, partial_redrive& part);
-  /// For other nodes: this one's as JSON. Empty: it is no such question.
-  [[nodiscard]] std::string told(std::string_view question);
+  /// This node's reply to a redrives_query or a cancel_redrive_query, as JSON.
+  [[nodiscard]] std::string reply_to(const codec::admin_query& query);
 
  private:
   struct task;
@@ -46,7 +44,7 @@ class partial_redrives {
   [[nodiscard]] std::optional<queue::task_reply> repeated(const queue_ref& queue, const queue::redrive& order);
   [[nodiscard]] queue::task_id next_id(instant now);
   /// Those of a queue or the one that is named, of this node and of the others.
-  [[nodiscard]] nlohmann::ordered_json ask_all_nodes(const std::string& question);
+  [[nodiscard]] nlohmann::ordered_json ask_all_nodes(const codec::admin_query& query);
 
   /// The job of one source queue. It advances that queue's redrives, oldest first, and returns when none is left.
   void run(job& self, const queue_ref& queue);

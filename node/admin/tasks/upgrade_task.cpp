@@ -72,7 +72,7 @@ std::optional<upgrade_state> upgrade_task::state() const {
   out.version = std::max(out.version, seen->view.map.version);
   auto asked = other_nodes::answering(*seen);
   std::erase(asked, o_.self.node);
-  const auto replies = others_.ask(asked, std::string(upgrade_asked));
+  const auto replies = others_.ask(asked, codec::simple_query::upgrade);
   for (const auto& entry : seen->view.nodes) {
     if (entry.node == o_.self.node || entry.state == placement::node_state::gone) continue;
     auto& node = out.nodes.emplace_back(upgrade_node_of(entry, seen->members));

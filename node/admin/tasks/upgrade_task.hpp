@@ -21,9 +21,6 @@
 
 namespace burrow {
 
-/// The query for another node's upgrade_report.
-inline constexpr std::string_view upgrade_asked = "upgrade";
-
 struct upgrade_options {
   placement::node_entry self;
   caf::actor supervisor;

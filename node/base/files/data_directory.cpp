@@ -190,7 +190,8 @@ result<int> lock_directory(const std::string& directory) {
   if (::flock(file, LOCK_EX | LOCK_NB) != 0) {
     ::close(file);
     return error{errc::config_invalid,
-                 fmt::format("data: another node has {} open; each node needs a directory of its own", directory)};
+                 fmt::format("data: another node has {} open; each node needs a directory of its own", directory),
+                 error_cause::directory_in_use};
   }
   return file;
 }

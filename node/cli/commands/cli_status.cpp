@@ -58,7 +58,8 @@ void print_status(const cli_json& s) {
   else
     fmt::print("backup    never\n");
   const auto loss = s.value("can_lose_text", s.value("can_lose", "?")), hint = s.value("hint", "");
-  fmt::print("can lose  {}{}\n", loss, hint.empty() || loss.starts_with("no node") ? "" : "   (" + hint + ")");
+  const bool is_explained = s.value("can_lose", "") == "nothing" && s.contains("can_lose_text");
+  fmt::print("can lose  {}{}\n", loss, hint.empty() || is_explained ? "" : "   (" + hint + ")");
   if (s.value("insecure_cluster", false))
     fmt::print(
         "INSECURE  the cluster ports use a non-loopback address without certificates: anyone can impersonate a node\n");

@@ -1,4 +1,5 @@
 // `burrow tenant`: what each account holds, over all shards; who has one, and its bounds.
+#include "actors/gateway/text/json_document.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
 
@@ -36,7 +37,7 @@ int usage(const cli_context& context) {
   while (true) {
     auto reply = client->call("GET", path + query);
     // A node that is yet to be upgraded tells only what they hold.
-    if (reply && reply->status == 404 && reply->body.find("/problems/not-found") != std::string::npos)
+    if (reply && reply->status == 404 && text_of(parse_json(reply->body), "type") == "/problems/not-found")
       reply = client->call("GET", (path = "/admin/v1/usage") + query);
     if (!reply) return client->code();
     if (reply->status == 404) return cli_error(exit_not_found, explain(*reply));

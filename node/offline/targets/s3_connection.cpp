@@ -41,13 +41,6 @@ std::string error_field(const boost::property_tree::ptree& tree, const std::stri
   return tree.get<std::string>("Error." + name, tree.get<std::string>("ErrorResponse.Error." + name, ""));
 }
 
-std::size_t append_to_response(char* data, std::size_t, std::size_t size, void* to) {
-  auto& body = *static_cast<std::string*>(to);
-  if (body.size() + size > backup::object_bytes_max) return 0;
-  body.append(data, size);
-  return size;
-}
-
 int abort_if_stopped(void* options, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
   return static_cast<const target_options*>(options)->keep_going() ? 0 : 1;
 }
@@ -88,9 +81,7 @@ result<s3_response> s3_connection::exchange(const std::function<result<s3_reques
     const auto now = std::chrono::steady_clock::now();
     if (failures == 0) first_failure = now;
     const auto patience = has_responded_ ? config_.retry_for : std::min(config_.retry_for, s3_first_contact_patience);
-    const std::string cause = code == CURLE_OK     ? response.description()
-                              : detail_[0] != '\0' ? std::string(detail_.data())
-                                                   : std::string(curl_easy_strerror(code));
+    const auto cause = code == CURLE_OK ? response.description() : curl_.describe(code);
     const auto reason =
         fmt::format("the request to {} failed: {}", request->url.substr(0, request->url.find('?')), cause);
     const bool may_retry = is_temporary_failure(code) && now < first_failure + patience;
@@ -112,32 +103,21 @@ bool s3_connection::pause(int failures) const {
 }
 
 CURLcode s3_connection::send(const s3_request& request, s3_response& response) {
-  std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)> headers(nullptr, curl_slist_free_all);
-  for (const auto& [name, value] : request.headers)
-    headers.reset(curl_slist_append(headers.release(), fmt::format("{}: {}", name, value).c_str()));
-  const auto set = [&](CURLoption option, auto value) { curl_easy_setopt(curl_.get(), option, value); };
-  curl_easy_reset(curl_.get()); // keeps the connection
-  detail_[0] = '\0';
-  set(CURLOPT_URL, request.url.c_str());
-  set(CURLOPT_CUSTOMREQUEST, request.method.c_str());
-  set(CURLOPT_HTTPHEADER, headers.get());
-  if (request.method == "PUT" || request.method == "POST") {
-    set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request.body.size()));
-    set(CURLOPT_POSTFIELDS, request.body.data());
-  }
-  if (!config_.ca_bundle.empty()) set(CURLOPT_CAINFO, config_.ca_bundle.c_str());
-  set(CURLOPT_NOSIGNAL, 1L);
-  set(CURLOPT_CONNECTTIMEOUT, s3_connect_seconds);
-  set(CURLOPT_LOW_SPEED_LIMIT, 1L);
-  set(CURLOPT_LOW_SPEED_TIME, s3_stall_seconds);
-  set(CURLOPT_ERRORBUFFER, detail_.data());
-  set(CURLOPT_WRITEFUNCTION, &append_to_response);
-  set(CURLOPT_WRITEDATA, &response.body);
-  set(CURLOPT_NOPROGRESS, 0L);
-  set(CURLOPT_XFERINFOFUNCTION, &abort_if_stopped);
-  set(CURLOPT_XFERINFODATA, &options_);
-  const auto code = curl_easy_perform(curl_.get());
-  curl_easy_getinfo(curl_.get(), CURLINFO_RESPONSE_CODE, &response.status);
+  // Unlike other requests, these go through the proxy that the environment names.
+  curl_.begin(request.url, {.bytes = backup::object_bytes_max});
+  for (const auto& [name, value] : request.headers) curl_.add_header_line(fmt::format("{}: {}", name, value));
+  curl_.set(CURLOPT_CUSTOMREQUEST, request.method.c_str());
+  if (request.method == "PUT" || request.method == "POST") curl_.set_body(request.body);
+  if (!config_.ca_bundle.empty()) curl_.set(CURLOPT_CAINFO, config_.ca_bundle.c_str());
+  curl_.set(CURLOPT_CONNECTTIMEOUT, s3_connect_seconds);
+  curl_.set(CURLOPT_LOW_SPEED_LIMIT, 1L);
+  curl_.set(CURLOPT_LOW_SPEED_TIME, s3_stall_seconds);
+  curl_.set(CURLOPT_NOPROGRESS, 0L);
+  curl_.set(CURLOPT_XFERINFOFUNCTION, &abort_if_stopped);
+  curl_.set(CURLOPT_XFERINFODATA, &options_);
+  const auto code = curl_.setup() == CURLE_OK ? curl_easy_perform(curl_.handle()) : curl_.setup();
+  auto received = curl_.take_response();
+  response = {received.status, std::move(received.body)};
   return code;
 }
 

@@ -1,13 +1,12 @@
 // HTTP requests to an S3 or STS server through libcurl, with the retry rules of the AWS SDKs.
 #pragma once
 
+#include "actors/transport/outbound/curl_request.hpp"
 #include "node/offline/targets/open_target.hpp"
 #include "node/offline/targets/s3_config.hpp"
 
 #include <boost/property_tree/ptree_fwd.hpp>
-#include <curl/curl.h>
 
-#include <array>
 #include <map>
 
 namespace burrow {
@@ -48,8 +47,7 @@ class s3_connection {
   const target_options& options_;
   const s3_config& config_;
   bool has_responded_ = false;
-  std::array<char, CURL_ERROR_SIZE> detail_{};
-  std::unique_ptr<CURL, decltype(&curl_easy_cleanup)> curl_{curl_easy_init(), curl_easy_cleanup};
+  curl_request curl_;
 };
 
 } // namespace burrow

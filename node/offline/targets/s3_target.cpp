@@ -163,8 +163,7 @@ result<std::unique_ptr<backup::target>> open_s3_target(target_options options) {
   const auto slash = path.find('/');
   auto config = load_s3_config(options.s3_config, path.substr(0, slash));
   if (!config) return config.error();
-  static const CURLcode initialized = curl_global_init(CURL_GLOBAL_DEFAULT);
-  if (initialized != CURLE_OK) return error{errc::config_invalid, "cannot initialize libcurl"};
+  if (!initialize_curl()) return error{errc::config_invalid, "cannot initialize libcurl"};
   return std::unique_ptr<backup::target>(std::make_unique<s3_target>(std::move(options), std::move(*config),
                                                                      path.substr(0, slash), path.substr(slash + 1)));
 }

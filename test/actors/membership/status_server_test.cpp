@@ -10,6 +10,8 @@ using namespace std::chrono_literals;
 
 namespace {
 
+constexpr auto load_query = codec::simple_query::load, doctor_query = codec::simple_query::doctor;
+
 /// Two desks; what one sends reaches the other, unless it gets lost. The second node's wall clock is off.
 struct desks {
   actor_world w{{.tree = false}};
@@ -18,7 +20,7 @@ struct desks {
   bool lost = false;
   std::vector<control_order_said> passed_on;
   std::vector<node_shown> shown;
-  std::vector<std::string> asked;
+  std::vector<codec::admin_query> asked;
   std::vector<status_source::answer> owed;
   caf::actor one, two, placement, asker;
 
@@ -31,7 +33,7 @@ struct desks {
       now.wall = now.wall + skew;
       return now;
     });
-    there->hand_to([this](std::string what, status_source::answer to) {
+    there->hand_to([this](codec::admin_query what, status_source::answer to) {
       asked.push_back(std::move(what));
       owed.push_back(std::move(to));
     });
@@ -48,7 +50,7 @@ struct desks {
     w.keep(made);
     return made;
   }
-  void ask(const std::string& what) {
+  void ask(const codec::admin_query& what) {
     caf::anon_send(one, look_at_nodes{{node_id{2}}, what, asker});
     w.settle();
   }
@@ -63,8 +65,8 @@ struct desks {
 TEST_CASE("an answer comes back, and what it took to make does not count for the clocks") {
   desks f;
   f.skew = 700ms;
-  f.ask("doctor");
-  CHECK(f.asked == std::vector<std::string>{"doctor"});
+  f.ask(doctor_query);
+  CHECK(f.asked == std::vector<codec::admin_query>{doctor_query});
   f.w.run(3s);
   f.pay("all is well");
   REQUIRE(f.shown.size() == 1);
@@ -78,11 +80,11 @@ TEST_CASE("a clock that is behind shows as such, and a slow way as what is not k
   desks f;
   f.skew = -400ms;
   f.lost = true;
-  f.ask("load"); // the question goes at second 0 and arrives at second 1
+  f.ask(load_query); // the question goes at second 0 and arrives at second 1
   f.lost = false;
   f.w.run(1s);
   caf::anon_send(f.two,
-                 control_order_said{{1}, look_order_kind, codec::encode_status(codec::status_question{1, "load"})});
+                 control_order_said{{1}, look_order_kind, codec::encode_status(codec::status_question{1, load_query})});
   f.w.settle();
   f.pay("x");
   REQUIRE(f.shown.size() == 1);
@@ -99,7 +101,7 @@ TEST_CASE("only who was asked answers, once, and only what was asked") {
     f.w.settle();
   };
   say({2}, 1);
-  f.ask("load");
+  f.ask(load_query);
   say({3}, 1);
   say({2}, 2);
   CHECK(f.shown.empty());
@@ -112,23 +114,24 @@ TEST_CASE("only who was asked answers, once, and only what was asked") {
 TEST_CASE("a node without administration, and a text that is too long, answer with nothing") {
   desks f;
   f.there->hand_to(nullptr);
-  f.ask("load");
+  f.ask(load_query);
   REQUIRE(f.shown.size() == 1);
   CHECK(f.shown[0].text.empty());
-  f.there->hand_to(
-      [](std::string, const status_source::answer& to) { to(std::string(codec::status_text_max + 1, 'x')); });
-  f.ask("load");
+  f.there->hand_to([](const codec::admin_query&, const status_source::answer& to) {
+    to(std::string(codec::status_text_max + 1, 'x'));
+  });
+  f.ask(load_query);
   REQUIRE(f.shown.size() == 2);
   CHECK(f.shown[1].text.empty());
 }
 
 TEST_CASE("questions beyond what can be worked on at a time are dropped") {
   desks f;
-  for (int i = 0; i < 100; ++i) f.ask("load");
+  for (int i = 0; i < 100; ++i) f.ask(load_query);
   CHECK(f.asked.size() == 32);
   f.pay("x");
   CHECK(f.shown.size() == 32);
-  f.ask("load");
+  f.ask(load_query);
   CHECK(f.asked.size() == 33);
 }
 

@@ -48,7 +48,7 @@ TEST_CASE_FIXTURE(audit_directory, "audit: pages for another node are complete a
   auto received = nlohmann::ordered_json::array();
   int pages = 0;
   for (bool more = true; more && pages < 10; ++pages) {
-    const auto reply = reply_to_audit_query(path, audit_query(choice, received));
+    const auto reply = reply_to_audit_query(path, next_audit_query(choice, received));
     REQUIRE(reply.size() <= codec::status_text_max);
     const auto page = nlohmann::ordered_json::parse(reply);
     for (const auto& entry : page["entries"]) received.push_back(entry);

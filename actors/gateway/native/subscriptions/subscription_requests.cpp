@@ -184,7 +184,7 @@ http_response subscription_response(const subscription_rules& rules, const http_
   const auto* const found = is_safe(request.method) || !outcome.failed() ? subscriptions_in(outcome) : nullptr;
   if (found == nullptr) {
     const auto why = outcome.failed() != nullptr ? *outcome.failed() : error{errc::corrupt};
-    return problem_response(request, {problem_of(why.code), why.context, {}});
+    return problem_response(request, problem_from(why));
   }
   const bool lists = context.verb == subscription_verb::list;
   if (!lists && found->items.empty()) return problem_response(request, {problem_type::subscription_not_found, {}, {}});
