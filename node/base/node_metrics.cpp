@@ -24,10 +24,17 @@ prometheus::Gauge& foreign_nodes_gauge(prometheus::Registry& registry) {
                 "Addresses in this node's join setting at which a node of another cluster is running.");
 }
 
+prometheus::Gauge& backup_failing_gauge(prometheus::Registry& registry) {
+  return *gauge(registry, "burrow_backup_failing",
+                "1 if the cluster's latest backup to backup.to failed, found damage that it could not repair, or could "
+                "not delete old backups.");
+}
+
 node_metrics::node_metrics(const std::shared_ptr<prometheus::Registry>& registry) : registry_(registry) {
   auto& r = *registry_;
   mark_starting(r, false);
   foreign_nodes_gauge(r);
+  backup_failing_gauge(r);
   layout_repairs_ = &prometheus::BuildCounter()
                          .Name("burrow_layout_repairs_total")
                          .Help("Repairs of partitioned queues whose shards disagreed after a loss of data.")

@@ -4,11 +4,11 @@
 #include "cluster/queue/types/version.hpp"
 #include "cluster/queue/types/version_needed.hpp"
 #include "node/base/files/durable_file.hpp"
+#include "node/base/node_metrics.hpp"
 #include "node/base/node_process.hpp"
 #include "node/base/text.hpp"
 
 #include <prometheus/gauge.h>
-#include <prometheus/registry.h>
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
@@ -39,12 +39,7 @@ cluster_backups::cluster_backups(job_runner& jobs, caf::actor_system& system, co
     , o_(std::move(options))
     , registry_(system, o_.shards)
     , checkpoints_(o_.values.data, o_.store, [this] { return shards_led(ask_status(system_, o_.supervisor)); })
-    , failing_(prometheus::BuildGauge()
-                   .Name("burrow_backup_failing")
-                   .Help("1 if the cluster's latest backup to backup.to failed, found damage that it could not repair, "
-                         "or could not delete old backups.")
-                   .Register(*o_.registry)
-                   .Add({})) {
+    , failing_(backup_failing_gauge(*o_.registry)) {
   remove_staging();
   // A single node without backup.to has nothing to watch.
   if (o_.shards.router || !o_.values.backup_to.empty())
