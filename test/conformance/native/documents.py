@@ -113,7 +113,9 @@ def both_ways(t):
         for name in NAMES:
             answer = t.call(method.upper(), f'{path_in(t, template)}?{enabling}{name}=%zz', b'')
             said = answer.status == 400 and (method == 'head' or answer.json().get('parameter') == name)
-            eq(said, name in names, f'{method} {template} reads {name}')
+            # A DELETE of many messages also reads the selections that it cannot apply, in order to refuse them.
+            refuses = method == 'delete' and '{message}' not in template and name in ('receipt', 'prefix', 'match_meta')
+            eq(said, name in names or refuses, f'{method} {template} reads {name}')
 
 
 @check('every header field that a request is described to have is of the contract')
