@@ -2,7 +2,7 @@
 """The Helm chart, installed and operated with the commands of deploy/manual/kubernetes.md.
 
 The control plane is real. No container runs: kubelet.py starts each pod's command line as a process. Everything runs in
-namespaces that the test creates. Needs root and micromamba.
+namespaces that the test creates. Needs root and micromamba. The network policy is validated but not enforced.
 
 usage: kubernetes_test.py     prints `N passed, N failed`
 """
