@@ -52,6 +52,28 @@ def first_message(node, checks, scratch):
     checks.check('and print their messages', len(found) == 5, printed[-800:])
 
 
+def tutorial(node, checks, scratch):
+    page = MANUAL + 'tutorial.md'
+    prepare, *failing, summary, redrive, work = blocks(page, 'sh')
+    sent, failed, repaired = blocks(page, 'text')
+
+    def dead_letters():
+        """The rows of the dashboard's page."""
+        groups = Client(node.admin).call('GET', '/admin/v1/dead?account=cafe').json()['groups']
+        return [(group['queue'], group['from'], group['reason'], group['count']) for group in groups]
+
+    worker = f"cat > worker <<'END'\n{blocks(page, 'python')[0]}END\n"
+    printed = session(node, checks, scratch, prepare + worker + ''.join(failing), 'tutorial.md runs').stdout
+    checks.check('and print what it shows', printed.startswith(sent) and printed.endswith(failed), printed)
+    checks.check('the dashboard has its dead letter',
+                 until(lambda: dead_letters() == [('orders-dead', 'orders', 'max_claims', 1)], 20), dead_letters())
+    printed = session(node, checks, scratch, prepare + summary + redrive, 'it is listed and redriven').stdout
+    checks.check('as it describes', 'cocoa' in printed and 'done: 1 moved, 0 skipped' in printed, printed)
+    checks.check('and returns', until(lambda: node.client().call('GET', '/v1.0/cafe/orders/order-2').status == 200, 20))
+    printed = session(node, checks, scratch, prepare + work, 'the worker runs again').stdout
+    checks.check('and finishes the order', printed == repaired and until(lambda: not dead_letters(), 20), printed)
+
+
 def api_examples(node, checks, scratch):
     for page in API_PAGES:
         script = ''.join(blocks(MANUAL + page, 'sh'))
@@ -179,7 +201,8 @@ def main():
     arguments = ['--sqs', f'127.0.0.1:{free_ports(1)[0]}', *ALLOW_RECEIVER]
     with tempfile.TemporaryDirectory() as scratch, Node(arguments=arguments) as node:
         node.start()
-        for test in (first_message, api_examples, api_tables, api_worker, monitoring, security, subscriptions, backup):
+        for test in (first_message, tutorial, api_examples, api_tables, api_worker, monitoring, security, subscriptions,
+                     backup):
             test(node, checks, scratch)
     return checks.finish()
 
