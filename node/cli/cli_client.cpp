@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <set>
 #include <thread>
 
 namespace burrow {
@@ -41,9 +42,10 @@ std::string explain(const http_reply& reply) {
   if (needs_finalized_upgrade(problem)) return one_line(text_of(problem, "detail"), 400);
   std::string text = problem.value("title", fmt::format("the node responded with status {}", reply.status));
   if (const auto detail = problem.value("detail", ""); !detail.empty() && detail != text) text += ": " + detail;
+  std::set<std::string> shown{problem.value("detail", "-")};
   if (problem.contains("errors") && problem.at("errors").is_array())
     for (const auto& one : problem.at("errors"))
-      if (one.is_object() && one.value("detail", "") != problem.value("detail", "-"))
+      if (one.is_object() && shown.insert(one.value("detail", "")).second)
         text +=
             fmt::format("{} {}: {}", text.back() == '.' ? "" : ":", one.value("pointer", ""), one.value("detail", ""));
   text = one_line(text, 400);
@@ -103,6 +105,12 @@ std::optional<http_reply> cli_client::call(std::string_view method, const std::s
   const int code = needs_finalized_upgrade(parse_json(reply->body)) ? exit_refused : exit_of(reply->status);
   code_ = cli_error(code, explain(*reply));
   return std::nullopt;
+}
+
+cli_json cli_client::try_get(const std::string& target) {
+  const auto reply = client_.call("GET", target);
+  const auto parsed = reply && reply->status == 200 ? parse_json(reply->body) : cli_json();
+  return parsed.is_object() ? parsed : cli_json::object();
 }
 
 std::optional<http_reply> cli_client::send_json(std::string_view method, const std::string& target,

@@ -24,6 +24,8 @@ public:
   /// call() with a JSON body. Text that is not UTF-8 is a usage error, because JSON cannot carry it unchanged.
   std::optional<http_reply> send_json(std::string_view method, const std::string& target, const cli_json& body,
                                       const http_client::fields& fields = {{"Content-Type", "application/json"}});
+  /// A JSON object that the command can do without: after any failure it is empty, and nothing is printed.
+  [[nodiscard]] cli_json try_get(const std::string& target);
   /// 404 is no error here: it means that nothing is there.
   void allow_404() { allow_404_ = true; }
   /// 403 is no error here: the command can do without the response.

@@ -23,12 +23,13 @@ std::string age_in(const cli_json& from, const char* key) {
 /// What is wrong with a queue, in words.
 std::string trouble_of(const cli_json& queue) {
   const auto& paused = queue.at("paused");
-  if (paused.value("take", false)) return paused.value("insert", false) ? "paused" : "taking paused";
-  if (paused.value("insert", false)) return "inserts paused";
-  if (queue.value("idle", false)) return "nobody takes";
+  std::string state = queue.value("idle", false) ? "nobody takes" : "";
+  if (paused.value("insert", false)) state = "inserts paused";
+  if (paused.value("take", false)) state = paused.value("insert", false) ? "paused" : "taking paused";
   std::uint64_t discarded = 0;
   for (const auto& count : queue.value("discarded", cli_json::object())) discarded += count.get<std::uint64_t>();
-  return discarded > 0 ? human_count(discarded) + " discarded" : "";
+  return discarded == 0 ? state
+                        : fmt::format("{}{}{} discarded", state, state.empty() ? "" : ", ", human_count(discarded));
 }
 
 std::vector<std::string> row_of(const cli_json& q) {

@@ -169,6 +169,12 @@ problem_type problem_of(errc code) {
   return internal;
 }
 
+std::string size_limit_detail(errc code) {
+  if (code == errc::body_too_large) return "The body is larger than the queue's max_body or max_bytes.";
+  if (code == errc::too_large) return "The atomic batch exceeds the queue's max_messages or max_bytes. Split it.";
+  return code == errc::queue_full ? "The queue has reached max_messages or max_bytes." : "";
+}
+
 problem problem_from(const error& failure) {
   // The title of this type also covers a node that is starting, and Keystone.
   const bool is_shard = failure.code == errc::unavailable && failure.context.empty();

@@ -163,6 +163,9 @@ result<outbound_request> request_of(const destination& to, const queue::message&
     out.body = body;
     add_default_header(out, "content-type", message.attributes.content_type);
     add_default_header(out, "content-type", "application/octet-stream");
+    const auto& meta = message.attributes.meta;
+    if (const auto encoding = meta.find("content-encoding"); encoding != meta.end())
+      add_default_header(out, "content-encoding", encoding->second);
   }
   add_default_header(out, "traceparent", message.attributes.traceparent);
   add_default_header(out, "tracestate", message.attributes.tracestate);

@@ -87,18 +87,10 @@ std::string_view body_at(const operation_result& outcome, std::size_t i) {
   return i < outcome.bodies.size() ? outcome.bodies[i].view() : std::string_view{};
 }
 
-std::string insert_refusal_detail(errc code, const operation_result& outcome) {
-  if (code == errc::too_large) return "The atomic batch exceeds the queue's max_messages or max_bytes. Split it.";
-  if (code != errc::queue_full || outcome.shards.empty()) return {};
-  return "The queue has reached max_messages or max_bytes. Until an upgrade from 0.2.0 is finalized, each partition "
-         "has an equal share of them.";
-}
-
-void explain_refused_entries(native_context& context, const queue::insert_reply& reply,
-                             const operation_result& outcome) {
+void explain_refused_entries(native_context& context, const queue::insert_reply& reply) {
   for (std::size_t i = 0; i < reply.items.size(); ++i) {
     const errc code = reply.items[i].problem;
-    if (auto why = insert_refusal_detail(code, outcome); !why.empty())
+    if (auto why = size_limit_detail(code); !why.empty())
       context.refused.push_back({i, problem_of(code), std::move(why)});
   }
 }
@@ -308,13 +300,12 @@ http_response native_dialect::one(const http_request& request, const plan& made,
   const auto& context = context_of(made);
   if (const auto* reply = std::get_if<queue::insert_reply>(&outcome.what)) {
     if (context.is_batch) {
-      explain_refused_entries(context_of(made), *reply, outcome);
+      explain_refused_entries(context_of(made), *reply);
       return inserted(request, made, *reply);
     }
     const auto code = reply->problem != errc::ok ? reply->problem
                     : reply->items.empty() ? errc::unknown_outcome : reply->items[0].problem;
-    if (code != errc::ok)
-      return problem_response(request, {problem_of(code), insert_refusal_detail(code, outcome), {}});
+    if (code != errc::ok) return problem_response(request, {problem_of(code), size_limit_detail(code), {}});
     const auto& item = reply->items[0];
     http_response out;
     if (reply->replayed) add_replayed(out);

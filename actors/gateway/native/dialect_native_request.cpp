@@ -218,6 +218,11 @@ std::optional<problem> native_dialect::attributes_of(const http_request& request
   if (!is_content_type(out.content_type)) return bad("Content-Type must be at most 255 ASCII characters.");
   out.priority = given.priority;
   out.persistent = given.persistent;
+  // The body is stored as it is, so its readers need to know the encoding.
+  const auto encoding = request.field("content-encoding");
+  const bool is_encoded = !encoding.empty() && !equal_ignoring_case(encoding, "identity");
+  if (is_encoded && !add_meta(out, "content-encoding", std::string{encoding}))
+    return bad("Content-Encoding must be UTF-8 text of at most 4080 bytes.");
   for (const auto& [name, value] : request.fields) {
     if (!equal_ignoring_case(name.substr(0, 12), "burrow-meta-")) continue;
     std::string lower{name.substr(12)};

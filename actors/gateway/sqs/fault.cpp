@@ -48,7 +48,7 @@ refusal refusal_of(const error& why) {
   case errc::body_too_large:
   case errc::too_large:
     return {fault::invalid_parameter, "One or more parameters are invalid. Reason: Message must be shorter than what "
-                                      "the queue's MaximumMessageSize allows."};
+                                      "the queue's MaximumMessageSize and its setting max_bytes allow."};
   case errc::quota_exceeded: return {fault::over_limit, "The account has reached its limit of stored bytes or queues."};
   case errc::queue_full: return {fault::over_limit, "The queue has reached its size limit."};
   case errc::dead_letter_loop:

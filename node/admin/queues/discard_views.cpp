@@ -60,6 +60,10 @@ std::vector<std::string> discard_notes(const queue::discard_counts& counts, cons
   return notes;
 }
 
+std::string subscription_discard_note(const std::string& id, const queue::discard_counts& counts) {
+  return fmt::format("The queue's subscription {} {}.", id, discarded_text(counts));
+}
+
 void put_discards(nlohmann::ordered_json& into, const queue::discard_counts& counts,
                   const queue::expiry_forecast& next_expiry, instant now) {
   using json = nlohmann::ordered_json;

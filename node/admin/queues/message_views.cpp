@@ -8,6 +8,8 @@
 #include "node/admin/common/cluster_names.hpp"
 #include "node/admin/queues/discard_views.hpp"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <tuple>
 
@@ -177,6 +179,25 @@ std::optional<message_views::line_before> message_views::look_before(const queue
   return out;
 }
 
+result<std::vector<std::string>> message_views::subscription_discards(const queue_partitions& source) const {
+  std::vector<shard_question> queries;
+  // Without an answer there are no notes: before version 5 a shard does not know this query.
+  const auto all = ask_one<queue::subscriptions_answer>(system_, shards_, source.query(0, queue::list_subscriptions{}));
+  for (const auto& one : all.value_or(queue::subscriptions_answer{}).items) {
+    const queue_ref delivery{source.name.tenant, queue::delivery_queue_name(source.name.queue, one.record.id)};
+    queries.push_back({source.shards.front(), {delivery, queue::queue_stats{}}});
+  }
+  std::vector<std::string> notes(queries.size());
+  const bool answered = ask_all(system_, shards_, queries, [&](std::size_t i, answer_effect& reply) {
+    const auto* const stats = std::get_if<queue::stats_answer>(&*reply.outcome);
+    if (stats != nullptr && !stats->summary.discards.empty())
+      notes[i] = subscription_discard_note(all.value().items[i].record.id, stats->summary.discards);
+  });
+  if (!answered) return errc::not_leader;
+  std::erase(notes, std::string());
+  return notes;
+}
+
 result<message_views::located_message> message_views::locate(const queue_partitions& partitions,
                                                              const std::string& id) const {
   std::vector<shard_question> ask;
@@ -197,13 +218,18 @@ result<message_views::located_message> message_views::locate(const queue_partiti
     }
   });
   if (!answered) return errc::not_leader;
+  const auto of_copies = subscription_discards(partitions);
+  if (!of_copies) return of_copies.error();
   for (std::size_t i = 0; i < found.size(); ++i)
     if (auto& item = found[i].item)
-      return located_message{std::move(*item), found[i].now, partitions.shards[i], claimed, minute, whole_queue};
+      return located_message{std::move(*item), found[i].now, partitions.shards[i], claimed, minute,
+                             whole_queue,      *of_copies};
   const bool has_messages = std::ranges::any_of(found, &queue::message_answer::queue_exists);
   const errc missing = has_messages ? errc::message_not_found : errc::queue_not_found;
-  if (whole_queue.discards.empty()) return missing;
-  return error{missing, "The message is not in the queue. " + discard_notes(whole_queue.discards, {}, {}).front()};
+  auto notes = discard_notes(whole_queue.discards, {}, {});
+  notes.insert(notes.end(), of_copies->begin(), of_copies->end());
+  if (notes.empty()) return missing;
+  return error{missing, fmt::format("The message is not in the queue. {}", fmt::join(notes, " "))};
 }
 
 result<json> message_views::why(const message_question& what) const {
@@ -244,6 +270,7 @@ result<json> message_views::why(const message_question& what) const {
                    {"exact", exact},
                    {"taken_per_second", static_cast<double>(found->minute.claimed) / 60}};
   put_discards(explanation, found->whole_queue.discards, found->whole_queue.next_expiry, found->now);
+  for (const auto& note : found->subscription_notes) explanation["notes"].push_back(note);
   return explanation;
 }
 

@@ -89,7 +89,10 @@ class message_views {
     std::uint64_t claimed = 0; ///< in the whole queue
     queue::activity minute;    ///< of the whole queue
     queue::queue_summary whole_queue;
+    std::vector<std::string> subscription_notes;
   };
+  /// One sentence for each subscription of the queue that has discarded copies. Errors: not_leader.
+  [[nodiscard]] result<std::vector<std::string>> subscription_discards(const queue_partitions& source) const;
   /// Errors: as why().
   [[nodiscard]] result<located_message> locate(const queue_partitions& partitions, const std::string& id) const;
   struct previewed {

@@ -1,9 +1,10 @@
 // `burrow queue put, take, peek, show, purge`: the native API by hand. Bodies go to standard output as they are
 // only when they are asked for alone; in tables they are cut and made harmless.
+#include "actors/common/text_file.hpp"
 #include "actors/common/whole_file.hpp"
 #include "actors/gateway/api/http.hpp"
 #include "actors/gateway/text/base64.hpp"
-#include "node/base/settings/plain_text.hpp"
+#include "cluster/queue/types/long_delays.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
 #include "node/cli/cli_survey.hpp"
@@ -90,11 +91,24 @@ std::optional<http_reply> send_put(const cli_context& context, cli_client& clien
   return client.send_json("POST", path + "/~messages" + query, batch, fields);
 }
 
-void warn_if_ttl_ends_first(const cli_context& context) {
-  const auto ttl = parse_seconds(context.option("ttl")), hide = parse_seconds(context.option("hide"));
-  if (!ttl || !hide || *ttl == 0 || *ttl > *hide) return;
-  fmt::print(stderr, "warning: the message will expire before it is due, because --ttl is not longer than --hide. "
-                     "The ttl starts now; raise it or omit it\n");
+void warn_if_ttl_ends_first(const cli_context& context, cli_client& client, const std::string& path,
+                            const http_reply& reply) {
+  auto ttl = parse_seconds(context.option("ttl", reply.field("burrow-ttl")));
+  auto hide = parse_seconds(context.option("hide"));
+  // A default ttl starts after a long delay, so it can only end during a short one.
+  const auto outlasts_delay = [&] {
+    const std::uint64_t longest = std::max(ttl.value_or(0), hide.value_or(0));
+    return ttl == 0U || hide == 0U || (!context.has("ttl") && std::chrono::seconds(longest) > queue::short_delay_max);
+  };
+  if (outlasts_delay()) return;
+  const auto settings = (ttl && hide) || context.quiet ? cli_json::object() : client.try_get(path + "/~settings");
+  ttl = ttl.value_or(count_in(settings, "default_ttl"));
+  hide = hide.value_or(count_in(settings, "default_hide"));
+  if (outlasts_delay() || ttl > hide) return;
+  fmt::print(stderr,
+             "warning: the message will expire before it is due, because its ttl of {} s starts now and is not longer "
+             "than its delay of {} s; pass a longer --ttl\n",
+             ttl.value_or(0), hide.value_or(0));
 }
 
 int put(const cli_context& context) {
@@ -118,7 +132,7 @@ int put(const cli_context& context) {
     if (status >= 400) return cli_error(exit_failed, one.dump());
     shown = one.value("id", "");
   }
-  warn_if_ttl_ends_first(context);
+  warn_if_ttl_ends_first(context, *client, *path, *reply);
   const bool duplicate = status == 208 || !reply->field("burrow-duplicate").empty();
   cli_json result{{"id", shown}, {"created", status == 201}};
   if (duplicate) result["duplicate"] = true;

@@ -52,7 +52,11 @@ int request_subscription(const cli_context& context, const char* method, const c
   auto client = cli_client::make(context, code);
   if (!client) return code;
   const auto reply = body.is_null() ? client->call(method, *path) : client->send_json(method, *path + suffix, body);
-  return reply ? print_subscription_reply(context, *reply) : client->code();
+  if (!reply) return client->code();
+  code = print_subscription_reply(context, *reply);
+  if (code == exit_done && body.is_null() && context.output == output_format::table)
+    print_subscription_discards(*client, context.words[0].substr(0, context.words[0].find('/')), *reply);
+  return code;
 }
 
 bool add_subscription_headers(const cli_context& context, cli_json& body) {

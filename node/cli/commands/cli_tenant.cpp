@@ -76,6 +76,10 @@ int send_tenant_change(const cli_context& context, const char* path, const cli_j
   const auto done = parse_answer(*reply);
   if (!done) return exit_failed;
   if (!print_json_list(context, *done) && !context.quiet) fmt::print("{}: done\n", one_line(context.words[0], 60));
+  const bool needs_auth = count_in(body, "requests") > 0 || count_in(body, "bytes") > 0 ||
+                          count_in(body, "weight") > 1 || text_of(body, "action") == "suspend";
+  if (needs_auth && text_of(client->try_get("/admin/v1/session"), "auth") == "none")
+    fmt::print(stderr, "warning: a tenant's rates, weight and suspension have no effect while auth = none\n");
   return warn_of_missing(*done);
 }
 

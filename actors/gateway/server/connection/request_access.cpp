@@ -41,14 +41,10 @@ identity::refusal judge_tenant(const gate& by, const identity::tenant* owner) {
   return owner->suspended ? identity::refusal::suspended : identity::refusal::none;
 }
 
-/// Without authentication the account of a deleted tenant is still reachable, but its removal takes whatever arrives.
-bool adds_to_deleted_tenant(const gate& by, const operation& requested) {
+bool adds_data(const operation& requested) {
   const auto& action = requested.what;
-  if (!std::holds_alternative<queue::insert>(action) && !std::holds_alternative<queue::configure>(action) &&
-      !std::holds_alternative<queue::subscribe>(action))
-    return false;
-  const auto owner = by.tenant_named(requested.queue.tenant);
-  return owner && owner->deleted;
+  return std::holds_alternative<queue::insert>(action) || std::holds_alternative<queue::configure>(action) ||
+         std::holds_alternative<queue::subscribe>(action);
 }
 
 /// What a request needs of its sender, unless it is signed.
@@ -370,11 +366,15 @@ bool request_access::authorize(plan& next) {
   auto& what = *next.what;
   if (std::holds_alternative<read_limits>(what.what)) tell_limits(what);
   if (!admitted_.who) {
-    if (home_.gate().rehearses() && adds_to_deleted_tenant(home_.gate(), what)) {
+    // `owner_` is the tenant of a pre-signed URL. Without authentication, the account in the request names it.
+    const bool is_named = home_.gate().rehearses();
+    const auto owner = is_named ? home_.gate().tenant_named(what.queue.tenant) : owner_;
+    // The account of a deleted tenant is then still reachable, but its removal takes whatever arrives.
+    if (is_named && owner && owner->deleted && adds_data(what)) {
       admitted_.why = identity::refusal::ownerless;
       return false;
     }
-    if (owner_) apply_bounds(*owner_, what); // of a pre-signed URL
+    if (owner) apply_bounds(*owner, what);
     return true;
   }
   if (const auto& needs = next.needs) {

@@ -90,6 +90,15 @@ int print_subscription_reply(const cli_context& context, const http_reply& reply
   return exit_done;
 }
 
+void print_subscription_discards(cli_client& client, const std::string& account, const http_reply& reply) {
+  const auto path = queue_path(account + '/' + text_of(parse_answer(reply).value_or(cli_json()), "delivery_queue"));
+  const auto counts = client.try_get(path.value_or("") + "/~stats").value("discarded", cli_json::object());
+  std::vector<std::string> parts;
+  for (const auto& count : counts.items())
+    if (count.value() != 0) parts.push_back(fmt::format("{} {}", count.value().dump(), count.key()));
+  if (!parts.empty()) fmt::print("discarded       {}\n", fmt::join(parts, ", "));
+}
+
 void print_subscription_list(const cli_context& context, const std::vector<cli_json>& subscriptions) {
   if (print_json_list(context, cli_json(subscriptions))) return;
   std::vector<std::vector<std::string>> rows;

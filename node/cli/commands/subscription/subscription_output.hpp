@@ -15,6 +15,8 @@ namespace burrow {
 
 /// Prints the subscription in a response. A new secret is printed too, or written to --out. Returns the exit code.
 int print_subscription_reply(const cli_context& context, const http_reply& reply);
+/// Prints a line with the number of copies that the subscription in `reply` has discarded, if there are any.
+void print_subscription_discards(cli_client& client, const std::string& account, const http_reply& reply);
 /// Takes the items of cluster_reader::subscriptions().
 void print_subscription_list(const cli_context& context, const std::vector<cli_json>& subscriptions);
 
