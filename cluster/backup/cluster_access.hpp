@@ -2,7 +2,7 @@
 // time. A node implements this with its actors, and the simulation by running its world until the result is there.
 #pragma once
 
-#include "cluster/queue/types/command.hpp"
+#include "cluster/queue/types/query.hpp"
 #include "cluster/storage/store.hpp"
 
 #include <map>
@@ -36,6 +36,8 @@ class cluster_access {
 
   /// Sends each command once to its shard's leader, all at the same time. Returns the replies in the same order.
   [[nodiscard]] virtual std::vector<result<queue::reply>> propose(std::vector<shard_command> commands) = 0;
+  /// Sends the query once to the shard's leader. It reads no bodies.
+  [[nodiscard]] virtual result<queue::answer> read(shard_id shard, const queue::query& query) = 0;
 
   /// Each node that leads one of these shards waits for its barrier to be stored, and creates a checkpoint. A node has
   /// one checkpoint at a time. Shards for which this failed are left out of the result.

@@ -1,5 +1,6 @@
 #include "cluster/backup/restore.hpp"
 
+#include "cluster/backup/restore_journal.hpp"
 #include "cluster/replica/recovery/offline.hpp"
 #include "cluster/replica/recovery/pause_subscriptions.hpp"
 #include "cluster/replica/recovery/reidentify.hpp"
@@ -39,7 +40,7 @@ result<void> rebuild_shard(store& data, const new_identity& identity, damage_rep
 result<void> forget_old_cluster(store& data, node_id self) {
   offline_replica metadata(data, {0}, self);
   if (auto started = metadata.start(); !started) return started;
-  for (const auto prefix : {std::string_view("placement/"), registry_prefix}) {
+  for (const auto prefix : {std::string_view("placement/"), registry_prefix, journal_prefix}) {
     const auto found = metadata.ask({{}, queue::registry_get{std::string(prefix)}});
     if (!found) return found.error();
     for (const auto& [key, value] : std::get<queue::registry_answer>(*found).items)

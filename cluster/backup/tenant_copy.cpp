@@ -17,6 +17,7 @@ error missing_shard(shard_id shard) {
 } // namespace
 
 result<void> tenant_copy::load(target& from, const manifest& backup, const read_observer& observer) {
+  shards_ = placement::shards_of(selection_.tenant, backup.routing);
   for (const auto shard : shards_)
     if (auto loaded = load_one(from, backup, shard, observer); !loaded) return loaded;
   if (!wide_) return {};
@@ -27,7 +28,7 @@ result<void> tenant_copy::load(target& from, const manifest& backup, const read_
     if (auto loaded = load_one(from, backup, copy.shard, observer); !loaded) return loaded;
   }
   for (const auto& entry : layouts_) {
-    if (!entry.second.is_live()) continue;
+    if (!entry.second.is_live() || !is_selected({selection_.tenant, entry.first})) continue;
     if (entry.second.shard != entry.second.layout.shards.front()) ++queues_;
     for (const auto shard : entry.second.layout.shards)
       if (backup.find(shard) == nullptr) return missing_shard(shard);
@@ -39,24 +40,31 @@ result<void> tenant_copy::load_one(target& from, const manifest& backup, shard_i
                                    const read_observer& observer) {
   using namespace queue;
   const auto* const copy = backup.find(shard);
-  if (copy == nullptr) return missing_shard(shard);
-  const auto is_own = [prefix = tenant_ + '\0'](std::string_view key) { return key.substr(1).starts_with(prefix); };
+  const bool is_whole_tenant = selection_.queue.empty();
+  if (copy == nullptr)
+    return is_whole_tenant || shard == placement::shard_of(selection_, backup.routing) ? missing_shard(shard)
+                                                                                       : result<void>{};
+  const auto is_own = [prefix = selection_.tenant + '\0'](std::string_view key) {
+    return key.substr(1).starts_with(prefix);
+  };
   queue_index own;
   const auto wanted = [&](std::string_view key, std::string_view value) {
     switch (key.front()) {
     case key::queue_family:
       if (!is_own(key)) return false;
-      own.add(key, value);
+      if (is_selected(key::queue_of(key))) own.add(key, value);
       note_queue(shard, key, value);
       return true;
     case key::settings_family: return is_own(key);
-    case key::wide_family: wide_ = wide_ || key == key::wide(tenant_); return false;
+    case key::wide_family: wide_ = wide_ || key == key::wide(selection_.tenant); return false;
     case key::subscription_family:
-      if (auto one = is_own(key) ? decode_subscription(key, value) : std::nullopt)
+      if (auto one = is_whole_tenant && is_own(key) ? decode_subscription(key, value) : std::nullopt)
         subscriptions_.push_back(std::move(*one));
       return false;
-    case key::leaving_family:
-      return decode_leaving(key::move_of(key), value).value_or(leaving_message{}).from.tenant == tenant_;
+    case key::leaving_family: {
+      const auto leaving = decode_leaving(key::move_of(key), value);
+      return leaving && (is_selected(leaving->from) || is_selected(leaving->moved.to));
+    }
     case key::source_family:
     case key::arrived_family: return true;
     default: return own.owner_of(key) != nullptr;
@@ -66,9 +74,12 @@ result<void> tenant_copy::load_one(target& from, const manifest& backup, shard_i
 }
 
 void tenant_copy::note_queue(shard_id shard, std::string_view key, std::string_view value) {
-  const auto record = queue::decode_queue(value).value_or(queue::queue_record{}); // visit() reports a bad one
-  queues_ += record.is_counted() ? 1 : 0;
-  body_bytes_ += record.bytes;
+  const auto record = queue::decode_queue(value).value_or(queue::queue_record{}); // a visit reports a bad one
+  if (is_selected(queue::key::queue_of(key))) {
+    queues_ += record.is_counted() ? 1 : 0;
+    body_bytes_ += record.bytes;
+    has_delivery_queue_ = has_delivery_queue_ || record.fanout.is_delivery;
+  }
   if (!record.partition.has_layout()) return;
   wide_ = true;
   auto& latest = layouts_[queue::key::queue_of(key).queue];
@@ -85,24 +96,27 @@ std::vector<shard_id> tenant_copy::partitions_of(const std::string& name) const 
 result<void> tenant_copy::for_each_queue(const queue_visitor& each) const {
   for (const auto shard : shards_) {
     auto done = scan(shard, {&queue::key::queue_family, 1}, [&](std::string_view key, std::string_view value) {
+      const auto name = queue::key::queue_of(key);
+      if (!is_selected(name)) return result<void>{};
       const auto record = queue::decode_queue(value);
-      return record ? each(shard, queue::key::queue_of(key), *record) : undecodable(shard);
+      return record ? each(shard, name, *record) : undecodable(shard);
     });
     if (!done) return done;
   }
   return {};
 }
 
-result<void> tenant_copy::visit(const visitor& each) const {
-  const auto settings = [&](shard_id shard, const queue_ref& name, const queue::queue_record& record) {
+result<void> tenant_copy::for_each_settings(const settings_visitor& each) const {
+  return for_each_queue([&](shard_id shard, const queue_ref& name, const queue::queue_record& record) {
     return visit_settings(shard, name, record, each);
-  };
+  });
+}
+
+result<void> tenant_copy::for_each_message(const message_visitor& each) const {
   const auto messages = [&](shard_id shard, const queue_ref& name, const queue::queue_record& record) {
     return visit_queue(shard, name, record, each);
   };
-  if (auto done = for_each_queue(settings); !done) return done;
   if (auto done = for_each_queue(messages); !done) return done;
-  each.partition(0);
   for (const auto shard : shards_) {
     auto done = scan(shard, {&queue::key::leaving_family, 1}, [&](std::string_view key, std::string_view value) {
       return visit_leaving(shard, key, value, each);
@@ -113,24 +127,24 @@ result<void> tenant_copy::visit(const visitor& each) const {
 }
 
 result<void> tenant_copy::visit_settings(shard_id shard, const queue_ref& name, const queue::queue_record& record,
-                                         const visitor& each) const {
+                                         const settings_visitor& each) const {
   const auto latest = layouts_.find(name.queue);
   const bool is_partitioned = latest != layouts_.end() && latest->second.is_live();
   const bool has_original = is_partitioned ? latest->second.shard == shard : record.partition.index == 0;
   if (!has_original || !record.has_settings()) return {};
+  if (record.fanout.is_delivery && !selection_.queue.empty()) return {}; // they belong to its subscription
   queue::settings settings;
   settings.rules = record.rules;
   const auto more = get(shard, queue::key::more_settings(name));
   if (!more) return more.error();
   if (*more && !queue::decode_more(**more, settings)) return undecodable(shard);
-  return each.settings(name, std::move(settings));
+  return each(name, std::move(settings));
 }
 
 result<void> tenant_copy::visit_queue(shard_id shard, const queue_ref& name, const queue::queue_record& record,
-                                      const visitor& each) const {
+                                      const message_visitor& each) const {
   // The queue was deleted, and this partition had not been told yet.
   if (record.partition.index != 0 && partitions_of(name.queue).empty()) return {};
-  each.partition(record.partition.index);
   const auto messages = queue::key::message(record.number, {}).substr(0, queue::key::kind_bytes);
   const bool moves_expired = record.rules.dead_letter && record.rules.dead_letter->expired;
   return scan(shard, messages, [&](std::string_view key, std::string_view value) -> result<void> {
@@ -141,12 +155,12 @@ result<void> tenant_copy::visit_queue(shard_id shard, const queue_ref& name, con
     out.what = std::move(stored->item);
     if (stored->unnamed) out.what.name.clear();
     if (!out.what.claimed && !stored->lined) out.delayed_until = out.what.hidden_until;
-    return visit_message(shard, std::move(out), moves_expired || stored->lined, each);
+    return each({std::move(out), shard, record.partition.index, moves_expired || stored->lined});
   });
 }
 
 result<void> tenant_copy::visit_leaving(shard_id shard, std::string_view key, std::string_view value,
-                                        const visitor& each) const {
+                                        const message_visitor& each) const {
   const auto destination = queue::key::shard_of(key);
   const auto number = queue::key::move_of(key);
   auto leaving = queue::decode_leaving(number, value);
@@ -161,28 +175,27 @@ result<void> tenant_copy::visit_leaving(shard_id shard, std::string_view key, st
   const bool exists =
       *target_queue && queue::decode_queue(**target_queue).value_or(queue::queue_record{}).has_settings();
   if (!was_refused && (exists || !leaving->moved.needs_queue))
-    return visit_message(shard, std::move(leaving->moved), false, each);
+    return is_selected(leaving->moved.to) ? each({std::move(leaving->moved), shard}) : result<void>{};
   // Its destination does not exist, so the source would have taken it back.
   queue::moved_message back;
   back.to = leaving->from;
   back.what = std::move(leaving->original);
   back.what.attributes = std::move(leaving->moved.what.attributes);
-  return visit_message(shard, std::move(back), false, each);
+  return is_selected(back.to) ? each({std::move(back), shard}) : result<void>{};
 }
 
-result<void> tenant_copy::visit_message(shard_id shard, queue::moved_message message, bool is_due_to_move,
-                                        const visitor& each) const {
-  const auto& ref = message.what.body;
+result<std::optional<std::string>> tenant_copy::read_body(const staged_message& message) const {
+  const auto shard = message.shard;
+  const auto& ref = message.moved.what.body;
   auto body = scratch_.get(family::body, keys::body(shard, generation{}, ref.index, ref.n), read_tier::disk);
   if (!body) return body.error();
   if (damage_.shards.contains(shard) && (!body->found || hash_of(body->value) != ref.hash)) {
     if (++damage_.lost_messages <= queue::rebuild_report::lost_named_max)
-      damage_.lost.push_back({message.to, message.what.shown_id(), "its body is lost"});
-    each.lost();
-    return {};
+      damage_.lost.push_back({message.moved.to, message.moved.what.shown_id(), "its body is lost"});
+    return std::optional<std::string>{};
   }
   if (!body->found) return error{errc::corrupt, about(shard) + "a body is missing"};
-  return each.message(std::move(message), is_due_to_move, std::move(body->value));
+  return std::optional(std::move(body->value));
 }
 
 result<void> tenant_copy::scan(shard_id shard, std::string_view prefix, const pair_visitor& each) const {

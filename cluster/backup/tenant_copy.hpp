@@ -11,37 +11,40 @@
 
 namespace burrow::backup {
 
+struct staged_message {
+  queue::moved_message moved;  ///< `to` names its queue
+  shard_id shard;              ///< of the backup, which has its body
+  std::size_t partition = 0;   ///< of its queue in the backup
+  bool is_due_to_move = false; ///< its queue dead-letters it if it has expired
+};
+
 class tenant_copy {
  public:
-  /// `scratch` must be empty. `shards` are those of the tenant's account. If the account has had partitioned queues,
-  /// load() reads the other shards too.
-  tenant_copy(store& scratch, tenant_id tenant, std::vector<shard_id> shards, damage_report& damage)
+  /// `scratch` must be empty. If `selection` names a queue, only that queue is staged, without subscriptions.
+  tenant_copy(store& scratch, queue_ref selection, damage_report& damage)
       : scratch_(scratch)
       , damage_(damage)
-      , tenant_(std::move(tenant))
-      , shards_(std::move(shards)) {}
+      , selection_(std::move(selection)) {}
 
+  /// Reads the shards of the tenant's account, and all others too if the account has had partitioned queues.
   /// Errors: config_invalid if the backup lacks a shard that the tenant uses, and those of load_shard().
   [[nodiscard]] result<void> load(target& from, const manifest& backup, const read_observer& observer);
   [[nodiscard]] std::uint64_t queues() const { return queues_; }
   [[nodiscard]] std::uint64_t body_bytes() const { return body_bytes_; }
+  [[nodiscard]] bool has_delivery_queue() const { return has_delivery_queue_; }
   [[nodiscard]] const std::vector<queue::stored_subscription>& subscriptions() const { return subscriptions_; }
   /// The shards of a queue's partitions; empty unless it has several.
   [[nodiscard]] std::vector<shard_id> partitions_of(const std::string& name) const;
 
-  struct visitor {
-    /// Called for each queue that has settings, before any message. A source comes before its delivery queues.
-    std::function<result<void>(const queue_ref&, queue::settings)> settings;
-    /// `to` names the queue. `is_due_to_move` means that the queue dead-letters the message if it has expired.
-    std::function<result<void>(queue::moved_message, bool is_due_to_move, std::string body)> message;
-    /// Called with the index of the partition from which the following messages come.
-    std::function<void(std::size_t)> partition = [](std::size_t) {};
-    /// Called instead of `message` if the body is lost, and that loss is accepted.
-    std::function<void()> lost = [] {};
-  };
+  using settings_visitor = std::function<result<void>(const queue_ref&, queue::settings)>;
+  using message_visitor = std::function<result<void>(staged_message)>;
+  /// Visits each queue that has settings. A source comes before its delivery queues.
+  [[nodiscard]] result<void> for_each_settings(const settings_visitor& each) const;
   /// Visits every message once, in the order of its partition, and always in the same sequence. A message that was
   /// between two queues comes last, for the queue that would have received it.
-  [[nodiscard]] result<void> visit(const visitor& each) const;
+  [[nodiscard]] result<void> for_each_message(const message_visitor& each) const;
+  /// Returns nothing, and reports the message as lost, if its body is damaged and that loss is accepted.
+  [[nodiscard]] result<std::optional<std::string>> read_body(const staged_message& message) const;
 
  private:
   using queue_visitor = std::function<result<void>(shard_id, const queue_ref&, const queue::queue_record&)>;
@@ -53,24 +56,25 @@ class tenant_copy {
 
   [[nodiscard]] result<void> load_one(target& from, const manifest& backup, shard_id shard,
                                       const read_observer& observer);
+  [[nodiscard]] bool is_selected(const queue_ref& name) const {
+    return name.tenant == selection_.tenant && (selection_.queue.empty() || name.queue == selection_.queue);
+  }
   void note_queue(shard_id shard, std::string_view key, std::string_view value);
   [[nodiscard]] result<void> for_each_queue(const queue_visitor& each) const;
   [[nodiscard]] result<void> visit_settings(shard_id shard, const queue_ref& name, const queue::queue_record& record,
-                                            const visitor& each) const;
+                                            const settings_visitor& each) const;
   [[nodiscard]] result<void> scan(shard_id shard, std::string_view prefix, const pair_visitor& each) const;
   [[nodiscard]] result<std::optional<std::string>> get(shard_id shard, std::string_view key) const;
   [[nodiscard]] result<void> visit_queue(shard_id shard, const queue_ref& name, const queue::queue_record& record,
-                                         const visitor& each) const;
+                                         const message_visitor& each) const;
   [[nodiscard]] result<void> visit_leaving(shard_id shard, std::string_view key, std::string_view value,
-                                           const visitor& each) const;
-  [[nodiscard]] result<void> visit_message(shard_id shard, queue::moved_message message, bool is_due_to_move,
-                                           const visitor& each) const;
+                                           const message_visitor& each) const;
 
   store& scratch_;
   damage_report& damage_;
-  tenant_id tenant_;
+  queue_ref selection_;
   std::vector<shard_id> shards_;
-  bool wide_ = false;
+  bool wide_ = false, has_delivery_queue_ = false;
   /// The latest layout of each queue that has one. The home has it, unless the home's shard has lost data.
   std::map<std::string, found_layout> layouts_;
   std::uint64_t queues_ = 0, body_bytes_ = 0;

@@ -1,10 +1,8 @@
-// Restores one tenant into a running cluster.
+// Restores one tenant, or one of its queues, into a running cluster.
 //
-// Messages are sent as numbered arrivals from shard 0, which never moves messages itself. A shard ignores a number that
-// it has seen, so a restore that is repeated with the same `life` continues where it stopped, and duplicates nothing.
-//
-// A partitioned queue gets a new layout, because the running cluster may have other shards, or the queue may exist
-// there already. Messages are placed by that layout.
+// Messages are numbered in the order of the backup, and sent as arrivals from shard 0, which never moves messages
+// itself. A shard ignores a number that it has seen, so a restore that is repeated with the same `life` duplicates
+// nothing. restore_journal.hpp chooses the life, and lets a restore continue in a later one.
 #pragma once
 
 #include "cluster/backup/cluster_access.hpp"
@@ -12,6 +10,19 @@
 #include "cluster/base/limits.hpp"
 
 namespace burrow::backup {
+
+/// What a restore decides before it sends the first message.
+struct restore_plan {
+  struct number_range {
+    std::uint64_t first = 0, last = 0;
+    bool operator==(const number_range&) const = default;
+  };
+  /// A hash of the shard to which each message goes. If that changed, a shard's numbers would mean other messages.
+  std::optional<hash128> placement{};
+  /// The messages that the queue still had, ascending. They stay left out after workers have consumed them.
+  std::vector<number_range> present{};
+  bool operator==(const restore_plan&) const = default;
+};
 
 struct tenant_restore_options {
   tenant_id tenant, as;
@@ -21,16 +32,28 @@ struct tenant_restore_options {
   bool restarts_ttl = false;                           ///< each message gets its whole ttl again, from now
   std::size_t partitions_max = limits::partitions_max; ///< a queue that had more partitions gets this many
   bool accepts_loss = false;                           ///< restore the rest of a damaged backup
+  /// If they are set, only the messages of `queue` that `as_queue` lacks are restored.
+  std::string queue{}, as_queue{};
+  bool is_dry_run = false; ///< counts without changing anything; it needs `queue`
+
+  // Of the interrupted restore that this one continues.
+  restore_plan earlier_plan{};
+  std::map<shard_id, std::uint64_t> delivered{}; ///< the highest number that each shard has received
+
+  /// Called before the first message is sent. An error stops the restore.
+  std::function<result<void>(const restore_plan&)> before_sending{};
 };
 
 struct tenant_restore_counts {
   std::uint64_t queues = 0, messages = 0;
-  std::uint64_t expired = 0; ///< left out, and not counted in `messages`
+  std::uint64_t restored_earlier = 0;     ///< of `messages`, those that the interrupted restore had sent
+  std::uint64_t expired = 0, present = 0; ///< left out, and not counted in `messages`
   damage_report damage{};
 };
 
-/// `scratch` is an empty store with room for the tenant. Nothing is sent before all of it has been read and checked.
-/// Errors: config_invalid (the backup lacks the tenant), unavailable, stopped, and those of load_shard().
+/// `scratch` is an empty store with room for the messages. Nothing is sent before all of them have been read and
+/// checked. Errors: config_invalid (the backup lacks the tenant or queue, or the interrupted restore cannot continue),
+/// unavailable, stopped, and those of load_shard().
 [[nodiscard]] result<tenant_restore_counts> restore_tenant(cluster_access& cluster, target& from,
                                                            const manifest& backup, store& scratch,
                                                            const tenant_restore_options& options);

@@ -40,6 +40,11 @@ node_metrics::node_metrics(const std::shared_ptr<prometheus::Registry>& registry
                          .Help("Repairs of partitioned queues whose shards disagreed after a loss of data.")
                          .Register(r)
                          .Add({});
+  restored_ = &prometheus::BuildCounter()
+                   .Name("burrow_restored_messages_total")
+                   .Help("Messages of the tenant and queue restores that this node has completed.")
+                   .Register(r)
+                   .Add({});
   last_success_ = gauge(r, "burrow_backup_last_success_timestamp_seconds",
                         "Completion time of the cluster's last successful backup, in Unix time; 0 if there was none.");
   last_ = gauge(r, "burrow_backup_last_timestamp_seconds",
@@ -66,6 +71,8 @@ void node_metrics::backup_known(std::int64_t unix_seconds, std::uint64_t bytes, 
 void node_metrics::store_set_aside(instant when) { set_aside_->Set(static_cast<double>(when.ms) / 1e3); }
 
 void node_metrics::layout_repaired() { layout_repairs_->Increment(); }
+
+void node_metrics::messages_restored(std::uint64_t count) { restored_->Increment(static_cast<double>(count)); }
 
 void node_metrics::backup_ended(bool good, bool cancelled) {
   (good ? done_ : cancelled ? cancelled_ : failed_)->Increment();

@@ -31,11 +31,12 @@ class node_metrics {
   /// As last_set_aside() says.
   void store_set_aside(instant when);
   void layout_repaired();
+  void messages_restored(std::uint64_t count);
 
  private:
   std::shared_ptr<prometheus::Registry> registry_;
   prometheus::Gauge *last_, *last_success_, *bytes_, *seconds_, *set_aside_;
-  prometheus::Counter *done_, *failed_, *cancelled_, *layout_repairs_;
+  prometheus::Counter *done_, *failed_, *cancelled_, *layout_repairs_, *restored_;
 };
 
 } // namespace burrow

@@ -3,6 +3,11 @@
 #include "actors/common/whole_file.hpp"
 #include "actors/gateway/text/json_document.hpp"
 #include "actors/gateway/text/json_syntax.hpp"
+#include "cluster/storage/rocks/apply_marker.hpp"
+#include "cluster/storage/rocks/rocks_marker.hpp"
+#include "node/base/files/audit.hpp"
+#include "node/base/files/cluster_files.hpp"
+#include "node/base/files/data_directory.hpp"
 #include "node/base/text.hpp"
 
 #include <fmt/chrono.h>
@@ -192,18 +197,46 @@ result<backup_file> hash_file(const std::string& from, const std::string& to, co
 result<std::vector<std::string>> files_below(const std::string& directory) {
   std::vector<std::string> out;
   std::error_code wrong;
-  for (fs::recursive_directory_iterator at(directory, wrong), end; !wrong && at != end; at.increment(wrong))
-    if (at->is_regular_file(wrong)) out.push_back(at->path().lexically_relative(directory).string());
+  for (fs::recursive_directory_iterator at(directory, wrong), end; !wrong && at != end; at.increment(wrong)) {
+    if (at.depth() == 0 && at->path().filename() == volume_folder)
+      at.disable_recursion_pending();
+    else if (at->is_regular_file(wrong))
+      out.push_back(at->path().lexically_relative(directory).string());
+  }
   if (wrong) return error{errc::io_failed, fmt::format("cannot list {}: {}", directory, wrong.message())};
   std::sort(out.begin(), out.end());
   return out;
 }
 
 result<void> make_empty_directory(const std::string& path) {
+  std::error_code cause;
+  bool is_used = fs::exists(path, cause) && !fs::is_directory(path, cause);
+  for (fs::directory_iterator at(path, cause), end; !cause && !is_used && at != end; at.increment(cause))
+    is_used = at->path().filename() != volume_folder;
+  if (is_used) return error{errc::config_invalid, fmt::format("{} exists and is not an empty directory", path)};
+  if (cause && cause != std::errc::no_such_file_or_directory)
+    return error{errc::config_invalid, fmt::format("cannot create {}: {}", path, cause.message())};
+  return make_private_directory(path);
+}
+
+result<void> check_restore_directory(const std::string& data) {
+  std::error_code cause;
+  if (fs::exists(data, cause) && !fs::is_directory(data, cause))
+    return error{errc::config_invalid, fmt::format("{} exists and is not an empty directory", data)};
+  for (const char* name :
+       {"rocks", synced_marker::file_name, apply_marker::file_name, accepted_loss::file_name, cluster_file, left_file,
+        restoring_file, restored_file, recovering_file, recovered_file, audit_file})
+    if (fs::exists(fs::path(data) / name, cause))
+      return error{errc::config_invalid,
+                   fmt::format("{} is not an empty directory: it has files of a node, such as {}; restore into a "
+                               "directory without them",
+                               data, name)};
+  return {};
+}
+
+result<void> make_private_directory(const std::string& path) {
   std::error_code wrong;
-  if (fs::exists(path, wrong) && (!fs::is_directory(path, wrong) || !fs::is_empty(path, wrong)))
-    return error{errc::config_invalid, fmt::format("{} exists and is not an empty directory", path)};
-  const bool made = !wrong && fs::create_directories(path, wrong);
+  const bool made = fs::create_directories(path, wrong);
   if (!wrong && made) fs::permissions(path, fs::perms::owner_all, wrong);
   if (wrong) return error{errc::config_invalid, fmt::format("cannot create {}: {}", path, wrong.message())};
   return {};

@@ -43,6 +43,13 @@ using progress = std::function<bool(std::uint64_t bytes)>;
 [[nodiscard]] result<std::vector<std::string>> files_below(const std::string& directory);
 /// Creates a directory (0700) where nothing or an empty one is. Errors: config_invalid, saying what is wrong.
 [[nodiscard]] result<void> make_empty_directory(const std::string& path);
+/// Creates the directory unless it exists. Error: config_invalid.
+[[nodiscard]] result<void> make_private_directory(const std::string& path);
+/// Like `serve`, a restore ignores other files in a data directory, but none of a node. Error: config_invalid.
+[[nodiscard]] result<void> check_restore_directory(const std::string& data);
+
+/// A new volume has this folder, which only root can read. It does not count as the contents of a directory.
+inline constexpr const char* volume_folder = "lost+found";
 /// RFC 3339, in UTC, whole seconds.
 [[nodiscard]] std::string time_text(std::int64_t unix_seconds);
 [[nodiscard]] std::string hex_id(const hash128& id);

@@ -5,6 +5,7 @@
 #include "cluster/replica/recovery/offline.hpp"
 #include "cluster/replica/recovery/pause_subscriptions.hpp"
 #include "cluster/replica/recovery/reidentify.hpp"
+#include "cluster/replica/recovery/restart_ttls.hpp"
 #include "cluster/storage/rocks/apply_marker.hpp"
 #include "cluster/storage/format.hpp"
 #include "cluster/storage/keys.hpp"
@@ -13,6 +14,7 @@
 #include "node/base/files/cluster_files.hpp"
 #include "node/base/files/data_directory.hpp"
 #include "node/base/files/durable_file.hpp"
+#include "node/base/node_process.hpp"
 #include "node/base/text.hpp"
 #include "node/offline/backup_verify.hpp"
 
@@ -96,7 +98,7 @@ result<void> pause_or_report(store& data, shard_id shard, bool is_in_service, re
 }
 
 /// The node and each of its replicas under new ids.
-result<void> renew(const std::string& data, restored_keys keys, restored_backup& out) {
+result<void> renew(const std::string& data, const restore_choices& choices, restored_backup& out) {
   rocks_options options;
   options.directory = data;
   auto store = rocks_store::open(options);
@@ -116,7 +118,9 @@ result<void> renew(const std::string& data, restored_keys keys, restored_backup&
     if (!renewed && renewed.code() != errc::corrupt) return renewed;
     if (!renewed) out.damaged.push_back(fmt::format("shard {}: {}", n, renewed.error().context));
     if (auto paused = pause_or_report(**store, shard, renewed && !shut, out); !paused) return paused;
-    if (n > 0 || !renewed || keys == restored_keys::on) continue;
+    if (choices.restarts_ttl && renewed && !shut)
+      if (auto restarted = restart_ttls(**store, shard, read_clocks().wall); !restarted) return restarted;
+    if (n > 0 || !renewed || choices.keys == restored_keys::on) continue;
     const auto off = shut ? result<std::size_t>(errc::unavailable) : turn_keys_off(**store, out.identity.node);
     if (off)
       out.keys_off = *off;
@@ -146,7 +150,7 @@ result<void> note_unchecked(const std::string& data, const backup_manifest& mani
 } // namespace
 
 result<restored_backup> restore_backup(const std::string& directory, const std::string& data,
-                                       const backup_progress& step, restored_keys keys) {
+                                       const backup_progress& step, const restore_choices& choices) {
   auto manifest = read_manifest(directory);
   if (!manifest) return manifest.error();
   if (!keys::reads_format(manifest->identity.format))
@@ -155,13 +159,14 @@ result<restored_backup> restore_backup(const std::string& directory, const std::
                              manifest->identity.format, keys::format_latest)};
   restored_backup out;
   out.manifest = std::move(*manifest);
-  if (auto made = make_empty_directory(data); !made) return made.error();
+  if (auto usable = check_restore_directory(data); !usable) return usable.error();
+  if (auto created = make_private_directory(data); !created) return created.error();
   if (auto begun = replace_file(data, restoring_file, directory + '\n'); !begun) return begun.error();
   const auto lock = lock_directory(data);
   if (!lock) return lock.error();
   if (auto done = copy_files(directory, data, out.manifest, step); !done) return done.error();
   if (auto done = note_unchecked(data, out.manifest); !done) return done.error();
-  if (auto done = renew(data, keys, out); !done) return done.error();
+  if (auto done = renew(data, choices, out); !done) return done.error();
   const auto noted = audit(data, {"restore", audit_user(), "done", {},
                                   {{"from", directory}, {"created", out.manifest.created},
                                    {"node_id_before", fmt::format("{:016x}", out.manifest.identity.node.value)},

@@ -29,13 +29,17 @@ struct restored_backup {
 };
 /// Whether the keys of a backup go on working: those that were revoked since would, too.
 enum class restored_keys : std::uint8_t { off, on };
+struct restore_choices {
+  restored_keys keys = restored_keys::off;
+  bool restarts_ttl = false; ///< each message and subscription gets its whole ttl again
+  bool accepts_loss = false; ///< restore the rest of a damaged cluster backup
+};
 /// Marks every key in the registry of a restored shard 0. Returns how many were enabled before.
 [[nodiscard]] result<std::size_t> turn_keys_off(store& data, node_id self);
 /// Makes `data` a node's directory with what the backup holds, under new node, cluster and replica ids. Errors:
-/// config_invalid (no backup; `data` is not empty), corrupt (a file is not what the manifest says), no_space,
+/// config_invalid (no backup; `data` is in use), corrupt (a file is not what the manifest says), no_space,
 /// io_failed.
 [[nodiscard]] result<restored_backup> restore_backup(const std::string& directory, const std::string& data,
-                                                     const backup_progress& step,
-                                                     restored_keys keys = restored_keys::off);
+                                                     const backup_progress& step, const restore_choices& choices = {});
 
 } // namespace burrow

@@ -4,12 +4,14 @@
 #include "cluster/backup/restore.hpp"
 #include "cluster/codec/identity_codec.hpp"
 #include "cluster/queue/records/records.hpp"
+#include "cluster/replica/recovery/restart_ttls.hpp"
 #include "cluster/storage/format.hpp"
 #include "cluster/storage/rocks/rocks_store.hpp"
 #include "node/base/files/audit.hpp"
 #include "node/base/files/cluster_files.hpp"
 #include "node/base/files/data_directory.hpp"
 #include "node/base/files/durable_file.hpp"
+#include "node/base/node_process.hpp"
 #include "node/base/text.hpp"
 
 #include <fmt/format.h>
@@ -48,7 +50,7 @@ result<std::set<std::uint32_t>> sealing_keys_in(backup::target& from, const back
 }
 
 result<void> fill_store(backup::target& from, const backup::manifest& manifest, const std::string& data,
-                        restored_keys mode, const backup::read_observer& observer, restored_cluster& out) {
+                        const restore_choices& choices, const backup::read_observer& observer, restored_cluster& out) {
   rocks_options options;
   options.directory = data;
   auto store = rocks_store::open(options);
@@ -57,7 +59,11 @@ result<void> fill_store(backup::target& from, const backup::manifest& manifest, 
   if (auto done = backup::restore_store(from, manifest, **store, out.identity.node, replica_ids, observer, &out.damage);
       !done)
     return done;
-  if (mode == restored_keys::off) {
+  for (const auto& copy : manifest.shards)
+    if (auto restarted = choices.restarts_ttl ? restart_ttls(**store, copy.shard, read_clocks().wall) : result<void>{};
+        !restarted)
+      return restarted;
+  if (choices.keys == restored_keys::off) {
     const auto disabled = turn_keys_off(**store, out.identity.node);
     if (!disabled) return disabled.error();
     out.keys_off = *disabled;
@@ -71,8 +77,8 @@ result<void> fill_store(backup::target& from, const backup::manifest& manifest, 
 } // namespace
 
 result<restored_cluster> restore_cluster(backup::target& from, const backup::manifest& manifest,
-                                         const std::string& source, const std::string& data, restored_keys keys,
-                                         const backup::read_observer& observer, bool accepts_loss) {
+                                         const std::string& source, const std::string& data,
+                                         const restore_choices& choices, const backup::read_observer& observer) {
   if (manifest.find({0}) == nullptr || manifest.shards.size() + manifest.missing.size() != manifest.routing.shards + 1U)
     return error{errc::corrupt, "the manifest does not describe every shard"};
   restored_cluster out;
@@ -81,16 +87,17 @@ result<restored_cluster> restore_cluster(backup::target& from, const backup::man
                   manifest.routing.shards,
                   manifest.routing.per_tenant,
                   keys::format_latest};
-  out.damage.accepts_loss = accepts_loss;
-  auto sealing = sealing_keys_in(from, manifest, accepts_loss);
+  out.damage.accepts_loss = choices.accepts_loss;
+  auto sealing = sealing_keys_in(from, manifest, choices.accepts_loss);
   if (!sealing) return sealing.error();
   out.sealing_keys = std::move(*sealing);
-  if (auto made = make_empty_directory(data); !made) return made.error();
+  if (auto usable = check_restore_directory(data); !usable) return usable.error();
+  if (auto created = make_private_directory(data); !created) return created.error();
   if (auto fits = check_free_space(data, manifest.bytes()); !fits) return fits.error();
   if (auto begun = replace_file(data, restoring_file, source + '\n'); !begun) return begun.error();
   const auto lock = lock_directory(data);
   if (!lock) return lock.error();
-  auto done = fill_store(from, manifest, data, keys, observer, out);
+  auto done = fill_store(from, manifest, data, choices, observer, out);
   if (done)
     done = audit(data, {"restore",
                         audit_user(),

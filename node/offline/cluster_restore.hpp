@@ -18,11 +18,11 @@ struct restored_cluster {
 };
 
 /// Until this has succeeded, no node starts on the directory. `source` is for the audit log. Errors: config_invalid
-/// (`data` is not empty), no_space, corrupt, io_failed.
+/// (`data` is in use), no_space, corrupt, io_failed.
 [[nodiscard]] result<restored_cluster> restore_cluster(backup::target& from, const backup::manifest& manifest,
                                                        const std::string& source, const std::string& data,
-                                                       restored_keys keys, const backup::read_observer& observer,
-                                                       bool accepts_loss);
+                                                       const restore_choices& choices,
+                                                       const backup::read_observer& observer);
 
 /// The API's BackupLoss, with at most this many objects and messages.
 [[nodiscard]] nlohmann::ordered_json loss_json(const backup::damage_report& damage, std::size_t listed_max);

@@ -2,6 +2,7 @@
 
 #include "cluster/base/limits.hpp"
 #include "cluster/replica/log/stored.hpp"
+#include "cluster/replica/recovery/offline_view.hpp"
 #include "cluster/storage/keys.hpp"
 
 #include <algorithm>
@@ -32,58 +33,6 @@ result<void> each_pair(const store& data, family where, std::string from, const 
   }
   return {};
 }
-
-/// The new state: what is written of it, or, for a survey, what would be.
-class fresh_state final : public queue::view {
-public:
-  fresh_state(const store& data, std::string prefix, bool in_memory)
-    : data_(data), prefix_(std::move(prefix)), in_memory_(in_memory) {}
-
-  lookup get(std::string_view key) override {
-    if (in_memory_) {
-      const auto at = pairs_.find(key);
-      return at == pairs_.end() ? lookup{} : lookup{state::found, at->second};
-    }
-    auto got = data_.get(family::queue, prefix_ + std::string(key), read_tier::disk);
-    if (!got) failed_ = got.error();
-    return got && got->found ? lookup{state::found, std::move(got->value)} : lookup{};
-  }
-  page scan(const scan_request& request) override {
-    page out;
-    if (in_memory_) {
-      const auto end = request.to.empty() ? pairs_.end() : pairs_.lower_bound(request.to);
-      auto at = pairs_.lower_bound(request.from);
-      for (; at != end && out.items.size() < request.items_max; ++at) out.items.push_back(*at);
-      out.complete = at == end;
-      return out;
-    }
-    auto full = request;
-    full.from = prefix_ + request.from;
-    full.to = request.to.empty() ? keys::after_prefix(prefix_) : prefix_ + request.to;
-    auto got = data_.scan(family::queue, full, read_tier::disk);
-    if (!got) failed_ = got.error();
-    if (!got) return {true, {}, true};
-    for (auto& [key, value] : got->items) out.items.emplace_back(key.substr(prefix_.size()), std::move(value));
-    out.complete = got->complete;
-    return out;
-  }
-
-  /// For a survey: what a rebuild may read back.
-  void keep(const std::vector<queue::delta::change>& changes) {
-    for (const auto& c : changes) {
-      if (c.value) pairs_.insert_or_assign(c.key, *c.value);
-      else pairs_.erase(c.key);
-    }
-  }
-  [[nodiscard]] const std::optional<error>& failed() const { return failed_; }
-
-private:
-  const store& data_;
-  std::string prefix_;
-  bool in_memory_;
-  std::map<std::string, std::string, std::less<>> pairs_;
-  std::optional<error> failed_;
-};
 
 class mender {
 public:
@@ -181,7 +130,7 @@ private:
   }
 
   result<void> rebuild() {
-    fresh_state into(data_, keys::prefix(shard_, next()), !into_);
+    offline_view into(data_, keys::prefix(shard_, next()), !into_);
     newest_ = std::max(newest_, applied_.index);
     queue::rebuilder anew({shard_, {newest_.value + rebuild_gap}, applied_.time}, into,
                           [this](const queue::body_ref& body) { return has_body(body); });

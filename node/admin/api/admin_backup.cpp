@@ -78,7 +78,8 @@ http_response start_response(const admin_context& admin, const admin_request& re
   const auto& why = begun.error();
   if (why == errc::busy)
     return admin_error(request, problem_type::backup_running,
-                       "Only one backup can run at a time, and none during a restore. Wait for it or cancel it.");
+                       "Only one backup can run at a time, and none during a restore. Wait for it or cancel it. If its "
+                       "node has stopped, retry after 30 seconds.");
   const bool failed = why == errc::io_failed || why == errc::sync_failed;
   static_cast<void>(admin.facts.audit->write({event,
                                               request.client,
@@ -131,12 +132,18 @@ http_response serve_tenant_restore(admin_context& admin, const admin_request& re
     return admin_error(request, problem_type::invalid_parameter, detail);
   };
   for (const auto& [name, value] : body.items())
-    if (name == "accept_loss" ? !value.is_boolean() : !value.is_string())
-      return invalid("Every field must be a string, except for the boolean accept_loss.");
+    if (name == "accept_loss" || name == "dry_run" || name == "start_over" ? !value.is_boolean() : !value.is_string())
+      return invalid("Every field must be a string, except for the booleans accept_loss, dry_run and start_over.");
   const auto tenant = body.value("tenant", ""), as = body.value("as", tenant), ttl = body.value("ttl", "keep");
   const auto from = body.value("from", admin.facts.with.values.backup_to);
   if (!name_problem(tenant).empty() || !name_problem(as).empty())
     return invalid("tenant and as must be valid account names.");
+  const auto queue = body.value("queue", ""), as_queue = body.value("as_queue", queue);
+  const bool is_dry_run = body.value("dry_run", false);
+  if (!body.contains("queue") && (body.contains("as_queue") || is_dry_run))
+    return invalid("as_queue and dry_run need queue.");
+  if (body.contains("queue") && (!name_problem(queue).empty() || !name_problem(as_queue).empty()))
+    return invalid("queue and as_queue must be valid queue names.");
   if (ttl != "keep" && ttl != "restart") return invalid("ttl must be keep or restart.");
   if (from.empty()) return invalid("Name the backup's location with from, or set backup.to on the node.");
   if (!is_path_text(from)) return invalid(invalid_path_detail);
@@ -144,7 +151,8 @@ http_response serve_tenant_restore(admin_context& admin, const admin_request& re
       is_copying_store(admin)
           ? result<void>(errc::busy)
           : admin.backups->start_restore({from, body.value("id", ""), tenant, as, ttl == "restart", request.client,
-                                          request.request_id, body.value("accept_loss", false)});
+                                          request.request_id, body.value("accept_loss", false), queue, as_queue,
+                                          is_dry_run, body.value("start_over", false)});
   return start_response(admin, request, "tenant-restore", from, begun);
 }
 

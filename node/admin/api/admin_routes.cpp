@@ -90,7 +90,7 @@ const admin_route admin_route_table[] = {
 
     {.method = post, .path = "/admin/v1/restore", .handler = serve_tenant_restore, .id = "restoreTenant",
      .need = right::operate,
-     .summary = "Start to restore one tenant from a cluster backup",
+     .summary = "Start to restore one tenant or queue from a cluster backup",
      .body = "RestoreRequest",
      .success = {202, "Backup", "The restore has started; GET /admin/v1/backup shows its progress"},
      .problems = {invalid_parameter, backup_running, unsupported_media_type, invalid_directory, backup_failed,

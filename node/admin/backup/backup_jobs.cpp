@@ -2,8 +2,8 @@
 #include "actors/gateway/text/json_document.hpp"
 #include "actors/identity/identity_changes.hpp"
 #include "cluster/backup/create.hpp"
+#include "cluster/backup/restore_journal.hpp"
 #include "cluster/backup/retention.hpp"
-#include "cluster/backup/tenant_restore.hpp"
 #include "node/admin/backup/cluster_backups.hpp"
 #include "node/base/files/data_directory.hpp"
 #include "node/base/node_process.hpp"
@@ -182,58 +182,63 @@ result<std::uint64_t> cluster_backups::tenant_in_service(const tenant_id& accoun
                            account)};
 }
 
-result<backup::restore_record> cluster_backups::begin_restore(const std::string& id,
-                                                              const tenant_restore_request& request) {
-  auto values = registry_.read();
-  if (!values) return values.error();
-  auto previous = backup::decode_restore_record((*values)[backup::restore_key]);
-  const auto wanted = hash_of(fmt::format("{} {} {}", id, request.restarts_ttl, request.tenant), request.as);
-  const auto usage = ask_usage_of(system_, o_.shards, request.as);
+result<void> cluster_backups::check_account_is_empty(const tenant_id& account) const {
+  const auto usage = ask_usage_of(system_, o_.shards, account);
   if (!usage.exact) return error{errc::unavailable, "a shard did not respond; retry later"};
-  const auto found = usage.accounts.find(request.as);
-  const std::uint64_t messages = found == usage.accounts.end() ? 0 : found->second.messages;
-  if (messages > 0 && !previous.is_continued_by(wanted))
-    return error{errc::config_invalid, fmt::format("account {} holds {}; restore into an empty account with --as",
-                                                   request.as, human_count(messages, "message"))};
-  // The operator may have emptied the account to start again. Continuing would skip what was restored before.
-  if (messages == 0) previous.finished = true;
-  return previous.followed_by(wanted, read_clocks().wall);
+  const auto found = usage.accounts.find(account);
+  if (found == usage.accounts.end() || found->second.messages == 0) return {};
+  return error{errc::config_invalid,
+               fmt::format("account {} holds {}; restore into an empty account with --as, or add the missing messages "
+                           "of one queue with --queue",
+                           account, human_count(found->second.messages, "message"))};
 }
 
-result<nlohmann::ordered_json> cluster_backups::run_restore(leased_job& work, backup::target& from,
-                                                            const tenant_restore_request& request) {
-  const auto manifest = backup::choose_backup(from, request.id);
-  if (!manifest) return manifest.error();
-  const auto tenant = tenant_in_service(request.as);
-  if (!tenant) return tenant.error();
-  auto record = begin_restore(manifest->id, request);
-  if (!record) return record.error();
-  if (auto noted = write_patiently(work, registry_, backup::restore_key, backup::encode(*record)); !noted)
-    return noted.error();
+result<backup::tenant_restore_counts>
+cluster_backups::stage_and_restore(leased_job& work, backup::target& from, const backup::manifest& manifest,
+                                   const backup::tenant_restore_options& options) {
   // Shards accept arrivals even when they refuse inserts, and the staging store uses the same disk.
   work.guard = [this]() -> result<void> {
     if (o_.store->space().free >= o_.values.disk_low) return {};
     return error{errc::no_space, "this node's disk is nearly full; free some space, then repeat the command"};
   };
-  const backup::tenant_restore_options options{
-      request.tenant,      request.as,           {o_.identity.shards, o_.identity.shards_per_tenant},
-      record->life,        request.restarts_ttl, o_.values.partitions,
-      request.accepts_loss};
-  const auto counts = [&]() -> result<backup::tenant_restore_counts> {
+  auto counts = [&]() -> result<backup::tenant_restore_counts> {
     rocks_options staging;
     staging.directory = staging_directory();
     staging.block_cache_bytes = 8 * limits::mib;
     staging.write_buffer_bytes = 32 * limits::mib;
     const auto scratch = rocks_store::open(staging);
-    return scratch ? backup::restore_tenant(work, from, *manifest, **scratch, options) : scratch.error();
+    return scratch ? backup::restore_tenant(work, from, manifest, **scratch, options) : scratch.error();
   }();
   remove_staging();
+  return counts;
+}
+
+result<nlohmann::ordered_json> cluster_backups::run_restore(leased_job& work, backup::target& from,
+                                                            const tenant_restore_request& request) {
+  const auto tenant = tenant_in_service(request.as);
+  if (!tenant) return tenant.error();
+  backup::tenant_restore_options options{.tenant = request.tenant,
+                                         .as = request.as,
+                                         .routing = {o_.identity.shards, o_.identity.shards_per_tenant},
+                                         .restarts_ttl = request.restarts_ttl,
+                                         .partitions_max = o_.values.partitions,
+                                         .accepts_loss = request.accepts_loss,
+                                         .queue = request.queue,
+                                         .as_queue = request.as_queue,
+                                         .is_dry_run = request.is_dry_run};
+  backup::restore_journal journal(work, options);
+  if (auto opened = journal.open(*tenant, request.starts_over); !opened) return opened.error();
+  const auto manifest = journal.choose_backup(from, request.id);
+  if (!manifest) return manifest.error();
+  const auto continues = journal.prepare(manifest->id);
+  if (!continues) return continues.error();
+  if (!*continues && request.queue.empty())
+    if (auto empty = check_account_is_empty(request.as); !empty) return empty.error();
+  const auto counts = stage_and_restore(work, from, *manifest, options);
   if (!counts) return counts.error();
   const auto tenant_now = tenant_in_service(request.as);
   if (!tenant_now) return tenant_now.error();
-  record->finished = true;
-  if (auto noted = write_patiently(work, registry_, backup::restore_key, backup::encode(*record)); !noted)
-    return noted.error();
+  if (auto finished = journal.finish(); !finished) return finished.error();
   if (*tenant != 0 && *tenant_now != *tenant)
     return error{errc::unavailable, "tenant " + request.as + " was deleted during the restore, with the messages"};
   json fields{{"id", manifest->id},
@@ -242,6 +247,10 @@ result<nlohmann::ordered_json> cluster_backups::run_restore(leased_job& work, ba
               {"queues", counts->queues},
               {"messages", counts->messages},
               {"expired", counts->expired}};
+  if (!request.queue.empty()) fields["present"] = counts->present;
+  if (*continues) fields["continued"] = true;
+  if (counts->restored_earlier > 0) fields["restored_earlier"] = counts->restored_earlier;
+  if (!request.is_dry_run) o_.metrics->messages_restored(counts->messages);
   if (counts->damage.shards.empty()) return fields;
   // The status must fit into one value of the registry.
   constexpr std::size_t listed_max = 40;

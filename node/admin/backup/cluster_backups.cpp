@@ -130,12 +130,20 @@ result<void> cluster_backups::start_backup(const backup_request& request) {
 result<void> cluster_backups::start_restore(const tenant_restore_request& request) {
   if (auto usable = check_target(request.target, false); !usable) return usable;
   if (const auto tenant = tenant_in_service(request.as); !tenant) return tenant.error();
-  return start({"tenant-restore",
-                request.who,
-                "begins",
-                request.request_id,
-                {{"directory", request.target}, {"tenant", request.tenant}, {"as", request.as}}},
-               {{"kind", "restore"}, {"directory", request.target}, {"tenant", request.tenant}, {"as", request.as}},
+  audit_event event{"tenant-restore",
+                    request.who,
+                    "begins",
+                    request.request_id,
+                    {{"directory", request.target}, {"tenant", request.tenant}, {"as", request.as}}};
+  if (!request.queue.empty())
+    event.facts.insert(event.facts.end(), {{"queue", request.queue}, {"as_queue", request.as_queue}});
+  json status{{"kind", "restore"}};
+  for (const auto& [name, value] : event.facts) status[name] = value;
+  if (request.is_dry_run) {
+    event.facts.emplace_back("dry_run", "true");
+    status["dry_run"] = true;
+  }
+  return start(std::move(event), std::move(status),
                [this, request](leased_job& work, backup::target& from) { return run_restore(work, from, request); });
 }
 

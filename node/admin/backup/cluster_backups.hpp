@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/common/cluster_version.hpp"
+#include "cluster/backup/tenant_restore.hpp"
 #include "node/admin/backup/directory_identity.hpp"
 #include "node/admin/backup/leased_job.hpp"
 #include "node/admin/tasks/backup_task.hpp"
@@ -36,6 +37,8 @@ struct tenant_restore_request {
   bool restarts_ttl = false;
   std::string who, request_id;
   bool accepts_loss = false;
+  std::string queue{}, as_queue{}; ///< empty for the whole tenant
+  bool is_dry_run = false, starts_over = false;
 };
 
 /// Thread-safe.
@@ -87,7 +90,10 @@ class cluster_backups {
                                backup_registry::values& values);
   void record_success(leased_job& work, const json& last, bool is_scheduled_target);
   result<json> run_restore(leased_job& work, backup::target& from, const tenant_restore_request& request);
-  result<backup::restore_record> begin_restore(const std::string& id, const tenant_restore_request& request);
+  result<void> check_account_is_empty(const tenant_id& account) const;
+  result<backup::tenant_restore_counts> stage_and_restore(leased_job& work, backup::target& from,
+                                                          const backup::manifest& manifest,
+                                                          const backup::tenant_restore_options& options);
   /// The number of the account's tenant, or 0 if it has none. Errors: unavailable, also while it is being deleted.
   result<std::uint64_t> tenant_in_service(const tenant_id& account) const;
   void remove_staging() const;

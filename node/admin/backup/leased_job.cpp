@@ -155,6 +155,13 @@ std::vector<result<queue::reply>> leased_job::propose(std::vector<backup::shard_
   return replies;
 }
 
+result<queue::answer> leased_job::read(shard_id shard, const queue::query& query) {
+  result<queue::answer> found = errc::timed_out;
+  ask_all(parts_.system, parts_.shards, {{shard, query}},
+          [&](std::size_t, answer_effect& one) { found = std::move(one.outcome); });
+  return found;
+}
+
 std::map<node_id, std::string> leased_job::ask_other_nodes(const codec::admin_query& query) const {
   const auto seen = parts_.others.groups();
   auto nodes = seen ? other_nodes::answering(*seen) : std::vector<node_id>{};

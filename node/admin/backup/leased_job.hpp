@@ -50,6 +50,7 @@ class leased_job final : public backup::cluster_access {
   std::function<result<void>()> guard;
 
   std::vector<result<queue::reply>> propose(std::vector<backup::shard_command> commands) override;
+  result<queue::answer> read(shard_id shard, const queue::query& query) override;
   backup::holders checkpoint(std::uint64_t cut_id, const backup::barriers& reached) override;
   result<scan_page> scan(node_id node, std::uint64_t cut_id, family where, const std::string& from,
                          const std::string& to) override;

@@ -1,5 +1,5 @@
-// `burrow backup` and `burrow restore`. Creating, watching and cancelling a backup, and restoring a tenant, are
-// requests to a node. The other commands read the backup themselves: a single-node backup here, a cluster backup in
+// `burrow backup` and `burrow restore`. Creating, watching and cancelling a backup, and restoring a tenant or queue,
+// are requests to a node. The other commands read the backup themselves: a single-node backup here, a cluster backup in
 // backup/.
 #include "node/base/files/durable_file.hpp"
 #include "node/base/text.hpp"
@@ -45,14 +45,25 @@ int refuse_folder_of_backup() {
 
 void print_restore_state(const cli_json& s) {
   const auto account = one_line(s.value("as", "?"), 80);
+  const bool is_one_queue = s.contains("queue"), is_dry_run = s.value("dry_run", false);
+  const auto into = is_one_queue ? account + '/' + one_line(s.value("as_queue", "?"), 80) : "account " + account;
   if (s.value("state", "") == "running")
-    return fmt::print("restoring {} of {} into account {}\n", human_size(count_in(s, "bytes_done")),
-                      human_size(count_in(s, "bytes")), account);
-  fmt::print("restored  {} in {} into account {}, as of {}\n", human_count(count_in(s, "messages"), "message"),
-             human_count(count_in(s, "queues"), "queue"), account, s.value("created", "?"));
+    return fmt::print("{} {} of {} {} {}\n", is_dry_run ? "comparing" : "restoring",
+                      human_size(count_in(s, "bytes_done")), human_size(count_in(s, "bytes")),
+                      is_dry_run ? "with" : "into", into);
+  const auto queues = is_one_queue ? "" : " in " + human_count(count_in(s, "queues"), "queue");
+  fmt::print("{} {}{} into {}, as of {}\n", is_dry_run ? "dry run   would restore" : "restored ",
+             human_count(count_in(s, "messages"), "message"), queues, into, s.value("created", "?"));
+  if (const auto present = count_in(s, "present"); present > 0)
+    fmt::print("present   {} left out, because they are not missing\n", human_count(present, "message"));
+  if (s.value("continued", false))
+    fmt::print("continued an interrupted restore; what it had restored{} is not sent again\n",
+               s.contains("restored_earlier") ? " (" + human_count(count_in(s, "restored_earlier"), "message") + ')'
+                                              : "");
   if (const auto expired = count_in(s, "expired"); expired > 0)
     fmt::print("expired   {} left out; --ttl restart would restore them\n", human_count(expired, "message"));
   if (s.contains("loss")) print_loss(s.at("loss"));
+  if (is_one_queue) return;
   fmt::print(stderr, "any subscriptions are paused; resume them with: burrow subscription resume {} --all\n", account);
 }
 
@@ -144,13 +155,32 @@ int create(const cli_context& context) {
   return run_job(context, "backup", request);
 }
 
-int restore_one_tenant(const cli_context& context) {
+/// Adds --queue and its --as to the request. Returns false if --queue lacks the account.
+bool add_queue_names(const cli_context& context, cli_json& request) {
+  const auto source = context.option("queue"), destination = context.option("as", source);
+  const auto slash = source.find('/'), as_slash = destination.find('/');
+  if (slash == std::string::npos) return false;
+  request["tenant"] = source.substr(0, slash);
+  request["queue"] = source.substr(slash + 1);
+  const bool names_account = as_slash != std::string::npos;
+  request["as"] = names_account ? destination.substr(0, as_slash) : source.substr(0, slash);
+  request["as_queue"] = names_account ? destination.substr(as_slash + 1) : destination;
+  return true;
+}
+
+int restore_into_cluster(const cli_context& context) {
+  const bool is_one_queue = context.has("queue");
   for (const char* flag : {"data", "keys", "s3-config", "key-file"})
     if (context.has(flag))
-      return cli_error(exit_usage, fmt::format("--{} cannot be used with --tenant, which asks a running node", flag));
+      return cli_error(exit_usage, fmt::format("--{} cannot be used with --{}, which asks a running node", flag,
+                                               is_one_queue ? "queue" : "tenant"));
   auto request = cli_json::object();
   for (const char* flag : {"tenant", "as", "id", "ttl"})
     if (context.has(flag)) request[flag] = context.option(flag);
+  if (is_one_queue && (context.has("tenant") || !add_queue_names(context, request)))
+    return cli_error(exit_usage, "--queue takes ACCOUNT/QUEUE, and cannot be used with --tenant");
+  if (context.has("dry-run")) request["dry_run"] = true;
+  if (context.has("start-over")) request["start_over"] = true;
   if (context.has("accept-loss")) request["accept_loss"] = true;
   if (context.has("from")) request["from"] = absolute_target(context.option("from"));
   return run_job(context, "restore", request);
@@ -232,16 +262,16 @@ int restore_directory(const cli_context& context) {
   const auto keys = context.option("keys", "off");
   if (keys != "off" && keys != "keep")
     return cli_error(exit_usage, fmt::format("--keys must be off or keep, not \"{}\"", one_line(keys, 40)));
-  std::error_code wrong;
-  if (std::filesystem::exists(data, wrong) &&
-      !(std::filesystem::is_directory(data, wrong) && std::filesystem::is_empty(data, wrong)))
-    return cli_error(
-        exit_refused,
-        fmt::format("{} exists and is not an empty directory; restore into a new or empty directory", data));
+  const auto ttl = context.option("ttl", "keep");
+  if (ttl != "keep" && ttl != "restart")
+    return cli_error(exit_usage, fmt::format("--ttl must be keep or restart, not \"{}\"", one_line(ttl, 40)));
+  if (const auto usable = check_restore_directory(data); !usable)
+    return cli_error(exit_refused, usable.error().context);
   if (lies_in(data, from)) // one that holds more than it lists is not relied on any more
     return cli_error(exit_refused, fmt::format("{} is inside the backup; choose another directory", data));
-  const auto mode = keys == "keep" ? restored_keys::on : restored_keys::off;
-  if (is_cluster_backup(from)) return restore_cluster_backup(context, mode);
+  const restore_choices choices{keys == "keep" ? restored_keys::on : restored_keys::off, ttl == "restart",
+                                context.has("accept-loss")};
+  if (is_cluster_backup(from)) return restore_cluster_backup(context, choices);
   if (is_folder_of_backup(from)) return refuse_folder_of_backup();
   if (context.has("accept-loss"))
     return cli_error(exit_usage, "--accept-loss needs a cluster backup; this is a copy of a single node's store");
@@ -254,7 +284,7 @@ int restore_directory(const cli_context& context) {
           bar.show(read, total);
           return true;
         },
-        mode);
+        choices);
   }
   if (!*done) return cli_error(backup_exit_code(done->error()), done->error().context);
   const auto& r = **done;
@@ -274,13 +304,14 @@ int restore_directory(const cli_context& context) {
 }
 
 int restore(const cli_context& context) {
+  if (context.has("queue")) return restore_into_cluster(context);
   if (context.has("dry-run")) {
     if (is_cluster_backup(context.option("from"))) return preview_cluster_restore(context);
     return cli_error(exit_usage, "--dry-run needs --from with the location of a cluster backup");
   }
-  if (context.has("tenant")) return restore_one_tenant(context);
-  for (const char* flag : {"as", "ttl", "no-wait"})
-    if (context.has(flag)) return cli_error(exit_usage, fmt::format("--{} needs --tenant", flag));
+  if (context.has("tenant")) return restore_into_cluster(context);
+  for (const char* flag : {"as", "no-wait", "start-over"})
+    if (context.has(flag)) return cli_error(exit_usage, fmt::format("--{} needs --tenant or --queue", flag));
   return restore_directory(context);
 }
 
@@ -301,19 +332,26 @@ constexpr cli_flag backup_create_flags[] = {
 };
 constexpr cli_flag restore_flags[] = {
     {"from", "TARGET",
-     "Directory or s3://BUCKET/PREFIX with the backup. Default: with --tenant, the node's backup.to."},
+     "Directory or s3://BUCKET/PREFIX with the backup. Default: with --tenant or --queue, the node's backup.to."},
     backup_id_flag,
     s3_config_flag,
     backup_key_flag,
     {"dry-run", "",
-     "Count each tenant's messages and how many have expired, and report missing objects. Change nothing."},
+     "Count each tenant's messages and how many have expired, and report missing objects. With --queue, the node "
+     "counts the messages that it would add. Change nothing."},
     {"accept-loss", "", "Restore what is left of a damaged cluster backup, list what is lost, and exit with 8."},
-    {"data", "DIRECTORY", "Data directory to fill. It must be new or empty. Default: none; only --tenant needs none."},
+    {"data", "DIRECTORY",
+     "Data directory to fill. It must have no files of a node. Default: none; --tenant and --queue need none."},
     {"tenant", "NAME", "Restore only this tenant, into the running cluster. Default: the whole backup, into --data."},
-    {"as", "NAME", "Account that receives the tenant. It must have no messages. Default: the tenant's own."},
-    {"ttl", "MODE",
-     "With --tenant: keep leaves out expired messages; restart renews each message's ttl. Default: keep."},
-    {"no-wait", "", "With --tenant: return as soon as the restore has started."},
+    {"queue", "ACCOUNT/QUEUE",
+     "Add only the messages that this queue lacks, in the running cluster. Default: the whole backup, into --data."},
+    {"as", "NAME",
+     "With --tenant, the account that receives it, which must have no messages. With --queue, a queue of the same "
+     "account, or ACCOUNT/QUEUE. Default: the original name."},
+    {"ttl", "MODE", "keep leaves out expired messages; restart renews each message's ttl. Default: keep."},
+    {"start-over", "",
+     "With --tenant or --queue: do not continue an interrupted restore, but restore everything again."},
+    {"no-wait", "", "With --tenant or --queue: return as soon as the restore has started."},
     {"keys", "MODE",
      "off disables all keys until burrow key enable --restored, because some may have been revoked after the backup. "
      "keep leaves them enabled. Default: off."},
@@ -348,7 +386,7 @@ std::vector<cli_command> backup_commands() {
        backup_status},
       {"backup cancel",
        "burrow backup cancel",
-       "Cancel the running backup or tenant restore. A backup deletes its partial files.",
+       "Cancel the running backup or restore. A backup deletes its partial files.",
        "  burrow backup cancel\n  burrow backup status\n",
        {},
        0,
@@ -359,13 +397,13 @@ std::vector<cli_command> backup_commands() {
        "shard. It needs no running node.",
        "  burrow backup verify /var/backups/burrow/monday\n  burrow backup verify /mnt/b --output json\n",
        backup_verify_flags, 1, 1, verify},
-      {"restore", "burrow restore --from TARGET (--data DIRECTORY | --tenant NAME [--as NAME] | --dry-run)",
-       "Restore a backup. With --data, this fills an empty data directory for the first node of a new cluster, and "
-       "needs "
-       "no running node. With --tenant, the running cluster restores one tenant's queues and messages; repeat the "
-       "command to continue after an interruption.",
+      {"restore", "burrow restore --from TARGET (--data DIRECTORY | --tenant NAME | --queue ACCOUNT/QUEUE | --dry-run)",
+       "Restore a backup. With --data, this fills a data directory for the first node of a new cluster, and needs no "
+       "running node. With --tenant, the running cluster restores one tenant's queues and messages. With --queue, it "
+       "adds the messages that one queue lacks. Repeat either of these to continue after an interruption.",
        "  burrow restore --from /var/backups/burrow/monday --data ./burrow-data\n"
-       "  burrow restore --from /mnt/backups --tenant shop --as shop2\n",
+       "  burrow restore --from /mnt/backups --tenant shop --as shop2\n"
+       "  burrow restore --from /mnt/backups --queue shop/orders\n",
        restore_flags, 0, 0, restore},
   };
 }

@@ -127,6 +127,10 @@ class direct_cluster final : public backup::cluster_access {
     }
     return replies;
   }
+  result<queue::answer> read(shard_id shard, const queue::query& query) override {
+    if (leaderless.contains(shard)) return errc::not_leader;
+    return ask_on(shard, query).first;
+  }
   backup::holders checkpoint(std::uint64_t, const backup::barriers& reached) override {
     before_checkpoint();
     backup::holders holders;

@@ -214,6 +214,12 @@ void restore_subscription(work& w, const stored_subscription& x) {
   store_subscription(w, x, nullptr);
 }
 
+void renew_subscription(work& txn, const stored_subscription& before, instant start) {
+  stored_subscription renewed = before;
+  renewed.record.expires = start + before.record.ttl;
+  store_subscription(txn, renewed, &before);
+}
+
 bool fits_delivery_queue(const configure& what) {
   constexpr std::uint32_t open_settings = bit_of(setting::default_ttl) | bit_of(setting::max_claimed) |
                                           bit_of(setting::pause_take) | bit_of(setting::labels);

@@ -16,6 +16,8 @@ void expire_subscription(work& w, std::string_view deadline_value);
 /// Stores a subscription in a state that is being rebuilt, after its queues. If the delivery queue was lost, so was
 /// the knowledge of whether it was paused, and it comes back paused.
 void restore_subscription(work& w, const stored_subscription& x);
+/// Lets the ttl of a restored subscription start again.
+void renew_subscription(work& txn, const stored_subscription& before, instant start);
 
 /// Whether a client may make this change to the settings of a delivery queue. The others belong to its subscription.
 [[nodiscard]] bool fits_delivery_queue(const configure& what);

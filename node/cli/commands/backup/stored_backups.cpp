@@ -222,7 +222,7 @@ int preview_cluster_restore(const cli_context& context) {
                                              human_count(absent.size(), "object")));
 }
 
-int restore_cluster_backup(const cli_context& context, restored_keys keys) {
+int restore_cluster_backup(const cli_context& context, const restore_choices& choices) {
   const auto from = context.option("from"), data = context.option("data");
   const auto opened = open_backup(context, from);
   if (!opened) return backup_error(opened.error());
@@ -230,20 +230,19 @@ int restore_cluster_backup(const cli_context& context, restored_keys keys) {
   const auto tenants = count_messages(context, *opened);
   if (!tenants) return backup_error(tenants.error());
   const auto total = total_of(*tenants);
-  if (total.expired > 0) {
-    fmt::print(stderr,
-               "{} of {} have expired since the backup. To keep them, restore their tenants with --ttl restart.\n",
+  if (total.expired > 0 && !choices.restarts_ttl) {
+    fmt::print(stderr, "{} of {} have expired since the backup. To keep them, add --ttl restart.\n",
                human_count(total.expired), human_count(total.messages, "message"));
     if (!cli_confirm(context, "Restore anyway?")) return exit_refused;
   }
   const auto restored = with_progress(context, "restore", manifest.bytes(), [&](const backup::read_observer& observer) {
-    return restore_cluster(*opened->target, manifest, from, data, keys, observer, context.has("accept-loss"));
+    return restore_cluster(*opened->target, manifest, from, data, choices, observer);
   });
   if (!restored) return backup_error(restored.error());
   auto out = manifest_facts(manifest);
   out.update({{"restored_node_id", fmt::format("{:016x}", restored->identity.node.value)},
               {"restored_cluster_id", hex_id(restored->identity.cluster)},
-              {"expired", total.expired},
+              {"expired", choices.restarts_ttl ? 0 : total.expired},
               {"keys_off", restored->keys_off},
               {"sealing_keys", restored->sealing_keys}});
   const bool has_loss = !restored->damage.shards.empty();

@@ -15,7 +15,7 @@ int delete_cluster_backup(const cli_context& context);
 int verify_cluster_backup(const cli_context& context);
 /// `restore --dry-run`.
 int preview_cluster_restore(const cli_context& context);
-int restore_cluster_backup(const cli_context& context, restored_keys keys);
+int restore_cluster_backup(const cli_context& context, const restore_choices& choices);
 
 /// Prints the API's BackupLoss.
 void print_loss(const cli_json& loss);
