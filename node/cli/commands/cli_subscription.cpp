@@ -1,7 +1,6 @@
 // `burrow subscription`: copies of a queue's messages for other queues and for webhooks.
-#include "actors/common/whole_file.hpp"
+#include "actors/common/text_file.hpp"
 #include "cluster/base/limits.hpp"
-#include "node/base/settings/plain_text.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
 #include "node/cli/cluster_reader.hpp"
@@ -77,14 +76,14 @@ bool add_subscription_headers(const cli_context& context, cli_json& body) {
 
 bool add_subscription_secret(const cli_context& context, cli_json& body) {
   if (!context.has("secret-file")) return true;
-  const auto path = context.option("secret-file");
-  const auto bytes = path == "-" ? read_to_end(STDIN_FILENO) : read_whole_file(path);
-  if (!bytes) {
-    cli_error(exit_usage, fmt::format("--secret-file: cannot read {}: {}", path, bytes.error().context));
+  const auto text = read_text_input(context.option("secret-file"));
+  if (!text) {
+    cli_error(exit_usage, "--secret-file: " + text.error().context);
     return false;
   }
-  const auto text = plain_text(*bytes);
-  body["secret"] = text.substr(0, text.find_last_not_of(" \n") + 1);
+  const auto secret = plain_spaces(*text);
+  const auto first = std::min(secret.find_first_not_of(" \t\n"), secret.size());
+  body["secret"] = secret.substr(first, secret.find_last_not_of(" \t\n") + 1 - first);
   return true;
 }
 
