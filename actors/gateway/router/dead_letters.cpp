@@ -115,8 +115,8 @@ void place_subscription(const queue_ref& source, queue::subscribe& what, const p
   const auto us =
       std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch())
           .count();
-  const auto start =
-      message_id::make(us / 1000, {static_cast<std::uint16_t>(us % 1000)}, hash_of(options.url, options.queue).low);
+  const auto start = message_id::make(us / 1000, {static_cast<std::uint16_t>(us % 1000)},
+                                      queue::subscription_id_seed(source.queue, options));
   what.id = placement::colocated_id(source, queue::delivery_queue_name(source.queue, {}), start, how).text26();
 }
 

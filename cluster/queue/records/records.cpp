@@ -99,8 +99,8 @@ bool is_message(std::string_view key) {
   return key.size() > 9 && key[0] == number_family && kind_of(key) == kind::message;
 }
 bool is_of_most_entries(std::string_view key) {
-  return !key.empty() &&
-         (key[0] == queue_family || key[0] == tenant_family || key[0] == shard_key || key[0] == wide_family);
+  return !key.empty() && (key[0] == queue_family || key[0] == tenant_family || key[0] == shard_key ||
+                          key[0] == wide_family || key[0] == deleted_family);
 }
 bool is_asked_for(std::string_view key) {
   if (key.size() <= kind_bytes || key[0] != number_family) return true;

@@ -11,7 +11,7 @@ namespace {
 
 // Part of the disk format: never renumber.
 enum subscription_flag : std::uint8_t { is_confirmed = 1, has_post_data = 2, has_retry_policy = 4, has_attempt = 8 };
-enum fanout_role : std::uint8_t { role_source = 0, role_webhook = 1, role_forwarder = 2 };
+enum fanout_role : std::uint8_t { role_source = 0, role_webhook = 1, role_forwarder = 2, role_waiting = 3 };
 
 /// A value that does not fit is cut. decode_subscription() notices that when it encodes the result again.
 template <class Number>
@@ -174,12 +174,15 @@ std::optional<shared_body> decode_shared_body(std::string_view key, std::string_
 }
 
 void write_fanout(byte_writer& out, const queue_fanout& x) {
-  out.u8(x.target ? role_forwarder : x.is_delivery ? role_webhook : role_source);
+  const bool waits = x.target && x.target->missing_since != no_instant;
+  out.u8(waits ? role_waiting : x.target ? role_forwarder : x.is_delivery ? role_webhook : role_source);
   if (x.target) {
     out.sized(x.target->queue);
     out.varint(x.target->shard.value);
     out.varint(x.target->fallback_ttl_s);
   }
+  if (waits)
+    for (const instant at : {x.target->missing_since, x.target->last_refused, x.target->retry_at}) out.varint(ms(at));
   if (x.is_delivery) return;
   out.varint(x.subscribers.size());
   for (const auto& one : x.subscribers) {
@@ -192,10 +195,15 @@ void write_fanout(byte_writer& out, const queue_fanout& x) {
 bool read_fanout(byte_reader& in, queue_fanout& x) {
   const auto role = in.u8();
   x.is_delivery = role != role_source;
-  if (role == role_forwarder) {
+  if (role == role_forwarder || role == role_waiting) {
     const auto name = in.sized();
     const auto shard = in.varint(), ttl = in.varint();
     x.target = forward_target{std::string(name), {static_cast<std::uint16_t>(shard)}, static_cast<std::uint32_t>(ttl)};
+    if (role == role_waiting) {
+      for (instant* at : {&x.target->missing_since, &x.target->last_refused, &x.target->retry_at})
+        *at = read_instant(in);
+      if (x.target->missing_since == no_instant) return false;
+    }
     return is_name(name) && shard <= std::numeric_limits<std::uint16_t>::max() && ttl <= limits::ttl_s_max;
   }
   if (x.is_delivery) return role == role_webhook;

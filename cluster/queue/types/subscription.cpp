@@ -8,10 +8,27 @@ namespace burrow::queue {
 static_assert(subscribed_name_bytes_max + 1 + subscription_id_bytes == limits::name_bytes_max);
 static_assert(atomic_messages_max == limits::entry_messages_max - limits::entry_due_max);
 
+namespace {
+
+std::uint64_t source_checksum(std::string_view source) { return hash_of("subscription", source).low >> 32U; }
+
+} // namespace
+
 bool looks_like_delivery_queue(std::string_view name) {
   if (name.size() <= 1 + subscription_id_bytes) return false;
   const auto suffix = name.substr(name.size() - 1 - subscription_id_bytes);
   return suffix.front() == '@' && message_id::parse26(suffix.substr(1)).has_value();
+}
+
+std::uint64_t subscription_id_seed(std::string_view source, const subscription_options& options) {
+  // Bit 31 is clear, so counting up does not reach the checksum.
+  return source_checksum(source) << 32U | hash_of(options.url, options.queue).low >> 33U;
+}
+
+bool is_reserved_for_delivery(std::string_view name) {
+  if (!looks_like_delivery_queue(name)) return false;
+  const std::size_t id_at = name.size() - subscription_id_bytes;
+  return message_id::parse26(name.substr(id_at)).value().low >> 32U == source_checksum(name.substr(0, id_at - 1));
 }
 
 bool is_valid(const subscription_options& options) {

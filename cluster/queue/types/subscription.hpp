@@ -140,6 +140,11 @@ struct subscriptions_answer {
 }
 /// Whether the name has the form of a delivery queue's. Only its record tells whether it is one.
 [[nodiscard]] bool looks_like_delivery_queue(std::string_view name);
+/// The value of message_id::low at which the search for a new subscription's id starts. It has a checksum of the
+/// source's name, so the name of the delivery queue is still recognized after the subscription is gone.
+[[nodiscard]] std::uint64_t subscription_id_seed(std::string_view source, const subscription_options& options);
+/// Whether the name has that checksum. The delivery queues that 0.2.0 created do not.
+[[nodiscard]] bool is_reserved_for_delivery(std::string_view name);
 /// Whether every value is within its limit, and there is exactly one target.
 [[nodiscard]] bool is_valid(const subscription_options& options);
 

@@ -219,6 +219,7 @@ class end_queue final : public queue_conversation {
     queue::configure change;
     change.action = queue::configure_action::forget;
     change.deletes_queue = true;
+    change.hold_copies(); // a queue that a copy created would be invisible to SQS
     change.fallback = with_.defaults;
     return on_queue(std::move(change));
   }
