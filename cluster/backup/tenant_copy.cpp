@@ -171,7 +171,7 @@ result<void> tenant_copy::visit_leaving(shard_id shard, std::string_view key, st
   for (const auto* const read : {&arrival, &settled, &target_queue})
     if (!*read) return read->error();
   const bool was_refused = *arrival == queue::arrival_refused;
-  if ((*arrival && !was_refused) || (*settled && number < queue::decode_move(**settled))) return {};
+  if (*arrival == std::string_view() || (*settled && number < queue::decode_move(**settled))) return {};
   const bool exists =
       *target_queue && queue::decode_queue(**target_queue).value_or(queue::queue_record{}).has_settings();
   if (!was_refused && (exists || !leaving->moved.needs_queue))
@@ -179,8 +179,8 @@ result<void> tenant_copy::visit_leaving(shard_id shard, std::string_view key, st
   // Its destination does not exist, so the source would have taken it back.
   queue::moved_message back;
   back.to = leaving->from;
-  back.what = std::move(leaving->original);
-  back.what.attributes = std::move(leaving->moved.what.attributes);
+  back.what = leaving->as_returned();
+  if (leaving->is_copy()) back.delayed_until = back.what.hidden_until;
   return is_selected(back.to) ? each({std::move(back), shard}) : result<void>{};
 }
 

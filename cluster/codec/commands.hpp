@@ -47,6 +47,7 @@ void write(proto::dead_letter_rule& out, const queue::dead_letter_rule& in);
 void write(proto::dead_letter_origin& out, const queue::dead_letter_origin& in);
 void write(proto::move_number& out, const queue::move_number& in);
 void write(proto::moved_message& out, const queue::moved_message& in);
+void write(proto::redirected_move& out, const queue::redirected_move& in);
 [[nodiscard]] queue::message_attributes read(reader& r, const proto::attributes& in);
 [[nodiscard]] queue::position read(reader& r, const proto::position& in);
 [[nodiscard]] queue::unclaim read(const proto::unclaim& in);
@@ -54,6 +55,7 @@ void write(proto::moved_message& out, const queue::moved_message& in);
 [[nodiscard]] queue::dead_letter_origin read(reader& r, const proto::dead_letter_origin& in);
 [[nodiscard]] queue::move_number read(const proto::move_number& in);
 [[nodiscard]] queue::moved_message read(reader& r, const proto::moved_message& in);
+[[nodiscard]] queue::redirected_move read(reader& r, const proto::redirected_move& in);
 
 /// As check_limits() of a command has it for the messages of an arrival.
 [[nodiscard]] bool within_limits(const queue::message& m);

@@ -172,12 +172,15 @@ void write(proto::reply& out, const queue::arrive_reply& in) {
   auto& m = *out.mutable_arrive();
   for (const auto problem : in.items) m.add_items(code(problem));
   if (in.latest) write(*m.mutable_latest(), *in.latest);
+  for (const auto& move : in.redirected) write(*m.add_redirected(), move);
 }
 queue::arrive_reply read(reader& r, const proto::arrive_reply& in) {
   queue::arrive_reply out;
   bounded(r, in.items_size(), limits::move_batch_messages_max);
   for (const auto problem : in.items()) out.items.push_back(read_code(r, problem));
   if (in.has_latest()) out.latest = read(in.latest());
+  bounded(r, in.redirected_size(), limits::move_batch_messages_max);
+  for (const auto& move : in.redirected()) out.redirected.push_back(read(r, move));
   return out;
 }
 

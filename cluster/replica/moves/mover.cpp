@@ -103,14 +103,17 @@ bool mover::answered(correlation_id number, const result<queue::reply>& outcome,
   --t.open;
   const auto* const reply = outcome ? std::get_if<queue::arrive_reply>(&outcome.value()) : nullptr;
   bool all = reply != nullptr && reply->items.size() == numbers.size();
-  for (std::size_t i = 0; all && i < numbers.size(); ++i) {
+  for (std::size_t i = 0, redirections = 0; all && i < numbers.size(); ++i) {
     const bool refused = reply->items[i] == errc::queue_not_found;
-    if (reply->items[i] != errc::ok && !refused) {
+    const bool redirected = reply->items[i] == errc::moved && redirections < reply->redirected.size();
+    if (reply->items[i] != errc::ok && !refused && !redirected) {
       all = false;
     } else if (t.answered.insert(numbers[i]).second) {
       t.settled.push_back(numbers[i]);
       if (refused) t.refused.insert(numbers[i]);
+      if (redirected) t.redirected.emplace(numbers[i], reply->redirected[redirections].route);
     }
+    redirections += redirected ? 1 : 0;
   }
   if (all) t.failures = 0;
   else again(t, of.to, now);
@@ -131,8 +134,10 @@ std::optional<mover::settled> mover::take_settled() {
     const auto end = t.settled.begin() + static_cast<std::ptrdiff_t>(count);
     settled out{to, {t.settled.begin(), end}};
     t.settled.erase(t.settled.begin(), end);
-    for (const auto& n : out.numbers)
+    for (const auto& n : out.numbers) {
       if (t.refused.erase(n) > 0) out.refused.push_back(n);
+      if (const auto route = t.redirected.extract(n)) out.redirected.push_back({n, route.mapped()});
+    }
     return out;
   }
   return std::nullopt;

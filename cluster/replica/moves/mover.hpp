@@ -49,6 +49,7 @@ public:
     shard_id to;
     std::vector<queue::move_number> numbers;
     std::vector<queue::move_number> refused{}; ///< of these, those whose queue does not exist
+    std::vector<queue::redirected_move> redirected{};
   };
   /// What targets have said that they have, and nobody has logged yet: at most a batch.
   [[nodiscard]] std::optional<settled> take_settled();
@@ -71,6 +72,7 @@ public:
     std::set<queue::move_number> answered; ///< the target has them, and they have not left yet
     std::vector<queue::move_number> settled; ///< of these, those that nobody has logged
     std::set<queue::move_number> refused;    ///< of `settled`, those whose queue does not exist
+    std::map<queue::move_number, queue::move_route> redirected; ///< of `settled`
     std::size_t open = 0;                  ///< calls
     std::uint32_t read_bytes = limits::move_batch_bytes_max; ///< to reserve for the next read, or reserved for this one
     unsigned failures = 0;

@@ -70,7 +70,8 @@ bool replica::impl::drive_moves() {
   while (proposals.has_room() && proposals.is_open()) {
     auto done = moves.take_settled();
     if (!done) break;
-    proposals.propose_own({{}, {}, queue::left{done->to, std::move(done->numbers), std::move(done->refused)}});
+    queue::left left{done->to, std::move(done->numbers), std::move(done->refused), std::move(done->redirected)};
+    proposals.propose_own({{}, {}, std::move(left)});
   }
   return reads_more;
 }
