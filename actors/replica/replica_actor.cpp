@@ -10,7 +10,7 @@ namespace {
 /// An arrival frees space at its source, so a full disk accepts it. But it writes as much as an insert, and its source
 /// sends it again.
 bool adds_bodies(const queue::action& command) {
-  return queue::kind_of(command).store == queue::store_effect::grows || std::holds_alternative<queue::arrive>(command);
+  return queue::grows_store(command) || std::holds_alternative<queue::arrive>(command);
 }
 
 } // namespace

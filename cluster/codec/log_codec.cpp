@@ -181,8 +181,39 @@ void write(proto::command& out, const queue::subscribe& in) {
   if (in.fallback != queue::defaults{}) write(*c.mutable_fallback(), in.fallback);
 }
 
+void write(proto::task_plan& out, const queue::task_plan& in) {
+  out.set_from(in.filter.from);
+  out.set_reason(in.filter.reason);
+  for (const auto& pattern : in.filter.origins) out.add_origins(pattern);
+  if (in.older_than) out.set_older_than_ms(in.older_than->count());
+  for (const auto& part : in.parts) {
+    auto& added = *out.add_parts();
+    added.set_shard(part.shard.value);
+    added.set_from(part.from);
+    added.set_until(part.until);
+  }
+  out.set_expected(in.expected);
+  out.set_lacks_origin(in.lacks_origin);
+  if (!in.part) return;
+  auto& part = *out.mutable_part();
+  part.set_parent(in.part->parent.id.value);
+  part.set_started_ms(in.part->parent.started.ms);
+  part.set_until(in.part->until);
+  part.set_cancels(in.part->cancels);
+}
+
+void write(proto::part_report& out, const queue::part_report& in) {
+  out.set_shard(in.shard.value);
+  out.set_state(static_cast<std::uint32_t>(in.state));
+  out.set_task(in.progress.id.value);
+  out.set_moved(in.progress.moved);
+  out.set_skipped(in.progress.skipped);
+  out.set_failed(in.progress.failed);
+}
+
 void write(proto::command& out, const queue::redrive& in) {
   auto& c = *out.mutable_redrive();
+  if (in.plan) write(*c.mutable_plan(), *in.plan);
   if (in.to) c.set_to(*in.to);
   c.set_to_shard(in.to_shard.value);
   c.set_needs_queue(in.needs_queue);
@@ -200,6 +231,7 @@ void write(proto::command& out, const queue::redrive_step& in) {
   c.set_task(in.task.value);
   c.set_upto(in.upto);
   for (const auto p : in.taken) c.add_taken(p.value);
+  if (in.report) write(*c.mutable_report(), *in.report);
 }
 
 void write(proto::command& out, const queue::arrive& in) {

@@ -160,8 +160,28 @@ queue::action read_subscribe(reader& r, const proto::subscribe& in) {
   return out;
 }
 
+queue::task_plan read(reader& r, const proto::task_plan& in) {
+  queue::task_plan out;
+  out.filter = {in.from(), in.reason(), {in.origins().begin(), in.origins().end()}};
+  if (in.has_older_than_ms()) out.older_than = duration{in.older_than_ms()};
+  for (const auto& part : in.parts())
+    out.parts.push_back({{r.narrow<std::uint16_t>(part.shard())}, part.from(), part.until()});
+  out.expected = in.expected();
+  out.lacks_origin = in.lacks_origin();
+  if (const auto& part = in.part(); in.has_part())
+    out.part = queue::part_request{{{part.parent()}, {part.started_ms()}}, part.until(), part.cancels()};
+  return out;
+}
+
+queue::part_report read(reader& r, const proto::part_report& in) {
+  return {{r.narrow<std::uint16_t>(in.shard())},
+          r.one_of(in.state(), queue::task_state::failed),
+          {{in.task()}, in.moved(), in.skipped(), in.failed()}};
+}
+
 queue::action read(reader& r, const proto::redrive& in) {
   queue::redrive out;
+  if (in.has_plan()) out.plan = read(r, in.plan());
   if (in.has_to()) out.to = in.to();
   out.to_shard = {r.narrow<std::uint16_t>(in.to_shard())};
   out.ids.assign(in.ids().begin(), in.ids().end());
@@ -175,9 +195,10 @@ queue::action read(reader& r, const proto::redrive& in) {
   return out;
 }
 
-queue::action read(const proto::redrive_step& in) {
+queue::action read(reader& r, const proto::redrive_step& in) {
   queue::redrive_step out{{in.task()}, in.upto(), {}};
   for (const auto p : in.taken()) out.taken.push_back({p});
+  if (in.has_report()) out.report = read(r, in.report());
   return out;
 }
 
@@ -215,7 +236,7 @@ queue::action read_action(reader& r, const proto::command& in) {
   case proto::command::kSubscribe: return read_subscribe(r, in.subscribe());
   case proto::command::kRedrive: return read(r, in.redrive());
   case proto::command::kCancelTask: return queue::cancel_task{{in.cancel_task().task()}};
-  case proto::command::kRedriveStep: return read(in.redrive_step());
+  case proto::command::kRedriveStep: return read(r, in.redrive_step());
   case proto::command::kArrive: return read(r, in.arrive());
   case proto::command::kLeft: return read(r, in.left());
   case proto::command::kBeginLife: return queue::begin_life{in.begin_life().life()};

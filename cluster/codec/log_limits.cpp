@@ -100,7 +100,21 @@ bool fits(const queue::subscribe& c) {
          fits(std::optional{c.secret_overlap}, limits::ttl_s_max) &&
          (!c.attempt || fits(c.attempt->error, queue::attempt_error_bytes_max)) && fits(c.fallback);
 }
+bool fits(const queue::task_plan& plan, const queue::redrive& c) {
+  for (const auto& pattern : plan.filter.origins) {
+    if (!fits(pattern, limits::name_bytes_max + 1)) return false;
+  }
+  for (const auto& part : plan.parts) {
+    if (!c.ids.empty() && (part.from >= part.until || part.until > c.ids.size())) return false;
+  }
+  const auto age = plan.older_than;
+  if (age && (age->count() < 0 || *age > queue::purge_age_max || !c.ids.empty() || c.to)) return false;
+  if (plan.part && (!plan.parts.empty() || plan.part->parent.started.ms < 0)) return false;
+  return fits(plan.filter.from, limits::name_bytes_max) && fits(plan.filter.reason, limits::name_bytes_max) &&
+         plan.filter.origins.size() <= queue::task_origins_max && plan.parts.size() <= limits::partitions_max;
+}
 bool fits(const queue::redrive& c) {
+  if (c.plan && !fits(*c.plan, c)) return false;
   for (const auto& id : c.ids) {
     if (!fits(id, limits::name_bytes_max)) return false;
   }

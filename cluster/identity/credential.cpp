@@ -1,5 +1,7 @@
 #include "cluster/identity/credential.hpp"
 
+#include "cluster/base/name_patterns.hpp"
+
 #include <algorithm>
 
 namespace burrow::identity {
@@ -73,10 +75,7 @@ bool same(const secret_hash& a, const secret_hash& b) {
 bool is_pattern(std::string_view text) { return is_stored_name(text) && text.front() != '~'; }
 
 bool matches(const std::vector<std::string>& patterns, std::string_view queue) {
-  if (patterns.empty()) return true;
-  return std::ranges::any_of(patterns, [&](std::string_view p) {
-    return p.ends_with('*') ? queue.starts_with(p.substr(0, p.size() - 1)) : queue == p;
-  });
+  return matches_patterns(patterns, queue);
 }
 
 std::vector<name_range> ranges_of(const std::vector<std::string>& patterns, std::string_view prefix) {

@@ -75,6 +75,7 @@ void rebuilder::pair(std::string_view key, std::string_view value) {
       // Numbers that were given out never come again; the rest is counted.
       if (const auto old = decode_pair(value)) pairs_[key::shard_of(key)].last = old->last;
       return;
+    case key::purge_family:
     case key::memory_family: case key::task_family: return void(++report_.lost_records);
     case key::remembered_family: case key::memory_due_family: case key::line_family: case key::step_family:
     case key::regroup_family:

@@ -151,7 +151,7 @@ void replica::tick(clock_reading now) { impl_->advance_time(now); }
 
 void replica::called(clock_reading now, correlation_id call, result<queue::reply> outcome) {
   impl_->advance_time(now);
-  if (!impl_->damaged) impl_->moves.called(call, outcome);
+  if (!impl_->damaged) impl_->propose_step(impl_->moves.called(call, outcome));
 }
 void replica::called(clock_reading now, correlation_id call, result<queue::answer> outcome) {
   impl_->advance_time(now);

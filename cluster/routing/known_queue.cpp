@@ -88,8 +88,8 @@ job_ptr known_queue::job_for(const operation& what) {
   if (is_one_of<queue::get_message>(what)) return make_get_message_job();
   if (is_one_of<queue::queue_stats>(what)) return make_stats_job();
   if (is_one_of<queue::purge>(what)) return make_purge_job();
-  if (is_one_of<queue::redrive>(what)) {
-    // The node moves the messages itself, one partition after the other (node/admin/tasks/partial_redrives.hpp).
+  if (const auto* const redrive = std::get_if<queue::redrive>(&what.what); redrive != nullptr && !redrive->plan) {
+    // The node reads the partitions, and sends it again with a plan (node/admin/queues/redrive_requests.hpp).
     auto refusal = std::make_shared<operation_result>();
     refusal->what.emplace<queue::task_reply>().problem = errc::partitioned;
     return make_refusal_job(std::move(refusal));

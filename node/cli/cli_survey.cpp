@@ -128,14 +128,23 @@ std::optional<cli_json> order_purge(cli_client& client, const cli_json& what) {
   return reply ? parse_answer(*reply) : std::nullopt;
 }
 
-/// The task once it has ended; it goes on without whoever looks.
+/// Returns the task once it has ended. Interrupting the command does not stop the task.
 std::optional<cli_json> await_purge(cli_client& client, cli_json task) {
+  const auto target = "/admin/v1/purge?account=" + url_segment(text_of(task, "account")) +
+                      add_query({}, "queue", text_of(task, "queue"));
   while (text_of(task, "state") == "running") {
     std::this_thread::sleep_for(purge_poll);
-    const auto page = ask_list(client, "/admin/v1/purge", "tasks");
+    const auto page = ask_list(client, target, "tasks");
     if (!page) return std::nullopt;
-    for (const auto& one : page->at("tasks"))
-      if (text_of(one, "task") == text_of(task, "task")) task = one;
+    const auto& tasks = page->at("tasks");
+    const auto found = std::find_if(tasks.begin(), tasks.end(),
+                                    [&](const cli_json& one) { return text_of(one, "task") == text_of(task, "task"); });
+    if (found == tasks.end()) {
+      cli_error(exit_failed, "the purge no longer exists, because its queue was deleted or its node restarted. Old "
+                             "messages may be left; run the command again");
+      return std::nullopt;
+    }
+    task = *found;
   }
   return task;
 }

@@ -24,7 +24,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   BURROW_ASSERT(std::all_of(what.ids.begin(), what.ids.end(), [](const auto& id) { return name_problem(id).empty(); }));
   BURROW_ASSERT(std::set<std::string>(what.ids.begin(), what.ids.end()).size() == what.ids.size());
   BURROW_ASSERT(what.max_per_second >= 1 && what.max_per_second <= limits::redrive_rate_max);
-  BURROW_ASSERT(!part || part->from.empty() || (name_problem(part->from).empty() && what.ids.empty()));
+  BURROW_ASSERT(!part || part->filter.from.empty() || (name_problem(part->filter.from).empty() && what.ids.empty()));
   const auto task = queue::parse_task(text);
   BURROW_ASSERT(!task || queue::text_of(*task) == text);
   return 0;

@@ -189,12 +189,12 @@ bool confine_to_patterns(const std::vector<std::string>& patterns, plan& made, b
                                [&](const auto& item) { return !item.origin || covers(item.origin->queue); });
   const auto* const move = std::get_if<queue::redrive>(&made.what->what);
   if (move == nullptr) return true;
-  if (!move->to && !made.part) {
+  if (!move->to && !made.part && !move->plan) {
     if (!node_redrives) return false;
     made.part = std::make_shared<partial_redrive>();
   }
-  if (made.part) made.part->patterns = patterns;
-  return (!move->to || covers(*move->to)) && (!made.part || covers(made.part->from));
+  if (made.part) made.part->filter.origins = patterns;
+  return (!move->to || covers(*move->to)) && (!made.part || covers(made.part->filter.from));
 }
 
 bool reveals_bodies(const operation& what) {

@@ -1,6 +1,5 @@
-// A redrive of a part of a queue: of the dead letters that came from one queue, or for one reason. The queue itself
-// moves all of its messages or those that are named, so the node picks them out and names them, some at a time
-// (node/admin/tasks/partial_redrives.hpp). Such a task is shown and ended like any other, by every node.
+// Requests about tasks that the node has to see before a queue does (node/admin/queues/redrive_requests.hpp): dry runs,
+// and redrives that need a plan because they have a filter or their queue has partitions.
 #pragma once
 
 #include "actors/common/operation.hpp"
@@ -12,27 +11,41 @@
 
 namespace burrow {
 
-/// Goes with redrive, list_tasks, get_task and cancel_task.
-struct partial_redrive {
-  std::string from, reason;            ///< empty: any; reason none: those that are no dead letters
-  bool dry_run = false;                ///< only count
-  std::vector<std::string> patterns;   ///< of the key: a dead letter from a queue outside them has no origin
-  std::vector<queue::task_view> tasks; ///< of list_tasks: what the queue has said
-  // What a dry run found.
-  std::uint64_t messages = 0, skipped = 0;
+/// What a dry run found.
+struct redrive_forecast {
+  std::uint64_t messages = 0, skipped = 0, failed = 0;
   bool exact = true;
+  std::string error; ///< why the redrive would be refused or would fail; empty = it would not
 };
 
-/// The queue counts its tasks from 1.
+/// Goes with redrive, list_tasks, get_task and cancel_task.
+struct partial_redrive {
+  queue::task_filter filter;
+  bool dry_run = false;
+  std::vector<queue::task_view> tasks; ///< of list_tasks: the response of the queue
+  // Set by the node.
+  redrive_forecast forecast;
+  std::shared_ptr<operation> planned; ///< nothing was done yet: this is to be submitted to the queue
+};
+
+/// Whether the task runs in the memory of a node (node/admin/legacy_tasks/README.md).
 [[nodiscard]] constexpr bool is_partial(queue::task_id id) { return id.value >> 63 != 0; }
 
-/// No single shard can redrive a partitioned queue. If `outcome` says so, sets `part` and returns true: the same
-/// operation is to be submitted again, and the node then runs it partition after partition.
-[[nodiscard]] inline bool hand_redrive_to_node(std::shared_ptr<partial_redrive>& part,
-                                               const operation_result& outcome) {
+/// Passes a request about tasks from the queue to the node, or back. Returns true if `what` is to be submitted again:
+/// to the node if `part` is set, and otherwise to the queue.
+[[nodiscard]] inline bool continue_task_request(std::shared_ptr<operation>& what,
+                                                std::shared_ptr<partial_redrive>& part, operation_result& outcome) {
+  if (part) {
+    if (!part->planned) return false;
+    what = std::move(part->planned);
+    part.reset();
+    return true;
+  }
   const auto* const reply = std::get_if<queue::task_reply>(&outcome.what);
-  if (part || reply == nullptr || reply->problem != errc::partitioned) return false;
+  auto* const listed = std::get_if<queue::tasks_answer>(&outcome.what);
+  if (listed == nullptr && (reply == nullptr || reply->problem != errc::partitioned)) return false;
   part = std::make_shared<partial_redrive>();
+  if (listed != nullptr) part->tasks = std::move(listed->items);
   return true;
 }
 

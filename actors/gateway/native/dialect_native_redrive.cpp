@@ -23,11 +23,17 @@ plan of_operation(const queue_ref& queue, operation_body what, bool is_change) {
   return out;
 }
 
-http_response forecast_response(const partial_redrive& of) {
+http_response forecast_response(const redrive_forecast& of) {
   http_response out;
   out.fields = {{"Content-Type", "application/json"}, {"Cache-Control", "no-store"}};
   out.body = "{\"messages\": " + std::to_string(of.messages) + ", \"skipped\": " + std::to_string(of.skipped) +
-             ", \"exact\": " + (of.exact ? "true}" : "false}");
+             ", \"exact\": " + (of.exact ? "true" : "false");
+  if (of.failed > 0) out.body += ", \"failed\": " + std::to_string(of.failed);
+  if (!of.error.empty()) {
+    out.body += ", \"error\": ";
+    json_string(out.body, of.error);
+  }
+  out.body += '}';
   return out;
 }
 
@@ -47,6 +53,8 @@ plan native_dialect::redrive(const http_request& request, const queue_ref& queue
   if (auto p = read_key(request, hash_of(request.body), what)) return at_once(request, *p);
   if (!what.idempotency_key.empty()) what.bounds = options_.dedupe;
   if (part && !options_.partial_redrives) return at_once(request, {problem_type::not_implemented, {}, {}});
+  // The node checks that the subscription exists.
+  if (!part && what.needs_queue && options_.partial_redrives) part = std::make_shared<partial_redrive>();
   auto out = of_operation(queue, std::move(what), true);
   out.part = std::move(part);
   return out;
@@ -73,19 +81,13 @@ plan native_dialect::task(const http_request& request, const queue_ref& queue, s
 bool native_dialect::goes_on(const http_request&, plan& made, operation_result& outcome) const {
   if (is_subscription_plan(made)) return continue_subscription_request(options_.subscriptions, made, outcome);
   if (continue_queue_deletion(made, outcome) || claim_after_acknowledgement(made, outcome)) return true;
-  if (options_.partial_redrives && hand_redrive_to_node(made.part, outcome)) return true;
-  // The tasks of a queue are those that it knows, and those that nodes carry out for it.
-  auto* const known = std::get_if<queue::tasks_answer>(&outcome.what);
-  if (known == nullptr || made.part || !options_.partial_redrives) return false;
-  made.part = std::make_shared<partial_redrive>();
-  made.part->tasks = std::move(known->items);
-  return true;
+  return options_.partial_redrives && continue_task_request(made.what, made.part, outcome);
 }
 
 http_response native_dialect::redriven(const http_request& request, const plan& made,
                                        const queue::task_reply& reply) const {
   const bool starts = std::holds_alternative<queue::redrive>(made.what->what);
-  if (made.part && made.part->dry_run && reply.problem == errc::ok) return forecast_response(*made.part);
+  if (made.part && made.part->dry_run && reply.problem == errc::ok) return forecast_response(made.part->forecast);
   if (reply.problem == errc::invalid_parameter)
     return problem_response(
         request, bad_target("None of the selected messages came from another queue. Specify a target in `to`."));
@@ -93,6 +95,8 @@ http_response native_dialect::redriven(const http_request& request, const plan& 
     std::string detail;
     if (reply.problem == errc::task_running && reply.task.id.value != 0)
       detail = "Task " + queue::text_of(reply.task.id) + " is running.";
+    if (reply.problem == errc::subscription_not_found)
+      detail = "`to` names the delivery queue of a subscription that does not exist. Redrive to another queue.";
     return problem_response(request, {problem_of(reply.problem), std::move(detail), {}});
   }
   auto out = task_response(202, reply.task);

@@ -162,10 +162,17 @@ constexpr problem_type for_settings_read[] = {invalid_name, invalid_parameter, e
 constexpr problem_type for_settings[] = {invalid_name,  invalid_parameter,      invalid_settings, invalid_json,
                                          etag_mismatch, unsupported_media_type, already_exists,   quota_exceeded,
                                          no_space,      dead_letter_loop};
-constexpr problem_type for_redrive[] = {
-    invalid_name,           invalid_parameter, invalid_json, unsupported_media_type,
-    task_running,           quota_exceeded,    no_space,     idempotency_in_progress,
-    idempotency_key_reused, dedupe_full};
+constexpr problem_type for_redrive[] = {invalid_name,
+                                        invalid_parameter,
+                                        invalid_json,
+                                        unsupported_media_type,
+                                        task_running,
+                                        quota_exceeded,
+                                        no_space,
+                                        idempotency_in_progress,
+                                        idempotency_key_reused,
+                                        dedupe_full,
+                                        subscription_not_found};
 constexpr problem_type for_task[] = {invalid_name, invalid_parameter, task_not_found};
 constexpr problem_type for_subscribe[] = {invalid_name,        invalid_parameter, invalid_json, unsupported_media_type,
                                           subscription_exists, quota_exceeded,    no_space};

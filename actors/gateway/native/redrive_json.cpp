@@ -60,8 +60,8 @@ std::optional<problem> read_part(const raw_redrive& raw, std::shared_ptr<partial
   if (raw.ids != "null" && (from || !reason.empty()))
     return refused_member(problem_type::invalid_parameter, "ids", "cannot be combined with `from` or `reason`.");
   out = std::make_shared<partial_redrive>();
-  out->from = from.value_or("");
-  out->reason = reason;
+  out->filter.from = from.value_or("");
+  out->filter.reason = reason;
   out->dry_run = raw.dry_run == "true";
   return std::nullopt;
 }
@@ -98,6 +98,18 @@ std::optional<problem> read_number(std::string_view member, std::string_view raw
                         "must be an integer from " + std::to_string(low) + " to " + std::to_string(high) + ".");
 }
 
+std::string failure_of(const queue::task_view& task) {
+  if (task.interrupted)
+    return "The node that ran this redrive stopped, or could not reach the queue, so messages may be left. Repeat the "
+           "request.";
+  if (!task.to)
+    return "Some messages came from a queue or subscription that was deleted. They are still in this queue; redrive "
+           "them to another queue.";
+  const bool is_subscription = queue::looks_like_delivery_queue(*task.to);
+  return (is_subscription ? "The subscription of the delivery queue " : "The queue ") + *task.to +
+         " was deleted. The messages that did not move are still in this queue; redrive them to another queue.";
+}
+
 void task_json(std::string& out, const queue::task_view& task) {
   out += "{\"task\": ";
   json_string(out, queue::text_of(task.id));
@@ -117,6 +129,10 @@ void task_json(std::string& out, const queue::task_view& task) {
   json_time(out, task.started);
   out += ", \"finished\": ";
   json_time(out, task.finished);
+  if (task.state == queue::task_state::failed) {
+    out += ", \"error\": ";
+    json_string(out, failure_of(task));
+  }
   out += "}";
 }
 

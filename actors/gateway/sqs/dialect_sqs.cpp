@@ -187,14 +187,7 @@ bool dialect_sqs::goes_on(const http_request&, plan& made, operation_result& out
     if (talk.needs_outcome()) talk.refused = refusal_of(*why);
     return false;
   }
-  if (options_.partial_redrives && hand_redrive_to_node(made.part, outcome)) return true;
-  // The nodes add their tasks to those of the queue.
-  auto* const tasks = std::get_if<queue::tasks_answer>(&outcome.what);
-  if (tasks != nullptr && !made.part && options_.partial_redrives) {
-    made.part = std::make_shared<partial_redrive>();
-    made.part->tasks = std::move(tasks->items);
-    return true;
-  }
+  if (options_.partial_redrives && continue_task_request(made.what, made.part, outcome)) return true;
   auto next = talk.next(&outcome);
   if (!next) return false;
   made.what = std::move(next);

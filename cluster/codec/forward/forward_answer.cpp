@@ -233,6 +233,22 @@ queue::tasks_answer read(reader& r, const proto::tasks_answer& in) {
   for (const auto& item : in.items()) out.items.push_back(read(r, item));
   return out;
 }
+void write(proto::answer& out, const queue::purges_answer& in) {
+  auto& m = *out.mutable_purges();
+  for (const auto& one : in.items) {
+    auto& item = *m.add_items();
+    item.set_tenant(one.queue.tenant);
+    item.set_queue(one.queue.queue);
+    write(*item.mutable_task(), one.task);
+  }
+  m.set_next(in.next);
+}
+queue::purges_answer read(reader& r, const proto::purges_answer& in) {
+  queue::purges_answer out{{}, in.next()};
+  bounded(r, in.items_size(), queue::purges_page_max);
+  for (const auto& item : in.items()) out.items.push_back({{item.tenant(), item.queue()}, read(r, item.task())});
+  return out;
+}
 void write(proto::answer& out, const queue::task_answer& in) {
   auto& m = *out.mutable_task();
   if (in.item) write(*m.mutable_item(), *in.item);
@@ -334,6 +350,7 @@ queue::answer read(reader& r, const proto::answer& in) {
   case proto::answer::kSettings: return read(r, in.settings());
   case proto::answer::kTasks: return read(r, in.tasks());
   case proto::answer::kTask: return read(r, in.task());
+  case proto::answer::kPurges: return read(r, in.purges());
   case proto::answer::kLeaving: return read(r, in.leaving());
   case proto::answer::kLookAhead: return read(r, in.look_ahead());
   case proto::answer::kNames: return read(r, in.names());

@@ -156,6 +156,7 @@ void write(proto::task_view& out, const queue::task_view& in) {
   if (in.to) out.set_to(*in.to);
   out.set_limit(in.limit);
   out.set_max_per_second(in.max_per_second);
+  if (in.older_than) out.set_older_than_ms(in.older_than->count());
 }
 queue::task_view read(reader& r, const proto::task_view& in) {
   queue::task_view out;
@@ -171,6 +172,7 @@ queue::task_view read(reader& r, const proto::task_view& in) {
   if (out.to && out.to->size() > limits::name_bytes_max) r.ok = false;
   out.limit = in.limit();
   out.max_per_second = in.max_per_second();
+  if (in.has_older_than_ms()) out.older_than = duration{in.older_than_ms()};
   return out;
 }
 

@@ -69,6 +69,12 @@ void write(proto::query& out, const queue::registry_get& in) { out.mutable_regis
 void write(proto::query& out, const queue::get_settings&) { out.mutable_get_settings(); }
 void write(proto::query& out, const queue::list_tasks&) { out.mutable_list_tasks(); }
 void write(proto::query& out, const queue::get_task& in) { out.mutable_get_task()->set_task(in.task.value); }
+void write(proto::query& out, const queue::list_purges& in) {
+  auto& q = *out.mutable_list_purges();
+  q.set_tenant(in.of.tenant);
+  q.set_queue(in.of.queue);
+  q.set_after(in.after);
+}
 void write(proto::query& out, const queue::list_leaving& in) {
   auto& q = *out.mutable_list_leaving();
   q.set_target(in.to.value);
@@ -157,6 +163,11 @@ decltype(queue::query::what) read_what(reader& r, const proto::query& in) {
   case proto::query::kGetSettings: return queue::get_settings{};
   case proto::query::kListTasks: return queue::list_tasks{};
   case proto::query::kGetTask: return queue::get_task{{in.get_task().task()}};
+  case proto::query::kListPurges: {
+    const auto& q = in.list_purges();
+    return queue::list_purges{{name(r, q.tenant()), name(r, q.queue())},
+                              name(r, q.after(), 3 * limits::name_bytes_max)};
+  }
   case proto::query::kListLeaving: return read(r, in.list_leaving());
   case proto::query::kLookAhead: return queue::look_ahead{{in.look_ahead().task()}};
   case proto::query::kNamesTaken: return read(r, in.names_taken());

@@ -205,6 +205,7 @@ answer read_queue(work& w, queue_state& q, const look& what) {
 answer read_queue(work& w, queue_state& q, const list_subscriptions& what) { return list_of(w, q, what); }
 answer list(work& w, const list_shard_subscriptions& what) { return list_of(w, what); }
 
+answer list(work& w, const list_purges& what) { return read_purges(w, what); }
 answer read_queue(work& w, queue_state& q, const list_tasks&) { return read_tasks(w, q); }
 answer read_queue(work& w, queue_state& q, const get_task& what) { return read_task(w, q, what.task); }
 answer read_queue(work& w, queue_state& q, const look_ahead& what) { return look_ahead_of(w, q, what.task); }

@@ -1,6 +1,7 @@
 #include "cluster/queue/records/move_records.hpp"
 
 #include "cluster/base/assert.hpp"
+#include "cluster/base/limits.hpp"
 #include "cluster/queue/records/times.hpp"
 
 namespace burrow::queue {
@@ -66,6 +67,63 @@ bool read_leaving_prefix(byte_reader& in, leaving_message& x) {
   return original.has_value();
 }
 
+// The fields of version_task_parts follow the older ones. Each group is present only if its flag is set, and the flags
+// only if one of them is.
+enum task_flag : std::uint8_t {
+  task_has_filter = 1,
+  task_purges = 2,
+  task_waits = 4,
+  task_has_parent = 8,
+  task_has_parts = 16,
+  task_is_delegated = 32,
+  task_is_cancelled = 64,
+};
+
+void write_task_suffix(byte_writer& out, const task_record& x) {
+  const auto flag = [](bool is_set, task_flag bit) { return is_set ? unsigned{bit} : 0U; };
+  const unsigned flags = flag(x.filter != task_filter{}, task_has_filter) |
+                         flag(x.view.older_than.has_value(), task_purges) | flag(x.waits, task_waits) |
+                         flag(x.parent.has_value(), task_has_parent) | flag(!x.parts.empty(), task_has_parts) |
+                         flag(x.delegated, task_is_delegated) | flag(x.cancelled, task_is_cancelled);
+  if (flags == 0) return;
+  out.u8(static_cast<std::uint8_t>(flags));
+  if ((flags & task_has_filter) != 0) {
+    out.sized(x.filter.from);
+    out.sized(x.filter.reason);
+    out.sized(encode(x.filter.origins));
+  }
+  if (x.view.older_than) out.varint(static_cast<std::uint64_t>(x.view.older_than->count()));
+  if (x.parent)
+    for (const std::uint64_t n : {x.parent->id.value, ms(x.parent->started)}) out.varint(n);
+  if (!x.parts.empty()) out.varint(x.parts.size());
+  for (const auto& part : x.parts)
+    for (const std::uint64_t n : {std::uint64_t{part.shard.value}, part.from, part.until}) out.varint(n);
+  if (x.delegated)
+    for (const auto n : {x.reported.id.value, x.reported.moved, x.reported.skipped, x.reported.failed}) out.varint(n);
+}
+
+bool read_task_suffix(byte_reader& in, task_record& x) {
+  const auto flags = in.u8();
+  if ((flags & task_has_filter) != 0) {
+    x.filter.from = in.sized();
+    x.filter.reason = in.sized();
+    auto origins = decode_ids(in.sized());
+    if (!origins) return false;
+    x.filter.origins = std::move(*origins);
+  }
+  if ((flags & task_purges) != 0) x.view.older_than = duration{static_cast<std::int64_t>(in.varint())};
+  if ((flags & task_has_parent) != 0) x.parent = task_parent{{in.varint()}, read_instant(in)};
+  const std::uint64_t parts = (flags & task_has_parts) != 0 ? in.varint() : 0;
+  if (parts > limits::partitions_max) return false;
+  for (std::uint64_t n = 0; n < parts; ++n)
+    x.parts.push_back({{static_cast<std::uint16_t>(in.varint())}, in.varint(), in.varint()});
+  x.waits = (flags & task_waits) != 0;
+  x.delegated = (flags & task_is_delegated) != 0;
+  x.cancelled = (flags & task_is_cancelled) != 0;
+  if (x.delegated) x.reported = {{in.varint()}, in.varint(), in.varint(), in.varint()};
+  return flags != 0 && flags < 2 * task_is_cancelled && (!x.delegated || parts > 0);
+}
+
 } // namespace
 
 namespace key {
@@ -79,7 +137,9 @@ std::string line_of(queue_number number) {
 }
 std::string source(shard_id from) { return of_shard(source_family, from); }
 std::string arrived(shard_id from, const move_number& n) { return of_move(arrived_family, from, n); }
-std::string task(const queue_ref& of, task_id task) { return keyed_by_task(task_family, of, task); }
+std::string task(const queue_ref& of, task_id task) {
+  return keyed_by_task(is_purge(task) ? purge_family : task_family, of, task);
+}
 std::string task_ids(const queue_ref& of, task_id task) { return keyed_by_task(ids_family, of, task); }
 std::string step(instant due, task_id task) { return timed(step_family, due, task); }
 std::string forget(instant deadline, task_id task) { return timed(forget_family, deadline, task); }
@@ -171,6 +231,7 @@ std::string encode(const task_record& x) {
         std::uint64_t{v.max_per_second}, std::uint64_t{x.to_shard.value}, static_cast<std::uint64_t>(x.fallback_ttl_ms),
         x.next, x.until, x.open, x.paced_us, ms(x.due)})
     out.varint(n);
+  write_task_suffix(out, x);
   return bytes;
 }
 std::optional<task_record> decode_task(task_id id, std::string_view bytes) {
@@ -194,6 +255,7 @@ std::optional<task_record> decode_task(task_id id, std::string_view bytes) {
   x.fallback_ttl_ms = static_cast<std::int64_t>(in.varint());
   for (auto* n : {&x.next, &x.until, &x.open, &x.paced_us}) *n = in.varint();
   x.due = read_instant(in);
+  if (in.ok() && in.left() > 0 && !read_task_suffix(in, x)) return std::nullopt;
   if (!in.done() || v.state > task_state::failed || flags > 31) return std::nullopt;
   return x;
 }

@@ -5,10 +5,11 @@
 //   0x33 number:8                            a queue with messages in line; value: its queue key's rest
 //   0x34 from:2                              moves from that shard: everything below is done with
 //   0x35 from:2 life:8 number:8              came from there and may come again; value empty, or `arrival_refused`
-//   0x36 tenant 0x00 queue 0x00 task:8       a task of that queue
+//   0x36 tenant 0x00 queue 0x00 task:8       a redrive of that queue
 //   0x37 due:8 task:8                        the next step of a running task; value: its queue key's rest
 //   0x38 tenant 0x00 queue 0x00 task:8       the ids that a running task was given
 //   0x39 deadline:8 task:8                   when an ended task may be forgotten; value: its queue key's rest
+//   0x3C tenant 0x00 queue 0x00 task:8       a purge of that queue; as 0x36, but its queue record does not count it
 #pragma once
 
 #include "cluster/queue/records/records.hpp"
@@ -49,13 +50,21 @@ struct task_record {
   instant due;             ///< its entry under 0x37 or, when it has ended, under 0x39
   bool needs_queue = false; ///< as in the command
   bool lacks_queue = false; ///< a destination did not exist, so the task ends as failed
+  // From version_task_parts on.
+  task_filter filter{};
+  bool waits = false;                  ///< for an earlier redrive of the queue; it has no step yet
+  std::optional<task_parent> parent{}; ///< it is a part
+  std::vector<task_part> parts{};      ///< on other partitions, and not finished yet
+  bool delegated = false;              ///< the home's own messages are done, and it is the turn of the first of `parts`
+  part_progress reported{};            ///< by that part; included in `view`
+  bool cancelled = false;              ///< clients see it as cancelled, but that part may still be running
   bool operator==(const task_record&) const = default;
 };
 
 namespace key {
 inline constexpr char pair_family = 0x31, leaving_family = 0x32, line_family = 0x33, source_family = 0x34,
                       arrived_family = 0x35, task_family = 0x36, step_family = 0x37, ids_family = 0x38,
-                      forget_family = 0x39;
+                      forget_family = 0x39, purge_family = 0x3C;
 [[nodiscard]] std::string pair(shard_id to);
 [[nodiscard]] std::string leaving(shard_id to, const move_number& n);
 [[nodiscard]] std::string line_of(queue_number number);

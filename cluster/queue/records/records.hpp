@@ -22,6 +22,7 @@
 //   0x30 number:8 0x07, 0x08                 groups of messages (group_records.hpp)
 //   0x31 to 0x39                             moves and tasks (move_records.hpp)
 //   0x3A, 0x3B                               subscriptions and shared bodies (subscription_records.hpp)
+//   0x3C                                     purges by age (move_records.hpp)
 //   0x60 key                                 registry of the cluster (shard 0)
 //
 // Numbers are big endian. Names have no byte below 0x20, so 0x00 sorts before all of them.

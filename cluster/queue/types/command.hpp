@@ -257,6 +257,8 @@ struct redrive {
   dedupe_bounds bounds;
   /// A message whose destination has no settings stays where it is, and the task fails (version_existence).
   bool needs_queue = false;
+  /// With a plan, a selective redrive waits for the queue's other redrives, and a purge is refused only by a purge.
+  std::optional<task_plan> plan{};
   bool operator==(const redrive&) const = default;
 };
 /// DELETE ~tasks/{task}: no other move begins. Reply: task_reply; task_not_found. One that has ended stays as it is.
@@ -270,6 +272,7 @@ struct redrive_step {
   task_id task;
   std::uint64_t upto = 0;    ///< decided are places (of a task with ids: numbers in its list) below this
   std::vector<place> taken;  ///< of these the destination, on another shard, has the name
+  std::optional<part_report> report{}; ///< instead of both, while a part on another partition runs
   bool operator==(const redrive_step&) const = default;
 };
 

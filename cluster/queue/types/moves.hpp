@@ -1,10 +1,11 @@
 // Moves (cluster/README.md rule 19; native.md section 12): a message leaves a queue for another of the same tenant, by
 // a dead-letter rule or by a redrive. If both queues lie on one shard that is one entry. Else it is three, and each may
-// be repeated: S logs that it leaves, T logs `arrive`, and once T has answered S logs `left`. What these commands and
-// the views of tasks consist of is here; command.hpp has the commands, README.md why they are as they are.
+// be repeated: S logs that it leaves, T logs `arrive`, and once T has answered S logs `left`. What these commands
+// consist of is here; command.hpp has the commands, README.md why they are as they are.
 #pragma once
 
 #include "cluster/queue/types/message.hpp"
+#include "cluster/queue/types/task.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -55,28 +56,6 @@ struct moved_message {
   bool needs_queue = false;     ///< the target refuses it unless `to` has settings
   instant delayed_until{};      ///< of a restored message or a subscription's copy; no_instant = visible
   bool operator==(const moved_message&) const = default;
-};
-
-// ---- tasks --------------------------------------------------------------------------------------------------------
-
-using task_id = strong<struct task_tag, std::uint64_t>; ///< unique in its shard
-/// As clients see it: "t-" and lower-case hexadecimal digits. parse_task() is the inverse.
-[[nodiscard]] std::string text_of(task_id id);
-[[nodiscard]] std::optional<task_id> parse_task(std::string_view text);
-
-enum class task_state : std::uint8_t { running = 0, done = 1, cancelled = 2, failed = 3 };
-[[nodiscard]] std::string_view to_string(task_state s);
-
-/// A redrive (native.md section 12). moved, skipped and failed are exact, remaining is approximate.
-struct task_view {
-  task_id id;
-  task_state state = task_state::running;
-  std::uint64_t moved = 0, skipped = 0, failed = 0, remaining = 0;
-  instant started, finished;     ///< finished: no_instant = it is not
-  std::optional<std::string> to; ///< nothing: each message to where it came from
-  std::uint64_t limit = 0;       ///< 0 = none
-  std::uint32_t max_per_second = 0;
-  bool operator==(const task_view&) const = default;
 };
 
 } // namespace burrow::queue

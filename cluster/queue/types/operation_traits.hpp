@@ -89,9 +89,9 @@ BURROW_OPERATION(purge,         writes, on_queue,   refused_next,  deduplicated,
 BURROW_OPERATION(unclaim,       writes, on_queue,   refused_last,  deduplicated, no_growth, work_of,     any_version);
 BURROW_OPERATION(configure,     writes, on_queue,   refused_next,  deduplicated, no_growth, one_message, version_of);
 BURROW_OPERATION(subscribe,     writes, on_queue,   refused_next,  deduplicated, no_growth, work_of,     version_of);
-BURROW_OPERATION(redrive,       writes, on_queue,   refused_first, deduplicated, grows,     work_of,     any_version);
+BURROW_OPERATION(redrive,       writes, on_queue,   refused_first, deduplicated, grows,     work_of,     version_of);
 BURROW_OPERATION(cancel_task,   writes, on_queue,   refused_next,  deduplicated, no_growth, one_message, any_version);
-BURROW_OPERATION(redrive_step,  writes, on_queue,   refused_next,  runs_again,   no_growth, whole_entry, any_version);
+BURROW_OPERATION(redrive_step,  writes, on_queue,   refused_next,  runs_again,   no_growth, whole_entry, version_of);
 BURROW_OPERATION(arrive,        writes, on_shard,   refused_next,  runs_again,   no_growth, per_item,    version_of);
 BURROW_OPERATION(left,          writes, on_shard,   refused_next,  runs_again,   no_growth, work_of,     any_version);
 BURROW_OPERATION(clock,         writes, on_shard,   refused_next,  runs_again,   no_growth, whole_entry, any_version);
@@ -130,6 +130,14 @@ template <class... Operations>
         return operation_kind{row.access, row.scope, row.rank, row.retry, row.store};
       },
       operation);
+}
+
+/// The `store` column, except for a `redrive` that starts a purge or cancels a part: those must work on a full disk.
+[[nodiscard]] inline bool grows_store(const action& command) {
+  const auto* const task = std::get_if<redrive>(&command);
+  if (task != nullptr && task->plan && (task->plan->older_than || (task->plan->part && task->plan->part->cancels)))
+    return false;
+  return kind_of(command).store == store_effect::grows;
 }
 
 } // namespace burrow::queue

@@ -81,6 +81,12 @@ struct get_task {
   task_id task;
 };
 
+/// The purges of the queues whose home is this shard, by queue and then oldest first (version_task_parts).
+struct list_purges {
+  queue_ref of;      ///< an empty queue name = all queues of the tenant; an empty tenant = all queues
+  std::string after; ///< `next` of the previous page
+};
+
 // Asked by a leader of itself or of another shard's leader, to drive moves (cluster/replica).
 
 /// What leaves for a shard, by number, after `after`.
@@ -103,7 +109,7 @@ struct query {
   queue_ref queue;
   std::variant<list_messages, get_message, queue_stats, look, list_queues, list_tenants, tenant_total, registry_get,
                get_settings, list_tasks, get_task, list_leaving, look_ahead, names_taken, get_claim, list_subscriptions,
-               list_shard_subscriptions>
+               list_shard_subscriptions, list_purges>
       what;
   std::uint64_t revision = 0; ///< as in a command
 };
@@ -191,6 +197,15 @@ struct task_answer {
   std::optional<task_view> item;
 };
 
+struct purges_answer {
+  struct item {
+    queue_ref queue;
+    task_view task;
+  };
+  std::vector<item> items; ///< at most purges_page_max; may be empty before the end
+  std::string next;        ///< empty = this is the last page
+};
+
 struct leaving_answer {
   std::vector<moved_message> items; ///< `what.body` is where the body lies here
   move_number done_below;           ///< for `arrive`
@@ -206,6 +221,13 @@ struct look_ahead_answer {
     shard_id shard;
   };
   std::vector<named> ask; ///< at most limits::move_batch_messages_max
+  /// The next step needs a part_report, which the response to this request gives.
+  struct part_call {
+    shard_id shard;
+    std::optional<command> change; ///< nothing: send get_task for `part`
+    task_id part;
+  };
+  std::optional<part_call> call{}; ///< never forwarded: only the shard's own leader asks
 };
 struct names_answer {
   std::vector<bool> taken; ///< one for each name
@@ -213,6 +235,6 @@ struct names_answer {
 
 using answer = std::variant<messages_answer, message_answer, stats_answer, look_answer, queues_answer, tenants_answer,
                             registry_answer, settings_answer, tasks_answer, task_answer, leaving_answer,
-                            look_ahead_answer, names_answer, subscriptions_answer, layout_mismatch>;
+                            look_ahead_answer, names_answer, subscriptions_answer, layout_mismatch, purges_answer>;
 
 } // namespace burrow::queue

@@ -42,6 +42,8 @@ inline constexpr std::uint16_t version_whole_queue_limits = 6;
 inline constexpr std::uint16_t version_discards = 6;
 /// An insert can skip the copies for subscribers, and can give a dead letter its origin.
 inline constexpr std::uint16_t version_imports = 6;
+/// A task can have a filter, wait for another task, purge by age, and have a part on each partition (task.hpp).
+inline constexpr std::uint16_t version_task_parts = 6;
 /// The version of 0.1.0. Shards switch up to this one as soon as all nodes support it. A later one waits until the
 /// upgrade is finalized, so that the nodes can go back to the previous release.
 inline constexpr std::uint16_t version_automatic = 4;

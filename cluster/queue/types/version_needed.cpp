@@ -74,6 +74,10 @@ std::uint16_t version_of(const take& command) {
 }
 std::uint16_t version_of(const renew&) { return version_named_claims; }
 std::uint16_t version_of(const subscribe&) { return version_subscriptions; }
+std::uint16_t version_of(const redrive& command) { return version_if(command.plan.has_value(), version_task_parts); }
+std::uint16_t version_of(const redrive_step& command) {
+  return version_if(command.report.has_value(), version_task_parts);
+}
 std::uint16_t version_of(const list_subscriptions&) { return version_subscriptions; }
 std::uint16_t version_of(const get_claim&) { return version_named_claims; }
 std::uint16_t version_of(const list_messages& read) {

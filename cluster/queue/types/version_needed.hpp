@@ -28,6 +28,8 @@ inline constexpr std::uint16_t version_trailers = 5, version_properties = 5;
 [[nodiscard]] std::uint16_t version_of(const purge& command);
 [[nodiscard]] std::uint16_t version_of(const renew& command);
 [[nodiscard]] std::uint16_t version_of(const subscribe& command);
+[[nodiscard]] std::uint16_t version_of(const redrive& command);
+[[nodiscard]] std::uint16_t version_of(const redrive_step& command);
 /// A query is never logged, but the node that runs it must know all of it.
 [[nodiscard]] std::uint16_t version_of(const list_messages& read);
 [[nodiscard]] std::uint16_t version_of(const get_claim& read);

@@ -72,7 +72,7 @@ void replica::impl::propose(proposal what) {
   // Alone, it leads as soon as its vote is on disk, so what comes before that waits.
   if (!leads && !is_alone()) return refuse(errc::not_leader);
   const auto& command = what.what.what;
-  const bool grows = queue::kind_of(command).store == queue::store_effect::grows;
+  const bool grows = queue::grows_store(command);
   // Deletions go on from the reserve; what would fill a majority's disks is refused.
   if ((grows || is_tenant_restore(command)) && (disk_is_low || reports.most_are_low())) return refuse(errc::no_space);
   if (auto fine = check(what); !fine) return refuse(fine.error());

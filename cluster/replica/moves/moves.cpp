@@ -15,6 +15,27 @@ const std::vector<queue::move_key>* moves_of(const queue::reply& reply) {
   return nullptr;
 }
 
+queue::part_report report_of(const queue::task_view& part) {
+  return {{}, part.state, {part.id, part.moved, part.skipped, part.failed}};
+}
+
+/// Nothing if the partition has to be asked again.
+std::optional<queue::part_report> report_of(const result<queue::reply>& outcome) {
+  if (!outcome) return std::nullopt;
+  // The queue was deleted.
+  if (std::holds_alternative<queue::layout_mismatch>(*outcome))
+    return queue::part_report{{}, queue::task_state::cancelled};
+  const auto* const reply = std::get_if<queue::task_reply>(&*outcome);
+  if (reply != nullptr && reply->problem == errc::task_not_found) return queue::part_report{};
+  return reply != nullptr && reply->problem == errc::ok ? std::optional(report_of(reply->task)) : std::nullopt;
+}
+
+std::optional<queue::part_report> report_of(const result<queue::answer>& outcome) {
+  const auto* const found = outcome ? std::get_if<queue::task_answer>(&*outcome) : nullptr;
+  if (found == nullptr) return std::nullopt;
+  return found->item ? report_of(*found->item) : queue::part_report{};
+}
+
 } // namespace
 
 move_driver::move_driver(replica_context& with, read_queue& reads)
@@ -33,6 +54,7 @@ void move_driver::clear() {
   tasks_.clear();
   own_reads_.clear();
   name_calls_.clear();
+  part_calls_.clear();
   push(held_.take_all());
 }
 
@@ -102,8 +124,11 @@ void move_driver::send_leaving(shard_id to, answer_effect found) {
   in_.effects.push_back(call_effect{to, proposal{call, {{}, {}, std::move(what)}, std::move(bodies), false}});
 }
 
-void move_driver::called(correlation_id call, const result<queue::reply>& outcome) {
-  if (in_.serves) (void)moves_.answered(call, outcome, in_.now.steady);
+std::optional<queue::task_id> move_driver::called(correlation_id call, const result<queue::reply>& outcome) {
+  if (!in_.serves) return std::nullopt;
+  if (const auto part = part_calls_.extract(call)) return part_responded(part.mapped(), report_of(outcome));
+  (void)moves_.answered(call, outcome, in_.now.steady);
+  return std::nullopt;
 }
 
 void move_driver::left(const queue::left& applied) {
@@ -133,6 +158,7 @@ void move_driver::put_off(queue::task_id task) {
   const auto at = tasks_.find(task);
   if (at == tasks_.end()) return;
   std::erase_if(name_calls_, [&](const auto& c) { return c.second.task == task; });
+  std::erase_if(part_calls_, [&](const auto& c) { return c.second.task == task; });
   at->second.busy = false;
   at->second.not_before = in_.now.steady + put_off_for;
   in_.due_stale = true;
@@ -158,6 +184,10 @@ std::optional<queue::task_id> move_driver::ask_for_names(queue::task_id task, co
     tasks_.erase(at);
     return std::nullopt;
   }
+  if (ahead->call) {
+    call_part(task, *ahead->call);
+    return std::nullopt;
+  }
   auto& d = at->second;
   d.upto = ahead->upto;
   std::map<queue_ref, name_call> asks;
@@ -181,6 +211,7 @@ std::optional<queue::task_id> move_driver::ask_for_names(queue::task_id task, co
 
 std::optional<queue::task_id> move_driver::called(correlation_id call, const result<queue::answer>& outcome) {
   if (!in_.serves) return std::nullopt;
+  if (const auto part = part_calls_.extract(call)) return part_responded(part.mapped(), report_of(outcome));
   const auto known = name_calls_.extract(call);
   if (known.empty()) return std::nullopt;
   const auto& ask = known.mapped();
@@ -196,9 +227,36 @@ std::optional<queue::task_id> move_driver::called(correlation_id call, const res
   return --found->second.calls == 0 ? std::optional{ask.task} : std::nullopt;
 }
 
+void move_driver::call_part(queue::task_id task, const queue::look_ahead_answer::part_call& request) {
+  auto& driven = tasks_.at(task);
+  driven.calls = 1;
+  driven.late = in_.now.steady + limits::move_patience;
+  const correlation_id call{++last_call_};
+  part_calls_.emplace(call, part_call{task, request.shard});
+  if (request.change) {
+    in_.effects.push_back(call_effect{request.shard, proposal{call, *request.change, {}, false}});
+    return;
+  }
+  const queue::query read{driven.queue, queue::get_task{request.part}};
+  in_.effects.push_back(call_effect{request.shard, question{call, read, false}});
+}
+
+std::optional<queue::task_id> move_driver::part_responded(part_call call, std::optional<queue::part_report> report) {
+  const auto found = tasks_.find(call.task);
+  if (found == tasks_.end()) return std::nullopt;
+  if (!report) {
+    put_off(call.task);
+    return std::nullopt;
+  }
+  report->shard = call.to;
+  found->second.report = report;
+  found->second.calls = 0;
+  return call.task;
+}
+
 queue::command move_driver::next_step(queue::task_id task) {
   auto& d = tasks_.at(task);
-  return {d.queue, {}, queue::redrive_step{task, d.upto, std::move(d.taken)}};
+  return {d.queue, {}, queue::redrive_step{task, d.upto, std::move(d.taken), d.report}};
 }
 
 std::optional<duration> move_driver::wake(bool drives) const {

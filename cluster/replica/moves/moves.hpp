@@ -36,7 +36,7 @@ class move_driver {
   [[nodiscard]] static bool is_own(correlation_id read);
   [[nodiscard]] std::optional<queue::task_id> read_done(answer_effect found);
   [[nodiscard]] std::optional<queue::task_id> called(correlation_id call, const result<queue::answer>& outcome);
-  void called(correlation_id call, const result<queue::reply>& outcome);
+  [[nodiscard]] std::optional<queue::task_id> called(correlation_id call, const result<queue::reply>& outcome);
 
   // Tasks.
   void start_tasks(const queue::pending_work& due);
@@ -59,6 +59,11 @@ class move_driver {
     std::vector<place> taken;
     std::size_t calls = 0; ///< open ones
     std::uint64_t upto = 0;
+    std::optional<queue::part_report> report{};
+  };
+  struct part_call {
+    queue::task_id task;
+    shard_id to;
   };
   struct name_call {
     queue::task_id task;
@@ -72,6 +77,9 @@ class move_driver {
   void start_read(queue::query what, std::uint32_t body_bytes_max, read_purpose why);
   void send_leaving(shard_id to, answer_effect found);
   [[nodiscard]] std::optional<queue::task_id> ask_for_names(queue::task_id task, const result<queue::answer>& ahead);
+  void call_part(queue::task_id task, const queue::look_ahead_answer::part_call& request);
+  /// Without a report, the task is put off.
+  [[nodiscard]] std::optional<queue::task_id> part_responded(part_call call, std::optional<queue::part_report> report);
   void put_off_late_tasks();
 
   replica_context& in_;
@@ -81,6 +89,7 @@ class move_driver {
   std::map<queue::task_id, driven_task> tasks_;
   std::map<correlation_id, read_purpose> own_reads_;
   std::map<correlation_id, name_call> name_calls_;
+  std::map<correlation_id, part_call> part_calls_;
   std::uint64_t last_read_ = 0, last_call_ = 0;
 };
 

@@ -31,11 +31,12 @@ admin_context::admin_context(caf::actor_system& actors, caf::actor node_supervis
       jobs, system, tenant_removal_options{reach(), routing, facts.identities, identity_table, facts.audit, s.node});
   layouts = std::make_unique<layout_repair>(jobs, system,
                                             layout_repair_options{reach(), routing, facts.identities, facts.metrics});
-  queues = std::make_unique<queue_api>(
-      jobs, system,
-      queue_api_options{reach(), routing, supervisor, read_clocks, facts.audit, s.max_claimed, s.dashboard_bodies});
-  redrives =
-      std::make_unique<partial_redrives>(jobs, system, reach(), routing, read_clocks, facts.identity.node, ask_others);
+  queues = std::make_unique<queue_api>(jobs, system,
+                                       queue_api_options{reach(), routing, supervisor, read_clocks, facts.audit,
+                                                         s.max_claimed, s.dashboard_bodies, facts.version});
+  redrives = std::make_unique<redrive_requests>(
+      system, reach(), routing, facts.version,
+      std::make_unique<partial_redrives>(jobs, system, reach(), routing, read_clocks, facts.identity.node, ask_others));
   const auto sample_counters = [this] {
     // The history's timer serves the doctor too, so that an idle node needs no second one.
     if (const auto now = read_clocks().steady; trouble.is_sample_due(now))

@@ -17,8 +17,8 @@
 #include "node/admin/common/node_history.hpp"
 #include "node/admin/common/other_nodes.hpp"
 #include "node/admin/tasks/layout_repair.hpp"
-#include "node/admin/tasks/partial_redrives.hpp"
 #include "node/admin/queues/queue_api.hpp"
+#include "node/admin/queues/redrive_requests.hpp"
 #include "node/admin/common/shard_questions.hpp"
 #include "node/admin/identity/sign_outs.hpp"
 #include "node/admin/tasks/tenant_removal.hpp"
@@ -84,7 +84,7 @@ struct admin_context {
   std::unique_ptr<layout_repair> layouts;
   std::unique_ptr<queue_api> queues;
   std::unique_ptr<other_nodes> others;
-  std::unique_ptr<partial_redrives> redrives;
+  std::unique_ptr<redrive_requests> redrives;
   std::unique_ptr<node_history> history;
   std::unique_ptr<sign_outs> sessions;
   std::unique_ptr<metrics_scrape> scrape; ///< still usable after stop()

@@ -88,7 +88,7 @@ http_response serve_dead_letters(admin_context& admin, const admin_request& requ
 }
 
 http_response serve_purges(admin_context& admin, const admin_request& request) {
-  return json_response(200, {{"tasks", admin.queues->purges_seen_by(request.viewer)}});
+  return admin_response(request, admin.queues->purges(request.query, request.viewer));
 }
 
 http_response serve_purge_change(admin_context& admin, const admin_request& request) {

@@ -223,7 +223,11 @@ const admin_route admin_route_table[] = {
     {.method = get, .path = "/admin/v1/purge", .handler = serve_purges, .id = "purge",
      .need = right::operate, .tenant_need = right::take,
      .summary = "List running and finished purges",
-     .success = {200, "Purges", "This node's last 50 purges, newest first"}},
+     .parameters = {
+         {"account", any_string, "Only purges of this account"},
+         {"queue", any_string, "Only purges of this queue; requires account"}},
+     .success = {200, "Purges", "The running purges, and the last 50 that ended within a day, newest first"},
+     .problems = {malformed, no_leader}},
 
     {.method = post, .path = "/admin/v1/purge", .handler = serve_purge_change, .id = "orderPurge",
      .need = right::operate, .tenant_need = right::take,

@@ -82,6 +82,10 @@ class query_reader {
 constexpr duration page_good_for{5'000};
 
 problem no_survey() { return {problem_type::overloaded, "The queues are still being counted. Retry later.", {}}; }
+purge_requests::queue_test visible_to(const queue_api::viewer& of) {
+  return [&of](const queue_ref& name) { return !of || of->covers(name); };
+}
+
 } // namespace
 
 problem not_theirs() { return problem_of(identity::verdict{identity::refusal::forbidden, nullptr}); }
@@ -90,7 +94,7 @@ queue_api::queue_api(job_runner& jobs, caf::actor_system& system, const queue_ap
     : o_(options)
     , survey_(jobs, system, {options.shards, options.routing, options.supervisor, options.clock})
     , views_(system, o_.shards, options.routing)
-    , purges_(jobs, system, options.shards, options.routing, options.clock) {}
+    , purges_(jobs, system, options.shards, options.routing, options.clock, options.version) {}
 
 std::shared_ptr<const survey> queue_api::seen_by(const viewer& of) {
   auto all = survey_.latest();
@@ -111,11 +115,15 @@ usage_page queue_api::usage_seen_by(const account_view& of) {
   return out;
 }
 
-json queue_api::purges_seen_by(const viewer& of) {
-  json out = json::array();
-  for (auto& one : purges_.shown())
-    if (!of || of->covers({one.at("account"), one.at("queue")})) out.push_back(std::move(one));
-  return out;
+queue_api::answer queue_api::purges(std::string_view query, const viewer& of) {
+  query_reader read(query, of);
+  const queue_ref range = read.text("queue").empty() ? queue_ref{read.account(), {}} : read.queue();
+  if (range.tenant.size() > limits::name_bytes_max || range.queue.size() > limits::name_bytes_max)
+    read.wrong("The name of the account or queue is too long.");
+  if (read.mistake()) return *read.mistake();
+  auto tasks = purges_.list(range, visible_to(of));
+  if (!tasks) return problem_from(tasks.error());
+  return json{{"tasks", std::move(*tasks)}};
 }
 
 queue_api::answer queue_api::queues(std::string_view query, const viewer& of) {
@@ -217,39 +225,38 @@ queue_api::answer queue_api::purge(const order& what) {
     return body.contains(name) && body[name].is_string() ? body[name].get<std::string>() : std::string{};
   };
   if (const auto task = text("cancel"); !task.empty()) {
-    const auto theirs = purges_seen_by(what.of);
-    if (what.of && std::ranges::none_of(theirs, [&](const json& one) { return one.at("task") == task; }))
-      return problem_from(errc::task_not_found);
-    auto ended = purges_.cancel(task);
+    auto ended = purges_.cancel(task, {what.of ? what.of->account : tenant_id{}, {}}, visible_to(what.of));
     if (!ended) return problem_from(ended.error());
     return json{{"begun", false}, {"task", std::move(*ended)}};
   }
   const json age = body.value("older_than_s", json(0U));
   const bool good_age = age.is_number_unsigned() && age.get<std::uint64_t>() <= 315'360'000;
   const bool good_flag = !body.contains("dry_run") || body["dry_run"].is_boolean();
-  purge_order wanted{{text("account"), text("queue")}, {}};
-  if (what.of && wanted.queue.tenant.empty()) wanted.queue.tenant = what.of->account;
-  if (what.of && !wanted.queue.queue.empty() && !what.of->covers(wanted.queue)) return not_theirs();
-  if (wanted.queue.tenant.empty() || wanted.queue.queue.empty() || !good_age || !good_flag)
+  queue_ref name{text("account"), text("queue")};
+  if (what.of && name.tenant.empty()) name.tenant = what.of->account;
+  if (what.of && !name.queue.empty() && !what.of->covers(name)) return not_theirs();
+  if (name.tenant.empty() || name.queue.empty() || !good_age || !good_flag)
     return problem{problem_type::malformed,
                    "Send \"account\" and \"queue\", optionally with \"older_than_s\" (whole seconds) and \"dry_run\" "
                    "(true or false). To cancel a purge, send \"cancel\".",
                    {}};
-  wanted.older_than = std::chrono::seconds(age.get<std::uint64_t>());
-  const auto forecast = purges_.look(wanted);
+  const duration older_than = std::chrono::seconds(age.get<std::uint64_t>());
+  const auto forecast = purges_.survey(name, older_than);
   if (!forecast) return problem{problem_type::no_leader, "The queue's shard did not respond. Retry later.", {}};
-  json out{
-      {"begun", false}, {"messages", forecast->messages}, {"claimed", forecast->claimed}, {"exact", forecast->exact}};
+  json out{{"begun", false},
+           {"messages", forecast->survey.selected},
+           {"claimed", forecast->claimed},
+           {"exact", forecast->survey.exact}};
   if (body.value("dry_run", false)) return out;
-  if (auto noted = o_.audit->write({"queue-purge",
-                                    what.who,
-                                    "begins",
-                                    what.request_id,
-                                    {{"queue", wanted.queue.tenant + '/' + wanted.queue.queue},
-                                     {"older_than_s", std::to_string(wanted.older_than.count() / 1000)}}});
+  if (auto noted = o_.audit->write(
+          {"queue-purge",
+           what.who,
+           "begins",
+           what.request_id,
+           {{"queue", name.tenant + '/' + name.queue}, {"older_than_s", std::to_string(older_than.count() / 1000)}}});
       !noted)
     return problem{problem_type::not_written, noted.error().context, {}};
-  auto begun = purges_.begin(wanted);
+  auto begun = purges_.start(*forecast);
   if (!begun) return problem_from(begun.error());
   out["begun"] = true;
   out["task"] = std::move(*begun);

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "node/admin/queues/message_views.hpp"
-#include "node/admin/tasks/purge_tasks.hpp"
+#include "node/admin/queues/purge_requests.hpp"
 #include "node/admin/queues/queue_lists.hpp"
 #include "node/admin/queues/queue_survey.hpp"
 #include "node/base/files/audit.hpp"
@@ -23,6 +23,7 @@ struct queue_api_options {
   std::shared_ptr<audit_log> audit;
   std::uint64_t claimed_max = 0; ///< of queues that do not say; 0 = no bound
   bool operators_see_bodies = true;
+  std::shared_ptr<const cluster_version> version;
 };
 
 /// What people of an account are told who ask about another: the same whether it is there or not.
@@ -42,7 +43,7 @@ class queue_api {
   [[nodiscard]] answer why(std::string_view query, const viewer& of);
   [[nodiscard]] answer takers(std::string_view query, const viewer& of);
   [[nodiscard]] answer dead(std::string_view query, const viewer& of);
-  [[nodiscard]] nlohmann::ordered_json purges_seen_by(const viewer& of);
+  [[nodiscard]] answer purges(std::string_view query, const viewer& of);
 
   /// The sum over the queues that the viewer's patterns cover, from the latest survey.
   [[nodiscard]] usage_page usage_seen_by(const account_view& of);
@@ -72,7 +73,7 @@ class queue_api {
   shown_page last_; ///< that an operator was given
   queue_survey survey_;
   message_views views_;
-  purge_tasks purges_;
+  purge_requests purges_;
 };
 
 } // namespace burrow

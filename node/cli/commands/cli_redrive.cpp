@@ -74,6 +74,32 @@ cli_json request_of(const cli_context& context) {
   return out;
 }
 
+int report_forecast(const cli_context& context, const cli_json& forecast) {
+  const auto failures = count_of(forecast, "failed");
+  if (!print_json_list(context, forecast))
+    fmt::print("{}{} would move, {} would stay{}\n", forecast.value("exact", true) ? "" : "at least ",
+               human_count(count_of(forecast, "messages")), human_count(count_of(forecast, "skipped")),
+               failures > 0 ? fmt::format(", {} would fail", human_count(failures)) : "");
+  return forecast.contains("error") ? cli_error(exit_failed, one_line(forecast.value("error", ""), 500)) : exit_done;
+}
+
+/// The exit code for a task in this state. Says on stderr why it is not 0.
+int report_outcome(const cli_json& task) {
+  const auto state = task.value("state", "");
+  if (task.contains("error")) return cli_error(exit_failed, one_line(task.value("error", ""), 500));
+  if (state == "cancelled" || state == "failed") return exit_failed;
+  const auto skipped = count_of(task, "skipped"), missing = count_of(task, "failed");
+  if (state != "done" || skipped + missing == 0) return exit_done;
+  if (skipped > 0)
+    fmt::print(stderr,
+               "warning: {} skipped and still in the queue. A message is skipped if it is hidden, has no source queue, "
+               "has an id that is in use at the destination, or is behind such a message in its group. Redrive again "
+               "later, or with --to.\n",
+               human_count(skipped));
+  if (missing > 0) fmt::print(stderr, "warning: {} of the ids did not exist in the queue\n", human_count(missing));
+  return exit_warnings;
+}
+
 int redrive(const cli_context& context) {
   int code = exit_done;
   const auto path = queue_path(context.words[0]);
@@ -87,12 +113,7 @@ int redrive(const cli_context& context) {
   if (!begun) return client->code();
   auto task = parse_answer(*begun);
   if (!task || !task->is_object()) return exit_failed;
-  if (context.has("dry-run")) {
-    if (!print_json_list(context, *task))
-      fmt::print("{}{} would move, {} would stay\n", task->value("exact", true) ? "" : "at least ",
-                 human_count(count_of(*task, "messages")), human_count(count_of(*task, "skipped")));
-    return exit_done;
-  }
+  if (context.has("dry-run")) return report_forecast(context, *task);
   const auto id = task->value("task", "");
   if (context.has("wait")) {
     task = await(context, *client, *path + "/~tasks/" + url_segment(id), std::move(*task));
@@ -106,7 +127,7 @@ int redrive(const cli_context& context) {
   if (!context.has("wait") && !context.quiet && context.output == output_format::table)
     fmt::print(stderr, "{} remaining; watch with: burrow queue tasks {}\n", human_count(count_of(*task, "remaining")),
                one_line(context.words[0], 60));
-  return state == "cancelled" || state == "failed" ? exit_failed : exit_done;
+  return report_outcome(*task);
 }
 
 int tasks(const cli_context& context) {
@@ -134,6 +155,9 @@ int tasks(const cli_context& context) {
   const std::vector<std::string> heads = {"TASK", "STATE", "MOVED", "SKIPPED", "FAILED", "REMAINING", "STARTED",
                                           "FINISHED"};
   if (!rows.empty()) fmt::print("{}", table_text(heads, rows, context.heads));
+  for (const auto& task : *all)
+    if (task.contains("error"))
+      fmt::print(stderr, "{}: {}\n", one_line(task.value("task", ""), 24), one_line(task.value("error", ""), 500));
   return exit_done;
 }
 
@@ -158,8 +182,8 @@ constexpr cli_flag redrive_flags[] = {
     {"limit", "N", "Maximum number of messages to move. Default: 0, which means no limit."},
     {"rate", "N", "Maximum messages per second. Default: 100."},
     {"id", "ID", "Move only this message. Repeat for several. Default: all messages."},
-    {"dry-run", "", "Count the messages without moving them."},
-    {"wait", "", "Show progress until the task ends."},
+    {"dry-run", "", "Count the messages without moving them. Exits with 1 if the redrive would fail."},
+    {"wait", "", "Show progress until the task ends. Exits with 8 if messages were skipped or ids were not found."},
     {"idempotency-key", "K", "A retry with the same key does not start a second task. Default: none."},
 };
 

@@ -153,7 +153,7 @@ query some_query(random& chance) {
   drawing d{chance};
   query out{{"t" + d.text(), "q" + d.text()}, queue_stats{}, d.yes() ? d.number() : 0};
   const auto limit = static_cast<std::uint32_t>(chance.below(257));
-  switch (chance.below(17)) {
+  switch (chance.below(18)) {
   case 0: {
     list_messages list;
     list.limit = limit;
@@ -185,6 +185,7 @@ query some_query(random& chance) {
   case 13: out.what = get_claim{{d.number()}}; break;
   case 14: out.what = list_subscriptions{d.text()}; break;
   case 15: out.what = list_shard_subscriptions{{d.text(), d.text()}, d.text()}; break;
+  case 16: out.what = list_purges{{d.text(), d.text()}, d.text()}; break;
   default: out.what = names_taken{{d.text(), d.text()}};
   }
   return out;
@@ -224,7 +225,7 @@ reply some_reply(random& chance) {
 
 answer some_answer(random& chance) {
   drawing d{chance};
-  switch (chance.below(15)) {
+  switch (chance.below(16)) {
   case 0: {
     messages_answer out{d.messages(), {d.number()}, d.yes(), d.yes(), std::nullopt, d.time(), d.yes(), d.yes(),
                         d.digit(), d.problem(), d.yes()};
@@ -255,6 +256,11 @@ answer some_answer(random& chance) {
     return look_ahead_answer{d.yes(), d.number(), {{{d.number()}, d.text(), {d.text(), d.text()}, d.shard()}}};
   case 12: return subscriptions_answer{{d.a_subscription(), d.a_subscription()}, d.yes(), d.time()};
   case 13: return d.mismatch();
+  case 14: {
+    auto purge = d.task();
+    purge.older_than = duration{chance.below(1000)};
+    return purges_answer{{{{d.text(), d.text()}, purge}}, d.text()};
+  }
   default: return names_answer{{d.yes(), d.yes(), d.yes()}};
   }
 }

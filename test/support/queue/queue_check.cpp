@@ -325,6 +325,7 @@ struct checker {
     });
     expect(lined.empty(), "lines missing");
     family(key::task_family, [&](const auto& k, const auto& v) { task_of(k, v, seen, tasks_due); });
+    family(key::purge_family, [&](const auto& k, const auto& v) { task_of(k, v, seen, tasks_due); });
     family(key::step_family, [&](const auto& k, const auto& v) {
       ++steps;
       expect(tasks_due[k] == v && !v.empty(), "a step of no task");
@@ -353,11 +354,15 @@ struct checker {
     if (!t) return expect(false, "undecodable task");
     expect(encode(*t) == v, "a task is not canonical");
     const auto name = k.substr(1, k.size() - 10);
-    auto& q = seen[std::string(1, key::queue_family) + name];
-    ++q.tasks;
     const bool runs = t->view.state == task_state::running;
-    if (runs) expect(std::exchange(q.task, id.value) == 0, "two running tasks");
-    if (runs && !t->walked) tasks_due[key::step(t->due, id)] = name;
+    expect(is_purge(id) == t->view.older_than.has_value(), "the id of a purge");
+    if (!is_purge(id)) {
+      auto& q = seen[std::string(1, key::queue_family) + name];
+      ++q.tasks;
+      if (runs && t->waits) expect(q.task != 0, "a task waits for none");
+      if (runs && !t->waits) expect(std::exchange(q.task, id.value) == 0, "two running tasks");
+    }
+    if (runs && !t->walked && !t->waits) tasks_due[key::step(t->due, id)] = name;
     if (!runs) tasks_due[key::forget(t->due, id)] = name;
     const std::string ids_key = std::string(1, key::ids_family) + k.substr(1);
     expect(state.pairs.contains(ids_key) == t->has_ids, "ids of a task");

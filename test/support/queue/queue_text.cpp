@@ -125,6 +125,10 @@ struct answer_writer {
     for (const auto& t : a.items) out << "\n  " << to_text(t);
   }
   void operator()(const task_answer& a) const { out << "task " << (a.item ? to_text(*a.item) : "nothing"); }
+  void operator()(const purges_answer& a) const {
+    out << "purges";
+    for (const auto& one : a.items) out << "\n  " << one.queue.queue << ' ' << to_text(one.task);
+  }
   void operator()(const leaving_answer& a) const {
     out << "leaving, done below " << a.done_below.number << (a.more ? " more" : "");
     for (const auto& m : a.items)

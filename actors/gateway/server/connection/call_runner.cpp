@@ -122,8 +122,10 @@ io_task<bool> call_runner::carry_out() {
     });
   }
   connection_.stop_watching();
-  report_operation(home_.shared().options.audited, request_, access_.credential(), *call_->made.what,
-                   gone_ ? nullptr : call_->outcome.get());
+  // A redrive that the node has only planned is reported when the queue has it.
+  if (gone_ || !call_->made.part || !call_->made.part->planned)
+    report_operation(home_.shared().options.audited, request_, access_.credential(), *call_->made.what,
+                     gone_ ? nullptr : call_->outcome.get());
   if (gone_) co_return false;
   // The sweep may not have noticed yet that a waiter's key was revoked. What a DELETE removed cannot be put back, so
   // it is still delivered.

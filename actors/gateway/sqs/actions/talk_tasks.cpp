@@ -131,7 +131,9 @@ class move_tasks final : public conversation {
     to.number("ApproximateNumberOfMessagesMoved", static_cast<std::int64_t>(task.moved));
     to.number("ApproximateNumberOfMessagesToMove",
               static_cast<std::int64_t>(task.moved + task.failed + task.remaining));
-    if (task.state == queue::task_state::failed && task.failed > 0)
+    if (task.interrupted)
+      to.text("FailureReason", "The node that ran the task stopped. Start the task again.");
+    else if (task.state == queue::task_state::failed && task.failed > 0)
       to.text("FailureReason", names_of(fault::queue_missing).code);
     to.number("StartedTimestamp", task.started.ms);
   }

@@ -271,7 +271,7 @@ function overview(at: Place, account: string, queue: string, figures: HTMLElemen
   at.keep(3, new Part(<i />), async () => {
     const [redrives, purges] = await Promise.all([
       may("manage") ? ask<native.Tasks>(`${queuePath(account, queue)}/~tasks`) : [],
-      may("take") ? ask<api.Purges>(admin("purge")) : { tasks: [] },
+      may("take") ? ask<api.Purges>(admin("purge", { account, queue })) : { tasks: [] },
     ]);
     const all = [
       ...redrives.map(t => redriveTask(account, queue, t)),

@@ -85,8 +85,8 @@ TEST_CASE("a redrive of a part names where its messages came from, or why") {
   CHECK(part == nullptr);
   static_cast<void>(read_redrive(R"({"from": "mail", "reason": "expired", "to": "other"})", part));
   REQUIRE(part != nullptr);
-  CHECK(part->from == "mail");
-  CHECK(part->reason == "expired");
+  CHECK(part->filter.from == "mail");
+  CHECK(part->filter.reason == "expired");
   CHECK_FALSE(part->dry_run);
   part.reset();
   static_cast<void>(read_redrive(R"({"ids": ["a"], "dry_run": true})", part));

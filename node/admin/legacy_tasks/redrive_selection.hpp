@@ -1,7 +1,7 @@
 // Which messages a redrive of the node (partial_redrives.hpp) moves, and how they are divided into steps. Pure.
 #pragma once
 
-#include "actors/gateway/api/partial_redrive.hpp"
+#include "cluster/queue/types/command.hpp"
 
 #include <optional>
 #include <string>
@@ -10,9 +10,8 @@
 namespace burrow {
 
 enum class redrive_fit : std::uint8_t { no, stays, moves };
-/// `m` has passed hide_origin() with the patterns of `part`.
 [[nodiscard]] redrive_fit fit_of(const queue::message& m, instant now, const queue::redrive& order,
-                                 const partial_redrive& part);
+                                 const queue::task_filter& filter);
 
 /// The ids of a step, and the queue that they move to; nothing: each to its origin.
 struct redrive_batch {
@@ -27,7 +26,8 @@ class redrive_selection {
   [[nodiscard]] std::size_t size() const { return pending_.size(); }
   [[nodiscard]] bool empty() const { return pending_.empty(); }
   /// Removes the next step's messages. `moved`: how many the earlier steps moved, less than the order's limit.
-  [[nodiscard]] redrive_batch take_batch(const queue::redrive& order, const partial_redrive& part, std::uint64_t moved);
+  [[nodiscard]] redrive_batch take_batch(const queue::redrive& order, const queue::task_filter& filter,
+                                         std::uint64_t moved);
 
  private:
   struct entry {

@@ -1,7 +1,9 @@
-#include "node/admin/tasks/partial_redrives.hpp"
+#include "node/admin/legacy_tasks/partial_redrives.hpp"
 
 #include "actors/gateway/text/json_document.hpp"
 #include "cluster/base/limits.hpp"
+#include "node/admin/legacy_tasks/redrive_selection.hpp"
+#include "node/admin/legacy_tasks/redrive_steps.hpp"
 
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
@@ -27,11 +29,17 @@ std::string hash_text(const hash128& x) { return fmt::format("{:016x}{:016x}", x
 codec::redrives_query redrives_of(const queue_ref& queue) { return {hash_of(queue.tenant, queue.queue)}; }
 
 json json_of(const queue::task_view& t) {
-  return {{"id", t.id.value},        {"state", static_cast<int>(t.state)},
-          {"moved", t.moved},        {"skipped", t.skipped},
-          {"failed", t.failed},      {"remaining", t.remaining},
-          {"started", t.started.ms}, {"finished", t.finished.ms},
-          {"to", t.to.value_or("")}, {"rate", t.max_per_second}};
+  return {{"id", t.id.value},
+          {"state", static_cast<int>(t.state)},
+          {"moved", t.moved},
+          {"skipped", t.skipped},
+          {"failed", t.failed},
+          {"remaining", t.remaining},
+          {"started", t.started.ms},
+          {"finished", t.finished.ms},
+          {"to", t.to.value_or("")},
+          {"rate", t.max_per_second},
+          {"interrupted", t.interrupted}};
 }
 
 queue::task_view view_of(const json& t) {
@@ -46,15 +54,22 @@ queue::task_view view_of(const json& t) {
   out.finished = {t.value("finished", no_instant.ms)};
   if (auto to = t.value("to", std::string{}); !to.empty()) out.to = std::move(to);
   out.max_per_second = t.value("rate", std::uint32_t{0});
+  out.interrupted = t.value("interrupted", false);
   return out;
 }
 
 /// With what the queue said: the steps are part of their redrive.
 queue::tasks_answer all_tasks(std::vector<queue::task_view> of_queue, const json& partial) {
   std::set<std::uint64_t> steps;
-  for (const auto& t : partial)
+  std::set<queue::task_id> reported;
+  for (const auto& t : partial) {
+    reported.insert(view_of(t).id);
     for (const auto& step : t.value("steps", json::array())) steps.insert(step.get<std::uint64_t>());
-  std::erase_if(of_queue, [&](const auto& t) { return steps.contains(t.id.value); });
+  }
+  std::erase_if(of_queue, [&](const auto& t) {
+    return steps.contains(t.id.value) || (is_redrive_step(t) && reported.contains(redrive_of_step(t)));
+  });
+  of_queue = join_steps(std::move(of_queue));
   for (const auto& t : partial) of_queue.push_back(view_of(t));
   std::ranges::stable_sort(of_queue, [](const auto& a, const auto& b) { return a.started > b.started; });
   if (of_queue.size() > partial_redrives::shown_max) of_queue.resize(partial_redrives::shown_max);
@@ -66,14 +81,14 @@ queue::tasks_answer all_tasks(std::vector<queue::task_view> of_queue, const json
 struct partial_redrives::task {
   queue_ref queue;
   queue::redrive order;
-  partial_redrive part;
+  queue::task_filter filter;
   queue::task_view shown;
   std::deque<std::uint64_t> steps; ///< the last ones
   std::atomic<bool> cancelled{false};
   // Used only by the queue's job.
-  queue_partitions partitions;                           ///< at the start
-  std::vector<redrive_source::partition_forecast> found; ///< at the start: what comes back later is none of it
-  std::size_t partition = 0;                             ///< the current one; `at`, `walked` and `selected` are of it
+  queue_partitions partitions;         ///< at the start
+  std::vector<partition_survey> found; ///< at the start: what comes back later is none of it
+  std::size_t partition = 0;           ///< the current one; `at`, `walked` and `selected` are of it
   bool by_id = false;
   std::uint64_t total = 0, moved = 0, skipped = 0, failed = 0; ///< without the step under way
   queue::message_cursor at;
@@ -84,11 +99,16 @@ struct partial_redrives::task {
   std::optional<queue::task_view> step;
   int tries = 0;
 
+  void select(const queue::message& m, instant now) {
+    const auto fits = fit_of(m, now, order, filter);
+    if (fits == redrive_fit::moves) selected.add(m);
+    if (fits == redrive_fit::stays) ++skipped;
+  }
   void enter(std::size_t next) {
     partition = next;
     at = {};
     walked = by_id;
-    selected = std::move(found[next].by_id);
+    for (const auto& m : std::exchange(found[next].named, {})) select(m, found[next].now);
   }
   [[nodiscard]] shard_id shard() const { return partitions.shards[partition]; }
 };
@@ -118,7 +138,7 @@ queue::task_id partial_redrives::next_id(instant now) {
   return {last_id_};
 }
 
-std::optional<queue::task_reply> partial_redrives::repeated(const queue_ref& queue, const queue::redrive& order) {
+std::optional<queue::task_reply> partial_redrives::replay(const queue_ref& queue, const queue::redrive& order) {
   if (order.idempotency_key.empty()) return std::nullopt;
   for (const auto& one : ask_all_nodes(redrives_of(queue))) {
     if (one.value("key", "") != order.idempotency_key) continue;
@@ -129,31 +149,28 @@ std::optional<queue::task_reply> partial_redrives::repeated(const queue_ref& que
   return std::nullopt;
 }
 
-queue::task_reply partial_redrives::begin(const queue_ref& queue, const queue::redrive& order, partial_redrive& part) {
-  if (auto known = repeated(queue, order)) return *known;
+queue::task_reply partial_redrives::start(const queue_partitions& partitions, const queue::redrive& order,
+                                          const task_survey& survey) {
+  const queue_ref& queue = partitions.name;
+  const auto plan = order.plan.value_or(queue::task_plan{});
   // Without a filter it stands in for a task of the queue, and is refused in the same cases.
-  const bool whole = part.from.empty() && part.reason.empty();
-  if (const auto running = whole ? running_task(queue) : std::nullopt) {
+  if (const auto running = plan.filter.is_selective() ? std::nullopt : running_task(queue)) {
     queue::task_reply refused{errc::task_running, {}};
     refused.task.id = *running;
     return refused;
   }
-  auto partitions = ask_partitions(system_, shards_, routing_, queue);
-  if (!partitions) return {errc::not_leader, {}};
-  auto found = redrive_source{system_, shards_, *partitions}.count(order, part);
-  if (!found) return {errc::not_leader, {}};
-  if (whole && !order.to && part.exact && !found->has_origin) return {errc::invalid_parameter, {}};
+  if (plan.lacks_origin) return {errc::invalid_parameter, {}};
   auto one = std::make_shared<task>();
-  one->partitions = std::move(*partitions);
-  one->found = std::move(found->by_partition);
-  one->by_id = !order.ids.empty();
-  one->skipped = one->by_id ? part.skipped : 0;
-  one->failed = found->missing;
-  one->enter(0);
   one->queue = queue;
   one->order = order;
-  one->part = part;
-  one->total = part.messages + part.skipped + found->missing;
+  one->order.plan.reset();
+  one->filter = plan.filter;
+  one->partitions = partitions;
+  one->found = survey.partitions;
+  one->by_id = !order.ids.empty();
+  one->failed = survey.missing_ids.size();
+  one->total = (order.limit > 0 ? std::min(plan.expected, order.limit) : plan.expected) + one->failed;
+  one->enter(0);
   one->order.ids.clear();
   one->shown.to = order.to;
   one->shown.max_per_second = order.max_per_second;
@@ -212,34 +229,48 @@ std::string partial_redrives::reply_to(const codec::admin_query& query) {
   return out.dump(-1, ' ', false, json::error_handler_t::replace);
 }
 
-operation_result partial_redrives::carry_out(const operation& what, partial_redrive& part) {
-  operation_result out;
-  const auto of_queue = redrives_of(what.queue);
-  const auto find = [&](queue::task_id id) -> std::optional<queue::task_view> {
-    for (const auto& one : ask_all_nodes(of_queue))
-      if (one.value("id", std::uint64_t{0}) == id.value) return view_of(one);
-    return std::nullopt;
-  };
-  if (const auto* const order = std::get_if<queue::redrive>(&what.what)) {
-    if (!part.dry_run) return {.what = begin(what.queue, *order, part), .bodies = {}};
-    const auto partitions = ask_partitions(system_, shards_, routing_, what.queue);
-    const bool counted = partitions && redrive_source{system_, shards_, *partitions}.count(*order, part);
-    out.what = queue::task_reply{counted ? errc::ok : errc::not_leader, {}};
-  } else if (const auto* const asked = std::get_if<queue::get_task>(&what.what)) {
-    out.what = queue::task_answer{find(asked->task)};
-  } else if (const auto* const ended = std::get_if<queue::cancel_task>(&what.what)) {
-    // Only what is this queue's.
-    if (!find(ended->task)) {
-      out.what = queue::task_reply{errc::task_not_found, {}};
-      return out;
-    }
-    const auto told = ask_all_nodes(codec::cancel_redrive_query{ended->task.value});
-    out.what =
-        told.empty() ? queue::task_reply{errc::task_not_found, {}} : queue::task_reply{errc::ok, view_of(told.front())};
-  } else {
-    out.what = all_tasks(std::move(part.tasks), ask_all_nodes(of_queue));
+std::vector<queue::task_view> partial_redrives::merge(const queue_ref& queue, std::vector<queue::task_view> stored) {
+  return all_tasks(std::move(stored), ask_all_nodes(redrives_of(queue))).items;
+}
+
+result<queue::task_view> partial_redrives::find_by_steps(const queue_ref& queue, queue::task_id id, bool cancels) {
+  const shard_id home = placement::shard_of(queue, routing_);
+  auto stored = ask_one<queue::tasks_answer>(system_, shards_, {home, {queue, queue::list_tasks{}}});
+  if (!stored) return errc::not_leader;
+  for (auto& step : stored->items) {
+    if (!cancels || step.state != queue::task_state::running || redrive_of_step(step) != id) continue;
+    const auto outcome = order_one(system_, shards_, home, {queue, {}, queue::cancel_task{step.id}});
+    const auto* const reply = outcome ? std::get_if<queue::task_reply>(&*outcome) : nullptr;
+    if (reply == nullptr) return errc::unknown_outcome;
+    step = reply->task;
   }
-  return out;
+  for (auto& one : join_steps(std::move(stored->items)))
+    if (one.id == id) return std::move(one);
+  return errc::task_not_found;
+}
+
+operation_result partial_redrives::read_or_cancel(const operation& request) {
+  const auto* const cancel = std::get_if<queue::cancel_task>(&request.what);
+  const auto id = cancel != nullptr ? cancel->task : std::get<queue::get_task>(request.what).task;
+  const auto find_in = [&](const json& all) -> result<queue::task_view> {
+    for (const auto& one : all)
+      if (view_of(one).id == id) return view_of(one);
+    return errc::task_not_found;
+  };
+  // The first query also proves that the redrive belongs to this queue.
+  auto found = find_in(ask_all_nodes(redrives_of(request.queue)));
+  if (!found)
+    found = find_by_steps(request.queue, id, cancel != nullptr);
+  else if (cancel != nullptr)
+    found = find_in(ask_all_nodes(codec::cancel_redrive_query{id.value}));
+  operation_result outcome;
+  if (!found && found.code() != errc::task_not_found)
+    outcome.what = found.error();
+  else if (cancel != nullptr)
+    outcome.what = found ? queue::task_reply{errc::ok, *found} : queue::task_reply{errc::task_not_found, {}};
+  else
+    outcome.what = queue::task_answer{found ? std::optional(*found) : std::nullopt};
+  return outcome;
 }
 
 // ---- the job ----------------------------------------------------------------------------------------------------
@@ -276,6 +307,7 @@ void partial_redrives::note(task& one, queue::task_state state) {
   shown.remaining = std::max(one.total - std::min(one.total, handled), open);
   if (shown.state != queue::task_state::running || state == queue::task_state::running) return;
   shown.state = state;
+  shown.interrupted = one.tries >= redrive_tries_max;
   shown.finished = clock_().wall;
   if (state == queue::task_state::done) shown.remaining = 0;
   spdlog::info("redrive {} of {}/{}: {}, {} moved", queue::text_of(shown.id), one.queue.tenant, one.queue.queue,
@@ -297,7 +329,7 @@ void partial_redrives::advance(task& one) {
   const bool enough = one.order.limit > 0 && one.moved >= one.order.limit;
   while (one.batch.ids.empty() && !enough) {
     if (one.selected.empty() && !one.walked) pick(one);
-    one.batch = one.selected.take_batch(one.order, one.part, one.moved);
+    one.batch = one.selected.take_batch(one.order, one.filter, one.moved);
     if (!one.batch.ids.empty() || !one.walked || one.partition + 1 == one.partitions.size()) break;
     one.enter(one.partition + 1);
   }
@@ -338,20 +370,18 @@ bool partial_redrives::follow_step(task& one) {
 void partial_redrives::pick(task& one) {
   for (int pages = 0; pages < pages_at_once && !one.walked && one.selected.size() < limits::redrive_ids_max; ++pages) {
     auto next = one.at;
-    const auto page = redrive_source{system_, shards_, one.partitions}.page(one.partition, next, one.part.patterns);
+    const auto page =
+        read_page(system_, shards_, one.partitions.page_query(one.partition, next, limits::list_items_max), next);
     if (!page) return put_off(one);
     for (const auto& m : page->items) {
       if (one.selected.size() == limits::redrive_ids_max) return;
       one.at = queue::message_cursor{m.place};
       const auto& at_start = one.found[one.partition];
-      if (at_start.last && m.place > *at_start.last) {
+      if (m.place > at_start.last) {
         one.walked = true;
         return;
       }
-      const bool came_back = m.dead_letter && m.dead_letter->at > at_start.now;
-      const auto fits = came_back ? redrive_fit::no : fit_of(m, page->now, one.order, one.part);
-      if (fits == redrive_fit::moves) one.selected.add(m);
-      if (fits == redrive_fit::stays) ++one.skipped;
+      one.select(m, page->now);
     }
     one.at = next;
     one.walked = next.at_end();
@@ -365,7 +395,8 @@ void partial_redrives::begin_step(task& one) {
   if (order.to) order.to_shard = placement::shard_of({one.queue.tenant, *order.to}, routing_);
   order.idempotency_key.clear();
   order.bounds = {};
-  if (order.limit > 0) order.limit -= one.moved;
+  const bool is_last = one.walked && one.selected.empty() && one.partition + 1 == one.partitions.size();
+  order.limit = step_mark(one.shown.id, is_last); // the batch is within the redrive's limit
   const auto done = order_one(system_, shards_, one.shard(), one.partitions.command(std::move(order)));
   const auto* const reply = done ? std::get_if<queue::task_reply>(&*done) : nullptr;
   if (reply == nullptr) return put_off(one);

@@ -1,8 +1,6 @@
-// Redrives of a part of a queue (actors/gateway/api/partial_redrive.hpp): picks its messages out and has the queue move
-// them by their ids, in steps that are tasks of the queue itself. A step waits until the queue has no other task. Such
-// a redrive is this node's and ends with it; what it moved stays moved. Every node can be asked about it.
-//
-// Every redrive out of a partitioned queue runs here too, one partition after the other.
+// Redrives that run in this node's memory (README.md). The node selects the messages, one partition after the other,
+// and has the queue move them by their ids, in steps that are tasks of the queue. A step waits until the queue has no
+// other task. Every node can be asked about such a redrive.
 #pragma once
 
 #include "actors/common/shell.hpp"
@@ -10,7 +8,7 @@
 #include "cluster/codec/admin_query.hpp"
 #include "cluster/placement/route.hpp"
 #include "node/admin/common/job_runner.hpp"
-#include "node/admin/tasks/redrive_source.hpp"
+#include "node/admin/tasks/task_survey.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -31,8 +29,16 @@ class partial_redrives {
   partial_redrives(const partial_redrives&) = delete;
   partial_redrives& operator=(const partial_redrives&) = delete;
 
-  /// Begins one, or only counts; shows or ends it. Blocks; any thread.
-  [[nodiscard]] operation_result carry_out(const operation& what, partial_redrive& part);
+  // These block; any thread.
+  /// The reply to an earlier request with the same idempotency key, if there was one.
+  [[nodiscard]] std::optional<queue::task_reply> replay(const queue_ref& queue, const queue::redrive& order);
+  /// `order` has the plan that was made from the survey.
+  [[nodiscard]] queue::task_reply start(const queue_partitions& partitions, const queue::redrive& order,
+                                        const task_survey& survey);
+  /// Adds the redrives of all nodes to the tasks that the queue has stored, in place of their steps.
+  [[nodiscard]] std::vector<queue::task_view> merge(const queue_ref& queue, std::vector<queue::task_view> stored);
+  /// For get_task and cancel_task.
+  [[nodiscard]] operation_result read_or_cancel(const operation& request);
   /// This node's reply to a redrives_query or a cancel_redrive_query, as JSON.
   [[nodiscard]] std::string reply_to(const codec::admin_query& query);
 
@@ -40,8 +46,8 @@ class partial_redrives {
   struct task;
   using task_ptr = std::shared_ptr<task>;
   [[nodiscard]] std::optional<queue::task_id> running_task(const queue_ref& queue);
-  [[nodiscard]] queue::task_reply begin(const queue_ref& queue, const queue::redrive& order, partial_redrive& part);
-  [[nodiscard]] std::optional<queue::task_reply> repeated(const queue_ref& queue, const queue::redrive& order);
+  /// A redrive that no node reports, from its steps. Cancels the running one if asked to.
+  [[nodiscard]] result<queue::task_view> find_by_steps(const queue_ref& queue, queue::task_id id, bool cancels);
   [[nodiscard]] queue::task_id next_id(instant now);
   /// Those of a queue or the one that is named, of this node and of the others.
   [[nodiscard]] nlohmann::ordered_json ask_all_nodes(const codec::admin_query& query);

@@ -1,9 +1,7 @@
-// Removes the messages of a queue that are older than a while, in steps: a queue of millions keeps serving, and whoever
-// ordered it may go and come back. The tasks are this node's and end with it; what they removed is gone.
+// Purges by age that run in this node's memory, and end with the node (README.md).
 #pragma once
 
 #include "actors/common/shell.hpp"
-#include "cluster/placement/route.hpp"
 #include "node/admin/common/job_runner.hpp"
 #include "node/admin/common/queue_partitions.hpp"
 
@@ -14,33 +12,20 @@
 
 namespace burrow {
 
-struct purge_order {
-  queue_ref queue;
-  duration older_than{0}; ///< 0: all that is there now
-};
-
 class purge_tasks {
  public:
   static constexpr std::size_t running_max = 20, kept_max = 50;
 
-  purge_tasks(job_runner& jobs, caf::actor_system& system, shard_reach shards, placement::routing routing,
-              clock_source clock)
+  purge_tasks(job_runner& jobs, caf::actor_system& system, shard_reach shards, clock_source clock)
       : jobs_(jobs)
       , system_(system)
       , shards_(std::move(shards))
-      , routing_(routing)
       , clock_(std::move(clock)) {}
   purge_tasks(const purge_tasks&) = delete;
   purge_tasks& operator=(const purge_tasks&) = delete;
 
-  /// How many it would remove; looks at a bounded number. Nothing: the shard did not answer.
-  struct forecast {
-    std::uint64_t messages = 0, claimed = 0;
-    bool exact = true;
-  };
-  [[nodiscard]] std::optional<forecast> look(const purge_order& what) const;
-  /// The task as JSON. Errors: busy; not_leader; task_running, if the queue has one.
-  [[nodiscard]] result<nlohmann::ordered_json> begin(const purge_order& what);
+  /// The task as JSON. Errors: busy; task_running, if the queue has one.
+  [[nodiscard]] result<nlohmann::ordered_json> begin(const queue_partitions& partitions, duration older_than);
   /// Error: task_not_found. One that has ended stays as it is.
   [[nodiscard]] result<nlohmann::ordered_json> cancel(const std::string& name);
   /// Newest first.
@@ -49,7 +34,7 @@ class purge_tasks {
  private:
   struct task {
     std::string name;
-    purge_order what;
+    duration older_than{0};      ///< 0: all that is there now
     queue_partitions partitions; ///< at the start; those that are added later hold only newer messages
     instant cut, began, ended;   ///< what was put before `cut` goes
     std::string state = "running";
@@ -72,7 +57,6 @@ class purge_tasks {
   job_runner& jobs_;
   caf::actor_system& system_;
   shard_reach shards_;
-  placement::routing routing_;
   clock_source clock_;
   std::mutex mutex_; ///< guards the tasks
   std::deque<std::shared_ptr<task>> all_;

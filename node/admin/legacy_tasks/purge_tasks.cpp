@@ -1,6 +1,5 @@
-#include "node/admin/tasks/purge_tasks.hpp"
+#include "node/admin/legacy_tasks/purge_tasks.hpp"
 
-#include "cluster/base/limits.hpp"
 #include "node/admin/common/cluster_names.hpp"
 
 #include <fmt/format.h>
@@ -15,8 +14,6 @@ namespace {
 using json = nlohmann::ordered_json;
 using namespace std::chrono_literals;
 
-/// A forecast reads so many, and a page more.
-constexpr std::uint64_t forecast_max = 100'000;
 /// A shard that elects is asked again for a while.
 constexpr int tries_max = 60;
 constexpr auto next_try = 500ms;
@@ -25,46 +22,17 @@ constexpr std::uint32_t removed_at_once = 500;
 
 } // namespace
 
-std::optional<purge_tasks::forecast> purge_tasks::look(const purge_order& what) const {
-  const auto partitions = ask_partitions(system_, shards_, routing_, what.queue);
-  if (!partitions) return std::nullopt;
-  forecast out;
-  queue::message_cursor cursor;
-  std::size_t partition = 0;
-  for (std::uint64_t seen = 0;;) {
-    const auto page =
-        read_page(system_, shards_, partitions->page_query(partition, cursor, limits::list_items_max), cursor);
-    if (!page) return std::nullopt;
-    for (const auto& m : page->items) {
-      if (m.created + what.older_than > page->now) continue;
-      ++out.messages;
-      out.claimed += m.claimed && !m.is_visible(page->now) ? 1 : 0;
-    }
-    seen += page->items.size();
-    if (cursor.at_end()) {
-      if (++partition == partitions->size()) return out;
-      cursor = {};
-    }
-    if (seen >= forecast_max) {
-      out.exact = false;
-      return out;
-    }
-  }
-}
-
-result<json> purge_tasks::begin(const purge_order& what) {
+result<json> purge_tasks::begin(const queue_partitions& partitions, duration older_than) {
   const auto now = clock_().wall;
-  auto partitions = ask_partitions(system_, shards_, routing_, what.queue);
-  if (!partitions) return errc::not_leader;
   auto one = std::make_shared<task>();
-  one->what = what;
-  one->partitions = std::move(*partitions);
+  one->older_than = older_than;
+  one->partitions = partitions;
   one->began = now;
-  one->cut = now - what.older_than;
+  one->cut = now - older_than;
   const std::lock_guard lock(mutex_);
   const auto is_running = [](const auto& other) { return other->state == "running"; };
   for (const auto& other : all_)
-    if (is_running(other) && other->what.queue == what.queue) return errc::task_running;
+    if (is_running(other) && other->partitions.name == partitions.name) return errc::task_running;
   if (std::cmp_greater_equal(std::ranges::count_if(all_, is_running), running_max)) return errc::busy;
   one->name = fmt::format("p-{}", last_number_ + 1);
   one->worker = jobs_.start([this, one](job& self) { carry_out(self, *one); });
@@ -100,8 +68,8 @@ void purge_tasks::carry_out(job& self, task& one) {
   const std::lock_guard lock(mutex_);
   one.state = state;
   one.ended = clock_().wall;
-  spdlog::info("purge {} of {}/{}: {}, {} removed", one.name, one.what.queue.tenant, one.what.queue.queue, state,
-               one.removed);
+  spdlog::info("purge {} of {}/{}: {}, {} removed", one.name, one.partitions.name.tenant, one.partitions.name.queue,
+               state, one.removed);
 }
 
 /// Messages lie in the order in which they were put, but those that moved here keep the time of their insert: so all
@@ -185,9 +153,9 @@ purge_tasks::removal purge_tasks::remove_without_receipt(const queue_partitions&
 
 json purge_tasks::json_of(const task& one) {
   return {{"task", one.name},
-          {"account", one.what.queue.tenant},
-          {"queue", one.what.queue.queue},
-          {"older_than_s", one.what.older_than.count() / 1000},
+          {"account", one.partitions.name.tenant},
+          {"queue", one.partitions.name.queue},
+          {"older_than_s", one.older_than.count() / 1000},
           {"state", one.state},
           {"removed", one.removed},
           {"skipped", one.skipped},

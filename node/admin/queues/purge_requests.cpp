@@ -1,0 +1,158 @@
+#include "node/admin/queues/purge_requests.hpp"
+
+#include "cluster/base/limits.hpp"
+#include "cluster/queue/types/version.hpp"
+#include "node/admin/common/cluster_names.hpp"
+#include "node/base/text.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace burrow {
+namespace {
+
+using json = nlohmann::ordered_json;
+
+constexpr int purge_pages_max = 200; ///< of one shard
+constexpr std::size_t shard_digits = 5;
+
+/// Task ids repeat between shards, and a request to cancel names no queue, so the name ends with the home's number.
+std::string purge_name(queue::task_id id, shard_id home) {
+  return fmt::format("p-{}{:0{}}", id.value & ~queue::purge_id_bit, home.value, shard_digits);
+}
+
+std::optional<std::uint64_t> home_in_name(std::string_view name) {
+  if (!name.starts_with("p-") || name.size() <= 2 + shard_digits) return std::nullopt;
+  std::string_view digits = name.substr(name.size() - shard_digits);
+  digits.remove_prefix(std::min(digits.find_first_not_of('0'), shard_digits - 1));
+  return parse_number(digits);
+}
+
+bool is_within(const queue_ref& name, const queue_ref& range) {
+  return (range.tenant.empty() || name.tenant == range.tenant) && (range.queue.empty() || name.queue == range.queue);
+}
+
+error purges_unavailable() { return {errc::not_leader, "A shard did not respond. Retry later."}; }
+
+} // namespace
+
+purge_requests::purge_requests(job_runner& jobs, caf::actor_system& system, const shard_reach& shards,
+                               placement::routing routing, const clock_source& clock,
+                               std::shared_ptr<const cluster_version> version)
+    : system_(system)
+    , shards_(shards)
+    , routing_(routing)
+    , version_(std::move(version))
+    , legacy_(jobs, system, shards, clock) {}
+
+bool purge_requests::is_finalized() const { return version_->in_force() >= queue::version_task_parts; }
+
+std::optional<purge_requests::forecast> purge_requests::survey(const queue_ref& name, duration older_than) const {
+  auto partitions = ask_partitions(system_, shards_, routing_, name);
+  if (!partitions) return std::nullopt;
+  forecast purge{std::move(*partitions), older_than};
+  auto found = task_source{system_, shards_, purge.partitions}.survey({}, [&](const queue::messages_answer& page) {
+    std::uint64_t selected = 0;
+    for (const auto& message : page.items) {
+      if (message.created + older_than > page.now) continue;
+      ++selected;
+      purge.claimed += message.claimed && !message.is_visible(page.now) ? 1 : 0;
+    }
+    return std::optional(selected);
+  });
+  if (!found) return std::nullopt;
+  purge.survey = std::move(*found);
+  return purge;
+}
+
+result<json> purge_requests::start(const forecast& purge) {
+  if (!is_finalized()) return legacy_.begin(purge.partitions, purge.older_than);
+  queue::redrive request;
+  request.max_per_second = limits::redrive_rate_max;
+  request.plan.emplace().older_than = purge.older_than;
+  purge.survey.plan(request);
+  return submit(purge.partitions.name, std::move(request));
+}
+
+result<json> purge_requests::list(const queue_ref& of, const queue_test& visible) {
+  auto stored = is_finalized() ? read(shards_of(of), of) : std::vector<queue::purges_answer::item>{};
+  if (!stored) return purges_unavailable();
+  std::ranges::sort(*stored, std::greater{}, [](const auto& one) { return std::pair(one.task.started, one.task.id); });
+  json tasks = json::array();
+  std::size_t ended = 0;
+  const auto has_room = [&](bool runs) { return runs || ++ended <= ended_listed_max; };
+  for (const auto& [name, task] : *stored)
+    if (visible(name) && has_room(task.state == queue::task_state::running)) tasks.push_back(json_of(name, task));
+  for (auto& task : legacy_.shown()) {
+    const queue_ref name{task.at("account"), task.at("queue")};
+    if (is_within(name, of) && visible(name) && has_room(task.at("state") == "running"))
+      tasks.push_back(std::move(task));
+  }
+  return tasks;
+}
+
+result<json> purge_requests::cancel(const std::string& task, const queue_ref& of, const queue_test& visible) {
+  for (const auto& one : legacy_.shown())
+    if (one.at("task") == task && visible({one.at("account"), one.at("queue")})) return legacy_.cancel(task);
+  const auto number = home_in_name(task);
+  if (!number || *number >= shards_.shards.size() || !is_finalized()) return errc::task_not_found;
+  const shard_id home{static_cast<std::uint16_t>(*number)};
+  const auto stored = read({home}, of);
+  if (!stored) return purges_unavailable();
+  for (const auto& [name, view] : *stored)
+    if (purge_name(view.id, home) == task && visible(name)) return submit(name, queue::cancel_task{view.id});
+  return errc::task_not_found;
+}
+
+std::vector<shard_id> purge_requests::shards_of(const queue_ref& of) const {
+  if (!of.queue.empty()) return {placement::shard_of(of, routing_)};
+  std::vector<shard_id> all;
+  for (std::size_t n = 0; n < shards_.shards.size(); ++n) all.push_back({static_cast<std::uint16_t>(n)});
+  return all;
+}
+
+std::optional<std::vector<queue::purges_answer::item>> purge_requests::read(const std::vector<shard_id>& shards,
+                                                                            const queue_ref& of) const {
+  std::vector<queue::purges_answer::item> purges;
+  std::vector<shard_question> questions;
+  questions.reserve(shards.size());
+  for (const shard_id shard : shards) questions.push_back({shard, {{}, queue::list_purges{of, {}}}});
+  for (int page = 0; page < purge_pages_max && !questions.empty(); ++page) {
+    std::vector<shard_question> next;
+    const bool complete = ask_all(system_, shards_, questions, [&](std::size_t i, answer_effect& response) {
+      auto* const found = std::get_if<queue::purges_answer>(&*response.outcome);
+      if (found == nullptr) return;
+      std::ranges::move(found->items, std::back_inserter(purges));
+      if (!found->next.empty()) next.push_back({questions[i].shard, {{}, queue::list_purges{of, found->next}}});
+    });
+    if (!complete) return std::nullopt;
+    questions = std::move(next);
+  }
+  return purges;
+}
+
+result<json> purge_requests::submit(const queue_ref& name, queue::action command) const {
+  const auto outcome = order_one(system_, shards_, placement::shard_of(name, routing_),
+                                 {name, {}, std::move(command), queue::any_revision});
+  if (!outcome) return outcome.error() == errc::timed_out ? error{errc::unknown_outcome} : outcome.error();
+  const auto* const reply = std::get_if<queue::task_reply>(&*outcome);
+  if (reply == nullptr) return error{errc::busy, "The queue is being deleted. Retry in a moment."};
+  if (reply->problem != errc::ok) return reply->problem;
+  return json_of(name, reply->task);
+}
+
+json purge_requests::json_of(const queue_ref& name, const queue::task_view& task) const {
+  return {{"task", purge_name(task.id, placement::shard_of(name, routing_))},
+          {"account", name.tenant},
+          {"queue", name.queue},
+          {"older_than_s", task.older_than.value_or(duration{0}).count() / 1000},
+          {"state", to_string(task.state)},
+          {"removed", task.moved},
+          {"skipped", task.skipped},
+          {"remaining", task.remaining},
+          {"started", at_text(task.started)},
+          {"finished", task.finished == no_instant ? json() : json(at_text(task.finished))}};
+}
+
+} // namespace burrow

@@ -1,0 +1,52 @@
+// /admin/v1/purge: starts, lists and cancels purges by age, which the queue's shards store and run. Blocks its caller.
+#pragma once
+
+#include "actors/common/cluster_version.hpp"
+#include "node/admin/legacy_tasks/purge_tasks.hpp"
+#include "node/admin/tasks/task_survey.hpp"
+
+namespace burrow {
+
+class purge_requests {
+ public:
+  /// The number of ended purges in a list. It has all running ones besides.
+  static constexpr std::size_t ended_listed_max = 50;
+
+  purge_requests(job_runner& jobs, caf::actor_system& system, const shard_reach& shards, placement::routing routing,
+                 const clock_source& clock, std::shared_ptr<const cluster_version> version);
+
+  struct forecast {
+    queue_partitions partitions;
+    duration older_than{0};
+    task_survey survey{};
+    std::uint64_t claimed = 0; ///< of the selected messages
+  };
+  /// Returns nothing if a shard did not respond.
+  [[nodiscard]] std::optional<forecast> survey(const queue_ref& name, duration older_than) const;
+  /// The task as JSON. Errors: task_running if the queue has a purge, and those of a shard.
+  [[nodiscard]] result<nlohmann::ordered_json> start(const forecast& purge);
+
+  using queue_test = std::function<bool(const queue_ref&)>;
+  /// The purges of a queue, of an account (empty queue name) or of all accounts that `visible` accepts, newest first.
+  [[nodiscard]] result<nlohmann::ordered_json> list(const queue_ref& of, const queue_test& visible);
+  /// Searches as list() does. A purge that has ended stays as it is. Errors: task_not_found, and those of a shard.
+  [[nodiscard]] result<nlohmann::ordered_json> cancel(const std::string& task, const queue_ref& of,
+                                                      const queue_test& visible);
+
+ private:
+  [[nodiscard]] bool is_finalized() const;
+  [[nodiscard]] std::vector<shard_id> shards_of(const queue_ref& of) const;
+  /// Returns nothing if a shard did not respond.
+  [[nodiscard]] std::optional<std::vector<queue::purges_answer::item>> read(const std::vector<shard_id>& shards,
+                                                                            const queue_ref& of) const;
+  [[nodiscard]] result<nlohmann::ordered_json> submit(const queue_ref& name, queue::action command) const;
+  [[nodiscard]] nlohmann::ordered_json json_of(const queue_ref& name, const queue::task_view& task) const;
+
+  caf::actor_system& system_;
+  const shard_reach shards_;
+  const placement::routing routing_;
+  const std::shared_ptr<const cluster_version> version_;
+  purge_tasks legacy_;
+};
+
+} // namespace burrow
