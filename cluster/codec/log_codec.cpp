@@ -245,6 +245,7 @@ void write(proto::command& out, const queue::left& in) {
   c.set_target(in.to.value);
   for (const auto& n : in.numbers) write(*c.add_numbers(), n);
   for (const auto& n : in.refused) write(*c.add_refused(), n);
+  for (const auto& move : in.redirected) write(*c.add_redirected(), move);
 }
 void write(proto::command& out, const queue::begin_life& in) { out.mutable_begin_life()->set_life(in.life); }
 void write(proto::command& out, const queue::hold_arrivals& in) {
@@ -320,6 +321,21 @@ void write(proto::dead_letter_origin& out, const queue::dead_letter_origin& in) 
   out.set_hops(in.hops);
 }
 
+namespace {
+
+void write_route(proto::move_route& out, const queue::move_route& in) {
+  out.set_shard(in.shard.value);
+  out.set_revision(in.revision);
+  out.set_chosen_ms(in.chosen.ms);
+}
+
+} // namespace
+
+void write(proto::redirected_move& out, const queue::redirected_move& in) {
+  write(*out.mutable_number(), in.number);
+  write_route(*out.mutable_route(), in.route);
+}
+
 void write(proto::moved_message& out, const queue::moved_message& in) {
   const auto& m = in.what;
   write(*out.mutable_number(), in.number);
@@ -343,6 +359,8 @@ void write(proto::moved_message& out, const queue::moved_message& in) {
   out.set_keeps_ttl_start(in.keeps_ttl_start);
   out.set_needs_queue(in.needs_queue);
   out.set_delayed_until_ms(in.delayed_until.ms);
+  out.set_is_copy(in.is_copy);
+  if (in.route.revision != 0) write_route(*out.mutable_route(), in.route);
 }
 
 void write(proto::command& out, const queue::command& in) {

@@ -212,6 +212,7 @@ queue::action read(reader& r, const proto::left& in) {
   queue::left out{{r.narrow<std::uint16_t>(in.target())}, {}};
   for (const auto& n : in.numbers()) out.numbers.push_back(read(n));
   for (const auto& n : in.refused()) out.refused.push_back(read(n));
+  for (const auto& move : in.redirected()) out.redirected.push_back(read(r, move));
   return out;
 }
 
@@ -307,6 +308,19 @@ queue::dead_letter_origin read(reader& r, const proto::dead_letter_origin& in) {
 
 queue::move_number read(const proto::move_number& in) { return {in.life(), in.number()}; }
 
+namespace {
+
+queue::move_route read_route(reader& r, const proto::move_route& in) {
+  if (in.revision() == 0 || in.chosen_ms() < 0) r.ok = false;
+  return {{r.narrow<std::uint16_t>(in.shard())}, in.revision(), {in.chosen_ms()}};
+}
+
+} // namespace
+
+queue::redirected_move read(reader& r, const proto::redirected_move& in) {
+  return {read(in.number()), read_route(r, in.route())};
+}
+
 queue::moved_message read(reader& r, const proto::moved_message& in) {
   queue::moved_message out;
   auto& m = out.what;
@@ -332,6 +346,8 @@ queue::moved_message read(reader& r, const proto::moved_message& in) {
   m.first_claimed = {in.first_claimed_ms()};
   out.keeps_ttl_start = in.keeps_ttl_start();
   out.delayed_until = {in.delayed_until_ms()};
+  out.is_copy = in.is_copy();
+  if (in.has_route()) out.route = read_route(r, in.route());
   out.needs_queue = in.needs_queue();
   return out;
 }

@@ -139,7 +139,8 @@ bool fits(const queue::arrive& c) {
   return c.items.size() <= limits::move_batch_messages_max;
 }
 bool fits(const queue::left& c) {
-  return c.numbers.size() <= limits::move_batch_messages_max && c.refused.size() <= c.numbers.size();
+  return c.numbers.size() <= limits::move_batch_messages_max &&
+         c.refused.size() + c.redirected.size() <= c.numbers.size();
 }
 bool fits(const queue::cancel_task&) { return true; }
 bool fits(const queue::begin_life&) { return true; }

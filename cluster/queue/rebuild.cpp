@@ -156,6 +156,7 @@ void rebuilder::put_leaving(work& w) {
     auto& pair = pairs_[to];
     if (pair.open++ == 0) pair.lowest = number; // they come in the order of numbers
     pair.last = std::max(pair.last, number.number);
+    pair.add_weight(what.from.tenant, what.weight);
     queue_state& q = w.open(what.from);
     ++q.record.moves.moving;
     q.record.moves.moving_bytes += what.moved.what.body.size;

@@ -324,10 +324,14 @@ queue::subscriptions_answer read(reader& r, const proto::subscriptions_answer& i
 void write(proto::answer& out, const queue::names_answer& in) {
   auto& m = *out.mutable_names();
   for (const bool taken : in.taken) m.add_taken(taken);
+  for (const shard_id shard : in.other_partitions) m.add_other_partitions(shard.value);
 }
 queue::names_answer read(reader& r, const proto::names_answer& in) {
   bounded(r, in.taken_size(), limits::move_batch_messages_max);
-  return {{in.taken().begin(), in.taken().end()}};
+  bounded(r, in.other_partitions_size(), limits::partitions_max);
+  queue::names_answer out{{in.taken().begin(), in.taken().end()}};
+  for (const auto shard : in.other_partitions()) out.other_partitions.push_back({r.narrow<std::uint16_t>(shard)});
+  return out;
 }
 
 } // namespace

@@ -212,6 +212,8 @@ answer read_queue(work& w, queue_state& q, const look_ahead& what) { return look
 answer read_queue(work& w, queue_state& q, const names_taken& what) {
   names_answer a;
   for (const auto& name : what.names) a.taken.push_back(w.ok() && !is_free(w, q, name));
+  if (const layout& all = q.record.partition.layout; all.is_partitioned() && w.version() >= version_arrivals)
+    std::ranges::remove_copy(all.shards, std::back_inserter(a.other_partitions), w.shard());
   return a;
 }
 
@@ -234,6 +236,7 @@ answer list(work& w, const list_leaving& what) {
       a.more = true;
       break;
     }
+    m->moved.is_copy = w.version() >= version_arrivals && m->is_copy();
     a.items.push_back(std::move(m->moved));
   }
   return a;

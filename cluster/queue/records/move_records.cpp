@@ -2,7 +2,9 @@
 
 #include "cluster/base/assert.hpp"
 #include "cluster/base/limits.hpp"
+#include "cluster/base/limits.hpp"
 #include "cluster/queue/records/times.hpp"
+#include "cluster/queue/types/subscription.hpp"
 
 namespace burrow::queue {
 namespace {
@@ -35,18 +37,46 @@ std::string timed(char family, instant at, task_id task) {
 }
 
 // A leaving message with fields of version 5 starts with a zero byte, which is the length of no tenant's name.
-enum leaving_flag : std::uint8_t { keeps_ttl_start = 1, needs_queue = 2, is_delayed = 4, has_surcharge = 8 };
+enum leaving_flag : std::uint8_t {
+  keeps_ttl_start = 1,
+  needs_queue = 2, ///< it has an original too
+  is_delayed = 4,
+  has_surcharge = 8,
+  has_original = 16,
+  has_route = 32,
+  has_weight = 64
+};
+constexpr char redirection_marker = 'm';
+
+std::uint32_t tenant_slot(const tenant_id& tenant) { return static_cast<std::uint32_t>(hash_of(tenant).low); }
+
+void write_route(byte_writer& out, const move_route& route) {
+  out.u16(route.shard.value);
+  out.varint(route.revision);
+  out.varint(ms(route.chosen));
+}
+move_route read_route(byte_reader& in) { return {{in.u16()}, in.varint(), read_instant(in)}; }
+
+std::uint8_t flags_of(const leaving_message& x) {
+  const moved_message& moved = x.moved;
+  return static_cast<std::uint8_t>((moved.keeps_ttl_start ? keeps_ttl_start : 0) |
+                                   (moved.needs_queue ? needs_queue : 0) |
+                                   (moved.delayed_until != no_instant ? is_delayed : 0) |
+                                   (x.surcharge > 0 ? has_surcharge : 0) |
+                                   (!moved.needs_queue && x.original.place != place{} ? has_original : 0) |
+                                   (moved.route.revision != 0 ? has_route : 0) | (x.weight > 0 ? has_weight : 0));
+}
 
 void write_leaving_prefix(byte_writer& out, const leaving_message& x) {
-  const bool delayed = x.moved.delayed_until != no_instant;
-  if (!x.moved.keeps_ttl_start && !x.moved.needs_queue && !delayed && x.surcharge == 0) return;
+  const std::uint8_t flags = flags_of(x);
+  if (flags == 0) return;
   out.u8(0);
-  out.u8(static_cast<std::uint8_t>((x.moved.keeps_ttl_start ? keeps_ttl_start : 0) |
-                                   (x.moved.needs_queue ? needs_queue : 0) | (delayed ? is_delayed : 0) |
-                                   (x.surcharge > 0 ? has_surcharge : 0)));
-  if (x.surcharge > 0) out.varint(x.surcharge);
-  if (delayed) out.varint(ms(x.moved.delayed_until));
-  if (!x.moved.needs_queue) return;
+  out.u8(flags);
+  if ((flags & has_surcharge) != 0) out.varint(x.surcharge);
+  if ((flags & is_delayed) != 0) out.varint(ms(x.moved.delayed_until));
+  if ((flags & has_route) != 0) write_route(out, x.moved.route);
+  if ((flags & has_weight) != 0) out.varint(x.weight);
+  if ((flags & (needs_queue | has_original)) == 0) return;
   out.varint(x.original.place.value);
   out.sized(encode(stored_message{.item = x.original}));
 }
@@ -55,73 +85,17 @@ bool read_leaving_prefix(byte_reader& in, leaving_message& x) {
   const auto flags = in.u8();
   x.moved.keeps_ttl_start = (flags & keeps_ttl_start) != 0;
   x.moved.needs_queue = (flags & needs_queue) != 0;
-  if (flags == 0 || flags > (keeps_ttl_start | needs_queue | is_delayed | has_surcharge)) return false;
   if ((flags & has_surcharge) != 0) x.surcharge = static_cast<std::uint32_t>(in.varint());
-  if ((flags & has_surcharge) != 0 && x.surcharge == 0) return false;
   if ((flags & is_delayed) != 0) x.moved.delayed_until = read_instant(in);
-  if ((flags & is_delayed) != 0 && x.moved.delayed_until == no_instant) return false;
-  if (!x.moved.needs_queue) return true;
-  const place at{in.varint()};
-  auto original = decode_message(at, in.sized());
-  if (original) x.original = std::move(original->item);
-  return original.has_value();
-}
-
-// The fields of version_task_parts follow the older ones. Each group is present only if its flag is set, and the flags
-// only if one of them is.
-enum task_flag : std::uint8_t {
-  task_has_filter = 1,
-  task_purges = 2,
-  task_waits = 4,
-  task_has_parent = 8,
-  task_has_parts = 16,
-  task_is_delegated = 32,
-  task_is_cancelled = 64,
-};
-
-void write_task_suffix(byte_writer& out, const task_record& x) {
-  const auto flag = [](bool is_set, task_flag bit) { return is_set ? unsigned{bit} : 0U; };
-  const unsigned flags = flag(x.filter != task_filter{}, task_has_filter) |
-                         flag(x.view.older_than.has_value(), task_purges) | flag(x.waits, task_waits) |
-                         flag(x.parent.has_value(), task_has_parent) | flag(!x.parts.empty(), task_has_parts) |
-                         flag(x.delegated, task_is_delegated) | flag(x.cancelled, task_is_cancelled);
-  if (flags == 0) return;
-  out.u8(static_cast<std::uint8_t>(flags));
-  if ((flags & task_has_filter) != 0) {
-    out.sized(x.filter.from);
-    out.sized(x.filter.reason);
-    out.sized(encode(x.filter.origins));
+  if ((flags & has_route) != 0) x.moved.route = read_route(in);
+  if ((flags & has_weight) != 0) x.weight = static_cast<std::uint32_t>(in.varint());
+  if ((flags & (needs_queue | has_original)) != 0) {
+    const place at{in.varint()};
+    auto original = decode_message(at, in.sized());
+    if (!original) return false;
+    x.original = std::move(original->item);
   }
-  if (x.view.older_than) out.varint(static_cast<std::uint64_t>(x.view.older_than->count()));
-  if (x.parent)
-    for (const std::uint64_t n : {x.parent->id.value, ms(x.parent->started)}) out.varint(n);
-  if (!x.parts.empty()) out.varint(x.parts.size());
-  for (const auto& part : x.parts)
-    for (const std::uint64_t n : {std::uint64_t{part.shard.value}, part.from, part.until}) out.varint(n);
-  if (x.delegated)
-    for (const auto n : {x.reported.id.value, x.reported.moved, x.reported.skipped, x.reported.failed}) out.varint(n);
-}
-
-bool read_task_suffix(byte_reader& in, task_record& x) {
-  const auto flags = in.u8();
-  if ((flags & task_has_filter) != 0) {
-    x.filter.from = in.sized();
-    x.filter.reason = in.sized();
-    auto origins = decode_ids(in.sized());
-    if (!origins) return false;
-    x.filter.origins = std::move(*origins);
-  }
-  if ((flags & task_purges) != 0) x.view.older_than = duration{static_cast<std::int64_t>(in.varint())};
-  if ((flags & task_has_parent) != 0) x.parent = task_parent{{in.varint()}, read_instant(in)};
-  const std::uint64_t parts = (flags & task_has_parts) != 0 ? in.varint() : 0;
-  if (parts > limits::partitions_max) return false;
-  for (std::uint64_t n = 0; n < parts; ++n)
-    x.parts.push_back({{static_cast<std::uint16_t>(in.varint())}, in.varint(), in.varint()});
-  x.waits = (flags & task_waits) != 0;
-  x.delegated = (flags & task_is_delegated) != 0;
-  x.cancelled = (flags & task_is_cancelled) != 0;
-  if (x.delegated) x.reported = {{in.varint()}, in.varint(), in.varint(), in.varint()};
-  return flags != 0 && flags < 2 * task_is_cancelled && (!x.delegated || parts > 0);
+  return flags != 0 && flags == flags_of(x);
 }
 
 } // namespace
@@ -157,16 +131,72 @@ bool is_leaving(std::string_view key) { return key.size() == 19 && key[0] == lea
 
 } // namespace key
 
+std::uint64_t pair_record::weight_of(const tenant_id& tenant) const {
+  const auto found = weights.empty() ? weights.end() : weights.find(tenant_slot(tenant));
+  return found == weights.end() ? 0 : found->second;
+}
+void pair_record::add_weight(const tenant_id& tenant, std::uint64_t weight) {
+  if (weight > 0) weights[tenant_slot(tenant)] += weight;
+}
+void pair_record::remove_weight(const tenant_id& tenant, std::uint64_t weight) {
+  if (weight == 0) return;
+  const auto found = weights.find(tenant_slot(tenant));
+  BURROW_ASSERT(found != weights.end() && found->second >= weight);
+  found->second -= weight;
+  if (found->second == 0) weights.erase(found);
+}
+
+bool leaving_message::is_copy() const {
+  const auto& origin = moved.what.dead_letter;
+  return task == 0 && !moved.needs_queue && looks_like_delivery_queue(from.queue) &&
+         (!origin || origin->queue != from.queue);
+}
+
+message leaving_message::as_returned() const {
+  if (original.place != place{}) {
+    message back = original;
+    back.attributes = moved.what.attributes;
+    return back;
+  }
+  message back = moved.what;
+  back.place = {back.id.low};
+  back.hidden_until = moved.delayed_until;
+  back.ttl_from = ttl_source::queue;
+  back.expires = back.ttl_start() + std::chrono::seconds(limits::default_ttl_s);
+  return back;
+}
+
+std::string encode_redirection(const move_route& route) {
+  std::string bytes(1, redirection_marker);
+  byte_writer out(bytes);
+  write_route(out, route);
+  return bytes;
+}
+std::optional<move_route> decode_redirection(std::string_view bytes) {
+  if (!bytes.starts_with(redirection_marker)) return std::nullopt;
+  byte_reader in(bytes.substr(1));
+  const move_route route = read_route(in);
+  return in.done() ? std::optional(route) : std::nullopt;
+}
+
 std::string encode(const pair_record& x) {
   std::string bytes;
   byte_writer out(bytes);
   for (const auto n : {x.last, x.open, x.lowest.life, x.lowest.number}) out.varint(n);
+  for (const auto& [slot, weight] : x.weights) {
+    out.u32(slot);
+    out.varint(weight);
+  }
   return bytes;
 }
 std::optional<pair_record> decode_pair(std::string_view bytes) {
   byte_reader in(bytes);
   pair_record x;
   for (auto* n : {&x.last, &x.open, &x.lowest.life, &x.lowest.number}) *n = in.varint();
+  while (in.ok() && in.left() > 0) {
+    const std::uint32_t slot = in.u32();
+    x.weights[slot] = in.varint();
+  }
   if (!in.done()) return std::nullopt;
   return x;
 }

@@ -4,7 +4,7 @@
 //   0x32 to:2 life:8 number:8                a message that leaves for it
 //   0x33 number:8                            a queue with messages in line; value: its queue key's rest
 //   0x34 from:2                              moves from that shard: everything below is done with
-//   0x35 from:2 life:8 number:8              came from there and may come again; value empty, or `arrival_refused`
+//   0x35 from:2 life:8 number:8              came from there and may come again; value: see `arrival_refused`
 //   0x36 tenant 0x00 queue 0x00 task:8       a redrive of that queue
 //   0x37 due:8 task:8                        the next step of a running task; value: its queue key's rest
 //   0x38 tenant 0x00 queue 0x00 task:8       the ids that a running task was given
@@ -14,16 +14,28 @@
 
 #include "cluster/queue/records/records.hpp"
 
+#include <map>
+
 namespace burrow::queue {
 
+/// An arrival that was stored has an empty value, and one that was redirected has its encoded route.
 inline constexpr std::string_view arrival_refused = "r";
+[[nodiscard]] std::string encode_redirection(const move_route& route);
+/// Nothing for the other values of an arrival.
+[[nodiscard]] std::optional<move_route> decode_redirection(std::string_view bytes);
 
 /// Moves to one shard.
 struct pair_record {
   std::uint64_t last = 0; ///< number given out last, whatever the life
   std::uint64_t open = 0;
   move_number lowest;     ///< of the open ones, if there are any
+  /// The sum of leaving_message::weight for each tenant that has any, by a hash of its name.
+  std::map<std::uint32_t, std::uint64_t> weights{};
   bool operator==(const pair_record&) const = default;
+
+  [[nodiscard]] std::uint64_t weight_of(const tenant_id& tenant) const;
+  void add_weight(const tenant_id& tenant, std::uint64_t weight);
+  void remove_weight(const tenant_id& tenant, std::uint64_t weight);
 };
 
 /// A message that leaves: as it shall arrive (with the body that it has here), where it was, and for which task.
@@ -31,10 +43,17 @@ struct leaving_message {
   moved_message moved;
   queue_ref from;
   std::uint64_t task = 0; ///< of `from`; 0 = none
-  /// With moved.needs_queue: as it is put back if the target refuses it. Its attributes are stored only in `moved`.
+  /// For as_returned(); its attributes are stored only in `moved`. A move that cannot be refused has none, and neither
+  /// has a copy that left as soon as it was created.
   message original{};
   std::uint32_t surcharge = 0; ///< counted in the record of `from` (stored_size.hpp)
+  std::uint32_t weight = 0;    ///< its part of its tenant's open moves to that shard (commands/moves/departure.hpp)
   bool operator==(const leaving_message&) const = default;
+
+  /// Whether a subscription forwards it. Other messages leave a delivery queue by a task or as its dead letters.
+  [[nodiscard]] bool is_copy() const;
+  /// The message that is put back into `from` if the target refuses it.
+  [[nodiscard]] message as_returned() const;
 };
 
 struct task_record {

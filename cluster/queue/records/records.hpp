@@ -12,6 +12,7 @@
 //   0x23 to 0x25                             what queues remember of requests (idempotency_records.hpp)
 //   0x26, 0x27                               what gateways may send again (retry_records.hpp)
 //   0x28 tenant                              the account is wide (commands/partitions/README.md); value empty
+//   0x29 tenant                              names of deleted queues (deleted_queues.hpp)
 //   0x30 number:8 0x01 place:8               message
 //   0x30 number:8 0x02 name                  place of the message of that name (varint)
 //   0x30 number:8 0x03 level:1 n:8           in line. Value empty: the message at place n, which is visible and not in
@@ -123,6 +124,9 @@ struct forward_target {
   std::string queue;
   shard_id shard;
   std::uint32_t fallback_ttl_s = 0; ///< if that queue has no default_ttl; 0 = never
+  instant missing_since{};          ///< it has refused copies since then, because SQS deleted it; no_instant = it has not
+  instant last_refused{};
+  instant retry_at{}; ///< no copy is sent before that
   bool operator==(const forward_target&) const = default;
 };
 
@@ -207,7 +211,8 @@ struct queue_record {
     return limit == 0 || !rules.partitions ? limit : (limit - 1) / *rules.partitions + 1;
   }
   [[nodiscard]] bool has_backlog_to_forward() const {
-    return fanout.target && messages() > 0 && !rules.pause_take.value_or(false);
+    return fanout.target && fanout.target->retry_at == no_instant && messages() > 0 &&
+           !rules.pause_take.value_or(false);
   }
   /// Whether messages are taken by priority before all else. What came in with a priority keeps it.
   [[nodiscard]] bool by_priority() const { return raised > 0 || rules.priority_max() > 0; }
@@ -273,7 +278,8 @@ namespace key {
 [[nodiscard]] std::string family_end(char family);
 
 inline constexpr char sweep_family = 0x11, due_family = 0x12, queue_family = 0x20, tenant_family = 0x21,
-                      settings_family = 0x22, registry_family = 0x60, regroup_family = 0x13, wide_family = 0x28;
+                      settings_family = 0x22, registry_family = 0x60, regroup_family = 0x13, wide_family = 0x28,
+                      deleted_family = 0x29;
 /// The kind byte of a key below 0x30.
 enum class kind : std::uint8_t {
   message = 1,

@@ -237,6 +237,11 @@ struct configure {
   std::optional<layout> copied{}; ///< `to.values` is a copy of the home's settings (types/copy_command.hpp)
   bool erases_layout = false;     ///< with `deletes_queue`: no tombstone remains (types/copy_command.hpp)
   bool operator==(const configure&) const = default;
+
+  /// Whether it deletes the queue so that copies wait until it is created again (version_arrivals). This reuses a
+  /// member that a deletion ignores, because 0.2.0 refuses a command with an unknown field.
+  [[nodiscard]] bool holds_copies() const { return deletes_queue && applies_retention; }
+  void hold_copies() { applies_retention = true; }
 };
 
 // ---- moves (moves.hpp) ------------------------------------------------------------------------------------------
@@ -288,6 +293,9 @@ struct left {
   shard_id to;
   std::vector<move_number> numbers;
   std::vector<move_number> refused{}; ///< those of `numbers` whose queue does not exist there: they are put back
+  /// Those of `numbers` that continue to another shard. Only a target at version_arrivals redirects, which proves that
+  /// the upgrade is finalized, so this shard need not have switched yet.
+  std::vector<redirected_move> redirected{};
   bool operator==(const left&) const = default;
 };
 /// Acknowledged data of this shard was lost: moves are numbered in a new life from here on. Names no queue.
@@ -395,12 +403,13 @@ struct task_reply {
   task_view task; ///< now; when replayed: as it was made
   bool replayed = false; ///< answered from the idempotency key
 };
-/// For each item: ok (it is here, now or since an earlier time), queue_not_found (it is refused permanently), or why it
-/// has to come again.
+/// For each item: ok (it is here, now or since an earlier time), queue_not_found (it is refused permanently), moved
+/// (it belongs to another shard), or why it has to come again.
 struct arrive_reply {
   std::vector<errc> items;
   /// For a command from shard 0 without items: the highest number that a restore has delivered. 0.2.0 leaves it unset.
   std::optional<move_number> latest{};
+  std::vector<redirected_move> redirected{}; ///< one for each item that is `moved`
 };
 
 /// To a command with a request id, whatever it is: nothing was done by it. session_lost: it may have been done before,

@@ -46,6 +46,21 @@ struct move_key {
   auto operator<=>(const move_key&) const = default;
 };
 
+/// Where a move goes. If a layout chose the shard, the route says which one and when.
+struct move_route {
+  shard_id shard{};
+  std::uint64_t revision = 0; ///< of that layout; 0 = none
+  instant chosen{};
+  bool operator==(const move_route&) const = default;
+};
+
+/// A move that its target shard has not stored, because the message belongs to another partition.
+struct redirected_move {
+  move_number number;
+  move_route route;
+  bool operator==(const redirected_move&) const = default;
+};
+
 /// A message as it is to arrive: claims, origin and so on are set already, place and deadline of hiding are not.
 struct moved_message {
   move_number number;
@@ -55,6 +70,8 @@ struct moved_message {
   bool keeps_ttl_start = false; ///< that ttl counts from what.ttl_start() and not from the arrival
   bool needs_queue = false;     ///< the target refuses it unless `to` has settings
   instant delayed_until{};      ///< of a restored message or a subscription's copy; no_instant = visible
+  bool is_copy = false;         ///< it comes from a subscription (version_arrivals)
+  move_route route{};           ///< empty unless a layout chose the shard (version_arrivals)
   bool operator==(const moved_message&) const = default;
 };
 

@@ -231,6 +231,7 @@ struct look_ahead_answer {
 };
 struct names_answer {
   std::vector<bool> taken; ///< one for each name
+  std::vector<shard_id> other_partitions{}; ///< they may have the names too (version_arrivals)
 };
 
 using answer = std::variant<messages_answer, message_answer, stats_answer, look_answer, queues_answer, tenants_answer,

@@ -44,6 +44,9 @@ inline constexpr std::uint16_t version_discards = 6;
 inline constexpr std::uint16_t version_imports = 6;
 /// A task can have a filter, wait for another task, purge by age, and have a part on each partition (task.hpp).
 inline constexpr std::uint16_t version_task_parts = 6;
+/// Moved messages go to the partition of their key, and tenants share the open moves between two shards. A copy gets its
+/// target's delay and `drop_oldest`. Some deleted queues are not created again (records/deleted_queues.hpp).
+inline constexpr std::uint16_t version_arrivals = 6;
 /// The version of 0.1.0. Shards switch up to this one as soon as all nodes support it. A later one waits until the
 /// upgrade is finalized, so that the nodes can go back to the previous release.
 inline constexpr std::uint16_t version_automatic = 4;

@@ -56,6 +56,7 @@ std::uint16_t version_of(const arrive& command) {
   for (const auto& item : command.items) {
     version = std::max(
         {version, version_for(item.what.attributes), version_if(item.delayed_until != no_instant, version_backups)});
+    if (item.is_copy || item.route.revision != 0) version = std::max(version, version_arrivals);
   }
   return version;
 }

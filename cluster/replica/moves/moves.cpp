@@ -203,7 +203,8 @@ std::optional<queue::task_id> move_driver::ask_for_names(queue::task_id task, co
   d.late = in_.now.steady + limits::move_patience;
   for (auto& [to, ask] : asks) {
     const correlation_id call{++last_call_};
-    in_.effects.push_back(call_effect{ask.to, question{call, {to, std::move(names[to])}, false}});
+    ask.query = {to, std::move(names[to])};
+    in_.effects.push_back(call_effect{ask.to, question{call, ask.query, false}});
     name_calls_.emplace(call, std::move(ask));
   }
   return d.calls == 0 ? std::optional{task} : std::nullopt;
@@ -224,7 +225,17 @@ std::optional<queue::task_id> move_driver::called(correlation_id call, const res
   }
   for (std::size_t i = 0; i < ask.places.size(); ++i)
     if (names->taken[i]) found->second.taken.push_back(ask.places[i]);
+  if (!ask.query.queue.queue.empty()) ask_other_partitions(ask, names->other_partitions);
   return --found->second.calls == 0 ? std::optional{ask.task} : std::nullopt;
+}
+
+void move_driver::ask_other_partitions(const name_call& first, const std::vector<shard_id>& shards) {
+  tasks_.at(first.task).calls += shards.size();
+  for (const shard_id shard : shards) {
+    const correlation_id call{++last_call_};
+    in_.effects.push_back(call_effect{shard, question{call, first.query, false}});
+    name_calls_.emplace(call, name_call{first.task, shard, first.places});
+  }
 }
 
 void move_driver::call_part(queue::task_id task, const queue::look_ahead_answer::part_call& request) {

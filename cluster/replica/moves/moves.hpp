@@ -69,6 +69,7 @@ class move_driver {
     queue::task_id task;
     shard_id to;
     std::vector<place> places;
+    queue::query query{}; ///< kept for the other partitions of the queue; empty in the calls to them
   };
   using read_purpose = std::variant<shard_id, queue::task_id>;
 
@@ -80,6 +81,7 @@ class move_driver {
   void call_part(queue::task_id task, const queue::look_ahead_answer::part_call& request);
   /// Without a report, the task is put off.
   [[nodiscard]] std::optional<queue::task_id> part_responded(part_call call, std::optional<queue::part_report> report);
+  void ask_other_partitions(const name_call& first, const std::vector<shard_id>& shards);
   void put_off_late_tasks();
 
   replica_context& in_;
