@@ -96,8 +96,8 @@ struct problem {
   std::string members; ///< more JSON members, each with a comma before it
 };
 
-/// Names the queue's limit for the codes with which a size limit refuses an insert. Empty for other codes.
-[[nodiscard]] std::string size_limit_detail(errc code);
+/// Explains the codes that refuse an insert because of a size limit or a deleted subscription. Empty for other codes.
+[[nodiscard]] std::string insert_refusal_detail(errc code);
 /// The problem for an operation that failed.
 [[nodiscard]] problem problem_from(const error& failure);
 

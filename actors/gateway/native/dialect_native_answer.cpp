@@ -90,7 +90,7 @@ std::string_view body_at(const operation_result& outcome, std::size_t i) {
 void explain_refused_entries(native_context& context, const queue::insert_reply& reply) {
   for (std::size_t i = 0; i < reply.items.size(); ++i) {
     const errc code = reply.items[i].problem;
-    if (auto why = size_limit_detail(code); !why.empty())
+    if (auto why = insert_refusal_detail(code); !why.empty())
       context.refused.push_back({i, problem_of(code), std::move(why)});
   }
 }
@@ -305,7 +305,7 @@ http_response native_dialect::one(const http_request& request, const plan& made,
     }
     const auto code = reply->problem != errc::ok ? reply->problem
                     : reply->items.empty() ? errc::unknown_outcome : reply->items[0].problem;
-    if (code != errc::ok) return problem_response(request, {problem_of(code), size_limit_detail(code), {}});
+    if (code != errc::ok) return problem_response(request, {problem_of(code), insert_refusal_detail(code), {}});
     const auto& item = reply->items[0];
     http_response out;
     if (reply->replayed) add_replayed(out);

@@ -241,7 +241,8 @@ http_response inserted(const http_request& request, const plan& made, const queu
     return problem_response(request, rejected(bad));
   }
   if (reply.problem == errc::too_many_copies) return problem_response(request, too_many_copies_problem());
-  if (reply.problem != errc::ok) return problem_response(request, {problem_of(reply.problem), {}, {}});
+  if (reply.problem != errc::ok)
+    return problem_response(request, {problem_of(reply.problem), insert_refusal_detail(reply.problem), {}});
   std::string results;
   std::size_t failed = 0;
   for (std::size_t i = 0; i < reply.items.size(); ++i) {

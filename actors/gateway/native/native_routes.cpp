@@ -127,10 +127,23 @@ constexpr problem_type for_take[] = {
     queue_paused, ttl_too_long,      already_exists, idempotency_in_progress, idempotency_key_reused, dedupe_full};
 constexpr problem_type for_removal[] = {invalid_name,      invalid_parameter, invalid_cursor, queue_not_found,
                                         message_not_found, too_many_waiters,  queue_paused,   already_exists};
-constexpr problem_type for_put[] = {invalid_name,   invalid_parameter,       ttl_too_long,           message_not_found,
-                                    queue_paused,   durability_unavailable,  receipt_stale,          etag_mismatch,
-                                    already_exists, body_too_large,          quota_exceeded,         queue_full,
-                                    no_space,       idempotency_in_progress, idempotency_key_reused, dedupe_full};
+constexpr problem_type for_put[] = {invalid_name,
+                                    invalid_parameter,
+                                    ttl_too_long,
+                                    message_not_found,
+                                    queue_paused,
+                                    durability_unavailable,
+                                    receipt_stale,
+                                    etag_mismatch,
+                                    already_exists,
+                                    body_too_large,
+                                    quota_exceeded,
+                                    queue_full,
+                                    no_space,
+                                    idempotency_in_progress,
+                                    idempotency_key_reused,
+                                    dedupe_full,
+                                    subscription_not_found};
 constexpr problem_type for_one[] = {invalid_name, invalid_parameter, message_not_found, etag_mismatch};
 constexpr problem_type for_change[] = {invalid_name,  invalid_parameter, ttl_too_long,   message_not_found,
                                        receipt_stale, etag_mismatch,     already_exists, receipt_required};
@@ -153,15 +166,16 @@ constexpr problem_type for_messages[] = {invalid_name,
                                          no_space,
                                          idempotency_in_progress,
                                          idempotency_key_reused,
-                                         dedupe_full};
+                                         dedupe_full,
+                                         subscription_not_found};
 constexpr problem_type for_receipts[] = {invalid_name, invalid_parameter, invalid_json, batch_too_large};
 constexpr problem_type for_ack[] = {invalid_name, invalid_parameter, invalid_cursor, invalid_json, batch_too_large};
 constexpr problem_type for_queue[] = {invalid_name, invalid_parameter};
 constexpr problem_type for_limits[] = {invalid_name, invalid_parameter};
 constexpr problem_type for_settings_read[] = {invalid_name, invalid_parameter, etag_mismatch};
-constexpr problem_type for_settings[] = {invalid_name,  invalid_parameter,      invalid_settings, invalid_json,
-                                         etag_mismatch, unsupported_media_type, already_exists,   quota_exceeded,
-                                         no_space,      dead_letter_loop};
+constexpr problem_type for_settings[] = {invalid_name,  invalid_parameter,      invalid_settings,      invalid_json,
+                                         etag_mismatch, unsupported_media_type, already_exists,        quota_exceeded,
+                                         no_space,      dead_letter_loop,       subscription_not_found};
 constexpr problem_type for_redrive[] = {invalid_name,
                                         invalid_parameter,
                                         invalid_json,

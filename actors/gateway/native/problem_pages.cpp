@@ -49,7 +49,8 @@ constexpr std::array pages = {
                  "hidden, or never have been inserted.",
                  "A worker that gets this no longer holds the message and should abandon the work."},
     problem_page{"The queue has no such task, or the task is no longer among the last 50.", "List the queue's tasks."},
-    problem_page{"The queue has no such subscription. It may have been deleted or have expired.",
+    problem_page{"The subscription does not exist. It may have been deleted or have expired, and its delivery queue "
+                 "with it.",
                  "List the queue's subscriptions."},
     problem_page{"The path does not support this method.", "Use one of the methods in the Allow header."},
     problem_page{"The Accept header allows none of the available media types.",

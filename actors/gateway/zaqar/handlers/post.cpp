@@ -121,7 +121,7 @@ class posting : public std::enable_shared_from_this<posting> {
     if (reply.problem == errc::queue_not_found) return read_settings();
     if (reply.problem == errc::too_many_copies) return refusal_of(too_many_copies_problem());
     const auto failed = std::ranges::find_if(reply.items, [](const auto& item) { return item.problem != errc::ok; });
-    if (failed != reply.items.end()) return refusal_of(error{failed->problem, size_limit_detail(failed->problem)});
+    if (failed != reply.items.end()) return refusal_of(error{failed->problem, insert_refusal_detail(failed->problem)});
     if (reply.problem != errc::ok) return refusal_of(error{reply.problem});
     const auto path = r_.queue_path() + "/messages";
     std::string location = path + "?ids=", body = "{\"resources\": [";
