@@ -118,8 +118,7 @@ result<void> present_messages::read_moves(const running_queue& from, const runni
                                           const message_filter& counts) {
   for (const auto source : from.shards)
     for (const auto target : to.shards)
-      if (auto done = source == target ? result<void>{} : read_leaving(source, target, to.name, counts); !done)
-        return done;
+      if (auto done = read_leaving(source, target, to.name, counts); !done) return done;
   return {};
 }
 

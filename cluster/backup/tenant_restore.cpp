@@ -32,7 +32,7 @@ void add_present(restore_plan& plan, std::uint64_t number) {
 
 class running_restore {
  public:
-  running_restore(cluster_access& cluster, store& scratch, const tenant_restore_options& options)
+  running_restore(restore_access& cluster, store& scratch, const tenant_restore_options& options)
       : cluster_(cluster)
       , options_(options)
       , counts_{.damage = {options.accepts_loss}}
@@ -189,6 +189,7 @@ class running_restore {
     moved.number = {options_.life, message.number};
     moved.to = {options_.as, std::move(message.queue)};
     moved.needs_queue = false;
+    moved.route = {}; // it was chosen by a layout of the old cluster
     auto& origin = moved.what.dead_letter;
     if (origin && origin->queue == options_.as_queue && options_.queue != options_.as_queue) origin.reset();
     queues_.place_origin(moved.what);
@@ -226,7 +227,7 @@ class running_restore {
     return sent ? cluster_.report(progress_) : sent;
   }
 
-  cluster_access& cluster_;
+  restore_access& cluster_;
   const tenant_restore_options& options_;
   job_progress progress_;
   tenant_restore_counts counts_;
@@ -242,7 +243,7 @@ class running_restore {
 
 } // namespace
 
-result<tenant_restore_counts> restore_tenant(cluster_access& cluster, target& from, const manifest& backup,
+result<tenant_restore_counts> restore_tenant(restore_access& cluster, target& from, const manifest& backup,
                                              store& scratch, const tenant_restore_options& options) {
   return running_restore(cluster, scratch, options).run(from, backup);
 }

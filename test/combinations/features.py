@@ -256,20 +256,16 @@ REFUSED = [f'{PARTITIONED} priorities|queue_subscription|webhook', 'fifo_groups|
 
 # Known to be broken. Delete a row when its fault is fixed.
 LEFT_OUT = {
-    f'{PARTITIONED} fifo_groups redrive_to|subscription_target':
-        'Redriven messages and copies arrive at the home of a partitioned queue, so two workers hold one group.',
-    'partition_growth fifo_groups redrive':
-        'If the queue was empty when it grew, a dead letter returns to a partition that its group no longer uses.',
-    'subscription_target drop_oldest':
-        'Copies do not make their target drop messages, so it exceeds its limit.',
-    'subscription_target recreate sqs':
-        'Copies create a deleted SQS queue again, without settings, where SQS clients cannot see them.',
     f'{RESTARTS} purge_by_age':
         'A purge by age runs in the memory of one node, and ends with it.',
     f'{RESTARTS} redrive queue_patterns':
         'For a key with queue patterns, a redrive without a destination runs in the memory of one node.',
     f'unfinalized_upgrade {PARTITIONED} reject|drop_oldest':
         'Until the upgrade is finalized, each partition has an equal share of the limit.',
+    f'unfinalized_upgrade {PARTITIONED} fifo_groups redrive|redrive_to|subscription_target':
+        'Until the upgrade is finalized, moved messages do not go to the partition of their group.',
+    'unfinalized_upgrade subscription_target drop_oldest|recreate':
+        'Until the upgrade is finalized, copies ignore drop_oldest, and create a deleted SQS queue again.',
     'unfinalized_upgrade sequences reject|quota batches|pipelining':
         'Until the upgrade is finalized, a sequence can overtake a refused one within one log entry.',
 }

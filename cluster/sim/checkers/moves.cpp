@@ -119,6 +119,14 @@ void moves::take_refusals(shard_id shard, const queue::left& what, changed& c, f
     c.fresh.insert(body);
     ++returned;
   }
+  // A redirected message goes on under another number.
+  for (const auto& redirected : what.redirected) {
+    const move_key move{what.to, redirected.number};
+    if (std::erase(c.ended, move) == 0) continue;
+    const hash128 body = leaving.extract(move).mapped();
+    if (arrived_.contains({shard, move})) found.add("moves", name_of(body) + " arrived and went on" + on(shard));
+    if (!c.began.contains(body)) found.add("moves", name_of(body) + " is lost by a redirection" + on(shard));
+  }
 }
 
 void moves::applied(shard_id shard, const entry_command& entry, const outcome& out, findings& found) {
@@ -126,7 +134,7 @@ void moves::applied(shard_id shard, const entry_command& entry, const outcome& o
   changed c;
   for (const auto& d : out.changes.changes) {
     if (d.key[0] == key::queue_family) take_queue(s, c, d);
-    if (d.key[0] == key::arrived_family && d.value && *d.value != arrival_refused)
+    if (d.key[0] == key::arrived_family && d.value && d.value->empty())
       c.taken_in.insert({key::shard_of(d.key), key::move_of(d.key)});
   }
   for (const auto& d : out.changes.changes) {

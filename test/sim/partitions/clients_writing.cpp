@@ -38,6 +38,9 @@ queue::insert_item clients::draw_item(bool is_deduplicated, bool is_sequenced) {
     item.attributes.producer = "producer-" + std::to_string(world_.chance.below(3));
     item.sequence = number;
   }
+  // Some dead letters have a key. A sequence needs all messages of its producer in one partition.
+  if (role_ == role::jobs && world_.setup.has_dead_letters && !is_sequenced && number % 3 == 0)
+    item.attributes.group = "group-" + std::to_string(number % 5);
   if (role_ != role::log && world_.chance.chance(50)) item.hide = world_.draw(1ms, 500ms);
   if (world_.chance.chance(20)) item.refused = errc::body_too_large;
   return item;
@@ -130,8 +133,12 @@ void clients::operate() {
     deletion.deletes_queue = true;
     return send(operation_on(name_, deletion), next);
   }
-  if (choice < 85 && role_ == role::jobs && world_.setup.has_dead_letters)
-    return send(operation_on(dead_letter_queue(), queue::redrive{}), next);
+  if (choice < 85 && role_ == role::jobs && world_.setup.has_dead_letters) {
+    queue::redrive redrive;
+    if (choice % 2 == 0) redrive.to = name_.queue;
+    redrive.to_shard = world_.setup.home_of(name_);
+    return send(operation_on(dead_letter_queue(), redrive), next);
+  }
   send(operation_on(name_, ordinary_settings()), next);
 }
 

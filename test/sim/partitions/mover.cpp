@@ -51,8 +51,10 @@ void mover::settle(shard_leader& source, shard_id to, const queue::arrive& sent,
   for (std::size_t i = 0; i < reply.items.size(); ++i) {
     const bool is_refused = reply.items[i] == errc::queue_not_found;
     if (is_refused) left.refused.push_back(sent.items[i].number);
-    if (is_refused || reply.items[i] == errc::ok) left.numbers.push_back(sent.items[i].number);
+    if (is_refused || reply.items[i] == errc::ok || reply.items[i] == errc::moved)
+      left.numbers.push_back(sent.items[i].number);
   }
+  left.redirected = reply.redirected;
   if (left.numbers.empty() || source.node().value == 0 || world_.fault(world_.setup.loss)) return;
   source.propose({{{}, {}, std::move(left)}});
 }

@@ -302,6 +302,7 @@ struct checker {
       auto& p = pairs[key::shard_of(k)];
       if (p.open++ == 0) p.lowest = key::move_of(k);
       p.last = std::max(p.last, key::move_of(k).number);
+      p.add_weight(m->from.tenant, m->weight);
       ++moving;
       see_body(m->moved.what.body);
       auto& q = seen[key::queue(m->from)];
@@ -312,7 +313,7 @@ struct checker {
       const auto real = decode_pair(v);
       const auto& p = pairs[key::shard_of(k)];
       expect(real && encode(*real) == v, "a pair is not canonical");
-      expect(real && real->open == p.open && real->last >= p.last, "counters of a pair");
+      expect(real && real->open == p.open && real->last >= p.last && real->weights == p.weights, "counters of a pair");
       expect(p.open == 0 || (real && real->lowest == p.lowest), "lowest of a pair");
       pairs.erase(key::shard_of(k));
     });

@@ -30,7 +30,13 @@ subscriptions_check check_subscriptions(const map_view& state) {
   std::map<queue_ref, queue_fanout> stored, wanted;
   for (const auto& [k, v] : state.pairs) {
     if (k.front() == key::queue_family) {
-      const auto record = decode_queue(v).value_or(queue_record{});
+      auto record = decode_queue(v).value_or(queue_record{});
+      if (auto& target = record.fanout.target) {
+        if (target->retry_at != no_instant && record.messages() > 0 &&
+            (record.registered == no_instant || record.registered > target->retry_at))
+          out.wrong += "a deleted target is not tried again in time\n";
+        target->missing_since = target->last_refused = target->retry_at = no_instant;
+      }
       if (record.fanout.is_used()) stored.emplace(key::queue_of(k), record.fanout);
       if (record.fanout.is_delivery && !record.has_settings()) out.wrong += "a delivery queue without settings\n";
     }

@@ -60,6 +60,8 @@ struct sqs_variation {
       item.what.ttl_from = static_cast<ttl_source>(chance.below(4));
       if (chance.chance(500)) item.what.first_claimed = item.what.created + duration{5};
     }
+    // The model finds each arrival in the state after its command, so a copy must not drop another one.
+    if (model.version >= version_arrivals && what.items.size() == 1) what.items[0].is_copy = chance.chance(700);
   }
   void operator()(const auto&) const {}
 };

@@ -125,6 +125,7 @@ struct queue_model_state {
   std::map<std::uint64_t, kept_gateway> gateways;
   std::map<queue::move_key, leaving_one> leaving;
   std::map<shard_id, source> sources;
+  std::set<queue_ref> deleted_by_sqs;
   std::map<queue_ref, std::vector<model_task>> tasks; ///< oldest first
   std::map<queue_ref, bool> regrouping;               ///< until the entry ends; whether takes have to wait for that
 };
@@ -169,7 +170,9 @@ private:
     std::optional<duration> ttl;
     bool keeps_start = false;
     std::optional<entry> original{};
+    bool is_copy = false;
   };
+  void apply_rules_to_copy(const queue_ref& to, queue::message& m, instant now);
   void deliver(const queue_ref& to, entry e, const move_terms& terms, instant now);
   void move(const queue_ref& from, const queue_ref& to, shard_id shard, entry e, const move_terms& terms, instant now,
             std::uint64_t task);

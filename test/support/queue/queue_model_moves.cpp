@@ -25,6 +25,21 @@ bool queue_model::is_doomed(const queue_ref& ref, const message& m) const {
   return rule && m.claimed && m.claims >= rule->max_claims && may_go_on(m);
 }
 
+/// A copy gets the queue's delay, and makes room under drop_oldest.
+void queue_model::apply_rules_to_copy(const queue_ref& to, message& m, instant now) {
+  const auto rules = rules_of(to);
+  if (const auto delay = rules.default_hide_s.value_or(0); delay > 0)
+    m.hidden_until = now + std::chrono::seconds(delay);
+  auto& list = queues[to];
+  const auto is_over = [&] {
+    std::uint64_t bytes = m.body.size + moving_bytes(to);
+    for (const auto& e : list) bytes += e.m.body.size;
+    const auto messages_max = rules.max_messages.value_or(0), bytes_max = rules.max_bytes.value_or(0);
+    return (messages_max > 0 && list.size() >= messages_max) || (bytes_max > 0 && bytes > bytes_max);
+  };
+  while (rules.overflow == overflow_rule::drop_oldest && !list.empty() && is_over()) list.erase(list.begin());
+}
+
 /// The message is not in `from` any more.
 void queue_model::deliver(const queue_ref& to, entry e, const move_terms& terms, instant now) {
   const auto rules = rules_of(to);
@@ -36,6 +51,7 @@ void queue_model::deliver(const queue_ref& to, entry e, const move_terms& terms,
   ++m.revision;
   e.changed = e.reprieved = false;
   if (rules.grouping() != group_mode::none) m.attributes.priority = 0;
+  if (terms.is_copy) apply_rules_to_copy(to, m, now);
   sqs_rules{*this}.retain(to, m, terms, now);
   if (learns) {
     const auto real = learn ? learn(to, m.body) : std::nullopt;
@@ -56,9 +72,9 @@ void queue_model::deliver(const queue_ref& to, entry e, const move_terms& terms,
     highest_ = std::max(highest_, m.place.value);
   }
   e.surcharge = surcharge(m, list.size());
+  shown[to] += m.hidden_until == no_instant ? 1 : 0;
   list.push_back(std::move(e));
   std::sort(list.begin(), list.end(), [](const entry& a, const entry& b) { return a.m.place < b.m.place; });
-  ++shown[to];
 }
 
 void queue_model::move(const queue_ref& from, const queue_ref& to, shard_id shard, entry e, const move_terms& terms,
@@ -153,14 +169,15 @@ reply queue_model::arrive(const queue::arrive& what, const apply_meta& meta) {
   for (const auto& item : what.items) {
     errc& result = out.items.emplace_back(errc::ok);
     if (item.number < from.below) continue;
-    const bool refused = item.needs_queue && !settings.contains(item.to);
+    const bool refused =
+        !settings.contains(item.to) && (item.needs_queue || (item.is_copy && deleted_by_sqs.contains(item.to)));
     const auto [known, is_new] = from.known.emplace(item.number, refused ? errc::queue_not_found : errc::ok);
     result = known->second;
     if (!is_new || refused) continue;
     entry e{item.what, false};
     e.m.body.index = meta.index;
     e.m.in_ttl_order = false;
-    deliver(item.to, std::move(e), {item.ttl, item.keeps_ttl_start}, meta.now);
+    deliver(item.to, std::move(e), {item.ttl, item.keeps_ttl_start, {}, item.is_copy}, meta.now);
   }
   return out;
 }

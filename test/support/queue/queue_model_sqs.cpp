@@ -69,6 +69,7 @@ queue_model::move_terms queue_model::sqs_rules::sqs_terms(const queue_ref& ref, 
 void queue_model::sqs_rules::retain(const queue_ref& to, message& m, const move_terms& terms, instant now) const {
   if (!terms.ttl) return;
   if (!terms.keeps_start) m.ttl_restarted = now;
+  if (m.hidden_until != no_instant) m.ttl_restarted = m.hidden_until; // a delayed copy
   follow(m, model_retention(model.rules_of(to), *terms.ttl));
   m.expires = later_expiry(m.expires, now + duration{1});
   if (model.version < 5)

@@ -1,5 +1,8 @@
 #include "test/sim/partitions/checkers/layouts.hpp"
 
+#include "cluster/queue/records/move_records.hpp"
+#include "cluster/queue/types/item_key.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -7,6 +10,7 @@ namespace burrow::partition_sim {
 
 void layouts::applying(const applied_entry& entry) {
   check_kept_replies(entry);
+  if (const auto* const arrive = entry.ran<queue::arrive>()) check_arrivals(*arrive, entry);
   const auto& current = stored_.of(entry.command.queue, entry.shard).layout;
   const bool is_home = entry.command.queue.queue.empty() || entry.shard == world_.setup.home_of(entry.command.queue);
   const auto* const configure = entry.ran<queue::configure>();
@@ -22,6 +26,24 @@ void layouts::applying(const applied_entry& entry) {
   if (fits) return;
   world_.fail("layouts", "a command of revision " + std::to_string(revision) + " runs under revision " +
                              std::to_string(current.revision) + on_shard(entry.shard));
+}
+
+/// A shard that is not behind the sender stores a message with a key only if the key is its own.
+void layouts::check_arrivals(const queue::arrive& arrive, const applied_entry& entry) {
+  if (!std::get<queue::arrive_reply>(entry.reply()).redirected.empty()) world_.count("redirected");
+  for (const auto& item : arrive.items) {
+    const auto is_stored = [key = queue::key::arrived(arrive.from, item.number)](const auto& change) {
+      return change.key == key && change.value && change.value->empty();
+    };
+    const auto& current = stored_.of(item.to, entry.shard).layout;
+    if (!current.is_partitioned() || current.ending || item.route.revision > current.revision ||
+        std::ranges::none_of(entry.outcome.changes.changes, is_stored))
+      continue;
+    const auto keyed = queue::keyed_partition(current, item.what.attributes.group, item.what.name);
+    if (keyed && current.shards.at(*keyed) != entry.shard)
+      world_.fail("layouts",
+                  world_.name_of(item.what.body.hash) + " arrives apart from its key" + on_shard(entry.shard));
+  }
 }
 
 void layouts::check_kept_replies(const applied_entry& entry) {

@@ -19,6 +19,7 @@ class layouts {
   void finished(const client_request& request, const operation_result& outcome);
 
  private:
+  void check_arrivals(const queue::arrive& arrive, const applied_entry& entry);
   void check_kept_replies(const applied_entry& entry);
   void check_growth(const queue::layout& before, const queue::layout& after);
 
