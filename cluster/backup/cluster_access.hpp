@@ -36,8 +36,6 @@ class cluster_access {
 
   /// Sends each command once to its shard's leader, all at the same time. Returns the replies in the same order.
   [[nodiscard]] virtual std::vector<result<queue::reply>> propose(std::vector<shard_command> commands) = 0;
-  /// Sends the query once to the shard's leader. It reads no bodies.
-  [[nodiscard]] virtual result<queue::answer> read(shard_id shard, const queue::query& query) = 0;
 
   /// Each node that leads one of these shards waits for its barrier to be stored, and creates a checkpoint. A node has
   /// one checkpoint at a time. Shards for which this failed are left out of the result.
@@ -54,6 +52,13 @@ class cluster_access {
   /// Fails unless this coordinator still has the lease, and renews it.
   [[nodiscard]] virtual result<void> confirm_lease() = 0;
   [[nodiscard]] virtual instant now() = 0;
+};
+
+/// A restore also reads from the shards.
+class restore_access : public cluster_access {
+ public:
+  /// Sends the query once to the shard's leader. It reads no bodies.
+  [[nodiscard]] virtual result<queue::answer> read(shard_id shard, const queue::query& query) = 0;
 };
 
 } // namespace burrow::backup

@@ -17,7 +17,7 @@ namespace burrow::backup {
 /// Errors of all functions: unavailable, stopped, and those of the store.
 class present_messages {
  public:
-  present_messages(cluster_access& cluster, store& scratch, queue_ref name, const placement::routing& routing)
+  present_messages(restore_access& cluster, store& scratch, queue_ref name, const placement::routing& routing)
       : cluster_(cluster)
       , scratch_(scratch)
       , name_(std::move(name))
@@ -49,7 +49,7 @@ class present_messages {
   result<void> read_moves(const running_queue& from, const running_queue& to, const message_filter& counts);
   result<void> read_leaving(shard_id from, shard_id to, const queue_ref& name, const message_filter& counts);
 
-  cluster_access& cluster_;
+  restore_access& cluster_;
   store& scratch_;
   queue_ref name_;
   placement::routing routing_;

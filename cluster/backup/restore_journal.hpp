@@ -34,7 +34,7 @@ struct unfinished_restore {
 class restore_journal {
  public:
   /// `options` names the source and the destination, and must outlive the journal.
-  restore_journal(cluster_access& cluster, tenant_restore_options& options)
+  restore_journal(restore_access& cluster, tenant_restore_options& options)
       : cluster_(cluster)
       , options_(options) {}
   restore_journal(const restore_journal&) = delete;
@@ -56,7 +56,7 @@ class restore_journal {
   result<void> begin(const restore_plan& plan);
   result<void> put(const std::string& key, std::string value);
 
-  cluster_access& cluster_;
+  restore_access& cluster_;
   tenant_restore_options& options_;
   restore_record latest_;
   std::map<std::string, unfinished_restore> stored_; ///< by key

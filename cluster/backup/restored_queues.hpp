@@ -15,7 +15,7 @@ namespace burrow::backup {
 
 class restored_queues {
  public:
-  restored_queues(cluster_access& cluster, const tenant_restore_options& options)
+  restored_queues(restore_access& cluster, const tenant_restore_options& options)
       : cluster_(cluster)
       , options_(options) {}
 
@@ -63,7 +63,7 @@ class restored_queues {
   [[nodiscard]] std::size_t partitions_wanted(const std::vector<shard_id>& original) const;
   shard_id shard_of(const std::string& name);
 
-  cluster_access& cluster_;
+  restore_access& cluster_;
   const tenant_restore_options& options_;
   std::map<std::string, planned_subscription> subscriptions_; ///< by the old name of the delivery queue
   std::map<std::string, restored_layout> layouts_;            ///< of the partitioned queues

@@ -21,7 +21,7 @@ errc problem_of_response(const result<queue::reply>& reply) { return problem_in(
 errc problem_of_response(const result<queue::answer>& found) { return found.code(); }
 
 template <class Send>
-auto resend(cluster_access& cluster, shard_id shard, const Send& send) -> decltype(send()) {
+auto resend(restore_access& cluster, shard_id shard, const Send& send) -> decltype(send()) {
   errc problem = errc::ok;
   for (int sends = 0; sends < sends_max; ++sends) {
     auto response = send();
@@ -58,18 +58,18 @@ error restore_refused(shard_id shard, errc problem) {
                                  "); repeat the command to continue"};
 }
 
-result<queue::reply> exchange_command(cluster_access& cluster, const shard_command& command) {
+result<queue::reply> exchange_command(restore_access& cluster, const shard_command& command) {
   return resend(cluster, command.shard, [&] { return std::move(cluster.propose({command}).front()); });
 }
 
-result<void> send_command(cluster_access& cluster, const shard_command& command) {
+result<void> send_command(restore_access& cluster, const shard_command& command) {
   const auto reply = exchange_command(cluster, command);
   if (!reply) return reply.error();
   const errc problem = problem_in(reply);
   return problem == errc::ok ? result<void>{} : restore_refused(command.shard, problem);
 }
 
-result<queue::answer> exchange_query(cluster_access& cluster, shard_id shard, const queue::query& query) {
+result<queue::answer> exchange_query(restore_access& cluster, shard_id shard, const queue::query& query) {
   // A long series of reads must keep the lease, and must stop when the job is cancelled.
   if (auto running = cluster.pause(duration{0}); !running) return running.error();
   return resend(cluster, shard, [&] { return cluster.read(shard, query); });

@@ -11,16 +11,16 @@ namespace burrow::backup {
 [[nodiscard]] error restore_refused(shard_id shard, errc problem);
 
 /// Returns the shard's final reply, which may be a refusal. Errors: unavailable, stopped.
-[[nodiscard]] result<queue::reply> exchange_command(cluster_access& cluster, const shard_command& command);
+[[nodiscard]] result<queue::reply> exchange_command(restore_access& cluster, const shard_command& command);
 /// The same, but a refusal is an error.
-[[nodiscard]] result<void> send_command(cluster_access& cluster, const shard_command& command);
+[[nodiscard]] result<void> send_command(restore_access& cluster, const shard_command& command);
 
 /// Errors: unavailable, stopped.
-[[nodiscard]] result<queue::answer> exchange_query(cluster_access& cluster, shard_id shard, const queue::query& query);
+[[nodiscard]] result<queue::answer> exchange_query(restore_access& cluster, shard_id shard, const queue::query& query);
 
 /// The same, for a query whose result has this type.
 template <class Result>
-[[nodiscard]] result<Result> read_from(cluster_access& cluster, shard_id shard, const queue::query& query) {
+[[nodiscard]] result<Result> read_from(restore_access& cluster, shard_id shard, const queue::query& query) {
   auto found = exchange_query(cluster, shard, query);
   if (!found) return found.error();
   if (auto* const expected = std::get_if<Result>(&*found)) return std::move(*expected);

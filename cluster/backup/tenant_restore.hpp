@@ -54,7 +54,7 @@ struct tenant_restore_counts {
 /// `scratch` is an empty store with room for the messages. Nothing is sent before all of them have been read and
 /// checked. Errors: config_invalid (the backup lacks the tenant or queue, or the interrupted restore cannot continue),
 /// unavailable, stopped, and those of load_shard().
-[[nodiscard]] result<tenant_restore_counts> restore_tenant(cluster_access& cluster, target& from,
+[[nodiscard]] result<tenant_restore_counts> restore_tenant(restore_access& cluster, target& from,
                                                            const manifest& backup, store& scratch,
                                                            const tenant_restore_options& options);
 

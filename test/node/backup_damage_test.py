@@ -125,6 +125,8 @@ def encryption():
         as_json(node, 'backup', 'create')
         as_json(node, 'restore', '--tenant', 'shop', '--as', 'shop2')
         checks.check('a tenant is restored after a change of the key', contents(node, 'shop2', 'orders') == orders)
+        as_json(node, 'restore', '--queue', 'shop/orders', '--as', 'copy')
+        checks.check('and so is a queue', contents(node, 'shop', 'copy') == orders)
         with restored(target, '--id', first, '--key-file', key_file) as (new, _):
             checks.check('and a cluster from the repaired backup with the old key', contents(new, 'shop', 'orders') == orders)
 

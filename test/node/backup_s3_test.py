@@ -58,6 +58,8 @@ def rules_and_retries():
         store.fault = lambda method, key: time.monotonic() < until and failure(503, 'ServiceUnavailable')
         as_json(node, 'restore', '--tenant', 'shop', '--as', 'shop2')
         checks.check('a restore survives three seconds of 503', contents(node, 'shop2', 'orders') == contents(node, 'shop', 'orders'))
+        as_json(node, 'restore', '--queue', 'shop/orders', '--as', 'copy')
+        checks.check('a queue is restored', contents(node, 'shop', 'copy') == contents(node, 'shop', 'orders'))
 
         store.fault = lambda method, key: failure(503, 'ServiceUnavailable')
         as_json(node, 'backup', 'create', '--no-wait')

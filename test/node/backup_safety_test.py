@@ -133,6 +133,8 @@ def unfinalized_upgrade():
         checks.check('encryption waits for it', done.returncode != 0 and 'upgrade finalize' in done.stderr, done.stderr)
         as_json(node, 'restore', '--tenant', 'shop', '--as', 'shop2', '--id', old)
         checks.check('a backup of 0.2.0 is restored', contents(node, 'shop2', 'orders') == orders)
+        as_json(node, 'restore', '--queue', 'shop/orders', '--as', 'copy', '--id', old)
+        checks.check('and so is one of its queues', contents(node, 'shop', 'copy') == orders)
         c.wait(lambda: burrow(node, 'upgrade', 'finalize', '--yes').returncode == 0, 60, 'the upgrade to be finalized')
         c.wait(lambda: burrow(node, 'backup', 'create').returncode == 0, 60, 'an encrypted backup')
         fails(checks, 'which 0.2.0 refuses', run(previous, 'backup', 'verify', target), 3, 'later version')

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Drills of cluster backups, with the commands of deploy/manual/cluster-backup.md.
+"""Drills of cluster backups, with the commands of deploy/manual/backup.md and restore.md.
 
 usage: cluster_backup_test.py [--full] [DRILL...]
 """
@@ -12,8 +12,8 @@ import sys
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'support'))
 import signed_request  # noqa: E402
-from backup_drills import (STORAGE_PAGE, as_json, as_operator, burrow, call, contents, fails, fill,  # noqa: E402
-                           follow_manual, job_after_running, metric, run_drills, s3_server)
+from backup_drills import (RESTORE_PAGE, STORAGE_PAGE, as_json, as_operator, burrow, call, contents, fails,  # noqa: E402
+                           fill, follow_manual, job_after_running, metric, run_drills, s3_server)
 from burrow_cluster import Cluster  # noqa: E402
 from burrow_node import Checks, Client  # noqa: E402
 from cluster_load import Writers, names_stored  # noqa: E402
@@ -51,7 +51,7 @@ def lose_and_restore(size):
         for member in old.members:
             member.kill()
 
-        follow_manual(checks, new, new[0], '--data /var/lib', 'the backup is restored', target=target)
+        follow_manual(checks, new, new[0], '/mnt/backups --data', 'the backup is restored', RESTORE_PAGE, target=target)
         new.grow()
         new.wait(lambda: new.settled(min(size, 3)), 180, 'the new cluster')
         checks.check(f'{size} restored nodes have the same messages in order', contents(new[-1], 'shop', 'orders') == orders)
@@ -121,7 +121,7 @@ def undo_a_purge():
         fails(checks, 'an account with messages is refused', burrow(c[0], 'restore', '--from', target, '--tenant', 'shop'), 1, '--as')
         fails(checks, 'so is an unknown tenant', burrow(c[0], 'restore', '--from', target, '--tenant', 'nobody'), 1, 'no queue')
         burrow(c[0], 'queue', 'purge', 'shop/orders', '--yes')
-        follow_manual(checks, c, c[2], '--as shop2', 'a purged tenant is restored', target=target)
+        follow_manual(checks, c, c[2], '--as shop2', 'a purged tenant is restored', RESTORE_PAGE, target=target)
         checks.check('with the same messages in order', len(orders) == 2001 and contents(c[1], 'shop2', 'orders') == orders)
         call(c[0], 'POST', 'shop2/orders?hide=60&limit=1')
         call(c[0], 'POST', 'shop2/orders/m0?hide=0')
@@ -231,29 +231,6 @@ def rolled_back_disk():
         checks.check('a backup after a rollback verifies', done.returncode == 0, done.stdout)
 
 
-def interrupted_restore():
-    with Cluster(1, [*SMALL, '--backup-rate', '1MiB']) as c:
-        c.grow()
-        node, target = c[0], c.directory + '/backups'
-        fill(node, 'shop/orders', 2000, size=2000)
-        as_json(node, 'backup', 'create', target, '--incremental')
-        orders = contents(node, 'shop', 'orders')
-        for account, purges in (('continued', False), ('purged', True)):
-            restore = ('restore', '--from', target, '--tenant', 'shop', '--as', account)
-            as_json(node, *restore, '--no-wait')
-            c.wait(lambda: node.ask('/admin/v1/backup')['bytes_done'] > 0, 60, 'the first messages')
-            node.kill()
-            node.start()
-            c.wait(node.ready, 60, 'the node')
-            if len(names_stored(node.endpoint, account, 'orders')) == len(orders):
-                checks.skip('an interrupted restore', 'it finished before the node was killed')
-                continue
-            if purges:
-                burrow(node, 'queue', 'purge', account + '/orders', '--yes')
-            as_json(node, *restore)
-            checks.check(f'an interrupted restore that is {account} ends complete', contents(node, account, 'orders') == orders)
-
-
 def full_target():
     with Cluster(1, [*SMALL, '--disk-low', '1000000GiB']) as c:
         c[0].start()
@@ -289,4 +266,4 @@ def s3():
 
 if __name__ == '__main__':
     sys.exit(run_drills(checks, [restore_to_one], [restore_to_six, restore_with_keys, undo_a_purge, failures, schedule,
-                                                   rolled_back_disk, interrupted_restore, full_target, s3]))
+                                                   rolled_back_disk, full_target, s3]))

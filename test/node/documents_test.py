@@ -17,7 +17,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'support'))
 from burrow_node import ROOT, Checks, Client, Node  # noqa: E402
 from cli_help import commands, help_of  # noqa: E402
-from manual_pages import blocks, pasted, read, replaced  # noqa: E402
+from manual_pages import block_with, blocks, pasted, read, replaced  # noqa: E402
 from ports import free_ports  # noqa: E402
 from waiting import wait  # noqa: E402
 from webhook_receiver import ALLOW_RECEIVER  # noqa: E402
@@ -172,7 +172,8 @@ def subscriptions(node, checks, scratch):
 def backup(node, checks, scratch):
     local = {'sudo -u burrow ': '', 'sudo ': '', '-o burrow -g burrow ': '', '/var/backups/burrow': scratch + '/backups',
              '/var/lib/burrow': node.data}
-    prepare, create, restore = (replaced(block, local) for block in blocks(MANUAL + 'backup.md', 'sh')[:3])
+    prepare, create, restore = (replaced(block_with(MANUAL + page, text), local) for page, text in (
+        ('backup.md', 'install -d'), ('backup.md', 'monday'), ('restore.md', 'monday')))
     node.client().call('PUT', '/v1.0/demo/kept/before', b'x')
     session(node, checks, scratch, prepare + create, 'a backup is created and verified as backup.md says')
     node.client().call('PUT', '/v1.0/demo/kept/after', b'x')

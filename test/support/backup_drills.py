@@ -14,7 +14,8 @@ from manual_pages import block_with, blocks, pasted, replaced, run
 from ports import free_ports
 from waiting import wait
 
-PAGE = 'deploy/manual/cluster-backup.md'
+PAGE = 'deploy/manual/backup.md'
+RESTORE_PAGE = 'deploy/manual/restore.md'
 STORAGE_PAGE = 'deploy/manual/backup-storage.md'
 JSON = {'Content-Type': 'application/json'}
 

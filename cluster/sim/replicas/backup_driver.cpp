@@ -81,18 +81,19 @@ void backup_driver::check_messages(const backup::manifest& backup, const std::se
                                    const std::set<hash128>& removed_before) {
   memory_store scratch;
   backup::damage_report damage;
-  backup::tenant_copy copy(scratch, tenant_id(moving_tenant), options_.shards, damage);
+  backup::tenant_copy copy(scratch, {tenant_id(moving_tenant), {}}, damage);
   std::set<hash128> found;
-  backup::tenant_copy::visitor each;
-  each.settings = [](const queue_ref&, const queue::settings&) { return result<void>{}; };
-  each.message = [&](const queue::moved_message& message, bool, const std::string& body) {
+  const auto each = [&](const backup::staged_message& message) {
+    const auto read = copy.read_body(message);
+    if (!read) return result<void>(read.error());
+    const auto body = read->value_or("");
     if (!found.insert(hash_of(body)).second) fail("a message is in " + backup.id + " twice");
     if (removed_before.contains(hash_of(body))) fail("a removed message is in " + backup.id);
-    if (message.number.number != 0) ++world_.met_.backed_up_in_transit;
+    if (message.moved.number.number != 0) ++world_.met_.backed_up_in_transit;
     return result<void>{};
   };
   auto done = copy.load(target_, backup, ignore_progress);
-  if (done) done = copy.visit(each);
+  if (done) done = copy.for_each_message(each);
   if (!done) return fail(done.error().context);
   for (const auto& body : stored_before)
     if (!world_.moves_.is_gone(body) && !found.contains(body)) fail("a message is missing from " + backup.id);

@@ -22,15 +22,15 @@ class restored_consumer {
   result<void> expect(backup::target& from, const backup::manifest& backup, std::string_view tenant) {
     memory_store scratch;
     backup::damage_report damage;
-    backup::tenant_copy copy(scratch, tenant_id(tenant), shards_, damage);
-    backup::tenant_copy::visitor each;
-    each.settings = [](const queue_ref&, const queue::settings&) { return result<void>{}; };
-    each.message = [this](const queue::moved_message& message, bool, const std::string& body) {
-      remaining_.emplace(key_of(message.what, body), message);
+    backup::tenant_copy copy(scratch, {tenant_id(tenant), {}}, damage);
+    const auto each = [&](const backup::staged_message& message) {
+      const auto body = copy.read_body(message);
+      if (!body) return result<void>(body.error());
+      remaining_.emplace(key_of(message.moved.what, body->value_or("")), message.moved);
       return result<void>{};
     };
     const auto loaded = copy.load(from, backup, [](std::uint64_t) { return result<void>{}; });
-    return loaded ? copy.visit(each) : loaded;
+    return loaded ? copy.for_each_message(each) : loaded;
   }
 
   std::uint64_t drain() {

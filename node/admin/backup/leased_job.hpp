@@ -25,7 +25,7 @@ struct leased_job_parts {
 };
 
 /// status() and cancel() may be called from any thread; everything else only from one at a time.
-class leased_job final : public backup::cluster_access {
+class leased_job final : public backup::restore_access {
  public:
   /// `status` has the fields of the API's Backup that do not change.
   leased_job(leased_job_parts parts, nlohmann::ordered_json status);

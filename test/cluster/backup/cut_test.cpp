@@ -14,16 +14,15 @@ shard_id only_message_in(direct_cluster& cluster, const backup::manifest& backup
   CHECK(cluster.problems_of(backup).empty());
   memory_store scratch;
   backup::damage_report damage;
-  backup::tenant_copy copy(scratch, "shop", {cut_source, cut_destination}, damage);
+  backup::tenant_copy copy(scratch, {"shop", {}}, damage);
   REQUIRE(copy.load(cluster.target, backup, test::unobserved).ok());
   std::vector<queue_ref> queues;
-  backup::tenant_copy::visitor each;
-  each.settings = [](const queue_ref&, const queue::settings&) { return result<void>{}; };
-  each.message = [&](const queue::moved_message& message, bool, const std::string&) {
-    queues.push_back(message.to);
+  const auto each = [&](const backup::staged_message& message) {
+    queues.push_back(message.moved.to);
+    CHECK(copy.read_body(message).ok());
     return result<void>{};
   };
-  REQUIRE(copy.visit(each).ok());
+  REQUIRE(copy.for_each_message(each).ok());
   REQUIRE(queues.size() == 1);
   return placement::shard_of(queues[0], direct_cluster::routing);
 }

@@ -17,7 +17,7 @@ namespace burrow::test {
 
 inline result<void> unobserved(std::uint64_t) { return {}; }
 
-class direct_cluster final : public backup::cluster_access {
+class direct_cluster final : public backup::restore_access {
  public:
   static constexpr placement::routing routing{2, 2};
   static constexpr shard_id source{1}, destination{2};
