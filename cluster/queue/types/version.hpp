@@ -47,6 +47,10 @@ inline constexpr std::uint16_t version_task_parts = 6;
 /// Moved messages go to the partition of their key, and tenants share the open moves between two shards. A copy gets its
 /// target's delay and `drop_oldest`. Some deleted queues are not created again (records/deleted_queues.hpp).
 inline constexpr std::uint16_t version_arrivals = 6;
+/// A long poll has a retry id, and its leader no longer undoes its claim when the link to its gateway ends.
+inline constexpr std::uint16_t version_poll_retry_ids = 6;
+/// A claim with a key on a partitioned queue is first noted in another partition (routing/reads/claim_notes.hpp).
+inline constexpr std::uint16_t version_claim_notes = 6;
 /// The version of 0.1.0. Shards switch up to this one as soon as all nodes support it. A later one waits until the
 /// upgrade is finalized, so that the nodes can go back to the previous release.
 inline constexpr std::uint16_t version_automatic = 4;
