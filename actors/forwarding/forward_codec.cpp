@@ -57,12 +57,18 @@ concept is_account_wide = (queue::traits<T>.scope == queue::operation_scope::on_
 /// A node that ignores any_revision does what it asks for.
 bool is_layout_revision(std::uint64_t revision) { return revision != 0 && revision != queue::any_revision; }
 
+/// A node that is too old for the version does not know the field, and refuses the operation.
+proto::command& command_field(proto::forward_operation& out, std::uint16_t version) {
+  if (version >= 6) return *out.mutable_command_v6();
+  return version == 5 ? *out.mutable_command_v5() : *out.mutable_command();
+}
+
 void write(proto::forward_operation& out, const operation& in) {
   std::visit(
     [&]<class T>(const T& what) {
       if constexpr (std::is_constructible_v<queue::action, const T&>) {
         const queue::command command{in.queue, in.retry_id, what, in.layout_revision};
-        codec::write(queue::version_needed(command) >= 5 ? *out.mutable_command_v5() : *out.mutable_command(), command);
+        codec::write(command_field(out, queue::version_needed(command)), command);
       } else if constexpr (is_account_wide<T>) {
         BURROW_ASSERT(false); // the dispatcher asks shards for these, one by one
       } else {
@@ -101,8 +107,9 @@ std::shared_ptr<operation> read_operation(proto::forward_operation& in) {
   codec::reader r{none};
   out->bodies = codec::read(r, *in.mutable_bodies());
   bool fine = r.ok;
-  if (in.has_command() || in.has_command_v5()) {
-    auto command = read_command(in.has_command() ? in.command() : in.command_v5(), out->bodies);
+  if (in.has_command() || in.has_command_v5() || in.has_command_v6()) {
+    const auto& encoded = in.has_command() ? in.command() : in.has_command_v5() ? in.command_v5() : in.command_v6();
+    auto command = read_command(encoded, out->bodies);
     if (!command) return nullptr;
     out->queue = std::move(command->queue);
     out->retry_id = command->request;

@@ -53,13 +53,14 @@ std::optional<account_listing> cluster_reader::account(const std::string& name) 
   // A delivery queue is named SOURCE@ID and is listed even when it is empty, so only those sources need a request.
   // Other queues may have such a name too; the subscriptions say which ones are delivery queues.
   std::set<std::string> configured, possible_sources;
+  account_listing out;
   const auto add = [&](const cli_json& item) {
     const auto id = text_of(item, "id");
+    out.queues.push_back(name + '/' + id);
     if (item.at("has_settings") == true) configured.insert(id);
     if (queue::looks_like_delivery_queue(id)) possible_sources.insert(id.substr(0, id.rfind('@')));
   };
   if (!each_queue(name, add)) return std::nullopt;
-  account_listing out;
   for (const auto& source : possible_sources) {
     if (!name_problem(source).empty()) continue;
     auto found = subscriptions(name, source);

@@ -12,6 +12,7 @@ namespace burrow {
 
 struct account_listing {
   std::vector<std::string> configured; ///< ACCOUNT/QUEUE of the queues with settings, except delivery queues
+  std::vector<std::string> queues;     ///< ACCOUNT/QUEUE of all queues
   std::vector<cli_json> subscriptions; ///< as cluster_reader::subscriptions() returns them
 };
 

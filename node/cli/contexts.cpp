@@ -1,8 +1,7 @@
 #include "node/cli/contexts.hpp"
 
-#include "actors/gateway/text/json_document.hpp"
-#include "actors/gateway/text/json_syntax.hpp"
-#include "node/base/settings/plain_text.hpp"
+#include "actors/common/text_file.hpp"
+#include "node/base/files/document.hpp"
 #include "node/base/files/private_file.hpp"
 
 #include <fmt/format.h>
@@ -50,9 +49,10 @@ result<contexts> contexts::load() {
   if (path().empty() || !std::filesystem::exists(path(), unseen)) return out;
   const auto text = read_text_file(path());
   if (!text) return error{errc::config_invalid, text.error().context};
-  const auto read = parse_json(*text);
+  const auto parsed = parse_json_document(*text);
   const error wrong{errc::config_invalid, fmt::format("cannot parse {}; delete it and add the contexts again", path())};
-  if (read.is_discarded()) return error{errc::config_invalid, with_syntax_error(wrong.context + ".", *text)};
+  if (!parsed) return error{errc::config_invalid, fmt::format("cannot parse {}: {}", path(), parsed.error().context)};
+  const auto& read = parsed->root;
   if (!read.is_object() || !read.contains("contexts") || !read["contexts"].is_object()) return wrong;
   for (const auto& [name, one] : read["contexts"].items()) {
     if (!is_context_name(name) || !one.is_object() || !one.contains("endpoint") || !one["endpoint"].is_string())

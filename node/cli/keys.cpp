@@ -1,7 +1,7 @@
 #include "node/cli/keys.hpp"
 
+#include "actors/common/text_file.hpp"
 #include "node/base/files/operator_key.hpp"
-#include "node/base/settings/plain_text.hpp"
 #include "node/cli/contexts.hpp"
 
 #include <fmt/format.h>

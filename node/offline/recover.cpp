@@ -1,16 +1,14 @@
 #include "node/offline/recover.hpp"
 
-#include "actors/common/whole_file.hpp"
-#include "actors/gateway/text/json_document.hpp"
-#include "actors/gateway/text/json_syntax.hpp"
+#include "actors/common/text_file.hpp"
 #include "cluster/storage/rocks/apply_marker.hpp"
 #include "cluster/storage/format.hpp"
 #include "cluster/storage/keys.hpp"
 #include "cluster/storage/rocks/rocks_store.hpp"
 #include "node/base/files/audit.hpp"
 #include "node/base/files/data_directory.hpp"
+#include "node/base/files/document.hpp"
 #include "node/base/files/durable_file.hpp"
-#include "node/base/settings/plain_text.hpp"
 #include "node/offline/backup_manifest.hpp"
 #include "node/offline/survivor_text.hpp"
 
@@ -36,12 +34,13 @@ error wrong(std::string text) { return {errc::config_invalid, std::move(text)}; 
 
 /// What lies in a file: of one survivor, or all that `burrow recover --output json` prints.
 result<std::vector<placement::survivor>> read_survivors(const std::string& path) {
-  const auto text = read_whole_file(path);
-  if (!text && errno == ENOENT) return wrong(fmt::format("{}: no such data directory or file", path));
-  if (!text) return wrong(fmt::format("{}: cannot be read: {}", path, text.error().context));
-  const auto utf8_text = plain_text(*text);
-  const auto all = parse_json(utf8_text);
-  if (all.is_discarded()) return wrong(with_syntax_error(path + " cannot be parsed.", utf8_text));
+  if (std::error_code failed; !std::filesystem::exists(path, failed) && !failed)
+    return wrong(fmt::format("{}: no such data directory or file", path));
+  const auto text = read_text_file(path);
+  if (!text) return wrong(text.error().context);
+  const auto parsed = parse_json_document(*text);
+  if (!parsed) return wrong(fmt::format("{} cannot be parsed. {}", path, parsed.error().context));
+  const auto& all = parsed->root;
   std::vector<placement::survivor> out;
   const auto list = all.is_object() && all.contains("survivors") ? all["survivors"] : json::array({all});
   for (const auto& one : list) {

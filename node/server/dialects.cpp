@@ -2,12 +2,32 @@
 #include "node/server/dialects.hpp"
 
 #include "actors/gateway/native/dialect_native.hpp"
+#include "actors/gateway/native/export/dialect_data.hpp"
+#include "actors/gateway/native/settings_json.hpp"
 #include "actors/gateway/sqs/dialect_sqs.hpp"
+#include "actors/gateway/sqs/message_attributes.hpp"
+#include "actors/gateway/text/json_document.hpp"
 #include "actors/gateway/zaqar/dialect_zaqar.hpp"
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 namespace burrow {
+namespace {
+
+/// For example `dead_letter.queue must be a valid queue name.`
+error first_settings_error(const problem& refusal) {
+  const auto fields = parse_json(R"({"": 0)" + refusal.members + "}");
+  if (!fields.contains("errors")) return {errc::invalid_settings, refusal.detail};
+  const auto& first = fields.at("errors").at(0);
+  auto name = first.at("pointer").get<std::string>().substr(1);
+  std::ranges::replace(name, '/', '.');
+  const auto detail = first.at("detail").get<std::string>();
+  return {errc::invalid_settings, name + (detail.starts_with("Must ") ? " m" + detail.substr(1) : ": " + detail)};
+}
+
+} // namespace
 
 std::vector<configured_dialect> configured_dialects(const settings& s) {
   return {
@@ -16,6 +36,34 @@ std::vector<configured_dialect> configured_dialects(const settings& s) {
        fmt::format("account {}, region {}", s.auth != "none" ? "of the key" : s.sqs_account, s.sqs_region)},
       {zaqar::describe(std::chrono::seconds(s.zaqar_url_lifetime)), s.zaqar, {}},
   };
+}
+
+result<queue::settings_change> parse_queue_settings(std::string_view json) {
+  auto parsed = read_settings(json, false);
+  if (const auto* const refusal = std::get_if<problem>(&parsed)) return first_settings_error(*refusal);
+  auto& fields = std::get<settings_read>(parsed);
+  if (!fields.change.values.rules.fit_together())
+    return error{errc::invalid_settings, "groups require order = fifo and priorities = 1"};
+  if (!fields.dialect_data.empty())
+    if (const auto refusal = read_dialect_data(fields.dialect_data, fields.change))
+      return first_settings_error(*refusal);
+  return std::move(fields.change);
+}
+
+std::string partition_conflict_of(std::string_view queue_name, const queue::settings& values) {
+  return conflict_with_partitions(queue_name, values);
+}
+
+result<std::string> encode_sqs_attributes(std::string_view request_json, queue::message_attributes& attributes) {
+  auto request = sqs::read_json("AmazonSQS.SendMessage", request_json);
+  auto* const input = std::get_if<sqs::input>(&request);
+  if (input == nullptr)
+    return error{errc::invalid_parameter, "each SQS attribute needs a DataType, and a StringValue or a BinaryValue"};
+  auto& message = input->entries.front();
+  auto mistake = sqs::put_in_order(message.attributes);
+  if (mistake.empty()) mistake = sqs::check_system(message.system);
+  if (!mistake.empty()) return error{errc::invalid_parameter, std::move(mistake)};
+  return sqs::keep(message, attributes);
 }
 
 } // namespace burrow

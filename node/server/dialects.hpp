@@ -6,6 +6,7 @@
 
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace burrow {
@@ -18,5 +19,18 @@ struct configured_dialect {
 
 /// All dialects, including those that are turned off. The first is the default, which is always on.
 [[nodiscard]] std::vector<configured_dialect> configured_dialects(const settings& s);
+
+// For commands that prepare requests, and must follow the rules of a dialect exactly.
+
+/// What the native API makes of the body of PUT ~settings. Error: invalid_settings, which names the first wrong field.
+[[nodiscard]] result<queue::settings_change> parse_queue_settings(std::string_view json);
+
+/// Why the native API refuses several partitions for a queue with these settings; empty if it does not.
+[[nodiscard]] std::string partition_conflict_of(std::string_view queue_name, const queue::settings& values);
+
+/// Adds the MessageAttributes and MessageSystemAttributes of a SendMessage request to `attributes`, as the SQS API
+/// does. Returns the trailer for the body. Error: invalid_parameter.
+[[nodiscard]] result<std::string> encode_sqs_attributes(std::string_view request_json,
+                                                        queue::message_attributes& attributes);
 
 } // namespace burrow

@@ -179,6 +179,14 @@ bool meta_of(std::string_view raw, queue::message_attributes& out) {
   });
 }
 
+/// An export can hold a group of the SQS API, which may have slashes or start with a tilde.
+bool is_entry_group(std::string_view group) {
+  constexpr std::size_t sqs_group_bytes_max = 128;
+  const bool is_sqs_group = !group.empty() && group.size() <= sqs_group_bytes_max &&
+                            std::ranges::all_of(group, [](char c) { return c > ' ' && c <= '~'; });
+  return is_sqs_group || name_problem(group).empty();
+}
+
 /// Both or neither, as the header fields.
 bool producer_of(const raw_message& raw, batch_message& out) {
   if (raw.producer.empty() && raw.sequence.empty()) return true;
@@ -219,7 +227,7 @@ std::optional<problem_type> interpret(const raw_message& raw, batch_message& out
   out.has_priority = priority.has_value();
   out.attributes.priority = static_cast<std::uint8_t>(priority.value_or(0));
   auto& group = out.attributes.group;
-  if (!string_of(raw.group, group) || (!raw.group.empty() && !name_problem(group).empty()))
+  if (!string_of(raw.group, group) || (!raw.group.empty() && !is_entry_group(group)))
     return wrong("Field group must be a valid name.");
   if (!raw.persistent.empty()) {
     if (raw.persistent != "true" && raw.persistent != "false") return wrong("Field persistent must be true or false.");

@@ -43,13 +43,6 @@ void append_dialect_data(std::string& out, const queue::settings& own, const que
   if (!data.empty()) out.insert(out.size() - 1, R"(, "dialect_data": {"value": )" + data + R"(, "from": "queue"})");
 }
 
-/// An SQS FIFO queue whose deduplication ids are unique in the whole queue. No partition could check them alone.
-bool deduplicates_across_groups(std::string_view name, const queue::settings& value) {
-  const auto scope = value.labels.find("sqs.DeduplicationScope");
-  return name.ends_with(".fifo") && value.rules.grouping() == queue::group_mode::fifo &&
-         (scope == value.labels.end() || scope->second != "messageGroup");
-}
-
 /// Why the queue refused a change, if its partitions are the reason. Otherwise empty.
 std::string partition_conflict(std::string_view name, const queue::configure& change, const queue::settings& before,
                                const queue::settings& next) {
@@ -62,10 +55,7 @@ std::string partition_conflict(std::string_view name, const queue::configure& ch
   if (wanted < had)
     return "The queue has " + std::to_string(had) + " partitions. That number can be raised, but not lowered.";
   if (wanted == 1) return {};
-  if (next.rules.priority_max() > 0 || next.rules.lifo.value_or(false))
-    return "Several partitions require order = fifo and priorities = 1.";
-  if (deduplicates_across_groups(name, next))
-    return "An SQS FIFO queue with several partitions requires the attribute DeduplicationScope = messageGroup.";
+  if (auto conflict = conflict_with_partitions(name, next); !conflict.empty()) return conflict;
   if (had == 1 && is_valid(next)) return "A queue with subscriptions cannot be partitioned. Delete them first.";
   return {};
 }

@@ -27,6 +27,8 @@ struct settings_read {
 [[nodiscard]] problem too_many_labels();
 /// The problem of a setting that conflicts with others, or with the state of its queue.
 [[nodiscard]] problem conflicting_setting(std::string_view pointer, std::string_view why);
+/// Why a queue with this name and these settings cannot have several partitions; empty if it can.
+[[nodiscard]] std::string conflict_with_partitions(std::string_view name, const queue::settings& next);
 /// The problem when these members of a rule (rule_member) were left out, and the queue has none to take them from.
 [[nodiscard]] problem incomplete_rule(std::uint8_t members);
 

@@ -10,8 +10,6 @@ namespace {
 
 constexpr std::size_t utf8_character_bytes_max = 4;
 
-bool is_utf8_continuation(char c) { return (static_cast<unsigned char>(c) & 0xC0) == 0x80; }
-
 /// JSON starts with an ASCII character, which has a zero byte in these encodings.
 std::string_view wide_encoding_of(std::string_view text) {
   using namespace std::string_view_literals;
@@ -38,36 +36,34 @@ std::size_t valid_utf8_bytes(std::string_view text) {
   return at;
 }
 
-std::string json_error_at(std::string_view text, std::size_t offset, std::string_view reason) {
-  const auto before = text.substr(0, offset);
-  const auto line = std::ranges::count(before, '\n') + 1;
-  const auto in_line = before.substr(before.rfind('\n') + 1);
-  const auto column = std::ssize(in_line) - std::ranges::count_if(in_line, is_utf8_continuation) + 1;
-  return "Invalid JSON at line " + std::to_string(line) + ", column " + std::to_string(column) + ": " +
-         std::string{reason} + ".";
+std::string json_error_at(text_position at, std::string_view before, std::string_view reason) {
+  at.advance(before);
+  return "Invalid JSON at " + at.error_here(reason).context + ".";
 }
 
 } // namespace
 
-std::string json_syntax_error(std::string_view text) {
+std::string json_syntax_error(std::string_view text, text_position start) {
   text = without_bom(text);
   if (const auto encoding = wide_encoding_of(text); !encoding.empty())
     return "The text is encoded as " + std::string{encoding} + "; convert it to UTF-8.";
   if (const auto valid = valid_utf8_bytes(text); valid < text.size())
-    return json_error_at(text, valid, "the text is not UTF-8; if it is Windows-1252 or Latin-1, convert it");
+    return json_error_at(start, text.substr(0, valid),
+                         "the text is not UTF-8; if it is Windows-1252 or Latin-1, convert it");
   json_scan scan{text};
   scan.space();
   const bool has_value = scan.value();
   if (has_value) scan.space();
   if (has_value && scan.done()) return {};
   const auto offset = static_cast<std::size_t>(scan.at() - text.data());
-  if (scan.done()) return json_error_at(text, offset, "unexpected end of input");
-  if (has_value) return json_error_at(text, offset, "unexpected text after the value");
+  if (scan.done()) return json_error_at(start, text.substr(0, offset), "unexpected end of input");
+  if (has_value) return json_error_at(start, text.substr(0, offset), "unexpected text after the value");
   if (find_json_excess(text.substr(0, offset + 1), {.levels = limits::json_depth_max}) == json_excess::too_deep)
     return {};
   const char found = scan.peek();
   const bool is_printable = found >= ' ' && found <= '~';
-  return json_error_at(text, offset, is_printable ? std::string{"unexpected '"} + found + "'" : "unexpected character");
+  return json_error_at(start, text.substr(0, offset),
+                       is_printable ? std::string{"unexpected '"} + found + "'" : "unexpected character");
 }
 
 std::string with_syntax_error(std::string message, std::string_view text) {

@@ -1,6 +1,8 @@
 // What readers of JSON from outside share: they skip a UTF-8 byte-order mark, and they say where a syntax error is.
 #pragma once
 
+#include "actors/common/text_file.hpp"
+
 #include <string>
 #include <string_view>
 
@@ -15,7 +17,8 @@ inline constexpr std::string_view utf8_bom = "\xEF\xBB\xBF";
 
 /// A sentence with the line and column of the first error in `text`, or the name of its wrong encoding. Lines and
 /// columns start at 1, and columns count characters. Empty if `text` is valid JSON, or is nested too deeply to tell.
-[[nodiscard]] std::string json_syntax_error(std::string_view text);
+/// `start` is the position of `text` in its file.
+[[nodiscard]] std::string json_syntax_error(std::string_view text, text_position start = {});
 
 /// `message`, followed by json_syntax_error() if there is one.
 [[nodiscard]] std::string with_syntax_error(std::string message, std::string_view text);

@@ -1,5 +1,6 @@
 #include "actors/transport/tls/certificates.hpp"
 
+#include "actors/common/text_file.hpp"
 #include "actors/common/whole_file.hpp"
 #include "actors/transport/tls/openssl_ptr.hpp"
 #include "cluster/base/limits.hpp"
@@ -49,8 +50,9 @@ result<std::string> read_file(const std::string& path) {
   ::close(file);
   if (got < 0) return invalid(path, std::strerror(why));
   if (size > file_bytes_max) return invalid(path, "too large to be a PEM file");
-  out.resize(size);
-  return out;
+  auto text = decode_text({out.data(), size});
+  if (!text) return invalid(path, text.error().context);
+  return text;
 }
 
 bio_ptr reading(const std::string& pem) { return bio_ptr{BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size()))}; }

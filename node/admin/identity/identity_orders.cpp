@@ -50,8 +50,8 @@ identity::credential successor_of(const identity::credential& old, order_reader&
   return out;
 }
 
-/// A key as the order describes it.
-identity::credential described(order_reader& order, const identity_store& known, instant now) {
+/// A key as the order describes it. `owner` is the number of the tenant that it names; 0 if there is none.
+identity::credential described(order_reader& order, std::uint64_t owner, instant now) {
   identity::credential out;
   const auto role = identity::role_of(order.text("role"));
   if (!role) order.wrong("\"role\" must be reader, producer, consumer, owner, operator or monitor.");
@@ -60,9 +60,8 @@ identity::credential described(order_reader& order, const identity_store& known,
   const bool of_service = is_of_service(out.role);
   if (of_service && !tenant.empty()) order.wrong("Operator and monitor keys cannot belong to a tenant.");
   if (!of_service && tenant.empty()) order.wrong("\"tenant\" is required: it names the key's account.");
-  const auto owner = known.read([&](const identity::table& all) { return all.named(tenant); });
-  if (!of_service && !owner) order.wrong(no_such_tenant, problem_type::tenant_not_found);
-  out.tenant = owner ? owner->number : 0;
+  if (!of_service && owner == 0) order.wrong(no_such_tenant, problem_type::tenant_not_found);
+  out.tenant = owner;
   out.queues = order.texts("queues");
   for (const auto& one : out.queues) {
     // What a pattern begins with needs to be no whole name.
@@ -87,14 +86,47 @@ void draw(key_change& what, instant now, const std::string& who) {
   key.disabled = key.restored = false;
 }
 
+void check_key_subject(order_reader& order) {
+  const auto subject = order.text("certificate");
+  if (order.text("action") != "create" || !is_name_text(subject) || subject.size() > identity::certificate_bytes_max)
+    order.wrong(
+        "\"certificate\" is allowed only with create. It must be the full subject of a client certificate as burrow "
+        "cert show prints it, with no spaces between the parts: CN=till-7,O=Shop.");
+}
+
+void check_key_fields(order_reader& order, const identity::credential& key) {
+  if (!is_valid(key))
+    order.wrong("The id must have 16 to 64 letters and digits. A key may have up to 16 queue patterns, such as orders "
+                "or orders*, and a label of up to 128 bytes.");
+}
+
+tenant_order read_tenant_fields(order_reader& order) {
+  tenant_order out;
+  out.action = order.text("action");
+  out.tenant = order.text("tenant");
+  out.stored_bytes = order.number("stored_bytes", bytes_max);
+  out.queues = order.number("queues", bytes_max);
+  out.requests = order.number("requests", rate_max);
+  out.bytes = order.number("bytes", rate_max);
+  out.weight = order.number("weight", identity::tenant_weight_max);
+  if (order.has("label")) out.label = order.text("label");
+  if (!is_one_of(out.action, {"create", "set", "suspend", "resume", "delete"}))
+    order.wrong("\"action\" must be create, set, suspend, resume or delete.");
+  identity::tenant like;
+  like.name = out.tenant;
+  like.number = identity::tenant_number_min;
+  like.label = out.label.value_or("");
+  if (!is_valid(like) || out.tenant.starts_with('~') || out.tenant.find('/') != std::string::npos)
+    order.wrong("\"tenant\" must be a valid account name, and \"label\" may have up to 128 bytes.");
+  return out;
+}
+
 /// Gives the key a certificate for its secret. Its id follows from the subject, so no other key can have that.
 void certify(order_reader& order, key_change& what, const identity_store& known) {
   if (!order.has("certificate")) return;
   const auto subject = order.text("certificate");
-  if (what.action != "create" || !is_name_text(subject) || subject.size() > identity::certificate_bytes_max)
-    return order.wrong(
-        "\"certificate\" is allowed only with create. It must be the full subject of a client certificate as burrow "
-        "cert show prints it, with no spaces between the parts: CN=till-7,O=Shop.");
+  check_key_subject(order);
+  if (order.mistake()) return;
   auto& key = *what.made;
   key.id = id_of_certificate(subject);
   key.certificate = subject;
@@ -176,7 +208,10 @@ key_change read_key_order(order_reader& order, const identity_store& known, inst
     else
       order.wrong("No key has this id.", problem_type::key_not_found);
   }
-  if (creates || imports) out.made = described(order, known, now);
+  if (creates || imports) {
+    const auto owner = known.read([&](const identity::table& all) { return all.named(order.text("tenant")); });
+    out.made = described(order, owner ? owner->number : 0, now);
+  }
   if (order.mistake() || !out.made) return out;
   draw(out, now, who);
   certify(order, out, known);
@@ -190,34 +225,31 @@ key_change read_key_order(order_reader& order, const identity_store& known, inst
   out.made->sealed.clear();
   if (!is_of_service(out.made->role) && !order.mistake() && !out.secret.empty())
     out.made->sealed = known.keys()->seal(*out.made, out.secret, random_bytes(secret_nonce_bytes));
-  if (!is_valid(*out.made))
-    order.wrong("The id must have 16 to 64 letters and digits. A key may have up to 16 queue patterns, such as orders "
-                "or orders*, and a label of up to 128 bytes.");
+  check_key_fields(order, *out.made);
   return out;
 }
 
 tenant_order read_tenant_order(order_reader& order, const identity_store& known) {
-  tenant_order out;
-  out.action = order.text("action");
-  out.tenant = order.text("tenant");
-  out.stored_bytes = order.number("stored_bytes", bytes_max);
-  out.queues = order.number("queues", bytes_max);
-  out.requests = order.number("requests", rate_max);
-  out.bytes = order.number("bytes", rate_max);
-  out.weight = order.number("weight", identity::tenant_weight_max);
-  if (order.has("label")) out.label = order.text("label");
-  if (!is_one_of(out.action, {"create", "set", "suspend", "resume", "delete"}))
-    order.wrong("\"action\" must be create, set, suspend, resume or delete.");
+  auto out = read_tenant_fields(order);
   constexpr auto count = identity::tenant_number_max - identity::tenant_number_min + 1;
   do out.number = identity::tenant_number_min + random_number() % count;
   while (known.read([&](const identity::table& all) { return all.tenant_of(out.number) != nullptr; }));
-  identity::tenant like;
-  like.name = out.tenant;
-  like.number = out.number;
-  like.label = out.label.value_or("");
-  if (!is_valid(like) || out.tenant.starts_with('~') || out.tenant.find('/') != std::string::npos)
-    order.wrong("\"tenant\" must be a valid account name, and \"label\" may have up to 128 bytes.");
   return out;
+}
+
+std::optional<problem> check_new_key(const nlohmann::ordered_json& body, bool tenant_exists) {
+  order_reader request(body);
+  auto key = described(request, tenant_exists ? identity::tenant_number_min : 0, instant{});
+  key.id.assign(identity::id_bytes_min, 'A');
+  if (request.has("certificate")) check_key_subject(request);
+  check_key_fields(request, key);
+  return request.mistake();
+}
+
+std::optional<problem> check_tenant_request(const nlohmann::ordered_json& body) {
+  order_reader request(body);
+  read_tenant_fields(request);
+  return request.mistake();
 }
 
 result<identity_changes::round> enable_restored(identity_changes table, std::uint16_t from) {

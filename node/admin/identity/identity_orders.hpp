@@ -42,6 +42,11 @@ struct key_change {
 [[nodiscard]] key_change read_key_order(order_reader& order, const identity_store& known, instant now,
                                         const std::string& who);
 
+/// Why a request to create a key would be refused, unless that depends on other keys.
+[[nodiscard]] std::optional<problem> check_new_key(const nlohmann::ordered_json& body, bool tenant_exists);
+/// Why the fields of a request about a tenant would be refused.
+[[nodiscard]] std::optional<problem> check_tenant_request(const nlohmann::ordered_json& body);
+
 struct tenant_order {
   std::string action, tenant;
   std::optional<std::uint64_t> stored_bytes, queues, requests, bytes, weight;

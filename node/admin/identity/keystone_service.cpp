@@ -1,10 +1,10 @@
 #include "node/admin/identity/keystone_service.hpp"
 
+#include "actors/common/text_file.hpp"
 #include "actors/gateway/access/keystone/authenticator.hpp"
 #include "cluster/identity/token.hpp"
 #include "node/base/node_process.hpp"
 #include "node/base/settings/keystone_settings.hpp"
-#include "node/base/settings/plain_text.hpp"
 
 #include <spdlog/spdlog.h>
 

@@ -1,8 +1,8 @@
 #include "node/base/settings/brand.hpp"
 
+#include "actors/common/text_file.hpp"
 #include "node/base/settings/keystone_settings.hpp"
 #include "cluster/base/limits.hpp"
-#include "node/base/settings/plain_text.hpp"
 #include "node/base/text.hpp"
 
 #include <fmt/format.h>

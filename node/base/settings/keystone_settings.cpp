@@ -1,6 +1,6 @@
 #include "node/base/settings/keystone_settings.hpp"
 
-#include "node/base/settings/plain_text.hpp"
+#include "actors/common/text_file.hpp"
 #include "node/base/text.hpp"
 
 #include <fmt/format.h>

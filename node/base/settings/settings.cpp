@@ -2,6 +2,7 @@
 // suggestion, so unknown flags are let through it and refused here.
 #include "node/base/settings/settings.hpp"
 
+#include "actors/common/text_file.hpp"
 #include "actors/common/whole_file.hpp"
 #include "actors/gateway/api/names.hpp"
 #include "actors/gateway/access/proxies.hpp"
@@ -11,7 +12,6 @@
 #include "node/base/settings/brand.hpp"
 #include "node/base/settings/keystone_settings.hpp"
 #include "node/base/settings/webhook_settings.hpp"
-#include "node/base/settings/plain_text.hpp"
 #include "node/base/settings/settings_file.hpp"
 #include "node/base/text.hpp"
 

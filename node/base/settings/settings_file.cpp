@@ -1,7 +1,7 @@
 // Boost.Program_options is not used here: it would cut a value at any `#`, and not report all errors with their lines.
 #include "node/base/settings/settings_file.hpp"
 
-#include "node/base/settings/plain_text.hpp"
+#include "actors/common/text_file.hpp"
 #include "node/base/text.hpp"
 
 #include <fmt/format.h>

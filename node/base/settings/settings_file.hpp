@@ -18,7 +18,7 @@ struct setting_line {
   std::string name{};  ///< the key without its section
 };
 
-/// Those of a file read by plain_text() that hold a setting or a mistake.
+/// Those of a file read by read_text_file() that hold a setting or a mistake.
 [[nodiscard]] std::vector<setting_line> setting_lines(std::string_view text);
 
 /// What a `#` without quotes around it is in a value.

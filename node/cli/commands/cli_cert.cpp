@@ -1,5 +1,5 @@
 // `burrow cert`: a private CA for the nodes of a cluster and nothing else, and what it signs. Asks no node.
-#include "actors/common/whole_file.hpp"
+#include "actors/common/text_file.hpp"
 #include "actors/transport/wire.hpp"
 #include "node/base/authority.hpp"
 #include "node/base/files/data_directory.hpp"
@@ -37,7 +37,7 @@ std::string day_of(std::int64_t at) {
 }
 
 std::optional<std::string> text_in(const std::string& path) {
-  auto bytes = read_whole_file(path);
+  auto bytes = read_text_file(path);
   return bytes ? std::optional(std::move(*bytes)) : std::nullopt;
 }
 
@@ -280,8 +280,8 @@ int client(const cli_context& context) {
 
 int show_certificate(const cli_context& context) {
   const auto& path = context.words[0];
-  const auto text = read_whole_file(path);
-  if (!text) return cli_error(exit_not_found, fmt::format("cannot read {}: {}", path, text.error().context));
+  const auto text = read_text_file(path);
+  if (!text) return cli_error(text.code() == errc::io_failed ? exit_not_found : exit_failed, text.error().context);
   const auto all = describe_certificates(*text);
   if (!all) return cli_error(exit_failed, fmt::format("{}: {}", path, all.error().context));
   const auto now = static_cast<std::int64_t>(std::time(nullptr));

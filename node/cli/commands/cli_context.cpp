@@ -1,6 +1,6 @@
 // `burrow context`: named endpoints, and which one is meant when none is named.
+#include "actors/common/text_file.hpp"
 #include "node/base/files/operator_key.hpp"
-#include "node/base/settings/plain_text.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
 #include "node/cli/contexts.hpp"

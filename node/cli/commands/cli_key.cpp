@@ -1,9 +1,8 @@
 // `burrow key` and `burrow auth`: who may do what. Secrets come from standard input and are shown once.
-#include "actors/common/whole_file.hpp"
+#include "actors/common/text_file.hpp"
 #include "cluster/identity/token.hpp"
 #include "node/base/files/operator_key.hpp"
 #include "node/base/files/private_file.hpp"
-#include "node/base/settings/plain_text.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
 #include "node/cli/keys.hpp"
@@ -94,15 +93,11 @@ int create_key(const cli_context& context) {
 
 /// One line from a terminal, or else all of standard input, which may be a file that was saved on Windows.
 result<std::string> read_secret_input() {
-  if (::isatty(STDIN_FILENO) == 0) {
-    const auto bytes = read_to_end(STDIN_FILENO);
-    if (!bytes) return bytes.error();
-    return plain_text(*bytes);
-  }
+  if (::isatty(STDIN_FILENO) == 0) return read_text_input("-");
   fmt::print(stderr, "Enter the secret: ");
   std::string line;
   std::getline(std::cin, line);
-  return plain_text(line);
+  return decode_text(line);
 }
 
 int import_key(const cli_context& context) {

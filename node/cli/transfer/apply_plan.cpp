@@ -1,12 +1,14 @@
 // What `burrow apply` has to do. An old file must not undo a decision about security or delete messages, so it never
 // enables a key, resumes a tenant or a subscription, or deletes a tenant.
+#include "actors/gateway/text/timestamp.hpp"
+#include "cluster/base/limits.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/transfer/definitions.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <ctime>
+#include <cstdlib>
 #include <limits>
 #include <set>
 #include <tuple>
@@ -99,11 +101,24 @@ std::string key_name(const apply_json& key) {
          (label.empty() ? "" : " (" + label + ")");
 }
 
-std::optional<std::int64_t> unix_time_of(const std::string& text) {
-  std::tm parts{};
-  const char* const rest = ::strptime(text.c_str(), "%Y-%m-%dT%H:%M:%S", &parts);
-  if (rest == nullptr || !text.ends_with('Z')) return std::nullopt;
-  return ::timegm(&parts);
+constexpr auto never_expires = std::numeric_limits<std::int64_t>::max();
+/// A lifetime is sent in seconds, and the node counts them from the arrival of the request, by its own clock.
+constexpr std::int64_t expiry_margin_s = 60;
+
+/// Of a key or subscription, in Unix time.
+std::int64_t expiry_of(const apply_json& item) {
+  const auto& text = item.at("expires");
+  const auto at = text.is_string() ? parse_timestamp(text.get<std::string>()) : std::nullopt;
+  return at ? at->ms / 1000 : never_expires;
+}
+
+bool has_same_expiry(const apply_json& a, const apply_json& b) {
+  return std::abs(expiry_of(a) - expiry_of(b)) <= expiry_margin_s;
+}
+
+std::string expiry_change(const apply_json& before, const apply_json& after) {
+  const auto shown = [](const apply_json& text) { return text.is_string() ? text.get<std::string>() : "never"; };
+  return fmt::format("expires: {} -> {}", shown(before.at("expires")), shown(after.at("expires")));
 }
 
 void plan_new_key(const apply_json& key, const apply_options& options, apply_plan& plan) {
@@ -112,14 +127,8 @@ void plan_new_key(const apply_json& key, const apply_options& options, apply_pla
   const auto rights = key_rights(key);
   for (const auto& field : rights.items())
     if (!field.value().is_null()) body[field.key()] = field.value();
-  if (key.at("expires").is_string()) {
-    const auto expires = unix_time_of(key.at("expires").get<std::string>());
-    if (!expires)
-      return plan.warnings.push_back(
-          fmt::format("key for {} is not created: expires must be a time like 2031-04-02T09:00:00Z", key_name(key)));
-    if (*expires <= options.now_unix) return;
-    body["expires_s"] = *expires - options.now_unix;
-  }
+  if (expiry_of(key) <= options.now_unix) return;
+  if (expiry_of(key) != never_expires) body["expires_s"] = expiry_of(key) - options.now_unix;
   // This includes keys for certificates: one that was deleted to revoke it would work again at once.
   if (!options.creates_secrets)
     return plan.warnings.push_back(
@@ -142,6 +151,11 @@ void plan_existing_key(const apply_json& current, const apply_json& wanted, appl
   const std::string id = current.at("id");
   if (const auto detail = differences(key_rights(current), key_rights(wanted)); !detail.empty())
     plan.warnings.push_back(fmt::format("key {} cannot be changed ({}); remove its id to create another", id, detail));
+  if (!has_same_expiry(current, wanted))
+    plan.warnings.push_back(fmt::format("key {} cannot be changed ({}); {}", id, expiry_change(current, wanted),
+                                        current.at("certificate").is_string()
+                                            ? "delete it and apply the file again"
+                                            : "replace it with burrow key rotate --expires"));
   if (wanted.at("disabled") == current.at("disabled")) return;
   if (wanted.at("disabled") == true) return add_key_step("change", "disable", current, plan);
   plan.warnings.push_back(fmt::format("key {0} is disabled; to enable it, run burrow key enable {0}", id));
@@ -150,19 +164,19 @@ void plan_existing_key(const apply_json& current, const apply_json& wanted, appl
 using keys_by_rights = std::multimap<std::string, const apply_json*>;
 
 /// Removes and returns the key that `wanted` describes, or null. A rotation leaves several keys with equal rights: then
-/// it is one in the same state, and of those the one that expires last.
-const apply_json* take_matching_key(keys_by_rights& keys, const apply_json& wanted, std::int64_t now_unix) {
-  const auto expiry = [](const apply_json& key) {
-    constexpr auto never = std::numeric_limits<std::int64_t>::max();
-    return key.at("expires").is_string() ? unix_time_of(key.at("expires").get<std::string>()).value_or(never) : never;
-  };
+/// it is one in the same state, and of those the one that expires last. With `is_exact`, it must also expire as wanted.
+const apply_json* take_matching_key(keys_by_rights& keys, const apply_json& wanted, std::int64_t now_unix,
+                                    bool is_exact) {
   const auto rank = [&](const keys_by_rights::value_type& entry) {
     const auto& key = *entry.second;
-    return std::tuple{expiry(key) > now_unix, key.at("disabled") == wanted.at("disabled"), expiry(key)};
+    const bool is_same_state = key.at("disabled") == wanted.at("disabled");
+    const bool is_candidate =
+        expiry_of(key) > now_unix && (!is_exact || (is_same_state && has_same_expiry(key, wanted)));
+    return std::tuple{is_candidate, is_same_state, expiry_of(key)};
   };
   const auto equal = keys.equal_range(key_rights(wanted).dump());
   const auto best = std::ranges::max_element(equal.first, equal.second, {}, rank);
-  if (best == equal.second || expiry(*best->second) <= now_unix) return nullptr;
+  if (best == equal.second || !std::get<0>(rank(*best))) return nullptr;
   return keys.extract(best).mapped();
 }
 
@@ -178,13 +192,17 @@ void plan_keys(const definitions& current, const definitions& wanted, const appl
     else
       plan_existing_key(*found.mapped(), key, plan);
   }
-  // A disabled key is never created, so it must not take the place of an enabled one with the same rights.
-  std::stable_partition(without_id.begin(), without_id.end(),
-                        [](const apply_json* key) { return key->at("disabled") == false; });
+  // A disabled or expired key is never created, so it must not take the place of a working one with the same rights.
+  std::stable_partition(without_id.begin(), without_id.end(), [&](const apply_json* key) {
+    return key->at("disabled") == false && expiry_of(*key) > options.now_unix;
+  });
   keys_by_rights by_rights;
   for (const auto& entry : unmatched) by_rights.emplace(key_rights(*entry.second).dump(), entry.second);
+  std::erase_if(without_id, [&](const apply_json* key) {
+    return key->at("disabled") == false && take_matching_key(by_rights, *key, options.now_unix, true) != nullptr;
+  });
   for (const auto* const key : without_id) {
-    if (const auto* const found = take_matching_key(by_rights, *key, options.now_unix))
+    if (const auto* const found = take_matching_key(by_rights, *key, options.now_unix, false))
       plan_existing_key(*found, *key, plan);
     else
       plan_new_key(*key, options, plan);
@@ -220,6 +238,17 @@ apply_json keeping_partitions(const std::string& name, const apply_json& current
   return wanted;
 }
 
+/// The number of dead-letter rules that lead on from a queue of the file. A loop counts as one more than is allowed.
+std::size_t dead_letter_hops(const std::map<std::string, apply_json>& queues, std::string name) {
+  std::size_t hops = 0;
+  for (auto link = queues.find(name); link != queues.end() && hops <= limits::dead_letter_hops_max; ++hops) {
+    const auto rule = link->second.value("dead_letter", apply_json());
+    if (rule.is_null()) break;
+    link = queues.find(name.replace(name.find('/') + 1, std::string::npos, rule.at("queue").get<std::string>()));
+  }
+  return hops;
+}
+
 void plan_queues(const definitions& current, const definitions& wanted, const apply_options& options,
                  apply_plan& plan) {
   if (!wanted.queues || !current.queues) return;
@@ -235,20 +264,21 @@ void plan_queues(const definitions& current, const definitions& wanted, const ap
     else
       ++plan.not_in_file;
   }
-  // Dead-letter rules are removed before any is set, so that reversing one forms no loop on the way.
-  for (const bool with_rule : {false, true}) {
-    for (const auto& [name, settings] : *wanted.queues) {
-      if (settings.value("dead_letter", apply_json()).is_null() == with_rule) continue;
-      const auto found = current.queues->find(name);
-      const bool exists = found != current.queues->end();
-      auto body = exists ? keeping_partitions(name, found->second, settings, plan) : settings;
-      auto detail = differences(exists ? found->second : apply_json::object(), body);
-      if (exists && detail.empty()) continue;
-      // Without this field a PUT would keep the old data.
-      if (exists && found->second.contains("dialect_data")) body.emplace("dialect_data", apply_json::object());
-      plan.steps.push_back({exists ? "change" : "create", "queue", name, std::move(detail), "PUT", settings_path(name),
-                            std::move(body)});
-    }
+  // The end of a chain of dead-letter rules comes first, so that old and new rules form no loop on the way.
+  std::multimap<std::size_t, std::string> by_hops;
+  for (const auto& entry : *wanted.queues) by_hops.emplace(dead_letter_hops(*wanted.queues, entry.first), entry.first);
+  for (const auto& entry : by_hops) {
+    const auto& name = entry.second;
+    const auto& settings = wanted.queues->at(name);
+    const auto found = current.queues->find(name);
+    const bool exists = found != current.queues->end();
+    auto body = exists ? keeping_partitions(name, found->second, settings, plan) : settings;
+    auto detail = differences(exists ? found->second : apply_json::object(), body);
+    if (exists && detail.empty()) continue;
+    // Without this field a PUT would keep the old data.
+    if (exists && found->second.contains("dialect_data")) body.emplace("dialect_data", apply_json::object());
+    plan.steps.push_back(
+        {exists ? "change" : "create", "queue", name, std::move(detail), "PUT", settings_path(name), std::move(body)});
   }
 }
 
@@ -290,23 +320,37 @@ bool plan_new_subscription(const apply_json& wanted, const apply_options& option
     plan.warnings.push_back(fmt::format("subscription {} does not exist; {}", one_line(name, 200), advice));
     return false;
   };
-  std::optional<std::int64_t> expires;
-  if (wanted.at("expires").is_string()) {
-    expires = unix_time_of(wanted.at("expires").get<std::string>());
-    if (!expires) return warn("expires must be a time like 2031-04-02T09:00:00Z");
-    if (*expires <= options.now_unix) return true;
-  }
+  const auto expires = expiry_of(wanted);
+  if (expires <= options.now_unix) return true;
   auto body = new_subscription_body(wanted, options);
   if (!body) return warn(body.error().context);
-  if (expires) (*body)["ttl"] = *expires - options.now_unix;
+  if (expires != never_expires) (*body)["ttl"] = expires - options.now_unix;
   const bool paused = wanted.at("paused");
   (*body)["paused"] = paused;
   plan.steps.push_back({"create", "subscription", name, paused ? "paused" : "", "POST", subscription_step_path(wanted),
-                        std::move(*body)});
+                        std::move(*body), wanted.at("source").get<std::string>()});
   return true;
 }
 
-void plan_existing_subscription(const apply_json& current, const apply_json& wanted, apply_plan& plan) {
+/// Adds the new ttl to `patch`, and returns whether there is one.
+bool plan_subscription_expiry(const apply_json& current, const apply_json& wanted, std::int64_t now_unix,
+                              apply_json& patch, apply_plan& plan) {
+  if (has_same_expiry(current, wanted)) return false;
+  const auto expires = expiry_of(wanted);
+  if (expires > now_unix && current.at("format") != "zaqar") {
+    patch["ttl"] = expires == never_expires ? 0 : expires - now_unix;
+    return true;
+  }
+  plan.warnings.push_back(
+      fmt::format("subscription {} is not changed ({}), because {}", one_line(subscription_name(current), 200),
+                  expiry_change(current, wanted),
+                  expires > now_unix ? "the Zaqar API manages it"
+                                     : "that time has passed; delete it with its backlog, or choose a later time"));
+  return false;
+}
+
+void plan_existing_subscription(const apply_json& current, const apply_json& wanted, std::int64_t now_unix,
+                                apply_plan& plan) {
   const auto name = subscription_name(current);
   auto before = apply_json::object(), patch = apply_json::object();
   for (const auto* const field : {"dead_letter", "max_attempts", "paused"}) {
@@ -321,7 +365,11 @@ void plan_existing_subscription(const apply_json& current, const apply_json& wan
                                         one_line(name, 200), current.at("source").get<std::string>(),
                                         current.at("id").get<std::string>()));
   }
+  if (current.at("format") != wanted.at("format"))
+    plan.warnings.push_back(fmt::format("the format of subscription {} cannot be changed", one_line(name, 200)));
   auto detail = differences(before, patch);
+  if (plan_subscription_expiry(current, wanted, now_unix, patch, plan))
+    detail += (detail.empty() ? "" : ", ") + expiry_change(current, wanted);
   const auto headers = resolve_headers(current.at("headers"), wanted.at("headers"));
   if (!headers) {
     plan.warnings.push_back(
@@ -331,8 +379,8 @@ void plan_existing_subscription(const apply_json& current, const apply_json& wan
     detail += detail.empty() ? "headers" : ", headers"; // their values stay out of the plan
   }
   if (patch.empty()) return;
-  plan.steps.push_back(
-      {"change", "subscription", name, std::move(detail), "PATCH", subscription_step_path(current), std::move(patch)});
+  plan.steps.push_back({"change", "subscription", name, std::move(detail), "PATCH", subscription_step_path(current),
+                        std::move(patch), current.at("source").get<std::string>()});
 }
 
 /// A changed target is a new subscription. The old one is deleted last, and only if the new one can be created, so that
@@ -343,7 +391,7 @@ void plan_subscriptions(const definitions& current, const definitions& wanted, c
   std::set<std::string> incomplete_sources;
   for (const auto& [name, subscription] : *wanted.subscriptions) {
     if (const auto found = current.subscriptions->find(name); found != current.subscriptions->end())
-      plan_existing_subscription(found->second, subscription, plan);
+      plan_existing_subscription(found->second, subscription, options.now_unix, plan);
     else if (!plan_new_subscription(subscription, options, plan))
       incomplete_sources.insert(subscription.at("source").get<std::string>());
   }

@@ -1,13 +1,13 @@
 // `burrow export` and `burrow apply`: tenants, keys, queue settings and subscriptions as a file.
-#include "actors/common/whole_file.hpp"
+#include "actors/common/text_file.hpp"
 #include "node/base/files/operator_key.hpp"
 #include "node/base/files/private_file.hpp"
 #include "node/base/output.hpp"
-#include "node/base/settings/plain_text.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
 #include "node/cli/cluster_reader.hpp"
 #include "node/cli/progress.hpp"
+#include "node/cli/transfer/apply_check.hpp"
 #include "node/cli/transfer/definitions.hpp"
 
 #include <fmt/format.h>
@@ -38,11 +38,33 @@ class definitions_reader {
     return std::nullopt;
   }
 
+  /// After read(). Sets `code` on failure.
+  std::optional<apply_facts> read_facts(int& code) {
+    const auto settings = cluster_.get("/admin/v1/config");
+    const auto shards = settings ? cluster_.get("/admin/v1/shards") : std::nullopt;
+    if (!settings || !shards) {
+      code = cluster_.code();
+      return std::nullopt;
+    }
+    for (const auto& setting : *settings) {
+      const auto key = text_of(setting, "key"), value = text_of(setting, "value");
+      if (key == "webhooks.allow") facts_.webhooks_allow = value;
+      if (key == "limits.queues") facts_.queues_max = parse_number(value).value_or(0);
+      if (key == "limits.subscriptions") facts_.subscriptions_max = parse_number(value).value_or(0);
+      if (key == "limits.partitions") facts_.partitions_max = parse_number(value).value_or(facts_.partitions_max);
+    }
+    // The first shard holds the metadata.
+    if (const auto count = shards->at("shards").size(); count > 1)
+      facts_.partitions_max = std::min<std::uint64_t>(facts_.partitions_max, count - 1);
+    return facts_;
+  }
+
  private:
   /// A shard that 0.1.0 leads would leave out the accounts that have no messages.
   bool all_nodes_upgraded() {
     const auto state = cluster_.get("/admin/v1/upgrade");
     if (!state) return false;
+    facts_.version = count_in(*state, "version");
     for (const auto& node : state->at("nodes")) {
       if (node.at("alive") == false || text_of(node, "program") != "0.1.0") continue;
       code_ = cli_error(exit_refused, fmt::format("{} runs 0.1.0; upgrade it first", text_of(node, "name")));
@@ -56,7 +78,7 @@ class definitions_reader {
     auto& keys = out.keys.emplace();
     const auto add_live_tenant = [&](const cli_json& tenant) {
       if (tenant.at("deleted") == true)
-        deleted_.push_back(text_of(tenant, "tenant"));
+        facts_.deleted_tenants.insert(text_of(tenant, "tenant"));
       else
         tenants.emplace(text_of(tenant, "tenant"), tenant_definition(tenant));
     };
@@ -75,9 +97,10 @@ class definitions_reader {
     if (!accounts) return false;
     auto& subscriptions = out.subscriptions.emplace();
     for (const auto& account : *accounts) {
-      if (std::ranges::count(deleted_, account) > 0) continue;
+      if (facts_.deleted_tenants.contains(account)) continue;
       const auto listing = cluster_.account(account);
       if (!listing) return false;
+      facts_.queues.insert(listing->queues.begin(), listing->queues.end());
       configured_.insert(configured_.end(), listing->configured.begin(), listing->configured.end());
       for (const auto& subscription : listing->subscriptions) {
         const auto item = subscription_definition(subscription);
@@ -103,7 +126,7 @@ class definitions_reader {
 
   cluster_reader cluster_;
   progress_bar bar_;
-  std::vector<std::string> deleted_;    ///< tenants that are being removed
+  apply_facts facts_;
   std::vector<std::string> configured_; ///< ACCOUNT/QUEUE
   int code_ = exit_done;
 };
@@ -124,11 +147,12 @@ int export_definitions(const cli_context& context) {
   return written ? exit_done : cli_error(exit_failed, written.error().context);
 }
 
-/// The error does not name the file.
 result<definitions> read_definitions_file(const std::string& path) {
-  const auto bytes = path == "-" ? read_to_end(STDIN_FILENO) : read_whole_file(path);
-  if (!bytes) return error{errc::io_failed, "cannot be read: " + bytes.error().context};
-  return parse_definitions(plain_text(*bytes));
+  const auto text = read_text_input(path);
+  if (!text) return text.error();
+  auto parsed = parse_definitions(*text);
+  if (parsed) return parsed;
+  return error{parsed.code(), fmt::format("{}: {}", path == "-" ? "standard input" : path, parsed.error().context)};
 }
 
 void print_apply_plan(const cli_context& context, const apply_plan& plan) {
@@ -176,13 +200,21 @@ int run_apply_step(const cli_context& context, cli_client& client, const apply_s
   return code != exit_done ? code : warn_of_missing(*done);
 }
 
+/// Lifetimes count from the time of the plan, which the confirmation and earlier steps leave behind.
+apply_step delayed_step(apply_step step, std::int64_t delay_s) {
+  for (const auto* const field : {"expires_s", "ttl"})
+    if (step.body.contains(field) && step.body.at(field) > 0)
+      step.body[field] = std::max<std::int64_t>(step.body.at(field).get<std::int64_t>() - delay_s, 1);
+  return step;
+}
+
 /// Stops at the first failure, because later steps may depend on it.
-int run_apply_plan(const cli_context& context, cli_client& client, const apply_plan& plan) {
+int run_apply_plan(const cli_context& context, cli_client& client, const apply_plan& plan, std::int64_t planned_unix) {
   int code = plan.warnings.empty() ? exit_done : exit_warnings;
   progress_bar bar("applying", !context.quiet, "changes");
   std::size_t done = 0;
   for (const auto& step : plan.steps) {
-    const int outcome = run_apply_step(context, client, step);
+    const int outcome = run_apply_step(context, client, delayed_step(step, std::time(nullptr) - planned_unix));
     if (outcome != exit_done && outcome != exit_warnings)
       return cli_error(outcome, fmt::format("cannot {} {} {}; {} of {} changes were applied. Fix the cause and repeat "
                                             "the command",
@@ -196,7 +228,7 @@ int run_apply_plan(const cli_context& context, cli_client& client, const apply_p
 int apply_definitions(const cli_context& context) {
   if (!context.has("file")) return cli_error(exit_usage, "-f FILE is required; burrow export writes such a file");
   const auto wanted = read_definitions_file(context.option("file"));
-  if (!wanted) return cli_error(exit_usage, fmt::format("{}: {}", context.option("file"), wanted.error().context));
+  if (!wanted) return cli_error(exit_usage, wanted.error().context);
   std::error_code ignored;
   const auto keys_to = context.option("keys-to");
   if (context.has("keys-to") &&
@@ -205,22 +237,29 @@ int apply_definitions(const cli_context& context) {
   int code = exit_done;
   auto client = cli_client::make(context, code);
   if (!client) return code;
-  const auto current = definitions_reader(*client, !context.quiet).read(code);
-  if (!current) return code;
-  const auto plan = plan_apply(*current, *wanted, {context.has("prune"), context.has("keys-to"), std::time(nullptr)});
+  definitions_reader reader(*client, !context.quiet);
+  const auto current = reader.read(code);
+  const auto facts = current ? reader.read_facts(code) : std::nullopt;
+  if (!current || !facts) return code;
+  const std::int64_t planned_unix = std::time(nullptr);
+  const auto plan = plan_apply(*current, *wanted, {context.has("prune"), context.has("keys-to"), planned_unix});
   print_apply_plan(context, plan);
+  if (const auto refused = find_refused_step(*current, *facts, plan))
+    return cli_error(refused->code, fmt::format("cannot {} {} {}, so nothing was changed: {}", refused->step->action,
+                                                refused->step->kind, one_line(refused->step->name, 80),
+                                                one_line(refused->reason, 400)));
   if (context.has("dry-run") || plan.steps.empty()) return plan.warnings.empty() ? exit_done : exit_warnings;
   const auto changes = human_count(plan.steps.size(), "change");
   if (!cli_confirm(context, fmt::format("This applies {}.", changes))) return exit_refused;
-  code = run_apply_plan(context, *client, plan);
+  code = run_apply_plan(context, *client, plan, planned_unix);
   if (!context.quiet && (code == exit_done || code == exit_warnings)) fmt::print(stderr, "applied {}\n", changes);
   return code;
 }
 
 constexpr cli_flag export_definitions_flags[] = {{"out", "FILE", "Replace this file. Default: standard output."}};
 constexpr cli_flag apply_definitions_flags[] = {
-    {"file", "FILE", "The definitions, or - for standard input; also -f. Required."},
-    {"dry-run", "", "Show the plan and change nothing."},
+    {"file", "FILE", "The definitions as YAML or JSON, or - for standard input; also -f. Required."},
+    {"dry-run", "", "Show and check the plan, but change nothing."},
     {"prune", "",
      "Also delete keys, queue settings and subscriptions that are not in the file. Tenants and messages are kept, "
      "except for the backlog of a deleted subscription."},

@@ -7,7 +7,6 @@
 #include "node/cli/progress.hpp"
 #include "node/cli/transfer/export_limit.hpp"
 #include "node/cli/transfer/line_file.hpp"
-#include "node/cli/transfer/message_lines.hpp"
 
 #include <fmt/format.h>
 
@@ -55,6 +54,23 @@ result<export_position> resume_position(std::FILE* file) {
 std::int64_t parse_export_time(const std::string& text, const char* format, std::int64_t otherwise) {
   std::tm parts{};
   return ::strptime(text.c_str(), format, &parts) != nullptr ? ::timegm(&parts) : otherwise;
+}
+
+/// The line for a message of a list with detail=full. It is an entry of POST ~messages.
+std::string message_line(cli_json message) {
+  cli_json out{{"id", message.at("id")}};
+  out[message.contains("body_encoding") ? "body_base64" : "body"] = std::move(message.at("body"));
+  out["content_type"] = message.at("content_type");
+  out["ttl"] = message.at("ttl");
+  // A delay is kept. A claim is not, because its worker cannot finish the copy.
+  out["hide"] = message.at("claims") == 0 ? message.at("hide") : cli_json(0);
+  if (message.at("priority") != 0) out["priority"] = message.at("priority");
+  if (message.contains("trace") && !message.at("trace").is_null()) out.update(message.at("trace"));
+  // An import ignores created, claims, sender and cursor.
+  for (const auto* const name :
+       {"group", "persistent", "meta", "dialect_data", "created", "claims", "sender", "dead_letter", "cursor"})
+    if (message.contains(name) && !message.at(name).empty()) out[name] = std::move(message.at(name));
+  return out.dump();
 }
 
 /// Returns false if a write fails.

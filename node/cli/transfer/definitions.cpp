@@ -1,12 +1,13 @@
 #include "node/cli/transfer/definitions.hpp"
 
 #include "actors/gateway/api/names.hpp"
-#include "actors/gateway/text/json_document.hpp"
-#include "actors/gateway/text/json_syntax.hpp"
+#include "actors/gateway/text/timestamp.hpp"
 #include "cluster/identity/credential.hpp"
 #include "cluster/queue/types/settings_table.hpp"
 #include "cluster/queue/types/subscription.hpp"
+#include "node/base/files/document.hpp"
 #include "node/base/text.hpp"
+#include "node/server/dialects.hpp"
 
 #include <fmt/format.h>
 
@@ -52,55 +53,88 @@ std::string unknown_name(std::string_view kind, const std::string& name, const s
 
 // The functions named *_mistake return an empty string if there is none.
 
-std::string field_mistake(const definition& item, const definition& defaults) {
+/// Replaces text by the number or boolean that it stands for. YAML has only text, and both formats can have units.
+std::string convert_text(definition& value, queue::setting_type type) {
+  using enum queue::setting_type;
+  if (!value.is_string()) return {};
+  const auto text = value.get<std::string>();
+  const auto wrong = [&](const char* expected) {
+    return fmt::format("must be {}, not \"{}\"", expected, one_line(text, 40));
+  };
+  if (type == boolean) {
+    const auto word = lower_case(text);
+    const bool is_true = word == "true" || word == "yes" || word == "on";
+    if (!is_true && word != "false" && word != "no" && word != "off") return wrong("true or false");
+    value = is_true;
+  } else if (type == count || type == seconds || type == bytes) {
+    const auto number = type == seconds ? parse_seconds(text) : type == bytes ? parse_size(text) : parse_number(text);
+    if (!number)
+      return wrong(type == seconds ? "a whole number of seconds, or one with s, m, h or d, such as 4d"
+                   : type == bytes ? "a whole number of bytes, or one with KiB, MiB, GiB or TiB, such as 50GiB"
+                                   : "a non-negative integer");
+    value = *number;
+  }
+  return {};
+}
+
+/// `path` names a value within nested objects, such as `paused.take`. It may be absent.
+std::string convert_at(definition& object, std::string_view path, queue::setting_type type) {
+  definition* value = &object;
+  for (std::size_t from = 0; from < path.size();) {
+    const std::string name{path.substr(from, path.find('.', from) - from)};
+    if (!value->contains(name)) return {};
+    value = &value->at(name);
+    from += name.size() + 1;
+  }
+  const auto why = convert_text(*value, type);
+  return why.empty() ? why : fmt::format("{} {}", path, why);
+}
+
+std::string field_mistake(definition& item, const definition& defaults) {
   if (!item.is_object()) return "expected an object";
   for (const auto& field : item.items()) {
-    if (!defaults.contains(field.key())) {
+    const auto& name = field.key();
+    if (!defaults.contains(name)) {
       std::vector<std::string> known;
       for (const auto& other : defaults.items()) known.push_back(other.key());
-      return unknown_name("field", field.key(), known);
+      return unknown_name("field", name, known);
     }
-    const auto& like = defaults.at(field.key());
-    if (field.value().type() == like.type() || (like.is_null() && field.value().is_string())) continue;
-    return fmt::format("{} must be of type {}", field.key(),
+    const auto& like = defaults.at(name);
+    auto& value = field.value();
+    // In YAML this is what remains when the entries are commented out.
+    if (like.is_object() && value.is_null()) value = like;
+    using enum queue::setting_type;
+    const auto type = like.is_boolean()         ? boolean
+                      : !like.is_number()       ? choice
+                      : name.ends_with("bytes") ? bytes
+                                                : count;
+    if (auto why = convert_at(item, name, type); !why.empty()) return why;
+    if (name == "expires" && value.is_string() && !parse_timestamp(value.get<std::string>()))
+      return "expires must be a time like 2031-04-02T09:00:00Z";
+    if (value.type() == like.type() || (like.is_null() && value.is_string())) continue;
+    return fmt::format("{} must be of type {}", name,
                        like.is_null()     ? "string"
                        : like.is_number() ? "non-negative integer"
+                       : like.is_array()  ? "array; write [] for an empty one"
                                           : like.type_name());
   }
   return {};
 }
 
-/// Checks scalars only. The node checks the rest when the step runs.
-std::string setting_mistake(const queue::setting_row& row, const definition& value) {
-  if (value.is_null() || !row.is_scalar()) return {};
-  if (row.type == queue::setting_type::boolean) return value.is_boolean() ? "" : "must be true or false";
-  const auto allowed = row.values();
-  if (row.type == queue::setting_type::choice) {
-    std::string names;
-    for (std::uint64_t i = 0; i <= allowed.high; ++i) {
-      if (value.is_string() && value.get_ref<const std::string&>() == row.choices.at(i)) return {};
-      names.append(i == 0 ? "" : ", ").append(row.choices.at(i));
-    }
-    return "must be one of " + names;
-  }
-  const bool fits = value.is_number_unsigned() && value.get<std::uint64_t>() >= allowed.low &&
-                    value.get<std::uint64_t>() <= allowed.high;
-  return fits ? "" : fmt::format("must be an integer from {} to {}", allowed.low, allowed.high);
-}
-
-std::string settings_mistake(const definition& settings) {
-  for (const auto& field : settings.items()) {
-    if (field.key() == "dialect_data") continue;
-    const auto* const row = std::ranges::find(queue::setting_rows, field.key(), &queue::setting_row::name);
-    if (row == queue::setting_rows.end() || row->is_nested()) {
-      std::vector<std::string> known;
-      for (const auto& other : queue::setting_rows)
-        if (!other.is_nested()) known.emplace_back(other.name);
-      return unknown_name("setting", field.key(), known);
-    }
-    if (const auto why = setting_mistake(*row, field.value()); !why.empty()) return field.key() + " " + why;
-  }
-  return {};
+std::string settings_mistake(definition& settings) {
+  using enum queue::setting_type;
+  constexpr std::pair<std::string_view, queue::setting_type> without_row[] = {
+      {"dead_letter.max_claims", count},
+      {"dead_letter.expired", boolean},
+      {"dialect_data.dead_letter.resets_claims", boolean},
+      {"dialect_data.dead_letter.resets_ttl", boolean},
+      {"dialect_data.dead_letter.fallback_ttl", seconds}};
+  for (const auto& row : queue::setting_rows)
+    if (auto why = convert_at(settings, row.name, row.type); !why.empty()) return why;
+  for (const auto& [path, type] : without_row)
+    if (auto why = convert_at(settings, path, type); !why.empty()) return why;
+  const auto parsed = parse_queue_settings(settings.dump());
+  return parsed ? std::string{} : one_line(parsed.error().context, 400);
 }
 
 bool is_definition_name(std::string_view name) { return name_problem(name).empty(); }
@@ -147,6 +181,8 @@ std::string add_subscription(definitions& to, definition item) {
   for (const auto& value : item.at("headers"))
     if (!value.is_string() && !value.is_null()) return "the value of a header must be a string or null";
   if (item.at("format") != "raw" && item.at("format") != "zaqar") return "format must be raw or zaqar";
+  if (item.at("max_attempts") < 1U || item.at("max_attempts") > limits::dead_letter_claims_max)
+    return fmt::format("max_attempts must be 1 to {}", limits::dead_letter_claims_max);
   const auto name = subscription_name(item);
   return to.subscriptions->emplace(name, std::move(item)).second ? "" : one_line(name, 200) + " is listed twice";
 }
@@ -162,15 +198,18 @@ definition exported_subscription(definition item) {
   return item;
 }
 
-std::string section_mistake(const definition& file, const char* section, const definition& defaults,
+std::string section_mistake(document& file, const char* section, const definition& defaults,
                             std::string (*add)(definitions&, definition), definitions& to) {
-  if (!file.contains(section)) return {};
-  std::size_t number = 0;
-  for (const auto& item : file.at(section)) {
-    ++number;
+  if (!file.root.contains(section)) return {};
+  std::size_t index = 0;
+  for (auto& item : file.root.at(section)) {
     auto why = field_mistake(item, defaults);
     if (why.empty()) why = add(to, with_defaults(item, defaults));
-    if (!why.empty()) return fmt::format("item {} of {}: {}", number, section, why);
+    const auto line = file.lines.find(fmt::format("/{}/{}", section, index++));
+    if (why.empty()) continue;
+    // The items of an alias have no lines of their own.
+    const auto place = line == file.lines.end() ? "" : fmt::format("line {}: ", line->second);
+    return fmt::format("{}item {} of {}: {}", place, index, section, why);
   }
   return {};
 }
@@ -213,10 +252,16 @@ std::string definitions_text(const definitions& all) {
 }
 
 result<definitions> parse_definitions(std::string_view text) {
-  const auto file = parse_json(text);
-  if (!file.is_object()) return error{errc::invalid_parameter, with_syntax_error("expected a JSON object.", text)};
-  if (file.value("burrow_definitions", definition()) != definitions_format)
-    return error{errc::invalid_parameter, "expected \"burrow_definitions\": 1, as burrow export writes it"};
+  auto parsed = parse_document(text);
+  if (!parsed) return parsed.error();
+  auto& file = parsed->root;
+  if (file.is_null()) return error{errc::invalid_parameter, "the file is empty"};
+  const bool has_format = file.contains("burrow_definitions") &&
+                          convert_at(file, "burrow_definitions", queue::setting_type::count).empty() &&
+                          file.at("burrow_definitions") == definitions_format;
+  if (!has_format)
+    return error{errc::invalid_parameter,
+                 "expected an object with \"burrow_definitions\": 1, as burrow export writes it"};
   definitions out;
   if (file.contains("tenants")) out.tenants.emplace();
   if (file.contains("keys")) out.keys.emplace();
@@ -225,10 +270,10 @@ result<definitions> parse_definitions(std::string_view text) {
   const auto list = definition::array();
   auto why = field_mistake(
       file, {{"burrow_definitions", 1U}, {"tenants", list}, {"keys", list}, {"queues", list}, {"subscriptions", list}});
-  if (why.empty()) why = section_mistake(file, "tenants", tenant_defaults(), add_tenant, out);
-  if (why.empty()) why = section_mistake(file, "keys", key_defaults(), add_key, out);
-  if (why.empty()) why = section_mistake(file, "queues", queue_defaults(), add_queue, out);
-  if (why.empty()) why = section_mistake(file, "subscriptions", subscription_defaults(), add_subscription, out);
+  if (why.empty()) why = section_mistake(*parsed, "tenants", tenant_defaults(), add_tenant, out);
+  if (why.empty()) why = section_mistake(*parsed, "keys", key_defaults(), add_key, out);
+  if (why.empty()) why = section_mistake(*parsed, "queues", queue_defaults(), add_queue, out);
+  if (why.empty()) why = section_mistake(*parsed, "subscriptions", subscription_defaults(), add_subscription, out);
   if (!why.empty()) return error{errc::invalid_parameter, std::move(why)};
   return out;
 }

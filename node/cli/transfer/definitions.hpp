@@ -33,7 +33,7 @@ struct definitions {
 [[nodiscard]] std::string subscription_name(const definitions::json& subscription);
 
 [[nodiscard]] std::string definitions_text(const definitions& all);
-/// Error: invalid_parameter, which names the first wrong item.
+/// Reads JSON or YAML. Error: invalid_parameter, which names the first wrong item and its line.
 [[nodiscard]] result<definitions> parse_definitions(std::string_view text);
 
 /// One request.
@@ -43,6 +43,7 @@ struct apply_step {
   std::string name, detail;
   std::string method, path;
   definitions::json body; ///< null if there is none
+  std::string source{};   ///< ACCOUNT/QUEUE of a subscription that is created or changed
 };
 
 struct apply_plan {

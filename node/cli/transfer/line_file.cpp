@@ -8,7 +8,7 @@
 namespace burrow {
 
 result<std::optional<std::string_view>> line_reader::next() {
-  constexpr std::string_view blank = " \t\r\n", byte_order_mark = "\xEF\xBB\xBF";
+  constexpr std::string_view blank = " \t\r\n";
   for (;;) {
     line_.clear();
     // Unlike getline(), this does not read a file without newlines into memory.
@@ -20,8 +20,8 @@ result<std::optional<std::string_view>> line_reader::next() {
     if (std::ferror(stream_) != 0) return error{errc::io_failed, std::generic_category().message(errno)};
     if (line_.empty()) return std::optional<std::string_view>{};
     offset_ += line_.size();
-    std::string_view text = line_;
-    if (++number_ == 1 && text.starts_with(byte_order_mark)) text.remove_prefix(byte_order_mark.size());
+    ++number_;
+    const std::string_view text = line_;
     const auto first = text.find_first_not_of(blank);
     if (first != std::string_view::npos)
       return std::optional{text.substr(first, text.find_last_not_of(blank) + 1 - first)};

@@ -1,4 +1,4 @@
-// Files of lines that may be larger than memory.
+// Reads back the lines that an export wrote, with their byte offsets, so that it can be resumed.
 #pragma once
 
 #include "cluster/base/result.hpp"
@@ -26,11 +26,9 @@ class line_reader {
   explicit line_reader(std::FILE* stream)
       : stream_(stream) {}
 
-  /// The next line that is not blank, without surrounding white space or a byte-order mark; valid until the next call.
+  /// The next line that is not blank, without surrounding white space; valid until the next call.
   /// No value at the end. Errors: io_failed, too_large.
   [[nodiscard]] result<std::optional<std::string_view>> next();
-  /// The number of the last line, from 1.
-  [[nodiscard]] std::uint64_t number() const { return number_; }
   /// The bytes read so far, including the last line's newline.
   [[nodiscard]] std::uint64_t offset() const { return offset_; }
   /// Whether the last line ended with a newline.

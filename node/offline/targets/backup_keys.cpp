@@ -1,8 +1,8 @@
 #include "node/offline/targets/backup_keys.hpp"
 
+#include "actors/common/text_file.hpp"
 #include "actors/gateway/text/hmac.hpp"
 #include "node/base/files/secret_key_file.hpp"
-#include "node/base/settings/plain_text.hpp"
 
 #include <boost/algorithm/string/trim.hpp>
 #include <fmt/format.h>

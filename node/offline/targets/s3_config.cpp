@@ -1,6 +1,6 @@
 #include "node/offline/targets/s3_config.hpp"
 
-#include "node/base/settings/plain_text.hpp"
+#include "actors/common/text_file.hpp"
 #include "node/base/text.hpp"
 
 #include <boost/algorithm/string/trim.hpp>

@@ -1,5 +1,5 @@
 // Settings files as people write and save them.
-#include "node/base/settings/plain_text.hpp"
+#include "actors/common/text_file.hpp"
 #include "node/base/settings/settings.hpp"
 
 #include <doctest/doctest.h>

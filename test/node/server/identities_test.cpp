@@ -1,6 +1,6 @@
 // operator.key names the address that the command asks: another one gets no key.
+#include "actors/common/text_file.hpp"
 #include "node/base/files/operator_key.hpp"
-#include "node/base/settings/plain_text.hpp"
 #include "node/server/identities.hpp"
 
 #include <doctest/doctest.h>

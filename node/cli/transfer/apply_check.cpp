@@ -1,0 +1,213 @@
+#include "node/cli/transfer/apply_check.hpp"
+
+#include "actors/gateway/api/subscription_rules.hpp"
+#include "cluster/queue/types/version_needed.hpp"
+#include "node/admin/identity/identity_orders.hpp"
+#include "node/server/dialects.hpp"
+
+#include <fmt/format.h>
+
+#include <map>
+#include <utility>
+
+namespace burrow {
+namespace {
+
+using step_json = definitions::json;
+using step_verdict = std::optional<refused_step>;
+
+step_verdict refuse_step(exit_code code, std::string reason) { return refused_step{nullptr, code, std::move(reason)}; }
+
+step_verdict verdict_of(const std::optional<problem>& refusal) {
+  if (!refusal) return std::nullopt;
+  return refuse_step(refusal->type == problem_type::tenant_not_found ? exit_not_found : exit_usage, refusal->detail);
+}
+
+std::string account_part(const std::string& name) { return name.substr(0, name.find('/')); }
+std::string queue_part(const std::string& name) { return name.substr(name.find('/') + 1); }
+
+std::string step_text(const step_json& object, const char* field) {
+  return object.contains(field) && object.at(field).is_string() ? object.at(field).get<std::string>() : "";
+}
+
+/// The options after the fields of `changes` are applied.
+queue::subscription_options changed_options(queue::subscription_options options, const step_json& changes) {
+  for (const auto& [field, text] :
+       {std::pair{"url", &options.url}, {"queue", &options.queue}, {"dead_letter", &options.dead_letter}})
+    if (changes.contains(field)) *text = step_text(changes, field);
+  if (!changes.contains("headers")) return options;
+  options.headers.clear();
+  for (const auto& header : changes.at("headers").items())
+    options.headers.emplace_back(header.key(), step_text(changes.at("headers"), header.key().c_str()));
+  return options;
+}
+
+/// The parts of a cluster that the steps change and depend on.
+class cluster_model {
+ public:
+  cluster_model(const definitions& current, const apply_facts& facts)
+      : current_(current)
+      , facts_(facts) {
+    for (const auto& name : facts.queues) add_queue(name);
+    for (const auto& tenant : current.tenants.value()) tenants_.insert(tenant.first);
+    for (const auto& key : current.keys.value()) certificates_.insert(step_text(key, "certificate"));
+    for (const auto& [name, settings] : current.queues.value())
+      if (const auto parsed = parse_queue_settings(settings.dump())) rules_[name] = parsed->values.rules;
+    for (const auto& entry : current.subscriptions.value()) {
+      const auto source = step_text(entry.second, "source");
+      ++subscriptions_[source];
+      ++accounts_[account_part(source)].subscriptions;
+      delivery_queues_.insert(source + '@' + step_text(entry.second, "id"));
+    }
+    if (const auto guard = webhooks::address_guard::parse(facts.webhooks_allow))
+      subscription_rules_.policy = std::make_shared<const webhooks::policy>(webhooks::policy_options{*guard});
+  }
+
+  step_verdict run(const apply_step& step) {
+    const auto account = step.kind == "key" ? step_text(step.body, "tenant") : account_part(step.name);
+    if (facts_.deleted_tenants.contains(account))
+      return refuse_step(exit_refused, fmt::format("tenant {} is being deleted; wait until its data is gone", account));
+    if (step.kind == "tenant") {
+      tenants_.insert(step.name);
+      return verdict_of(check_tenant_request(step.body));
+    }
+    if (step.kind == "key") return step.action == "create" ? create_key(step.body) : std::nullopt;
+    if (step.kind == "queue") return step.action == "delete" ? delete_settings(step.name) : put_settings(step);
+    // Subscriptions are deleted after all others are created, so that frees no room.
+    return step.action == "delete" ? std::nullopt : put_subscription(step);
+  }
+
+ private:
+  struct account_use {
+    std::uint64_t queues = 0, subscriptions = 0;
+  };
+
+  void add_queue(const std::string& name) {
+    if (queues_.insert(name).second) ++accounts_[account_part(name)].queues;
+  }
+
+  step_verdict check_queue_count(const std::string& name) {
+    if (facts_.queues_max == 0 || accounts_[account_part(name)].queues <= facts_.queues_max) return std::nullopt;
+    return refuse_step(exit_limited, fmt::format("the account would have more than {} queues (limits.queues); each "
+                                                 "subscription counts as one",
+                                                 facts_.queues_max));
+  }
+
+  [[nodiscard]] step_verdict check_version(std::uint16_t needed) const {
+    if (needed <= std::max<std::uint64_t>(facts_.version, queue::version_automatic)) return std::nullopt;
+    return refuse_step(exit_refused, queue::upgrade_required(needed).context);
+  }
+
+  step_verdict create_key(const step_json& body) {
+    if (auto refusal = verdict_of(check_new_key(body, tenants_.contains(step_text(body, "tenant"))))) return refusal;
+    if (body.contains("certificate") && !certificates_.insert(step_text(body, "certificate")).second)
+      return refuse_step(exit_refused, "the certificate already belongs to another key; delete that key first");
+    return std::nullopt;
+  }
+
+  /// The queue goes away if it is empty. Assuming so refuses nothing that the cluster would accept.
+  step_verdict delete_settings(const std::string& name) {
+    rules_.erase(name);
+    accounts_[account_part(name)].queues -= queues_.erase(name);
+    return std::nullopt;
+  }
+
+  step_verdict put_settings(const apply_step& step) {
+    if (delivery_queues_.contains(step.name))
+      return refuse_step(exit_usage, "it is the delivery queue of a subscription; remove it from the file");
+    const auto change = parse_queue_settings(step.body.dump());
+    if (!change) return refuse_step(exit_usage, change.error().context);
+    if (auto refusal = check_version(queue::version_needed(*change))) return refusal;
+    if (auto refusal = check_partitions(step.name, change->values)) return refusal;
+    rules_[step.name] = change->values.rules;
+    if (auto refusal = check_dead_letter_chain(step.name)) return refusal;
+    if (queues_.contains(step.name)) return std::nullopt;
+    add_queue(step.name);
+    return check_queue_count(step.name);
+  }
+
+  step_verdict check_partitions(const std::string& name, const queue::settings& wanted) {
+    const unsigned count = wanted.rules.partitions.value_or(1);
+    if (count == 1) return std::nullopt;
+    if (count > rules_[name].partitions.value_or(1) && count > facts_.partitions_max)
+      return refuse_step(exit_usage, fmt::format("a queue can have at most {} partitions here (limits.partitions, and "
+                                                 "the number of shards)",
+                                                 facts_.partitions_max));
+    if (subscriptions_[name] > 0)
+      return refuse_step(exit_usage, "a queue with subscriptions cannot be partitioned; delete them first");
+    auto conflict = partition_conflict_of(queue_part(name), wanted);
+    return conflict.empty() ? std::nullopt : refuse_step(exit_usage, std::move(conflict));
+  }
+
+  [[nodiscard]] step_verdict check_dead_letter_chain(const std::string& first) const {
+    std::string chain = queue_part(first);
+    auto link = rules_.find(first);
+    for (std::size_t hops = 1; link != rules_.end() && link->second.dead_letter; ++hops) {
+      const auto& next = link->second.dead_letter.value().queue;
+      chain += " -> " + next;
+      if (next == queue_part(first))
+        return refuse_step(exit_refused, "the dead-letter rules would form a loop: " + chain);
+      if (hops > limits::dead_letter_hops_max)
+        return refuse_step(exit_refused, "the chain of dead-letter rules would be too long: " + chain);
+      link = rules_.find(account_part(first) + '/' + next);
+    }
+    return std::nullopt;
+  }
+
+  step_verdict put_subscription(const apply_step& step) {
+    const auto& existing = current_.subscriptions.value();
+    const auto found = existing.find(step.name);
+    const bool is_new = found == existing.end();
+    const auto stored = is_new ? queue::subscription_options{} : changed_options({}, found->second);
+    if (const auto invalid = subscription_rules_.check(queue_part(step.source), changed_options(stored, step.body),
+                                                       is_new ? nullptr : &stored))
+      return refuse_step(exit_usage, invalid->explanation);
+    if (step.body.value("ttl", std::int64_t{0}) > limits::ttl_s_max)
+      return refuse_step(exit_usage, "expires must be within ten years");
+    return is_new ? add_subscription(step.source) : std::nullopt;
+  }
+
+  step_verdict add_subscription(const std::string& source) {
+    const auto refuse_as = [&](errc cause, exit_code code) {
+      return refuse_step(code, subscription_rules_.refusal({cause}).detail);
+    };
+    if (auto refusal = check_version(queue::version_subscriptions)) return refusal;
+    if (rules_[source].partitions.value_or(1) > 1) return refuse_as(errc::partitioned, exit_usage);
+    if (queue_part(source).size() > queue::subscribed_name_bytes_max) return refuse_as(errc::invalid_name, exit_usage);
+    if (delivery_queues_.contains(source)) return refuse_as(errc::invalid_parameter, exit_usage);
+    if (++subscriptions_[source] > queue::subscriptions_per_queue_max)
+      return refuse_as(errc::too_many_subscriptions, exit_limited);
+    auto& use = accounts_[account_part(source)];
+    if (++use.subscriptions > facts_.subscriptions_max && facts_.subscriptions_max > 0)
+      return refuse_step(exit_limited, fmt::format("the account would have more than {} subscriptions "
+                                                   "(limits.subscriptions)",
+                                                   facts_.subscriptions_max));
+    add_queue(source);
+    ++use.queues; // the delivery queue
+    return check_queue_count(source);
+  }
+
+  const definitions& current_;
+  const apply_facts& facts_;
+  subscription_rules subscription_rules_;
+  std::set<std::string> tenants_, certificates_, queues_, delivery_queues_;
+  std::map<std::string, queue::queue_rules> rules_;  ///< by ACCOUNT/QUEUE
+  std::map<std::string, std::size_t> subscriptions_; ///< by source
+  std::map<std::string, account_use> accounts_;
+};
+
+} // namespace
+
+std::optional<refused_step> find_refused_step(const definitions& current, const apply_facts& facts,
+                                              const apply_plan& plan) {
+  cluster_model cluster(current, facts);
+  for (const auto& step : plan.steps) {
+    if (auto refusal = cluster.run(step)) {
+      refusal->step = &step;
+      return refusal;
+    }
+  }
+  return std::nullopt;
+}
+
+} // namespace burrow

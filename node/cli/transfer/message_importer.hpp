@@ -1,0 +1,71 @@
+// Sends the messages of `burrow queue import` in order, with one batch per partition in memory at a time.
+//
+// The import is a producer whose sequence follows the line number (native.md section 10), so the queue itself drops the
+// messages that it already has. That makes a retry and a second run safe without a state file. Batches are atomic,
+// because a later message that was stored would make the queue drop an earlier one that failed. Each partition
+// remembers its own sequence, and an atomic batch cannot span partitions.
+#pragma once
+
+#include "cluster/base/limits.hpp"
+#include "cluster/queue/types/layout.hpp"
+#include "node/cli/cli_client.hpp"
+#include "node/cli/transfer/import_entry.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+namespace burrow {
+
+struct import_totals {
+  std::uint64_t imported = 0, skipped = 0;
+  std::uint64_t replaced = 0;     ///< of the imported messages
+  std::uint64_t lost_origins = 0; ///< dead letters that were imported as ordinary messages
+  std::string origin_obstacle;    ///< why; empty while origins are kept
+  /// If so, the same id cannot resume the import: the queue would skip the messages that it has dropped.
+  bool has_dropped = false;
+};
+
+/// A function that returns an exit code other than exit_done has printed the error.
+class message_importer {
+ public:
+  message_importer(cli_client& client, std::string path, const std::string& id, queue::layout layout,
+                   bool skips_copies);
+
+  [[nodiscard]] int add(const import_entry& entry, std::int64_t line);
+  [[nodiscard]] int flush();
+  [[nodiscard]] const import_totals& totals() const { return totals_; }
+
+ private:
+  struct pending_entry {
+    std::string json;
+    std::int64_t line = 0;
+    bool has_origin = false;
+  };
+  struct pending_batch {
+    std::vector<pending_entry> entries;
+    std::size_t bytes = 0;
+  };
+
+  [[nodiscard]] int send_all(pending_batch& batch);
+  [[nodiscard]] int count_results(const http_reply& reply, std::span<const pending_entry> entries);
+  [[nodiscard]] int batch_error(std::span<const pending_entry> entries) const;
+  [[nodiscard]] int send_raw(const import_entry& entry, std::int64_t line);
+  /// With `may_shrink`, a response of 413 is returned instead of being an error.
+  [[nodiscard]] std::optional<http_reply> send(const raw_insert& request, bool has_origin, bool may_shrink);
+  void count(bool is_duplicate, bool has_replaced, bool has_origin);
+  [[nodiscard]] int stop_if_dropped(const http_reply& reply);
+
+  cli_client& client_;
+  const std::string path_, producer_;
+  const queue::layout layout_;
+  const bool skips_copies_;
+  std::vector<pending_batch> batches_; ///< by partition
+  std::size_t batch_entries_max_ = limits::batch_entries_max;
+  std::uint64_t sequence_ = 0;
+  import_totals totals_;
+};
+
+} // namespace burrow
