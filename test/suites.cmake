@@ -182,7 +182,7 @@ foreach(suite backup_damage backup_s3 discards empty_pages foreign_cluster inser
   burrow_test(${suite} PART scenarios COST 90 COMMAND python3 test/node/${suite}_test.py --full)
 endforeach()
 # The first run of these builds 0.2.0 from git.
-foreach(suite backup_safety combinations restore)
+foreach(suite backup_safety combinations restore tasks)
   burrow_test(${suite} PART scenarios COST 300 TIMEOUT 3000 ALONE COMMAND python3 test/node/${suite}_test.py --full)
 endforeach()
 burrow_test(webhooks PART scenarios COST 300 COMMAND python3 test/node/webhooks_test.py --full)

@@ -256,10 +256,10 @@ REFUSED = [f'{PARTITIONED} priorities|queue_subscription|webhook', 'fifo_groups|
 
 # Known to be broken. Delete a row when its fault is fixed.
 LEFT_OUT = {
-    f'{RESTARTS} purge_by_age':
-        'A purge by age runs in the memory of one node, and ends with it.',
-    f'{RESTARTS} redrive queue_patterns':
-        'For a key with queue patterns, a redrive without a destination runs in the memory of one node.',
+    f'unfinalized_upgrade {RESTARTS} purge_by_age':
+        'Until the upgrade is finalized, a purge by age runs in the memory of one node, and ends with it.',
+    f'unfinalized_upgrade {RESTARTS} redrive queue_patterns':
+        'Until the upgrade is finalized, a redrive without a destination by such a key ends with its node.',
     f'unfinalized_upgrade {PARTITIONED} reject|drop_oldest':
         'Until the upgrade is finalized, each partition has an equal share of the limit.',
     f'unfinalized_upgrade {PARTITIONED} fifo_groups redrive|redrive_to|subscription_target':

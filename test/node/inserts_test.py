@@ -191,8 +191,8 @@ def redrive_to_deleted_subscription(node):
     client.call('DELETE', f'{SHOP}source/~subscriptions/{created["id"]}')
     client.call('PUT', SHOP + 'dead/m', b'x')
     done = cli(node, 'queue', 'redrive', 'shop/dead', '--to', 'source@' + created['id'], '--wait')
-    checks.check('a redrive to a deleted delivery queue fails, and moves nothing',
-                 done.returncode == 1 and client.call('GET', SHOP + 'dead/m').status == 200
+    checks.check('a redrive to a deleted delivery queue is refused, and moves nothing',
+                 done.returncode == 3 and client.call('GET', SHOP + 'dead/m').status == 200
                  and client.call('GET', f'{SHOP}source@{created["id"]}').status == 404, done.stdout + done.stderr)
 
 

@@ -134,6 +134,19 @@ queue::moved_message any_moved(dice& r, std::vector<raft::body_part>& bodies) {
   return out;
 }
 
+queue::task_plan any_plan(dice& r, const queue::redrive& of) {
+  queue::task_plan plan;
+  plan.filter = {text(r, 9), text(r, 9), {text(r, 9), text(r, 9)}};
+  plan.expected = r.next();
+  plan.lacks_origin = r.chance(500);
+  if (!of.to && of.ids.empty()) plan.older_than = duration{r.below(60'000)};
+  if (r.chance(500))
+    plan.part = queue::part_request{{{r.next()}, {1'700'000'000'000}}, r.next(), r.chance(500)};
+  else
+    plan.parts = {{{5}, 0, of.ids.empty() ? r.next() : of.ids.size()}};
+  return plan;
+}
+
 queue::action any_move(dice& r, std::vector<raft::body_part>& bodies) {
   switch (r.below(7)) {
   case 0: {
@@ -147,10 +160,15 @@ queue::action any_move(dice& r, std::vector<raft::body_part>& bodies) {
     if (r.chance(500)) out.to = text(r, 9);
     out.needs_queue = r.chance(500);
     for (auto n = r.below(4); n > 0; --n) out.ids.push_back(text(r, 9));
+    if (r.chance(500)) out.plan = any_plan(r, out);
     return out;
   }
   case 1: return queue::cancel_task{{r.next()}};
-  case 2: return queue::redrive_step{{r.next()}, r.next(), {{r.next()}, {r.next()}}};
+  case 2: {
+    queue::redrive_step out{{r.next()}, r.next(), {{r.next()}, {r.next()}}};
+    if (r.chance(500)) out.report = {{7}, queue::task_state::failed, {{r.next()}, r.next(), r.next(), r.next()}};
+    return out;
+  }
   case 3: {
     queue::arrive out{{9}, any_number(r), {}};
     for (auto n = r.below(4); n > 0; --n) out.items.push_back(any_moved(r, bodies));
