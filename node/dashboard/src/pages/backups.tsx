@@ -44,7 +44,7 @@ function cancelJob() {
   return confirm({
     title: "Cancel the running job",
     button: "Cancel job",
-    text: "A backup deletes its partial files. A tenant restore keeps what it has restored, and can be continued.",
+    text: "A backup deletes its partial files. A restore keeps what it has restored, and can be continued.",
     line: () => burrow("backup", "cancel"),
     order: async () => {
       await ask(admin("backup"), { method: "DELETE" });
