@@ -26,7 +26,8 @@ std::optional<std::uint64_t> revision_in(std::string_view etag, std::string_view
   return revision;
 }
 
-std::string_view why(errc code) {
+std::string why(errc code) {
+  if (code == errc::subscription_not_found) return insert_refusal_detail(code);
   if (code == errc::etag_mismatch) return "The settings have changed since you read them. Read them again and retry.";
   if (code == errc::already_exists) return "The queue already has settings.";
   if (code == errc::busy) return "The queue is still reordering its messages after a change of groups. Retry later.";
@@ -161,7 +162,7 @@ http_response native_dialect::settings_shown(const http_request& request, const 
     if (reply->problem == errc::invalid_settings)
       return problem_response(request, invalid_together(made, reply->value));
     if (reply->problem != errc::ok)
-      return problem_response(request, {problem_of(reply->problem), std::string{why(reply->problem)}, {}});
+      return problem_response(request, {problem_of(reply->problem), why(reply->problem), {}});
     value = &reply->value;
     revision = reply->revision;
     if (request.method == http_method::put && reply->created) out.status = 201;
