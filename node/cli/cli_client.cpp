@@ -36,6 +36,8 @@ bool needs_finalized_upgrade(const cli_json& problem) {
 
 } // namespace
 
+bool is_upgrade_refusal(const http_reply& reply) { return needs_finalized_upgrade(parse_json(reply.body)); }
+
 std::string explain(const http_reply& reply) {
   const auto problem = parse_json(reply.body);
   if (!problem.is_object()) return fmt::format("the node responded with status {}", reply.status);
@@ -101,8 +103,8 @@ std::optional<http_reply> cli_client::call(std::string_view method, const std::s
     return std::nullopt;
   }
   const bool is_allowed = (allow_403_ && reply->status == 403) || (allow_404_ && reply->status == 404);
-  if (reply->status < 400 || is_allowed) return std::move(*reply);
-  const int code = needs_finalized_upgrade(parse_json(reply->body)) ? exit_refused : exit_of(reply->status);
+  if (reply->status < 400 || is_allowed || (is_expected_ && is_expected_(*reply))) return std::move(*reply);
+  const int code = is_upgrade_refusal(*reply) ? exit_refused : exit_of(reply->status);
   code_ = cli_error(code, explain(*reply));
   return std::nullopt;
 }

@@ -7,6 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include <functional>
 #include <optional>
 
 namespace burrow {
@@ -30,6 +31,8 @@ public:
   void allow_404() { allow_404_ = true; }
   /// 403 is no error here: the command can do without the response.
   void allow_403() { allow_403_ = true; }
+  /// No response that `is_expected` accepts is an error. Null ends that.
+  void allow(std::function<bool(const http_reply&)> is_expected) { is_expected_ = std::move(is_expected); }
   enum class retries : std::uint8_t {
     none,
     refusals, ///< 503, and 429 with Retry-After: the request changed nothing
@@ -49,11 +52,14 @@ private:
   bool reached_ = false; ///< whether the node has ever responded
   double timeout_s_;
   bool allow_403_ = false, allow_404_ = false;
+  std::function<bool(const http_reply&)> is_expected_;
   int code_ = exit_done;
 };
 
 /// A refusal in the node's words, and what to do about it.
 [[nodiscard]] std::string explain(const http_reply& reply);
+/// Whether the request was refused because an upgrade is not finalized.
+[[nodiscard]] bool is_upgrade_refusal(const http_reply& reply);
 /// ACCOUNT/QUEUE as a path below /v1.0. Nothing (after an error on stderr) if it is no such name.
 std::optional<std::string> queue_path(const std::string& name);
 /// The answer's body as JSON; nothing (after an error on stderr) if it is none.
