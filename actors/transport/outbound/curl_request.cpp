@@ -1,7 +1,10 @@
 #include "actors/transport/outbound/curl_request.hpp"
 
+#include "actors/common/text_file.hpp"
+
 #include <algorithm>
 #include <cctype>
+#include <fstream>
 
 namespace burrow {
 
@@ -35,6 +38,18 @@ void curl_request::connect_directly() {
   set(CURLOPT_PROXY, "");
   set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
   set(CURLOPT_SSLVERSION, long{CURL_SSLVERSION_TLSv1_2});
+}
+
+void curl_request::trust(const std::string& ca_file) {
+  set(CURLOPT_CAINFO, ca_file.c_str());
+  // libcurl caches a bundle only if it reads the file itself, which it cannot do in UTF-16 or UTF-32.
+  std::array<char, 4> start{' ', ' ', ' ', ' '};
+  std::ifstream(ca_file, std::ios::binary).read(start.data(), start.size());
+  if (std::ranges::find(start, '\0') == start.end()) return;
+  if (auto text = read_text_file(ca_file)) {
+    curl_blob bundle{text->data(), text->size(), CURL_BLOB_COPY};
+    set(CURLOPT_CAINFO_BLOB, &bundle);
+  }
 }
 
 void curl_request::add_header_line(const std::string& line) {

@@ -32,6 +32,8 @@ class curl_request {
   }
   /// Allows only HTTP/1.1, plain or over TLS 1.2 or later, and ignores the proxy variables.
   void connect_directly();
+  /// Trusts the CAs in a PEM file that a user supplied.
+  void trust(const std::string& ca_file);
   /// In libcurl's syntax, where "Name:" suppresses a header that libcurl would add.
   void add_header_line(const std::string& line);
   void add_headers(const outbound_headers& headers);

@@ -61,7 +61,10 @@ class outbound_transfer {
     const char* const bundle =
         options.ca_file.empty() ? curl_version_info(CURLVERSION_NOW)->cainfo : options.ca_file.c_str();
     if (bundle == nullptr) return;
-    curl_.set(CURLOPT_CAINFO, bundle);
+    if (options.ca_file.empty())
+      curl_.set(CURLOPT_CAINFO, bundle);
+    else
+      curl_.trust(options.ca_file);
     curl_.set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
   }
 

@@ -108,7 +108,7 @@ CURLcode s3_connection::send(const s3_request& request, s3_response& response) {
   for (const auto& [name, value] : request.headers) curl_.add_header_line(fmt::format("{}: {}", name, value));
   curl_.set(CURLOPT_CUSTOMREQUEST, request.method.c_str());
   if (request.method == "PUT" || request.method == "POST") curl_.set_body(request.body);
-  if (!config_.ca_bundle.empty()) curl_.set(CURLOPT_CAINFO, config_.ca_bundle.c_str());
+  if (!config_.ca_bundle.empty()) curl_.trust(config_.ca_bundle);
   curl_.set(CURLOPT_CONNECTTIMEOUT, s3_connect_seconds);
   curl_.set(CURLOPT_LOW_SPEED_LIMIT, 1L);
   curl_.set(CURLOPT_LOW_SPEED_TIME, s3_stall_seconds);
