@@ -219,7 +219,7 @@ reply some_reply(random& chance) {
   case 6: return task_reply{d.problem(), d.task()};
   case 7: return subscription_reply{d.problem(), d.yes() ? std::optional(d.a_subscription()) : std::nullopt};
   case 8: return d.mismatch();
-  default: return arrive_reply{{d.problem(), errc::ok}};
+  default: return arrive_reply{{d.problem(), errc::moved}, {}, {{{1, 2}, {{3}, 4, {5}}}}};
   }
 }
 
@@ -261,7 +261,7 @@ answer some_answer(random& chance) {
     purge.older_than = duration{chance.below(1000)};
     return purges_answer{{{{d.text(), d.text()}, purge}}, d.text()};
   }
-  default: return names_answer{{d.yes(), d.yes(), d.yes()}};
+  default: return names_answer{{d.yes(), d.yes(), d.yes()}, {{2}, {7}}};
   }
 }
 
