@@ -1,5 +1,7 @@
 #include "node/cli/transfer/definitions.hpp"
 
+#include "node/cli/transfer/apply_check.hpp"
+
 #include <doctest/doctest.h>
 
 using namespace burrow;
@@ -23,6 +25,18 @@ std::string steps_text(const apply_plan& plan) {
   return out;
 }
 
+/// Why the plan between two YAML files would fail; empty if it would not.
+std::string refusal_between(const std::string& current, const std::string& wanted, const apply_facts& facts = {}) {
+  auto from = parse_definitions("{burrow_definitions: 1, " + current + "}").value();
+  for (auto* const section : {&from.tenants, &from.queues, &from.subscriptions})
+    if (!*section) section->emplace();
+  if (!from.keys) from.keys.emplace();
+  const auto to = parse_definitions("{burrow_definitions: 1, " + wanted + "}").value();
+  const auto plan = plan_apply(from, to, {.creates_secrets = true, .now_unix = 1'000'000'000});
+  const auto refused = find_refused_step(from, facts, plan);
+  return refused ? refused->reason : "";
+}
+
 } // namespace
 
 TEST_CASE("a definitions file with a mistake is refused with its place") {
@@ -41,7 +55,11 @@ TEST_CASE("a definitions file with a mistake is refused with its place") {
       {R"("keys": [{"role": "boss"}])", "role must be"},
       {R"("queues": [{"queue": "a/../b"}])", "ACCOUNT/QUEUE"},
       {R"("queues": [{"queue": "a/b", "settings": {"priorities": 11}}])", "priorities must be an integer from 1 to 10"},
-      {R"("queues": [{"queue": "a/b", "settings": {"order": 1}}])", "one of fifo, lifo"}};
+      {R"("queues": [{"queue": "a/b", "settings": {"order": 1}}])", "one of fifo, lifo"},
+      {R"("queues": [{"queue": "a/b", "settings": {"max_bytes": "5GB"}}])", "such as 50GiB, not \"5GB\""},
+      {R"("queues": [{"queue": "a/b", "settings": {"dead_letter": "c"}}])", "dead_letter must be null or an object"},
+      {R"("queues": [{"queue": "a/b", "settings": {"groups": "fifo", "order": "lifo"}}])", "groups require"},
+      {"\"keys\": [{},\n{\"expires\": \"soon\"}]", "line 2: item 2 of keys: expires must be a time"}};
   for (const auto& one : cases) {
     const auto parsed = parse_sections(one.first);
     REQUIRE_FALSE(parsed.ok());
@@ -161,4 +179,48 @@ TEST_CASE("apply prunes a subscription only after it has created the replacement
       plan_between(old, R"("subscriptions": [{"source": "a/b", "url": "http://h/2", "headers": {"A": null}}])", true);
   CHECK(blocked.steps.empty());
   CHECK(blocked.warnings.size() == 2);
+}
+
+TEST_CASE("apply changes the expiry of a subscription, and reports that of a key") {
+  const auto with = [](const std::string& expires) {
+    return R"("keys": [{"id": "k", "expires": )" + expires +
+           R"(}], "subscriptions": [{"source": "a/b", "queue": "c", "expires": )" + expires + "}]";
+  };
+  auto current = parse_sections(with(R"("2001-09-10T00:00:00Z")")).value();
+  current.subscriptions.value().begin()->second["id"] = "x";
+  const auto plan_for = [&](const char* expires) {
+    return plan_apply(current, parse_sections(with(expires)).value(), {.now_unix = 1'000'000'000});
+  };
+  const auto same = plan_for(R"("2001-09-10 02:00:01+02:00")"), past = plan_for(R"("2000-01-01")");
+  CHECK(same.steps.size() + same.warnings.size() == 0);
+  CHECK(past.steps.empty());
+  CHECK(past.warnings.size() == 2);
+  for (const auto& change : {std::pair{R"("2001-09-09T01:56:40Z")", 600}, {"null", 0}}) {
+    const auto plan = plan_for(change.first);
+    REQUIRE(plan.steps.size() == 1);
+    CHECK(plan.steps[0].body.at("ttl").get<int>() == change.second);
+    CHECK(plan.warnings.size() == 1);
+  }
+}
+
+TEST_CASE("apply finds the step that the cluster would refuse") {
+  const auto rule = [](const std::string& from, const std::string& to) {
+    return "{queue: t/" + from + ", settings: {dead_letter: {queue: " + to + ", max_claims: 1}}}";
+  };
+  const std::string chain = "queues: [" + rule("a", "z") + ", " + rule("b", "a") + "]";
+  CHECK(refusal_between(chain, "queues: [" + rule("a", "b") + ", " + rule("b", "z") + "]").empty());
+  CHECK(refusal_between(chain, "queues: [" + rule("z", "b") + "]").ends_with("loop: z -> b -> a -> z"));
+  const std::string key = "keys: [{tenant: t}]", copies = "subscriptions: [{source: t/a, queue: b}]";
+  CHECK(refusal_between("", "tenants: [{tenant: t}], " + key).empty());
+  CHECK(refusal_between("", key).starts_with("No tenant"));
+  const std::string partitioned = "queues: [{queue: t/a, settings: {partitions: 2}}]";
+  CHECK(refusal_between(copies, partitioned).find("with subscriptions") != std::string::npos);
+  CHECK(refusal_between(partitioned, copies).find("several partitions") != std::string::npos);
+  apply_facts facts;
+  facts.queues_max = 2;
+  CHECK(refusal_between("", copies, facts).empty());
+  facts.queues = {"t/other", "u/other"};
+  CHECK(refusal_between("", copies, facts).find("limits.queues") != std::string::npos);
+  facts.version = 4;
+  CHECK(refusal_between("", partitioned, facts).find("upgrade finalize") != std::string::npos);
 }

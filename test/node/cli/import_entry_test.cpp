@@ -1,0 +1,75 @@
+// From the text of an imported file to the entries of a batch.
+#include "node/cli/transfer/import_entry.hpp"
+
+#include <doctest/doctest.h>
+
+#include <utility>
+
+using namespace burrow;
+
+namespace {
+
+/// Each entry as `LINE name=value ...; `, followed by the warning or the error.
+std::string import_outcome(std::string_view text) {
+  message_splitter splitter([&]() -> result<std::string_view> { return std::exchange(text, {}); });
+  ignored_fields ignored;
+  for (std::string outcome;;) {
+    const auto record = splitter.next();
+    if (!record) return outcome + record.error().context;
+    if (!record->has_value()) return outcome + ignored.take_warning();
+    const auto entry = import_entry_of(record->value(), ignored);
+    if (!entry) return outcome + entry.error().context;
+    if (!entry->has_value()) continue;
+    outcome += std::to_string(record->value().line);
+    for (const auto& [name, value] : entry->value().fields) outcome.append(" ").append(name).append("=").append(value);
+    outcome += "; ";
+  }
+}
+
+} // namespace
+
+TEST_CASE("an import finds the messages in lines, arrays and envelopes") {
+  const std::pair<const char*, const char*> cases[] = {
+      {"{\"body\": 1.10}\n\n\uFEFF{\"body\": \"}\\\\\"}{\"body\": null}",
+       R"(1 body=1.10; 3 body="}\\"; 3 body=null; )"},
+      {"[\n {\"body\": 1},\n {\"body\": 2},\n]\n[]", "2 body=1; 3 body=2; "},
+      {"[{\"Messages\": [{\"Body\": \"a\"}], \"ResponseMetadata\": {}},\n{\"ResponseMetadata\": {}}]",
+       "1 body=\"a\"; "},
+      {R"({"atomic": true, "messages": [{"body": 1}], "more": 2})",
+       "1 body=1; these fields are not imported: atomic (line 1), more (line 1)"},
+      {R"({"body": {"messages": [{"body": 1}]}, "messages": [1]})",
+       R"(1 body={"messages": [{"body": 1}]}; these fields are not imported: messages (line 1))"}};
+  for (const auto& one : cases) CHECK(import_outcome(one.first) == one.second);
+}
+
+TEST_CASE("an import uses a field or names it") {
+  const std::pair<const char*, const char*> cases[] = {
+      {R"({"body": 1, "delay": "2m", "MessageGroupId": "g", "ttl": "30"})", R"(1 body=1 group="g" hide=120 ttl=30; )"},
+      {R"({"body": "AA==", "body_encoding": "base64", "trace": {"traceparent": "t"}, "cursor": "c", "group": null})",
+       R"(1 body_base64="AA==" traceparent="t"; )"},
+      {R"({"MessageBody": "a", "Id": "1", "DelaySeconds": 5, "MessageDeduplicationId": "d", "sequence": 4})",
+       R"(1 body="a" hide=5; these fields are not imported: Id (line 1), MessageDeduplicationId (line 1), )"
+       "sequence (line 1)"},
+      {R"({"Body": "a", "MessageAttributes": {"colour": {"DataType": "String", "StringValue": "red"}}})",
+       R"(1 body="a" meta={"colour":"red"}; )"}};
+  for (const auto& one : cases) CHECK(import_outcome(one.first) == one.second);
+}
+
+TEST_CASE("an import refuses a mistake with its position") {
+  const std::pair<const char*, const char*> cases[] = {
+      {"\n{\"body\": \"open}\n{\"body\": 2}", "line 2, column 16"},
+      {"{\"body\": 1\n{\"body\": 2}", "line 2, column 1: unexpected '{'. The object starts in line 1."},
+      {R"([{"body": 1} {"body": 2}])", "line 1, column 14: expected , or ]"},
+      {R"([{"body": 1})", "the file ends inside an array"},
+      {R"({"Messages": [{"Body": "a"}] x})", "line 1, column 30"},
+      {"id,body\n1,a", "line 1, column 1: expected a JSON object"},
+      {"\n  {\"body\": \"Z\xFCrich\"}", "line 2, column 14: the text is not UTF-8"},
+      {R"({"body": 1, "body": 2})", "line 1: \"body\" occurs twice"},
+      {R"({"body": 1, "hide": 1, "delay": 2})", "delay conflicts"},
+      {R"({"body": 1, "gruop": "g"})", "did you mean group?"},
+      {R"({"Body": "a", "MessageAttributes": {"n": {"DataType": "Number", "StringValue": "x"}}})", "decimal number"}};
+  for (const auto& one : cases) {
+    const auto outcome = import_outcome(one.first);
+    CHECK_MESSAGE(outcome.find(one.second) != std::string::npos, outcome);
+  }
+}
