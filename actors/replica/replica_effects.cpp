@@ -2,8 +2,8 @@
 #include "actors/replica/replica_shell.hpp"
 
 #include "cluster/base/limits.hpp"
-#include "cluster/queue/types/discard_wording.hpp"
-#include "cluster/queue/types/quota_refusal.hpp"
+#include "cluster/queue/types/discard_counts.hpp"
+#include "cluster/queue/types/replies.hpp"
 
 #include <spdlog/spdlog.h>
 

@@ -1,7 +1,7 @@
 // Finds the queue of each message while a shard's state is read in order. Queue records sort before messages.
 #pragma once
 
-#include "cluster/queue/indexes/retention.hpp"
+#include "cluster/queue/records/loaded_message.hpp"
 
 #include <map>
 

@@ -9,7 +9,6 @@
 #include "cluster/queue/commands/takes/claims.hpp"
 #include "cluster/queue/machine.hpp"
 #include "cluster/queue/types/settings_guard.hpp"
-#include "cluster/queue/work_bound.hpp"
 
 #include <algorithm>
 
@@ -130,6 +129,11 @@ answer_if_idle try_it(work& w, queue_state& q, const insert& what) {
   return idle ? answer_if_idle{std::move(made)} : std::nullopt;
 }
 
+/// These are proposed without a trial.
+template <class Command>
+concept always_logged =
+    one_of<Command, unclaim, redrive_step, arrive, left, clock, registry_put, set_version, begin_life, hold_arrivals>;
+
 } // namespace
 
 std::optional<reply> fruitless(const apply_meta& meta, const command& what, view& state) {
@@ -138,13 +142,13 @@ std::optional<reply> fruitless(const apply_meta& meta, const command& what, view
 
 std::optional<reply> fruitless_within(std::size_t messages_max, const apply_meta& meta, const command& what,
                                       view& state) {
-  if (!is_name(what.queue.tenant) || !is_name(what.queue.queue)) return std::nullopt;
+  if (!is_valid(what.queue)) return std::nullopt;
   work w(meta, state, messages_max);
   work_off_shard(w, due_within(messages_max)); // as an entry does before its commands
   if (!w.ok()) return std::nullopt;
   return std::visit(
       [&]<class A>(const A& given) -> answer_if_idle {
-        if constexpr (requires(queue_state & q) { try_it(w, q, given); }) {
+        if constexpr (!always_logged<A>) {
           queue_state& q = w.open(what.queue);
           if (w.ok() && involves_layout(q.record.partition, what.revision))
             if (auto mismatch = find_mismatch(q.record.partition, what)) return reply{*std::move(mismatch)};

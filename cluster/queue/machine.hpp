@@ -2,37 +2,12 @@
 // It keeps nothing between two calls, draws nothing from outside, and reads only through the view.
 #pragma once
 
-#include "cluster/queue/types/command.hpp"
-#include "cluster/queue/types/effect.hpp"
+#include "cluster/base/limits.hpp"
+#include "cluster/queue/types/outcome.hpp"
 #include "cluster/queue/types/query.hpp"
 #include "cluster/queue/types/view.hpp"
 
 namespace burrow::queue {
-
-/// What travels with an entry. `now` is the shard's time at this entry: max(leader's time, last applied time).
-struct apply_meta {
-  shard_id shard;
-  log_index index;
-  instant now;
-};
-
-struct outcome {
-  /// Not empty: the view did not have these. Nothing else of this outcome counts; load them and apply again.
-  std::vector<load_request> missing;
-  std::vector<reply> replies; ///< one for each command, in order
-  std::vector<std::size_t>
-      repeated; ///< which commands were answered by what is kept of an earlier one (retry_cache.hpp)
-  std::vector<effect> effects;
-  std::vector<queue_activity> activity; ///< of queues with any
-  std::vector<discard_change> discards; ///< also before version_discards
-  std::vector<tenant_usage> usage;      ///< of tenants whose counters changed
-  std::vector<shard_id> leaving_to;     ///< shards that something began to leave for, ascending
-  std::uint16_t version = 0;            ///< of the machine, in force after the entry
-  delta changes;
-  /// Set when a rehash completes (records/rehash.hpp): the hash of the state after `changes`. It replaces the running
-  /// one.
-  std::optional<hash128> state_hash;
-};
 
 /// Applies one entry. Total: every decodable entry gets its replies. At most limits::entry_messages_max messages are
 /// examined or changed, due deadlines worked off before the commands included. The exception is an insert that is alone
@@ -48,6 +23,9 @@ struct outcome {
 
 /// How many subscriptions the queue has. Nothing if its record is not in memory.
 [[nodiscard]] std::optional<std::size_t> count_subscriptions(const queue_ref& source, view& state);
+
+/// The rules of the queue. Nothing if its record is not in memory.
+[[nodiscard]] std::optional<queue_rules> loaded_rules(const queue_ref& queue, view& state);
 
 struct query_outcome {
   std::vector<load_request> missing; ///< as in outcome
@@ -75,5 +53,16 @@ struct pending_work {
   std::vector<due_task> tasks; ///< running ones with a next step, earliest first; at most limits::tasks_driven_max
 };
 [[nodiscard]] pending_work pending(view& state);
+
+// For tests: under a lower limit than limits::entry_messages_max, short queues behave like deep ones.
+
+[[nodiscard]] outcome apply_within(std::size_t messages_max, const apply_meta& meta, const entry_command& entry,
+                                   view& state);
+[[nodiscard]] std::optional<reply> fruitless_within(std::size_t messages_max, const apply_meta& meta,
+                                                    const command& what, view& state);
+/// How much of that limit may go to due deadlines before any command.
+[[nodiscard]] constexpr std::size_t due_within(std::size_t messages_max) {
+  return messages_max / (limits::entry_messages_max / limits::entry_due_max);
+}
 
 } // namespace burrow::queue

@@ -2,7 +2,6 @@
 
 #include "cluster/queue/commands/subscriptions/lifecycle.hpp"
 #include "cluster/queue/indexes/backlog.hpp"
-#include "cluster/queue/indexes/retention.hpp"
 #include "cluster/queue/records/discards.hpp"
 #include "cluster/queue/records/idempotency_records.hpp"
 #include "cluster/queue/records/rehash.hpp"
@@ -193,13 +192,12 @@ std::vector<delta::change> rebuilder::take() {
     auto& q = opened(number);
     // Of two with one name, which only an old copy of one can bring about, the later stays.
     if (!message.item.name.empty())
-      if (const auto at = w.state().get(key::name(q.record.number, message.item.name)))
-        if (const auto h = read(w, q, decode_places(*at).front())) {
-          lose(q.ref, message.item.name, "a later message has the same id");
-          report_.bytes -= h->item().body.size;
-          --report_.messages;
-          drop(w, q, *h, going::deleted);
-        }
+      if (const auto h = find_by_name(w, q, message.item.name)) {
+        lose(q.ref, message.item.name, "a later message has the same id");
+        report_.bytes -= h->item().body.size;
+        --report_.messages;
+        remove_message(w, q, *h, removal_reason::deleted);
+      }
     report_.bytes += message.item.body.size;
     ++report_.messages;
     if (message.item.body.shared) add_holder(w.state(), message.item.body);

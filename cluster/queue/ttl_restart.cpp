@@ -2,7 +2,7 @@
 
 #include "cluster/base/assert.hpp"
 #include "cluster/queue/commands/subscriptions/lifecycle.hpp"
-#include "cluster/queue/indexes/deadlines.hpp"
+#include "cluster/queue/indexes/backlog.hpp"
 
 namespace burrow::queue {
 namespace {

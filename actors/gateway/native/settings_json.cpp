@@ -240,13 +240,6 @@ private:
   std::size_t faults_ = 0;
 };
 
-/// An SQS FIFO queue whose deduplication ids are unique in the whole queue. No partition could check them alone.
-bool deduplicates_across_groups(std::string_view name, const queue::settings& value) {
-  const auto scope = value.labels.find("sqs.DeduplicationScope");
-  return name.ends_with(".fifo") && value.rules.grouping() == queue::group_mode::fifo &&
-         (scope == value.labels.end() || scope->second != "messageGroup");
-}
-
 // ---- writing ------------------------------------------------------------------------------------------------------
 
 std::optional<std::uint64_t> own_value(const queue::queue_rules& rules, setting which) {
@@ -367,7 +360,7 @@ problem conflicting_setting(std::string_view pointer, std::string_view why) {
 std::string conflict_with_partitions(std::string_view name, const queue::settings& next) {
   if (next.rules.priority_max() > 0 || next.rules.lifo.value_or(false))
     return "Several partitions require order = fifo and priorities = 1.";
-  if (deduplicates_across_groups(name, next))
+  if (queue::deduplication_scope_of(name, next) == queue::deduplication_scope::queue)
     return "An SQS FIFO queue with several partitions requires the attribute DeduplicationScope = messageGroup.";
   return {};
 }

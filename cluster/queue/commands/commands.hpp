@@ -17,11 +17,19 @@ namespace burrow::queue {
 [[nodiscard]] task_reply run(work& w, queue_state& q, const redrive& what);
 [[nodiscard]] task_reply run(work& w, queue_state& q, const cancel_task& what);
 [[nodiscard]] task_reply run(work& w, queue_state& q, const redrive_step& what);
-// Of the whole shard: what another shard has to do with this one.
+// Commands of the whole shard.
 [[nodiscard]] arrive_reply run(work& w, const arrive& what);
 [[nodiscard]] done_reply run(work& w, const left& what);
-[[nodiscard]] done_reply run(work& w, const begin_life& what);
 [[nodiscard]] done_reply run(work& w, const hold_arrivals& what);
+[[nodiscard]] done_reply run(work& txn, const begin_life& request);
+[[nodiscard]] done_reply run(work& txn, const clock& request);
+[[nodiscard]] done_reply run(work& txn, const registry_put& put);
+[[nodiscard]] done_reply run(work& txn, const set_version& request);
+
+/// Runs a query. The caller discards the draft.
+[[nodiscard]] answer run_query(work& txn, const query& request);
+/// The budget that it needs.
+[[nodiscard]] std::size_t budget_of(const query& request);
 
 /// Nothing refers to the body that came with this item. One that was refused beforehand came with none, and the number
 /// that it has is another's.

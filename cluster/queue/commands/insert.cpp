@@ -6,9 +6,8 @@
 #include "cluster/queue/commands/subscriptions/copies.hpp"
 #include "cluster/queue/commands/takes/claims.hpp"
 #include "cluster/queue/commands/walk.hpp"
-#include "cluster/queue/indexes/deadlines.hpp"
-#include "cluster/queue/indexes/retention.hpp"
-#include "cluster/queue/types/long_delays.hpp"
+#include "cluster/queue/indexes/backlog.hpp"
+#include "cluster/queue/types/retention.hpp"
 #include "cluster/queue/types/shares.hpp"
 #include "cluster/queue/types/stored_size.hpp"
 
@@ -69,8 +68,7 @@ errc replace(work& w, queue_state& q, held& h, const insert_item& item, const bo
 errc replace_at_end(work& w, queue_state& q, held& h, const insert_item& item, const body_ref& body,
                     const insert_times& times) {
   message m = h.item();
-  w.body_gone(m.body);
-  detach(w, q, h);
+  remove_message(w, q, h, removal_reason::replaced);
   m.attributes.priority = priority_in(q, item);
   fill(m, item, body, times, w);
   m.expires = times.expires;
@@ -106,14 +104,13 @@ errc drop_oldest(work& w, queue_state& q, size_limits most, std::uint64_t size, 
       first_left = true;
       continue;
     }
-    drop(w, q, *h, going::dropped);
+    remove_message(w, q, *h, removal_reason::dropped);
     if (!w.ok()) return errc::not_here;
     ++dropped;
     // Those in line since their ttl ran out are passed over, and lie where they lie.
     if (first_left || q.record.moves.lined > 0) continue;
     // Nothing is left below, so no walk has to look there again.
-    q.record.first = {h->item().place.value + 1};
-    q.record.head = std::min(std::max(r.head, r.first), r.tail);
+    advance_first(q, h->item().place);
   }
   if (!over()) return errc::ok;
   const bool grew =

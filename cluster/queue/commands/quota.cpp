@@ -3,26 +3,6 @@
 #include "cluster/queue/commands/size_limits.hpp"
 
 namespace burrow::queue {
-namespace {
-
-/// Otherwise an account could fill a shard with them, by creating and deleting partitioned queues.
-std::uint64_t bytes_of_tombstone(const queue_record& r) {
-  return r.partition.layout.is_tombstone() ? tombstone_bytes : 0;
-}
-
-} // namespace
-
-void add_change(tenant_record& sum, const queue_state& q) {
-  sum.queues += std::uint64_t{q.record.is_counted()} - std::uint64_t{q.before.is_counted()};
-  sum.messages += q.record.messages() - q.before.messages();
-  sum.bytes += q.record.bytes - q.before.bytes;
-  sum.bytes += q.record.surcharge.total() - q.before.surcharge.total();
-  sum.bytes += bytes_of_tombstone(q.record) - bytes_of_tombstone(q.before);
-  sum.subscriptions += std::uint64_t{q.record.fanout.is_delivery} - std::uint64_t{q.before.fanout.is_delivery};
-  sum.discarding_queues +=
-      std::uint64_t{!q.record.discards.counts.empty()} - std::uint64_t{!q.before.discards.counts.empty()};
-  if (q.memory) sum.bytes += q.memory->record.bytes() - q.memory->before.bytes();
-}
 
 errc join_bytes(work& w, const queue_state& q, const defaults& bounds, std::uint64_t size) {
   if (bounds.tenant_bytes_max == 0) return errc::ok;

@@ -6,12 +6,6 @@
 
 namespace burrow::queue {
 
-/// What the tombstone of a partition costs of stored bytes.
-inline constexpr std::uint64_t tombstone_bytes = 256;
-
-/// Adds what this entry has changed in one queue.
-void add_change(tenant_record& sum, const queue_state& q);
-
 /// Whether the tenant may store a message of `size` bytes in the queue, in place of `replaced` bytes.
 /// Errors: quota_exceeded.
 [[nodiscard]] errc admit(work& w, const queue_state& q, const defaults& bounds, std::uint64_t size,

@@ -354,41 +354,46 @@ answer list(work& w, const registry_get& what) {
   return a;
 }
 
-std::size_t bound_of(const query& question) {
-  const auto* what = std::get_if<list_messages>(&question.what);
-  if (what != nullptr && (!what->match_meta.empty() || what->filter != message_filter{})) return what->examine_max;
-  return limits::entry_messages_max + (what != nullptr ? what->examine_max : 0);
+template <class Query>
+concept shard_query = requires(work& txn, const Query& request) {
+  list(txn, request);
+};
+
+/// Whether the query first processes the queue's due deadlines. A `look` must be cheap, and says "maybe" instead.
+constexpr bool
+needs_deadlines(const one_of<list_messages, get_message, get_claim, queue_stats, look_ahead, names_taken> auto&) {
+  return true;
+}
+constexpr bool needs_deadlines(const one_of<look, get_settings, list_tasks, get_task, list_subscriptions> auto&) {
+  return false;
 }
 
-template <class What>
-answer run(work& w, const query& question, const What& what) {
-  if constexpr (requires { list(w, what); }) {
-    return list(w, what);
+template <class Query>
+answer dispatch_query(work& txn, const query& request, const Query& operation) {
+  if constexpr (shard_query<Query>) {
+    return list(txn, operation);
   } else {
-    const queue_ref& ref = question.queue;
-    queue_state nobody;
-    const bool named = is_name(ref.tenant) && is_name(ref.queue);
-    queue_state& q = named ? w.open(ref) : nobody;
-    if (w.ok() && involves_layout(q.record.partition, question.revision))
-      if (auto mismatch = find_mismatch(q.record.partition, question)) return *std::move(mismatch);
-    // A look must be cheap: it says "maybe" when something is due.
-    constexpr bool cheap = std::is_same_v<What, look> || std::is_same_v<What, get_settings> ||
-                           std::is_same_v<What, list_tasks> || std::is_same_v<What, get_task> ||
-                           std::is_same_v<What, list_subscriptions>;
-    if (!cheap && w.ok() && q.exists()) work_off(w, q, limits::entry_messages_max);
-    if (!w.ok()) return {};
-    return read_queue(w, q, what);
+    queue_state absent;
+    queue_state& queue = is_valid(request.queue) ? txn.open(request.queue) : absent;
+    if (txn.ok() && involves_layout(queue.record.partition, request.revision))
+      if (auto mismatch = find_mismatch(queue.record.partition, request)) return *std::move(mismatch);
+    if (needs_deadlines(operation) && txn.ok() && queue.exists()) work_off(txn, queue, limits::entry_messages_max);
+    if (!txn.ok()) return {};
+    return read_queue(txn, queue, operation);
   }
 }
 
 } // namespace
 
-query_outcome ask(shard_id shard, instant now, const query& question, view& state) {
-  work w({shard, {}, now}, state, bound_of(question));
-  query_outcome out;
-  out.result = std::visit([&](const auto& what) { return run(w, question, what); }, question.what);
-  out.missing = std::move(w.state().missing());
-  return out;
+std::size_t budget_of(const query& request) {
+  const auto* listing = std::get_if<list_messages>(&request.what);
+  if (listing == nullptr) return limits::entry_messages_max;
+  const bool filters = !listing->match_meta.empty() || listing->filter != message_filter{};
+  return listing->examine_max + (filters ? 0 : limits::entry_messages_max);
+}
+
+answer run_query(work& txn, const query& request) {
+  return std::visit([&](const auto& operation) { return dispatch_query(txn, request, operation); }, request.what);
 }
 
 } // namespace burrow::queue

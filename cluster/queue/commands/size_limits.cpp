@@ -72,13 +72,12 @@ std::uint64_t drop_overflow(work& txn, queue_state& queue, const overflow_range&
   while (dropped < range.count) {
     const auto message = oldest.next();
     if (!txn.ok() || !message || message->item().place > range.last) break;
-    drop(txn, queue, *message, going::dropped);
+    remove_message(txn, queue, *message, removal_reason::dropped);
     if (!txn.ok()) break;
     ++dropped;
     // The walk skips expired messages that wait to move. Without those, no message remains below this one.
     if (record.moves.lined > 0) continue;
-    record.first = {message->item().place.value + 1};
-    record.head = std::min(std::max(record.head, record.first), record.tail);
+    advance_first(queue, message->item().place);
   }
   return dropped;
 }

@@ -4,11 +4,11 @@
 #include "cluster/queue/commands/commands.hpp"
 #include "cluster/queue/commands/moves/moving.hpp"
 #include "cluster/queue/commands/moves/tasks.hpp"
+#include "cluster/queue/commands/reindex.hpp"
 #include "cluster/queue/commands/retries/idempotency.hpp"
 #include "cluster/queue/commands/retries/retry_cache.hpp"
-#include "cluster/queue/commands/subscriptions/attempts.hpp"
 #include "cluster/queue/commands/subscriptions/lifecycle.hpp"
-#include "cluster/queue/indexes/retention.hpp"
+#include "cluster/queue/commands/takes/claims.hpp"
 #include "cluster/queue/records/discards.hpp"
 
 #include <algorithm>
@@ -45,7 +45,7 @@ void settle(work& w, queue_state& q, const std::string& key, place at) {
     return;
   }
   discount_abandoned_claim(w, q, *h);
-  if (leaves_when_released(w, q.record, m)) return static_cast<void>(send_off(w, q, *h, going::dead));
+  if (leaves_when_released(w, q.record, m)) return static_cast<void>(send_off(w, q, *h, dead_letter_cause::max_claims));
   set_hide(w, q, *h, no_instant, false);
   save(w, q, *h);
 }
@@ -168,29 +168,6 @@ void work_off_shard(work& w, std::size_t messages_max) {
   if (w.ok()) work_off_memory(w, floor);
   if (w.ok()) forget_tasks(w, floor);
   if (w.ok()) forget_gateways(w, floor);
-}
-
-std::uint64_t empty_queue(work& w, queue_state& q) {
-  if (q.record.moves.moving > 0 && w.version() >= version_existence) {
-    q.record.incarnation.purged = w.next_place();
-    q.changed = true;
-  }
-  if (!q.exists()) return 0;
-  const std::uint64_t count = q.record.messages();
-  w.groups().store(); // or they would come back when they are swept
-  w.state().put(key::sweep(q.record.number), {}, std::nullopt);
-  w.note_sweep(1);
-  const queue_number number = q.record.number;
-  const instant registered = q.record.registered;
-  if (q.record.moves.lined > 0) end_line(w, q);
-  if (q.record.groups.was != 0) w.note_regroup(q, false);
-  q.record = q.record.emptied();
-  if (registered != no_instant) w.state().erase(key::due(registered, number), std::string_view(q.key).substr(1));
-  q.changed = true;
-  q.shown = 0;
-  q.altered = false;
-  q.did.deleted += count;
-  return count;
 }
 
 void sweep(work& w) {

@@ -5,6 +5,7 @@
 #include "cluster/queue/commands/sweep.hpp"
 #include "cluster/queue/commands/takes/claims.hpp"
 #include "cluster/queue/commands/takes/named_claims.hpp"
+#include "cluster/queue/commands/walk.hpp"
 
 namespace burrow::queue {
 
@@ -64,8 +65,8 @@ targets_reply run(work& w, queue_state& q, const change& what) {
 }
 
 targets_reply run(work& w, queue_state& q, const remove& what) {
-  const going reason = what.gives_up ? going::given_up : going::deleted;
-  return each(w, q, what.targets, errc::ok, [&](held& h, targets_reply&) { drop(w, q, h, reason); });
+  const auto reason = what.gives_up ? removal_reason::given_up : removal_reason::deleted;
+  return each(w, q, what.targets, errc::ok, [&](held& h, targets_reply&) { remove_message(w, q, h, reason); });
 }
 
 bool is_spared(work& w, const queue_state& q, const purge& what) {

@@ -1,355 +1,551 @@
 #include "cluster/queue/indexes/backlog.hpp"
 
 #include "cluster/base/assert.hpp"
-#include "cluster/queue/commands/moves/moving.hpp"
-#include "cluster/queue/indexes/deadlines.hpp"
 #include "cluster/queue/indexes/groups.hpp"
-#include "cluster/queue/indexes/retention.hpp"
 #include "cluster/queue/records/discards.hpp"
-#include "cluster/queue/records/move_records.hpp"
 #include "cluster/queue/types/stored_size.hpp"
 
 #include <algorithm>
 
 namespace burrow::queue {
-
 namespace {
 
 /// A moved message draws only a few new ids, so that names cannot use up the numbers of an entry.
 constexpr std::uint16_t version_few_id_tries = 5;
-
-// Only a place in the fresh part is found without a ready key, and only at the lowest priority.
-bool is_fresh(const queue_record& r, const message& m) {
-  return m.attributes.priority == 0 && m.place >= r.head && m.place < r.tail;
-}
-
-bool is_id_like(const message& m) { return m.name.size() == 26 && message_id::parse26(m.name).has_value(); }
-
-void enter_line(work& w, queue_state& q, const message& m) {
-  const queue_number number = q.record.number;
-  w.state().put(key::line(number, m.place), {}, std::nullopt);
-  if (q.record.moves.lined++ > 0) return;
-  w.state().put(key::line_of(number), q.key.substr(1), std::nullopt);
-  ++w.edit_shard().lines;
-}
-void leave_line(work& w, queue_state& q, const message& m) {
-  w.state().erase(key::line(q.record.number, m.place), {});
-  if (--q.record.moves.lined == 0) end_line(w, q);
-}
-
-void enter_hide(work& w, queue_state& q, stored_message& x) {
-  queue_record& r = q.record;
-  message& m = x.item;
-  x.hide_group = 0;
-  x.lined = false;
-  if (m.hidden_until != no_instant) {
-    ++(m.claimed ? r.claimed : r.delayed);
-    x.hide_group = w.group();
-    join_group(w, q, m.hidden_until, x.hide_group, m.place);
-    return;
-  }
-  ++r.visible;
-  if (mode_of(r, m) == group_mode::none) show_alone(w, q, m);
-}
-
-void leave_hide(work& w, queue_state& q, const stored_message& x) {
-  queue_record& r = q.record;
-  const message& m = x.item;
-  if (m.hidden_until != no_instant) {
-    --(m.claimed ? r.claimed : r.delayed);
-    if (x.lined) leave_line(w, q, m);
-    else leave_group(w, q, m.hidden_until, x.hide_group, m.place);
-    return;
-  }
-  --r.visible;
-  if (mode_of(r, m) == group_mode::none) hide_alone(w, q, m);
-}
-
-// A name may look like the id that the next message without a name would get. Few do; then another number is drawn.
-errc draw_new(work& w, queue_state& q, message& m) {
-  for (int tries = 0; tries < 4; ++tries) {
-    m.place = {w.number()};
-    m.id = message_id::make(w.now().ms, w.shard(), m.place.value);
-    if (!m.name.empty() || q.record.id_like == 0) return errc::ok;
-    if (!w.state().get(key::name(q.record.number, m.id.text26()))) return errc::ok;
-  }
-  return errc::already_exists;
-}
-
-bool has_own_id(const message& m) { return m.id.low != m.place.value; }
-
 /// A message that is inserted hidden ends the fresh part, so that no take has to step over delayed messages.
 constexpr std::uint16_t version_delay_ends_fresh = 5;
 
-// Writes a message that has its id and place, and is not in the queue yet. It was made sure that its name is free.
-void enter(work& w, queue_state& q, stored_message& x, bool at_end) {
-  queue_record& r = q.record;
-  if (r.rules.grouping() != group_mode::none) x.item.attributes.priority = 0; // groups know none
-  const message& item = x.item;
-  if (!item.name.empty() && !x.unnamed) {
-    w.state().put(key::name(r.number, item.name), encode_place(item.place), std::nullopt);
-    if (is_id_like(item)) ++r.id_like;
+// ---- ready ----------------------------------------------------------------------------------------------------------
+
+bool is_grouped(const queue_record& record, const message& item) { return mode_of(record, item) != group_mode::none; }
+
+/// A take finds such a message without a ready key.
+bool is_fresh(const queue_record& record, const message& item) {
+  return item.attributes.priority == 0 && item.place >= record.head && item.place < record.tail;
+}
+
+bool needs_ready_key(const queue_record& record, const message& item) {
+  return item.hidden_until == no_instant && !is_fresh(record, item) && !is_grouped(record, item);
+}
+
+void index_ready(work& txn, queue_state& queue, const message& item) {
+  queue_record& record = queue.record;
+  if (!needs_ready_key(record, item)) return;
+  ++record.ready;
+  record.raised_ready += item.attributes.priority > 0 ? 1 : 0;
+  queue.line_begins = std::min(queue.line_begins, item.place.value);
+  txn.state().put(key::ready(record.number, item.attributes.priority, item.place), {}, std::nullopt);
+}
+
+void unindex_ready(work& txn, queue_state& queue, const message& item) {
+  queue_record& record = queue.record;
+  if (!needs_ready_key(record, item)) return;
+  --record.ready;
+  record.raised_ready -= item.attributes.priority > 0 ? 1 : 0;
+  txn.state().erase(key::ready(record.number, item.attributes.priority, item.place), {});
+}
+
+// ---- deadline groups, for hides and expiries ------------------------------------------------------------------------
+
+/// Returns the number of the group.
+std::uint64_t add_deadline(work& txn, queue_state& queue, instant deadline, place at) {
+  const std::uint64_t group = txn.group();
+  const std::string key = key::group(queue.record.number, deadline, group);
+  // A group is filled by the command that creates it, so the view cannot have it yet.
+  if (std::string* places = txn.state().own(key))
+    byte_writer(*places).varint(at.value);
+  else
+    txn.state().put(key, encode_place(at), std::nullopt);
+  queue.record.group_due = earlier(queue.record.group_due, deadline);
+  return group;
+}
+
+/// False if the place is not in the list.
+bool remove_place(std::string& places, place at) {
+  for (byte_reader in(places); in.left() > 0;) {
+    const std::size_t left = in.left();
+    if (in.varint() != at.value) continue;
+    places.erase(places.size() - left, left - in.left());
+    return true;
   }
-  if (has_own_id(item)) w.state().put(key::id(r.number, item.id), encode_place(item.place), std::nullopt);
-  r.bytes += item.body.size;
-  if (w.version() >= version_counts_copies) x.surcharge = surcharge_of(item, r.messages());
-  r.surcharge.messages += x.surcharge;
-  r.raised += item.attributes.priority > 0 ? 1 : 0;
-  r.moves.lettered += item.dead_letter ? 1 : 0;
-  if (item.hidden_until != no_instant && is_fresh(r, item) && w.version() >= version_delay_ends_fresh)
-    r.tail = item.place;
-  enter_hide(w, q, x);
-  if (mode_of(r, item) != group_mode::none) group_gains(w, q, item);
-  enter_expiry(w, q, x, at_end && !r.retention.is_running()); // that change is rebuilding the ttl order
-  q.changed = true;
-  w.state().put(key::message(r.number, item.place), encode(x), std::nullopt);
+  return false;
 }
 
-void enter_new(work& w, queue_state& q, message m, held& made, bool at_end = true) {
-  made = {};
-  made.item() = std::move(m);
-  enter(w, q, made.now, at_end);
-  const bool alone = mode_of(q.record, made.item()) == group_mode::none; // else it counts when it gets in line
-  if (alone && made.item().hidden_until == no_instant)
-    ++q.shown;
-  else q.altered = true;
-}
-
-void free_name(work& w, queue_state& q, const stored_message& x) {
-  const message& m = x.item;
-  if (m.name.empty() || x.unnamed) return;
-  w.state().erase(key::name(q.record.number, m.name), encode_place(m.place));
-  if (is_id_like(m)) --q.record.id_like;
-}
-
-// The message without a name that has this id, expired or not.
-std::optional<held> find_by_id(work& w, queue_state& q, const message_id& id) {
-  auto h = read(w, q, {id.low});
-  if (!w.ok()) return std::nullopt;
-  if (!h || h->item().id != id) {
-    const auto at = w.state().get(key::id(q.record.number, id));
-    h = at ? read(w, q, decode_places(*at).front()) : std::nullopt;
+void remove_deadline(work& txn, const queue_state& queue, instant deadline, std::uint64_t group, place at) {
+  const std::string key = key::group(queue.record.number, deadline, group);
+  // Messages that were claimed together are mostly acknowledged together, so the group is often in the draft.
+  if (std::string* places = txn.state().own(key)) {
+    if (remove_place(*places, at) && places->empty()) txn.state().erase(key, {});
+    return;
   }
-  if (!h || !h->item().name.empty()) return std::nullopt;
-  return h;
+  const auto stored = txn.state().get(key);
+  if (!stored) return;
+  std::string rest = *stored;
+  if (!remove_place(rest, at)) return;
+  return rest.empty() ? txn.state().erase(key, *stored) : txn.state().put(key, std::move(rest), stored);
+}
+
+// ---- expiry ---------------------------------------------------------------------------------------------------------
+
+/// `is_last`: no message with a later place is in the ttl order, so this one may join it.
+void index_expiry(work& txn, queue_state& queue, stored_message& stored, bool is_last) {
+  queue_record& record = queue.record;
+  message& item = stored.item;
+  stored.ttl_group = 0;
+  item.in_ttl_order = false;
+  if (item.expires == no_instant) return;
+  // In the ttl order, a ttl that starts much later would force a deadline of its own on every following message.
+  const bool starts_late = item.ttl_restarted > txn.now() + short_delay_max && txn.version() >= version_ttl_after_delay;
+  if (is_last && item.expires >= record.ttl_last && !starts_late) {
+    item.in_ttl_order = true;
+    record.ttl_last = item.expires;
+    if (record.ttl_due == no_instant) record.ttl_due = item.expires;
+  } else {
+    stored.ttl_group = add_deadline(txn, queue, item.expires, item.place);
+  }
+}
+
+/// Leaving the ttl order writes nothing: `ttl_due` may become too early, and is corrected when it is reached.
+void unindex_expiry(work& txn, const queue_state& queue, const held& loaded) {
+  if (loaded.now.ttl_group != 0)
+    remove_deadline(txn, queue, loaded.indexed_expiry(), loaded.now.ttl_group, loaded.item().place);
+}
+
+void reindex_expiry(work& txn, queue_state& queue, held& loaded, bool is_last) {
+  unindex_expiry(txn, queue, loaded);
+  loaded.old_expiry.reset();
+  index_expiry(txn, queue, loaded.now, is_last);
+  queue.changed = true;
+}
+
+// ---- waiting to move ------------------------------------------------------------------------------------------------
+
+void index_waiting(work& txn, queue_state& queue, place at) {
+  txn.state().put(key::line(queue.record.number, at), {}, std::nullopt);
+  if (queue.record.moves.lined++ == 0) txn.add_line(queue, queue.record.number);
+}
+
+void unindex_waiting(work& txn, queue_state& queue, place at) {
+  txn.state().erase(key::line(queue.record.number, at), {});
+  if (--queue.record.moves.lined == 0) txn.remove_line(queue, queue.record.number);
+}
+
+// ---- visible, hidden or waiting -------------------------------------------------------------------------------------
+
+std::uint64_t& counter_of(queue_record& record, const message& item) {
+  if (item.hidden_until == no_instant) return record.visible;
+  return item.claimed ? record.claimed : record.delayed;
+}
+
+/// Counts and indexes the message as visible or hidden.
+void index_state(work& txn, queue_state& queue, stored_message& stored) {
+  const message& item = stored.item;
+  ++counter_of(queue.record, item);
+  stored.lined = false;
+  stored.hide_group = 0;
+  if (item.hidden_until == no_instant)
+    index_ready(txn, queue, item);
+  else
+    stored.hide_group = add_deadline(txn, queue, item.hidden_until, item.place);
+}
+
+void unindex_state(work& txn, queue_state& queue, const stored_message& stored) {
+  const message& item = stored.item;
+  --counter_of(queue.record, item);
+  if (item.hidden_until == no_instant)
+    unindex_ready(txn, queue, item);
+  else if (stored.lined)
+    unindex_waiting(txn, queue, item.place);
+  else
+    remove_deadline(txn, queue, item.hidden_until, stored.hide_group, item.place);
+}
+
+// ---- group: a message that waits to move does not hold back its group -----------------------------------------------
+
+void index_group(work& txn, queue_state& queue, const stored_message& stored) {
+  if (is_grouped(queue.record, stored.item) && !stored.lined) add_to_group(txn, queue, stored.item);
+}
+
+void unindex_group(work& txn, queue_state& queue, const stored_message& stored) {
+  if (is_grouped(queue.record, stored.item) && !stored.lined) remove_from_group(txn, queue, stored.item);
+}
+
+// ---- name and id ----------------------------------------------------------------------------------------------------
+
+bool has_id_like_name(const message& item) {
+  return item.name.size() == 26 && message_id::parse26(item.name).has_value();
+}
+
+/// Otherwise the id contains the place, and needs no key.
+bool has_foreign_id(const message& item) { return item.id.low != item.place.value; }
+
+void index_name(work& txn, queue_state& queue, const stored_message& stored) {
+  const message& item = stored.item;
+  if (item.name.empty() || stored.unnamed) return;
+  txn.state().put(key::name(queue.record.number, item.name), encode_place(item.place), std::nullopt);
+  if (has_id_like_name(item)) ++queue.record.id_like;
+}
+
+void unindex_name(work& txn, queue_state& queue, const stored_message& stored) {
+  const message& item = stored.item;
+  if (item.name.empty() || stored.unnamed) return;
+  txn.state().erase(key::name(queue.record.number, item.name), encode_place(item.place));
+  if (has_id_like_name(item)) --queue.record.id_like;
+}
+
+void assign_id(work& txn, message& item) {
+  item.place = {txn.number()};
+  item.id = message_id::make(txn.now().ms, txn.shard(), item.place.value);
+}
+
+/// Whether the message would show an id that another message has as its name.
+bool is_id_in_use_as_name(work& txn, const queue_record& record, const message& item) {
+  return item.name.empty() && record.id_like > 0 &&
+         txn.state().get(key::name(record.number, item.id.text26())).has_value();
+}
+
+/// An id comes twice only from a shard that lost data it had acknowledged.
+bool is_id_in_use(work& txn, const queue_state& queue, const message_id& id) {
+  if (txn.state().get(key::id(queue.record.number, id)).has_value()) return true;
+  const auto other = id.shard() == txn.shard() ? read(txn, queue, {id.low}) : std::nullopt;
+  return other && other->item().id == id;
+}
+
+// ---- all indexes ----------------------------------------------------------------------------------------------------
+
+/// Adds the message to the queue's totals, or subtracts it if `sign` is -1.
+void count_message(queue_record& record, const stored_message& stored, int sign) {
+  const auto factor = static_cast<std::uint64_t>(sign); // modulo 2^64
+  record.bytes += factor * stored.item.body.size;
+  record.surcharge.messages += factor * stored.surcharge;
+  record.raised += stored.item.attributes.priority > 0 ? factor : 0;
+  record.moves.lettered += stored.item.dead_letter ? factor : 0;
+}
+
+/// Writes a message that has its id and place, and is not in the queue yet. Its name must be free.
+void write_message(work& txn, queue_state& queue, stored_message& stored, bool is_last) {
+  queue_record& record = queue.record;
+  message& item = stored.item;
+  if (record.rules.grouping() != group_mode::none) item.attributes.priority = 0; // groups have no priorities
+  if (txn.version() >= version_counts_copies) stored.surcharge = surcharge_of(item, record.messages());
+  count_message(record, stored, 1);
+  if (item.hidden_until != no_instant && is_fresh(record, item) && txn.version() >= version_delay_ends_fresh)
+    record.tail = item.place;
+  index_name(txn, queue, stored);
+  if (has_foreign_id(item)) txn.state().put(key::id(record.number, item.id), encode_place(item.place), std::nullopt);
+  index_state(txn, queue, stored);
+  index_group(txn, queue, stored);
+  index_expiry(txn, queue, stored, is_last && !record.retention.is_running()); // that change rebuilds the ttl order
+  txn.state().put(key::message(record.number, item.place), encode(stored), std::nullopt);
+  queue.changed = true;
+}
+
+void erase_message(work& txn, queue_state& queue, const held& loaded) {
+  queue_record& record = queue.record;
+  const message& item = loaded.item();
+  unindex_state(txn, queue, loaded.now);
+  unindex_group(txn, queue, loaded.now);
+  unindex_expiry(txn, queue, loaded);
+  unindex_name(txn, queue, loaded.now);
+  if (has_foreign_id(item)) txn.state().erase(key::id(record.number, item.id), encode_place(item.place));
+  count_message(record, loaded.now, -1);
+  txn.state().erase(key::message(record.number, item.place), loaded.stored);
+  queue.changed = true;
+}
+
+/// Writes the message and wakes waiters. A group wakes them itself, when it can deliver.
+void add_message(work& txn, queue_state& queue, message&& item, held& added, bool is_last) {
+  added = {};
+  added.item() = std::move(item);
+  write_message(txn, queue, added.now, is_last);
+  if (!is_grouped(queue.record, added.item()) && added.item().hidden_until == no_instant)
+    ++queue.shown;
+  else
+    queue.altered = true;
+}
+
+/// Replaces the members that no index depends on, and the attributes.
+void replace_contents(message& item, message& incoming) {
+  item.body = incoming.body;
+  item.attributes = std::move(incoming.attributes);
+  item.dead_letter = std::move(incoming.dead_letter);
+  item.created = incoming.created;
+  item.ttl_from = incoming.ttl_from;
+  item.ttl_restarted = incoming.ttl_restarted;
+  item.claim = {};
+  item.claims = item.claims_total = 0;
+  item.first_claimed = no_instant;
+  ++item.revision;
 }
 
 } // namespace
 
-void show_alone(work& w, queue_state& q, const message& m) {
-  queue_record& r = q.record;
-  if (m.hidden_until != no_instant || is_fresh(r, m)) return;
-  ++r.ready;
-  q.line_begins = std::min(q.line_begins, m.place.value);
-  r.raised_ready += m.attributes.priority > 0 ? 1 : 0;
-  w.state().put(key::ready(r.number, m.attributes.priority, m.place), {}, std::nullopt);
-}
-void hide_alone(work& w, queue_state& q, const message& m) {
-  queue_record& r = q.record;
-  if (m.hidden_until != no_instant || is_fresh(r, m)) return;
-  --r.ready;
-  r.raised_ready -= m.attributes.priority > 0 ? 1 : 0;
-  w.state().erase(key::ready(r.number, m.attributes.priority, m.place), {});
+std::optional<held> find_by_name(work& txn, const queue_state& queue, std::string_view name) {
+  const auto at = txn.state().get(key::name(queue.record.number, name));
+  if (!at) return std::nullopt;
+  auto loaded = read(txn, queue, decode_places(*at).front());
+  BURROW_ASSERT(loaded || !txn.ok());
+  return loaded;
 }
 
-std::optional<held> hold(const queue_record& q, place at, std::string stored) {
-  std::optional<held> out(std::in_place);
-  const bool is_whole = decode_message(at, stored, out->now);
-  BURROW_ASSERT(is_whole);
-  out->stored = std::move(stored);
-  const instant indexed = out->item().expires;
-  if (q.retention.is_running()) apply_retention(q.retention, out->now);
-  if (out->item().expires != indexed) out->old_expiry = indexed;
-  return out;
+std::optional<held> find_by_id(work& txn, const queue_state& queue, const message_id& id) {
+  auto loaded = read(txn, queue, {id.low});
+  if (!txn.ok()) return std::nullopt;
+  if (!loaded || loaded->item().id != id) {
+    const auto at = txn.state().get(key::id(queue.record.number, id));
+    loaded = at ? read(txn, queue, decode_places(*at).front()) : std::nullopt;
+  }
+  if (!loaded || !loaded->item().name.empty()) return std::nullopt;
+  return loaded;
 }
 
-std::optional<held> read(work& w, const queue_state& q, place at) {
-  auto bytes = w.state().get(key::message(q.record.number, at));
-  if (!bytes) return std::nullopt;
-  return hold(q.record, at, std::move(*bytes));
-}
-
-std::optional<held> find(work& w, queue_state& q, std::string_view id) {
-  if (!q.exists()) return std::nullopt;
-  if (const auto at = w.state().get(key::name(q.record.number, id))) {
-    auto h = read(w, q, decode_places(*at).front());
-    if (!w.ok()) return std::nullopt;
-    BURROW_ASSERT(h);
-    if (!h->item().is_gone(w.now())) return h;
-    expire(w, q, *h);
+bool is_free(work& txn, queue_state& queue, std::string_view id) {
+  if (!queue.exists()) return true;
+  if (auto named = find_by_name(txn, queue, id)) {
+    if (!txn.ok() || !named->item().is_gone(txn.now())) return false;
+    // Dead-lettering it now could require a free name in yet another queue, and so on.
+    unindex_name(txn, queue, named->now);
+    named->now.unnamed = true;
+    save(txn, queue, *named);
   }
   const auto parsed = message_id::parse26(id);
-  if (!parsed || !w.ok()) return std::nullopt;
-  auto h = find_by_id(w, q, *parsed);
-  if (!h || !h->item().is_gone(w.now())) return h;
-  expire(w, q, *h);
-  return std::nullopt;
+  if (!parsed || !txn.ok()) return txn.ok();
+  const auto loaded = find_by_id(txn, queue, *parsed);
+  return !loaded || loaded->item().is_gone(txn.now());
 }
 
-bool is_free(work& w, queue_state& q, std::string_view id) {
-  if (!q.exists()) return true;
-  if (const auto at = w.state().get(key::name(q.record.number, id))) {
-    auto h = read(w, q, decode_places(*at).front());
-    if (!w.ok()) return false;
-    BURROW_ASSERT(h);
-    if (!h->item().is_gone(w.now())) return false;
-    // Not moved from here: that could make room for it in yet another queue, and so on without an end.
-    free_name(w, q, h->now);
-    h->now.unnamed = true;
-    save(w, q, *h);
+errc append(work& txn, queue_state& queue, message item, held& added) {
+  if (queue.record.number.value == 0) queue.record.number = {txn.number()};
+  for (int tries = 0; tries < 4; ++tries) {
+    assign_id(txn, item);
+    if (is_id_in_use_as_name(txn, queue.record, item)) continue;
+    add_message(txn, queue, std::move(item), added, true);
+    return errc::ok;
   }
-  const auto parsed = message_id::parse26(id);
-  if (!parsed || !w.ok()) return w.ok();
-  const auto h = find_by_id(w, q, *parsed);
-  return !h || h->item().is_gone(w.now());
+  return errc::already_exists;
 }
 
-errc append(work& w, queue_state& q, message m, held& made) {
-  queue_record& r = q.record;
-  if (r.number.value == 0) r.number = {w.number()};
-  if (const errc problem = draw_new(w, q, m); problem != errc::ok) return problem;
-  enter_new(w, q, std::move(m), made);
-  return errc::ok;
-}
-
-void readmit(work& w, queue_state& q, stored_message m) {
-  m.ended = false; // that its ttl ran out is found out again
-  enter(w, q, m, true);
-}
-
-void append_moved(work& w, queue_state& q, message m, held& made) {
-  queue_record& r = q.record;
-  if (!m.name.empty() && !is_free(w, q, m.name)) m.name.clear();
-  const bool fresh = r.number.value == 0;
-  if (fresh) r.number = {w.number()};
-  m.place = {w.number()};
-  // An id comes twice only from a shard that lost data it had acknowledged.
-  const auto is_id = [&] {
-    if (w.state().get(key::id(r.number, m.id)).has_value()) return true;
-    const bool from_here = (m.id.high & 0xFFFF) == w.shard().value;
-    const auto h = from_here ? read(w, q, {m.id.low}) : std::nullopt;
-    return h && h->item().id == m.id;
-  };
-  const auto is_name = [&] {
-    return m.name.empty() && r.id_like > 0 && w.state().get(key::name(r.number, m.id.text26())).has_value();
-  };
-  // Each try is another place. If a client has used all these ids as names, the last one stays: the name then wins
-  // a lookup, and the message is still listed, claimed and acknowledged.
-  const int tries_max = w.version() >= version_few_id_tries ? 4 : 1000;
-  for (int tries = 0; tries < tries_max && !fresh && w.ok() && (is_id() || is_name()); ++tries) {
-    m.place = {w.number()};
-    m.id = message_id::make(w.now().ms, w.shard(), m.place.value);
+void append_moved(work& txn, queue_state& queue, message item, held& added) {
+  queue_record& record = queue.record;
+  if (!item.name.empty() && !is_free(txn, queue, item.name)) item.name.clear();
+  const bool is_first = record.number.value == 0;
+  if (is_first) record.number = {txn.number()};
+  item.place = {txn.number()};
+  // If a client has used all these ids as names, the last one stays: the name then wins a lookup, and the message is
+  // still listed, claimed and acknowledged.
+  const int tries_max = txn.version() >= version_few_id_tries ? 4 : 1000;
+  for (int tries = 0; tries < tries_max && !is_first && txn.ok(); ++tries) {
+    if (!is_id_in_use(txn, queue, item.id) && !is_id_in_use_as_name(txn, record, item)) break;
+    assign_id(txn, item);
   }
-  if (w.ok()) enter_new(w, q, std::move(m), made);
+  if (txn.ok()) add_message(txn, queue, std::move(item), added, true);
 }
 
-void put_back(work& w, queue_state& q, message m, held& made) {
-  queue_record& r = q.record;
+void put_back(work& txn, queue_state& queue, message item, held& added) {
+  queue_record& record = queue.record;
   // A message with a group ends the fresh part, and the fresh messages after it have no ready keys.
-  const bool splits_fresh = mode_of(r, m) != group_mode::none && m.place >= r.head && m.place < r.tail &&
-                            r.visible > r.ready + r.groups.behind;
-  if (splits_fresh || !is_free(w, q, m.shown_id())) return append_moved(w, q, std::move(m), made);
-  if (r.number.value == 0) r.number = {w.number()};
-  r.first = std::min(r.first, m.place);
-  q.line_begins = std::min(q.line_begins, m.place.value);
-  enter_new(w, q, std::move(m), made, false);
+  const bool splits_fresh = is_grouped(record, item) && item.place >= record.head && item.place < record.tail &&
+                            record.visible > record.ready + record.groups.behind;
+  if (splits_fresh || !is_free(txn, queue, item.shown_id())) return append_moved(txn, queue, std::move(item), added);
+  if (record.number.value == 0) record.number = {txn.number()};
+  record.first = std::min(record.first, item.place);
+  queue.line_begins = std::min(queue.line_begins, item.place.value);
+  add_message(txn, queue, std::move(item), added, false);
 }
 
-void end_line(work& w, const queue_state& q) {
-  w.state().erase(key::line_of(q.record.number), std::string_view(q.key).substr(1));
-  --w.edit_shard().lines;
+void readmit(work& txn, queue_state& queue, stored_message stored) {
+  stored.ended = false; // its expiry is processed again
+  write_message(txn, queue, stored, true);
 }
 
-void detach(work& w, queue_state& q, const held& h) {
-  queue_record& r = q.record;
-  const message& m = h.item();
-  leave_hide(w, q, h.now);
-  if (!h.now.lined && mode_of(r, m) != group_mode::none) group_loses(w, q, m);
-  leave_expiry(w, q, h);
-  free_name(w, q, h.now);
-  if (has_own_id(m)) w.state().erase(key::id(r.number, m.id), encode_place(m.place));
-  r.bytes -= m.body.size;
-  r.surcharge.messages -= h.now.surcharge;
-  r.raised -= m.attributes.priority > 0 ? 1 : 0;
-  r.moves.lettered -= m.dead_letter ? 1 : 0;
-  w.state().erase(key::message(r.number, m.place), h.stored);
-  q.changed = true;
-}
-
-void line_up(work& w, queue_state& q, held& h, bool ended) {
-  message& m = h.item();
-  leave_hide(w, q, h.now);
-  if (!h.now.lined && mode_of(q.record, m) != group_mode::none) group_loses(w, q, m);
-  if (ended) {
-    leave_expiry(w, q, h);
-    h.old_expiry.reset();
-    free_name(w, q, h.now);
-    m.in_ttl_order = false;
-    h.now.ttl_group = 0;
-    h.now.ended = h.now.unnamed = true;
-  } else if (!m.claimed) { // a claim found it visible: is_doomed() keeps it hidden from now on
-    m.claimed = true;
-    m.claim = {w.number()};
-  }
-  // It was visible: from now on it is as if delayed.
-  if (m.hidden_until == no_instant) m.hidden_until = w.now();
-  ++(m.claimed ? q.record.claimed : q.record.delayed);
-  h.now.hide_group = 0;
-  h.now.lined = true;
-  enter_line(w, q, m);
-  save(w, q, h);
-}
-
-void drop(work& w, queue_state& q, const held& h, going why) {
-  BURROW_ASSERT(why != going::dead); // send_off() moves those
-  detach(w, q, h);
-  w.body_gone(h.item().body);
-  ++(why == going::expired ? q.did.expired : q.did.deleted);
-  switch (why) {
-  case going::deleted: return note_consumer(w, q);
-  case going::expired: return note_discard(w, q, discard_reason::expired, h.item());
-  case going::dropped: return note_discard(w, q, discard_reason::dropped, h.item());
-  case going::given_up: return note_discard(w, q, discard_reason::given_up, h.item());
-  case going::dead: break;
-  }
-}
-
-void set_hide(work& w, queue_state& q, held& h, instant until, bool by_claim) {
-  message& m = h.item();
+void set_hide(work& txn, queue_state& queue, held& loaded, instant until, bool by_claim) {
+  message& item = loaded.item();
   const bool claimed = until != no_instant && by_claim;
-  if (m.hidden_until == until && m.claimed == claimed) return;
-  const bool was_hidden = m.hidden_until != no_instant, was_claimed = m.claimed, was_lined = h.now.lined;
-  leave_hide(w, q, h.now);
-  m.hidden_until = until;
-  m.claimed = claimed;
-  enter_hide(w, q, h.now);
-  q.changed = true;
-  const bool gets_visible = was_hidden && until == no_instant;
-  if (mode_of(q.record, m) == group_mode::none) {
-    q.shown += gets_visible ? 1 : 0;
+  if (item.hidden_until == until && item.claimed == claimed) return;
+  const bool was_visible = item.hidden_until == no_instant, was_claimed = item.claimed, was_waiting = loaded.now.lined;
+  unindex_state(txn, queue, loaded.now);
+  item.hidden_until = until;
+  item.claimed = claimed;
+  index_state(txn, queue, loaded.now);
+  queue.changed = true;
+  const bool becomes_visible = !was_visible && until == no_instant;
+  if (!is_grouped(queue.record, item)) {
+    queue.shown += becomes_visible ? 1 : 0;
     return;
   }
-  if (was_lined)
-    group_gains(w, q, m);
+  if (was_waiting)
+    add_to_group(txn, queue, item);
   else
-    group_turns(w, q, m, !was_hidden, was_claimed);
-  q.altered = q.altered || gets_visible;
+    update_in_group(txn, queue, item, was_visible, was_claimed);
+  queue.altered = queue.altered || becomes_visible;
 }
 
-void set_priority(work& w, queue_state& q, held& h, std::uint8_t priority) {
-  auto& now = h.item().attributes.priority;
-  if (now == priority) return;
-  leave_hide(w, q, h.now);
-  q.record.raised += std::uint64_t{priority > 0} - std::uint64_t{now > 0};
-  now = priority;
-  enter_hide(w, q, h.now);
-  q.changed = true;
+void set_expiry(work& txn, queue_state& queue, held& loaded, instant expires) {
+  if (loaded.item().expires == expires) return;
+  loaded.old_expiry = loaded.indexed_expiry();
+  loaded.item().expires = expires;
+  reindex_expiry(txn, queue, loaded, false);
 }
 
-void save(work& w, queue_state& q, held& h) {
-  if (h.old_expiry) reindex_expiry(w, q, h, false);
-  w.state().put(key::message(q.record.number, h.item().place), encode(h.now), h.stored);
-  q.changed = true;
+void set_priority(work& txn, queue_state& queue, held& loaded, std::uint8_t priority) {
+  auto& current = loaded.item().attributes.priority;
+  if (current == priority) return;
+  unindex_state(txn, queue, loaded.now);
+  queue.record.raised += std::uint64_t{priority > 0} - std::uint64_t{current > 0};
+  current = priority;
+  index_state(txn, queue, loaded.now);
+  queue.changed = true;
+}
+
+void save(work& txn, queue_state& queue, held& loaded) {
+  if (loaded.old_expiry) reindex_expiry(txn, queue, loaded, false);
+  txn.state().put(key::message(queue.record.number, loaded.item().place), encode(loaded.now), loaded.stored);
+  queue.changed = true;
+}
+
+void replace_message(work& txn, queue_state& queue, held& loaded, message&& incoming) {
+  queue_record& record = queue.record;
+  message& item = loaded.item();
+  queue.altered = true;
+  if (record.has_groups() && item.attributes.group != incoming.attributes.group) {
+    remove_message(txn, queue, loaded, removal_reason::replaced);
+    replace_contents(item, incoming);
+    item.expires = incoming.expires;
+    item.hidden_until = incoming.hidden_until;
+    item.claimed = false;
+    return append_moved(txn, queue, item, loaded);
+  }
+  txn.body_gone(item.body);
+  set_priority(txn, queue, loaded, incoming.attributes.priority);
+  count_message(record, loaded.now, -1);
+  replace_contents(item, incoming);
+  loaded.now.surcharge = txn.version() >= version_counts_copies ? surcharge_of(item, record.messages() - 1) : 0;
+  loaded.now.changed = false;
+  count_message(record, loaded.now, 1);
+  set_expiry(txn, queue, loaded, incoming.expires);
+  set_hide(txn, queue, loaded, incoming.hidden_until, false);
+  save(txn, queue, loaded);
+}
+
+void wait_to_move(work& txn, queue_state& queue, held& loaded) {
+  stored_message& stored = loaded.now;
+  message& item = stored.item;
+  unindex_state(txn, queue, stored);
+  unindex_group(txn, queue, stored);
+  if (item.is_gone(txn.now())) {
+    unindex_expiry(txn, queue, loaded);
+    unindex_name(txn, queue, stored);
+    loaded.old_expiry.reset();
+    item.in_ttl_order = false;
+    stored.ttl_group = 0;
+    stored.ended = stored.unnamed = true;
+  } else if (!item.claimed) { // a claim found it visible: is_doomed() keeps it hidden from now on
+    item.claimed = true;
+    item.claim = {txn.number()};
+  }
+  if (item.hidden_until == no_instant) item.hidden_until = txn.now();
+  ++counter_of(queue.record, item);
+  stored.hide_group = 0;
+  stored.lined = true;
+  index_waiting(txn, queue, item.place);
+  save(txn, queue, loaded);
+}
+
+void reindex_retention(work& txn, queue_state& queue, held& loaded) {
+  reindex_expiry(txn, queue, loaded, true);
+  if (encode(loaded.now) != loaded.stored) save(txn, queue, loaded);
+}
+
+void reindex_group(work& txn, queue_state& queue, held& loaded) {
+  queue_record& record = queue.record;
+  message& item = loaded.item();
+  // mode_of() gives the old mode for places from `groups.sorted` on, and the new one below.
+  const place next{item.place.value + 1};
+  if (record.keeps_mode()) { // only max_group_claimed was raised
+    if (is_grouped(record, item) && item.hidden_until == no_instant) offer_turn(txn, queue, item.attributes.group);
+    record.groups.sorted = next;
+    return;
+  }
+  unindex_group(txn, queue, loaded.now);
+  unindex_ready(txn, queue, item);
+  record.groups.sorted = next;
+  record.head = std::max(record.head, next);
+  record.tail = std::max(record.tail, record.head);
+  if (item.attributes.priority > 0 && record.rules.grouping() != group_mode::none) {
+    --record.raised;
+    item.attributes.priority = 0;
+    save(txn, queue, loaded);
+  }
+  index_ready(txn, queue, item);
+  index_group(txn, queue, loaded.now);
+}
+
+void remove_message(work& txn, queue_state& queue, const held& loaded, removal_reason reason) {
+  erase_message(txn, queue, loaded);
+  finish_removal(txn, queue, loaded.item(), reason);
+}
+
+void finish_removal(work& txn, queue_state& queue, const message& item, removal_reason reason) {
+  if (reason != removal_reason::moved) txn.body_gone(item.body);
+  switch (reason) {
+  case removal_reason::moved:
+  case removal_reason::replaced: return;
+  case removal_reason::deleted: ++queue.did.deleted; return note_consumer(txn, queue);
+  case removal_reason::expired: ++queue.did.expired; return note_discard(txn, queue, discard_reason::expired, item);
+  case removal_reason::dropped: ++queue.did.deleted; return note_discard(txn, queue, discard_reason::dropped, item);
+  case removal_reason::given_up: ++queue.did.deleted; return note_discard(txn, queue, discard_reason::given_up, item);
+  }
+}
+
+std::uint64_t empty_queue(work& txn, queue_state& queue) {
+  queue_record& record = queue.record;
+  if (record.moves.moving > 0 && txn.version() >= version_existence) {
+    record.incarnation.purged = txn.next_place();
+    queue.changed = true;
+  }
+  const std::uint64_t count = record.messages();
+  if (count == 0) return 0;
+  txn.groups().store(); // otherwise they would be written again after the sweep
+  txn.state().put(key::sweep(record.number), {}, std::nullopt);
+  txn.note_sweep(1);
+  if (record.moves.lined > 0) txn.remove_line(queue, record.number);
+  if (record.groups.was != 0) txn.note_regroup(queue, false);
+  if (record.registered != no_instant)
+    txn.state().erase(key::due(record.registered, record.number), std::string_view(queue.key).substr(1));
+  record = record.emptied();
+  queue.changed = true;
+  queue.shown = 0;
+  queue.altered = false;
+  queue.did.deleted += count;
+  return count;
+}
+
+void advance_first(queue_state& queue, place removed) {
+  queue_record& record = queue.record;
+  record.first = {removed.value + 1};
+  record.head = std::min(std::max(record.head, record.first), record.tail);
+}
+
+bool reset_fresh_part(work& txn, queue_state& queue) {
+  queue_record& record = queue.record;
+  // Deleting a skipped message by its id has lowered `ready`, so there may be more keys than it says.
+  for (bool complete = false; !complete;) {
+    const auto page = txn.state().scan({.from = key::ready(record.number, 0, {}),
+                                        .to = key::ready(record.number, 0, place_end),
+                                        .order = direction::ascending,
+                                        .items_max = 256});
+    if (!txn.ok()) return false;
+    for (const auto& [key, value] : page.items) {
+      if (!txn.spend()) return false;
+      txn.state().erase(key, value);
+    }
+    complete = page.complete;
+  }
+  record.first = record.head = {};
+  record.tail = place_end;
+  record.ready = record.raised_ready;
+  queue.passed = true;
+  return true;
 }
 
 } // namespace burrow::queue

@@ -1,71 +1,93 @@
-// The messages of one queue: where they stand, which are visible, and their deadlines. Every change of a message goes
-// through here, so that counters, ready keys and deadline groups always agree with the records. Knows no claims' rules.
+// The owner of a queue's messages and of all their indexes. Every change of a message goes through these functions, so
+// its record, the queue's counters and the indexes always agree. They apply no rules: the caller has decided.
+//
+//   index            has a message while                          stored as (records/README.md)
+//   ready            it is visible, and not served by group       a ready key, or nothing in the fresh part
+//   hidden           it is claimed or delayed                     its place in a deadline group
+//   waiting to move  there is no room to move it to its shard     a line key, instead of the deadline
+//   group            it is served by group, and does not wait     the record of its group (groups.hpp)
+//   expiry           it has a ttl that has not been processed     the ttl order, or its place in a deadline group
+//   name, id         it has a name, or an id from another place   a key with its place
+//
+// A message is in exactly one of the states visible, hidden and waiting to move. Check txn.ok() after each function.
 #pragma once
 
-#include "cluster/queue/records/work.hpp"
+#include "cluster/queue/records/loaded_message.hpp"
+#include "cluster/queue/types/retention.hpp"
 
 #include <optional>
 
 namespace burrow::queue {
 
-/// A message as read, and as it shall be.
-struct held {
-  stored_message now;
-  std::string stored; ///< its bytes in the view; empty = it is new
-  std::optional<instant> old_expiry{}; ///< under which it is still indexed, if a change of retention gave it another
-  [[nodiscard]] instant indexed_expiry() const { return old_expiry.value_or(now.item.expires); }
-  [[nodiscard]] message& item() { return now.item; }
-  [[nodiscard]] const message& item() const { return now.item; }
+// ---- lookups --------------------------------------------------------------------------------------------------------
+
+/// The message that has this name, even if it has expired.
+[[nodiscard]] std::optional<held> find_by_name(work& txn, const queue_state& queue, std::string_view name);
+/// The message without a name that has this id, even if it has expired.
+[[nodiscard]] std::optional<held> find_by_id(work& txn, const queue_state& queue, const message_id& id);
+/// Whether no live message shows this id. An expired message gives up its name here.
+[[nodiscard]] bool is_free(work& txn, queue_state& queue, std::string_view id);
+
+// ---- adding ---------------------------------------------------------------------------------------------------------
+
+/// Appends a new message, and assigns its id and place. Errors: already_exists, if several ids in a row are in use as
+/// names.
+[[nodiscard]] errc append(work& txn, queue_state& queue, message item, held& added);
+/// Appends a message that has an id already, and cannot fail. The message loses its name if that is in use, and gets
+/// another id if its own is.
+void append_moved(work& txn, queue_state& queue, message item, held& added);
+/// Returns a message to its old place. It is appended instead if its name or that place cannot be restored.
+void put_back(work& txn, queue_state& queue, message item, held& added);
+/// Adds a message with its place and id to a state that is being rebuilt, and ignores its old index fields. Places must
+/// ascend from call to call, and the name must be free.
+void readmit(work& txn, queue_state& queue, stored_message stored);
+
+// ---- changing: the caller finishes with save() ----------------------------------------------------------------------
+
+/// Hides the message by a claim or a delay. no_instant makes it visible.
+void set_hide(work& txn, queue_state& queue, held& loaded, instant until, bool by_claim);
+/// no_instant = never.
+void set_expiry(work& txn, queue_state& queue, held& loaded, instant expires);
+void set_priority(work& txn, queue_state& queue, held& loaded, std::uint8_t priority);
+void save(work& txn, queue_state& queue, held& loaded);
+
+// ---- changing: these save the message -------------------------------------------------------------------------------
+
+/// Gives the message the body, attributes, times and origin of `incoming`, and resets its claims. It keeps its id, name
+/// and place, unless its group changes: then it goes to the end of the queue.
+void replace_message(work& txn, queue_state& queue, held& loaded, message&& incoming);
+/// Hides the message without a deadline until it can move to another shard. If it has expired, its name becomes free.
+void wait_to_move(work& txn, queue_state& queue, held& loaded);
+/// Indexes the message under the queue's new retention. Call it in the order of places.
+void reindex_retention(work& txn, queue_state& queue, held& loaded);
+/// Indexes the message under the queue's new settings for groups. Call it in the order of places.
+void reindex_group(work& txn, queue_state& queue, held& loaded);
+
+// ---- removing -------------------------------------------------------------------------------------------------------
+
+enum class removal_reason : std::uint8_t {
+  deleted,  ///< by an acknowledgement or a requested deletion
+  replaced, ///< it is appended again with another body
+  moved,    ///< the caller passes it on with its body, and counts it
+  // These are reported as discards.
+  expired,
+  dropped,  ///< by drop_oldest
+  given_up, ///< by the webhook sender
 };
+/// The only way for a single message to leave its queue.
+void remove_message(work& txn, queue_state& queue, const held& loaded, removal_reason reason);
+/// The part of remove_message() that releases the body and counts. For a move that was refused and cannot return.
+void finish_removal(work& txn, queue_state& queue, const message& item, removal_reason reason);
+/// Removes all messages in constant time, and returns their number. The queue gets a new number with its next message,
+/// and clock entries delete the keys under the old one.
+std::uint64_t empty_queue(work& txn, queue_state& queue);
 
-/// The message of these bytes of the state. Always one: it is made where callers keep it, since a move costs as much.
-/// It has the expiry that a running change of retention gives it.
-[[nodiscard]] std::optional<held> hold(const queue_record& q, place at, std::string stored);
-/// The message at this place, expired or not. Check w.ok() when there is none.
-[[nodiscard]] std::optional<held> read(work& w, const queue_state& q, place at);
+// ---- the fresh part -------------------------------------------------------------------------------------------------
 
-/// The live message that shows this id: by name first, then a nameless one by its 26 characters. Removes an expired one
-/// that it meets.
-[[nodiscard]] std::optional<held> find(work& w, queue_state& q, std::string_view id);
-
-/// Puts a message at the end. `m` has all but id, place and deadlines' bookkeeping. Errors: already_exists when its
-/// 26 characters are taken as names, again and again.
-[[nodiscard]] errc append(work& w, queue_state& q, message m, held& made);
-/// The same for one that comes from another queue: it keeps its id. Loses its name if that is not free; if it has none
-/// and its 26 characters are a name here, it gets another id. Never refused.
-void append_moved(work& w, queue_state& q, message m, held& made);
-/// Returns a message that had left to its old place. It goes to the end if its name or that place cannot be restored.
-void put_back(work& w, queue_state& q, message m, held& made);
-/// Whether no live message shows this as its id. One whose ttl has run out loses its name to whoever asks.
-[[nodiscard]] bool is_free(work& w, queue_state& q, std::string_view id);
-
-/// Puts back a message that keeps its place and id; places ascend from call to call. For a state that is put together
-/// anew (rebuild.hpp): nothing of its bookkeeping is believed. Its name must be free.
-void readmit(work& w, queue_state& q, stored_message m);
-
-/// Why a message leaves its queue. `deleted` is an acknowledgement or a requested deletion, and `dead` is a move.
-enum class going : std::uint8_t { deleted, expired, dead, dropped, given_up };
-/// Removes a message with its name, deadlines and body. Unless it was `deleted`, it is reported as discarded.
-void drop(work& w, queue_state& q, const held& h, going why);
-/// The same, but its body stays, and it is not counted as gone.
-void detach(work& w, queue_state& q, const held& h);
-/// Puts it in line to move to another shard: hidden, its hide has no deadline. `ended`: its ttl has run out, so nobody
-/// may see it any more, and its name is free.
-void line_up(work& w, queue_state& q, held& h, bool ended);
-
-/// Takes the queue out of those that have a line: all of it is gone.
-void end_line(work& w, const queue_state& q);
-
-/// Hides it until then (by a claim or by a delay), or shows it (no_instant).
-void set_hide(work& w, queue_state& q, held& h, instant until, bool by_claim);
-/// Gives it another priority; its place stays.
-void set_priority(work& w, queue_state& q, held& h, std::uint8_t priority);
-/// Writes it back after changes.
-void save(work& w, queue_state& q, held& h);
-
-// A message that stands in line by itself: outside the fresh part it has a ready key while it is visible. Only for
-// groups.cpp; the functions above do it by themselves.
-void show_alone(work& w, queue_state& q, const message& m);
-void hide_alone(work& w, queue_state& q, const message& m);
+/// Records that no message remains at or below this place, so that later scans need not pass the deleted keys.
+void advance_first(queue_state& queue, place removed);
+/// Extends the fresh part over a whole queue without groups, and erases the ready keys that this makes redundant. False
+/// if the budget ran out first.
+[[nodiscard]] bool reset_fresh_part(work& txn, queue_state& queue);
 
 } // namespace burrow::queue

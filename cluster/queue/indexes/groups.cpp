@@ -1,306 +1,287 @@
 #include "cluster/queue/indexes/groups.hpp"
 
 #include "cluster/base/assert.hpp"
-#include "cluster/queue/commands/takes/claims.hpp"
-#include "cluster/queue/indexes/backlog.hpp"
-#include "cluster/queue/indexes/opened_group.hpp"
-#include "cluster/queue/records/rehash.hpp"
+#include "cluster/queue/records/loaded_message.hpp"
 
 #include <algorithm>
 
 namespace burrow::queue {
-
 namespace {
 
-constexpr std::uint64_t tenths = 10;
+bool is_shown(const message& item) { return item.hidden_until == no_instant; }
 
-bool is_shown(const message& m) { return m.hidden_until == no_instant; }
+/// One group during a change. Its record names the next message and the first few followers; later followers have keys.
+/// `behind` counts the queue's visible messages that have no key in the line because of their group.
+class opened_group {
+ public:
+  opened_group(work& txn, queue_state& queue, group_mode mode, const std::string& name)
+      : record(txn.groups().open(key::message_group(queue.record.number, mode, name)))
+      , txn_(txn)
+      , queue_(queue)
+      , behind_(queue.record.groups.behind)
+      , mode_(mode)
+      , name_(name) {}
 
-// ---- fifo: the oldest message is in line while it is visible --------------------------------------------------------
+  group_record& record;
 
-void gain_in_order(work& w, queue_state& q, opened_group& g, const message& m) {
-  std::uint64_t& behind = q.record.groups.behind;
-  if (g.now.next != place{} && m.place > g.now.next) {
-    g.add_follower(m.place);
-    behind += is_shown(m) ? 1 : 0;
-    return;
-  }
-  if (g.now.next != place{}) { // one that has waited to move comes back
-    const auto other = read(w, q, g.now.next);
-    if (!w.ok()) return;
-    g.add_follower(g.now.next);
-    if (is_shown(other->item())) {
-      g.leave(g.now.next.value);
-      ++behind;
+  // ---- fifo: the group lists all its messages ----
+
+  void add_in_order(const message& item) {
+    if (record.next != place{} && item.place > record.next) {
+      add_follower(item.place);
+      behind_ += is_shown(item) ? 1 : 0;
+      return;
     }
+    if (record.next != place{}) { // an older message returns after it waited to move
+      const auto overtaken = read(txn_, queue_, record.next);
+      if (!txn_.ok()) return;
+      BURROW_ASSERT(overtaken);
+      add_follower(record.next);
+      if (is_shown(overtaken->item())) {
+        erase_ready_key(record.next.value);
+        ++behind_;
+      }
+    }
+    record.next = item.place;
+    if (is_shown(item)) put_ready_key(item.place.value);
   }
-  g.now.next = m.place;
-  if (is_shown(m)) g.enter(m.place.value);
-}
 
-void lose_in_order(work& w, queue_state& q, opened_group& g, const message& m) {
-  std::uint64_t& behind = q.record.groups.behind;
-  if (m.place != g.now.next) {
-    g.remove_follower(m.place);
-    behind -= is_shown(m) ? 1 : 0;
-    return;
+  void remove_in_order(const message& item) {
+    if (item.place != record.next) {
+      remove_follower(item.place);
+      behind_ -= is_shown(item) ? 1 : 0;
+      return;
+    }
+    if (is_shown(item)) erase_ready_key(item.place.value);
+    if (!advance(item.place)) return;
+    const auto next = read(txn_, queue_, record.next);
+    if (!next || !is_shown(next->item())) return;
+    put_ready_key(record.next.value);
+    --behind_;
   }
-  if (is_shown(m)) g.leave(m.place.value);
-  if (!g.advance(m.place)) return;
-  const auto next = read(w, q, g.now.next);
-  if (!next || !is_shown(next->item())) return;
-  g.enter(g.now.next.value);
-  --behind;
-}
 
-void turn_in_order(queue_state& q, opened_group& g, const message& m, bool was_visible) {
-  if (is_shown(m) == was_visible) return;
-  std::uint64_t& behind = q.record.groups.behind;
-  if (m.place != g.now.next)
-    behind += was_visible ? ~std::uint64_t{0} : 1;
-  else if (was_visible)
-    g.leave(m.place.value);
-  else
-    g.enter(m.place.value);
-}
-
-// ---- fair: the group is in line by its turn, while it has a visible message and is below its bound ------------------
-
-void show_in_turn(queue_state& q, opened_group& g, place at) {
-  ++q.record.groups.behind;
-  const place next = g.now.next;
-  if (next == place{} || at < next) {
-    if (next != place{}) g.add_follower(next);
-    g.now.next = at;
-  } else {
-    g.add_follower(at);
+  void update_in_order(const message& item, bool was_visible) {
+    if (is_shown(item) == was_visible) return;
+    if (item.place != record.next)
+      behind_ = was_visible ? behind_ - 1 : behind_ + 1;
+    else if (was_visible)
+      erase_ready_key(item.place.value);
+    else
+      put_ready_key(item.place.value);
   }
-}
 
-// A group that leaves the line does not keep its turn, because that number could fall into a later fresh part.
-void hide_in_turn(queue_state& q, opened_group& g, place at) {
-  if (at != g.now.next)
-    g.remove_follower(at);
-  else if (!g.advance(at))
-    g.leave_line();
-  --q.record.groups.behind;
-}
+  /// Up to `count` followers after this place, and at least one if there is any.
+  [[nodiscard]] std::vector<place> followers(place after, std::size_t count) {
+    const place* const from = std::upper_bound(record.ahead.begin(), record.ahead.end(), after);
+    std::vector<place> places(from, from + std::min(static_cast<std::size_t>(record.ahead.end() - from), count));
+    if (!places.empty() || !record.followers) return places;
+    for (const auto& [key, none] : scan_followers(after, count).items) places.push_back({key::last_number(key)});
+    return places;
+  }
+
+  // ---- fair: the group lists its visible messages, and counts the claimed ones ----
+
+  void add_visible(place at) {
+    ++behind_;
+    if (record.next != place{}) add_follower(std::max(at, record.next));
+    if (record.next == place{} || at < record.next) record.next = at;
+  }
+
+  void remove_visible(place at) {
+    if (at != record.next)
+      remove_follower(at);
+    else if (!advance(at))
+      leave_line();
+    --behind_;
+  }
+
+  [[nodiscard]] bool is_at_limit() const {
+    const auto limit = queue_.record.rules.max_group_claimed.value_or(0);
+    return limit > 0 && record.claimed >= limit;
+  }
+
+  void join_line() {
+    if (record.next == place{} || record.turn != 0 || is_at_limit()) return;
+    record.turn = txn_.number();
+    put_ready_key(record.turn, name_);
+    --behind_;
+  }
+
+  /// The group does not keep its turn, because that number could fall into a later fresh part.
+  void leave_line() {
+    if (record.turn == 0) return;
+    erase_ready_key(record.turn, name_);
+    record.turn = 0;
+    ++behind_;
+  }
+
+ private:
+  [[nodiscard]] std::string follower_key(place at) const {
+    return key::follower(queue_.record.number, mode_, name_, at);
+  }
+
+  [[nodiscard]] draft::page scan_followers(place after, std::size_t count) {
+    return txn_.state().scan({.from = follower_key({after.value + 1}),
+                              .to = follower_key(place_end),
+                              .order = direction::ascending,
+                              .items_max = count});
+  }
+
+  void add_follower(place at) {
+    auto& ahead = record.ahead;
+    const bool is_last = ahead.empty() || at > ahead.back();
+    const bool is_full = record.followers || ahead.size() == few_places::most;
+    place with_key = at;
+    if (txn_.version() >= version_groups_ahead && !(is_last && is_full)) {
+      if (ahead.size() < few_places::most) return ahead.add(at);
+      with_key = ahead.back();
+      ahead.pop_back();
+      ahead.add(at);
+    }
+    record.followers = true;
+    txn_.state().put(follower_key(with_key), {}, std::nullopt);
+  }
+
+  void remove_follower(place at) {
+    if (!record.ahead.remove(at)) return txn_.state().erase(follower_key(at), {});
+    refill(at); // now, or a later scan would have to pass all keys that are deleted meanwhile
+  }
+
+  /// Makes the first follower the next message. False if there is none.
+  bool advance(place after) {
+    refill(after);
+    record.next = record.ahead.empty() ? place{} : record.ahead.front();
+    return record.ahead.remove(record.next);
+  }
+
+  /// Moves followers from their keys into the record, if that names none.
+  void refill(place after) {
+    if (!record.ahead.empty() || !record.followers) return;
+    const std::size_t count = txn_.version() >= version_groups_ahead ? few_places::most : 1;
+    const auto page = scan_followers(after, count);
+    for (const auto& [key, none] : page.items) {
+      record.ahead.push_back({key::last_number(key)});
+      txn_.state().erase(key, {});
+    }
+    record.followers = page.items.size() == count;
+  }
+
+  /// `at` is the place of a message, or a turn if `name` is given.
+  void put_ready_key(std::uint64_t at, std::string_view name = {}) {
+    queue_record& queue = queue_.record;
+    txn_.state().put(key::ready(queue.number, 0, {at}), std::string(name), std::nullopt);
+    ++queue.ready;
+    ++queue_.shown;
+    if (at >= queue.head.value && at < queue.tail.value) queue.tail = {at};
+    queue_.line_from = std::min(queue_.line_from, at);
+    queue_.line_begins = std::min(queue_.line_begins, at);
+  }
+
+  void erase_ready_key(std::uint64_t at, std::string_view name = {}) {
+    txn_.state().erase(key::ready(queue_.record.number, 0, {at}), name);
+    --queue_.record.ready;
+  }
+
+  work& txn_;
+  queue_state& queue_;
+  std::uint64_t& behind_;
+  group_mode mode_;
+  const std::string& name_;
+};
 
 } // namespace
 
-group_mode mode_of_group(const queue_record& q, const message& m) {
-  const bool sorted = q.groups.was == 0 || m.place < q.groups.sorted;
-  const auto mode = sorted ? q.rules.grouping() : static_cast<group_mode>(q.groups.was - 1);
-  return is_name(m.attributes.group) ? mode : group_mode::none;
+group_mode mode_of_group(const queue_record& record, const message& item) {
+  const bool is_reindexed = record.groups.was == 0 || item.place < record.groups.sorted;
+  const auto mode = is_reindexed ? record.rules.grouping() : static_cast<group_mode>(record.groups.was - 1);
+  return is_name(item.attributes.group) ? mode : group_mode::none;
 }
 
-void group_gains(work& w, queue_state& q, const message& m) {
-  queue_record& r = q.record;
-  // No group stands in the fresh part, so its first message ends that, hidden or not.
-  if (m.place >= r.head && m.place < r.tail) r.tail = m.place;
-  const group_mode mode = mode_of(r, m);
-  if (mode == group_mode::fair && !is_shown(m) && !m.claimed) return;
-  opened_group g(w, q, mode, m.attributes.group);
-  if (mode == group_mode::fifo) {
-    gain_in_order(w, q, g, m);
-  } else {
-    if (is_shown(m))
-      show_in_turn(q, g, m.place);
-    else
-      ++g.now.claimed;
-    g.line_up();
+void add_to_group(work& txn, queue_state& queue, const message& item) {
+  queue_record& record = queue.record;
+  // The fresh part has no messages of groups, not even hidden ones.
+  if (item.place >= record.head && item.place < record.tail) record.tail = item.place;
+  const group_mode mode = mode_of(record, item);
+  if (mode == group_mode::fair && !is_shown(item) && !item.claimed) return;
+  opened_group group(txn, queue, mode, item.attributes.group);
+  if (mode == group_mode::fifo) return group.add_in_order(item);
+  if (is_shown(item))
+    group.add_visible(item.place);
+  else
+    ++group.record.claimed;
+  group.join_line();
+}
+
+void remove_from_group(work& txn, queue_state& queue, const message& item) {
+  const group_mode mode = mode_of(queue.record, item);
+  if (mode == group_mode::fair && !is_shown(item) && !item.claimed) return;
+  opened_group group(txn, queue, mode, item.attributes.group);
+  if (!txn.ok()) return;
+  if (mode == group_mode::fifo) return group.remove_in_order(item);
+  if (is_shown(item))
+    group.remove_visible(item.place);
+  else
+    --group.record.claimed;
+  group.join_line();
+}
+
+void update_in_group(work& txn, queue_state& queue, const message& item, bool was_visible, bool was_claimed) {
+  if (is_shown(item) == was_visible && item.claimed == was_claimed) return;
+  const group_mode mode = mode_of(queue.record, item);
+  opened_group group(txn, queue, mode, item.attributes.group);
+  if (!txn.ok()) return;
+  if (mode == group_mode::fifo) return group.update_in_order(item, was_visible);
+  if (was_visible && !is_shown(item)) group.remove_visible(item.place);
+  if (!was_visible && is_shown(item)) group.add_visible(item.place);
+  group.record.claimed += std::uint64_t{item.claimed} - std::uint64_t{was_claimed};
+  if (group.is_at_limit()) group.leave_line();
+  group.join_line();
+}
+
+void offer_turn(work& txn, queue_state& queue, const std::string& name) {
+  opened_group(txn, queue, group_mode::fair, name).join_line();
+}
+
+bool is_next_of_group(work& txn, queue_state& queue, const message& item) {
+  if (mode_of(queue.record, item) != group_mode::fifo) return true;
+  return opened_group(txn, queue, group_mode::fifo, item.attributes.group).record.next == item.place;
+}
+
+bool may_be_taken(work& txn, queue_state& queue, const message& item) {
+  if (queue.record.sorts_first()) return false;
+  if (mode_of(queue.record, item) != group_mode::fair) return is_next_of_group(txn, queue, item);
+  return !opened_group(txn, queue, group_mode::fair, item.attributes.group).is_at_limit();
+}
+
+std::optional<place> take_turn(work& txn, queue_state& queue, const std::string& name) {
+  opened_group group(txn, queue, group_mode::fair, name);
+  if (!txn.ok()) return std::nullopt;
+  BURROW_ASSERT(group.record.turn != 0);
+  // A group skips one turn for each tenth of the claimed messages that it has, so all together skip at most ten.
+  constexpr std::uint64_t tenths = 10;
+  const std::uint64_t skips = tenths * group.record.claimed / std::max(tenths, queue.record.claimed);
+  const bool at_limit = group.is_at_limit(); // possible after the limit was lowered
+  if (!at_limit && (group.record.passes >= skips || queue.record.takeable() <= 1)) return group.record.next;
+  const auto shown = queue.shown; // changing turns wakes no waiter
+  group.leave_line();
+  if (!at_limit) {
+    ++group.record.passes;
+    group.join_line();
   }
-}
-
-void group_loses(work& w, queue_state& q, const message& m) {
-  const group_mode mode = mode_of(q.record, m);
-  if (mode == group_mode::fair && !is_shown(m) && !m.claimed) return;
-  opened_group g(w, q, mode, m.attributes.group);
-  if (!w.ok()) return;
-  if (mode == group_mode::fifo) {
-    lose_in_order(w, q, g, m);
-  } else {
-    if (is_shown(m))
-      hide_in_turn(q, g, m.place);
-    else
-      --g.now.claimed;
-    g.line_up();
-  }
-}
-
-void group_turns(work& w, queue_state& q, const message& m, bool was_visible, bool was_claimed) {
-  if (is_shown(m) == was_visible && m.claimed == was_claimed) return;
-  const group_mode mode = mode_of(q.record, m);
-  opened_group g(w, q, mode, m.attributes.group);
-  if (!w.ok()) return;
-  if (mode == group_mode::fifo) {
-    turn_in_order(q, g, m, was_visible);
-    return;
-  }
-  if (was_visible && !is_shown(m)) hide_in_turn(q, g, m.place);
-  if (!was_visible && is_shown(m)) show_in_turn(q, g, m.place);
-  g.now.claimed += std::uint64_t{m.claimed} - std::uint64_t{was_claimed};
-  if (g.is_at_bound()) g.leave_line();
-  g.line_up();
-}
-
-bool is_next_of_group(work& w, queue_state& q, const message& m) {
-  if (mode_of(q.record, m) != group_mode::fifo) return true;
-  return opened_group(w, q, group_mode::fifo, m.attributes.group).now.next == m.place;
-}
-
-bool may_be_taken(work& w, queue_state& q, const message& m) {
-  if (q.record.sorts_first()) return false;
-  if (mode_of(q.record, m) != group_mode::fair) return is_next_of_group(w, q, m);
-  return !opened_group(w, q, group_mode::fair, m.attributes.group).is_at_bound();
-}
-
-std::optional<place> take_turn(work& w, queue_state& q, const std::string& group) {
-  opened_group g(w, q, group_mode::fair, group);
-  if (!w.ok()) return std::nullopt;
-  BURROW_ASSERT(g.now.turn != 0);
-  // Of all that is in flight, in tenths: all groups together let others pass ten times for a message at most.
-  const std::uint64_t share = tenths * g.now.claimed / std::max(tenths, q.record.claimed);
-  const bool at_bound = g.is_at_bound(); // which was lowered
-  if (!at_bound && (g.now.passes >= share || q.record.takeable() <= 1)) return g.now.next;
-  const auto shown = q.shown;
-  g.leave_line();
-  if (!at_bound) {
-    ++g.now.passes;
-    g.line_up();
-  }
-  q.shown = shown;
+  queue.shown = shown;
   return std::nullopt;
 }
 
-void end_turn(work& w, queue_state& q, const std::string& group) {
-  opened_group g(w, q, group_mode::fair, group);
-  if (!w.ok()) return;
-  g.leave_line();
-  g.now.passes = 0;
+void end_turn(work& txn, queue_state& queue, const std::string& name) {
+  opened_group group(txn, queue, group_mode::fair, name);
+  if (!txn.ok()) return;
+  group.leave_line();
+  group.record.passes = 0;
 }
 
-std::vector<place> followers_of(work& w, queue_state& q, const std::string& group, place after, std::size_t most) {
-  return opened_group(w, q, group_mode::fifo, group).followers(after, most);
-}
-
-// ---- other settings -------------------------------------------------------------------------------------------------
-
-namespace {
-
-constexpr std::size_t regroup_page = 64;
-
-/// Takes a message out of the line as it was, and puts it where the settings want it.
-void index_anew(work& w, queue_state& q, held h) {
-  queue_record& r = q.record;
-  message& m = h.item();
-  const bool same_mode = r.keeps_mode();
-  const bool alone = mode_of(r, m) == group_mode::none;
-  if (same_mode) { // it is the bound of a group that has been raised
-    r.groups.sorted = {m.place.value + 1};
-    if (alone || !is_shown(m)) return;
-    opened_group g(w, q, group_mode::fair, m.attributes.group);
-    return g.line_up();
-  }
-  if (!h.now.lined && !alone) group_loses(w, q, m);
-  if (!h.now.lined && alone) hide_alone(w, q, m);
-  r.groups.sorted = {m.place.value + 1};
-  r.head = std::max(r.head, r.groups.sorted);
-  r.tail = std::max(r.tail, r.head);
-  if (m.attributes.priority > 0 && r.rules.grouping() != group_mode::none) {
-    --r.raised;
-    m.attributes.priority = 0;
-    save(w, q, h);
-  }
-  if (h.now.lined) return;
-  if (mode_of(r, m) == group_mode::none)
-    show_alone(w, q, m);
-  else
-    group_gains(w, q, m);
-}
-
-/// False: it has to go on with a later entry.
-bool go_on(work& w, queue_state& q, std::size_t floor) {
-  queue_record& r = q.record;
-  q.changed = true;
-  for (bool complete = false; !complete;) {
-    auto page = w.state().scan({.from = key::message(r.number, r.groups.sorted),
-                                .to = key::message(r.number, place_end),
-                                .order = direction::ascending,
-                                .items_max = regroup_page});
-    if (!w.ok()) return false;
-    for (auto& [key, bytes] : page.items) {
-      if (w.budget() <= floor || !w.spend()) return false;
-      auto x = decode_message({key::last_number(key)}, bytes);
-      BURROW_ASSERT(x);
-      index_anew(w, q, {std::move(*x), std::move(bytes)});
-      if (!w.ok()) return false;
-    }
-    complete = page.complete;
-  }
-  const bool same_mode = r.keeps_mode();
-  w.note_regroup(q, false);
-  r.groups.was = 0;
-  r.groups.sorted = {};
-  if (!same_mode) { // all that is visible has a key in the line
-    r.head = w.next_place();
-    r.tail = place_end;
-  }
-  q.shown += r.takeable();
-  return true;
-}
-
-/// Removes an entry that version 3 or 4 left on the list when its queue disappeared. `q` has that queue's name now.
-void drop_stale_regroup(work& w, queue_state& q, const draft::pair& listed) {
-  w.state().erase(listed.first, listed.second);
-  if (q.record.groups.was == 0 && q.record.groups.sorted != place{}) {
-    q.record.groups.sorted = {};
-    q.passed = true;
-  }
-  begin_rehash(w.state()); // each visit to the entry removed a key that did not exist
-}
-
-/// Works on the queue that `listed` names. False: it continues in a later entry.
-bool regroup_listed(work& w, const draft::pair& listed, std::size_t floor) {
-  queue_state& q = w.open(key::queue_of(std::string(1, key::queue_family) + listed.second));
-  if (!w.ok()) return false;
-  const bool stale = q.record.groups.was == 0 || q.record.number.value != key::last_number(listed.first);
-  const std::size_t budget = w.budget();
-  if (w.version() >= version_repairs_regroups) {
-    if (stale) drop_stale_regroup(w, q, listed);
-    return (stale || go_on(w, q, floor)) && (w.budget() < budget || w.spend());
-  }
-  // Versions 3 and 4 count a stale entry down again and again without removing it. Once the count had wrapped around
-  // and a whole pass cost nothing, they never finished the log entry, so no replica has another result for it.
-  const bool wrapped = static_cast<std::int64_t>(w.shard_state().regrouping) < 0;
-  const bool whole_pass = q.record.groups.sorted == place{};
-  if (!go_on(w, q, floor)) return false;
-  if (stale && wrapped && whole_pass && w.budget() == budget) w.edit_shard().regrouping = 0;
-  return true;
-}
-
-} // namespace
-
-void begin_regroup(work& w, queue_state& q, group_mode was) {
-  q.record.groups.was = static_cast<std::uint8_t>(static_cast<std::uint8_t>(was) + 1);
-  q.record.groups.sorted = {};
-  w.note_regroup(q, true);
-}
-
-void regroup(work& w, std::size_t messages_max) {
-  const std::size_t floor = w.budget() - std::min(w.budget(), messages_max);
-  while (w.ok() && w.shard_state().regrouping > 0 && w.budget() > floor) {
-    const auto first = w.state().scan({.from = std::string(1, key::regroup_family),
-                                       .to = key::family_end(key::regroup_family),
-                                       .order = direction::ascending,
-                                       .items_max = 1});
-    if (!w.ok()) return;
-    if (first.items.empty()) {
-      if (!is_rehashing(w.state())) w.edit_shard().regrouping = 0;
-      return;
-    }
-    if (!regroup_listed(w, first.items.front(), floor)) return;
-  }
+std::vector<place> followers_of(work& txn, queue_state& queue, const std::string& name, place after,
+                                std::size_t count) {
+  return opened_group(txn, queue, group_mode::fifo, name).followers(after, count);
 }
 
 } // namespace burrow::queue

@@ -1,7 +1,9 @@
-// Groups of messages in the line of their queue. A take goes through the line from its front. A message without a group
-// stands in it by itself; a group stands there once, however many messages it has, and not at all while it may give
-// none. In `fifo` that is where its oldest message lies, as long as that one is visible; in `fair` where its turn is.
-// What backlog.cpp does to messages is told here, so that records of groups, followers and the line always agree.
+// The index of message groups. The ready keys of a queue form its line, which takes serve from the front. A message
+// without a group has its own key there. A group has one key, however many messages it has, and none while it cannot
+// deliver. In `fifo` that key is at the place of its oldest message, while that is visible. In `fair` it is at the
+// group's turn, while it has a visible message and is below max_group_claimed.
+//
+// This file writes only the records and keys of groups. It never changes a message.
 #pragma once
 
 #include "cluster/queue/records/group_records.hpp"
@@ -13,37 +15,34 @@
 
 namespace burrow::queue {
 
-/// By which mode a message stands in line. One without a group, or whose group is no name, stands by itself: `none`.
-[[nodiscard]] group_mode mode_of_group(const queue_record& q, const message& m);
-[[nodiscard]] inline group_mode mode_of(const queue_record& q, const message& m) {
-  return m.attributes.group.empty() || !q.has_groups() ? group_mode::none : mode_of_group(q, m);
+/// The mode in which the message is indexed. It is `none` if its group is not a valid name.
+[[nodiscard]] group_mode mode_of_group(const queue_record& record, const message& item);
+[[nodiscard]] inline group_mode mode_of(const queue_record& record, const message& item) {
+  return item.attributes.group.empty() || !record.has_groups() ? group_mode::none : mode_of_group(record, item);
 }
 
-// Only for messages whose mode is not `none`. `m` is as it is now; of one that goes, as it was.
-void group_gains(work& w, queue_state& q, const message& m);
-void group_loses(work& w, queue_state& q, const message& m);
-/// It was hidden, shown, or claimed, or is not claimed any more.
-void group_turns(work& w, queue_state& q, const message& m, bool was_visible, bool was_claimed);
+// ---- for backlog.cpp only, and only for messages whose mode is not `none` -------------------------------------------
 
-/// Whether a take may have this visible message, whatever stands in line before it.
-[[nodiscard]] bool may_be_taken(work& w, queue_state& q, const message& m);
-/// Whether no other message of its group comes before it, where there is an order.
-[[nodiscard]] bool is_next_of_group(work& w, queue_state& q, const message& m);
+void add_to_group(work& txn, queue_state& queue, const message& item);
+void remove_from_group(work& txn, queue_state& queue, const message& item);
+/// Call it after the message's hide or claim has changed.
+void update_in_group(work& txn, queue_state& queue, const message& item, bool was_visible, bool was_claimed);
+/// Puts a `fair` group at the end of the line, if it can deliver and is not in line yet.
+void offer_turn(work& txn, queue_state& queue, const std::string& name);
 
-/// A group at the front of the line, by its turn: the place of the message that it gives. Nothing: it has left the line
-/// for having as many in flight as it may, or has let others pass for holding much more than they do.
-[[nodiscard]] std::optional<place> take_turn(work& w, queue_state& q, const std::string& group);
-/// The message is about to be taken: the group gets in line again at the end when it has another.
-void end_turn(work& w, queue_state& q, const std::string& group);
+// ---- for takes ------------------------------------------------------------------------------------------------------
 
-/// Places that follow this one in its group, in order: at most `most`, and one at least if there is any.
-[[nodiscard]] std::vector<place> followers_of(work& w, queue_state& q, const std::string& group, place after,
-                                              std::size_t most);
-
-/// The settings say another mode, or let groups claim more, than those by which the queue's messages stand in line.
-/// Clock entries index them anew (regroup()).
-void begin_regroup(work& w, queue_state& q, group_mode was);
-/// Goes on with that, in all queues, at most `messages_max` messages.
-void regroup(work& w, std::size_t messages_max);
+/// Whether a take may have this visible message, regardless of its position in the line.
+[[nodiscard]] bool may_be_taken(work& txn, queue_state& queue, const message& item);
+/// False if an older message of its `fifo` group remains.
+[[nodiscard]] bool is_next_of_group(work& txn, queue_state& queue, const message& item);
+/// The next message of the `fair` group at the front of the line. Nothing if the group gives up its turn, because it is
+/// at its limit or has far more claimed messages than the others.
+[[nodiscard]] std::optional<place> take_turn(work& txn, queue_state& queue, const std::string& name);
+/// Call it before that message is taken. The group goes to the end of the line if it has another.
+void end_turn(work& txn, queue_state& queue, const std::string& name);
+/// Up to `count` places that follow `after` in a `fifo` group, in order. It returns at least one if there is any.
+[[nodiscard]] std::vector<place> followers_of(work& txn, queue_state& queue, const std::string& name, place after,
+                                              std::size_t count);
 
 } // namespace burrow::queue

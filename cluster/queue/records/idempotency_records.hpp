@@ -4,7 +4,7 @@
 //
 //   0x23 tenant 0x00 queue          a queue's memory, if it has any: its number, how many keys and producers
 //   0x24 number:8 0x01 key          an idempotency key (0x00 and a varint follow for a later step): request and answer
-//   0x24 number:8 0x01 0x00 claim:8 a named claim, in the format of an idempotency key (commands/takes/named_claims.hpp)
+//   0x24 number:8 0x01 0x00 claim:8 a named claim, in the format of an idempotency key (named_claims.hpp)
 //   0x24 number:8 0x02 producer     the highest sequence stored, and when it was used last
 //   0x24 number:8 0x03 group 0x00 id  the first message with an id that is stored once; no group: of the whole queue
 //   0x25 deadline:8 number:8        one of these is to be looked at then; value: which

@@ -88,7 +88,7 @@ struct queue_groups {
   bool operator==(const queue_groups&) const = default;
 };
 
-/// A change of retention that has not reached all stored messages yet (indexes/retention.hpp).
+/// A change of retention that has not reached all stored messages yet (commands/reindex.hpp).
 struct retention_change {
   place next, end;              ///< messages in [next, end) are still stored with their old expiry
   std::uint32_t ttl_s = 0;      ///< the new retention; 0 = never

@@ -1,7 +1,6 @@
 #include "cluster/queue/records/subscription_records.hpp"
 
 #include "cluster/base/assert.hpp"
-#include "cluster/queue/commands/takes/claims.hpp"
 #include "cluster/queue/records/times.hpp"
 
 #include <limits>
@@ -87,12 +86,6 @@ std::string shared_body(const body_ref& body) {
 }
 
 } // namespace key
-
-queue_ref source_of(const queue_ref& delivery_queue) {
-  const std::string& name = delivery_queue.queue;
-  BURROW_ASSERT(name.size() > 1 + subscription_id_bytes);
-  return {delivery_queue.tenant, name.substr(0, name.size() - 1 - subscription_id_bytes)};
-}
 
 std::string deadline_value(const stored_subscription& x) {
   std::string value = key::subscription(x.source, x.record.id);

@@ -35,9 +35,6 @@ inline constexpr char subscription_family = 0x3A, shared_body_family = 0x3B;
 [[nodiscard]] std::string shared_body(const body_ref& body);
 } // namespace key
 
-/// The source of a delivery queue.
-[[nodiscard]] queue_ref source_of(const queue_ref& delivery_queue);
-
 /// The value of a 0x12 key names a queue, unless this is true. No tenant's name starts with a zero byte.
 [[nodiscard]] inline bool is_subscription_deadline(std::string_view value) { return value.starts_with('\0'); }
 [[nodiscard]] std::string deadline_value(const stored_subscription& x);

@@ -76,6 +76,31 @@ bool read_retention_change(byte_reader& in, retention_change& x) {
   return ttl <= limits::ttl_s_max && previous <= limits::ttl_s_max;
 }
 
+/// Starts the section with what the queue counts towards its account, from machine version 6.
+constexpr std::uint8_t accounting_marker = 0x90;
+
+/// Writes nothing if the record has no such fields.
+void write_accounting_fields(byte_writer& out, const queue_record& record) {
+  if (!has_accounting_fields(record)) return;
+  const queue_surcharge& surcharge = record.surcharge;
+  out.u8(accounting_marker);
+  for (const std::uint64_t n : {surcharge.messages, surcharge.moving, surcharge.settings, surcharge.subscription})
+    out.varint(n);
+  out.u8(record.retention.spares_delays ? 1 : 0);
+}
+
+/// Reads the section if it comes next. False if it is malformed.
+bool read_accounting_fields(byte_reader& in, queue_record& record) {
+  if (!in.ok() || in.left() == 0 || byte_reader(in).u8() != accounting_marker) return true;
+  queue_surcharge& surcharge = record.surcharge;
+  static_cast<void>(in.u8());
+  for (auto* n : {&surcharge.messages, &surcharge.moving, &surcharge.settings, &surcharge.subscription})
+    *n = in.varint();
+  const auto spares_delays = in.u8();
+  record.retention.spares_delays = spares_delays == 1;
+  return spares_delays <= (record.retention.is_running() ? 1 : 0) && has_accounting_fields(record);
+}
+
 } // namespace
 
 void write_version_5_fields(byte_writer& out, const queue_record& x) {

@@ -1,10 +1,13 @@
 // The end of a queue's record: the fields that machine versions 5 and 6 added. Private to records.cpp.
 #pragma once
 
-#include "cluster/queue/records/accounting_fields.hpp"
 #include "cluster/queue/records/records.hpp"
 
 namespace burrow::queue {
+
+[[nodiscard]] inline bool has_accounting_fields(const queue_record& record) {
+  return record.surcharge != queue_surcharge{} || record.retention.spares_delays;
+}
 
 [[nodiscard]] inline bool has_version_5_fields(const queue_record& x) {
   return x.retention != retention_change{} || x.incarnation != queue_incarnation{} || x.fanout.is_used() ||

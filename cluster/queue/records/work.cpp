@@ -1,13 +1,11 @@
 #include "cluster/queue/records/work.hpp"
 
 #include "cluster/base/assert.hpp"
-#include "cluster/queue/commands/quota.hpp"
-#include "cluster/queue/commands/subscriptions/copies.hpp"
 #include "cluster/queue/records/discards.hpp"
 #include "cluster/queue/records/group_records.hpp"
 #include "cluster/queue/records/rehash.hpp"
 #include "cluster/queue/records/shared_bodies.hpp"
-#include "cluster/queue/records/subscription_records.hpp"
+#include "cluster/queue/types/stored_size.hpp"
 #include "cluster/queue/types/version.hpp"
 
 #include <algorithm>
@@ -25,6 +23,24 @@ void report_subscription_change(const queue_state& q, std::vector<effect>& effec
   queue_ref source = source_of(q.ref);
   const auto* const last = effects.empty() ? nullptr : std::get_if<subscriptions_changed>(&effects.back());
   if (last == nullptr || last->source != source) effects.emplace_back(subscriptions_changed{std::move(source)});
+}
+
+/// Otherwise an account could fill a shard with them, by creating and deleting partitioned queues.
+std::uint64_t bytes_of_tombstone(const queue_record& r) {
+  return r.partition.layout.is_tombstone() ? tombstone_bytes : 0;
+}
+
+/// Adds what this entry has changed in one queue.
+void add_change(tenant_record& sum, const queue_state& q) {
+  sum.queues += std::uint64_t{q.record.is_counted()} - std::uint64_t{q.before.is_counted()};
+  sum.messages += q.record.messages() - q.before.messages();
+  sum.bytes += q.record.bytes - q.before.bytes;
+  sum.bytes += q.record.surcharge.total() - q.before.surcharge.total();
+  sum.bytes += bytes_of_tombstone(q.record) - bytes_of_tombstone(q.before);
+  sum.subscriptions += std::uint64_t{q.record.fanout.is_delivery} - std::uint64_t{q.before.fanout.is_delivery};
+  sum.discarding_queues +=
+      std::uint64_t{!q.record.discards.counts.empty()} - std::uint64_t{!q.before.discards.counts.empty()};
+  if (q.memory) sum.bytes += q.memory->record.bytes() - q.memory->before.bytes();
 }
 
 } // namespace
@@ -161,6 +177,30 @@ void work::note_regroup(queue_state& q, bool begins) {
     shard_.regrouping = 1; // regroup() clears it
 }
 
+void work::add_line(const queue_state& queue, queue_number under) {
+  draft_.put(key::line_of(under), queue.key.substr(1), std::nullopt);
+  ++edit_shard().lines;
+}
+
+void work::remove_line(const queue_state& queue, queue_number under) {
+  draft_.erase(key::line_of(under), std::string_view(queue.key).substr(1));
+  --edit_shard().lines;
+}
+
+/// A delivery queue is on that list while it has a backlog for a target queue, and is not paused.
+void work::register_backlog(const queue_state& queue) {
+  const auto listed_as = [](const queue_record& record) {
+    return record.has_backlog_to_forward() ? record.number : queue_number{};
+  };
+  const queue_number before = listed_as(queue.before), after = listed_as(queue.record);
+  if (before != after && before.value != 0) remove_line(queue, before);
+  if (after.value == 0) return;
+  if (before != after) add_line(queue, after);
+  // Otherwise it waits for room to move, and `left` continues it.
+  if (before != after || queue.did.inserted > 0 || queue.before.settings_revision != queue.record.settings_revision)
+    edit_shard().line_moves = true;
+}
+
 void work::note_due(instant deadline) {
   static_cast<void>(shard_state());
   shard_.due = earlier(shard_.due, deadline);
@@ -195,7 +235,7 @@ void work::roll_back(queue_state& q) {
 
 void work::store(queue_state& q) {
   queue_record& r = q.record;
-  if (r.fanout.target || q.before.fanout.target) register_backlog(*this, q);
+  if (r.fanout.target || q.before.fanout.target) register_backlog(q);
   if (r.number.value != 0) register_due(q);
   store_discards(*this, q);
   if (!r.is_kept()) {

@@ -3,14 +3,14 @@
 #pragma once
 
 #include "cluster/base/limits.hpp"
-#include "cluster/queue/machine.hpp"
 #include "cluster/queue/records/draft.hpp"
 #include "cluster/queue/records/gateways.hpp"
 #include "cluster/queue/records/idempotency_records.hpp"
 #include "cluster/queue/records/move_records.hpp"
 #include "cluster/queue/records/open_groups.hpp"
 #include "cluster/queue/records/records.hpp"
-#include "cluster/queue/types/effect.hpp"
+#include "cluster/queue/types/outcome.hpp"
+#include "cluster/queue/types/query.hpp"
 
 #include <map>
 #include <optional>
@@ -111,6 +111,9 @@ public:
   void register_due(queue_state& q);
   /// The messages of this queue are indexed anew from now on, or not any more.
   void note_regroup(queue_state& q, bool begins);
+  /// Adds the queue to the shard's list of those with messages that wait to move, or removes it.
+  void add_line(const queue_state& queue, queue_number under);
+  void remove_line(const queue_state& queue, queue_number under);
   /// The shard has something to do at `deadline`.
   void note_due(instant deadline);
   /// Makes the due index tell the truth again: some of it has been worked off.
@@ -130,6 +133,7 @@ public:
 private:
   [[nodiscard]] std::uint64_t base() const { return meta_.index.value << number_bits; }
   [[nodiscard]] const std::optional<std::string>& stored_tenant(const tenant_id& tenant);
+  void register_backlog(const queue_state& queue);
   void store(queue_state& q);
   void store_memory(queue_state& q);
   void store_tenants(outcome& out);

@@ -1,5 +1,5 @@
-// The closed set of commands that are logged, and their replies. Version 1; frozen: proto/log.proto carries exactly
-// these. A change of behaviour is a new machine version (version.hpp), a new member gets a new number there.
+// The commands that are logged, and their replies. proto/log.proto has their encoding. A new command or field needs a
+// new number there, and a machine version (version_needed.hpp). The result of a logged command must never change.
 //
 // Every command names its queue and stands alone. An entry holds 1 to limits::entry_commands_max commands that are
 // applied in order at one shard time. Bodies travel beside the entry (`bodies`, referred to by index), so that log and
@@ -13,6 +13,7 @@
 #include "cluster/queue/types/settings.hpp"
 #include "cluster/queue/types/subscription.hpp"
 
+#include <concepts>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -308,6 +309,11 @@ struct hold_arrivals {
   duration length{0}; ///< of shard time, from now; 0 ends the hold
   bool operator==(const hold_arrivals&) const = default;
 };
+
+/// Lets one overload of a visitor handle several alternatives. Visitors have no overload for "any other", so that a new
+/// command or query does not compile until each of them handles it.
+template <class Type, class... Alternatives>
+concept one_of = (std::same_as<Type, Alternatives> || ...);
 
 using action =
     std::variant<insert, take, change, remove, purge, unclaim, clock, registry_put, set_version, configure, redrive,

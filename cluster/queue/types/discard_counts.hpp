@@ -1,4 +1,4 @@
-// Counts of discarded messages, and the forecast of the next expiry. README.md explains how they are kept.
+// Counts of discarded messages, and the forecast of the next expiry. records/discards.hpp stores them.
 #pragma once
 
 #include "cluster/base/ids.hpp"
@@ -8,6 +8,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 namespace burrow::queue {
@@ -82,5 +83,12 @@ struct expiry_forecast {
     if (!other.empty() && (empty() || other.warns_from() < warns_from())) *this = other;
   }
 };
+
+// The log, `queue why` and `doctor` share this wording.
+
+/// As in "5 messages (3 expired, 2 dropped by drop_oldest)".
+[[nodiscard]] std::string describe_discards(const discard_counts& counts);
+/// As in "shop/orders". For a delivery queue it also names the subscription and its source.
+[[nodiscard]] std::string describe_queue(const queue_ref& ref, bool is_delivery_queue);
 
 } // namespace burrow::queue

@@ -3,8 +3,10 @@
 
 #include "cluster/base/bytes.hpp"
 #include "cluster/base/ids.hpp"
+#include "cluster/base/limits.hpp"
 #include "cluster/base/time.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -13,6 +15,13 @@
 #include <vector>
 
 namespace burrow::queue {
+
+/// Whether this can name a tenant, a queue, a message or a group. Bytes below 0x20 separate names in keys.
+[[nodiscard]] inline bool is_name(std::string_view name) {
+  return !name.empty() && name.size() <= limits::name_bytes_max &&
+         std::all_of(name.begin(), name.end(), [](unsigned char c) { return c >= 0x20; });
+}
+[[nodiscard]] inline bool is_valid(const queue_ref& ref) { return is_name(ref.tenant) && is_name(ref.queue); }
 
 /// Where a body lies (storage/keys.hpp, family body) and what it must hash to. An empty body is stored like any other.
 struct body_ref {

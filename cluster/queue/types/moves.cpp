@@ -1,7 +1,5 @@
 #include "cluster/queue/types/moves.hpp"
 
-#include "cluster/queue/commands/commands.hpp"
-
 #include <charconv>
 
 namespace burrow::queue {
@@ -30,12 +28,6 @@ std::string_view to_string(task_state s) {
     case task_state::failed: break;
   }
   return "failed";
-}
-
-done_reply run(work& w, const begin_life& what) {
-  const bool later = what.life > w.shard_state().life;
-  if (w.ok() && later) w.edit_shard().life = what.life;
-  return {.problem = errc::ok, .changed = later, .value = {}};
 }
 
 } // namespace burrow::queue

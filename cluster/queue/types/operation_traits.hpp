@@ -20,7 +20,7 @@ enum class access_mode : std::uint8_t { reads, writes };
 enum class operation_scope : std::uint8_t { on_queue, on_account, on_shard };
 /// Under overload, operations that add messages are refused before those that remove them (native.md section 14).
 enum class admission_rank : std::uint8_t { refused_first, refused_next, refused_last };
-/// The retry of a `deduplicated` operation gets the original reply (commands/retries/retry_cache.hpp). Any other runs again, and
+/// The retry of a `deduplicated` operation gets the original reply (retry_cache.hpp). Any other runs again, and
 /// must be harmless the second time.
 enum class retry_mode : std::uint8_t { deduplicated, runs_again };
 /// An operation that `grows` the store is refused when the disk is nearly full. A redrive counts, because it may bring

@@ -116,6 +116,12 @@ struct settings {
   bool operator==(const settings&) const = default;
 };
 
+/// Within what a deduplication id is unique. A queue with the scope `queue` cannot be partitioned, because a retry in
+/// another group would go to a partition that does not know its id.
+enum class deduplication_scope : std::uint8_t { none, queue, group };
+/// This rule has no setting of its own. Every release has stored it as an attribute of SQS FIFO queues.
+[[nodiscard]] deduplication_scope deduplication_scope_of(std::string_view queue_name, const settings& values);
+
 [[nodiscard]] bool is_valid(const dead_letter_rule& x);
 /// Whether every value is in its range, and labels, properties and zone within their limits.
 [[nodiscard]] bool is_valid(const settings& x);

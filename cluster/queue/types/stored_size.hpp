@@ -59,4 +59,7 @@ inline constexpr std::uint64_t definition_bytes_free = 1024;
   return surcharge_of_definition(bytes);
 }
 
+/// What the tombstone of a partition costs of stored bytes.
+inline constexpr std::uint64_t tombstone_bytes = 256;
+
 } // namespace burrow::queue

@@ -1,7 +1,7 @@
 #include "cluster/queue/types/subscription.hpp"
 
+#include "cluster/base/assert.hpp"
 #include "cluster/base/limits.hpp"
-#include "cluster/queue/commands/takes/claims.hpp"
 
 namespace burrow::queue {
 
@@ -13,6 +13,12 @@ namespace {
 std::uint64_t source_checksum(std::string_view source) { return hash_of("subscription", source).low >> 32U; }
 
 } // namespace
+
+queue_ref source_of(const queue_ref& delivery_queue) {
+  const std::string& name = delivery_queue.queue;
+  BURROW_ASSERT(name.size() > 1 + subscription_id_bytes);
+  return {delivery_queue.tenant, name.substr(0, name.size() - 1 - subscription_id_bytes)};
+}
 
 bool looks_like_delivery_queue(std::string_view name) {
   if (name.size() <= 1 + subscription_id_bytes) return false;

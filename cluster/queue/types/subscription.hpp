@@ -138,6 +138,8 @@ struct subscriptions_answer {
 [[nodiscard]] inline std::string delivery_queue_name(std::string_view source, std::string_view id) {
   return std::string(source).append(1, '@').append(id);
 }
+/// The source of a delivery queue.
+[[nodiscard]] queue_ref source_of(const queue_ref& delivery_queue);
 /// Whether the name has the form of a delivery queue's. Only its record tells whether it is one.
 [[nodiscard]] bool looks_like_delivery_queue(std::string_view name);
 /// The value of message_id::low at which the search for a new subscription's id starts. It has a checksum of the

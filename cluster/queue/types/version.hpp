@@ -16,7 +16,7 @@ inline constexpr std::uint16_t version_repeats_refused = 2, version_passes_hidde
 inline constexpr std::uint16_t version_groups = 3;
 /// The record of a group names the messages that come next, so that a take need not search for them.
 inline constexpr std::uint16_t version_groups_ahead = 4;
-/// A message records where its ttl came from, so that it can follow the retention of its queue (indexes/retention.hpp).
+/// A message records where its ttl came from, so that it can follow the retention of its queue (retention.hpp).
 inline constexpr std::uint16_t version_retention = 5;
 /// Arrivals can be held while a backup is cut, and a restored message arrives with the rest of its delay.
 inline constexpr std::uint16_t version_backups = 5;
@@ -30,6 +30,9 @@ inline constexpr std::uint16_t version_named_claims = 5, version_list_filters = 
 inline constexpr std::uint16_t version_subscriptions = 5;
 /// A queue can have several partitions (commands/partitions/README.md).
 inline constexpr std::uint16_t version_partitions = 5;
+/// limits::gateways_max applies to each of 256 buckets, chosen by the high byte of the random id.
+/// That is four times the HTTP threads of the largest cluster. Only a silent gateway is evicted, so no retry is lost.
+inline constexpr std::uint16_t version_many_gateways = 5;
 /// The default ttl of a message with a long delay starts when the delay ends.
 inline constexpr std::uint16_t version_ttl_after_delay = 6;
 /// After a retryable refusal, the later entries of the same producer are refused too.
@@ -51,6 +54,8 @@ inline constexpr std::uint16_t version_arrivals = 6;
 inline constexpr std::uint16_t version_poll_retry_ids = 6;
 /// A claim with a key on a partitioned queue is first noted in another partition (routing/reads/claim_notes.hpp).
 inline constexpr std::uint16_t version_claim_notes = 6;
+/// A claim in a webhook's delivery queue counts only if the sender reports a failure.
+inline constexpr std::uint16_t version_counts_failures = 6;
 /// The version of 0.1.0. Shards switch up to this one as soon as all nodes support it. A later one waits until the
 /// upgrade is finalized, so that the nodes can go back to the previous release.
 inline constexpr std::uint16_t version_automatic = 4;

@@ -1,6 +1,7 @@
 // What becomes an entry: what is refused at once, and what the shard adds by itself.
-#include "cluster/queue/types/long_delays.hpp"
+#include "cluster/queue/machine.hpp"
 #include "cluster/queue/types/operation_traits.hpp"
+#include "cluster/queue/types/retention.hpp"
 #include "cluster/queue/types/version.hpp"
 #include "cluster/queue/types/version_needed.hpp"
 #include "cluster/replica/admission/flight_limit.hpp"

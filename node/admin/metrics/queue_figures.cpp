@@ -1,6 +1,6 @@
 #include "node/admin/metrics/queue_figures.hpp"
 
-#include "cluster/queue/records/subscription_records.hpp"
+#include "cluster/queue/types/subscription.hpp"
 
 #include <algorithm>
 #include <tuple>

@@ -1,6 +1,6 @@
 #include "node/admin/queues/discard_views.hpp"
 
-#include "cluster/queue/types/discard_wording.hpp"
+#include "cluster/queue/types/discard_counts.hpp"
 #include "node/admin/common/cluster_names.hpp"
 #include "node/admin/queues/queue_survey.hpp"
 

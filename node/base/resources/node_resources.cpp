@@ -1,7 +1,7 @@
 #include "node/base/resources/node_resources.hpp"
 
 #include "actors/common/thread_name.hpp"
-#include "cluster/queue/commands/retries/retry_gateways.hpp"
+#include "cluster/queue/types/version.hpp"
 #include "cluster/storage/format.hpp"
 #include "node/base/files/cluster_files.hpp"
 

@@ -3,9 +3,9 @@
 //   BURROW_SEED=4711 burrow_unit -tc='*keep asking*'
 // BURROW_SEED_PERCENT=1000 runs ten times as many seeds.
 #include "cluster/base/random.hpp"
+#include "cluster/queue/machine.hpp"
 #include "cluster/queue/records/move_records.hpp"
 #include "cluster/queue/types/version.hpp"
-#include "cluster/queue/work_bound.hpp"
 #include "test/support/cluster/map_view.hpp"
 #include "test/support/queue/queue_check.hpp"
 #include "test/support/queue/queue_generator.hpp"

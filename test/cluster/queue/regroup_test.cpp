@@ -1,7 +1,7 @@
 // Changes of `groups` on several queues at once, and the repair of what machine version 4 made of them.
 #include "cluster/base/random.hpp"
+#include "cluster/queue/machine.hpp"
 #include "cluster/queue/records/group_records.hpp"
-#include "cluster/queue/work_bound.hpp"
 #include "test/cluster/queue/machine_fixture.hpp"
 
 using namespace burrow;

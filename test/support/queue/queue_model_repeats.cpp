@@ -1,6 +1,6 @@
 // Commands that gateways send once more, in the model: whole replies kept in maps, and messages looked up again.
 #include "cluster/queue/commands/retries/retry_cache.hpp"
-#include "cluster/queue/types/quota_refusal.hpp"
+#include "cluster/queue/types/replies.hpp"
 #include "test/support/queue/queue_model_turn.hpp"
 
 namespace burrow::test {

@@ -17,14 +17,6 @@ done_reply run(work& w, const hold_arrivals& what) {
   return out;
 }
 
-std::optional<hold_status> hold_status_of(const reply& to_hold) {
-  const auto* const done = std::get_if<done_reply>(&to_hold);
-  if (done == nullptr || done->problem != errc::ok) return std::nullopt;
-  byte_reader in(done->value);
-  const hold_status status{{in.u64()}, {in.u64()}};
-  return in.done() ? std::optional(status) : std::nullopt;
-}
-
 bool pass_hold(work& w) {
   if (w.now() >= w.shard_state().held_until) {
     w.edit_shard().quiet_since = {};

@@ -13,14 +13,6 @@ namespace burrow::queue {
 
 class work;
 
-struct hold_status {
-  log_index quiet_since; ///< 0 = something has arrived since the last hold, or there was none
-  log_index index;       ///< of the entry that replied
-};
-
-/// Reads the reply to hold_arrivals. Returns nothing for any other reply.
-[[nodiscard]] std::optional<hold_status> hold_status_of(const reply& to_hold);
-
 /// During a hold, returns false. Otherwise records that the quiet has ended. Changes of a queue's layout call it too,
 /// so that a backup has the same layouts on all shards.
 [[nodiscard]] bool pass_hold(work& w);

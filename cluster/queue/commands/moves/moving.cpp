@@ -7,8 +7,7 @@
 #include "cluster/queue/commands/moves/tasks.hpp"
 #include "cluster/queue/commands/subscriptions/copies.hpp"
 #include "cluster/queue/commands/takes/claims.hpp"
-#include "cluster/queue/indexes/retention.hpp"
-#include "cluster/queue/records/discards.hpp"
+#include "cluster/queue/types/retention.hpp"
 
 #include <algorithm>
 #include <map>
@@ -23,9 +22,8 @@ constexpr std::uint16_t version_sqs_rules = 5;
 /// One that moves under such a rule because it has expired starts its retention again, or it would expire on arrival.
 constexpr std::uint16_t version_restarts_expired = 6;
 
-bool may_go_on(const message& m) { return !m.dead_letter || m.dead_letter->hops < limits::dead_letter_hops_max; }
 bool moves_when_expired(const queue_record& q, const message& m) {
-  return q.rules.dead_letter && q.rules.dead_letter->expired && may_go_on(m);
+  return q.rules.dead_letter && q.rules.dead_letter->expired && may_be_dead_lettered(m);
 }
 
 bool has_sqs_rule(work& w, const queue_record& q) {
@@ -45,18 +43,19 @@ ttl_source source_under_rule(const queue_rules& rules, const dead_letter_rule& r
 
 bool is_over_limit(work& w, const queue_state& q, const message& m) {
   const auto& rule = q.record.rules.dead_letter;
-  return rule && m.claims >= rule->max_claims && may_go_on(m) && has_sqs_rule(w, q.record) && !lacks_target(w, q);
+  return rule && m.claims >= rule->max_claims && may_be_dead_lettered(m) && has_sqs_rule(w, q.record) &&
+         !lacks_target(w, q);
 }
 
 /// Why an expired message moves; nothing if it is dropped. One that only waited for the next claim is not lost.
-std::optional<going> reason_to_move(work& w, const queue_state& q, const held& h) {
+std::optional<dead_letter_cause> reason_to_move(work& w, const queue_state& q, const held& h) {
   const message& m = h.item();
   const auto& rule = q.record.rules.dead_letter;
   const bool timed_out = h.now.ended || m.hidden_until <= m.expires;
   // Even if its dead-letter queue refused it earlier: that queue may exist by now.
   if (rule && timed_out && follows_retention(source_under_rule(q.record.rules, *rule, m)) && is_over_limit(w, q, m))
-    return going::dead;
-  return moves_when_expired(q.record, m) ? std::optional{going::expired} : std::nullopt;
+    return dead_letter_cause::max_claims;
+  return moves_when_expired(q.record, m) ? std::optional{dead_letter_cause::expired} : std::nullopt;
 }
 
 void move_or_drop(work& w, queue_state& q, held& h) {
@@ -65,16 +64,17 @@ void move_or_drop(work& w, queue_state& q, held& h) {
   if (why)
     static_cast<void>(send_off(w, q, h, *why));
   else
-    drop(w, q, h, going::expired);
+    remove_message(w, q, h, removal_reason::expired);
 }
 
 // As the message arrives, whatever is yet to become of its name, its ttl and its place.
-moved_message as_dead_letter(work& w, const queue_state& q, const dead_letter_rule& rule, const message& m, going why) {
+moved_message as_dead_letter(work& w, const queue_state& q, const dead_letter_rule& rule, const message& m,
+                             dead_letter_cause why) {
   moved_message out;
   out.to = {q.ref.tenant, rule.queue};
   out.what = m;
   // One whose ttl ran out would be gone on arrival.
-  if (rule.resets_ttl || why == going::expired) {
+  if (rule.resets_ttl || why == dead_letter_cause::expired) {
     restart_ttl(out, std::chrono::seconds(rule.fallback_ttl_s));
   } else if (has_sqs_rule(w, q.record)) {
     out.needs_queue = true;
@@ -85,8 +85,9 @@ moved_message as_dead_letter(work& w, const queue_state& q, const dead_letter_ru
   }
   if (rule.resets_claims) out.what.claims = 0;
   const auto hops = static_cast<std::uint8_t>((m.dead_letter ? m.dead_letter->hops : 0) + 1);
-  out.what.dead_letter = {q.ref.queue, w.shard(), m.shown_id(), why == going::expired ? "expired" : "max_claims",
-                          m.claims, w.now(), hops};
+  out.what.dead_letter = {
+      q.ref.queue, w.shard(), m.shown_id(), why == dead_letter_cause::expired ? "expired" : "max_claims",
+      m.claims,    w.now(),   hops};
   return out;
 }
 
@@ -133,11 +134,7 @@ void take_back(work& w, queue_state& q, leaving_message refused) {
     if (retained == no_instant || retained > m.expires) m.expires = retained;
   }
   // Otherwise its expiry would send it to the same queue again.
-  if (refused.task == 0 && m.is_gone(w.now())) {
-    ++q.did.expired;
-    note_discard(w, q, discard_reason::expired, m);
-    return w.body_gone(m.body);
-  }
+  if (refused.task == 0 && m.is_gone(w.now())) return finish_removal(w, q, m, removal_reason::expired);
   m.expires = not_yet_due(m.expires, w.now());
   held made;
   put_back(w, q, std::move(m), made);
@@ -226,7 +223,7 @@ bool advance_line(work& w, queue_state& q, std::size_t floor) {
       if (h->item().is_gone(w.now()))
         move_or_drop(w, q, *h);
       else if (is_doomed(q.record, h->item()) && !lacks_target(w, q))
-        static_cast<void>(send_off(w, q, *h, going::dead));
+        static_cast<void>(send_off(w, q, *h, dead_letter_cause::max_claims));
       else {
         set_hide(w, q, *h, no_instant, false);
         save(w, q, *h);
@@ -239,11 +236,6 @@ bool advance_line(work& w, queue_state& q, std::size_t floor) {
 }
 
 } // namespace
-
-bool is_doomed(const queue_record& q, const message& m) {
-  const auto& rule = q.rules.dead_letter;
-  return rule && m.claimed && m.claims >= rule->max_claims && may_go_on(m);
-}
 
 bool leaves_when_released(work& w, const queue_record& q, const message& m) {
   return is_doomed(q, m) && !has_sqs_rule(w, q);
@@ -258,10 +250,6 @@ void restart_ttl(moved_message& m, duration fallback) {
   m.what.ttl_from = ttl_source::unknown; // the target sets it
 }
 
-bool shows(const queue_record& q, const message& m, instant now) {
-  return m.is_visible(now) && (m.hidden_until == no_instant || !is_doomed(q, m));
-}
-
 bool has_room(work& w, shard_id to) {
   if (w.shard_state().moving >= limits::moves_open_max) return false;
   const pair_record& pair = w.pair(to);
@@ -271,23 +259,23 @@ bool has_room(work& w, shard_id to) {
 
 std::optional<move_key> move_on(work& w, queue_state& q, const held& h, moved_message m, shard_id to, task_id task) {
   if (to != w.shard()) {
-    detach(w, q, h);
+    remove_message(w, q, h, removal_reason::moved);
     return depart(w, q, std::move(m), h.item(), to, task);
   }
   const body_ref body = h.item().body;
   queue_state& target = w.open(m.to);
   if (!w.ok()) return std::nullopt;
-  detach(w, q, h);
+  remove_message(w, q, h, removal_reason::moved);
   take_in(w, target, std::move(m), body);
   return std::nullopt;
 }
 
-std::optional<move_key> send_off(work& w, queue_state& q, held& h, going why) {
+std::optional<move_key> send_off(work& w, queue_state& q, held& h, dead_letter_cause why) {
   const dead_letter_rule rule = *q.record.rules.dead_letter;
   // Where messages are in order, one that goes does not overtake those that wait to.
   const bool waits = q.record.rules.grouping() == group_mode::fifo && q.record.moves.lined > 0 && !h.now.lined;
   if (rule.shard != w.shard() && (waits || !has_room(w, rule.shard))) {
-    if (w.ok()) line_up(w, q, h, h.item().is_gone(w.now()));
+    if (w.ok()) wait_to_move(w, q, h);
     return move_key{rule.shard, {}};
   }
   if (!w.ok()) return std::nullopt;

@@ -9,18 +9,16 @@
 
 namespace burrow::queue {
 
-/// Whether this message is under the last claim that the queue's rule allows.
-[[nodiscard]] bool is_doomed(const queue_record& q, const message& m);
-/// Whether it is dead-lettered as soon as that claim ends. Under an SQS rule it becomes visible instead.
+enum class dead_letter_cause : std::uint8_t { max_claims, expired };
+
+/// Whether a doomed message is dead-lettered as soon as its claim ends. Under an SQS rule it becomes visible instead.
 [[nodiscard]] bool leaves_when_released(work& w, const queue_record& q, const message& m);
 /// Whether an SQS rule makes the next claim dead-letter it. Check w.ok().
 [[nodiscard]] bool is_spent(work& w, const queue_state& q, const held& h);
-/// Whether takes and lists see it: its hide is over, and it does not wait for its turn to move.
-[[nodiscard]] bool shows(const queue_record& q, const message& m, instant now);
 
 /// Sends a message away by the queue's rule, which applies to it. Afterwards it is not in the queue any more, or in
 /// line. What it has become if another shard has to be told: it is on its way, or has no number yet.
-std::optional<move_key> send_off(work& w, queue_state& q, held& h, going why);
+std::optional<move_key> send_off(work& w, queue_state& q, held& h, dead_letter_cause why);
 /// Its ttl has run out, and it was met: it goes, or moves if the rule says so.
 void expire(work& w, queue_state& q, held& h);
 

@@ -2,30 +2,20 @@
 
 #include "cluster/queue/commands/commands.hpp"
 #include "cluster/queue/commands/moves/hold.hpp"
+#include "cluster/queue/commands/reindex.hpp"
 #include "cluster/queue/commands/retries/deduplication.hpp"
 #include "cluster/queue/commands/retries/forgotten_producers.hpp"
 #include "cluster/queue/commands/subscriptions/lifecycle.hpp"
-#include "cluster/queue/commands/takes/claims.hpp"
-#include "cluster/queue/indexes/retention.hpp"
+#include "cluster/queue/types/retention.hpp"
 
 #include <algorithm>
 
 namespace burrow::queue {
 namespace {
 
-/// An SQS FIFO queue does so unless its DeduplicationScope is messageGroup. A retry in another group would then go to a
-/// partition that does not know its id.
-bool deduplicates_across_groups(const queue_ref& ref, const settings& x) {
-  if (!ref.queue.ends_with(".fifo") || x.rules.grouping() != group_mode::fifo) return false;
-  const std::string name = "sqs.DeduplicationScope";
-  const auto& values = x.properties.contains(name) ? x.properties : x.labels;
-  const auto scope = values.find(name);
-  return scope == values.end() || scope->second != "messageGroup";
-}
-
 bool allows_partitions(const queue_state& q, const settings& x) {
   return x.rules.priority_max() == 0 && !x.rules.lifo.value_or(false) && !q.record.fanout.is_used() &&
-         !deduplicates_across_groups(q.ref, x);
+         deduplication_scope_of(q.ref.queue, x) != deduplication_scope::queue;
 }
 
 /// Returns false if there are too few candidates, or the layout has more partitions already.

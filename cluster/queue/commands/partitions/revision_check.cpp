@@ -31,7 +31,14 @@ struct depends_on_layout {
   // A partitioned queue refuses subscriptions under any revision.
   bool operator()(const subscribe&) const { return false; }
   bool operator()(const list_subscriptions&) const { return false; }
-  bool operator()(const auto&) const { return true; }
+  bool operator()(const one_of<insert, purge, redrive> auto&) const { return true; }
+  bool operator()(const one_of<list_messages, get_message, queue_stats, look> auto&) const { return true; }
+  // These name no queue.
+  bool operator()(const one_of<arrive, left, clock, registry_put, set_version, begin_life, hold_arrivals> auto&) const {
+    return false;
+  }
+  bool operator()(const one_of<list_queues, list_tenants, tenant_total, registry_get> auto&) const { return false; }
+  bool operator()(const one_of<list_leaving, list_shard_subscriptions, list_purges> auto&) const { return false; }
 };
 
 /// No revision is current for a deleted queue.

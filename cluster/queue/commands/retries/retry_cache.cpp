@@ -7,7 +7,7 @@
 #include "cluster/queue/commands/takes/claims.hpp"
 #include "cluster/queue/indexes/backlog.hpp"
 #include "cluster/queue/types/operation_traits.hpp"
-#include "cluster/queue/types/quota_refusal.hpp"
+#include "cluster/queue/types/replies.hpp"
 
 #include <algorithm>
 
@@ -102,7 +102,7 @@ struct reteller {
   reply operator()(done_reply x) const {
     return std::holds_alternative<unclaim>(again.what) ? reply{x} : reply{refused_reply{}};
   }
-  reply operator()(const auto&) const { return refused_reply{}; }
+  reply operator()(const one_of<arrive_reply, refused_reply, layout_mismatch> auto&) const { return refused_reply{}; }
 };
 
 void let_bodies_go(work& w, const command& c) {

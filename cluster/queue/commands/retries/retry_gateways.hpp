@@ -5,10 +5,6 @@
 
 namespace burrow::queue {
 
-/// From this version on, limits::gateways_max applies to each of 256 buckets, chosen by the high byte of the random id.
-/// That is four times the HTTP threads of the largest cluster. Only a silent gateway is evicted, so no retry is lost.
-inline constexpr std::uint16_t version_many_gateways = 5;
-
 /// Whether all retries of its commands have ended.
 [[nodiscard]] bool is_silent(const gateway_record& gateway, instant now);
 /// Marks all its replies as finished. Its highest number stays, so a late copy of a command is still refused.

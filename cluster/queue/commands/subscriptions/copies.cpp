@@ -3,8 +3,8 @@
 #include "cluster/base/assert.hpp"
 #include "cluster/queue/commands/moves/moving.hpp"
 #include "cluster/queue/commands/walk.hpp"
-#include "cluster/queue/indexes/retention.hpp"
 #include "cluster/queue/records/shared_bodies.hpp"
+#include "cluster/queue/types/retention.hpp"
 
 #include <algorithm>
 
@@ -60,7 +60,7 @@ void forward_copy(work& w, queue_state& q, const held& h) {
   const forward_target& target = q.record.fanout.target.value();
   ++q.did.deleted;
   if (target.shard == w.shard()) {
-    detach(w, q, h);
+    remove_message(w, q, h, removal_reason::moved);
     return append_to_local_target(w, q, h.item());
   }
   moved_message moved;
@@ -112,28 +112,9 @@ bool forward_backlog(work& w, queue_state& q, std::size_t floor) {
     forward_copy(w, q, *h);
     w.edit_shard().turn = {r.number.value + 1}; // the other queues come first next time
     // Nothing is left below, so the next walk need not pass deleted keys.
-    r.first = {h->item().place.value + 1};
-    r.head = std::min(std::max(r.head, r.first), r.tail);
+    advance_first(q, h->item().place);
   }
   return w.ok();
-}
-
-void register_backlog(work& w, const queue_state& q) {
-  const auto listed_as = [](const queue_record& r) { return r.has_backlog_to_forward() ? r.number : queue_number{}; };
-  const queue_number was = listed_as(q.before), is = listed_as(q.record);
-  const std::string_view name = std::string_view(q.key).substr(1);
-  if (was != is && was.value != 0) {
-    w.state().erase(key::line_of(was), name);
-    --w.edit_shard().lines;
-  }
-  if (is.value == 0) return;
-  if (was != is) {
-    w.state().put(key::line_of(is), std::string(name), std::nullopt);
-    ++w.edit_shard().lines;
-  }
-  // Otherwise it waits for room to move, and `left` continues it.
-  const bool has_news = was != is || q.did.inserted > 0 || q.before.settings_revision != q.record.settings_revision;
-  if (has_news) w.edit_shard().line_moves = true;
 }
 
 } // namespace burrow::queue

@@ -19,8 +19,4 @@ void make_copies(work& w, const std::vector<queue_state*>& delivery_queues, cons
 /// false if it stopped for that reason.
 [[nodiscard]] bool forward_backlog(work& w, queue_state& q, std::size_t floor);
 
-/// Keeps a delivery queue in the shard's list of waiting moves while it has a backlog for a target queue and is not
-/// paused. Call it once, before the queue's record is stored.
-void register_backlog(work& w, const queue_state& q);
-
 } // namespace burrow::queue

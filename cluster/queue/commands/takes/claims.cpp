@@ -1,36 +1,35 @@
 #include "cluster/queue/commands/takes/claims.hpp"
 
 #include "cluster/queue/commands/moves/moving.hpp"
-#include "cluster/queue/commands/subscriptions/attempts.hpp"
-#include "cluster/queue/indexes/deadlines.hpp"
-#include "cluster/queue/indexes/retention.hpp"
 
 #include <algorithm>
 
 namespace burrow::queue {
 
-bool is_name(std::string_view name) {
-  return !name.empty() && name.size() <= limits::name_bytes_max &&
-         std::all_of(name.begin(), name.end(), [](char c) { return static_cast<unsigned char>(c) >= 0x20; });
-}
-
-duration bounded_ttl(std::optional<duration> asked, duration fallback) {
-  return std::clamp<duration>(asked.value_or(fallback), duration{0}, std::chrono::seconds(limits::ttl_s_max));
-}
-duration bounded_hide(std::optional<duration> asked, duration fallback) {
-  return std::clamp<duration>(asked.value_or(fallback), duration{0}, std::chrono::seconds(limits::hide_s_max));
-}
-
 bool is_claim(const take& what) { return what.action == take_action::claim && bounded_hide(what.hide, {}).count() > 0; }
 
 namespace {
+
+/// Called before an unclaimed message gets a new delay. Its ttl starts after that delay if it is long, or if the ttl
+/// has not started yet.
+void reschedule_ttl(work& w, queue_state& q, held& h, duration delay) {
+  message& m = h.item();
+  if (m.claimed || !follows_retention(m.ttl_from) || w.version() < version_ttl_after_delay) return;
+  const instant start = m.ttl_start(), due = w.now() + delay;
+  const duration ttl = m.expires == no_instant ? duration{0} : m.expires - start;
+  // The time that it has waited already counts as part of the delay.
+  const bool is_long = delay > short_delay_max && is_long_delay(due - start, ttl);
+  if (!is_long && start <= w.now()) return;
+  m.ttl_restarted = due;
+  if (m.expires != no_instant) set_expiry(w, q, h, due + ttl);
+}
 
 // Released for good: its receipt is stale, also while it waits for its turn to leave.
 std::optional<move_key> release_away(work& w, queue_state& q, held& h) {
   h.item().claim = {w.number()};
   ++h.item().revision;
   h.now.changed = true;
-  auto move = send_off(w, q, h, going::dead);
+  auto move = send_off(w, q, h, dead_letter_cause::max_claims);
   h.item().claim = {};
   h.item().hidden_until = no_instant;
   h.item().claimed = false;
@@ -59,6 +58,15 @@ void set_own_ttl(work& w, queue_state& q, held& h, duration ttl) {
   const duration left = bounded_ttl(ttl, {});
   set_expiry(w, q, h, left.count() == 0 ? no_instant : w.now() + left);
   if (w.version() >= version_retention) h.item().ttl_from = ttl_source::own;
+}
+
+void discount_abandoned_claim(work& w, const queue_state& q, held& h) {
+  const auto& fanout = q.record.fanout;
+  message& m = h.item();
+  if (!fanout.is_delivery || fanout.target || w.version() < version_counts_failures) return;
+  if (!m.claimed || h.now.changed || m.claims == 0) return;
+  --m.claims;
+  h.now.changed = true; // a late unclaim must not take it off again
 }
 
 void grant(work& w, queue_state& q, held& h, claim_id claim, duration hide) {

@@ -6,13 +6,6 @@
 
 namespace burrow::queue {
 
-/// Names must not be empty, not over limits::name_bytes_max, and have no byte below 0x20, which separates them in keys.
-[[nodiscard]] bool is_name(std::string_view name);
-
-/// The given ttl or hide, within what a client may ask for; nothing asked: `fallback`.
-[[nodiscard]] duration bounded_ttl(std::optional<duration> asked, duration fallback);
-[[nodiscard]] duration bounded_hide(std::optional<duration> asked, duration fallback);
-
 /// Whether a take hides what it gets, with receipts. One without a hide only shows it.
 [[nodiscard]] bool is_claim(const take& what);
 
@@ -22,6 +15,11 @@ namespace burrow::queue {
 
 /// Gives it a ttl of its own, counted from now (0 = never). The caller saves it.
 void set_own_ttl(work& w, queue_state& q, held& h, duration ttl);
+/// Only for a webhook's delivery queue.
+/// Call it when a claim ends by its deadline or by another claim; the caller saves the message. The sender reports a
+/// failure by changing the claim. An unchanged one was abandoned, perhaps before any request, so it is taken off
+/// `claims` and cannot make the message a dead letter.
+void discount_abandoned_claim(work& w, const queue_state& q, held& h);
 /// Hides it for a claim. The caller has made sure that it may be claimed.
 void grant(work& w, queue_state& q, held& h, claim_id claim, duration hide);
 /// Sets what is given. hide 0 releases it, its receipt is stale then; another hide extends the claim that it has had

@@ -2,7 +2,7 @@
 // its messages and lasts until the claim expires, even if all of them have been deleted. The messages decide who holds
 // them, so a record never has to be updated when one of them is deleted, released or claimed again.
 //
-// The record is stored as an idempotency key that no client can send (commands/retries/idempotency.hpp). It therefore shares
+// The record is stored as an idempotency key that no client can send (idempotency.hpp). It therefore shares
 // their limit, their cost in stored bytes and their removal, and needs no format of its own.
 #pragma once
 

@@ -33,31 +33,14 @@ void shrink_fresh(const work& w, queue_record& r, const walk_request& range, pla
 // had been given. A walk from end to end that finds nothing, where the queue has something visible, has met such a gap.
 // Then all may be fresh again, which have no ready keys.
 bool brings_back_what_was_passed(taking& t, const walk_request& range) {
-  queue_record& r = t.q.record;
+  const queue_record& r = t.q.record;
   const bool whole = range.from == place{} && range.to == place_end && range.below == place_end;
   if (t.w.version() < version_passes_hidden || !whole || range.match_hidden || r.visible == 0) return false;
   if (r.has_groups()) return false; // there such keys say more
   if (r.head == place{} && r.tail == place_end) return false;
-  // Whoever deleted one of them by its id lowered the number of ready keys: some may be left that no walk looks for.
-  for (bool complete = false; !complete;) {
-    const auto page = t.w.state().scan({.from = key::ready(r.number, 0, {}),
-                                        .to = key::ready(r.number, 0, place_end),
-                                        .order = direction::ascending,
-                                        .items_max = 256});
-    if (!t.w.ok()) return false;
-    for (const auto& [key, value] : page.items) {
-      if (!t.w.spend()) {
-        t.out.more = true; // the next take goes on with it
-        return false;
-      }
-      t.w.state().erase(key, value);
-    }
-    complete = page.complete;
-  }
-  r.first = r.head = {};
-  r.tail = place_end;
-  r.ready = r.raised_ready;
-  return t.q.passed = true;
+  if (reset_fresh_part(t.w, t.q)) return true;
+  t.out.more = true; // the next take goes on with it
+  return false;
 }
 
 void take_in_order(taking& t, walk_request range) {

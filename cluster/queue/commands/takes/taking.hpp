@@ -46,7 +46,7 @@ struct taking {
     }
     if (!claims || h.item().hidden_until != no_instant || !is_spent(w, q, h)) return !w.ok();
     const bool in_order = mode_of(q.record, h.item()) == group_mode::fifo;
-    const auto move = send_off(w, q, h, going::dead);
+    const auto move = send_off(w, q, h, dead_letter_cause::max_claims);
     q.diverted = true;
     if (!move || move->number.number == 0) return true;
     out.moves.push_back(*move);
@@ -55,7 +55,7 @@ struct taking {
   }
   void act(held& h) {
     if (what.action == take_action::remove) {
-      drop(w, q, h, going::deleted);
+      remove_message(w, q, h, removal_reason::deleted);
     } else if (claims) {
       if (claim.value == 0) claim = {w.number()};
       if (what.ttl) set_own_ttl(w, q, h, *what.ttl);

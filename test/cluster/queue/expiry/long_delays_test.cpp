@@ -1,5 +1,5 @@
 // The ttl of a message with a long delay.
-#include "cluster/queue/types/long_delays.hpp"
+#include "cluster/queue/types/retention.hpp"
 #include "test/cluster/queue/moves/sqs_fixture.hpp"
 
 namespace burrow::test {

@@ -1,7 +1,7 @@
 // The expiry of a message follows the queue that holds it.
 #include "cluster/base/random.hpp"
+#include "cluster/queue/machine.hpp"
 #include "cluster/queue/rebuild.hpp"
-#include "cluster/queue/work_bound.hpp"
 #include "test/cluster/queue/moves/sqs_fixture.hpp"
 #include "test/support/seeds.hpp"
 

@@ -1,5 +1,5 @@
 // Which claims of a webhook's delivery queue count as attempts.
-#include "cluster/queue/commands/subscriptions/attempts.hpp"
+#include "cluster/queue/types/version.hpp"
 
 #include "test/cluster/queue/subscriptions/subscriptions_fixture.hpp"
 

@@ -1,6 +1,6 @@
-#include "cluster/queue/types/discard_wording.hpp"
+#include "cluster/queue/types/discard_counts.hpp"
 
-#include "cluster/queue/records/subscription_records.hpp"
+#include "cluster/queue/types/subscription.hpp"
 
 namespace burrow::queue {
 

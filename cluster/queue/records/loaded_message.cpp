@@ -1,0 +1,40 @@
+#include "cluster/queue/records/loaded_message.hpp"
+
+#include "cluster/base/assert.hpp"
+#include "cluster/queue/types/retention.hpp"
+
+namespace burrow::queue {
+
+std::optional<held> hold(const queue_record& record, place at, std::string stored) {
+  std::optional<held> loaded(std::in_place);
+  const bool is_decoded = decode_message(at, stored, loaded->now);
+  BURROW_ASSERT(is_decoded);
+  loaded->stored = std::move(stored);
+  const instant indexed = loaded->item().expires;
+  if (record.retention.is_running()) apply_retention(record.retention, loaded->now);
+  if (loaded->item().expires != indexed) loaded->old_expiry = indexed;
+  return loaded;
+}
+
+std::optional<held> read(work& txn, const queue_state& queue, place at) {
+  auto bytes = txn.state().get(key::message(queue.record.number, at));
+  if (!bytes) return std::nullopt;
+  return hold(queue.record, at, std::move(*bytes));
+}
+
+void apply_retention(const retention_change& change, stored_message& stored) {
+  constexpr unsigned index_shift = 16; // from a place to the log index that drew it
+  message& item = stored.item;
+  const bool replaced_since = item.body.index.value > change.end.value >> index_shift;
+  // An unnamed message has expired, and another may have its name by now.
+  if (item.place < change.next || item.place >= change.end || replaced_since || stored.unnamed) return;
+  item.ttl_from = source_of_ttl(item, std::chrono::seconds(change.previous_s));
+  if (!follows_retention(item.ttl_from)) return;
+  const duration retention = std::chrono::seconds(change.ttl_s);
+  const bool is_delayed = item.hidden_until != no_instant && !item.claimed && !stored.lined;
+  if (change.spares_delays && is_delayed && is_long_delay(item.hidden_until - item.ttl_start(), retention))
+    item.ttl_restarted = item.hidden_until;
+  item.expires = expiry_under(item, retention);
+}
+
+} // namespace burrow::queue

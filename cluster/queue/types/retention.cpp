@@ -1,0 +1,67 @@
+#include "cluster/queue/types/retention.hpp"
+
+#include "cluster/base/limits.hpp"
+
+#include <algorithm>
+
+namespace burrow::queue {
+namespace {
+
+// What the SQS dialect of 0.1.0 stored.
+constexpr std::string_view sqs_content_type = "text/plain; charset=utf-8";
+constexpr std::chrono::seconds sqs_default_retention{345'600};
+
+} // namespace
+
+duration bounded_ttl(std::optional<duration> requested, duration fallback) {
+  return std::clamp<duration>(requested.value_or(fallback), duration{0}, std::chrono::seconds(limits::ttl_s_max));
+}
+
+duration bounded_hide(std::optional<duration> requested, duration fallback) {
+  return std::clamp<duration>(requested.value_or(fallback), duration{0}, std::chrono::seconds(limits::hide_s_max));
+}
+
+duration retention_of(const queue_rules& rules, duration fallback) {
+  const duration ttl = rules.default_ttl_s ? std::chrono::seconds(*rules.default_ttl_s) : bounded_ttl({}, fallback);
+  return rules.too_long(ttl) ? std::chrono::seconds(rules.max_ttl_s.value_or(0)) : ttl;
+}
+
+ttl_source source_of_ttl(const message& item, duration retention) {
+  if (item.ttl_from != ttl_source::unknown || item.expires == no_instant) return item.ttl_from;
+  const duration ttl = item.expires - item.created;
+  const bool like_sqs = item.name.empty() && item.attributes.content_type == sqs_content_type;
+  return like_sqs && (ttl == retention || ttl == sqs_default_retention) ? ttl_source::presumed : ttl_source::unknown;
+}
+
+instant expiry_under(const message& item, duration retention) {
+  if (retention.count() == 0) return no_instant;
+  const instant expires = item.ttl_start() + retention;
+  if (item.ttl_from != ttl_source::presumed) return expires;
+  return item.expires == no_instant ? no_instant : std::max(item.expires, expires);
+}
+
+duration delay_of(const queue_rules& rules, const insert_item& item, const defaults& fallback) {
+  const auto own = rules.default_hide_s;
+  return bounded_hide(item.hide, own ? duration(std::chrono::seconds(*own)) : fallback.hide);
+}
+
+bool asks_for_long_delay(const insert& command) {
+  return std::ranges::any_of(command.items, [&](const insert_item& item) {
+    return !item.ttl && item.hide.value_or(command.fallback.hide) > short_delay_max;
+  });
+}
+
+bool extend_ttls(insert& command, const queue_rules& rules) {
+  const duration retention = retention_of(rules, command.fallback.ttl);
+  for (insert_item& item : command.items) {
+    const duration delay = delay_of(rules, item, command.fallback);
+    if (item.ttl || item.refused != errc::ok || !is_long_delay(delay, retention)) continue;
+    duration ttl = bounded_ttl(delay + retention, {});
+    if (rules.too_long(ttl)) ttl = std::chrono::seconds(rules.max_ttl_s.value_or(0));
+    if (ttl <= delay) return false;
+    item.ttl = ttl;
+  }
+  return true;
+}
+
+} // namespace burrow::queue

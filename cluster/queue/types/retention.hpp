@@ -1,0 +1,46 @@
+// How the ttl and the delay of a message follow from a request and the rules of its queue.
+//
+// The retention of a queue is the ttl of messages that have none of their own. A delay must not lose its message, so
+// after a long delay such a ttl starts only when the delay ends (version_ttl_after_delay). A ttl that a client gave
+// always starts with its request.
+#pragma once
+
+#include "cluster/queue/types/command.hpp"
+
+#include <chrono>
+#include <optional>
+
+namespace burrow::queue {
+
+/// The requested ttl or hide, or else `fallback`, clamped to the range that a client may request.
+[[nodiscard]] duration bounded_ttl(std::optional<duration> requested, duration fallback);
+[[nodiscard]] duration bounded_hide(std::optional<duration> requested, duration fallback);
+
+/// The queue's default_ttl or else `fallback`, within its max_ttl. 0 = never.
+[[nodiscard]] duration retention_of(const queue_rules& rules, duration fallback);
+/// Where the ttl of a message came from, or presumably came from, if its queue has had this retention.
+[[nodiscard]] ttl_source source_of_ttl(const message& item, duration retention);
+[[nodiscard]] constexpr bool follows_retention(ttl_source source) {
+  return source == ttl_source::queue || source == ttl_source::presumed;
+}
+/// When a message that follows this retention expires.
+[[nodiscard]] instant expiry_under(const message& item, duration retention);
+
+/// The longest delay of SQS. Up to this, the ttl runs during the delay, as on Amazon.
+inline constexpr duration short_delay_max = std::chrono::minutes(15);
+/// `ttl` 0 means never.
+[[nodiscard]] constexpr bool is_long_delay(duration delay, duration ttl) {
+  return ttl.count() > 0 && delay > short_delay_max && delay * 2 > ttl;
+}
+/// The delay of an insert, which may come from a default.
+[[nodiscard]] duration delay_of(const queue_rules& rules, const insert_item& item, const defaults& fallback);
+
+// For shards that do not run version_ttl_after_delay yet.
+
+/// Whether an item has no ttl and asks for a delay that is long in some queues.
+[[nodiscard]] bool asks_for_long_delay(const insert& command);
+/// Gives each item with a long delay the explicit ttl that has the same effect, as far as max_ttl allows. False if a
+/// message would expire before it is due even so.
+[[nodiscard]] bool extend_ttls(insert& command, const queue_rules& rules);
+
+} // namespace burrow::queue
