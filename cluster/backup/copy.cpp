@@ -1,5 +1,6 @@
 #include "cluster/backup/copy.hpp"
 
+#include "cluster/base/assert.hpp"
 #include "cluster/queue/records/records.hpp"
 #include "cluster/storage/keys.hpp"
 
@@ -164,6 +165,10 @@ class shard_copier {
   }
 
   result<void> share_bodies(const segment& range) {
+    // Another series or life has other bodies at the same indices, and another key cannot read them.
+    const manifest& previous = *options_.previous;
+    BURROW_ASSERT(previous.cluster == backup_.cluster && previous.key_id == backup_.key_id);
+    BURROW_ASSERT(previous.find(copy_.shard)->life == copy_.life);
     if (auto stored = store_bodies(); !stored) return stored;
     copy_.bodies.push_back(*range.earlier);
     progress_.done += range.bytes;
@@ -252,6 +257,7 @@ result<void> copy_shards(cluster_access& cluster, const cut& from, target& to, c
   for (auto& opened : copiers) {
     auto copier = std::move(opened); // frees its buffer after this shard
     if (auto done = copier.run(); !done) return with_shard(copier.copy().shard, done.error());
+    BURROW_ASSERT(copier.copy().applied.index >= from.reached.at(copier.copy().shard));
     out.shards.push_back(copier.copy());
   }
   return {};

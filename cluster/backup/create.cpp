@@ -1,5 +1,7 @@
 #include "cluster/backup/create.hpp"
 
+#include "cluster/base/assert.hpp"
+
 #include <algorithm>
 
 namespace burrow::backup {
@@ -130,6 +132,9 @@ result<manifest> create_backup(cluster_access& cluster, target& to, const create
   if (check != nullptr && *previous)
     if (auto done = check_shared(cluster, to, copying, *existing, progress, *check); !done) return done.error();
   if (auto done = cut_and_copy(cluster, to, options, copying, progress, out); !done) return done.error();
+  // The manifest is complete: it has each shard, or names it as missing. The metadata is never missing.
+  BURROW_ASSERT(out.shards.size() + out.missing.size() == options.shards.size());
+  BURROW_ASSERT(out.missing.empty() || (options.partial && out.missing.front().value != 0));
   if (auto present = check_present(to, out, copying.previous); !present) return present.error();
   if (auto noted = options.before_seal(out.id); !noted) return noted.error();
   if (auto held = cluster.confirm_lease(); !held) return held.error();

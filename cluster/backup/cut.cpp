@@ -1,5 +1,6 @@
 #include "cluster/backup/cut.hpp"
 
+#include "cluster/base/assert.hpp"
 #include "cluster/queue/commands/moves/hold.hpp"
 
 #include <algorithm>
@@ -76,6 +77,8 @@ result<cut> make_cut(cluster_access& cluster, std::uint64_t id, const std::vecto
   const auto released = require_holds(cluster, shards, duration{0});
   if (!out) return out;
   if (!released) return released.error();
+  // Every shard was held from before the barrier until after the checkpoints, or the cut fails below.
+  BURROW_ASSERT(held->status.size() == out->reached.size() && released->status.size() == out->reached.size());
   for (const auto& [shard, status] : released->status) {
     if (status.quiet_since == held->status.at(shard).quiet_since) continue;
     return error{errc::unavailable, "the checkpoints took so long that " + shards_text({shard}) + " resumed its moves"};

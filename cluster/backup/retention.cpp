@@ -1,5 +1,7 @@
 #include "cluster/backup/retention.hpp"
 
+#include "cluster/base/assert.hpp"
+
 #include <algorithm>
 #include <set>
 
@@ -69,6 +71,9 @@ result<prune_report> prune(target& in, const prune_options& options) {
     else if (is_own && kept->missing.empty())
       ++complete;
   }
+  // Pruning leaves a complete backup, and touches only its own series.
+  BURROW_ASSERT(report.removed.empty() || complete > 0);
+  BURROW_ASSERT(std::ranges::all_of(unused, [&](const auto& one) { return belongs_to(options.series, one.first); }));
   if (auto gone = remove_manifests_first(in, report.removed, std::move(unused)); !gone) return gone.error();
   return report;
 }
