@@ -42,11 +42,7 @@ std::size_t places_for(int rank, std::size_t max) {
   return kept < max ? max - kept : 1;
 }
 
-bool may_look_first(const queue_request& r) {
-  const auto* take = std::get_if<queue::take>(&r.what->what);
-  // What was sent before may have taken all there is, and its answer is to be found by no look.
-  return take != nullptr && !r.further && !r.what->retry_id.again;
-}
+bool may_look_first(const queue_request& r) { return !r.further && has_no_effect_if_empty(*r.what); }
 
 bool added_visible_message(const operation& insert, const queue::insert_reply& reply) {
   const auto* const request = std::get_if<queue::insert>(&insert.what);
@@ -209,22 +205,6 @@ void count_rules(actor_metrics& metrics, const queue::reply& reply) {
   } else if (const auto* task = std::get_if<queue::task_reply>(&reply)) {
     count_dedupe(metrics, task->problem, task->replayed);
   }
-}
-
-operation_result empty_result(const operation& what, bool queue_exists) {
-  operation_result out;
-  if (std::holds_alternative<queue::take>(what.what)) {
-    queue::take_reply none;
-    none.queue_exists = queue_exists;
-    out.what = none;
-  } else if (std::holds_alternative<queue::look>(what.what)) {
-    out.what = queue::look_answer{false, queue_exists, no_instant};
-  } else {
-    queue::messages_answer none;
-    none.queue_exists = queue_exists;
-    out.what = none;
-  }
-  return out;
 }
 
 } // namespace burrow

@@ -5,6 +5,7 @@
 #include "actors/common/messages.hpp"
 #include "actors/common/tenant_budget.hpp"
 #include "cluster/queue/types/message_cursor.hpp"
+#include "cluster/routing/operation_rules.hpp"
 #include "cluster/routing/undo.hpp"
 
 #include <cstdint>
@@ -80,8 +81,5 @@ struct queue_request {
 
 /// Counts what the queue's own settings turned away or dropped.
 void count_rules(actor_metrics& metrics, const queue::reply& reply);
-
-/// The answer of a held request whose time ran out.
-[[nodiscard]] operation_result empty_result(const operation& what, bool queue_exists);
 
 } // namespace burrow

@@ -193,7 +193,9 @@ void queue_shell::on_reply(reply_effect& m) {
   if (retry_stale_refusal(k, reply)) return;
   if (const auto* refused = std::get_if<queue::refused_reply>(&reply)) {
     if (o_.common->metrics && refused->problem == errc::session_lost) o_.common->metrics->repeat(repeated::lost);
-    return finish(k, refused->problem);
+    const bool was_woken = at(k).waiter;
+    finish(k, refused->problem);
+    return wake_takers(was_woken ? 1 : 0); // its message is still there
   }
   if (o_.common->metrics && m.repeated) o_.common->metrics->repeat(repeated::answered);
   else if (o_.common->metrics) count_rules(*o_.common->metrics, reply);
@@ -232,7 +234,9 @@ void queue_shell::on_take(key k, reply_effect& m, queue::take_reply& r) {
   } else {
     operation_result out{std::move(r), std::move(m.bodies), 0};
     out.step = at(k).step;
+    const auto id = at(k).what->retry_id;
     finish(k, std::move(out));
+    if (!resent_.empty()) wake_resent(id);
     if (!key_of_it.empty()) wake_same_key(key_of_it);
   }
   if (left) wake_takers(1);
@@ -282,6 +286,7 @@ void queue_shell::finish(key k, operation_result what) {
   what.claimed_before = std::move(r.claimed);
   end_key(r);
   leave_usage_gate(k);
+  forget_resent(k);
   line->second.items.emplace_back(r.number, std::make_shared<operation_result>(std::move(what)));
   if (r.waiter) count_held(*r.what, -1);
   requests_.erase(found);

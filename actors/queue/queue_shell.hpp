@@ -15,6 +15,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <tuple>
 #include <unordered_map>
 #include <vector>
 
@@ -80,6 +81,9 @@ private:
   /// Updates the counts and metrics of held requests.
   void count_held(const operation& what, int change);
   void wake_same_key(const std::string& idempotency_key);
+  /// Wakes the resent copies of a long poll that has just claimed, so that they get its reply.
+  void wake_resent(const queue::request_id& id);
+  void forget_resent(key k);
   void ensure_watch();
   /// 0: nothing became visible, but some came in hidden or are others than they were.
   void on_takeable(std::uint64_t count);
@@ -122,6 +126,7 @@ private:
   std::size_t waiters_ = 0;        ///< those of them that no dispatcher counts
   std::set<key> takers_, readers_; ///< held now, the longest-waiting first
   std::set<key> watches_;
+  std::set<std::tuple<std::uint64_t, std::uint64_t, key>> resent_; ///< held takes with `again`, by gateway and number
   partitioning::watch_rule watch_rule_;
   std::deque<key> lined_up_;       ///< for room in the window
   std::size_t with_replica_ = 0;   ///< commands there or in `outgoing_`

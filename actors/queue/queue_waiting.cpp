@@ -77,6 +77,7 @@ void queue_shell::hold(key k) {
   if (std::holds_alternative<queue::look>(r.what->what)) return static_cast<void>(watches_.insert(k));
   const bool taker = std::holds_alternative<queue::take>(r.what->what);
   (taker ? takers_ : readers_).insert(k);
+  if (const auto& id = r.what->retry_id; id.again) resent_.emplace(id.gateway, id.number, k);
   // A notice that overtook the answer is not lost.
   if (r.notices_seen == notices_) return;
   if (taker) wake_takers(1);
@@ -150,6 +151,21 @@ void queue_shell::wake_same_key(const std::string& idempotency_key) {
   const auto k = *same;
   takers_.erase(same);
   propose(k);
+}
+
+void queue_shell::wake_resent(const queue::request_id& id) {
+  std::vector<key> copies;
+  const auto end = resent_.lower_bound({id.gateway, id.number + 1, 0});
+  for (auto copy = resent_.lower_bound({id.gateway, id.number, 0}); copy != end; ++copy)
+    copies.push_back(std::get<2>(*copy));
+  for (const key k : copies)
+    if (!replica_lost_ && takers_.erase(k) == 1) propose(k);
+}
+
+void queue_shell::forget_resent(key k) {
+  if (resent_.empty()) return;
+  const auto& id = at(k).what->retry_id;
+  resent_.erase({id.gateway, id.number, k});
 }
 
 /// The log tells a repeat from the first request, but can answer it only when that one is applied: so it is told to
@@ -241,6 +257,7 @@ void queue_shell::withdraw_one(const withdraw& m) {
     });
     if (found == held->end()) continue;
     count_held(*at(*found).what, -1);
+    forget_resent(*found);
     requests_.erase(*found);
     held->erase(found);
     return;

@@ -10,7 +10,8 @@ namespace burrow {
 
 void queue_shell::note_partition_request(const operation& what) {
   partitioned_ = true;
-  if (what.from_zone.empty() && std::holds_alternative<queue::take>(what.what)) watch_rule_.local_demand(now());
+  const bool wants_messages = std::holds_alternative<queue::take>(what.what) && !is_claim_note(what);
+  if (what.from_zone.empty() && wants_messages) watch_rule_.local_demand(now());
 }
 
 void queue_shell::on_look_request(key k, const queue::look_answer& a) {

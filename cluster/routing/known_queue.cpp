@@ -5,6 +5,8 @@
 #include "cluster/routing/settings/copies.hpp"
 #include "cluster/routing/settings/settings_job.hpp"
 
+#include <algorithm>
+
 namespace burrow::partitioning {
 namespace {
 
@@ -15,6 +17,16 @@ constexpr unsigned repairs_max = 3;
 template <class... Bodies>
 bool is_one_of(const operation& what) {
   return (std::holds_alternative<Bodies>(what.what) || ...);
+}
+
+bool receipts_belong_to(shard_id shard, const operation& part) {
+  const auto belongs = [shard](const queue::target& one) {
+    return !one.guard.receipt || one.guard.receipt_shard.value_or(shard) == shard;
+  };
+  if (const auto* const removal = std::get_if<queue::remove>(&part.what))
+    return std::ranges::all_of(removal->targets, belongs);
+  const auto* const change = std::get_if<queue::change>(&part.what);
+  return change == nullptr || std::ranges::all_of(change->targets, belongs);
 }
 
 } // namespace
@@ -43,7 +55,8 @@ bool known_queue::is_local(shard_id shard) const {
 
 void known_queue::start(request what) {
   const auto number = what.number;
-  router_.requests.emplace(number, request_entry{this, std::move(what)});
+  const bool is_new = router_.requests.emplace(number, request_entry{this, std::move(what)}).second;
+  BURROW_ASSERT(is_new);
   ++uses_;
   route(number);
 }
@@ -61,7 +74,7 @@ void known_queue::route(request_number number) {
   const operation& what = *router_.requests.at(number).what.what;
   if (layout_.ending && !is_one_of<queue::get_settings>(what)) {
     complete_end();
-    return finish(number, failure(being_deleted()));
+    return run(number, make_refusal_job(failure(being_deleted())));
   }
   run(number, job_for(what));
 }
@@ -103,7 +116,7 @@ void known_queue::hold(request_number number) {
 
 void known_queue::finish(request_number number, result_ptr outcome) {
   const bool was_open = router_.requests.erase(number) == 1;
-  BURROW_ASSERT(was_open);
+  BURROW_ASSERT(was_open && outcome && !is_moved(*outcome));
   --uses_;
   router_.effects.emplace_back(finish_request{number, std::move(outcome)});
 }
@@ -120,6 +133,7 @@ void known_queue::delegate(request_number number, job_ptr to) {
 // ---- parts and timers -------------------------------------------------------------------------------------------
 
 part_number known_queue::send(job& sender, shard_id shard, operation what, std::uint64_t tag) {
+  BURROW_ASSERT(receipts_belong_to(shard, what));
   const part_number number = ++router_.last_part;
   part_entry entry{this, sender.shared_from_this(), {number, shard, tag}, nullptr};
   address(entry, std::move(what));
@@ -187,6 +201,8 @@ void known_queue::deliver(part_number number, result_ptr outcome) {
 
 void known_queue::hand_to_job(part_number number, result_ptr outcome) {
   const auto node = router_.parts.extract(number);
+  const auto* const mismatch = std::get_if<queue::layout_mismatch>(&outcome->what);
+  BURROW_ASSERT(!node.empty() && (mismatch == nullptr || mismatch->problem != errc::behind));
   --uses_;
   node.mapped().sender->completed(*this, node.mapped().id, std::move(outcome));
 }

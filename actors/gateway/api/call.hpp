@@ -28,6 +28,7 @@ struct call {
   node_id asked_by;
   duration patience{0};
   std::uint64_t asked_as = 0; ///< the forward server's own
+  bool is_withdrawn = false;  ///< likewise: the sender will not resend it
 };
 using call_ptr = std::shared_ptr<call>;
 
@@ -36,6 +37,8 @@ struct dispatcher_work {
   std::vector<call_ptr> begin;
   std::vector<call_ptr> withdraw; ///< their clients are gone
   std::vector<call_ptr> unclaim;  ///< claims whose answer could not be written at all
+  /// Forwarded long polls whose sender is out of reach, and may resend them.
+  std::vector<call_ptr> disconnect{};
 };
 
 } // namespace burrow

@@ -1,31 +1,35 @@
 #include "actors/gateway/router/dispatcher_state.hpp"
-
-#include "actors/queue/queue_request.hpp"
 #include "cluster/routing/operation_traits.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/send.hpp>
 #include <caf/stateful_actor.hpp>
 
+#include <random>
+
 namespace burrow {
 namespace {
 
-/// How long a request that was withdrawn is remembered, so that a claim that comes all the same is undone.
-constexpr auto withdrawn_kept = std::chrono::seconds{5};
-constexpr auto tick_every = std::chrono::seconds{1};
+/// Parts that fail at once may cause further parts. Other messages get their turn after this many rounds.
+constexpr unsigned router_rounds_max = 16;
+/// Values of dispatching::requester::kind.
+constexpr std::uint8_t call_handle = 0, job_handle = 1;
 
-/// SQS and Zaqar read the settings of a deleted queue and then send nothing else, so that read must complete an
-/// interrupted deletion.
-bool concerns_router(const operation_result& outcome) {
-  const auto* const settings = std::get_if<queue::settings_answer>(&outcome.what);
-  return settings != nullptr ? settings->layout.ending : std::holds_alternative<queue::layout_mismatch>(outcome.what);
+dispatching::options core_options(const dispatcher_options& options, const zone_id& zone, caf::actor_id actor) {
+  dispatching::options out;
+  if (options.forward.net) out.self = options.forward.net->table().self();
+  out.router.shards = options.routing;
+  out.router.zone = zone;
+  out.router.partitions_max = options.partitions.partitions_max;
+  out.router.seed = actor + out.self.value;
+  out.patience = options.patience;
+  out.leader_wait = options.forward.leader_wait;
+  std::random_device entropy;
+  out.seed = std::uint64_t{entropy()} << 32U | entropy();
+  return out;
 }
 
 } // namespace
-
-std::shared_ptr<operation_result> nothing_came(const operation& what) {
-  return std::make_shared<operation_result>(empty_result(what, false));
-}
 
 std::shared_ptr<operation_result> failed_result(error why) {
   auto out = std::make_shared<operation_result>();
@@ -37,134 +41,67 @@ dispatcher_state::dispatcher_state(caf::event_based_actor* self, dispatcher_opti
     : self_(self)
     , options_(std::move(options))
     , leaders_(options_.forward.net, self->clock(), options_.partitions.version)
-    , router_(options_of_router(), leaders_) {
+    , core_(core_options(options_, leaders_.own_zone(), self->id()), leaders_, *this) {
   if (!options_.forward.net) return;
-  calls_ = std::make_unique<forward_calls>(options_.forward.net, caf::actor_cast<caf::actor>(self_));
-  bodies_ = std::make_unique<body_calls>(self_, *options_.forward.net, *calls_, options_.supervisor);
+  calls_ = std::make_unique<forward_calls>(options_.forward.net, me());
+  bodies_ = std::make_unique<body_calls>(self_, net(), *calls_, options_.supervisor);
 }
 
 caf::behavior dispatcher_state::make_behavior() {
-  self_->set_down_handler([this](const caf::down_msg& down) {
-    on_down(down);
-    deliver();
-  });
+  self_->set_down_handler([this](const caf::down_msg& down) { read_clock(), on_down(down), deliver(); });
   self_->set_default_handler(caf::drop);
   return {
-      [this](dispatcher_work& work) { on_work(work), deliver(); },
-      [this](const completed& what) { on_completed(what), deliver(); },
-      [this](const resolved& what) { on_resolved(what), deliver(); },
-      [this](const shard_results& what) { on_results(what), deliver(); },
-      [this](const replicas& what) { on_replicas(what), deliver(); },
-      [this](const forward_in& what) { on_told(what), deliver_soon(); },
-      [this](flush_atom) { delivering_ = false, deliver(); },
-      [this](const forward_lost& what) { on_lost(what), deliver(); },
-      [this](dispatcher_again_atom) { on_again(), deliver(); },
-      [this](dispatcher_tick_atom) { on_tick(), deliver(); },
-      [this](dispatcher_route_atom) { on_router_timer(), deliver(); },
-      [this](body_tick_atom) { bodies_->tick(), deliver(); },
-      [this](drain_dispatcher_atom) { on_drain(), deliver(); },
+      [this](dispatcher_work& work) { read_clock(), on_work(work), deliver(); },
+      [this](const completed& m) {
+        read_clock();
+        for (const auto& [number, outcome] : m.items) core_.completed_here(number, outcome);
+        deliver();
+      },
+      [this](const resolved& m) { read_clock(), on_resolved(m), deliver(); },
+      [this](const shard_results& m) { read_clock(), on_results(m), deliver(); },
+      [this](const replicas& m) { read_clock(), on_replicas(m), deliver(); },
+      [this](const forward_in& m) { read_clock(), on_frame(m), run_effects(), deliver_soon(); },
+      [this](flush_atom) { read_clock(), delivering_ = false, deliver(); },
+      [this](const forward_lost& m) { read_clock(), on_lost(m), deliver(); },
+      [this](dispatcher_tick_atom) { read_clock(), on_timer(), deliver(); },
+      [this](body_tick_atom) { read_clock(), bodies_->tick(), deliver(); },
+      [this](drain_dispatcher_atom) { read_clock(), core_.drain(), deliver(); },
   };
 }
 
-// ---- from and to the connections --------------------------------------------------------------------------------
+// ---- from and to the connections ------------------------------------------------------------------------------------
 
 void dispatcher_state::on_work(dispatcher_work& work) {
   for (const auto& one : work.begin)
     if (!start_look_first(*this, one)) begin(one);
   for (const auto& one : work.withdraw) {
-    if (const auto r = requests_.find(one->number); r != requests_.end() && r->second.owner == one)
-      abandon(r->first, r->second);
-    else
-      withdraw_routed(one);
+    core_.withdraw(one->number, one.get());
+    polls_.erase(one->number);
   }
+  for (const auto& one : work.disconnect) core_.disconnect(one->number, one.get());
   for (const auto& one : work.unclaim) {
-    if (one->outcome) undo_claims(*one->outcome, *one->made.what);
+    if (one->outcome) core_.undo_claims(*one->made.what, *one->outcome);
   }
 }
 
 void dispatcher_state::begin(const call_ptr& what) {
-  const auto& body = what->made.what->what;
-  if (what->hops > 0) return start(what->made.what, what, nullptr); // its own dispatcher has done the rest
-  if (std::holds_alternative<read_limits>(body)) return start_read_limits(*this, what);
-  if (queue::kind_of(body).scope == queue::operation_scope::on_account) return start_scatter_gather(*this, what);
-  if (!what->made.options.match_meta.empty()) return start_take_by_meta(*this, what);
-  if (start_set_rule(*this, what)) return;
-  place_target(*what->made.what, options_.routing);
-  start(what->made.what, what, nullptr);
+  if (what->hops == 0) { // otherwise the sender's dispatcher has done this
+    const auto& body = what->made.what->what;
+    if (std::holds_alternative<read_limits>(body)) return start_read_limits(*this, what);
+    if (queue::kind_of(body).scope == queue::operation_scope::on_account) return start_scatter_gather(*this, what);
+    if (!what->made.options.match_meta.empty()) return start_take_by_meta(*this, what);
+    if (start_set_rule(*this, what)) return;
+    place_target(*what->made.what, options_.routing);
+  }
+  what->number = core_.start(what->made.what, {what, call_handle}, {what->hops, what->asked_by, what->patience});
 }
 
 void dispatcher_state::send(std::shared_ptr<operation> what, job_ptr job) {
-  start(std::move(what), nullptr, std::move(job));
+  core_.start(std::move(what), {std::move(job), job_handle});
 }
 
-void dispatcher_state::start(std::shared_ptr<operation> what, call_ptr owner, job_ptr job) {
-  const auto number = next_++;
-  if (owner) owner->number = number;
-  if (draining_) what->wait = duration{0};
-  const bool forwarded = owner && owner->hops > 0;
-  if (!forwarded && router_.wants(*what)) return route(number, std::move(what), std::move(owner), std::move(job));
-  auto& r = requests_[number];
-  r.what = std::move(what);
-  r.owner = std::move(owner);
-  r.job = std::move(job);
-  launch(number, r);
-}
-
-void dispatcher_state::launch(std::uint64_t number, request& r) {
-  r.number = number;
-  r.held_until = now() + r.what->wait;
-  r.deadline = r.held_until + options_.patience;
-  if (r.owner && r.owner->hops > 0) {
-    r.deadline = now() + r.owner->patience;
-    r.hops = r.owner->hops;
-    r.asked_by = r.owner->asked_by;
-  }
-  if (may_lead_elsewhere() && r.hops == 0) give_retry_id(*r.what);
-  place(number, r);
-  tick_soon();
-}
-
-void dispatcher_state::place(std::uint64_t number, request& r) {
-  auto& q = queue_of(*r.what);
-  r.queue = &q;
-  ++q.under_way;
-  if (r.what->wait > duration{0} && (r.attempts > 0 || r.tries > 0))
-    r.what->wait = std::max(duration{0}, std::chrono::duration_cast<duration>(r.held_until - now()));
-  if (may_lead_elsewhere() && place_elsewhere(number, r)) return;
-  if (q.handle) {
-    self_->send(q.handle, submit{number, r.what, caf::actor_cast<caf::actor>(self_)});
-    return;
-  }
-  q.waiting.push_back(number);
-  if (q.waiting.size() == 1)
-    self_->send(options_.supervisor, resolve{q.name.queue, caf::actor_cast<caf::actor>(self_), q.name.shard});
-}
-
-void dispatcher_state::withdraw(std::uint64_t number, request& r, bool answer) {
-  if (r.withdrawn) return;
-  if (r.what->client) r.what->client->gone = true;
-  if (r.sent_to.value != 0)
-    calls_->withdraw(number);
-  else if (r.queue->handle)
-    self_->send(r.queue->handle, burrow::withdraw{number, caf::actor_cast<caf::actor>(self_)});
-  auto left = r;
-  r.withdrawn = true;
-  r.deadline = std::min(r.deadline, now() + withdrawn_kept);
-  r.owner = nullptr;
-  r.job = nullptr;
-  r.part = 0;
-  if (answer) {
-    left.queue = nullptr;
-    end(std::move(left), nothing_came(*r.what));
-  }
-}
-
-void dispatcher_state::abandon(std::uint64_t number, request& r) {
-  withdraw(number, r, false);
-  if (!is_read(*r.what)) return;
-  --r.queue->under_way; // nothing of it will have to be undone
-  if (calls_) calls_->forget(number);
-  requests_.erase(number);
+void dispatcher_state::ask(shard_id shard, decltype(queue::query::what) what, job_ptr job) {
+  core_.start_query(shard, std::move(what), {std::move(job), job_handle});
 }
 
 void dispatcher_state::finish(const call_ptr& what, std::shared_ptr<operation_result> outcome) {
@@ -172,26 +109,47 @@ void dispatcher_state::finish(const call_ptr& what, std::shared_ptr<operation_re
   ready_.push_back(what);
 }
 
-void dispatcher_state::end(request r, std::shared_ptr<operation_result> outcome) {
-  if (r.queue != nullptr) --r.queue->under_way;
-  if (r.hops == 0) no_more_repeats(*r.what);
-  // An error to a repeat says nothing of what was sent before.
-  if (r.unsure && outcome->failed() != nullptr && outcome->failed()->code != errc::session_lost)
-    outcome = failed_result(errc::unknown_outcome);
-  if (r.hops == 0 && concerns_router(*outcome)) on_layout_news(r, outcome);
-  if (r.part != 0) return complete_part(r, std::move(outcome));
-  outcome->shard = r.what->shard;
-  if (r.withdrawn) return undo_claims(*outcome, *r.what);
-  if (r.owner)
-    finish(r.owner, std::move(outcome));
-  else if (r.job)
-    r.job->completed(*this, std::move(outcome));
+void dispatcher_state::carry_out(const dispatching::finish_request& effect) {
+  if (effect.routed) {
+    polls_.erase(effect.number);
+    if (std::holds_alternative<queue::stats_answer>(effect.outcome->what))
+      effect.outcome->waiters += options_.partitions.budgets->long_polls(effect.routed->queue);
+  }
+  if (!effect.to.handle) return;
+  if (effect.to.kind == call_handle) return finish(std::static_pointer_cast<call>(effect.to.handle), effect.outcome);
+  static_cast<dispatcher_job*>(effect.to.handle.get())->completed(*this, effect.outcome);
+}
+
+void dispatcher_state::carry_out(const dispatching::finish_query& effect) {
+  static_cast<dispatcher_job*>(effect.to.handle.get())->answered(*this, effect.shard, std::move(*effect.outcome));
+}
+
+// ---- after each message ---------------------------------------------------------------------------------------------
+
+void dispatcher_state::run_effects() {
+  while (core_.has_effects()) {
+    core_.take_effects(effects_);
+    for (const auto& effect : effects_) std::visit([this](const auto& one) { carry_out(one); }, effect);
+  }
+  effects_.clear();
 }
 
 void dispatcher_state::deliver() {
-  if (bodies_)
+  run_effects();
+  if (bodies_) {
     for (auto& fetched : bodies_->flush()) on_fetched(std::move(fetched));
-  if (router_used_) run_router();
+    run_effects();
+  }
+  for (unsigned round = 0; core_.has_router_work(); ++round) {
+    if (round == router_rounds_max) {
+      deliver_soon();
+      break;
+    }
+    core_.run_router();
+    run_effects();
+  }
+  report_counters();
+  set_timer();
   if (!ready_.empty()) options_.deliver(std::exchange(ready_, {}));
   if (queues_.size() > options_.queues_max) drop_old_queues();
 }
@@ -201,79 +159,45 @@ void dispatcher_state::deliver_soon() {
   if (!std::exchange(delivering_, true)) self_->send(self_, flush_atom_v);
 }
 
-/// One command for each claim in it. What has moved on since is left alone by the queue.
-void dispatcher_state::undo_claims(const operation_result& outcome, const operation& of) {
-  for (const auto& [shard, undo] : outcome.claimed_elsewhere)
-    start(unclaim_on(of.queue, shard, undo), nullptr, nullptr);
-  if (!outcome.claimed_elsewhere.empty() || !outcome.shards.empty()) return;
-  auto claims = outcome.claimed_before;
-  if (const auto* reply = std::get_if<queue::take_reply>(&outcome.what))
-    for (auto& undo : undo_of(of, *reply, outcome.step)) claims.push_back(std::move(undo));
-  for (auto& undo : claims) start(unclaim_on(of.queue, outcome.shard, std::move(undo)), nullptr, nullptr);
+void dispatcher_state::report_counters() {
+  if (const auto& total = core_.totals(); total != reported_) {
+    auto& metrics = net().metrics();
+    for (auto n = reported_.lost; n < total.lost; ++n) metrics.forward_failed(forward_failure::lost);
+    for (auto n = reported_.no_leader; n < total.no_leader; ++n) metrics.forward_failed(forward_failure::no_leader);
+    for (auto n = reported_.crossed_zones; n < total.crossed_zones; ++n) metrics.crossed_zones();
+    metrics.bodies(body_source::leader, total.leader_bodies - reported_.leader_bodies);
+    reported_ = total;
+  }
+  const auto* const total = core_.router_totals();
+  const auto& metrics = options_.partitions.metrics;
+  if (total == nullptr || !metrics) return;
+  const auto before = std::exchange(reported_of_router_, *total);
+  metrics->partition_events(partition_event::part, total->parts - before.parts);
+  metrics->partition_events(partition_event::moved, total->moved - before.moved);
+  metrics->partition_events(partition_event::behind, total->behind - before.behind);
+  metrics->partition_events(partition_event::own_zone_insert, total->free_local - before.free_local);
+  metrics->partition_events(partition_event::other_zone_insert, total->free_remote - before.free_remote);
 }
 
-/// It names its shard even if that is the home, because the queue may have got partitions since the claim.
-std::shared_ptr<operation> dispatcher_state::unclaim_on(const queue_ref& name, shard_id shard,
-                                                        queue::unclaim undo) const {
-  auto what = std::make_shared<operation>();
-  what->queue = name;
-  what->what = std::move(undo);
-  what->shard = shard.value != 0 ? shard : placement::shard_of(name, options_.routing);
-  return what;
+// ---- time -----------------------------------------------------------------------------------------------------------
+
+/// One millisecond ahead of the clock, because 0 means "never".
+void dispatcher_state::read_clock() {
+  now_ = {std::chrono::duration_cast<duration>(self_->clock().now().time_since_epoch()).count() + 1};
+  core_.set_time(now_);
 }
 
-// ---- time -------------------------------------------------------------------------------------------------------
-
-void dispatcher_state::tick_soon() {
-  if (!std::exchange(ticking_, true)) self_->delayed_send(self_, tick_every, dispatcher_tick_atom::value);
+void dispatcher_state::set_timer() {
+  const instant deadline = core_.next_deadline();
+  if (deadline == no_instant || (!timers_.empty() && *timers_.begin() <= deadline)) return;
+  timers_.insert(deadline);
+  self_->delayed_send(self_, std::max(duration{0}, deadline - now_), dispatcher_tick_atom::value);
 }
 
-void dispatcher_state::on_tick() {
-  ticking_ = false;
-  const auto at = now();
-  std::vector<std::uint64_t> late;
-  for (const auto& [number, r] : requests_) {
-    // A fetch has its own timeouts, and undoes the claim if it fails.
-    if (r.deadline <= at && !r.incomplete) late.push_back(number);
-  }
-  for (const auto number : late) {
-    auto node = requests_.extract(number);
-    if (node.empty()) continue;
-    auto& r = node.mapped();
-    // Not sent yet, or a read: nothing was done. Else nobody knows.
-    const bool unsent = r.sent_to.value == 0 && (!r.queue->handle || !is_under_way_here(r)) && !r.unsure;
-    const auto code = unsent || is_read(*r.what) ? errc::timed_out : errc::unknown_outcome;
-    if (unsent) std::erase(r.queue->waiting, number);
-    if (calls_) calls_->forget(number);
-    end(std::move(r), failed_result(code));
-  }
-  late.clear();
-  for (const auto& [number, q] : questions_) {
-    if (q.deadline <= at) late.push_back(number);
-  }
-  for (const auto number : late) {
-    if (calls_) calls_->forget(number);
-    answer(number, errc::timed_out);
-  }
-  const auto unsent = [](const auto& q) { return !q.second.sent; };
-  if (std::any_of(questions_.begin(), questions_.end(), unsent)) {
-    forget_replicas(); // some had no actor
-    replicas_asked_ = false;
-    ask_all_unsent();
-  }
-  if (!requests_.empty() || !questions_.empty()) tick_soon();
-}
-
-void dispatcher_state::on_drain() {
-  draining_ = true;
-  router_.drain(router_time());
-  std::vector<std::uint64_t> held;
-  for (const auto& [number, r] : requests_) {
-    if (r.what->wait.count() > 0) held.push_back(number);
-  }
-  for (const auto number : held) {
-    if (const auto r = requests_.find(number); r != requests_.end()) withdraw(number, r->second, true);
-  }
+/// Timers fire in the order of their deadlines.
+void dispatcher_state::on_timer() {
+  if (!timers_.empty()) timers_.erase(timers_.begin());
+  core_.tick();
 }
 
 caf::actor spawn_dispatcher(caf::actor_system& system, dispatcher_options options) {

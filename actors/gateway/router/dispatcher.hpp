@@ -1,6 +1,5 @@
-// Stands between the connections of one Asio thread and the queue actors: numbers requests, finds the queue actor of
-// each or the node that leads its shard, sends it again or gives it up when that actor or node is gone, and hands
-// results back in groups. Owns no socket, and decides nothing about messages.
+// Stands between the connections of one Asio thread and the queue actors, on this node or on others, and hands results
+// back in groups. cluster/routing/dispatch decides where a request goes and when it is resent.
 #pragma once
 
 #include "actors/common/messages.hpp"
@@ -8,6 +7,7 @@
 #include "actors/gateway/router/forwarding.hpp"
 #include "actors/gateway/router/partition_options.hpp"
 #include "cluster/placement/route.hpp"
+#include "cluster/routing/operation_rules.hpp"
 
 #include <caf/actor.hpp>
 #include <caf/fwd.hpp>
@@ -21,8 +21,6 @@ namespace burrow {
 /// Answers all held requests as if their time had run out, and holds none from now on.
 using drain_dispatcher_atom = caf::atom_constant<caf::atom("gw_drain")>;
 using dispatcher_tick_atom = caf::atom_constant<caf::atom("gw_tick")>;
-using dispatcher_again_atom = caf::atom_constant<caf::atom("gw_again")>;
-using dispatcher_route_atom = caf::atom_constant<caf::atom("gw_route")>;
 
 struct dispatcher_options {
   caf::actor supervisor;
@@ -37,10 +35,5 @@ struct dispatcher_options {
 
 /// Understands dispatcher_work and drain_dispatcher_atom, and what forward_net sends to ports.
 [[nodiscard]] caf::actor spawn_dispatcher(caf::actor_system& system, dispatcher_options options);
-
-/// Whether sending it twice does no harm: it changes nothing.
-[[nodiscard]] bool is_read(const operation& what);
-/// Whether what it takes comes back when it is undone.
-[[nodiscard]] bool is_claim(const operation& what);
 
 } // namespace burrow

@@ -61,6 +61,7 @@ private:
     ask_head head;
     call_ptr operation; ///< or a replica's:
     bool proposes = false;
+    bool is_held = false; ///< the operation has a `wait`
   };
   using name = std::tuple<node_id, std::uint32_t, std::uint64_t>;
 
@@ -92,6 +93,7 @@ private:
     auto* const what = std::get_if<std::shared_ptr<operation>>(&got->what);
     auto* const proposed = std::get_if<proposal>(&got->what);
     entry e{m.from, head, nullptr, proposed != nullptr};
+    e.is_held = what != nullptr && (*what)->wait > duration{0};
     if (what != nullptr) e.operation = call_of(m.from, head, std::move(*what));
     if (flight_[m.from] >= o_.flight_max) return refuse(e, errc::busy);
     if (auto* const read = std::get_if<body_read>(&got->what)) return read_bodies(std::move(e), std::move(*read));
@@ -194,7 +196,8 @@ private:
     const auto e = close(what->asked_as);
     const bool told = e && tell(e->from, e->head, *what->outcome, what->outcome->zone);
     // What may come again is answered again then: with the same claims.
-    if (!told && !is_repeated_write(*what->made.what)) self_->send(dispatcher_, dispatcher_work{{}, {}, {what}});
+    const bool comes_again = !what->is_withdrawn && is_repeatable_command(*what->made.what);
+    if (!told && !comes_again) self_->send(dispatcher_, dispatcher_work{{}, {}, {what}});
   }
 
   void results(shard_results& m) {
@@ -208,16 +211,14 @@ private:
 
   // ---- askers and replicas that are gone ---------------------------------------------------------------------------
 
-  /// Its outcome will be asked for again. A held claim is made anew instead, so the one that nobody heard of is undone.
-  static bool is_repeated_write(const operation& what) {
-    return may_repeat(what) && !is_read(what) && what.wait == duration{0};
-  }
-
   void withdraw(const name& which) {
     submit_arrived(); // the dispatcher can only withdraw what it has
     const auto found = named_.find(which);
     if (found == named_.end()) return;
-    if (const auto e = close(found->second)) self_->send(dispatcher_, dispatcher_work{{}, {e->operation}, {}});
+    const auto e = close(found->second);
+    if (!e) return;
+    e->operation->is_withdrawn = true;
+    self_->send(dispatcher_, dispatcher_work{{}, {e->operation}, {}});
   }
 
   void lost(node_id peer) {
@@ -228,9 +229,13 @@ private:
       if (e.from == peer) ids.push_back(id);
     for (const auto id : ids) {
       const auto e = close(id);
-      if (e->operation && !is_repeated_write(*e->operation->made.what)) work.withdraw.push_back(e->operation);
+      if (!e->operation) continue;
+      if (!is_repeatable_command(*e->operation->made.what))
+        work.withdraw.push_back(e->operation);
+      else if (e->is_held)
+        work.disconnect.push_back(e->operation);
     }
-    if (!work.withdraw.empty()) self_->send(dispatcher_, std::move(work));
+    if (!work.withdraw.empty() || !work.disconnect.empty()) self_->send(dispatcher_, std::move(work));
   }
 
   void down(const caf::down_msg& m) {

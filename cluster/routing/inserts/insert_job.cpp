@@ -1,10 +1,12 @@
 #include "cluster/routing/inserts/insert_job.hpp"
 
+#include "cluster/base/assert.hpp"
 #include "cluster/routing/inserts/joined_insert.hpp"
 #include "cluster/routing/jobs/jobs.hpp"
 
 #include <algorithm>
 #include <numeric>
+#include <set>
 #include <utility>
 
 namespace burrow::partitioning {
@@ -80,6 +82,7 @@ class insert_job final : public job {
         results_.fail(command(), share.items, errc::message_not_found);
         continue;
       }
+      BURROW_ASSERT(std::ranges::none_of(share.items, [this](std::size_t item) { return in_doubt_.contains(item); }));
       ++open_;
       choice_.sent(shard);
       queue.send(*this, shard, insert_part(*request_.what, share.items, shard, layout), n);
@@ -109,6 +112,7 @@ class insert_job final : public job {
     if (is_shard_trouble(why.code) || is_unsure(why.code) || why == errc::timed_out)
       choice_.avoid(shard, why.code, queue.now());
     // An insert whose outcome is unknown stays with its partition, or it could be stored twice.
+    if (is_unsure(why.code)) in_doubt_.insert(share.items.begin(), share.items.end());
     if (is_shard_trouble(why.code) && may_spill(queue, share)) return spill(shard, share.items);
     results_.fail(command(), share.items, why);
   }
@@ -132,6 +136,7 @@ class insert_job final : public job {
   item_list unsent_;
   std::vector<insert_share> shares_; ///< of this round, by tag
   std::vector<shard_id> tried_;      ///< partitions that have turned the free items away
+  std::set<std::size_t> in_doubt_;   ///< items that may have been stored
   std::size_t open_ = 0;
   unsigned moves_ = 0, reroutes_ = 0; ///< parts of this round that got `moved`, and rounds that had any
 };

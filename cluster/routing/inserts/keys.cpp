@@ -1,5 +1,6 @@
 #include "cluster/routing/inserts/keys.hpp"
 
+#include "cluster/base/assert.hpp"
 #include "cluster/queue/types/item_key.hpp"
 
 #include <algorithm>
@@ -70,6 +71,7 @@ operation insert_part(const operation& whole, const item_list& items, shard_id s
     if (item.refused == errc::ok && leaves_its_group(item, shard, layout)) item.refused = errc::receipt_stale;
     const std::size_t body = std::exchange(item.body, 0U);
     if (item.refused != errc::ok) continue;
+    BURROW_ASSERT(n != items.back() || shard_by_own_key(item, layout).value_or(shard) == shard);
     item.body = static_cast<std::uint32_t>(part.bodies.size());
     part.bodies.push_back(whole.bodies.at(body));
   }

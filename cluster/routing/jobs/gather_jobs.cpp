@@ -1,4 +1,5 @@
 // Requests that run once on each partition: statistics, purge, and the search for one message.
+#include "cluster/base/assert.hpp"
 #include "cluster/routing/inserts/keys.hpp"
 #include "cluster/routing/jobs/jobs.hpp"
 #include "cluster/routing/summary_sum.hpp"
@@ -44,7 +45,10 @@ class gather_job : public job {
       ++open_;
       queue.send(*this, shard, *request_.what, 0);
     }
-    if (open_ == 0) queue.finish(request_.number, join(queue.layout()));
+    if (open_ > 0) return;
+    const auto has_responded = [this](shard_id shard) { return results_.contains(shard); };
+    BURROW_ASSERT(std::ranges::all_of(needed(queue.layout()), has_responded));
+    queue.finish(request_.number, join(queue.layout()));
   }
 
   request request_;

@@ -39,21 +39,21 @@ class refusal_job final : public job {
 
   void start(queue_context& queue, request what) override {
     number_ = what.number;
-    revision_ = queue.layout().revision;
+    layout_ = queue.layout();
     operation read;
     read.what = queue::get_settings{};
     queue.send(*this, queue.layout().shards.front(), std::move(read), 0);
   }
 
-  void completed(queue_context& queue, const part&, result_ptr) override {
-    if (queue.layout().revision != revision_) return queue.restart(number_);
-    queue.finish(number_, refusal_);
+  void completed(queue_context& queue, const part&, result_ptr home) override {
+    if (queue.layout() != layout_) return queue.restart(number_);
+    queue.finish(number_, home->failed() == nullptr ? refusal_ : failure(read_error(*home)));
   }
 
  private:
   result_ptr refusal_;
   request_number number_ = 0;
-  std::uint64_t revision_ = 0;
+  queue::layout layout_;
 };
 
 /// Passes the result of one part to a function.

@@ -14,7 +14,8 @@ inline constexpr unsigned reroutes_max = 16;
 [[nodiscard]] job_ptr make_home_job();
 /// The same for a request that has been sent already. Do not start it.
 [[nodiscard]] job_ptr adopt_home_job(request_number number, part_number sent);
-/// Finishes the request with `refusal` if the home confirms the known layout, and restarts it otherwise.
+/// Finishes the request with `refusal` if the home confirms the known layout, and restarts it otherwise. If the
+/// home cannot be read, the request fails with that error.
 [[nodiscard]] job_ptr make_refusal_job(result_ptr refusal);
 /// For queue::change and queue::remove.
 [[nodiscard]] job_ptr make_targets_job();

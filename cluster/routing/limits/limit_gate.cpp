@@ -1,6 +1,7 @@
 #include "cluster/routing/limits/limit_gate.hpp"
 
 #include "cluster/routing/jobs/jobs.hpp"
+#include "cluster/routing/operation_rules.hpp"
 
 #include <limits>
 #include <set>
@@ -69,9 +70,7 @@ error early_drop_refusal() {
 } // namespace
 
 bool limit_gate::applies_to(const queue_context& queue, const operation& command) {
-  const auto* const take = std::get_if<queue::take>(&command.what);
-  if (take != nullptr) return take->action == queue::take_action::claim && has_whole_limits(queue);
-  return is_insert(command);
+  return is_insert(command) || (is_claim(command) && !is_claim_note(command) && has_whole_limits(queue));
 }
 
 // ---- events -----------------------------------------------------------------------------------------------------

@@ -32,11 +32,11 @@ void poll::note_empty(shard_id shard, bool queue_exists) {
 }
 
 void poll::note_failure(shard_id shard, error why) {
-  entries_[shard].found = finding::nothing;
+  entries_[shard].found = finding::failed;
   if (!failure_) failure_ = std::move(why);
 }
 
-bool poll::is_ruled_out(shard_id shard) const { return has(shard, finding::nothing); }
+bool poll::is_ruled_out(shard_id shard) const { return has(shard, finding::nothing) || has(shard, finding::failed); }
 
 bool poll::is_promising(shard_id shard) const { return has(shard, finding::maybe); }
 
@@ -44,9 +44,17 @@ bool poll::awaits_any() const {
   return std::ranges::any_of(entries_, [](const auto& one) { return one.second.found == finding::pending; });
 }
 
-bool poll::awaits_local(const queue_context& queue) const {
-  return std::ranges::any_of(
-      entries_, [&](const auto& one) { return one.second.found == finding::pending && queue.is_local(one.first); });
+bool poll::awaits_local(const queue_context& queue, const std::set<shard_id>& except) const {
+  return std::ranges::any_of(entries_, [&](const auto& one) {
+    return one.second.found == finding::pending && !except.contains(one.first) && queue.is_local(one.first);
+  });
+}
+
+std::vector<shard_id> poll::unanswered() const {
+  std::vector<shard_id> shards;
+  for (const auto& [shard, known] : entries_)
+    if (known.found == finding::pending || known.found == finding::failed) shards.push_back(shard);
+  return shards;
 }
 
 bool poll::has(shard_id shard, finding wanted) const {

@@ -6,6 +6,8 @@
 
 #include <map>
 #include <optional>
+#include <set>
+#include <vector>
 
 namespace burrow::partitioning {
 
@@ -26,12 +28,14 @@ class poll {
   /// Whether its look said "maybe", and no take has contradicted that.
   [[nodiscard]] bool is_promising(shard_id shard) const;
   [[nodiscard]] bool awaits_any() const;
-  [[nodiscard]] bool awaits_local(const queue_context& queue) const;
+  [[nodiscard]] bool awaits_local(const queue_context& queue, const std::set<shard_id>& except) const;
+  /// The partitions whose look is pending or has failed.
+  [[nodiscard]] std::vector<shard_id> unanswered() const;
   [[nodiscard]] bool queue_exists() const { return queue_exists_; }
   [[nodiscard]] const std::optional<error>& first_failure() const { return failure_; }
 
  private:
-  enum class finding : std::uint8_t { pending, maybe, nothing };
+  enum class finding : std::uint8_t { pending, maybe, nothing, failed };
   struct entry {
     finding found = finding::pending;
     part_number look = 0;

@@ -1,6 +1,9 @@
 // The read job of a queue. It serves takes that want the next messages of any one partition, and delegates the rest.
 // A long poll waits here, never at a partition, so that a message in any partition can wake it.
+#include "cluster/base/assert.hpp"
 #include "cluster/queue/types/layout.hpp"
+#include "cluster/routing/jobs/jobs.hpp"
+#include "cluster/routing/reads/claim_notes.hpp"
 #include "cluster/routing/reads/poll.hpp"
 #include "cluster/routing/reads/read_jobs.hpp"
 #include "cluster/routing/reads/watch_set.hpp"
@@ -31,14 +34,16 @@ bool asks_for_lifo_take(const operation& what) {
   return list.taking && list.order == queue::take_order::lifo;
 }
 
+error lifo_over_partitions() {
+  return {errc::invalid_parameter, "A take cannot use order=lifo on a queue with several partitions, because messages "
+                                   "in different partitions have no order."};
+}
+
 class take_line final : public job {
  public:
   void start(queue_context& queue, request what) override {
-    if (queue.layout().shards.size() > 1 && asks_for_lifo_take(*what.what)) {
-      return queue.finish(what.number, failure({errc::invalid_parameter,
-                                                "A take cannot use order=lifo on a queue with several partitions, "
-                                                "because messages in different partitions have no order."}));
-    }
+    if (queue.layout().shards.size() > 1 && asks_for_lifo_take(*what.what))
+      return queue.delegate(what.number, make_refusal_job(failure(lifo_over_partitions())));
     if (auto other = make_job_for(queue, *what.what)) return queue.delegate(what.number, std::move(other));
     follow_layout(queue);
     last_take_ = queue.now();
@@ -52,12 +57,17 @@ class take_line final : public job {
 
   void completed(queue_context& queue, const part& sent, result_ptr outcome) override {
     follow_layout(queue);
+    note_availability(sent, *outcome);
     if (sent.tag == watch_set::tag) {
       if (watches_.completed(queue, sent, *outcome)) ready_.mark_ready(sent.shard);
     } else if (const auto found = takers_.find(sent.tag); found != takers_.end()) {
       taker& one = found->second;
-      if (one.taking == sent.number)
+      if (one.taking == sent.number && one.noting)
+        on_note_stored(queue, one, sent.shard, std::move(outcome));
+      else if (one.taking == sent.number)
         on_take(queue, one, sent.shard, std::move(outcome));
+      else if (one.note_looks.erase(sent.number) == 1)
+        on_note_look(queue, one, *outcome);
       else if (one.seen.awaits(sent))
         on_look(queue, one, sent.shard, *outcome);
     }
@@ -106,6 +116,12 @@ class take_line final : public job {
     bool replays = false;     ///< its take went to the partition that remembers the key
     bool tried_ready = false; ///< as a short poll, it has had its one try without a look
     bool withdrawn = false;
+
+    // claim_notes.hpp
+    std::optional<shard_id> noting{};    ///< the partition that its take will go to; `taking` is then the note
+    std::set<shard_id> failed_keepers{}; ///< of that note
+    std::set<part_number> note_looks{};  ///< in flight
+    bool has_sought_notes = false, may_have_note = false;
   };
 
   static const queue::take& take_of(const taker& one) { return std::get<queue::take>(one.asked.what->what); }
@@ -116,18 +132,25 @@ class take_line final : public job {
     shards_ = queue.layout().shards;
     ready_.assign(shards_, queue.options().seed);
     watches_.withdraw_all(queue);
+    unavailable_.clear();
+  }
+
+  void note_availability(const part& sent, const operation_result& outcome) {
+    const error* const why = outcome.failed();
+    if (why == nullptr) {
+      unavailable_.erase(sent.shard);
+    } else if (sent.tag == watch_set::tag ? why->code == errc::not_leader : is_partition_failure(why->code)) {
+      unavailable_.insert(sent.shard);
+      if (why->code == errc::not_leader) ready_.mark_empty(sent.shard);
+    }
   }
 
   /// Decides the next step of a take. It may finish it.
   void advance(queue_context& queue, taker& one) {
     if (one.taking != 0) return;
     if (is_abandoned(one)) return finish_empty(queue, one);
-    if (one.seeks_key) {
-      if (one.seen.awaits_any()) return;
-      // The partition that failed may be the one that remembers the key.
-      if (const auto& why = one.seen.first_failure()) return finish(queue, one, failure(*why));
-      one.seeks_key = false;
-    }
+    if (one.seeks_key && !is_key_new(queue, one)) return;
+    one.seeks_key = false;
     if (one.asked.held_until > queue.now() && !queue.is_draining()) return hold(queue, one);
     short_poll(queue, one);
   }
@@ -139,7 +162,7 @@ class take_line final : public job {
     }
     one.seen.look_at_rest(queue, *this, one.asked);
     auto next = ready_.pick([&](shard_id at) { return one.seen.is_promising(at) && queue.is_local(at); });
-    if (!next && !one.seen.awaits_local(queue))
+    if (!next && !one.seen.awaits_local(queue, unavailable_))
       next = ready_.pick([&](shard_id at) { return one.seen.is_promising(at); });
     if (next) return send_take(queue, one, *next);
     if (one.seen.awaits_any()) return;
@@ -170,7 +193,68 @@ class take_line final : public job {
   void send_take(queue_context& queue, taker& one, shard_id shard) {
     last_take_ = queue.now(); // a long poll that has left the line still needs the watches
     ready_.take_sent(shard);
+    if (take_of(one).idempotency_key.empty() || one.replays || !keeps_claim_notes(queue))
+      return send_claim(queue, one, shard);
+    one.noting = shard;
+    one.failed_keepers.clear();
+    const bool is_sent = send_note(queue, one, shard);
+    BURROW_ASSERT(is_sent);
+  }
+
+  void send_claim(queue_context& queue, taker& one, shard_id shard) {
     one.taking = queue.send(*this, shard, take_part(*one.asked.what, take_of(one)), one.asked.number);
+  }
+
+  /// False if no partition is left that could keep it.
+  bool send_note(queue_context& queue, taker& one, shard_id target) {
+    const auto keeper = choose_note_keeper(queue, target, unavailable_, one.failed_keepers);
+    if (keeper) one.taking = queue.send(*this, *keeper, claim_note(*one.asked.what, target), one.asked.number);
+    return keeper.has_value();
+  }
+
+  void on_note_stored(queue_context& queue, taker& one, shard_id keeper, result_ptr outcome) {
+    const shard_id target = one.noting.value_or(shard_id{});
+    const auto* const reply = std::get_if<queue::take_reply>(&outcome->what);
+    const bool goes_on = !is_abandoned(one) && !is_moved(*outcome);
+    if (goes_on && reply != nullptr && reply->problem == errc::ok) {
+      one.noting.reset();
+      return send_claim(queue, one, target);
+    }
+    one.failed_keepers.insert(keeper);
+    if (goes_on && reply == nullptr && send_note(queue, one, target)) return;
+    ready_.take_returned(target);
+    if (!goes_on) return restart(queue, one);
+    if (reply == nullptr) return finish(queue, one, failure(read_error(*outcome))); // nothing was claimed
+    deliver(queue, one, keeper, std::move(outcome));
+  }
+
+  /// Whether no partition can hold a claim with the take's key. It may finish the take instead.
+  bool is_key_new(queue_context& queue, taker& one) {
+    const auto missing = one.seen.unanswered();
+    if (missing.empty()) return true;
+    const bool is_one_down = missing.size() == 1 && (unavailable_.contains(missing.front()) ||
+                                                     queue.leader_of(missing.front()).node.value == 0);
+    if (is_one_down && keeps_claim_notes(queue) && !one.may_have_note) {
+      if (!std::exchange(one.has_sought_notes, true)) seek_notes(queue, one, missing.front());
+      return one.note_looks.empty();
+    }
+    const auto& why = one.seen.first_failure();
+    if (why && !one.seen.awaits_any()) finish(queue, one, failure(*why));
+    return false;
+  }
+
+  void seek_notes(queue_context& queue, taker& one, shard_id target) {
+    const operation look = look_for_claim_note(*one.asked.what, target);
+    for (const shard_id shard : queue.layout().shards)
+      if (shard != target) one.note_looks.insert(queue.send(*this, shard, look, one.asked.number));
+  }
+
+  void on_note_look(queue_context& queue, taker& one, const operation_result& outcome) {
+    if (!one.seeks_key) return; // the missing partition has responded after all
+    if (is_moved(outcome)) return restart(queue, one);
+    const auto* const seen = std::get_if<queue::look_answer>(&outcome.what);
+    one.may_have_note = one.may_have_note || seen == nullptr || seen->remembered;
+    advance(queue, one);
   }
 
   void on_look(queue_context& queue, taker& one, shard_id shard, const operation_result& outcome) {
@@ -288,6 +372,7 @@ class take_line final : public job {
   std::vector<shard_id> shards_;
   ready_set ready_;
   watch_set watches_;
+  std::set<shard_id> unavailable_; ///< partitions whose last part has failed
   std::map<request_number, taker> takers_;
   std::set<request_number> line_;                          ///< the takes that are held, in order of arrival
   std::set<std::pair<instant, request_number>> deadlines_; ///< of the same takes

@@ -1,5 +1,6 @@
 #include "cluster/routing/settings/copies.hpp"
 
+#include "cluster/base/assert.hpp"
 #include "cluster/queue/types/copy_command.hpp"
 #include "cluster/routing/settings/busy_retry.hpp"
 
@@ -13,7 +14,8 @@ class copy_job final : public job {
   copy_job(queue::configure copy, std::vector<shard_id> shards, copy_handler then, instant now)
       : unsent_(std::move(shards))
       , then_(std::move(then))
-      , retry_(now) {
+      , retry_(now)
+      , unconfirmed_(unsent_.size()) {
     copy_.what = std::move(copy);
   }
 
@@ -30,8 +32,13 @@ class copy_job final : public job {
       unsent_.push_back(sent.shard);
     else if (reply == nullptr || reply->problem != errc::ok)
       failed_ = true;
+    else
+      --unconfirmed_;
     if (--open_ > 0) return;
-    if (unsent_.empty()) return then_(queue, !failed_);
+    if (unsent_.empty()) {
+      BURROW_ASSERT(failed_ || unconfirmed_ == 0);
+      return then_(queue, !failed_);
+    }
     queue.wake_at(*this, queue.now() + busy_retry::pause);
   }
 
@@ -40,6 +47,7 @@ class copy_job final : public job {
   std::vector<shard_id> unsent_;
   copy_handler then_;
   busy_retry retry_;
+  std::size_t unconfirmed_;
   std::size_t open_ = 0;
   bool failed_ = false;
 };

@@ -18,9 +18,9 @@ void clients::work() {
     take.action = queue::take_action::remove;
   else
     take.hide = world_.draw(200ms, 1'500ms);
+  take.request_hash = {world_.chance.next(), 1}; // identifies the request to the checker
   if (take.hide && world_.chance.chance(100)) {
     take.idempotency_key = "claim-" + std::to_string(++last_number_);
-    take.request_hash = hash_of(take.idempotency_key);
     take.bounds.window = world_.draw(500ms, 2s);
   }
   // Such a take goes through the partitions one after the other.

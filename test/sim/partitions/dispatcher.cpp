@@ -1,6 +1,6 @@
 #include "test/sim/partitions/dispatcher.hpp"
 
-#include "cluster/routing/undo.hpp"
+#include "cluster/routing/operation_rules.hpp"
 
 #include <utility>
 
@@ -10,18 +10,22 @@ namespace {
 /// Changes of settings are rare, and have the most steps to be interrupted between.
 constexpr std::uint64_t crash_factor_of_settings = 25;
 
-partitioning::router_options router_options_of(context& world, node_id node) {
-  partitioning::router_options options;
-  options.shards = world.setup.routing();
-  options.zone = world.setup.zone_of(node);
-  options.layouts_max = world.setup.layouts_max;
+dispatching::options dispatcher_options_of(context& world, node_id node) {
+  dispatching::options options;
+  options.router.shards = world.setup.routing();
+  options.router.zone = world.setup.zone_of(node);
+  options.router.layouts_max = world.setup.layouts_max;
+  options.router.seed = world.chance.next();
+  if (world.setup.nodes > 1) options.self = node;
   options.seed = world.chance.next();
   return options;
 }
 
-bool changes_settings(const partitioning::effect& effect) {
-  const auto* const part = std::get_if<partitioning::send_part>(&effect);
-  return part != nullptr && std::holds_alternative<queue::configure>(part->what->what);
+/// Null if the effect sends none.
+const operation* operation_in(const dispatching::effect& effect) {
+  if (const auto* const here = std::get_if<dispatching::submit_here>(&effect)) return here->op.get();
+  const auto* const forwarded = std::get_if<dispatching::forward_operation>(&effect);
+  return forwarded != nullptr ? forwarded->op.get() : nullptr;
 }
 
 } // namespace
@@ -29,118 +33,131 @@ bool changes_settings(const partitioning::effect& effect) {
 dispatcher::dispatcher(context& world, checkers& checks, shard_servers& shards, node_id node)
     : world_(world)
     , checks_(checks)
-    , forwarder_(world, shards, node)
-    , router_(router_options_of(world, node), forwarder_) {}
+    , shards_(shards)
+    , self_(node)
+    , links_(world, shards, node)
+    , core_(dispatcher_options_of(world, node), *this, *this) {
+  for (const auto& [id, server] : shards_) {
+    learn_leader(id);
+    entries_.emplace(id, dispatching::queue_entry{.shard = id, .is_open = true});
+  }
+}
+
+partitioning::leader_location dispatcher::leader_of(shard_id shard) const {
+  const node_id node = known_leader(shard);
+  return {node, node.value == 0 ? zone_id{} : world_.setup.zone_of(node)};
+}
+
+node_id dispatcher::known_leader(shard_id shard) const { return leaders_.at(shard); }
+
+dispatching::queue_entry& dispatcher::entry_of(const operation& op) {
+  return entries_.at(op.shard.value != 0 ? op.shard : world_.setup.home_of(op.queue));
+}
+
+node_id dispatcher::another_holder(shard_id, node_id avoided, std::size_t attempt) const {
+  const node_id node{attempt % world_.setup.nodes + 1};
+  return node == self_ || node == avoided ? node_id{} : node;
+}
+
+dispatching::dispatcher& dispatcher::core() {
+  core_.set_time(world_.now());
+  return core_;
+}
 
 dispatcher::request_number dispatcher::start(operation what, responder done) {
-  const request_number number = ++last_request_;
-  const bool is_routed = router_.wants(what);
-  const auto shared = std::make_shared<operation>(what);
-  requests_.emplace(number, request{shared, std::move(done), world_.now() + what.wait, !is_routed});
-  if (is_routed) {
-    router_.start(number, shared, world_.now());
-    run_effects();
-    return number;
-  }
-  what.shard = world_.setup.home_of(what.queue);
-  forwarder_.send(std::move(what),
-                  [this, number](partitioning::result_ptr outcome) { on_direct_result(number, std::move(outcome)); });
+  if (is_read(what)) what.client = std::make_shared<client_presence>(); // a reader's pages share theirs
+  const request_number number = core().start(std::make_shared<operation>(std::move(what)), {});
+  requests_.emplace(number, request{std::move(done)});
+  run_effects();
   return number;
 }
 
 void dispatcher::withdraw(request_number number) {
   const auto found = requests_.find(number);
   if (found == requests_.end()) return;
-  found->second.what->client->gone = true;
-  if (found->second.is_direct) return;
-  router_.withdraw(number, world_.now());
-  run_effects();
-}
-
-void dispatcher::on_direct_result(request_number number, partitioning::result_ptr outcome) {
-  const auto* const settings = std::get_if<queue::settings_answer>(&outcome->what);
-  const bool is_ending = settings != nullptr && settings->layout.ending;
-  if (!is_ending && !std::holds_alternative<queue::layout_mismatch>(outcome->what)) return finish(number, outcome);
-  request& r = requests_.at(number);
-  if (r.what->client && r.what->client->gone) return finish(number, error_result(errc::timed_out));
-  r.is_direct = false;
-  r.what->wait = std::max(0ms, r.held_until - world_.now());
-  complete_part(router_.adopt(number, r.what, world_.now()), std::move(outcome));
-}
-
-void dispatcher::complete_part(partitioning::part_number part, partitioning::result_ptr outcome) {
-  parts_.erase(part);
-  if (const auto* const taken = std::get_if<queue::take_reply>(&outcome->what))
-    for (const auto& message : taken->items) undelivered_.insert(message.body.hash);
-  router_.completed(part, std::move(outcome), world_.now());
+  found->second.has_left = true;
+  core().withdraw(number, nullptr);
   run_effects();
 }
 
 void dispatcher::run_effects() {
-  while (router_.has_effects()) {
-    for (const auto& effect : router_.take_effects()) {
-      const auto factor = changes_settings(effect) ? crash_factor_of_settings : 1;
-      if (world_.fault(world_.setup.crashes * factor)) return crash();
+  for (std::vector<dispatching::effect> effects; core_.has_effects() || core_.has_router_work();) {
+    if (!core_.has_effects()) core_.run_router();
+    core_.take_effects(effects);
+    for (const auto& effect : effects) {
+      const operation* const sent = operation_in(effect);
+      const bool changes_settings = sent != nullptr && std::holds_alternative<queue::configure>(sent->what);
+      if (world_.fault(world_.setup.crashes * (changes_settings ? crash_factor_of_settings : 1))) return crash();
       carry_out(effect);
     }
   }
   if (is_idle() && !undelivered_.empty())
     world_.fail("live_claims", world_.name_of(*undelivered_.begin()) + " was taken, but no request returned it");
-  const instant deadline = router_.next_deadline();
+  const instant deadline = core_.next_deadline();
   if (deadline == no_instant || !timers_.insert(deadline).second) return;
   world_.at(deadline, [this, deadline] {
     timers_.erase(deadline);
     if (!is_up_) return;
-    router_.tick(world_.now());
+    core().tick();
     run_effects();
   });
 }
 
-void dispatcher::carry_out(const partitioning::effect& effect) {
-  if (const auto* const send = std::get_if<partitioning::send_part>(&effect)) {
-    parts_[send->part] = forwarder_.send(*send->what, [this, part = send->part](partitioning::result_ptr outcome) {
-      complete_part(part, std::move(outcome));
-    });
-  } else if (const auto* const withdrawn = std::get_if<partitioning::withdraw_part>(&effect)) {
-    if (const auto call = parts_.find(withdrawn->part); call != parts_.end()) forwarder_.withdraw(call->second);
-  } else if (const auto* const finished = std::get_if<partitioning::finish_request>(&effect)) {
-    finish(finished->request, finished->outcome);
+/// A withdrawal needs nothing here, because the shard's server shares the operation's `client`.
+void dispatcher::carry_out(const dispatching::effect& effect) {
+  if (const auto* const here = std::get_if<dispatching::submit_here>(&effect)) {
+    send(here->number, self_, here->queue->shard, *here->op);
+  } else if (const auto* const forwarded = std::get_if<dispatching::forward_operation>(&effect)) {
+    if (world_.fault(world_.setup.refused_sends))
+      return core_.send_failed(forwarded->number, world_.chance.chance(500) ? errc::busy : errc::unavailable);
+    send(forwarded->number, forwarded->to, forwarded->shard, *forwarded->op);
+  } else if (const auto* const forgotten = std::get_if<dispatching::forget_remote>(&effect)) {
+    in_flight_.erase(forgotten->number);
+  } else if (const auto* const finished = std::get_if<dispatching::finish_request>(&effect)) {
+    finish(finished->number, finished->outcome);
   }
+}
+
+void dispatcher::send(request_number number, node_id to, shard_id shard, const operation& op) {
+  if (std::holds_alternative<queue::unclaim>(op.what)) checks_.undoing(op);
+  if (op.retry_id.again && op.wait > 0ms) world_.count("polls_resent");
+  in_flight_[number] = op.client;
+  links_.send(to, shard, op, [this, number, to, shard](partitioning::result_ptr outcome) {
+    on_result(number, to, shard, std::move(outcome));
+  });
+}
+
+void dispatcher::on_result(request_number number, node_id from, shard_id shard, partitioning::result_ptr outcome) {
+  const auto sent = in_flight_.extract(number);
+  if (sent.empty()) return;
+  const auto* const taken = outcome ? std::get_if<queue::take_reply>(&outcome->what) : nullptr;
+  if (taken != nullptr && !sent.mapped()->gone)
+    for (const auto& message : taken->items) undelivered_.insert(message.body.hash);
+  if (!outcome) {
+    core().peer_lost(from);
+    core().call_lost(number);
+  } else if (from == self_) {
+    core().completed_here(number, std::move(outcome));
+  } else {
+    const node_id named = world_.chance.chance(500) ? shards_.at(shard).leader().node() : node_id{};
+    core().operation_returned(number, {from, named, world_.setup.zone_of(from)}, std::move(outcome));
+  }
+  run_effects();
 }
 
 void dispatcher::finish(request_number number, const partitioning::result_ptr& outcome) {
   const auto finished = requests_.extract(number);
   if (finished.empty()) return world_.fail("progress", "a request is finished twice");
-  const request& r = finished.mapped();
-  if (std::holds_alternative<queue::layout_mismatch>(outcome->what))
-    world_.fail("layouts", "a client is shown moved or behind");
   for (const auto& message : messages_of(*outcome)) undelivered_.erase(message.body.hash);
-  const bool has_left = r.what->client && r.what->client->gone;
-  if (has_left) undo_claims(*r.what, *outcome);
-  r.done(has_left ? error_result(errc::timed_out) : outcome);
-}
-
-void dispatcher::undo_claims(const operation& take, const operation_result& outcome) {
-  auto claims = outcome.claimed_elsewhere;
-  const auto* const taken = std::get_if<queue::take_reply>(&outcome.what);
-  if (taken != nullptr && claims.empty() && outcome.shards.empty()) {
-    const shard_id shard = outcome.shard.value != 0 ? outcome.shard : world_.setup.home_of(take.queue);
-    for (auto& undo : undo_of(take, *taken, outcome.step)) claims.push_back({shard, std::move(undo)});
-  }
-  for (auto& claim : claims) {
-    operation what;
-    what.queue = take.queue;
-    what.shard = claim.shard;
-    what.what = std::move(claim.undo);
-    checks_.undoing(what);
-    forwarder_.send(std::move(what), [](const partitioning::result_ptr&) {});
-  }
+  finished.mapped().done(finished.mapped().has_left ? error_result(errc::timed_out) : outcome);
 }
 
 void dispatcher::crash() {
   world_.count("dispatcher_crashes");
   is_up_ = false;
-  forwarder_.stop();
+  // What it has sent may still arrive, but the leaders notice that nobody waits.
+  for (const auto& [number, client] : std::exchange(in_flight_, {}))
+    if (client) client->gone = true;
   for (const auto& [number, r] : std::exchange(requests_, {})) r.done(error_result(errc::unknown_outcome));
 }
 

@@ -1,20 +1,22 @@
-// One life of a node's dispatcher: the real router, driven as cluster/routing/README.md prescribes. It can crash
-// between any two of the router's effects.
+// One life of a node's dispatcher. It stands in for the actor around the real dispatching::dispatcher, and can crash
+// between any two of its effects.
 #pragma once
 
-#include "test/sim/partitions/forwarder.hpp"
+#include "cluster/routing/dispatch/dispatcher.hpp"
+#include "test/sim/partitions/links.hpp"
 
 namespace burrow::partition_sim {
 
-class dispatcher {
+class dispatcher final : private partitioning::cluster_view, private dispatching::environment {
  public:
-  using request_number = partitioning::request_number;
+  using request_number = dispatching::request_number;
 
   dispatcher(context& world, checkers& checks, shard_servers& shards, node_id node);
 
   [[nodiscard]] bool is_up() const { return is_up_; }
   [[nodiscard]] bool is_idle() const { return requests_.empty(); }
-  void learn_leader(shard_id shard) { forwarder_.learn_leader(shard); }
+  /// Looks up who leads the shard now. Until the next call, the dispatcher believes that.
+  void learn_leader(shard_id shard) { leaders_[shard] = shards_.at(shard).leader().node(); }
 
   /// `done` is called exactly once: with unknown_outcome after a crash, and with timed_out after withdraw().
   request_number start(operation what, responder done);
@@ -23,30 +25,40 @@ class dispatcher {
 
  private:
   struct request {
-    partitioning::operation_ptr what;
     responder done;
-    instant held_until;
-    bool is_direct = false; ///< on its way to the home, without the router
+    bool has_left = false;
   };
 
-  void on_direct_result(request_number number, partitioning::result_ptr outcome);
-  void complete_part(partitioning::part_number part, partitioning::result_ptr outcome);
+  [[nodiscard]] partitioning::leader_location leader_of(shard_id shard) const override;
+  [[nodiscard]] dispatching::queue_entry& entry_of(const operation& op) override;
+  [[nodiscard]] node_id known_leader(shard_id shard) const override;
+  [[nodiscard]] bool holds_replica(shard_id) const override { return true; }
+  [[nodiscard]] node_id another_holder(shard_id shard, node_id avoided, std::size_t attempt) const override;
+  [[nodiscard]] std::uint32_t by_ref_above(const operation&, shard_id, node_id) const override { return 0; }
+  void note_result(shard_id) override {}
+
+  /// The core, with the current time.
+  dispatching::dispatcher& core();
   void run_effects();
-  void carry_out(const partitioning::effect& effect);
+  void carry_out(const dispatching::effect& effect);
+  void send(request_number number, node_id to, shard_id shard, const operation& op);
+  void on_result(request_number number, node_id from, shard_id shard, partitioning::result_ptr outcome);
   void finish(request_number number, const partitioning::result_ptr& outcome);
-  void undo_claims(const operation& take, const operation_result& outcome);
   void crash();
 
   context& world_;
   checkers& checks_;
-  forwarder forwarder_;
-  partitioning::router router_;
+  shard_servers& shards_;
+  node_id self_;
+  links links_;
+  dispatching::dispatcher core_;
   bool is_up_ = true;
+  std::map<shard_id, node_id> leaders_;
+  std::map<shard_id, dispatching::queue_entry> entries_; ///< one server stands for all queue actors of a shard
   std::map<request_number, request> requests_;
-  request_number last_request_ = 0;
-  std::map<partitioning::part_number, forwarder::call_number> parts_;
+  std::map<request_number, std::shared_ptr<client_presence>> in_flight_;
   std::set<instant> timers_;
-  std::set<hash128> undelivered_; ///< messages that parts have taken, and that no request has returned yet
+  std::set<hash128> undelivered_; ///< messages that were taken for a client, and that no request has returned yet
 };
 
 } // namespace burrow::partition_sim

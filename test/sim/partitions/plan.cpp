@@ -43,7 +43,7 @@ plan draw_plan(std::uint64_t seed) {
   out.loss = rate(40);
   out.stalls = rate(10);
   out.overload = rate(20);
-  out.giving_up = rate(400);
+  out.refused_sends = rate(40);
   out.crashes = rate(6);
   out.holds = rate(5);
   out.leader_changes = rate(50);
@@ -68,7 +68,7 @@ std::string plan::text() const {
   add("loss", loss);
   add("stalls", stalls);
   add("overload", overload);
-  add("giving up", giving_up);
+  add("refused sends", refused_sends);
   add("crashes", crashes);
   add("holds", holds);
   add("leader changes", leader_changes);

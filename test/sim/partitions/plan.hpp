@@ -39,8 +39,8 @@ struct plan {
   std::uint64_t loss = 0;           ///< of requests to another node, and again of their responses
   std::uint64_t stalls = 0;         ///< of messages between nodes
   std::uint64_t overload = 0;       ///< of requests at a leader
-  std::uint64_t giving_up = 0;      ///< of the attempts that could be repeated
-  std::uint64_t crashes = 0;        ///< of a router's effects
+  std::uint64_t refused_sends = 0;  ///< of requests to another node
+  std::uint64_t crashes = 0;        ///< of a dispatcher's effects
   std::uint64_t holds = 0;          ///< of the ticks of each shard
   std::uint64_t leader_changes = 0; ///< of the world's ticks
 

@@ -1,6 +1,6 @@
 #include "test/sim/partitions/shard_server.hpp"
 
-#include "cluster/routing/operation_traits.hpp"
+#include "cluster/routing/operation_rules.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -32,8 +32,6 @@ bool lacks_removed_messages(const queue::reply& kept) {
 }
 
 } // namespace
-
-bool is_query(const operation& what) { return queue::kind_of(what.what).access == queue::access_mode::reads; }
 
 partitioning::result_ptr error_result(errc code) {
   auto out = std::make_shared<operation_result>();
@@ -71,10 +69,10 @@ void shard_server::depose(duration silence) {
 
 void shard_server::run(const request_ptr& r) {
   if (r->what.client && r->what.client->gone) return r->respond(error_result(errc::timed_out));
-  if (is_query(r->what)) return run_query(r);
-  const auto* const take = std::get_if<queue::take>(&r->what.what);
-  if (take == nullptr || r->what.retry_id.again) return run_command(r);
-  const queue::look look{take->match_hidden, take->idempotency_key};
+  if (is_read(r->what)) return run_query(r);
+  if (!has_no_effect_if_empty(r->what)) return run_command(r);
+  const auto& take = std::get<queue::take>(r->what.what);
+  const queue::look look{take.match_hidden, take.idempotency_key};
   auto answer = leader_.log().ask({r->what.queue, look, r->what.layout_revision});
   const auto* const seen = std::get_if<queue::look_answer>(&answer);
   if (seen == nullptr) return respond(*r, result_of(std::move(answer)));

@@ -12,7 +12,6 @@ namespace burrow::partition_sim {
 
 using responder = std::function<void(partitioning::result_ptr)>;
 
-[[nodiscard]] bool is_query(const operation& what);
 [[nodiscard]] partitioning::result_ptr error_result(errc code);
 
 class shard_server {

@@ -13,7 +13,17 @@ void repeats::started(const client_request& request) {
   }
 }
 
+void repeats::check_claim(const applied_entry& entry, const queue::take& take) {
+  const bool is_plain = take.request_hash != hash128{} && take.idempotency_key.empty() && !take.match_hidden;
+  if (!is_plain || std::get<queue::take_reply>(entry.reply()).count == 0) return;
+  // A late copy without a revision can run in a new queue of the same name.
+  const bool is_new_queue = stored_.of(entry.command.queue).deleted + 5s > world_.now();
+  if (!claimed_by_.insert(take.request_hash).second && !is_new_queue)
+    world_.fail("repeats", "one request takes messages twice" + on_shard(entry.shard));
+}
+
 void repeats::applied(const applied_entry& entry) {
+  if (const auto* const take = entry.ran<queue::take>()) return check_claim(entry, *take);
   const auto* const insert = entry.ran<queue::insert>();
   if (insert == nullptr) return;
   const auto& name = entry.command.queue;

@@ -1,5 +1,6 @@
 // An item is stored once over all partitions, even if resent by a dispatcher, or by its client with a key, sequence
-// or deduplication id. A claim that is repeated with its key is replayed.
+// or deduplication id. A claim that is repeated with its key is replayed, and one that a dispatcher resends claims
+// once.
 #pragma once
 
 #include "test/sim/partitions/checkers/ledger.hpp"
@@ -18,6 +19,8 @@ class repeats {
   void finished(const client_request& request, const operation_result& outcome);
 
  private:
+  void check_claim(const applied_entry& entry, const queue::take& take);
+
   struct sent_item {
     instant remembered_until; ///< at least, if it is stored at all; no_instant = permanently
     instant stored{};
@@ -25,6 +28,7 @@ class repeats {
   context& world_;
   const ledger& stored_;
   std::map<std::string, sent_item> items_;                      ///< by their sender attribute
+  std::set<hash128> claimed_by_;                                ///< the request hashes of takes
   std::set<hash128> bodies_;                                    ///< that were stored
   std::map<std::pair<queue_ref, std::string>, instant> claims_; ///< by key: when the first began
 };
