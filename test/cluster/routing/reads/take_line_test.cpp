@@ -1,3 +1,4 @@
+#include "cluster/routing/operation_rules.hpp"
 #include "cluster/routing/reads/ready_set.hpp"
 #include "test/cluster/routing/reads/reads_fixture.hpp"
 
@@ -11,6 +12,12 @@ struct takes_fixture : reads_fixture {
     operation whole = claim_operation(1);
     take_in(whole).idempotency_key = key;
     return whole;
+  }
+  void delete_queue(partitioned_cluster::dispatcher& by) {
+    queue::configure removal;
+    removal.action = queue::configure_action::forget;
+    removal.deletes_queue = true;
+    static_cast<void>(cluster.run_body(by, removal));
   }
   [[nodiscard]] std::ptrdiff_t watches_sent_to(shard_id shard) const {
     return std::ranges::count_if(cluster.sent, [&](const operation& part) {
@@ -178,6 +185,85 @@ TEST_CASE_FIXTURE(takes_fixture, "partition takes: a retry with a key gets the s
   CHECK_FALSE(taken(run(keyed_claim("other"))).replayed);
   cluster.leaders.erase(original.shard);
   CHECK(code_of(run(keyed_claim("k"))) == errc::not_leader);
+}
+
+TEST_CASE_FIXTURE(takes_fixture,
+                  "partition takes: with a partition down, new keys are served and no key claims twice") {
+  cluster.finalize_upgrade();
+  fill(3);
+  const auto original = run(keyed_claim("first"));
+  const auto location = cluster.leaders.extract(original.shard);
+  auto& other = cluster.add_dispatcher("b");
+  if (original.shard == cluster.home()) cluster.leaders.emplace(location.key(), location.mapped());
+  static_cast<void>(cluster.run_body(other, queue::queue_stats{})); // it learns the layout from the home
+  cluster.leaders.erase(original.shard);
+
+  const auto second = run(keyed_claim("second"));
+  CHECK(bodies_of(second).size() == 1);
+  operation waiting = keyed_claim("third");
+  waiting.wait = 20s;
+  CHECK(bodies_of(run(waiting)).size() == 1);
+  CHECK(code_of(run(keyed_claim("first"))) == errc::not_leader);
+  CHECK(code_of(cluster.run(other, keyed_claim("first"))) == errc::not_leader);
+  CHECK(bodies_of(cluster.run(other, keyed_claim("second"))) == bodies_of(second));
+
+  // The partition that was down returns, and the one of the second claim fails.
+  cluster.leaders.emplace(location.key(), location.mapped());
+  cluster.leaders.erase(second.shard);
+  CHECK(bodies_of(run(keyed_claim("first"))) == bodies_of(original));
+  CHECK(code_of(run(keyed_claim("second"))) == errc::not_leader);
+}
+
+TEST_CASE_FIXTURE(takes_fixture, "partition takes: a key is refused if its note could be in a missing partition") {
+  fill(1);
+  cluster.leaders.erase(shards[1]);
+  CHECK(code_of(run(keyed_claim("before the upgrade"))) == errc::not_leader);
+  cluster.finalize_upgrade();
+  cluster.leaders.erase(shards[2]);
+  CHECK(code_of(run(keyed_claim("two are down"))) == errc::not_leader);
+}
+
+TEST_CASE_FIXTURE(takes_fixture, "partition takes: a key claims only after its note is stored") {
+  cluster.finalize_upgrade();
+  put(shards[2], "x");
+  std::size_t failures = shards.size() - 1;
+  cluster.fault_for = [&](const operation& part) -> std::optional<partitioned_cluster::fault> {
+    if (!is_claim_note(part) || failures == 0) return std::nullopt;
+    --failures;
+    return partitioned_cluster::fault{errc::unknown_outcome};
+  };
+  CHECK(code_of(run(keyed_claim("k"))) == errc::not_leader);
+  failures = shards.size() - 2;
+  CHECK(bodies_of(run(keyed_claim("k"))) == texts{"x"});
+
+  const auto entries = cluster.entries;
+  cluster.pass(11s);
+  CHECK(taken(run(keyed_claim("empty"))).count == 0);
+  CHECK(cluster.entries == entries);
+}
+
+TEST_CASE_FIXTURE(takes_fixture, "partition takes: lifo is refused only by a layout that the home confirms") {
+  operation lifo = claim_operation(1);
+  take_in(lifo).order = queue::take_order::lifo;
+  delete_queue(cluster.add_dispatcher("b"));
+  put(cluster.home(), "old");
+  put(cluster.home(), "new");
+  auto location = cluster.leaders.extract(cluster.home());
+  CHECK(code_of(run(lifo)) == errc::not_leader);
+  cluster.leaders.insert(std::move(location));
+  CHECK(bodies_of(run(lifo)) == texts{"new"});
+}
+
+TEST_CASE_FIXTURE(takes_fixture, "partition takes: a deletion that another node has completed refuses nothing") {
+  auto location = cluster.leaders.extract(shards[3]);
+  delete_queue(here);
+  CHECK(code_of(run(claim_operation(1))) == errc::busy);
+  cluster.settle();
+  cluster.leaders.insert(std::move(location));
+  static_cast<void>(cluster.run_body(cluster.add_dispatcher("b"), queue::queue_stats{}));
+  cluster.settle();
+  put(cluster.home(), "x");
+  CHECK(bodies_of(run(claim_operation(1))) == texts{"x"});
 }
 
 TEST_CASE_FIXTURE(takes_fixture, "partition takes: a withdrawn take claims nothing, or reports what it claimed") {
