@@ -1,5 +1,6 @@
 // ~settings: what is set, and how a change of it takes effect. What the values mean to a message is in insert.cpp,
 // take.cpp and targets.cpp.
+#include "cluster/queue/commands/arrivals/destination.hpp"
 #include "cluster/queue/commands/commands.hpp"
 #include "cluster/queue/commands/moves/tasks.hpp"
 #include "cluster/queue/commands/partitions/layout_changes.hpp"
@@ -9,6 +10,7 @@
 #include "cluster/queue/commands/retries/forgotten_producers.hpp"
 #include "cluster/queue/commands/subscriptions/lifecycle.hpp"
 #include "cluster/queue/indexes/backlog.hpp"
+#include "cluster/queue/records/deleted_queues.hpp"
 #include "cluster/queue/records/discards.hpp"
 #include "cluster/queue/types/stored_size.hpp"
 
@@ -124,6 +126,7 @@ errc check_settings(work& w, const queue_state& q, const configure& what, const 
   // Longer ways back are found by whoever reads the settings of each queue on the way.
   if (next.rules.dead_letter && next.rules.dead_letter->queue == q.ref.queue) return errc::dead_letter_loop;
   if (what.action == configure_action::forget) return errc::ok;
+  if (is_former_delivery_queue(w, q)) return errc::subscription_not_found;
   if (w.version() < version_counts_copies) return admit_queue(w, q, what.fallback);
   const std::uint64_t size = surcharge_of_definition(encode_more(next).size());
   const bool grows = size > surcharge_of_definition(encode_more(settings_of(w, q)).size());
@@ -153,6 +156,9 @@ void change_settings(work& w, queue_state& q, const configure& what, settings_re
   if (forgets && what.deletes_queue && knows_existence && r.has_settings()) delete_contents(w, q);
   // Before version_existence a deletion is logged without `deletes_queue`.
   if (forgets && (what.deletes_queue || !knows_existence)) erase_discards(q);
+  if (forgets && what.holds_copies() && r.has_settings() && w.version() >= version_arrivals)
+    remember_deletion(w.state(), q.ref);
+  if (out.created && w.version() >= version_arrivals) forget_deletion(w.state(), q.ref);
   store_settings(w, q, next);
   if (!w.ok()) return;
   q.changed = q.changed || r.has_settings() || !forgets;

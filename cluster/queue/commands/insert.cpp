@@ -1,15 +1,10 @@
+#include "cluster/queue/commands/arrivals/destination.hpp"
+#include "cluster/queue/commands/arrivals/entry.hpp"
 #include "cluster/queue/commands/commands.hpp"
-#include "cluster/queue/commands/quota.hpp"
 #include "cluster/queue/commands/retries/deduplication.hpp"
 #include "cluster/queue/commands/retries/idempotency.hpp"
 #include "cluster/queue/commands/size_limits.hpp"
-#include "cluster/queue/commands/subscriptions/copies.hpp"
-#include "cluster/queue/commands/takes/claims.hpp"
-#include "cluster/queue/commands/walk.hpp"
-#include "cluster/queue/indexes/backlog.hpp"
 #include "cluster/queue/types/retention.hpp"
-#include "cluster/queue/types/shares.hpp"
-#include "cluster/queue/types/stored_size.hpp"
 
 #include <algorithm>
 
@@ -17,185 +12,48 @@ namespace burrow::queue {
 
 namespace {
 
-/// The deadlines of an inserted message; no_instant = none.
-struct insert_times {
-  instant hidden_until, expires;
-  instant ttl_start; ///< if that is the end of the delay
-};
-
-// Sets all that an insert says of a message; a replaced one keeps id, place and name.
-void fill(message& m, const insert_item& item, const body_ref& body, const insert_times& times, work& w) {
-  m.body = body;
-  const auto priority = m.attributes.priority; // already what the queue makes of it
-  m.attributes = item.attributes;
-  m.attributes.priority = priority;
-  m.created = w.now();
-  m.claim = {};
-  m.claims = m.claims_total = 0;
-  m.dead_letter.reset();
-  m.first_claimed = no_instant;
-  m.ttl_restarted = times.ttl_start;
-  const ttl_source source = item.ttl ? ttl_source::own : ttl_source::queue;
-  m.ttl_from = w.version() >= version_retention ? source : ttl_source::unknown;
-}
-
-// A priority that the queue does not have counts as its highest.
-std::uint8_t priority_in(const queue_state& q, const insert_item& item) {
-  return std::min(item.attributes.priority, q.record.rules.priority_max());
-}
-
-errc replace(work& w, queue_state& q, held& h, const insert_item& item, const body_ref& body,
-             const insert_times& times) {
-  w.body_gone(h.item().body);
-  q.record.moves.lettered -= h.item().dead_letter ? 1 : 0;
-  set_priority(w, q, h, priority_in(q, item));
-  q.record.bytes += body.size;
-  q.record.bytes -= h.item().body.size;
-  fill(h.item(), item, body, times, w);
-  q.record.surcharge.messages -= h.now.surcharge;
-  h.now.surcharge = w.version() >= version_counts_copies ? surcharge_of(h.item(), q.record.messages() - 1) : 0;
-  q.record.surcharge.messages += h.now.surcharge;
-  ++h.item().revision;
-  h.now.changed = false;
-  set_expiry(w, q, h, times.expires);
-  set_hide(w, q, h, times.hidden_until, false);
-  save(w, q, h);
-  q.altered = true;
-  return errc::ok;
-}
-
-// In a line of groups a message cannot change to another one where it stands: it comes in anew, with its id.
-errc replace_at_end(work& w, queue_state& q, held& h, const insert_item& item, const body_ref& body,
-                    const insert_times& times) {
-  message m = h.item();
-  remove_message(w, q, h, removal_reason::replaced);
-  m.attributes.priority = priority_in(q, item);
-  fill(m, item, body, times, w);
-  m.expires = times.expires;
-  m.hidden_until = times.hidden_until;
-  m.claimed = m.in_ttl_order = false;
-  ++m.revision;
-  append_moved(w, q, std::move(m), h);
-  q.altered = true;
-  return errc::ok;
-}
-
-// Drops the oldest messages until one more of `size` bytes fits, as far as the work bound goes: a bound that was
-// lowered is reached in steps. One that is about to be replaced stays, and keeps its place. Errors: busy, when the work
-// bound does not even let go as much as comes in.
-// Hidden and claimed messages are dropped too; otherwise claims could fill the queue.
-errc drop_oldest(work& w, queue_state& q, size_limits most, std::uint64_t size, const held* replaced,
-                 std::uint64_t& dropped) {
-  const queue_record& r = q.record;
-  const std::uint64_t kept = replaced != nullptr ? replaced->item().body.size : 0;
-  const std::uint64_t count = r.messages(), bytes = r.bytes - kept;
-  const std::uint64_t more = replaced != nullptr ? 0 : 1;
-  const auto over = [&] { return r.messages() + more > most.messages || r.bytes - kept + size > most.bytes; };
-  if (!over()) return errc::ok;
-  // The share of an item covers the first message that it displaces, or a full queue would need twice its share.
-  if (w.version() >= version_shares) w.refund(1);
-  walk oldest(w, q, {.match_hidden = true, .page = 16});
-  bool first_left = false;
-  while (over()) {
-    const auto h = oldest.next();
-    if (!w.ok()) return errc::not_here;
-    if (!h) break;
-    if (replaced != nullptr && h->item().place == replaced->item().place) {
-      first_left = true;
-      continue;
-    }
-    remove_message(w, q, *h, removal_reason::dropped);
-    if (!w.ok()) return errc::not_here;
-    ++dropped;
-    // Those in line since their ttl ran out are passed over, and lie where they lie.
-    if (first_left || q.record.moves.lined > 0) continue;
-    // Nothing is left below, so no walk has to look there again.
-    advance_first(q, h->item().place);
-  }
-  if (!over()) return errc::ok;
-  const bool grew =
-      r.messages() + more > std::max(count, most.messages) || r.bytes - kept + size > std::max(bytes, most.bytes);
-  return grew ? errc::busy : errc::ok;
-}
-
-// What the queue's own settings have against a message. Errors: ttl_too_long, durability_unavailable, queue_full, busy.
-errc admit_by_rules(work& w, queue_state& q, const insert_item& item, const defaults& fallback, const held* replaced,
-                    std::uint64_t& dropped) {
-  const std::uint64_t size = item.body_size;
-  const queue_record& r = q.record;
-  if (item.ttl && r.rules.too_long(bounded_ttl(item.ttl, {}))) return errc::ttl_too_long;
-  if (r.rules.durability == durability_level::memory && item.attributes.persistent.value_or(false))
-    return errc::durability_unavailable;
-  if (const errc problem = check_body_fits(w, r, fallback, size); problem != errc::ok) return problem;
-  const size_limits most = size_limits_of(r, fallback);
-  if (r.rules.overflow == overflow_rule::drop_oldest) return drop_oldest(w, q, most, size, replaced, dropped);
-  const std::uint64_t kept = replaced != nullptr ? replaced->item().body.size : 0;
-  if (replaced == nullptr && r.messages() >= most.messages) return errc::queue_full;
-  return size > kept && r.bytes - kept + size > most.bytes ? errc::queue_full : errc::ok;
-}
-
-insert_times times_of(work& w, const queue_rules& rules, const insert_item& item, const defaults& fallback) {
-  const duration ttl = bounded_ttl(item.ttl, retention_of(rules, fallback.ttl));
-  const duration delay = delay_of(rules, item, fallback);
-  const bool starts_late = !item.ttl && is_long_delay(delay, ttl) && w.version() >= version_ttl_after_delay;
-  const instant start = starts_late ? w.now() + delay : w.now();
-  return {.hidden_until = delay.count() == 0 ? no_instant : w.now() + delay,
-          .expires = ttl.count() == 0 ? no_instant : start + ttl,
-          .ttl_start = starts_late ? start : no_instant};
-}
-
-errc store_one(work& w, queue_state& q, const insert_item& item, body_ref body, const insert& whole,
-               const sequenced_item* known, insert_result& result, std::uint64_t& dropped) {
-  const defaults& fallback = whole.fallback;
-  if (item.refused != errc::ok) return item.refused;
-  if (!item.name.empty() && !is_name(item.name)) return errc::invalid_name;
-  const std::uint32_t body_max = q.record.rules.max_body.value_or(fallback.body_bytes_max);
-  if (body_max > 0 && item.body_size - item.attributes.trailer_bytes > body_max) return errc::body_too_large;
-  const auto copies = q.record.fanout.subscribers.empty() ? std::vector<queue_state*>() : open_delivery_queues(w, q);
-  body.shared = !copies.empty();
-  if (!w.spend(1 + copies.size())) return errc::busy;
-  auto h = item.name.empty() ? std::nullopt : find(w, q, item.name);
-  if (!w.ok()) return errc::not_here;
-  if (const errc problem = check(item.guard, h ? &h->item() : nullptr); problem != errc::ok) return problem;
-  const std::uint64_t others = q.record.messages() - (h ? 1 : 0);
-  std::uint64_t size = w.version() >= version_counts_copies ? counted_bytes(item, copies.size(), others)
-                                                            : body.size * (1 + copies.size());
-  const std::uint64_t replaced_size = h ? std::uint64_t{h->item().body.size} + h->now.surcharge : 0;
-  if (const errc problem = known != nullptr ? room_for(w, q, *known, whole.bounds, size) : errc::ok;
-      problem != errc::ok)
-    return problem;
-  if (const errc problem = admit(w, q, fallback, size, replaced_size); problem != errc::ok) return problem;
-  if (q.record.has_settings()) {
-    const errc problem = admit_by_rules(w, q, item, fallback, h ? &*h : nullptr, dropped);
-    if (problem != errc::ok) return problem;
-  }
-
-  const insert_times times = times_of(w, q.record.rules, item, fallback);
-  errc problem = errc::ok;
-  if (h) {
-    result.status = insert_status::replaced;
-    const bool other_group = q.record.has_groups() && h->item().attributes.group != item.attributes.group;
-    problem = (other_group ? replace_at_end : replace)(w, q, *h, item, body, times);
+/// The message of an item, with the delay and the ttl that the item gives. The queue's defaults come later.
+void describe(work& txn, const insert_request& request, const body_ref& body, arrival& in) {
+  const insert_item& item = request.item;
+  const auto after = [&](duration time) { return time.count() == 0 ? no_instant : txn.now() + time; };
+  in.request = &request;
+  in.item.name = item.name;
+  in.item.body = body;
+  in.item.attributes = item.attributes;
+  in.item.dead_letter = item.origin;
+  in.item.created = txn.now();
+  if (item.hide) {
+    in.item.hidden_until = after(bounded_hide(item.hide, {}));
+    in.fallback_delay.reset();
   } else {
-    result.status = insert_status::created;
-    message m;
-    m.name = item.name;
-    m.attributes.priority = priority_in(q, item);
-    fill(m, item, body, times, w);
-    m.expires = times.expires;
-    m.hidden_until = times.hidden_until;
-    problem = append(w, q, std::move(m), h.emplace());
+    in.fallback_delay = request.command.fallback.hide;
   }
+  if (!item.ttl) {
+    in.fallback_ttl = request.command.fallback.ttl;
+    return;
+  }
+  in.item.expires = after(bounded_ttl(item.ttl, {}));
+  if (txn.version() >= version_retention) in.item.ttl_from = ttl_source::own;
+}
+
+errc insert_message(work& txn, queue_state& queue, const insert_request& request, const body_ref& body,
+                    insert_result& result, std::uint64_t& dropped) {
+  if (request.item.refused != errc::ok) return request.item.refused;
+  if (!request.item.name.empty() && !is_name(request.item.name)) return errc::invalid_name;
+  arrival in;
+  describe(txn, request, body, in);
+  arrival_outcome out;
+  const errc problem = enter_queue(txn, queue, in, out);
+  dropped += out.dropped;
   if (problem != errc::ok) return problem;
-  ++q.did.inserted;
-  const message& m = h->item();
-  if (body.shared && w.ok()) make_copies(w, copies, m);
-  result.id = m.id;
-  result.name = m.name;
-  result.place = m.place;
-  result.revision = m.revision;
-  result.expires = m.expires;
-  result.ttl = m.expires == no_instant ? duration{0} : m.expires - w.now();
+  const message& stored = out.stored.value().item();
+  result.status = out.replaced ? insert_status::replaced : insert_status::created;
+  result.id = stored.id;
+  result.name = stored.name;
+  result.place = stored.place;
+  result.revision = stored.revision;
+  result.expires = stored.expires;
+  result.ttl = stored.expires == no_instant ? duration{0} : stored.expires - txn.now();
   return errc::ok;
 }
 
@@ -214,7 +72,7 @@ errc put_one(work& w, queue_state& q, const insert_item& item, const body_ref& b
     }
     if (const errc problem = refused.problem_for(item); problem != errc::ok) return problem;
   }
-  const errc problem = store_one(w, q, item, body, whole, known ? &*known : nullptr, result, dropped);
+  const errc problem = insert_message(w, q, {whole, item, known ? &*known : nullptr}, body, result, dropped);
   if (known && problem == errc::ok) note_stored(w, q, item, *known);
   return problem;
 }
@@ -278,13 +136,17 @@ void reject(work& w, queue_state& q, const insert& what, insert_reply& out) {
 bool has_too_many_copies(const work& w, const queue_state& q, const insert& what) {
   const auto live = static_cast<std::size_t>(std::ranges::count_if(
       q.record.fanout.subscribers, [&](const subscriber& one) { return !one.has_expired(w.now()); }));
-  return live > 0 && what.items.size() * (1 + live) > atomic_messages_max;
+  return live > 0 && !what.skips_copies && what.items.size() * (1 + live) > atomic_messages_max;
 }
 
 insert_reply put_all(work& w, queue_state& q, const insert& what) {
   insert_reply out;
   out.items.reserve(what.items.size());
-  if (q.record.rules.pause_insert.value_or(false)) {
+  if (!q.record.has_settings() && is_former_delivery_queue(w, q)) {
+    refuse(w, what, errc::subscription_not_found, out);
+    return out;
+  }
+  if (is_paused_for(q.record, arrival_kind::insert)) {
     refuse(w, what, errc::queue_paused, out);
     return out;
   }
@@ -316,7 +178,7 @@ insert_reply put_all(work& w, queue_state& q, const insert& what) {
 // The repeat of a batch: what was stored is answered as it was, and what was refused for want of room is tried again.
 insert_reply put_rest(work& w, queue_state& q, const keyed_request& key, const insert& what) {
   insert_reply out = repeat_of(w, *key.record, what);
-  const bool paused = q.record.rules.pause_insert.value_or(false);
+  const bool paused = is_paused_for(q.record, arrival_kind::insert) || is_former_delivery_queue(w, q);
   std::vector<std::string> ids;
   refused_producers refused;
   for (std::size_t n = 0; n < what.items.size(); ++n) {

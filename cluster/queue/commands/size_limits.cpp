@@ -64,6 +64,45 @@ void mark_oversized_batch(work& txn, const queue_record& queue, const insert& co
     if (found_no_room(result)) result.problem = errc::too_large;
 }
 
+errc drop_oldest(work& txn, queue_state& queue, size_limits limits, std::uint64_t size, const message* replaced,
+                 std::uint64_t& dropped) {
+  const queue_record& record = queue.record;
+  const std::uint64_t freed = replaced != nullptr ? replaced->body.size : 0, added = replaced != nullptr ? 0 : 1;
+  const auto exceeds = [&](size_limits most) {
+    return record.messages() + added > most.messages || record.bytes - freed + size > most.bytes;
+  };
+  if (!exceeds(limits)) return errc::ok;
+  const size_limits before{std::max(record.messages(), limits.messages), std::max(record.bytes - freed, limits.bytes)};
+  // The share of an item covers the first message that it displaces, or a full queue would need twice its share.
+  if (txn.version() >= version_shares) txn.refund(1);
+  walk oldest(txn, queue, {.match_hidden = true, .page = 16});
+  bool has_skipped = false;
+  while (exceeds(limits)) {
+    const auto next = oldest.next();
+    if (!txn.ok()) return errc::not_here;
+    if (!next) break;
+    if (replaced != nullptr && next->item().place == replaced->place) {
+      has_skipped = true;
+      continue;
+    }
+    remove_message(txn, queue, *next, removal_reason::dropped);
+    if (!txn.ok()) return errc::not_here;
+    ++dropped;
+    // The walk also skips expired messages that wait to move.
+    if (!has_skipped && record.moves.lined == 0) advance_first(queue, next->item().place);
+  }
+  return exceeds(before) ? errc::busy : errc::ok;
+}
+
+std::uint64_t drop_oldest_for_copy(work& txn, queue_state& queue, std::uint64_t size) {
+  std::uint64_t dropped = 0;
+  if (!queue.exists()) return dropped;
+  // What the other partitions hold is unknown. An equal share could drop messages from a queue below its limit.
+  const size_limits limits = size_limits_of(queue.record, {.other_partitions = queue_usage{}});
+  txn.with_drop_allowance([&] { static_cast<void>(drop_oldest(txn, queue, limits, size, nullptr, dropped)); });
+  return dropped;
+}
+
 std::uint64_t drop_overflow(work& txn, queue_state& queue, const overflow_range& range) {
   queue_record& record = queue.record;
   if (record.rules.overflow != overflow_rule::drop_oldest || !queue.exists()) return 0;

@@ -26,6 +26,15 @@ struct size_limits {
 /// Call it before the results of the stored items are cleared.
 void mark_oversized_batch(work& txn, const queue_record& queue, const insert& command, insert_reply& outcome);
 
+/// Drops the oldest messages, including hidden and claimed ones, until one more of `size` bytes fits or the budget is
+/// spent. So a limit that was lowered is reached in steps. `replaced` is the message that the new one replaces, or
+/// null; it is not dropped. Errors: busy, if the new message would make the excess larger; not_here.
+[[nodiscard]] errc drop_oldest(work& txn, queue_state& queue, size_limits limits, std::uint64_t size,
+                               const message* replaced, std::uint64_t& dropped);
+/// The same for a copy, which is stored in any case. It uses the entry's allowance for drops instead of its budget, so
+/// that a full target cannot fail an insert into the source. Returns the number of dropped messages. Check txn.ok().
+[[nodiscard]] std::uint64_t drop_oldest_for_copy(work& txn, queue_state& queue, std::uint64_t size);
+
 /// Drops messages of the range, oldest first, and returns their number. Check txn.ok().
 [[nodiscard]] std::uint64_t drop_overflow(work& txn, queue_state& queue, const overflow_range& range);
 

@@ -148,6 +148,10 @@ void work_off_queues(work& w, std::size_t floor) {
       queue_state& q = w.open(key::queue_of(std::string(1, key::queue_family) + name));
       if (!w.ok()) return;
       BURROW_ASSERT(q.record.number.value == key::last_number(key));
+      if (auto& target = q.record.fanout.target; target && is_due(target->retry_at, w.now())) {
+        target->retry_at = no_instant; // its backlog is forwarded again
+        q.changed = true;
+      }
       const bool done = work_off(w, q, w.budget() - std::min(w.budget(), floor));
       if (done && !continue_retention(w, q, retention_floor)) is_last_page = true;
       if (!w.ok()) return;

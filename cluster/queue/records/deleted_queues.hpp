@@ -3,7 +3,8 @@
 //
 //   0x29 tenant    8 bytes of the hash of each name, oldest first
 //
-// The list is not charged to the account, so it is bounded. A name stays in it while something is refused because of it.
+// The list is not charged to the account, so it is bounded. A name stays in it while something is refused because of
+// it.
 #pragma once
 
 #include "cluster/base/ids.hpp"

@@ -148,7 +148,8 @@ tenant_record work::usage(const tenant_id& tenant) {
 void work::register_due(queue_state& q) {
   queue_record& r = q.record;
   // A change of retention is always due. Registering it at the current time lets other queues take their turns.
-  const instant deadline = r.retention.is_running() ? now() : earlier(r.ttl_due, r.group_due);
+  instant deadline = r.retention.is_running() ? now() : earlier(r.ttl_due, r.group_due);
+  if (r.fanout.target) deadline = earlier(deadline, r.fanout.target->retry_at);
   const instant want = q.exists() ? deadline : no_instant;
   if (want == r.registered) return;
   // A registration that is too early does no harm: once it is due the truth is looked up. Moving it with every

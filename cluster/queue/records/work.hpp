@@ -73,6 +73,13 @@ public:
   [[nodiscard]] std::size_t budget() const { return budget_; }
   /// Undoes spend(n).
   void refund(std::size_t n) { budget_ += n; }
+  /// Runs `job` with a second budget, which the entry has for the messages that copies displace.
+  template <class Job>
+  void with_drop_allowance(Job job) {
+    std::swap(budget_, drop_allowance_);
+    job();
+    std::swap(budget_, drop_allowance_);
+  }
 
   /// Never the same number twice in a shard, ascending: the log index, then a count within the entry. Places, claims,
   /// groups and queue numbers are all drawn here, so no counter has to be kept in the state.
@@ -148,6 +155,7 @@ private:
   queue::gateways gateways_;
   open_groups groups_;
   std::size_t budget_;
+  std::size_t drop_allowance_ = limits::entry_messages_max;
   std::uint64_t drawn_ = 0;
   std::uint64_t group_ = 0;
   std::size_t group_left_ = 0;

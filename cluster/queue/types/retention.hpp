@@ -26,6 +26,11 @@ namespace burrow::queue {
 /// When a message that follows this retention expires.
 [[nodiscard]] instant expiry_under(const message& item, duration retention);
 
+/// A message does not enter a queue expired, because expiring it could start another move, and so on.
+[[nodiscard]] constexpr instant not_yet_due(instant expires, instant now) {
+  return expires == no_instant || expires > now ? expires : now + duration{1};
+}
+
 /// The longest delay of SQS. Up to this, the ttl runs during the delay, as on Amazon.
 inline constexpr duration short_delay_max = std::chrono::minutes(15);
 /// `ttl` 0 means never.

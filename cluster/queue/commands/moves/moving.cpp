@@ -1,16 +1,11 @@
 #include "cluster/queue/commands/moves/moving.hpp"
 
 #include "cluster/base/assert.hpp"
-#include "cluster/queue/commands/commands.hpp"
-#include "cluster/queue/commands/moves/departure.hpp"
-#include "cluster/queue/commands/moves/hold.hpp"
-#include "cluster/queue/commands/moves/tasks.hpp"
+#include "cluster/queue/commands/moves/receiving.hpp"
 #include "cluster/queue/commands/subscriptions/copies.hpp"
-#include "cluster/queue/commands/takes/claims.hpp"
 #include "cluster/queue/types/retention.hpp"
 
 #include <algorithm>
-#include <map>
 
 namespace burrow::queue {
 
@@ -91,116 +86,14 @@ moved_message as_dead_letter(work& w, const queue_state& q, const dead_letter_ru
   return out;
 }
 
-/// A message does not enter a queue expired, because expiring it could start another move, and so on.
-instant not_yet_due(instant expires, instant now) {
-  return expires == no_instant ? no_instant : std::max(expires, now + duration{1});
+/// Where the queue's rule sends this message first. Check txn.ok().
+move_route route_of_dead_letter(work& txn, const queue_state& source, const message& item) {
+  const dead_letter_rule& rule = source.record.rules.dead_letter.value();
+  return route_move(txn, {source.ref.tenant, rule.queue}, rule.shard, item, arrival_kind::dead_letter);
 }
 
-void retain_on_arrival(work& w, const queue_rules& rules, moved_message& in) {
-  if (!in.ttl) return;
-  message& m = in.what;
-  if (!in.keeps_ttl_start) m.ttl_restarted = w.now();
-  m.expires = not_yet_due(expiry_under(m, retention_of(rules, *in.ttl)), w.now());
-  if (w.version() < version_retention)
-    m.ttl_restarted = no_instant;
-  else if (m.ttl_from != ttl_source::presumed)
-    m.ttl_from = ttl_source::queue;
-}
-
-// Puts a message that has come from elsewhere at the end of the queue.
-void take_in(work& w, queue_state& q, moved_message in, const body_ref& body) {
-  message& m = in.what;
-  m.body = body;
-  m.place = {};
-  m.hidden_until = in.delayed_until > w.now() ? in.delayed_until : no_instant;
-  m.claim = {};
-  m.claimed = m.in_ttl_order = false;
-  ++m.revision;
-  retain_on_arrival(w, q.record.rules, in);
-  held made;
-  append_moved(w, q, std::move(m), made);
-  ++q.did.inserted;
-}
-
-/// Returns a message that its target refused to its queue, visible. A dead letter that has expired is dropped.
-void take_back(work& w, queue_state& q, leaving_message refused) {
-  message& m = refused.original;
-  m.attributes = std::move(refused.moved.what.attributes);
-  m.hidden_until = no_instant;
-  m.claimed = false;
-  // The retention may have been raised while it was away.
-  if (follows_retention(m.ttl_from) && m.expires != no_instant && q.record.rules.default_ttl_s) {
-    const instant retained = expiry_under(m, retention_of(q.record.rules, {}));
-    if (retained == no_instant || retained > m.expires) m.expires = retained;
-  }
-  // Otherwise its expiry would send it to the same queue again.
-  if (refused.task == 0 && m.is_gone(w.now())) return finish_removal(w, q, m, removal_reason::expired);
-  m.expires = not_yet_due(m.expires, w.now());
-  held made;
-  put_back(w, q, std::move(m), made);
-  if (!w.ok() || refused.task != 0) return;
-  made.now.reprieved = true;
-  save(w, q, made);
-}
-
-/// Ends a move to another shard in the queue that it started from.
-void end_move(work& w, queue_state& q, const leaving_message& m, bool refused) {
-  queue_record& r = q.record;
-  const body_ref& body = m.moved.what.body;
-  --r.moves.moving;
-  r.moves.moving_bytes -= body.size;
-  r.bytes -= body.size;
-  r.surcharge.moving -= m.surcharge;
-  q.changed = true;
-  if (refused && m.original.place >= r.incarnation.purged)
-    take_back(w, q, m);
-  else
-    w.body_gone(body);
-  if (r.moves.moving == 0) r.incarnation.purged = {};
-}
-
-/// A redrive may return a message to a partition whose queue was deleted. No client reads that shard any more.
-void pass_to_home(work& w, queue_state& q, moved_message item, const body_ref& body) {
-  item.what.body = body;
-  q.changed = true;
-  static_cast<void>(depart(w, q, std::move(item), {}, q.record.partition.layout.shards.front(), {}));
-}
-
-/// One item of an `arrive`. A refusal is remembered like an arrival: a late copy must not enter a queue created since.
-errc arrive_one(work& w, shard_id from, const moved_message& item, bool is_settled) {
-  const body_ref body{w.index(), item.what.body.n, item.what.body.size, item.what.body.hash};
-  const auto discard = [&](errc problem) {
-    w.body_gone(body);
-    return problem;
-  };
-  const std::string known = key::arrived(from, item.number);
-  const auto earlier_result = is_settled ? std::optional<std::string>("") : w.state().get(known);
-  if (!w.ok()) return errc::not_here;
-  if (!is_name(item.to.tenant) || !is_name(item.to.queue)) return discard(errc::invalid_name);
-  if (earlier_result) return discard(*earlier_result == arrival_refused ? errc::queue_not_found : errc::ok);
-  if (!w.spend()) return discard(errc::busy);
-  queue_state& q = w.open(item.to);
-  if (!w.ok()) return errc::not_here;
-  const bool refused = item.needs_queue && !q.record.has_settings();
-  const bool passes = !refused && q.record.partition.is_retired();
-  if (passes && !has_room(w, q.record.partition.layout.shards.front())) return discard(errc::busy);
-  if (!w.ok()) return errc::not_here;
-  w.state().put(known, std::string(refused ? arrival_refused : ""), std::nullopt);
-  if (refused) return discard(errc::queue_not_found);
-  (passes ? pass_to_home : take_in)(w, q, item, body);
-  return errc::ok;
-}
-
-/// The highest number that has arrived from shard 0, which numbers restored messages.
-move_number latest_restored(work& txn) {
-  const auto stored = txn.state().get(key::source({0}));
-  move_number settled = stored ? decode_move(*stored).value_or(move_number{0, 0}) : move_number{0, 0};
-  if (settled.number > 0) --settled.number;
-  const auto page = txn.state().scan({.from = key::arrived({0}, settled),
-                                      .to = key::arrived({1}, {0, 0}),
-                                      .order = direction::descending,
-                                      .items_max = 1});
-  return page.items.empty() ? settled : key::move_of(page.items.front().first);
+bool lacks_room(work& txn, const queue_state& source, shard_id to) {
+  return to != txn.shard() && !has_room(txn, source.ref.tenant, to, arrival_kind::dead_letter);
 }
 
 // Where a queue's line goes on: true if all of it was gone through, or nothing there may move now.
@@ -213,13 +106,15 @@ bool advance_line(work& w, queue_state& q, std::size_t floor) {
     if (!w.ok()) return false;
     for (const auto& [key, none] : page.items) {
       const auto& rule = q.record.rules.dead_letter;
-      if (rule && rule->shard != w.shard() && !has_room(w, rule->shard)) return w.ok();
+      if (rule && lacks_room(w, q, rule->shard)) return w.ok();
       if (w.budget() <= floor || !w.spend()) return false;
       const place at{key::last_number(key)};
       from = {at.value + 1};
       auto h = read(w, q, at);
       if (!w.ok()) return false;
       BURROW_ASSERT(h && h->now.lined);
+      if (rule && lacks_room(w, q, route_of_dead_letter(w, q, h->item()).shard)) return w.ok();
+      if (!w.ok()) return false;
       if (h->item().is_gone(w.now()))
         move_or_drop(w, q, *h);
       else if (is_doomed(q.record, h->item()) && !lacks_target(w, q))
@@ -250,23 +145,18 @@ void restart_ttl(moved_message& m, duration fallback) {
   m.what.ttl_from = ttl_source::unknown; // the target sets it
 }
 
-bool has_room(work& w, shard_id to) {
-  if (w.shard_state().moving >= limits::moves_open_max) return false;
-  const pair_record& pair = w.pair(to);
-  // The target remembers every number from the lowest open one on.
-  return pair.open == 0 || pair.last + 1 < pair.lowest.number + limits::moves_open_max;
-}
-
-std::optional<move_key> move_on(work& w, queue_state& q, const held& h, moved_message m, shard_id to, task_id task) {
-  if (to != w.shard()) {
-    remove_message(w, q, h, removal_reason::moved);
-    return depart(w, q, std::move(m), h.item(), to, task);
+std::optional<move_key> move_on(work& txn, queue_state& source, const held& loaded, moved_message moved,
+                                const move_route& route, task_id task) {
+  if (route.shard != txn.shard()) {
+    remove_message(txn, source, loaded, removal_reason::moved);
+    const message* const original = moved.needs_queue ? &loaded.item() : nullptr;
+    return depart(txn, source, std::move(moved), original, route, task);
   }
-  const body_ref body = h.item().body;
-  queue_state& target = w.open(m.to);
-  if (!w.ok()) return std::nullopt;
-  remove_message(w, q, h, removal_reason::moved);
-  take_in(w, target, std::move(m), body);
+  queue_state& target = txn.open(moved.to);
+  if (!txn.ok()) return std::nullopt;
+  remove_message(txn, source, loaded, removal_reason::moved);
+  const arrival_kind kind = arrival_kind_of(moved);
+  store_moved(txn, target, std::move(moved), loaded.item().body, kind);
   return std::nullopt;
 }
 
@@ -274,13 +164,14 @@ std::optional<move_key> send_off(work& w, queue_state& q, held& h, dead_letter_c
   const dead_letter_rule rule = *q.record.rules.dead_letter;
   // Where messages are in order, one that goes does not overtake those that wait to.
   const bool waits = q.record.rules.grouping() == group_mode::fifo && q.record.moves.lined > 0 && !h.now.lined;
-  if (rule.shard != w.shard() && (waits || !has_room(w, rule.shard))) {
+  const move_route route = route_of_dead_letter(w, q, h.item());
+  if (route.shard != w.shard() && (waits || lacks_room(w, q, route.shard))) {
     if (w.ok()) wait_to_move(w, q, h);
-    return move_key{rule.shard, {}};
+    return move_key{route.shard, {}};
   }
   if (!w.ok()) return std::nullopt;
   ++q.did.dead;
-  return move_on(w, q, h, as_dead_letter(w, q, rule, h.item(), why), rule.shard, {});
+  return move_on(w, q, h, as_dead_letter(w, q, rule, h.item(), why), route, {});
 }
 
 void expire(work& w, queue_state& q, held& h) {
@@ -321,75 +212,6 @@ void advance_lines(work& w, std::size_t messages_max) {
   }
   w.edit_shard().line_moves = false;
   if (!keeps_turn) w.edit_shard().turn = {};
-}
-
-// ---- commands -------------------------------------------------------------------------------------------------------
-
-arrive_reply run(work& w, const arrive& what) {
-  if (what.items.empty() && what.from == shard_id{0}) return {.items = {}, .latest = latest_restored(w)};
-  if (auto refused = refuse_or_end_hold(w, what)) return std::move(*refused);
-  arrive_reply out;
-  const std::string key = key::source(what.from);
-  const auto stored = w.state().get(key);
-  if (!w.ok()) return out;
-  move_number below = stored ? decode_move(*stored).value_or(move_number{}) : move_number{0, 0};
-  if (what.done_below > below) {
-    below = what.done_below;
-    w.state().put(key, encode(below), stored);
-  }
-  // More than ever comes with one entry, so that no number below is kept for long.
-  const auto old = w.state().scan({.from = key::arrived(what.from, {}), .to = key::arrived(what.from, below),
-                                   .order = direction::ascending, .items_max = 2 * limits::move_batch_messages_max});
-  for (const auto& [gone, value] : old.items) w.state().erase(gone, value);
-  for (const auto& item : what.items) {
-    out.items.push_back(arrive_one(w, what.from, item, item.number < below));
-    if (!w.ok()) return out;
-  }
-  return out;
-}
-
-done_reply run(work& w, const left& what) {
-  done_reply out;
-  pair_record& pair = w.pair(what.to);
-  if (!w.ok()) return out;
-  std::map<std::pair<queue_ref, std::uint64_t>, settled_moves> of_tasks;
-  bool lowest_left = false;
-  for (const auto& number : what.numbers) {
-    const std::string key = key::leaving(what.to, number);
-    const auto stored = w.state().get(key);
-    if (!w.ok()) return out;
-    if (!stored || !w.spend()) continue; // said twice; or it comes again
-    const auto m = decode_leaving(number, *stored);
-    BURROW_ASSERT(m && pair.open > 0);
-    queue_state& q = w.open(m->from);
-    if (!w.ok()) return out;
-    w.state().erase(key, *stored);
-    --pair.open;
-    --w.edit_shard().moving;
-    const bool refused = m->moved.needs_queue && std::ranges::find(what.refused, number) != what.refused.end();
-    end_move(w, q, *m, refused);
-    if (!w.ok()) return out;
-    lowest_left = lowest_left || number == pair.lowest;
-    out.changed = true;
-    if (m->task == 0) continue;
-    settled_moves& of_task = of_tasks[{m->from, m->task}];
-    ++of_task.count;
-    of_task.refused += refused ? 1 : 0;
-  }
-  if (lowest_left && pair.open > 0) {
-    const auto first = w.state().scan({.from = key::leaving(what.to, {0, 0}),
-                                       .to = key::leaving(what.to, {~std::uint64_t{0}, ~std::uint64_t{0}}),
-                                       .order = direction::ascending, .items_max = 1});
-    if (!w.ok()) return out;
-    BURROW_ASSERT(!first.items.empty());
-    pair.lowest = key::move_of(first.items.front().first);
-  }
-  for (const auto& [task, moves] : of_tasks) task_left(w, w.open(task.first), {task.second}, moves);
-  if (w.ok() && out.changed && w.shard_state().lines > 0) {
-    w.edit_shard().line_moves = true;
-    advance_lines(w, w.budget());
-  }
-  return out;
 }
 
 } // namespace burrow::queue

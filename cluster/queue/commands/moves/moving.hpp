@@ -1,7 +1,9 @@
-// How a message leaves a queue for another, in the machine: when a rule sends it, whether there is room, who waits in
-// line, and what another shard brings (cluster/README.md rule 19). Who moves things on by hand is redrive.cpp.
+// How a message leaves its queue for another: when a dead-letter rule sends it, and how it waits for room to move
+// (cluster/README.md rule 19). departure.*, receiving.* and completion.cpp are the steps of a move between shards.
 #pragma once
 
+#include "cluster/queue/commands/arrivals/destination.hpp"
+#include "cluster/queue/commands/moves/departure.hpp"
 #include "cluster/queue/indexes/backlog.hpp"
 #include "cluster/queue/records/move_records.hpp"
 
@@ -25,10 +27,10 @@ void expire(work& w, queue_state& q, held& h);
 /// The message gets the target's retention, or else `fallback`, counted from its arrival.
 void restart_ttl(moved_message& m, duration fallback);
 
-/// Whether one more message may leave for that shard.
-[[nodiscard]] bool has_room(work& w, shard_id to);
-/// A message goes to another queue: on this shard at once, else there must be room. The body goes along.
-std::optional<move_key> move_on(work& w, queue_state& q, const held& h, moved_message m, shard_id to, task_id task);
+/// Moves a message and its body to another queue along a route from route_move(). On this shard that happens at once.
+/// For another shard, has_room() must hold.
+std::optional<move_key> move_on(work& txn, queue_state& source, const held& loaded, moved_message moved,
+                                const move_route& route, task_id task);
 /// Lets messages in line leave, or come back if no rule sends them any more, as far as room and work bound go, at most
 /// `messages_max` of them.
 void advance_lines(work& w, std::size_t messages_max);

@@ -42,7 +42,7 @@ bool has_steps(const task_record& t) { return t.view.state == task_state::runnin
 struct verdict {
   enum class kind : std::uint8_t { skip, move } what = kind::skip;
   queue_ref to;
-  shard_id shard;
+  move_route route;
 };
 /// The shard that a dead letter came from, unless that was a partition of a queue which has been deleted since.
 shard_id shard_to_return_to(work& w, const queue_ref& to, shard_id origin) {
@@ -56,13 +56,14 @@ verdict judge(work& w, const queue_state& q, const task_record& t, const message
   v.to.tenant = q.ref.tenant;
   if (t.view.to) {
     v.to.queue = *t.view.to;
-    v.shard = t.to_shard;
+    v.route.shard = t.to_shard;
   } else if (t.filter.origin_of(m) != nullptr && m.dead_letter->queue != q.ref.queue) {
     v.to.queue = m.dead_letter->queue;
-    v.shard = shard_to_return_to(w, v.to, m.dead_letter->shard);
+    v.route.shard = shard_to_return_to(w, v.to, m.dead_letter->shard);
   } else {
     return {};
   }
+  v.route = route_move(w, v.to, v.route.shard, m, arrival_kind::redrive);
   v.what = verdict::kind::move;
   return v;
 }
@@ -117,7 +118,7 @@ bool step_one(work& w, queue_state& q, task_record& t, const held& h, const std:
   const verdict v = judge(w, q, t, m);
   if (!w.ok()) return false;
   bool skip = v.what == verdict::kind::skip || !is_next_of_group(w, q, m);
-  const bool far = v.shard != w.shard();
+  const bool far = v.route.shard != w.shard();
   if (!skip && !m.name.empty())
     skip = far ? std::find(taken.begin(), taken.end(), m.place) != taken.end()
                : !is_free(w, w.open(v.to), m.name);
@@ -134,7 +135,7 @@ bool step_one(work& w, queue_state& q, task_record& t, const held& h, const std:
     t.lacks_queue = true;
     return w.ok();
   }
-  if (far && !has_room(w, v.shard)) return false;
+  if (far && !has_room(w, q.ref.tenant, v.route.shard, arrival_kind::redrive)) return false;
   moved_message moved;
   moved.to = v.to;
   moved.what = m;
@@ -143,7 +144,7 @@ bool step_one(work& w, queue_state& q, task_record& t, const held& h, const std:
   moved.what.first_claimed = no_instant;
   moved.needs_queue = needs_queue;
   restart_ttl(moved, duration{t.fallback_ttl_ms});
-  if (move_on(w, q, h, std::move(moved), v.shard, t.view.id)) ++t.open;
+  if (move_on(w, q, h, std::move(moved), v.route, t.view.id)) ++t.open;
   ++t.view.moved;
   return w.ok();
 }
@@ -240,7 +241,7 @@ look_ahead_answer look_ahead_of(work& w, queue_state& q, task_id id) {
     if (!w.ok()) return out;
     if (v.what == verdict::kind::skip) continue;
     ++movable;
-    if (v.shard != w.shard() && !m.name.empty()) out.ask.push_back({m.place, m.name, v.to, v.shard});
+    if (v.route.shard != w.shard() && !m.name.empty()) out.ask.push_back({m.place, m.name, v.to, v.route.shard});
   }
   out.upto = messages.passed();
   return out;

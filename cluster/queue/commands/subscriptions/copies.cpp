@@ -1,88 +1,119 @@
 #include "cluster/queue/commands/subscriptions/copies.hpp"
 
 #include "cluster/base/assert.hpp"
+#include "cluster/queue/commands/arrivals/destination.hpp"
+#include "cluster/queue/commands/arrivals/entry.hpp"
 #include "cluster/queue/commands/moves/moving.hpp"
 #include "cluster/queue/commands/walk.hpp"
 #include "cluster/queue/records/shared_bodies.hpp"
-#include "cluster/queue/types/retention.hpp"
 
 #include <algorithm>
 
 namespace burrow::queue {
 namespace {
 
-/// Copies leave the rest of a shard's open moves to dead letters and redrives.
-constexpr std::uint64_t moving_copies_max = limits::moves_open_max / 4 * 3;
+/// A deleted target is tried again after an eighth of the time for which it has been missing, within these limits.
+constexpr duration target_retry_min{1000}, target_retry_max{30'000};
 
 /// A new message with the body, the attributes and the remaining delay of the original. Its ttl starts
 /// when that delay ends, or a long delay would outlast it.
-message copy_of(const work& w, const message& original) {
+message copy_of(const work& txn, const message& original) {
   message copy;
   copy.body = original.body;
   copy.attributes = original.attributes;
-  copy.created = w.now();
+  copy.created = txn.now();
   copy.dead_letter = original.dead_letter;
   copy.ttl_from = ttl_source::queue;
-  if (!original.claimed && original.hidden_until > w.now())
+  if (!original.claimed && original.hidden_until > txn.now())
     copy.ttl_restarted = copy.hidden_until = original.hidden_until;
   return copy;
 }
 
-held append_copy(work& w, queue_state& q, message copy, std::int64_t fallback_ttl_s) {
-  const duration ttl = retention_of(q.record.rules, std::chrono::seconds(fallback_ttl_s));
-  copy.expires = ttl.count() == 0 ? no_instant : copy.ttl_start() + ttl;
-  ++q.did.inserted;
-  held made;
-  // append() reads nothing, but can be refused where names look like ids.
-  if (q.record.id_like == 0) {
-    const errc problem = append(w, q, std::move(copy), made);
-    BURROW_ASSERT(problem == errc::ok);
-  } else {
-    copy.id = message_id::make(w.now().ms, w.shard(), w.number());
-    append_moved(w, q, std::move(copy), made);
-  }
-  return made;
+/// Nothing unless txn.ok().
+std::optional<held> store_copy(work& txn, queue_state& queue, const message& original, std::int64_t fallback_ttl_s) {
+  // A new id can be refused where names look like ids, and a copy must not be.
+  arrival in{.kind = arrival_kind::copy,
+             .item = copy_of(txn, original),
+             .keeps_id = queue.record.id_like > 0,
+             .fallback_ttl = std::chrono::seconds(fallback_ttl_s)};
+  if (in.keeps_id) in.item.id = message_id::make(txn.now().ms, txn.shard(), txn.number());
+  arrival_outcome out;
+  const errc problem = enter_queue(txn, queue, in, out);
+  BURROW_ASSERT(problem == errc::ok || !txn.ok());
+  return txn.ok() ? std::move(out.stored) : std::nullopt;
 }
 
-bool can_forward(work& w, const queue_record& r) {
-  const auto& target = r.fanout.target;
-  if (!target || r.rules.pause_take.value_or(false)) return false;
-  return target->shard == w.shard() || (w.shard_state().moving < moving_copies_max && has_room(w, target->shard));
+/// A target on another shard reports its deletion by refusing a copy. One on this shard is looked up beforehand.
+void check_local_target(work& txn, queue_state& delivery) {
+  const auto& target = delivery.record.fanout.target;
+  if (!target || target->shard != txn.shard() || target->retry_at != no_instant ||
+      delivery.record.rules.pause_take.value_or(false) || txn.version() < version_arrivals)
+    return;
+  const queue_state& queue = txn.open({delivery.ref.tenant, target->queue});
+  if (txn.ok()) note_delivery(txn, delivery, refuse_if_deleted(txn, queue, arrival_kind::copy));
 }
 
-void append_to_local_target(work& w, const queue_state& q, const message& original) {
-  const forward_target& target = q.record.fanout.target.value();
-  queue_state& to = w.open({q.ref.tenant, target.queue});
-  if (w.ok()) static_cast<void>(append_copy(w, to, copy_of(w, original), target.fallback_ttl_s));
+bool has_room_for_copy(work& txn, const queue_state& delivery, shard_id to) {
+  return to == txn.shard() || has_room(txn, delivery.ref.tenant, to, arrival_kind::copy);
 }
 
-void forward_copy(work& w, queue_state& q, const held& h) {
-  const forward_target& target = q.record.fanout.target.value();
-  ++q.did.deleted;
-  if (target.shard == w.shard()) {
-    remove_message(w, q, h, removal_reason::moved);
-    return append_to_local_target(w, q, h.item());
-  }
+bool can_forward(work& txn, const queue_state& delivery) {
+  const queue_record& record = delivery.record;
+  const auto& target = record.fanout.target;
+  if (!target || record.rules.pause_take.value_or(false) || target->retry_at != no_instant) return false;
+  // A missing target is tried with one copy at a time.
+  if (target->missing_since != no_instant && record.moves.moving > 0) return false;
+  return has_room_for_copy(txn, delivery, target->shard);
+}
+
+/// Nothing if there is no room to move to the partition of this message. `item` has the group of the copy.
+std::optional<move_route> route_of_copy(work& txn, const queue_state& delivery, const message& item) {
+  const forward_target& target = delivery.record.fanout.target.value();
+  message unnamed; // the name of the original is not the copy's key
+  unnamed.id = item.id;
+  unnamed.attributes.group = item.attributes.group;
+  const auto route = route_move(txn, {delivery.ref.tenant, target.queue}, target.shard, unnamed, arrival_kind::copy);
+  return has_room_for_copy(txn, delivery, route.shard) && txn.ok() ? std::optional(route) : std::nullopt;
+}
+
+void store_in_local_target(work& txn, const queue_state& delivery, const message& original) {
+  const forward_target& target = delivery.record.fanout.target.value();
+  queue_state& queue = txn.open({delivery.ref.tenant, target.queue});
+  if (txn.ok()) static_cast<void>(store_copy(txn, queue, original, target.fallback_ttl_s));
+}
+
+/// `is_new`: this entry has created the copy.
+void forward_copy(work& txn, queue_state& delivery, const held& copy, const move_route& route, bool is_new) {
+  const forward_target& target = delivery.record.fanout.target.value();
+  const message& item = copy.item();
+  ++delivery.did.deleted;
+  remove_message(txn, delivery, copy, removal_reason::moved);
+  if (route.shard == txn.shard()) return store_in_local_target(txn, delivery, item);
   moved_message moved;
-  moved.to = {q.ref.tenant, target.queue};
-  moved.what = copy_of(w, h.item());
-  moved.what.id = h.item().id;
+  moved.to = {delivery.ref.tenant, target.queue};
+  moved.what = copy_of(txn, item);
+  moved.what.id = item.id;
   moved.delayed_until = moved.what.hidden_until;
   moved.keeps_ttl_start = moved.delayed_until != no_instant;
   restart_ttl(moved, std::chrono::seconds(target.fallback_ttl_s));
-  static_cast<void>(move_on(w, q, h, std::move(moved), target.shard, {}));
+  const bool needs_original = txn.version() >= version_arrivals && (!is_new || item.id.low != item.place.value);
+  static_cast<void>(depart(txn, delivery, std::move(moved), needs_original ? &item : nullptr, route, {}));
 }
 
-void give_copy(work& w, queue_state& q, const message& original) {
-  const bool passes = !q.exists() && can_forward(w, q.record); // it must not overtake a backlog
-  if (!w.ok()) return;
-  if (passes && q.record.fanout.target.value().shard == w.shard()) {
-    ++q.did.inserted;
-    ++q.did.deleted;
-    return append_to_local_target(w, q, original);
+void give_copy(work& txn, queue_state& delivery, const message& original) {
+  std::optional<move_route> route;
+  if (!delivery.exists()) { // it must not overtake a backlog
+    check_local_target(txn, delivery);
+    if (can_forward(txn, delivery)) route = route_of_copy(txn, delivery, original);
   }
-  const held copy = append_copy(w, q, copy_of(w, original), limits::default_ttl_s);
-  if (passes && w.ok()) forward_copy(w, q, copy);
+  if (!txn.ok()) return;
+  if (route && route->shard == txn.shard()) {
+    ++delivery.did.inserted;
+    ++delivery.did.deleted;
+    return store_in_local_target(txn, delivery, original);
+  }
+  const auto copy = store_copy(txn, delivery, original, limits::default_ttl_s);
+  if (route && copy) forward_copy(txn, delivery, *copy, *route, true);
 }
 
 } // namespace
@@ -101,20 +132,35 @@ void make_copies(work& w, const std::vector<queue_state*>& delivery_queues, cons
   for (queue_state* const q : delivery_queues) give_copy(w, *q, original);
 }
 
-bool forward_backlog(work& w, queue_state& q, std::size_t floor) {
-  queue_record& r = q.record;
-  walk oldest(w, q, {.match_hidden = true, .page = 64});
-  if (q.exists() && can_forward(w, r)) w.edit_shard().turn = r.number;
-  while (q.exists() && can_forward(w, r) && w.ok()) {
-    if (w.budget() <= floor) return false;
-    const auto h = oldest.next();
-    if (!h) return w.ok() && !oldest.stopped();
-    forward_copy(w, q, *h);
-    w.edit_shard().turn = {r.number.value + 1}; // the other queues come first next time
-    // Nothing is left below, so the next walk need not pass deleted keys.
-    advance_first(q, h->item().place);
+bool forward_backlog(work& txn, queue_state& delivery, std::size_t floor) {
+  const queue_number number = delivery.record.number;
+  walk oldest(txn, delivery, {.match_hidden = true, .page = 64});
+  if (delivery.exists()) check_local_target(txn, delivery);
+  if (delivery.exists() && can_forward(txn, delivery)) txn.edit_shard().turn = number;
+  while (delivery.exists() && can_forward(txn, delivery) && txn.ok()) {
+    if (txn.budget() <= floor) return false;
+    const auto copy = oldest.next();
+    if (!copy) return txn.ok() && !oldest.stopped();
+    const auto route = route_of_copy(txn, delivery, copy->item());
+    if (!route) break;
+    forward_copy(txn, delivery, *copy, *route, false);
+    txn.edit_shard().turn = {number.value + 1}; // the other queues come first next time
+    advance_first(delivery, copy->item().place);
   }
-  return w.ok();
+  return txn.ok();
+}
+
+void note_delivery(const work& txn, queue_state& delivery, bool is_refused) {
+  forward_target& target = delivery.record.fanout.target.value();
+  if (!is_refused && target.missing_since == no_instant) return;
+  delivery.changed = true;
+  if (!is_refused) {
+    target.missing_since = target.last_refused = target.retry_at = no_instant;
+    return;
+  }
+  if (target.missing_since == no_instant) target.missing_since = txn.now();
+  target.last_refused = txn.now();
+  target.retry_at = txn.now() + std::clamp((txn.now() - target.missing_since) / 8, target_retry_min, target_retry_max);
 }
 
 } // namespace burrow::queue

@@ -17,6 +17,9 @@ void make_copies(work& w, const std::vector<queue_state*>& delivery_queues, cons
 
 /// Moves the backlog of a delivery queue to its target queue, oldest first, until the budget falls to `floor`. Returns
 /// false if it stopped for that reason.
-[[nodiscard]] bool forward_backlog(work& w, queue_state& q, std::size_t floor);
+[[nodiscard]] bool forward_backlog(work& txn, queue_state& delivery, std::size_t floor);
+
+/// Records that the target queue has accepted a copy, or has refused it because SQS deleted that queue.
+void note_delivery(const work& txn, queue_state& delivery, bool is_refused);
 
 } // namespace burrow::queue

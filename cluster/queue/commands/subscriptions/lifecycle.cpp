@@ -5,6 +5,7 @@
 #include "cluster/queue/commands/quota.hpp"
 #include "cluster/queue/commands/subscriptions/views.hpp"
 #include "cluster/queue/commands/takes/claims.hpp"
+#include "cluster/queue/records/deleted_queues.hpp"
 #include "cluster/queue/records/discards.hpp"
 #include "cluster/queue/types/stored_size.hpp"
 
@@ -72,6 +73,8 @@ void erase_subscription(work& w, const stored_subscription& x) {
   if (w.ok()) delete_queue(w, q);
   if (!w.ok()) return;
   if (has_expired(x, w.now())) note_discards(w, source, discard_reason::subscription_expired, backlog);
+  if (!has_expired(x, w.now()) && w.version() >= version_arrivals && !is_reserved_for_delivery(q.ref.queue))
+    remember_deletion(w.state(), q.ref);
   q.record.fanout = {};
   q.record.surcharge.subscription = 0;
   std::erase_if(source.record.fanout.subscribers, [&](const subscriber& one) { return one.id == parsed_id(x); });

@@ -23,8 +23,13 @@ std::vector<stored_subscription> read_subscriptions(work& w, const queue_state& 
 
 subscription_view view_of(work& w, const stored_subscription& x) {
   const queue_record& r = w.open(x.delivery_queue()).record;
+  subscription shown = x.record;
+  if (const auto& target = r.fanout.target; target && target->missing_since != no_instant) {
+    shown.last_attempt = {target->last_refused, 0,
+                          "the target queue was deleted through SQS; copies wait until it is created again"};
+  }
   return {.source = x.source,
-          .record = x.record,
+          .record = std::move(shown),
           .revision = r.settings_revision,
           .paused = r.rules.pause_take.value_or(false),
           .ordered = r.rules.grouping() == group_mode::fifo,

@@ -1,0 +1,164 @@
+#include "cluster/queue/commands/arrivals/entry.hpp"
+
+#include "cluster/base/assert.hpp"
+#include "cluster/queue/commands/quota.hpp"
+#include "cluster/queue/commands/retries/idempotency.hpp"
+#include "cluster/queue/commands/size_limits.hpp"
+#include "cluster/queue/commands/subscriptions/copies.hpp"
+#include "cluster/queue/commands/takes/claims.hpp"
+#include "cluster/queue/commands/walk.hpp"
+#include "cluster/queue/types/retention.hpp"
+#include "cluster/queue/types/stored_size.hpp"
+
+#include <algorithm>
+#include <vector>
+
+namespace burrow::queue {
+namespace {
+
+/// One message on its way in. The steps of run() keep their order, which decides the error of a refused insert.
+class queue_entry {
+ public:
+  queue_entry(work& txn, queue_state& queue, arrival& in, arrival_outcome& out)
+      : txn_(txn)
+      , queue_(queue)
+      , in_(in)
+      , out_(out) {}
+
+  errc run() {
+    if (const errc problem = in_.request != nullptr ? admit_request(*in_.request) : errc::ok; problem != errc::ok)
+      return problem;
+    if (const errc problem = queue_.record.has_settings() ? make_room() : errc::ok; problem != errc::ok) return problem;
+    std::uint8_t& priority = in_.item.attributes.priority;
+    if (obeys(arrival_rule::priorities)) priority = std::min(priority, rules().priority_max());
+    apply_delay();
+    apply_ttl();
+    if (const errc problem = store(); problem != errc::ok) return problem;
+    ++queue_.did.inserted;
+    if (!delivery_queues_.empty() && txn_.ok()) make_copies(txn_, delivery_queues_, out_.stored.value().item());
+    return errc::ok;
+  }
+
+ private:
+  [[nodiscard]] const queue_rules& rules() const { return queue_.record.rules; }
+  [[nodiscard]] bool obeys(arrival_rule rule) const {
+    return applies(rule, in_.kind) && (in_.kind == arrival_kind::insert || txn_.version() >= version_arrivals);
+  }
+  /// The message that this one replaces, or null.
+  [[nodiscard]] const held* previous() const { return out_.stored ? &*out_.stored : nullptr; }
+
+  /// The rules that can refuse a message need a client to report to.
+  errc admit_request(const insert_request& request) {
+    const insert_item& item = request.item;
+    const std::uint32_t body_max = rules().max_body.value_or(request.command.fallback.body_bytes_max);
+    if (obeys(arrival_rule::message_limits) && body_max > 0 &&
+        item.body_size - item.attributes.trailer_bytes > body_max)
+      return errc::body_too_large;
+    if (!queue_.record.fanout.subscribers.empty() && obeys(arrival_rule::subscriptions) &&
+        !request.command.skips_copies) {
+      delivery_queues_ = open_delivery_queues(txn_, queue_);
+      in_.item.body.shared = !delivery_queues_.empty();
+    }
+    if (!txn_.spend(1 + delivery_queues_.size())) return errc::busy;
+    if (!item.name.empty() && obeys(arrival_rule::replacement)) out_.stored = find(txn_, queue_, item.name);
+    if (!txn_.ok()) return errc::not_here;
+    if (const errc problem = check(item.guard, out_.stored ? &out_.stored->item() : nullptr); problem != errc::ok)
+      return problem;
+    if (const errc problem = obeys(arrival_rule::account_limits) ? check_account(request) : errc::ok;
+        problem != errc::ok)
+      return problem;
+    return queue_.record.has_settings() && obeys(arrival_rule::message_limits) ? check_message(request) : errc::ok;
+  }
+
+  errc check_account(const insert_request& request) {
+    const std::uint64_t copies = delivery_queues_.size(), others = queue_.record.messages() - (out_.stored ? 1 : 0);
+    std::uint64_t size = txn_.version() >= version_counts_copies ? counted_bytes(request.item, copies, others)
+                                                                 : request.item.body_size * (1 + copies);
+    if (request.sequence != nullptr) {
+      const errc problem = room_for(txn_, queue_, *request.sequence, request.command.bounds, size);
+      if (problem != errc::ok) return problem;
+    }
+    const held* const old = previous();
+    const std::uint64_t freed = old != nullptr ? std::uint64_t{old->item().body.size} + old->now.surcharge : 0;
+    return admit(txn_, queue_, request.command.fallback, size, freed);
+  }
+
+  errc check_message(const insert_request& request) {
+    const insert_item& item = request.item;
+    if (item.ttl && rules().too_long(bounded_ttl(item.ttl, {}))) return errc::ttl_too_long;
+    if (rules().durability == durability_level::memory && item.attributes.persistent.value_or(false))
+      return errc::durability_unavailable;
+    return check_body_fits(txn_, queue_.record, request.command.fallback, item.body_size);
+  }
+
+  /// Errors: queue_full, busy, not_here.
+  errc make_room() {
+    const bool drops = rules().overflow == overflow_rule::drop_oldest;
+    if (!obeys(drops ? arrival_rule::drop_oldest : arrival_rule::reject)) return errc::ok;
+    const std::uint64_t size = in_.item.body.size;
+    if (in_.request == nullptr) {
+      out_.dropped += drop_oldest_for_copy(txn_, queue_, size);
+      return txn_.ok() ? errc::ok : errc::not_here;
+    }
+    const size_limits limits = size_limits_of(queue_.record, in_.request->command.fallback);
+    const held* const old = previous();
+    if (drops) return drop_oldest(txn_, queue_, limits, size, old != nullptr ? &old->item() : nullptr, out_.dropped);
+    if (old == nullptr && queue_.record.messages() >= limits.messages) return errc::queue_full;
+    const std::uint64_t freed = old != nullptr ? old->item().body.size : 0;
+    return size > freed && queue_.record.bytes - freed + size > limits.bytes ? errc::queue_full : errc::ok;
+  }
+
+  void apply_delay() {
+    if (!in_.fallback_delay || !obeys(arrival_rule::default_hide)) return;
+    const auto own = rules().default_hide_s;
+    const duration delay = own ? duration(std::chrono::seconds(*own)) : *in_.fallback_delay;
+    if (delay.count() > 0)
+      in_.item.hidden_until = std::max(in_.item.hidden_until, txn_.now() + bounded_hide(std::nullopt, delay));
+  }
+
+  /// Whether a default ttl starts at the end of the delay, so that it cannot expire the message before it is due.
+  [[nodiscard]] bool starts_ttl_late(duration ttl) const {
+    const instant due = in_.item.hidden_until;
+    if (due == no_instant || txn_.version() < version_ttl_after_delay) return false;
+    return in_.kind == arrival_kind::copy || (in_.kind == arrival_kind::insert && is_long_delay(due - txn_.now(), ttl));
+  }
+
+  void apply_ttl() {
+    if (!in_.fallback_ttl) return;
+    message& item = in_.item;
+    const duration ttl = retention_of(rules(), *in_.fallback_ttl);
+    if (!in_.keeps_ttl_start) item.ttl_restarted = txn_.now();
+    if (starts_ttl_late(ttl)) item.ttl_restarted = item.hidden_until;
+    item.expires = not_yet_due(expiry_under(item, ttl), txn_.now());
+    if (txn_.version() < version_retention)
+      item.ttl_restarted = no_instant;
+    else if (item.ttl_from != ttl_source::presumed)
+      item.ttl_from = ttl_source::queue;
+  }
+
+  errc store() {
+    out_.replaced = out_.stored.has_value();
+    if (out_.stored) {
+      replace_message(txn_, queue_, *out_.stored, std::move(in_.item));
+      return errc::ok;
+    }
+    if (!in_.keeps_id) return append(txn_, queue_, std::move(in_.item), out_.stored.emplace());
+    append_moved(txn_, queue_, std::move(in_.item), out_.stored.emplace());
+    return errc::ok;
+  }
+
+  work& txn_;
+  queue_state& queue_;
+  arrival& in_;
+  arrival_outcome& out_;
+  std::vector<queue_state*> delivery_queues_;
+};
+
+} // namespace
+
+errc enter_queue(work& txn, queue_state& queue, arrival& in, arrival_outcome& out) {
+  BURROW_ASSERT((in.kind == arrival_kind::insert) == (in.request != nullptr));
+  return queue_entry(txn, queue, in, out).run();
+}
+
+} // namespace burrow::queue
