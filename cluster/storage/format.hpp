@@ -5,7 +5,7 @@
 
 namespace burrow::keys {
 
-/// The keys of `format_version`, but shards may run this version of the queue machine (queue/types/version.hpp), whose number
+/// The keys of `format_version`, but shards may run this version of the queue machine (version.hpp), whose number
 /// the format has. A program that knows only a format before refuses the directory by this; it would take such shards
 /// for damaged.
 [[nodiscard]] constexpr std::uint32_t format_of_machine(std::uint16_t version) {

@@ -36,12 +36,16 @@ FOLDERS = {
 }
 # Subfolders, from the lowest to the highest: each may include those before it. PLUGINS stands for every subfolder that
 # its row does not name. Only the plug-in itself, its list in PLUGIN_LISTS and tests may include a plug-in's headers.
-PLUGINS = '*'
+# LOOSE stands for the files directly in the folder.
+PLUGINS, LOOSE = '*', '.'
 SUBFOLDERS = {
+    'cluster/queue': ['types', 'records', 'indexes', 'commands', LOOSE],
     'actors/gateway': ['text', 'webhooks', 'api', 'access', PLUGINS, 'router', 'server', 'delivery'],
-    'node/admin': ['common', 'doctor', 'tasks', 'backup', 'queues', 'metrics', 'identity', 'api'],
+    'node/admin': ['common', 'doctor', 'tasks', 'legacy_tasks', 'backup', 'queues', 'metrics', 'identity', 'api'],
 }
 PLUGIN_LISTS = {'actors/gateway': 'node/server/dialects.cpp'}
+# Its records are not internal: backups, repairs and caches read the stored format.
+QUEUE_INTERNALS = re.compile(r'cluster/queue/(indexes|commands)/')
 ROCKS = re.compile(r'(cluster/storage/rocks|test/(cluster/storage|support/storage|bench))/')
 PROTO = re.compile(r'(cluster/codec|actors|test)/')
 CAF = re.compile(r'(actors|node|test)/')
@@ -67,8 +71,9 @@ def subfolder_of(path):
     for folder, order in SUBFOLDERS.items():
         if path.startswith(folder + '/'):
             name, slash, _ = path[len(folder) + 1:].partition('/')
-            listed = name if name in order else PLUGINS
-            return folder, name, order.index(listed) if slash and listed in order else None
+            name = name if slash else LOOSE
+            listed = name if name in order or not slash else PLUGINS
+            return folder, name, order.index(listed) if listed in order else None
     return None, None, None
 
 
@@ -86,7 +91,7 @@ def subfolder_include(path, target):
         if path != PLUGIN_LISTS[folder] and not path.startswith('test/'):
             yield f'{folder}/{other} is a plug-in: only {PLUGIN_LISTS[folder]} may include it'
     elif own_folder == folder and own_rank is not None and rank > own_rank:
-        yield f'{folder}/{own} is below {folder}/{other} and may not include it'
+        yield f'{folder}/{own} is below {target if other == LOOSE else f"{folder}/{other}"} and may not include it'
 
 
 def own_include(path, target, root):
@@ -109,6 +114,8 @@ def own_include(path, target, root):
     if order and other in order and own in order and order.index(other) > order.index(own):
         yield f'{layer}/{own} is below {layer}/{other} and may not include it'
     yield from subfolder_include(path, target)
+    if QUEUE_INTERNALS.match(target) and not path.startswith(('cluster/queue/', 'test/')):
+        yield f'{target} is internal to the queue machine; include cluster/queue/machine.hpp or its types'
     if path.startswith('test/cluster/') and to in ('actors', 'node'):
         yield f'this unit test may not include {to}/'
 

@@ -16,6 +16,12 @@ SHARED_TYPE = ('cluster/base/shared.hpp', OK + 'namespace a {\nstruct shared {};
 CASES = [  # lint, file, content, what must be printed (None: nothing may be)
     ('layers', 'cluster/queue/a.cpp', '#include "actors/common/x.hpp"\n', 'a.cpp:1: cluster/ may not include actors/'),
     ('layers', 'cluster/queue/a.cpp', '\n#include "cluster/raft/x.hpp"\n', 'a.cpp:2: cluster/queue may not include cluster/raft'),
+    ('layers', 'cluster/queue/records/a.cpp', '#include "cluster/queue/indexes/x.hpp"\n', 'records is below cluster/queue/indexes'),
+    ('layers', 'cluster/queue/commands/moves/a.cpp', '#include "cluster/queue/x.hpp"\n', 'commands is below cluster/queue/x.hpp'),
+    ('layers', 'cluster/queue/commands/moves/a.cpp', '#include "cluster/queue/indexes/x.hpp"\n', None),
+    ('layers', 'cluster/queue/a.cpp', '#include "cluster/queue/indexes/x.hpp"\n', None),
+    ('layers', 'cluster/queue/other/a.cpp', OK, 'not in a subfolder'),
+    ('layers', 'cluster/replica/a.cpp', '#include "cluster/queue/indexes/x.hpp"\n', 'internal to the queue machine'),
     ('layers', 'cluster/base/a.cpp', '#include "cluster/queue/x.hpp"\n', 'cluster/base may not include cluster/queue'),
     ('layers', 'cluster/raft/a.cpp', '#include <caf/all.hpp>\n', 'CAF is for actors/ and node/ only'),
     ('layers', 'cluster/storage/a.cpp', '#include <rocksdb/db.h>\n', 'RocksDB is known to'),
@@ -108,7 +114,7 @@ CASES = [  # lint, file, content, what must be printed (None: nothing may be)
 
 def run(lint, path, content):
     with tempfile.TemporaryDirectory() as root:
-        headers = ['actors/common/x.hpp', 'cluster/raft/x.hpp', 'cluster/queue/x.hpp'] + GATEWAY
+        headers = ['actors/common/x.hpp', 'cluster/raft/x.hpp', 'cluster/queue/x.hpp', 'cluster/queue/indexes/x.hpp'] + GATEWAY
         for p, text in [(header, OK) for header in headers] + [SHARED_TYPE, (path, content)]:
             os.makedirs(os.path.dirname(os.path.join(root, p)), exist_ok=True)
             with open(os.path.join(root, p), 'w') as f:

@@ -41,8 +41,8 @@ class digester {
 [[nodiscard]] std::size_t size_of(const std::vector<typed_value>& attributes);
 
 /// Stores the attributes and the trace header in `to.meta`: each under its own name if the native rules allow it, and
-/// the others together under one name. The largest go into a trailer (cluster/queue/types/message.hpp) until the rest fits.
-/// Returns the trailer, which the caller appends to the body.
+/// the others together under one name. The largest go into a trailer (cluster/queue/types/message.hpp) until the rest
+/// fits. Returns the trailer, which the caller appends to the body.
 [[nodiscard]] std::string keep(const entry& from, queue::message_attributes& to);
 
 /// What a message was sent with, by whichever API.

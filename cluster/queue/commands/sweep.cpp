@@ -201,7 +201,7 @@ void sweep(work& w) {
       complete = page.complete;
     }
     w.state().erase(open.items.front().first, {});
-    w.note_sweep(-1);
+    --w.edit_shard().sweeps;
     next = open.items.front().first + '\0';
   }
 }

@@ -122,12 +122,12 @@ void reindex_expiry(work& txn, queue_state& queue, held& loaded, bool is_last) {
 
 void index_waiting(work& txn, queue_state& queue, place at) {
   txn.state().put(key::line(queue.record.number, at), {}, std::nullopt);
-  if (queue.record.moves.lined++ == 0) txn.add_line(queue, queue.record.number);
+  if (queue.record.moves.lined++ == 0) add_line(txn, queue, queue.record.number);
 }
 
 void unindex_waiting(work& txn, queue_state& queue, place at) {
   txn.state().erase(key::line(queue.record.number, at), {});
-  if (--queue.record.moves.lined == 0) txn.remove_line(queue, queue.record.number);
+  if (--queue.record.moves.lined == 0) remove_line(txn, queue, queue.record.number);
 }
 
 // ---- visible, hidden or waiting -------------------------------------------------------------------------------------
@@ -507,8 +507,8 @@ std::uint64_t empty_queue(work& txn, queue_state& queue) {
   if (count == 0) return 0;
   txn.groups().store(); // otherwise they would be written again after the sweep
   txn.state().put(key::sweep(record.number), {}, std::nullopt);
-  txn.note_sweep(1);
-  if (record.moves.lined > 0) txn.remove_line(queue, record.number);
+  ++txn.edit_shard().sweeps;
+  if (record.moves.lined > 0) remove_line(txn, queue, record.number);
   if (record.groups.was != 0) txn.note_regroup(queue, false);
   if (record.registered != no_instant)
     txn.state().erase(key::due(record.registered, record.number), std::string_view(queue.key).substr(1));

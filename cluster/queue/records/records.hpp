@@ -4,7 +4,7 @@
 //   0x10                                     shard record: earliest deadline, open sweeps
 //   0x11 number:8                            a purged queue number whose keys are still to be swept; value empty
 //   0x12 deadline:8 number:8                 the queue's earliest deadline or earlier; value: its queue key's rest
-//                                            After 0x01: the deadline of its counts of discards (records/discards.md)
+//                                            After 0x01: the deadline of its counts of discards (discards.hpp)
 //   0x13 number:8                            a queue whose messages are indexed anew; value: as of 0x12
 //   0x20 tenant 0x00 queue                   queue record
 //   0x21 tenant                              tenant record: counters of this shard
@@ -124,7 +124,7 @@ struct forward_target {
   std::string queue;
   shard_id shard;
   std::uint32_t fallback_ttl_s = 0; ///< if that queue has no default_ttl; 0 = never
-  instant missing_since{};          ///< it has refused copies since then, because SQS deleted it; no_instant = it has not
+  instant missing_since{};          ///< it has refused copies since then, because SQS deleted it; no_instant = never
   instant last_refused{};
   instant retry_at{}; ///< no copy is sent before that
   bool operator==(const forward_target&) const = default;
@@ -149,7 +149,7 @@ struct queue_partition {
   [[nodiscard]] bool is_retired() const { return index != 0 && layout.is_tombstone(); }
 };
 
-/// What a queue has discarded (records/discards.md). Empty before version_discards.
+/// What a queue has discarded (discards.hpp). Empty before version_discards.
 struct queue_discards {
   discard_counts counts{};
   instant last_consumed{};      ///< of a source of subscriptions: when a client last removed a message

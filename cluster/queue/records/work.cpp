@@ -43,7 +43,31 @@ void add_change(tenant_record& sum, const queue_state& q) {
   if (q.memory) sum.bytes += q.memory->record.bytes() - q.memory->before.bytes();
 }
 
+/// A delivery queue is on the shard's list of waiting moves while it has a backlog to forward.
+void register_backlog(work& txn, const queue_state& queue) {
+  const auto listed_as = [](const queue_record& record) {
+    return record.has_backlog_to_forward() ? record.number : queue_number{};
+  };
+  const queue_number before = listed_as(queue.before), after = listed_as(queue.record);
+  if (before != after && before.value != 0) remove_line(txn, queue, before);
+  if (after.value == 0) return;
+  if (before != after) add_line(txn, queue, after);
+  // Otherwise it waits for room to move, and `left` continues it.
+  if (before != after || queue.did.inserted > 0 || queue.before.settings_revision != queue.record.settings_revision)
+    txn.edit_shard().line_moves = true;
+}
+
 } // namespace
+
+void add_line(work& txn, const queue_state& queue, queue_number under) {
+  txn.state().put(key::line_of(under), queue.key.substr(1), std::nullopt);
+  ++txn.edit_shard().lines;
+}
+
+void remove_line(work& txn, const queue_state& queue, queue_number under) {
+  txn.state().erase(key::line_of(under), std::string_view(queue.key).substr(1));
+  --txn.edit_shard().lines;
+}
 
 std::uint64_t work::number() {
   BURROW_ASSERT(drawn_ < (std::uint64_t{1} << number_bits));
@@ -121,11 +145,6 @@ pair_record& work::pair(shard_id to) {
   return p.record;
 }
 
-void work::note_sweep(std::int64_t change) {
-  static_cast<void>(shard_state());
-  shard_.sweeps += static_cast<std::uint64_t>(change);
-}
-
 const std::optional<std::string>& work::stored_tenant(const tenant_id& tenant) {
   const auto at = tenants_.lower_bound(tenant);
   if (at != tenants_.end() && at->first == tenant) return at->second;
@@ -178,30 +197,6 @@ void work::note_regroup(queue_state& q, bool begins) {
     shard_.regrouping = 1; // regroup() clears it
 }
 
-void work::add_line(const queue_state& queue, queue_number under) {
-  draft_.put(key::line_of(under), queue.key.substr(1), std::nullopt);
-  ++edit_shard().lines;
-}
-
-void work::remove_line(const queue_state& queue, queue_number under) {
-  draft_.erase(key::line_of(under), std::string_view(queue.key).substr(1));
-  --edit_shard().lines;
-}
-
-/// A delivery queue is on that list while it has a backlog for a target queue, and is not paused.
-void work::register_backlog(const queue_state& queue) {
-  const auto listed_as = [](const queue_record& record) {
-    return record.has_backlog_to_forward() ? record.number : queue_number{};
-  };
-  const queue_number before = listed_as(queue.before), after = listed_as(queue.record);
-  if (before != after && before.value != 0) remove_line(queue, before);
-  if (after.value == 0) return;
-  if (before != after) add_line(queue, after);
-  // Otherwise it waits for room to move, and `left` continues it.
-  if (before != after || queue.did.inserted > 0 || queue.before.settings_revision != queue.record.settings_revision)
-    edit_shard().line_moves = true;
-}
-
 void work::note_due(instant deadline) {
   static_cast<void>(shard_state());
   shard_.due = earlier(shard_.due, deadline);
@@ -236,7 +231,7 @@ void work::roll_back(queue_state& q) {
 
 void work::store(queue_state& q) {
   queue_record& r = q.record;
-  if (r.fanout.target || q.before.fanout.target) register_backlog(q);
+  if (r.fanout.target || q.before.fanout.target) register_backlog(*this, q);
   if (r.number.value != 0) register_due(q);
   store_discards(*this, q);
   if (!r.is_kept()) {

@@ -98,7 +98,6 @@ public:
   [[nodiscard]] const shard_record& shard_state();
   /// Of the machine, in force for the command under way.
   [[nodiscard]] std::uint16_t version() { return shard_state().version; }
-  void note_sweep(std::int64_t change);
   [[nodiscard]] shard_record& edit_shard() {
     static_cast<void>(shard_state());
     return shard_;
@@ -118,9 +117,6 @@ public:
   void register_due(queue_state& q);
   /// The messages of this queue are indexed anew from now on, or not any more.
   void note_regroup(queue_state& q, bool begins);
-  /// Adds the queue to the shard's list of those with messages that wait to move, or removes it.
-  void add_line(const queue_state& queue, queue_number under);
-  void remove_line(const queue_state& queue, queue_number under);
   /// The shard has something to do at `deadline`.
   void note_due(instant deadline);
   /// Makes the due index tell the truth again: some of it has been worked off.
@@ -140,7 +136,6 @@ public:
 private:
   [[nodiscard]] std::uint64_t base() const { return meta_.index.value << number_bits; }
   [[nodiscard]] const std::optional<std::string>& stored_tenant(const tenant_id& tenant);
-  void register_backlog(const queue_state& queue);
   void store(queue_state& q);
   void store_memory(queue_state& q);
   void store_tenants(outcome& out);
@@ -182,6 +177,10 @@ private:
   };
   std::optional<saved_rest> rest_saved_; ///< what else a message that expires meanwhile may change, when it moves on
 };
+
+/// Adds the queue to the shard's list of those with messages that wait to move, or removes it.
+void add_line(work& txn, const queue_state& queue, queue_number under);
+void remove_line(work& txn, const queue_state& queue, queue_number under);
 
 /// Switches to a later machine version, starting with the next command.
 void raise_version(work& w, std::uint16_t to);

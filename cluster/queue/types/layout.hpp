@@ -1,4 +1,4 @@
-// Where the partitions of a queue are, and how a shard responds to a request that has another idea of that (README.md).
+// Where the partitions of a queue are, and how a shard responds to a request that was routed by another layout.
 #pragma once
 
 #include "cluster/base/error.hpp"

@@ -1,7 +1,7 @@
 // Moves (cluster/README.md rule 19; native.md section 12): a message leaves a queue for another of the same tenant, by
 // a dead-letter rule or by a redrive. If both queues lie on one shard that is one entry. Else it is three, and each may
 // be repeated: S logs that it leaves, T logs `arrive`, and once T has answered S logs `left`. What these commands
-// consist of is here; command.hpp has the commands, README.md why they are as they are.
+// consist of is here; command.hpp has the commands, and commands/moves/README.md the reasons.
 #pragma once
 
 #include "cluster/queue/types/message.hpp"

@@ -1,4 +1,4 @@
-// Subscriptions: what their commands and queries consist of. README.md explains how they work.
+// Subscriptions: what their commands and queries consist of. See commands/subscriptions/README.md.
 #pragma once
 
 #include "cluster/base/error.hpp"

@@ -1,5 +1,5 @@
 // What a leader reports about discarded messages besides the stored counts: lines for the log, and the counts
-// themselves while the machine version in force does not store them (cluster/queue/records/discards.md).
+// themselves while the machine version in force does not store them (cluster/queue/records/README.md).
 #pragma once
 
 #include "cluster/queue/machine.hpp"
