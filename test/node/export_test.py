@@ -35,7 +35,7 @@ def exported(node):
 
 
 def apply(node, definitions, *flags):
-    return cli(node, 'apply', '-f', '-', *flags, stdin=json.dumps(definitions))
+    return cli(node, 'apply', '-f', '-', *flags, stdin=definitions if isinstance(definitions, str) else json.dumps(definitions))
 
 
 def without_ids(definitions):
@@ -85,7 +85,7 @@ def copy(node, wanted):
 
 def change(node):
     """Uses the example of the manual."""
-    example = json.loads(blocks('deploy/manual/export.md', 'json')[0])
+    example = blocks('deploy/manual/apply.md', 'yaml')[0]
     before = exported(node)
     done, again = (apply(node, example, '--yes', '--keys-to', node.scratch + '/keys') for _ in range(2))
     now = exported(node)
@@ -112,7 +112,7 @@ def bad_files(node):
     checks.check('a missing file is named once', done.returncode == 2 and done.stderr.count('missing.json') == 1, done)
     loop = [{'queue': f'shop/{a}', 'settings': {'dead_letter': {'queue': b, 'max_claims': 1}}} for a, b in ('xy', 'yx')]
     done = apply(node, {'burrow_definitions': 1, 'queues': loop}, '--yes')
-    checks.check('a refused step is named', done.returncode == 5 and 'shop/y; 1 of 2 changes' in done.stderr, done)
+    checks.check('a refused step is named', done.returncode == 5 and 'y -> x -> y' in done.stderr and exported(node) == before, done)
 
 
 def sqs_queues():

@@ -2,6 +2,7 @@
 """The upgrade drill of upgrade_test.py from 0.2.0, with what that release added: partitions, subscriptions and backups.
 
 usage: upgrade_0_2_test.py [OLD_PROGRAM]     without it, the release is built from git"""
+import json
 import os
 import sys
 
@@ -41,11 +42,24 @@ def backs_up(c, name, verifier):
     succeeds('and verified', cli(c[0], 'backup', 'verify', target, program=verifier))
 
 
+def imports_without_version_6(member, account):
+    """Eight queues, so that some have their leader on a node of 0.2.0, which must not ignore the options."""
+    origin = {'queue': 'jobs', 'id': 'a', 'reason': 'expired', 'claims': 0, 'at': '2030-01-01T00:00:00Z'}
+    line = json.dumps({'body': 'x', 'dead_letter': origin})
+    refused = [cli(member, 'queue', 'import', f'{account}/q{n}', '-', '--skip-copies', stdin=line) for n in range(8)]
+    checks.check(f'{account}: --skip-copies is refused with the reason',
+                 all(done.returncode == 5 and 'upgrade finalize' in done.stderr for done in refused), refused)
+    plain = [cli(member, 'queue', 'import', f'{account}/q{n}', '-', stdin=line) for n in range(8)]
+    checks.check('dead letters are imported with a warning',
+                 all(done.stdout == 'imported 1 message\n' and 'was not kept' in done.stderr for done in plain), plain)
+
+
 def upgrade(c, name):
     replace(c, c[0], BINARY)
     refused = cli(c[0], 'upgrade', 'finalize', '--yes')
     checks.check('finalize names a node of 0.2.0', refused.returncode == 5 and 'n2 runs 0.2.0' in refused.stderr, refused)
     use_version_5(c, name + '-mixed')
+    imports_without_version_6(c[0], name + '-imported')
     replace(c, c[1], BINARY)
     replace(c, c[2], BINARY)
     use_version_5(c, name + '-pending')
