@@ -1,7 +1,7 @@
 #include "cluster/backup/cut.hpp"
 
 #include "cluster/base/assert.hpp"
-#include "cluster/queue/commands/moves/hold.hpp"
+#include "cluster/queue/types/replies.hpp"
 
 #include <algorithm>
 

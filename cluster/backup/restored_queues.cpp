@@ -2,7 +2,7 @@
 
 #include "cluster/backup/shard_requests.hpp"
 #include "cluster/queue/types/copy_command.hpp"
-#include "cluster/queue/types/item_key.hpp"
+#include "cluster/queue/types/layout.hpp"
 
 #include <algorithm>
 

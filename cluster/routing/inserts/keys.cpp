@@ -1,7 +1,7 @@
 #include "cluster/routing/inserts/keys.hpp"
 
 #include "cluster/base/assert.hpp"
-#include "cluster/queue/types/item_key.hpp"
+#include "cluster/queue/types/layout.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,7 +1,7 @@
 #include "node/cli/transfer/message_importer.hpp"
 
 #include "actors/gateway/text/json_document.hpp"
-#include "cluster/queue/types/item_key.hpp"
+#include "cluster/queue/types/layout.hpp"
 
 #include <fmt/format.h>
 

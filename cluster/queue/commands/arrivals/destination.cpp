@@ -1,7 +1,7 @@
 #include "cluster/queue/commands/arrivals/destination.hpp"
 
 #include "cluster/queue/records/deleted_queues.hpp"
-#include "cluster/queue/types/item_key.hpp"
+#include "cluster/queue/types/layout.hpp"
 
 namespace burrow::queue {
 namespace {

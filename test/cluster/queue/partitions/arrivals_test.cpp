@@ -1,5 +1,5 @@
 // How dead letters, redriven messages and copies find their partition.
-#include "cluster/queue/types/item_key.hpp"
+#include "cluster/queue/types/layout.hpp"
 #include "test/cluster/queue/partitions/partitions_fixture.hpp"
 
 #include <map>

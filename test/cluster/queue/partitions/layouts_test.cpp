@@ -199,6 +199,21 @@ TEST_CASE_FIXTURE(partitions_fixture, "partitions: settings that need one order 
   CHECK((change_home(ordered).problem == errc::ok) == ref.queue.ends_with(".fifo"));
 }
 
+TEST_CASE("partitions: the scope of deduplication follows from the stored settings") {
+  settings stored;
+  CHECK(deduplication_scope_of("one.fifo", stored) == deduplication_scope::none);
+  stored.rules.groups = group_mode::fifo;
+  CHECK(deduplication_scope_of("one", stored) == deduplication_scope::none);
+  CHECK(deduplication_scope_of("one.fifo", stored) == deduplication_scope::queue);
+  for (auto* const values : {&stored.labels, &stored.properties}) {
+    (*values)["sqs.DeduplicationScope"] = "queue";
+    CHECK(deduplication_scope_of("one.fifo", stored) == deduplication_scope::queue);
+    (*values)["sqs.DeduplicationScope"] = "messageGroup";
+    CHECK(deduplication_scope_of("one.fifo", stored) == deduplication_scope::group);
+    values->clear();
+  }
+}
+
 TEST_CASE_FIXTURE(partitions_fixture, "partitions: subscriptions are refused, either way round") {
   on(1).add(test::url_subscription(1));
   CHECK(change_home(growth_to(2)).problem == errc::invalid_settings);

@@ -1,7 +1,7 @@
 #include "test/sim/partitions/checkers/layouts.hpp"
 
 #include "cluster/queue/records/move_records.hpp"
-#include "cluster/queue/types/item_key.hpp"
+#include "cluster/queue/types/layout.hpp"
 
 #include <algorithm>
 #include <utility>
