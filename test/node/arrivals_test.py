@@ -90,7 +90,7 @@ def spreading_and_names(account):
     account.send('narrow', [{'id': f'n{n}', 'body': 'new'} for n in range(16)] + [{'body': 'x'}] * 80)
     task = account.redrive('narrow', 'wide')
     checks.check('a redrive skips ids that any partition has', (task['moved'], task['skipped']) == (88, 8), task)
-    counts = [partition['visible'] for partition in account.stats('wide')['partitions']]
+    counts = [partition['visible'] for partition in account.stats('wide')['by_partition']]
     checks.check('messages without a key spread', min(counts) >= 8 and sum(counts) == 96, counts)
     statuses = {account.call('PUT', f'wide/n{n}', b'x').status for n in range(16)}
     checks.check('an insert replaces a redriven message', statuses == {204}, statuses)
