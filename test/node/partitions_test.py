@@ -7,6 +7,7 @@ usage: partitions_test.py [--full] [--timing] [CASE...]     prints the measured 
 import collections
 import concurrent.futures
 import contextlib
+import itertools
 import os
 import signal
 import statistics
@@ -290,8 +291,52 @@ def kill_all(c):
         check_layout(c, 'kill-all', keyed=PARTITIONS)
 
 
+def queue_with_one_weak_partition(c):
+    """A queue of four partitions, and two nodes without which exactly one of them, not the home, has no majority."""
+    voters = [set(shard['voters']) for shard in c[0].ask('/admin/v1/shards')['shards']]
+    for n in range(50):
+        queue = Queue(c, f'down-{n}', 4)
+        shards = [partition['shard'] for partition in queue.stats()['by_partition']]
+        for pair in itertools.combinations(c.members, 2):
+            lost = [shard for shard in shards if {m.name for m in pair} <= voters[shard]]
+            if len(lost) == 1 and lost[0] != shards[0]:
+                return queue, pair, shards.index(lost[0])
+    raise RuntimeError('no two nodes hold the majority of exactly one partition')
+
+
+def partition_down(c):
+    """The worker loop of the manual, which sends a new key with each request."""
+    c.wait_until_even()
+    queue, victims, lost = queue_with_one_weak_partition(c)
+    node = next(m for m in c.members if m not in victims)
+
+    def claim(key):
+        path = f'/v1.0/{queue.name}/~ack?take=true&limit=1&hide=600&wait=1'
+        result = queue.clients[node].call('POST', path, {'messages': []}, {'Idempotency-Key': key}).json()
+        return [message['body'] for message in result.get('messages', ())]
+
+    queue.call(node, 'POST', '/~messages', {'messages': [{'id': f'm{n}', 'body': f'm{n}'} for n in range(80)]})
+    before = {}
+    while len(before) < 4 or not queue.stats()['by_partition'][lost]['claimed']:
+        before[f'before-{len(before)}'] = claim(f'before-{len(before)}')
+    partitions = queue.stats()['by_partition']
+    for m in victims:
+        m.kill()
+    reachable, served, keys = sum(p['visible'] for p in partitions) - partitions[lost]['visible'], [], itertools.count()
+    try:
+        c.wait(lambda: served.extend(claim(f'new-{next(keys)}')) or len(served) >= reachable - 1, 60, 'new keys to be served')
+        retried = {key: claim(key) for key in before}
+    finally:
+        restart(c, victims)
+    checks.check('new keys are served from the other partitions', len(set(served)) == len(served), served)
+    checks.check('a retry gets its first claim, or nothing if that is in the missing partition',
+                 all(bodies in ([], before[key]) for key, bodies in retried.items()) and
+                 list(retried.values()).count([]) == partitions[lost]['claimed'], (before, retried))
+    c.wait(lambda: all(claim(key) == bodies for key, bodies in before.items()), PATIENCE, 'all first claims to return')
+
+
 QUICK = (growth, kill_node)
-SLOW = (keyed_growth, account_limit, kill_all)
+SLOW = (keyed_growth, account_limit, partition_down, kill_all)
 # An election, which a loaded machine can cause, changes these figures.
 TIMING = (empty_poll, spread, long_poll, starvation, account_limit)
 
