@@ -34,6 +34,7 @@ operation claim_note(const operation& whole, shard_id target) {
   note.fallback = claim.fallback;
   note.bounds = claim.bounds;
   note.step = note_step;
+  note.attempt = true; // a retry stores it again, so that it lasts as long as the key
   return take_part(whole, std::move(note));
 }
 
