@@ -143,10 +143,10 @@ void move_driver::left(const queue::left& applied) {
 void move_driver::start_tasks(const queue::pending_work& due) {
   // A task that was put off may have ended since. Its pause must not keep the timer running.
   std::erase_if(tasks_, [&](const auto& t) { return !t.second.busy && t.second.not_before <= in_.now.steady; });
-  // Steps would only find that there is no room, each for the price of an entry.
-  if (due.moving >= limits::moves_open_max) return;
   for (const auto& t : due.tasks) {
     if (t.due > in_.shard_now()) break;
+    // The step of a redrive would only find that there is no room, for the price of an entry.
+    if (due.moving >= limits::moves_open_max && !queue::is_purge(t.task)) continue;
     const auto [at, fresh] = tasks_.try_emplace(t.task);
     if (!fresh) continue;
     at->second = {t.queue, true, in_.now.steady + limits::move_patience + 1s, {}, {}, 0, {}};

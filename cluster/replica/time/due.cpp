@@ -104,9 +104,10 @@ std::optional<duration> replica::impl::next_wake() {
     by(std::max(clock.steady_at(found.earliest, voters_time()), clock_proposed + clock_every));
   }
   // One that is under way, or has to wait, is seen to by moves.wake().
-  if (looks && !due_stale && found.moving < limits::moves_open_max) {
-    const auto next =
-        std::find_if(found.tasks.begin(), found.tasks.end(), [&](const auto& t) { return !moves.is_driving(t.task); });
+  if (looks && !due_stale) {
+    const auto next = std::ranges::find_if(found.tasks, [&](const auto& t) {
+      return !moves.is_driving(t.task) && (found.moving < limits::moves_open_max || queue::is_purge(t.task));
+    });
     if (next != found.tasks.end()) by(clock.steady_at(next->due, voters_time()));
   }
   // The step of a task starts with a read that the next turn answers. On an idle shard no input would cause one.

@@ -102,11 +102,14 @@ TEST_CASE("a task whose call fails or is not answered is put off, and begins ane
   CHECK(b.reads.size() == 1);
 }
 
-TEST_CASE("no task begins a step while there is no room to move") {
+TEST_CASE("only a purge begins a step while there is no room to move") {
   task_bench b;
   b.due.moving = limits::moves_open_max;
   b.moves.start_tasks(b.due);
   CHECK(b.reads.size() == 0);
+  b.due.tasks.push_back({dead, {queue::purge_id_bit | 1U}, {}});
+  b.moves.start_tasks(b.due);
+  CHECK(b.reads.size() == 1);
 }
 
 TEST_CASE("a reply waits until what its command moves has left, or for a second") {
