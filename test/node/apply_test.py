@@ -2,13 +2,14 @@
 """`burrow apply` with files as people write and save them, and a dry run that fails wherever the real run would."""
 import json
 import os
+import subprocess
 import sys
 import time
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
 from burrow_node import Checks, Node  # noqa: E402
-from cli_run import cli  # noqa: E402
+from cli_run import cli, command_line  # noqa: E402
 
 HEAD = 'burrow_definitions: 1\n'
 YAML = HEAD + '''tenants:
@@ -107,9 +108,20 @@ def dry_runs(node):
     checks.check('a plan that just fits is applied', done.returncode == 0, done)
 
 
+def own_key(node):
+    keys = [json.loads(cli(node, 'key', 'create', '--role', 'operator', '--label', label, '--output', 'json').stdout)
+            for label in 'ab']
+    with open(node.scratch + '/own.key', 'w', encoding='utf-8') as file:
+        file.write(keys[0]['token'])
+    arguments, env = command_line(node, ['apply', '-f', '-', '--prune', '--yes'])
+    done = subprocess.run(arguments, env={**env, 'BURROW_KEY_FILE': file.name}, input=HEAD + 'keys: []', capture_output=True,
+                          text=True, timeout=60)
+    checks.check('--prune deletes the key that it uses last', done.returncode == 0 and not exported(node)['keys'], done)
+
+
 if __name__ == '__main__':
     with Node(arguments=['--shards', '4', '--limits-queues', '20', '--limits-subscriptions', '3']) as single:
         single.start()
-        for case in formats, expiry, dry_runs:
+        for case in formats, expiry, dry_runs, own_key:
             case(single)
     sys.exit(checks.finish())

@@ -6,6 +6,7 @@
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
 #include "node/cli/cluster_reader.hpp"
+#include "node/cli/keys.hpp"
 #include "node/cli/progress.hpp"
 #include "node/cli/transfer/apply_check.hpp"
 #include "node/cli/transfer/definitions.hpp"
@@ -225,6 +226,16 @@ int run_apply_plan(const cli_context& context, cli_client& client, const apply_p
   return code;
 }
 
+/// If the plan deletes or disables the key that this command uses, no request can follow that step.
+void change_own_key_last(const cli_context& context, apply_plan& plan) {
+  int code = exit_done;
+  const auto token = key_of(context, endpoint_of(context, code).value_or(""));
+  if (!token) return;
+  std::stable_partition(plan.steps.begin(), plan.steps.end(), [&](const apply_step& step) {
+    return step.kind != "key" || step.action == "create" || !token->starts_with("brw_" + step.name + '_');
+  });
+}
+
 int apply_definitions(const cli_context& context) {
   if (!context.has("file")) return cli_error(exit_usage, "-f FILE is required; burrow export writes such a file");
   const auto wanted = read_definitions_file(context.option("file"));
@@ -242,7 +253,8 @@ int apply_definitions(const cli_context& context) {
   const auto facts = current ? reader.read_facts(code) : std::nullopt;
   if (!current || !facts) return code;
   const std::int64_t planned_unix = std::time(nullptr);
-  const auto plan = plan_apply(*current, *wanted, {context.has("prune"), context.has("keys-to"), planned_unix});
+  auto plan = plan_apply(*current, *wanted, {context.has("prune"), context.has("keys-to"), planned_unix});
+  change_own_key_last(context, plan);
   print_apply_plan(context, plan);
   if (const auto refused = find_refused_step(*current, *facts, plan))
     return cli_error(refused->code, fmt::format("cannot {} {} {}, so nothing was changed: {}", refused->step->action,
