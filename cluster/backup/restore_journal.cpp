@@ -32,9 +32,14 @@ std::string encode(const unfinished_restore& value) {
     out.u16(shard.value);
     out.varint(number);
   }
+  const auto flag_at = bytes.size();
+  out.u8(value.plan.is_truncated ? 1 : 0);
   std::uint64_t previous = 0;
   for (const auto& range : value.plan.present) {
-    if (bytes.size() > journal_entry_bytes_max) break;
+    if (bytes.size() > journal_entry_bytes_max) {
+      bytes[flag_at] = 1;
+      break;
+    }
     out.varint(range.first - previous);
     out.varint(range.last - range.first);
     previous = range.last;
@@ -51,6 +56,7 @@ std::optional<unfinished_restore> decode_unfinished_restore(std::string_view byt
     const shard_id shard{in.u16()};
     value.delivered[shard] = in.varint();
   }
+  value.plan.is_truncated = in.u8() != 0;
   for (std::uint64_t previous = 0; in.ok() && in.left() > 0;) {
     const std::uint64_t first = previous + in.varint();
     previous = first + in.varint();
@@ -97,18 +103,19 @@ result<void> restore_journal::settle_latest() {
   // Its node stopped in finish(), or a node of 0.2.0 has completed it.
   if (latest_.finished) return put(stored_.extract(found).key(), {});
   auto& entry = found->second;
-  entry.is_settled = true;
-  for (unsigned n = 1; n <= options_.routing.shards; ++n) {
+  // A shard that cannot tell must not block other restores.
+  bool has_all_shards = true;
+  for (unsigned n = 1; n <= options_.routing.shards && has_all_shards; ++n) {
     const shard_id shard{static_cast<std::uint16_t>(n)};
-    const auto reply = exchange_command(cluster_, {shard, {{}, {}, queue::arrive{{0}, {0, 0}, {}}}});
-    if (!reply) return reply.error();
-    const auto* const arrived = std::get_if<queue::arrive_reply>(&*reply);
+    const auto reply = exchange_command(cluster_, {shard, {{}, {}, queue::arrive{{0}, {1, 1}, {}}}});
+    if (reply.code() == stopped) return reply.error();
+    const auto* const arrived = reply ? std::get_if<queue::arrive_reply>(&*reply) : nullptr;
     const auto highest = arrived != nullptr ? arrived->latest : std::nullopt;
-    if (!highest)
-      entry.is_settled = false;
-    else if (highest->life == entry.life)
+    has_all_shards = highest.has_value();
+    if (highest && highest->life == entry.life)
       entry.delivered[shard] = std::max(entry.delivered[shard], highest->number);
   }
+  entry.is_settled = entry.is_settled || has_all_shards;
   return put(found->first, encode(entry));
 }
 
@@ -137,8 +144,8 @@ result<bool> restore_journal::prepare(const std::string& backup_id) {
       return cannot_continue(std::string("the interrupted restore continues only with --ttl ") +
                              (interrupted_->restarts_ttl ? "restart" : "keep"));
     if (!interrupted_->is_settled && !(keeps_life && interrupted_->life == latest_.life))
-      return cannot_continue("the interrupted restore cannot continue, because another one has run since, while the "
-                             "cluster had nodes of 0.2.0");
+      return cannot_continue("the interrupted restore cannot continue, because another one has begun while a shard was "
+                             "unavailable or ran 0.2.0");
     options_.earlier_plan = interrupted_->plan;
     options_.delivered = own_.delivered = interrupted_->delivered;
   }

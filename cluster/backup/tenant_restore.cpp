@@ -138,6 +138,7 @@ class running_restore {
   result<void> make_plan() {
     if (auto done = for_each_message(&running_restore::plan_message); !done) return done;
     plan_.placement = placement_;
+    plan_.is_truncated = options_.earlier_plan.is_truncated;
     if (options_.earlier_plan.placement.value_or(placement_) != placement_)
       return error{errc::config_invalid,
                    "the interrupted restore cannot continue, because the partitions of a queue or the readable part "

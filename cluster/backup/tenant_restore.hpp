@@ -21,6 +21,7 @@ struct restore_plan {
   std::optional<hash128> placement{};
   /// The messages that the queue still had, ascending. They stay left out after workers have consumed them.
   std::vector<number_range> present{};
+  bool is_truncated = false; ///< the end of `present` was too long to be stored
   bool operator==(const restore_plan&) const = default;
 };
 

@@ -196,6 +196,7 @@ def interrupted_by_previous_release():
         as_json(c[0], 'restore', *words)
         checks.check('every message is processed once', processed + names_stored(c[1].endpoint, 'shop2', 'orders') == names(0, 1200))
         call(c[1], 'DELETE', 'shop/orders?limit=50')
+        fails(checks, 'a node of 0.2.0 refuses --queue', burrow(c[1], 'restore', '--queue', 'shop/orders', '--as', 'new/orders'), 2, 'queue')
         checks.check('a queue is restored in a mixed cluster', as_json(c[0], 'restore', '--queue', 'shop/orders')['messages'] == 50)
 
 

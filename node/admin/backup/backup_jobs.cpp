@@ -249,6 +249,9 @@ result<nlohmann::ordered_json> cluster_backups::run_restore(leased_job& work, ba
               {"expired", counts->expired}};
   if (!request.queue.empty()) fields["present"] = counts->present;
   if (*continues) fields["continued"] = true;
+  if (options.earlier_plan.is_truncated)
+    fields["warning"] = "the interrupted restore could not record all messages that the queue still had, so those that "
+                        "workers have acknowledged since may have been restored";
   if (counts->restored_earlier > 0) fields["restored_earlier"] = counts->restored_earlier;
   if (!request.is_dry_run) o_.metrics->messages_restored(counts->messages);
   if (counts->damage.shards.empty()) return fields;

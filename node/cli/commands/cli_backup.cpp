@@ -63,6 +63,7 @@ void print_restore_state(const cli_json& s) {
   if (const auto expired = count_in(s, "expired"); expired > 0)
     fmt::print("expired   {} left out; --ttl restart would restore them\n", human_count(expired, "message"));
   if (s.contains("loss")) print_loss(s.at("loss"));
+  if (s.contains("warning")) fmt::print(stderr, "warning: {}\n", s.value("warning", ""));
   if (is_one_queue) return;
   fmt::print(stderr, "any subscriptions are paused; resume them with: burrow subscription resume {} --all\n", account);
 }

@@ -32,7 +32,7 @@ struct queue_restore_fixture {
     REQUIRE(journal.open(0, false).ok());
     const auto chosen = journal.choose_backup(cluster.target, "");
     if (!chosen) return chosen.error();
-    REQUIRE(journal.prepare(chosen->id).ok());
+    if (const auto prepared = journal.prepare(chosen->id); !prepared) return prepared.error();
     memory_store scratch;
     auto counts = backup::restore_tenant(cluster, cluster.target, *chosen, scratch, options);
     if (counts) REQUIRE(journal.finish().ok());
@@ -139,13 +139,24 @@ TEST_CASE_FIXTURE(queue_restore_fixture, "a restore does not continue if its mes
   CHECK(consume({"copy", jobs.queue}).empty());
 }
 
+TEST_CASE_FIXTURE(queue_restore_fixture, "a restore whose progress was unknown when another one began is refused") {
+  insert_large("ab");
+  cluster.back_up();
+  const queue_ref tenant{jobs.tenant, ""}, copy{"copy", ""};
+  REQUIRE(restore(tenant, copy, true).code() == backup::stopped);
+  cluster.leaderless = {direct_cluster::destination};
+  CHECK(restore(jobs, jobs).ok());
+  cluster.leaderless.clear();
+  CHECK(restore(tenant, copy).code() == errc::config_invalid);
+}
+
 TEST_CASE("an unfinished restore is stored in one value of the registry") {
   backup::unfinished_restore entry{"id", true, 7, {1000}, 9, true, {{shard_id{2}, 300}}, {hash128{1, 2}, {{3, 5}}}};
   CHECK((backup::decode_unfinished_restore(backup::encode(entry)) == entry));
   for (std::uint64_t number = 7; number < 200'000; number += 2) entry.plan.present.push_back({number, number});
   const auto bytes = backup::encode(entry);
   CHECK(bytes.size() < 65'536);
-  CHECK(backup::decode_unfinished_restore(bytes).has_value());
+  CHECK(backup::decode_unfinished_restore(bytes).value().plan.is_truncated);
   CHECK(!backup::decode_unfinished_restore(bytes.substr(0, 20)).has_value());
 }
 

@@ -121,14 +121,18 @@ void store_moved(work& txn, queue_state& target, moved_message moved, const body
 }
 
 arrive_reply run(work& txn, const arrive& command) {
-  if (command.items.empty() && command.from == shard_id{0}) return {.items = {}, .latest = latest_restored(txn)};
   if (auto refused = refuse_or_end_hold(txn, command)) return std::move(*refused);
   arrive_reply out;
   const move_number settled_below = forget_settled(txn, command);
+  const bool is_restore = command.from == shard_id{0};
+  if (is_restore && command.items.empty()) out.latest = latest_restored(txn);
+  bool waits = false; // a restore continues after the highest number, so it must leave no gap below that
   for (const auto& item : command.items) {
     const body_ref body{txn.index(), item.what.body.n, item.what.body.size, item.what.body.hash};
-    const reception result = receive(txn, command.from, item, body, item.number < settled_below);
+    const reception result =
+        waits ? reception{errc::busy} : receive(txn, command.from, item, body, item.number < settled_below);
     if (!txn.ok()) return out;
+    waits = is_restore && result.problem == errc::busy && txn.version() >= version_arrivals;
     if (!result.keeps_body) txn.body_gone(body);
     if (result.problem == errc::moved) out.redirected.push_back({item.number, result.route});
     out.items.push_back(result.problem);
