@@ -151,6 +151,11 @@ def deleted_delivery_queue(account):
             checks.check(f'queue {words[0]} says why', result.returncode != 0 and 'was deleted' in result.stderr, result)
     for ordinary in ('ann@example.org', 'replies@01jgfjjz00x8m3k5q7v9c2d4e6', f'other@{subscription}'):
         checks.check(f'{ordinary} is an ordinary queue', account.call('PUT', f'{ordinary}/m', b'x').status == 201)
+    account.send('failed', [{'body': 'x'}])
+    checks.check('a redrive to a deleted delivery queue is refused',
+                 account.call('POST', 'failed/~redrive', {'to': name}).status == 404)
+    checks.check('a redrive creates a queue whose name ends in a ULID',
+                 account.redrive('failed', 'new@01jgfjjz00x8m3k5q7v9c2d4e6')['moved'] == 1)
 
 
 def run_all(account, disturb):

@@ -48,7 +48,7 @@ plan native_dialect::redrive(const http_request& request, const queue_ref& queue
   if (auto* p = std::get_if<problem>(&read)) return at_once(request, *p);
   auto& what = std::get<queue::redrive>(read);
   if (what.to == queue.queue) return at_once(request, bad_target("`to` must be a different queue."));
-  what.needs_queue = what.to && queue::looks_like_delivery_queue(*what.to); // only a subscription creates one
+  what.needs_queue = what.to && queue::may_be_delivery_queue(*what.to); // only a subscription creates one
   what.fallback = options_.defaults;
   if (auto p = read_key(request, hash_of(request.body), what)) return at_once(request, *p);
   if (!what.idempotency_key.empty()) what.bounds = options_.dedupe;

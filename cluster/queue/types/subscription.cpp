@@ -26,6 +26,12 @@ bool looks_like_delivery_queue(std::string_view name) {
   return suffix.front() == '@' && message_id::parse26(suffix.substr(1)).has_value();
 }
 
+bool may_be_delivery_queue(std::string_view name) {
+  // A subscription's id has the microseconds of its creation in place of a shard.
+  return looks_like_delivery_queue(name) &&
+         message_id::parse26(name.substr(name.size() - subscription_id_bytes)).value().shard().value < 1000;
+}
+
 std::uint64_t subscription_id_seed(std::string_view source, const subscription_options& options) {
   // Bit 31 is clear, so counting up does not reach the checksum.
   return source_checksum(source) << 32U | hash_of(options.url, options.queue).low >> 33U;

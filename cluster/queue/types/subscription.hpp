@@ -142,6 +142,8 @@ struct subscriptions_answer {
 [[nodiscard]] queue_ref source_of(const queue_ref& delivery_queue);
 /// Whether the name has the form of a delivery queue's. Only its record tells whether it is one.
 [[nodiscard]] bool looks_like_delivery_queue(std::string_view name);
+/// Stricter: its id could also have been chosen for a subscription by some release. Most ULIDs could not.
+[[nodiscard]] bool may_be_delivery_queue(std::string_view name);
 /// The value of message_id::low at which the search for a new subscription's id starts. It has a checksum of the
 /// source's name, so the name of the delivery queue is still recognized after the subscription is gone.
 [[nodiscard]] std::uint64_t subscription_id_seed(std::string_view source, const subscription_options& options);

@@ -62,7 +62,7 @@ queue::task_reply redrive_requests::prepare(const operation& request, partial_re
   if (redrive.to) {
     const queue_ref target{request.queue.tenant, *redrive.to};
     redrive.to_shard = placement::shard_of(target, routing_);
-    const bool is_delivery_queue = queue::looks_like_delivery_queue(target.queue);
+    const bool is_delivery_queue = queue::may_be_delivery_queue(target.queue);
     const auto exists = is_delivery_queue ? has_settings(system_, shards_, target, redrive.to_shard) : true;
     if (exists != true) return {exists ? errc::subscription_not_found : errc::not_leader, {}};
   }

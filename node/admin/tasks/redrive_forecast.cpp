@@ -54,7 +54,8 @@ class forecaster {
       const auto to = destination_of(message, page.now);
       if (!to) continue;
       if (!message.name.empty()) names[*to].push_back(message.name);
-      if (!queue::looks_like_delivery_queue(to->first) || delivery_queues_.contains(to->first)) continue;
+      const auto is_checked = request_.to ? queue::may_be_delivery_queue : queue::looks_like_delivery_queue;
+      if (!is_checked(to->first) || delivery_queues_.contains(to->first)) continue;
       const auto exists = has_settings(source_.system, source_.shards, ref_of(*to), to->second);
       if (!exists) return false;
       delivery_queues_.emplace(to->first, *exists);

@@ -128,8 +128,10 @@ bool step_one(work& w, queue_state& q, task_record& t, const held& h, const std:
     return true;
   }
   // If the subscription was deleted, nothing would deliver the message from a new queue of that name.
-  const std::uint16_t checked_from = t.view.to ? version_checks_named_target : version_subscriptions;
-  const bool needs_queue = t.needs_queue || (looks_like_delivery_queue(v.to.queue) && w.version() >= checked_from);
+  const bool is_delivery_queue = t.view.to
+                                     ? w.version() >= version_checks_named_target && may_be_delivery_queue(v.to.queue)
+                                     : w.version() >= version_subscriptions && looks_like_delivery_queue(v.to.queue);
+  const bool needs_queue = t.needs_queue || is_delivery_queue;
   if (needs_queue && !far && !w.open(v.to).record.has_settings()) {
     ++t.view.failed;
     t.lacks_queue = true;
