@@ -15,7 +15,7 @@ inline void add_summary(queue::queue_summary& sum, const queue::queue_summary& m
   sum.blocked += more.blocked;
   sum.bytes += more.bytes;
   sum.oldest_created = oldest(sum.oldest_created, more.oldest_created);
-  sum.oldest_visible_created = oldest(sum.oldest_visible_created, more.oldest_visible_created);
+  sum.oldest_visible_since = oldest(sum.oldest_visible_since, more.oldest_visible_since);
   sum.discards += more.discards;
   sum.next_expiry.merge(more.next_expiry);
   sum.has_settings = sum.has_settings || more.has_settings;

@@ -26,7 +26,7 @@ void append_stat_counts(std::string& out, const queue::queue_summary& summary) {
 
 void append_stat_ages(std::string& out, const queue::queue_summary& summary, instant now) {
   append_stat(out, "oldest_age", age_s(summary.oldest_created, now));
-  append_stat(out, "oldest_visible_age", age_s(summary.oldest_visible_created, now));
+  append_stat(out, "oldest_visible_age", age_s(summary.oldest_visible_since, now));
 }
 
 void append_stat_rates(std::string& out, const queue::activity& last_minute) {

@@ -89,7 +89,7 @@ void write(proto::queue_summary& out, const queue::queue_summary& in) {
   out.set_moving(in.moving);
   out.set_bytes_stored(in.bytes);
   out.set_oldest_created_ms(in.oldest_created.ms);
-  out.set_oldest_visible_created_ms(in.oldest_visible_created.ms);
+  out.set_oldest_visible_since_ms(in.oldest_visible_since.ms);
   out.set_has_settings(in.has_settings);
   out.set_blocked(in.blocked);
   out.set_is_delivery_queue(in.is_delivery_queue);
@@ -110,7 +110,7 @@ queue::queue_summary read(reader& r, const proto::queue_summary& in) {
                            in.moving(),
                            in.bytes_stored(),
                            {in.oldest_created_ms()},
-                           {in.oldest_visible_created_ms()},
+                           {in.oldest_visible_since_ms()},
                            in.has_settings(),
                            in.blocked(),
                            in.is_delivery_queue(),

@@ -163,10 +163,25 @@ void add_oldest(work& w, queue_state& q, queue_summary& s) {
     s.next_expiry.merge(forecast_expiry(q.record, visible->item()));
 }
 
+/// A message that was visible from its insert on has waited longer than those behind it, so the search ends there. One
+/// that was hidden says nothing about them.
+instant longest_visible_since(work& w, queue_state& q) {
+  constexpr int examined_max = 64;
+  instant earliest = no_instant;
+  walk visible(w, q, {.page = 1});
+  for (int examined = 0; examined < examined_max; ++examined) {
+    const auto loaded = visible.next();
+    if (!loaded) break;
+    const instant created = loaded->item().created, since = std::max(created, loaded->now.visible_since);
+    earliest = earlier(earliest, since);
+    if (since == created) break;
+  }
+  return earliest;
+}
+
 void add_ages(work& w, queue_state& q, queue_summary& s) {
   add_oldest(w, q, s);
-  if (q.record.visible == 0) return;
-  if (auto h = walk(w, q, {.page = 1}).next()) s.oldest_visible_created = h->item().created;
+  if (q.record.visible > 0) s.oldest_visible_since = longest_visible_since(w, q);
 }
 
 answer read_queue(work& w, queue_state& q, const queue_stats&) {
@@ -178,7 +193,7 @@ answer read_queue(work& w, queue_state& q, const queue_stats&) {
     const auto ages = a.summary;
     a.summary = summary_of(q);
     a.summary.oldest_created = ages.oldest_created;
-    a.summary.oldest_visible_created = ages.oldest_visible_created;
+    a.summary.oldest_visible_since = ages.oldest_visible_since;
     a.summary.next_expiry = ages.next_expiry;
   }
   a.queue_exists = q.exists();

@@ -257,6 +257,8 @@ void erase_message(work& txn, queue_state& queue, const held& loaded) {
 void add_message(work& txn, queue_state& queue, message&& item, held& added, bool is_last) {
   added = {};
   added.item() = std::move(item);
+  const bool arrives_late = added.item().hidden_until == no_instant && added.item().created < txn.now();
+  if (arrives_late && txn.version() >= version_visible_since) added.now.visible_since = txn.now();
   write_message(txn, queue, added.now, is_last);
   if (!is_grouped(queue.record, added.item()) && added.item().hidden_until == no_instant)
     ++queue.shown;
@@ -364,6 +366,8 @@ void set_hide(work& txn, queue_state& queue, held& loaded, instant until, bool b
   if (item.hidden_until == until && item.claimed == claimed) return;
   const bool was_visible = item.hidden_until == no_instant, was_claimed = item.claimed, was_waiting = loaded.now.lined;
   unindex_state(txn, queue, loaded.now);
+  const bool keeps_time = until == no_instant && txn.version() >= version_visible_since;
+  loaded.now.visible_since = keeps_time ? std::min(item.hidden_until, txn.now()) : no_instant;
   item.hidden_until = until;
   item.claimed = claimed;
   index_state(txn, queue, loaded.now);

@@ -41,6 +41,7 @@ enum flag : std::uint32_t {
   surcharged = 1U << 31,
 };
 constexpr unsigned ttl_from_shift = 24;
+constexpr std::uint64_t visible_since_flag = std::uint64_t{1} << 32; // the first of the second word
 
 std::int64_t made_ms(const message_id& id) { return static_cast<std::int64_t>(id.high >> 16); }
 
@@ -133,7 +134,7 @@ std::string encode(const stored_message& x) {
   std::string bytes;
   bytes.reserve(80 + m.name.size() + m.attributes.content_type.size());
   byte_writer out(bytes);
-  out.varint(flags);
+  out.varint(flags | (x.visible_since == no_instant ? 0 : visible_since_flag));
   out.u64(m.id.high);
   if (flags & own_number) out.u64(m.id.low);
   if (flags & named) out.sized(m.name);
@@ -159,6 +160,7 @@ std::string encode(const stored_message& x) {
   if (flags & first_claimed) out.varint(ms(m.first_claimed));
   if (flags & ttl_restarted) out.varint(ms(m.ttl_restarted));
   if (flags & surcharged) out.varint(x.surcharge);
+  if (x.visible_since != no_instant) out.varint(ms(x.visible_since));
   return bytes;
 }
 
@@ -171,7 +173,8 @@ std::optional<stored_message> decode_message(place at, std::string_view bytes) {
 bool decode_message(place at, std::string_view bytes, stored_message& x) {
   message& m = x.item;
   byte_reader in(bytes);
-  const auto flags = static_cast<std::uint32_t>(in.varint());
+  const std::uint64_t all_flags = in.varint();
+  const auto flags = static_cast<std::uint32_t>(all_flags);
   m.place = at;
   m.id.high = in.u64();
   m.id.low = flags & own_number ? in.u64() : at.value;
@@ -206,6 +209,7 @@ bool decode_message(place at, std::string_view bytes, stored_message& x) {
   if (flags & first_claimed) m.first_claimed = read_instant(in);
   if (flags & ttl_restarted) m.ttl_restarted = read_instant(in);
   if (flags & surcharged) x.surcharge = static_cast<std::uint32_t>(in.varint());
+  if (all_flags & visible_since_flag) x.visible_since = read_instant(in);
   x.reprieved = (flags & reprieved) != 0;
   return in.done() && m.attributes.trailer_bytes <= m.body.size;
 }

@@ -252,6 +252,7 @@ struct stored_message {
   bool unnamed = false;         ///< its ttl has run out, and the queue has given its name to others
   bool reprieved = false;       ///< its dead-letter queue did not exist, so the next claim gets it
   std::uint32_t surcharge = 0;  ///< counted in its queue's record (stored_size.hpp)
+  instant visible_since{};      ///< of a visible one that was hidden or moved before; otherwise no_instant
   bool operator==(const stored_message&) const = default;
 };
 

@@ -140,8 +140,8 @@ struct message_answer {
 struct queue_summary {
   std::string name;
   std::uint64_t visible = 0, delayed = 0, claimed = 0, moving = 0, bytes = 0;
-  instant oldest_created;         ///< no_instant = none
-  instant oldest_visible_created; ///< no_instant = none
+  instant oldest_created;       ///< no_instant = none
+  instant oldest_visible_since; ///< the earliest time at which one became visible; no_instant = none is
   bool has_settings = false;
   std::uint64_t blocked = 0; ///< visible ones that takes do not get, since others of their group come first
   bool is_delivery_queue = false;

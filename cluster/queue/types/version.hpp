@@ -47,8 +47,8 @@ inline constexpr std::uint16_t version_discards = 6;
 inline constexpr std::uint16_t version_imports = 6;
 /// A task can have a filter, wait for another task, purge by age, and have a part on each partition (task.hpp).
 inline constexpr std::uint16_t version_task_parts = 6;
-/// Moved messages go to the partition of their key, and tenants share the open moves between two shards. A copy gets its
-/// target's delay and `drop_oldest`. Some deleted queues are not created again (records/deleted_queues.hpp).
+/// Moved messages go to the partition of their key, and tenants share the open moves between two shards. A copy gets
+/// its target's delay and `drop_oldest`. Some deleted queues are not created again (records/deleted_queues.hpp).
 inline constexpr std::uint16_t version_arrivals = 6;
 /// A long poll has a retry id, and its leader no longer undoes its claim when the link to its gateway ends.
 inline constexpr std::uint16_t version_poll_retry_ids = 6;
@@ -56,6 +56,8 @@ inline constexpr std::uint16_t version_poll_retry_ids = 6;
 inline constexpr std::uint16_t version_claim_notes = 6;
 /// A claim in a webhook's delivery queue counts only if the sender reports a failure.
 inline constexpr std::uint16_t version_counts_failures = 6;
+/// A message records when it became visible, if that was after its insert.
+inline constexpr std::uint16_t version_visible_since = 6;
 /// The version of 0.1.0. Shards switch up to this one as soon as all nodes support it. A later one waits until the
 /// upgrade is finalized, so that the nodes can go back to the previous release.
 inline constexpr std::uint16_t version_automatic = 4;

@@ -132,7 +132,7 @@ void queue_sampler::read_details(const std::vector<queue_figures*>& queues) cons
     auto& figures = *subjects[i];
     if (const auto* const stats = std::get_if<queue::stats_answer>(&*reply.outcome)) {
       figures.counts = stored_counts::of(stats->summary);
-      figures.oldest_visible = stats->summary.oldest_visible_created;
+      figures.oldest_visible = stats->summary.oldest_visible_since;
       figures.minute = stats->last_minute;
       figures.has_details = true;
       if (figures.minute != queue::activity{}) figures.last_used = clock_().steady;

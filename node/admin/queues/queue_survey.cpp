@@ -311,7 +311,7 @@ bool queue_survey::look_into(queue_list& queues, const std::vector<bool>& change
     auto& q = queues[about[n]];
     if (const auto* const stats = std::get_if<queue::stats_answer>(&*a.outcome)) {
       take_counts(q, stats->summary);
-      q.oldest = stats->summary.oldest_visible_created;
+      q.oldest = stats->summary.oldest_visible_since;
       q.minute = stats->last_minute;
     } else if (const auto* const set = std::get_if<queue::settings_answer>(&*a.outcome)) {
       const auto& rules = set->value.rules;

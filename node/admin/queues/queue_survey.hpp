@@ -25,7 +25,7 @@ struct surveyed_queue {
   shard_id shard;
   std::uint64_t visible = 0, delayed = 0, claimed = 0, moving = 0, bytes = 0;
   std::uint64_t blocked = 0; ///< of the visible ones: they wait behind others of their group
-  instant oldest;            ///< insert of the first visible message; no_instant = none
+  instant oldest;            ///< since when a message has been visible; no_instant = none
   queue::activity minute;    ///< in the last 60 s
   std::string dead_letters;  ///< the queue that they go to; empty = none
   bool has_settings = false, insert_paused = false, take_paused = false;

@@ -168,7 +168,7 @@ TEST_CASE_FIXTURE(machine_fixture, "ages are those of the oldest message and of 
   claim(1, 30s);
   pass(1s);
   CHECK(stats().oldest_created == first);
-  CHECK(stats().oldest_visible_created == first + 1s);
+  CHECK(stats().oldest_visible_since == first + 1s);
 }
 
 TEST_CASE_FIXTURE(machine_fixture, "a queue with a name that cannot be is not there") {

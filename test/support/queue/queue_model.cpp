@@ -67,6 +67,7 @@ errc queue_model::overflow(turn& t, const insert_item& item, bool replaces, std:
 
 void queue_model::show(turn& t, entry& e) {
   if (e.m.hidden_until != no_instant) ++shown[t.ref];
+  if (e.m.hidden_until != no_instant && version >= 6) e.visible_since = std::min(e.m.hidden_until, t.now());
   e.m.hidden_until = no_instant;
   e.m.claimed = false;
 }

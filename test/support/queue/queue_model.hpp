@@ -19,6 +19,7 @@ struct queue_model_state {
     bool changed = false;
     bool reprieved = false; ///< its dead-letter queue refused it
     std::uint64_t surcharge = 0;
+    instant visible_since{}; ///< the end of its last hide, or its arrival
   };
   using messages = std::vector<entry>; ///< by place
 

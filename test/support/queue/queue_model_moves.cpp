@@ -50,6 +50,7 @@ void queue_model::deliver(const queue_ref& to, entry e, const move_terms& terms,
   m.claim = {};
   ++m.revision;
   e.changed = e.reprieved = false;
+  if (version >= 6) e.visible_since = now;
   if (rules.grouping() != group_mode::none) m.attributes.priority = 0;
   if (terms.is_copy) apply_rules_to_copy(to, m, now);
   sqs_rules{*this}.retain(to, m, terms, now);
@@ -140,6 +141,7 @@ void queue_model::settle_queue(const queue_ref& ref, instant now) {
       continue;
     }
     if (due) {
+      if (version >= 6) e.visible_since = e.m.hidden_until;
       e.m.hidden_until = no_instant;
       e.m.claimed = false;
       ++shown[ref];

@@ -123,11 +123,15 @@ answer queue_model_state::stats(instant now, const queue_ref& ref) const {
   a.summary.moving = moving(ref);
   a.summary.bytes = moving_bytes(ref);
   if (list) a.summary.oldest_created = list->front().m.created;
+  bool found_oldest = false;
   for (const auto& e : list ? *list : messages{}) {
     const bool visible = e.m.hidden_until == no_instant;
     ++(visible ? a.summary.visible : e.m.claimed ? a.summary.claimed : a.summary.delayed);
     a.summary.bytes += e.m.body.size;
-    if (visible && a.summary.visible == 1) a.summary.oldest_visible_created = e.m.created;
+    if (!visible || found_oldest || a.summary.visible > 64) continue;
+    const instant since = std::max(e.m.created, e.visible_since);
+    if (a.summary.visible == 1 || since < a.summary.oldest_visible_since) a.summary.oldest_visible_since = since;
+    found_oldest = since == e.m.created;
   }
   return a;
 }

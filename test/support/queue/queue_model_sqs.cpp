@@ -117,6 +117,7 @@ void queue_model::sqs_rules::put_back(const leaving_one& refused, instant now) c
   m.name = real->name;
   model.highest_ = std::max(model.highest_, m.place.value);
   e.surcharge = model.surcharge(m, list.size());
+  if (model.version >= 6) e.visible_since = now;
   list.push_back(std::move(e));
   std::ranges::sort(list, {}, [](const entry& x) { return x.m.place; });
   ++model.shown[refused.from];

@@ -100,8 +100,8 @@ struct answer_writer {
     const auto& s = a.summary;
     out << "stats" << (a.queue_exists ? "" : " gone") << " visible " << s.visible << " delayed " << s.delayed
         << " claimed " << s.claimed << (s.moving > 0 ? " moving " + std::to_string(s.moving) : std::string())
-        << " bytes " << s.bytes << " oldest " << left(s.oldest_created, a.now)
-        << " visible " << left(s.oldest_visible_created, a.now);
+        << " bytes " << s.bytes << " oldest " << left(s.oldest_created, a.now) << " visible "
+        << left(s.oldest_visible_since, a.now);
   }
   void operator()(const look_answer& a) const {
     out << "look " << (a.maybe ? "maybe" : "no") << (a.queue_exists ? "" : " gone");
