@@ -48,9 +48,12 @@ void led_traffic::on_result(const answer_effect& result) {
   const auto read = reads_.extract(result.to.value);
   const auto* const settings = result.outcome ? std::get_if<queue::settings_answer>(&*result.outcome) : nullptr;
   if (read.empty() || settings == nullptr) return;
-  o_.table->with(read.mapped().first, [&](placement::vote_counter& counter) {
-    counter.set_zone(read.mapped().second, settings->value.zone);
-  });
+  // The zones of members are in lower case, however their settings spell them.
+  auto zone = settings->value.zone;
+  if (zone)
+    for (char& c : *zone) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  o_.table->with(read.mapped().first,
+                 [&](placement::vote_counter& counter) { counter.set_zone(read.mapped().second, zone); });
 }
 
 std::vector<queue_zone> led_traffic::queue_zones(const placement::map_order& known) const {

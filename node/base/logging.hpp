@@ -4,12 +4,19 @@
 
 #include "actors/gateway/server/gateway_actor.hpp"
 
+#include <cstdint>
 #include <string>
+#include <string_view>
 
 namespace burrow {
 
+enum class log_format : std::uint8_t { text, json };
+
 /// `level`: debug, info, warn or error. Call once, before anything logs.
-void start_logging(const std::string& level);
+void start_logging(const std::string& level, log_format format);
+
+/// Logs a line whatever the level is.
+void log_always(std::string_view message);
 
 /// Writes the access log; any thread. Never waits: where standard error is slower than the requests, the oldest lines
 /// that wait are dropped, and how many is said at the end.

@@ -51,6 +51,8 @@ int write_all(int file, const char* data, std::size_t size) {
   return 0;
 }
 
+std::atomic<bool> logs_json{false};
+
 /// A stream of a node. Its reader may be slow, stand still or be gone; the threads that log may not wait for it.
 class log_stream {
  public:
@@ -66,7 +68,9 @@ class log_stream {
         return;
       }
       if (lost_ > 0) {
-        const auto text = fmt::format("{} lines were dropped here because the output was not being read\n", lost_);
+        auto text = fmt::format("{} lines were dropped here because the output was not being read", lost_);
+        if (logs_json) text = fmt::format(R"({{"level":"warning","message":"{}"}})", text);
+        text += '\n';
         lost_ = 0;
         (void)write_all(file_, text.data(), text.size());
       }
@@ -139,7 +143,10 @@ void open_output() {
   }
 }
 
-void outlive_readers() { serves = true; }
+void outlive_readers(bool as_json) {
+  logs_json = as_json;
+  serves = true;
+}
 
 void end_with_reader() {
   std::thread([] {

@@ -15,8 +15,8 @@ namespace burrow {
 void open_output();
 
 /// For a node: it serves on, whoever reads its log. What is not taken within a second is left out of the log, and the
-/// log says how much that was.
-void outlive_readers();
+/// log says how much that was, with a JSON object if `as_json`.
+void outlive_readers(bool as_json = false);
 
 /// For a command that follows something: ends the process when the reader of standard output goes, not only with the
 /// next text for it.

@@ -12,12 +12,22 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
+#include <cstdio>
 #include <ctime>
 
 namespace burrow {
 namespace {
 
 constexpr auto summed_up_every = std::chrono::minutes(1);
+
+std::atomic<bool> copies_to_stdout{false};
+
+void copy_if_wanted(std::string_view lines) {
+  if (!copies_to_stdout) return;
+  std::fwrite(lines.data(), 1, lines.size(), stdout);
+  std::fflush(stdout);
+}
 
 std::string audit_line_text(const audit_event& what) {
   nlohmann::ordered_json line;
@@ -35,8 +45,12 @@ std::string audit_line_text(const audit_event& what) {
 } // namespace
 
 result<void> audit(const std::string& directory, const audit_event& what) {
-  return append_to_file(directory, audit_file, audit_line_text(what));
+  const auto line = audit_line_text(what);
+  copy_if_wanted(line);
+  return append_to_file(directory, audit_file, line);
 }
+
+void copy_audit_to_stdout() { copies_to_stdout = true; }
 
 std::string audit_name(std::string_view credential, std::string_view client) {
   if (credential.empty()) return std::string(client);
@@ -68,6 +82,7 @@ void audit_log::stop() {
 }
 
 result<void> audit_log::append(std::string_view lines) {
+  copy_if_wanted(lines);
   const std::lock_guard lock(file_);
   auto done = append_to_file(directory_, audit_file, lines);
   if (!done) spdlog::error("audit log: {}", done.error().context);

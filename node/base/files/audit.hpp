@@ -35,6 +35,9 @@ struct audit_event {
 /// Appends a line and syncs it. Error: io_failed; then do not do it.
 [[nodiscard]] result<void> audit(const std::string& directory, const audit_event& what);
 
+/// From now on every line goes to standard output too, before it goes to the file.
+void copy_audit_to_stdout();
+
 /// Whose request it is: an address, and the credential that it brought, if any.
 [[nodiscard]] std::string audit_name(std::string_view credential, std::string_view client);
 

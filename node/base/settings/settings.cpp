@@ -251,6 +251,8 @@ std::vector<mistake> check(const settings& s) {
   constexpr std::string_view levels[] = {"debug", "info", "warn", "error"};
   if (std::ranges::count(levels, s.log_level) == 0)
     out.push_back({{"log.level"}, fmt::format("must be debug, info, warn or error, not \"{}\"", s.log_level)});
+  if (s.log_format != "text" && s.log_format != "json")
+    out.push_back({{"log.format"}, fmt::format("must be text or json, not \"{}\"", one_line(s.log_format, 70))});
   return out;
 }
 
@@ -307,6 +309,8 @@ class settings_reader {
 
   result<loaded_settings> finish() {
     resolve_automatic_settings(out_, detect_resources());
+    // Some clouds label zones in upper case, and nodes accept only lower case from each other.
+    if (in_cluster(out_.values)) out_.values.zone = lower_case(out_.values.zone);
     for (const auto& wrong : check(out_.values)) {
       // What could not be read has its shipped value, and is no reason to complain of another.
       if (std::ranges::any_of(wrong.keys, [&](auto key) { return unread_.contains(key); })) continue;

@@ -83,6 +83,7 @@ struct settings {
   std::uint64_t disk_low = limits::disk_low_bytes;
   std::uint64_t disk_low_per_cent = limits::disk_low_per_cent;
   std::uint64_t disk_stop = limits::disk_stop_bytes;
+  std::uint64_t disk_timeout = 10;
   std::string disk_failure_marker;
   std::string backup_to, backup_s3_config, backup_key_file;
   std::uint64_t backup_every = 0, backup_keep = 7, backup_max_age = 0;
@@ -90,7 +91,9 @@ struct settings {
   std::string upgrade_finalize = "auto";
   std::uint64_t upgrade_finalize_after = 86'400;
   std::string log_level = "info";
+  std::string log_format = "text";
   bool log_access = false;
+  bool log_audit = false;
   std::uint64_t metrics_queues = 1000, metrics_accounts = 1000;
 };
 

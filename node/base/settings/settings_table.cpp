@@ -14,7 +14,8 @@ constexpr std::uint64_t mib = limits::mib, gib = limits::gib;
 const setting_row setting_rows[] = {
     {"node", unit::text, &own::node, 0, 0, true, "Name of this node, shown in logs, the banner and status output."},
     {"zone", unit::text, &own::zone, 0, 0, true,
-     "Failure domain of this node. Responses report it in the Burrow-Zone header."},
+     "Failure domain of this node. Responses report it in the Burrow-Zone header. A cluster member converts it to "
+     "lower case."},
     {"data", unit::text, &own::data, 0, 0, true,
      "Directory for all of the node's data. Only one node can use it at a time."},
     {"http", unit::text, &own::http, 0, 0, true,
@@ -216,6 +217,8 @@ const setting_row setting_rows[] = {
     {"disk.low_per_cent", unit::per_cent, &own::disk_low_per_cent, 0, 90, true,
      "Like disk.low, as a percentage of the disk. The larger of the two applies."},
     {"disk.stop", unit::bytes, &own::disk_stop, mib, 1024 * gib, true, "Free disk space below which all writes stop."},
+    {"disk.timeout", unit::seconds, &own::disk_timeout, 1, 600, true,
+     "Time after which an unfinished write counts as a hung disk. The node is then not ready, and leads no shards."},
     {"disk.failure_marker", unit::text, &own::disk_failure_marker, 0, 0, true,
      "File that the node creates when it exits with status 9 after a failed sync. The node does not start while the "
      "file exists. Use this under a supervisor that always restarts, and put the file on another disk or a tmpfs."},
@@ -249,6 +252,10 @@ const setting_row setting_rows[] = {
      "automatically."},
     {"log.level", unit::text, &own::log_level, 0, 0, true,
      "Minimum level of log messages: debug, info, warn or error."},
+    {"log.format", unit::text, &own::log_format, 0, 0, true,
+     "Format of the log and the access log: text, or json for one JSON object per line."},
+    {"log.audit", unit::flag, &own::log_audit, 0, 0, true,
+     "Write the audit log to standard output, as well as to audit.log in the data directory."},
     {"log.access", unit::flag, &own::log_access, 0, 0, true,
      "Log one line per request: client, method, path, status, seconds, bytes and request id. Query strings and bodies "
      "are never logged."},

@@ -1,4 +1,5 @@
 // `burrow serve`: settings, the node, its banner, and the signals that end it.
+#include "node/base/files/audit.hpp"
 #include "node/base/files/data_directory.hpp"
 #include "node/base/files/durable_file.hpp"
 #include "node/base/files/failure_marker.hpp"
@@ -38,31 +39,54 @@ std::string serve_help() {
   return out;
 }
 
-void print_banner(const loaded_settings& with, const node::facts& about) {
+std::string banner_text(const loaded_settings& with, const node::facts& about) {
   const auto& s = with.values;
-  fmt::print("burrow {}  node={} zone={}  data={}{}  auth={} ({})\n", version_text, s.node, s.zone, s.data,
-             about.new_cluster ? " (new cluster)" : "", s.auth,
-             s.insecure_http    ? "INSECURE"
-             : s.auth == "none" ? "loopback only"
-                                : "loopback, or TLS");
-  fmt::print("native http  {}     admin, metrics  {}\n", fmt::join(about.http, " "), fmt::join(about.admin, " "));
-  if (!about.admin.empty()) fmt::print("dashboard    {}/ui\n", about.admin.front());
+  std::string out = fmt::format("burrow {}  node={} zone={}  data={}{}  auth={} ({})\n", version_text, s.node, s.zone,
+                                s.data, about.new_cluster ? " (new cluster)" : "", s.auth,
+                                s.insecure_http    ? "INSECURE"
+                                : s.auth == "none" ? "loopback only"
+                                                   : "loopback, or TLS");
+  out +=
+      fmt::format("native http  {}     admin, metrics  {}\n", fmt::join(about.http, " "), fmt::join(about.admin, " "));
+  if (!about.admin.empty()) out += fmt::format("dashboard    {}/ui\n", about.admin.front());
   for (const auto& one : configured_dialects(s))
     if (const auto urls = about.dialects.find(one.description->name); urls != about.dialects.end())
-      fmt::print("{:<12} {}     {}\n", urls->first, fmt::join(urls->second, " "), one.summary);
+      out += fmt::format("{:<12} {}     {}\n", urls->first, fmt::join(urls->second, " "), one.summary);
   if (s.auth != "none")
-    fmt::print("the CLI on this machine uses the operator key in {}/{}; for other clients run burrow tenant create and "
-               "burrow key create\n",
-               s.data, operator_key_file);
+    out += fmt::format(
+        "the CLI on this machine uses the operator key in {}/{}; for other clients run burrow tenant create and "
+        "burrow key create\n",
+        s.data, operator_key_file);
   if (s.insecure_http)
-    fmt::print("INSECURE: {}\n",
-               s.auth == "none"
-                   ? "authentication is off; any client that reaches these addresses has full access to all accounts"
-                   : "a listener has no TLS; keys and messages can be read in transit");
+    out += fmt::format(
+        "INSECURE: {}\n",
+        s.auth == "none"
+            ? "authentication is off; any client that reaches these addresses has full access to all accounts"
+            : "a listener has no TLS; keys and messages can be read in transit");
   if (!about.http.empty() && s.auth == "none")
-    fmt::print("try:  curl -X PUT --data hi {}/v1.0/me/inbox/1\n", about.http.front());
-  fmt::print("ready in {:.2f} s\n", about.seconds);
-  std::fflush(stdout);
+    out += fmt::format("try:  curl -X PUT --data hi {}/v1.0/me/inbox/1\n", about.http.front());
+  out += fmt::format("ready in {:.2f} s\n", about.seconds);
+  return out;
+}
+
+/// Prints lines that are meant for a person at a terminal. In a JSON log they are messages like all others.
+void announce(const settings& with, std::FILE* stream, std::string_view lines) {
+  if (with.log_format != "json") {
+    fmt::print(stream, "{}", lines);
+    std::fflush(stream);
+    return;
+  }
+  for (auto end = lines.find('\n'); end != lines.npos; end = lines.find('\n')) {
+    log_always(lines.substr(0, end));
+    lines.remove_prefix(end + 1);
+  }
+}
+
+int start_failure(const settings& with, const error& why) {
+  const std::string text = why.context.empty() ? std::string(to_string(why.code)) : why.context;
+  if (with.log_format != "json") return cli_error(exit_status_of(why), text);
+  spdlog::error("{}", text);
+  return exit_status_of(why);
 }
 
 } // namespace
@@ -75,32 +99,31 @@ int serve_command(const std::vector<std::string>& arguments) {
   }
   const auto with = load_settings(arguments, process_environment());
   if (!with) return cli_error(exit_usage, with.error().context);
-  outlive_readers();
+  outlive_readers(with->values.log_format == "json");
   block_node_signals();
-  start_logging(with->values.log_level);
+  start_logging(with->values.log_level, with->values.log_format == "json" ? log_format::json : log_format::text);
+  if (with->values.log_audit) copy_audit_to_stdout();
   handle_reload_signals();
   for (const auto& one : with->warnings) spdlog::warn("settings: {}", one);
 
   if (const auto usable = use_failure_marker(with->values.disk_failure_marker); !usable)
-    return cli_error(exit_status_of(usable.error()), usable.error().context);
+    return start_failure(with->values, usable.error());
   auto opened = node::open(*with);
   if (!opened) {
-    const auto& why = opened.error();
-    const std::string text = why.context.empty() ? std::string(to_string(why.code)) : why.context;
-    if (exit_status_of(why) == exit_sync_failed) create_failure_marker();
-    return cli_error(exit_status_of(why), text);
+    if (exit_status_of(opened.error()) == exit_sync_failed) create_failure_marker();
+    return start_failure(with->values, opened.error());
   }
   const auto& s = with->values;
   if (const auto kept = replace_file(s.data, last_settings_file, settings_text(s)); !kept)
     spdlog::info("cannot save the settings for burrow doctor --data: {}", kept.error().context);
-  print_banner(*with, (*opened)->about());
+  announce(s, stdout, banner_text(*with, (*opened)->about()));
   notify_service_manager("READY=1");
   wait_for_stop_signal();
   notify_service_manager("STOPPING=1");
-  fmt::print(stderr, "stopping; send the signal again to stop immediately\n");
+  announce(s, stderr, "stopping; send the signal again to stop immediately\n");
   exit_on_next_stop_signal();
   (*opened)->stop();
-  fmt::print(stderr, "stopped\n");
+  announce(s, stderr, "stopped\n");
   // Whatever still waits for a signal must not outlive the statics.
   std::fflush(nullptr);
   std::_Exit(exit_done);
