@@ -235,6 +235,8 @@ plan native_dialect::begin_at(http_request& request, const target_path& at) cons
     }
     case place_kind::live:
     case place_kind::ready:
+    case place_kind::caught_up:
+    case place_kind::safe_to_stop:
     case place_kind::metrics:
     case place_kind::nowhere: break; // the connection's own, or nobody's
   }

@@ -114,6 +114,8 @@ constexpr native_answer of_problem[] = {
 constexpr native_answer of_live[] = {{200, "The process is responding", media::text}};
 constexpr native_answer of_ready[] = {{200, "The node is ready", media::text},
                                       {503, "The node is not ready; the body gives the reasons", media::text}};
+constexpr native_answer of_health_check[] = {{200, "The check passed", media::text},
+                                             {503, "The check failed; the body gives the reasons", media::text}};
 constexpr native_answer of_metrics[] = {{200, "Metrics in the Prometheus text format", media::text}};
 
 // ---- problems -----------------------------------------------------------------------------------------------------
@@ -471,6 +473,10 @@ constexpr native_method at_ready[] = {{get,
                                        {},
                                        of_ready,
                                        {}}};
+constexpr native_method at_caught_up[] = {
+    {get, right::open, "caughtUp", "Check that the node has caught up", 0, 0, media::none, {}, of_health_check, {}}};
+constexpr native_method at_safe_to_stop[] = {
+    {get, right::open, "safeToStop", "Check that the node may stop", 0, 0, media::none, {}, of_health_check, {}}};
 constexpr native_method at_metrics[] = {
     {get, right::watch, "metrics", "Figures", 0, 0, media::none, {}, of_metrics, {}}};
 
@@ -499,6 +505,8 @@ constexpr native_route routes[] = {
     {place_kind::problem, "/problems/{slug}", "document", at_problem},
     {place_kind::live, "/healthz/live", "health", at_live},
     {place_kind::ready, "/healthz/ready", "health", at_ready},
+    {place_kind::caught_up, "/healthz/caught-up", "health", at_caught_up},
+    {place_kind::safe_to_stop, "/healthz/safe-to-stop", "health", at_safe_to_stop},
     {place_kind::metrics, "/metrics", "metrics", at_metrics},
 };
 static_assert(std::size(routes) == static_cast<std::size_t>(place_kind::metrics));

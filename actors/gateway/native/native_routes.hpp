@@ -38,6 +38,8 @@ enum class place_kind : std::uint8_t {
   problem,
   live,
   ready,
+  caught_up,
+  safe_to_stop,
   metrics, ///< answered by the connection itself
 };
 

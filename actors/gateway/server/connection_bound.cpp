@@ -12,6 +12,7 @@ namespace {
 constexpr std::size_t spare_min = 64;
 /// Whatever the store has open, somebody must be able to look.
 constexpr std::size_t connections_min = 8;
+constexpr std::size_t overflow_connections_max = 256;
 
 std::size_t files_open() {
   DIR* const all = ::opendir("/proc/self/fd");
@@ -35,7 +36,8 @@ void connection_bound::measure(std::size_t connections) {
   const auto open = files_open();
   if (open == 0 || ::getrlimit(RLIMIT_NOFILE, &files) != 0) return;
   const std::size_t all = files.rlim_cur, others = open - std::min(open, connections);
-  const std::size_t kept = others + std::max(spare_min, all / 8);
+  const std::size_t spare = std::max(spare_min, all / 8), kept = others + spare;
+  overflow_max_ = std::min(spare / 4, overflow_connections_max);
   most_ = std::min(connections_max_, std::max(connections_min, all - std::min(all, kept)));
 }
 

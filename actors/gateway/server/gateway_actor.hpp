@@ -48,6 +48,10 @@ struct listener_options {
 /// Answers requests that are no dialect's: /admin/v1, the metrics. `done` is called exactly once, from any thread.
 using admin_handler = std::function<void(const http_request&, std::function<void(http_response)> done)>;
 
+enum class health_check : std::uint8_t { caught_up, safe_to_stop };
+/// Takes the reasons why a check fails; none if it passes. Called exactly once, from any thread.
+using health_receiver = std::function<void(std::vector<std::string> reasons)>;
+
 /// A request and what became of it, for logs: never its query, fields or body, which may hold receipts.
 struct answered_request {
   std::string_view client, method, path, route, request_id;
@@ -103,6 +107,8 @@ struct gateway_options {
   std::shared_ptr<recent_refusals> refusals{}; ///< null: nobody asks who is refused
   read_sink bodies_read;                       ///< null: nobody listens
   std::vector<std::string> not_ready{};        ///< why not, until set_not_ready() is called
+  /// Runs the health checks that need a view of the cluster. Must not block. Null: their routes do not exist.
+  std::function<void(health_check, health_receiver)> check_health{};
   /// While this returns true, every request for a dialect gets 503. Called on all threads; may be null.
   std::function<bool()> is_on_hold{};
   std::shared_ptr<prometheus::Registry> registry; ///< /metrics shows it; the gateway's own figures join it

@@ -86,9 +86,22 @@ void io_thread::dispatcher_lost() {
 
 void io_thread::adopt(tcp_socket socket, const listener_options& from) {
   const auto context = from.tls ? shared_.options.tls->context() : nullptr;
-  auto made = std::make_shared<connection>(*this, std::move(socket), from, context);
+  auto made = std::make_shared<connection>(*this, std::move(socket), from, context, false);
   connections_.insert(made.get());
   made->start();
+}
+
+void io_thread::adopt_overflow(tcp_socket socket, const listener_options& from) {
+  std::erase_if(overflow_, [](const auto& one) { return one.expired(); });
+  if (overflow_.size() >= shared_.bound.overflow_max()) {
+    if (const auto oldest = overflow_.front().lock()) oldest->close_for_room();
+    overflow_.pop_front();
+  }
+  const auto context = from.tls ? shared_.options.tls->context() : nullptr;
+  auto added = std::make_shared<connection>(*this, std::move(socket), from, context, true);
+  connections_.insert(added.get());
+  overflow_.push_back(added);
+  added->start();
 }
 
 void io_thread::forget(connection* one) {

@@ -76,6 +76,9 @@ public:
 
   // From this thread.
   void adopt(tcp_socket socket, const listener_options& from);
+  /// Takes a connection for which there is no room, so that a health probe passes on a busy node. Of these the oldest
+  /// makes way for a new one.
+  void adopt_overflow(tcp_socket socket, const listener_options& from);
   void submit(call_ptr what);
   void withdraw(call_ptr what);
   void unclaim(call_ptr what);
@@ -132,6 +135,7 @@ private:
   std::deque<delivery> answers_; ///< with calls that are not answered yet
   bool answering_ = false;       ///< answer_some() is running or posted
   std::deque<std::unique_ptr<resumer>> yielded_;
+  std::deque<std::weak_ptr<connection>> overflow_; ///< oldest first
   bool flushing_ = false, stopping_ = false;
   std::string date_;
   std::int64_t date_at_ = 0;

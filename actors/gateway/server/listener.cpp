@@ -1,15 +1,16 @@
 #include "actors/gateway/server/listener.hpp"
 
+#include <boost/asio/ip/v6_only.hpp>
+
 #include <linux/filter.h>
 #include <netinet/tcp.h>
+#include <unistd.h>
 
 #include <array>
 
 namespace burrow {
 namespace {
 
-constexpr std::size_t refused_max = 16;
-constexpr std::chrono::milliseconds refused_kept{500};
 constexpr int listen_backlog = 4096;
 
 /// Makes a listening socket ignore new handshakes. A client repeats its SYN, and is then refused by the closed port.
@@ -32,7 +33,6 @@ listener::listener(gateway_shared& shared, std::vector<std::unique_ptr<io_thread
     , threads_(threads)
     , acceptor_(threads[0]->io())
     , retry_(threads[0]->io())
-    , forget_(threads[0]->io())
     , where_(where) {}
 
 result<void> listener::open(bool v6_only) {
@@ -78,7 +78,7 @@ void listener::place(std::size_t tried) {
       });
     });
   }
-  if (!adopted) refuse();
+  if (!adopted) overflow();
   accepted_.reset();
   accept();
 }
@@ -108,34 +108,18 @@ void listener::accept_backlog() {
   }
 }
 
-/// Without a coroutine and its memory: that is what there is too little of.
-void listener::refuse() {
-  // No request was read, so the id is of no use but to be there; the length is that of the body below.
-  static constexpr std::string_view text =
-      "HTTP/1.1 503 Service Unavailable\r\nContent-Type: application/problem+json\r\nRetry-After: 1\r\n"
-      "Connection: close\r\nX-Request-Id: none\r\nX-Content-Type-Options: nosniff\r\n"
-      "Content-Security-Policy: sandbox; default-src 'none'\r\nContent-Length: 172\r\n\r\n"
-      "{\"type\": \"/problems/overloaded\", \"title\": \"Node is short of resources\", \"status\": 503, "
-      "\"detail\": \"Node has too many connections.\", \"request_id\": \"none\", \"retryable\": true}\n";
+/// The connection stays on this thread, so that their number is limited without waiting for another thread.
+void listener::overflow() {
   boost::system::error_code ec;
-  shared_.metrics.refused(gateway_metrics::reason::connections);
-  accepted_->non_blocking(true, ec);
-  if (!where_.tls) accepted_->write_some(net::buffer(text.data(), text.size()), ec);
-  accepted_->shutdown(tcp_socket::shutdown_send, ec);
-  refused_.push_back(std::move(*accepted_));
-  if (refused_.size() > refused_max) refused_.pop_front();
-  forget_refused_later();
-}
-
-void listener::forget_refused_later() {
-  if (std::exchange(forgetting_, true)) return;
-  forget_.expires_after(refused_kept);
-  forget_.async_wait([this, count = refused_.size()](boost::system::error_code ec) {
-    if (ec) return;
-    forgetting_ = false;
-    refused_.erase(refused_.begin(), refused_.begin() + static_cast<std::ptrdiff_t>(std::min(count, refused_.size())));
-    if (!refused_.empty()) forget_refused_later();
-  });
+  const auto protocol = acceptor_.local_endpoint(ec).protocol();
+  const int descriptor = accepted_->release(ec);
+  if (ec) return;
+  tcp_socket socket{threads_[0]->io()};
+  socket.assign(protocol, descriptor, ec);
+  if (ec)
+    ::close(descriptor);
+  else
+    threads_[0]->adopt_overflow(std::move(socket), where_);
 }
 
 void listener::close() {
@@ -143,9 +127,7 @@ void listener::close() {
   boost::system::error_code ec;
   acceptor_.close(ec);
   retry_.cancel();
-  forget_.cancel();
   accepted_.reset();
-  refused_.clear();
 }
 
 /// Out of file descriptors in spite of the bound, which connections that close give back.

@@ -6,7 +6,6 @@
 
 #include <boost/asio/basic_socket_acceptor.hpp>
 
-#include <deque>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -28,18 +27,15 @@ class listener {
   void place(std::size_t tried);
   [[nodiscard]] bool adopt_if_room(tcp_socket& socket, std::size_t home);
   void accept_backlog();
-  void refuse();
-  void forget_refused_later();
+  void overflow();
   void accept_later();
 
   gateway_shared& shared_;
   std::vector<std::unique_ptr<io_thread>>& threads_;
   net::basic_socket_acceptor<net::ip::tcp, io_executor> acceptor_;
-  steady_timer retry_, forget_;
+  steady_timer retry_;
   std::optional<tcp_socket> accepted_; ///< while there is no room for it yet
-  std::deque<tcp_socket> refused_;     ///< open for a moment: closed at once, their clients might not read why
   const listener_options& where_;
-  bool forgetting_ = false;
   std::size_t next_ = 0;
   std::uint16_t port_ = 0;
 };

@@ -93,7 +93,7 @@ TEST_CASE("with too many connections the one idle for longest makes room, and a 
   }
 }
 
-TEST_CASE("where all connections wait another one is refused, but for a few of administration") {
+TEST_CASE("where all connections wait another one is refused, but for probes and a few of administration") {
   auto options = options_for_tests();
   options.connections_max = 3;
   gateway_world world{std::move(options)};
@@ -106,7 +106,15 @@ TEST_CASE("where all connections wait another one is refused, but for a few of a
   const auto refused = world.ask(look);
   CHECK(refused.status == 503);
   CHECK(refused.body.find("/problems/overloaded") != std::string::npos);
-  CHECK(refused.body.size() == 172);
+  CHECK(refused.body.find("too many connections") != std::string::npos);
+  CHECK(refused.field("Connection") == "close");
+  // Clients that say nothing cannot keep a probe out either.
+  std::vector<std::unique_ptr<raw_client>> silent(300);
+  for (auto& one : silent) one = std::make_unique<raw_client>(world.port());
+  const auto probe = world.ask(request("GET /healthz/live"));
+  CHECK(probe.status == 200);
+  CHECK(probe.field("Connection") == "close");
+  CHECK(silent.front()->receive().body.size() == 172);
   CHECK(raw_client{world.admin_port()}.ask(look).status == 200);
   waiting.pop_back();
   CHECK(eventually([&] { return world.ask(look).status == 200; }));

@@ -9,10 +9,11 @@
 namespace burrow {
 
 connection::connection(io_thread& home, tcp_socket socket, const listener_options& from,
-                       const std::shared_ptr<SSL_CTX>& tls)
+                       const std::shared_ptr<SSL_CTX>& tls, bool overflow)
     : home_(home)
     , socket_(std::move(socket))
-    , peer_{from}
+    , peer_{.listener = from, .is_overflow = overflow}
+    , counted_(!overflow)
     , pipeline_(home, *this, peer_) {
   if (tls) tls_.emplace(tls, socket_.native_handle());
   set_deadline(phase::idle, home_.shared().options.idle_max); // a sweep may come before the first read

@@ -14,8 +14,10 @@ namespace burrow {
 
 class connection final : public std::enable_shared_from_this<connection> {
  public:
-  /// `from` outlives the connection. `tls` is null on a listener without TLS.
-  connection(io_thread& home, tcp_socket socket, const listener_options& from, const std::shared_ptr<SSL_CTX>& tls);
+  /// `from` outlives the connection. `tls` is null on a listener without TLS. An `overflow` connection is beyond the
+  /// limit and is not counted. It gets one response, which is 503 unless the request is for a health route.
+  connection(io_thread& home, tcp_socket socket, const listener_options& from, const std::shared_ptr<SSL_CTX>& tls,
+             bool overflow);
   ~connection();
 
   // For the io_thread.
@@ -24,7 +26,7 @@ class connection final : public std::enable_shared_from_this<connection> {
   void check(steady_time now);
   void close();
   void close_if_idle();
-  /// Closes an idle one, which from now on counts no more.
+  /// Closes an idle one, which from now on counts no more, or an overflow connection.
   void close_for_room();
   [[nodiscard]] bool is_counted() const { return counted_; }
   /// Something came that was not read yet.

@@ -21,10 +21,18 @@ constexpr std::chrono::milliseconds taken_looked_every{100};
 /// What may follow a response in the send queue: a FIN, which counts as one byte, and with TLS an alert.
 constexpr int trailing_bytes_plain = 1, trailing_bytes_tls = 256;
 
+/// For a connection whose request was not read, so it has no id. The length is that of the body below.
+constexpr std::string_view no_room_response =
+    "HTTP/1.1 503 Service Unavailable\r\nContent-Type: application/problem+json\r\nRetry-After: 1\r\n"
+    "Connection: close\r\nX-Request-Id: none\r\nX-Content-Type-Options: nosniff\r\n"
+    "Content-Security-Policy: sandbox; default-src 'none'\r\nContent-Length: 172\r\n\r\n"
+    "{\"type\": \"/problems/overloaded\", \"title\": \"Node is short of resources\", \"status\": 503, "
+    "\"detail\": \"Node has too many connections.\", \"request_id\": \"none\", \"retryable\": true}\n";
+
 } // namespace
 
 void connection::enter(phase next) {
-  const auto is_idle = [](phase p) { return p == phase::idle || p == phase::leaving; };
+  const auto is_idle = [this](phase p) { return !peer_.is_overflow && (p == phase::idle || p == phase::leaving); };
   if (is_idle(next) && !is_idle(phase_)) home_.idle().splice(home_.idle().end(), place_);
   if (!is_idle(next) && is_idle(phase_)) place_.splice(place_.end(), home_.idle(), node_);
   phase_ = next;
@@ -134,8 +142,13 @@ void connection::close_if_idle() {
 
 void connection::close_for_room() {
   auto& shared = home_.shared();
+  if (peer_.is_overflow && sent_ == 0 && !closed_) {
+    shared.metrics.refused(gateway_metrics::reason::connections);
+    error_code ec;
+    if (!tls_) socket_.write_some(net::buffer(no_room_response.data(), no_room_response.size()), ec);
+  }
   close();
-  counted_ = false;
+  if (!std::exchange(counted_, false)) return;
   shared.metrics.closed_for_room();
   shared.metrics.connections(--shared.connections);
 }

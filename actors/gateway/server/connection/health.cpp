@@ -5,15 +5,20 @@
 namespace burrow {
 namespace {
 
-http_response readiness_response(const http_request& request, gateway_shared& shared, const gate& by) {
-  const std::lock_guard lock{shared.mutex};
-  if (!shared.draining && shared.not_ready.empty()) return {200, {}, "ready\n"};
-  problem why{shared.draining ? problem_type::draining : problem_type::unavailable, {}, {}};
+constexpr std::string_view live_path = "/healthz/live", ready_path = "/healthz/ready";
+constexpr std::string_view caught_up_path = "/healthz/caught-up", safe_to_stop_path = "/healthz/safe-to-stop";
+
+bool reads_health(const http_request& request) {
+  return request.method == http_method::get || request.method == http_method::head;
+}
+
+http_response failed_health_response(const http_request& request, problem why, const gate& by,
+                                     const std::vector<std::string>& reasons) {
   // Any client may ask. With authentication on, only a key that may read the status gets the reasons.
   if (by.admit(request, {identity::right::watch, {}, {}, false}).why != identity::refusal::none)
     return problem_response(request, why);
   why.members = ", \"reasons\": [";
-  for (const auto& reason : shared.not_ready) {
+  for (const auto& reason : reasons) {
     if (!why.members.ends_with('[')) why.members += ", ";
     json_string(why.members, reason);
     why.detail += (why.detail.empty() ? "" : "; ") + reason;
@@ -24,14 +29,34 @@ http_response readiness_response(const http_request& request, gateway_shared& sh
 
 } // namespace
 
-http_response health_response(const http_request& request, gateway_shared& shared, const gate& by) {
-  if (request.method != http_method::get && request.method != http_method::head) {
+bool asks_for_health(const http_request& request) {
+  const auto path = request.path;
+  return path == live_path || path == ready_path || path == caught_up_path || path == safe_to_stop_path;
+}
+
+std::optional<health_check> check_for(const http_request& request) {
+  if (!reads_health(request)) return std::nullopt;
+  if (request.path == caught_up_path) return health_check::caught_up;
+  if (request.path == safe_to_stop_path) return health_check::safe_to_stop;
+  return std::nullopt;
+}
+
+http_response health_response(const http_request& request, gateway_shared& shared, const gate& by,
+                              std::vector<std::string> reasons) {
+  if (!reads_health(request)) {
     auto out = problem_response(request, {problem_type::method_not_allowed, {}, {}});
     out.fields.emplace_back("Allow", "GET, HEAD");
     return out;
   }
-  auto out =
-      request.path == "/healthz/ready" ? readiness_response(request, shared, by) : http_response{200, {}, "live\n"};
+  if (request.path == ready_path) {
+    const std::lock_guard lock{shared.mutex};
+    reasons = shared.not_ready;
+  }
+  const bool draining = shared.draining;
+  const problem why{draining ? problem_type::draining : problem_type::unavailable, {}, {}};
+  auto out = request.path == live_path || (!draining && reasons.empty())
+                 ? http_response{200, {}, std::string(request.path.substr(request.path.rfind('/') + 1)) + '\n'}
+                 : failed_health_response(request, why, by, reasons);
   if (out.status == 200) out.fields.emplace_back("Content-Type", "text/plain; charset=utf-8");
   out.fields.emplace_back("Cache-Control", "no-store");
   return out;

@@ -52,6 +52,34 @@ bool is_for_dialect(const http_request& request, std::span<const page_file> page
          request.path != "/metrics";
 }
 
+/// Why the request is not read any further, if that is so.
+std::optional<problem_type> early_refusal(const http_parser& parser, const http_request& request, bool is_overflow) {
+  if (is_overflow && parser.head_done() && !asks_for_health(request)) return problem_type::overloaded;
+  return parser.refused();
+}
+
+io_task<http_response> serve_health(io_thread& home, connection& owner, const http_request& request) {
+  auto& shared = home.shared();
+  std::vector<std::string> reasons;
+  if (const auto kind = check_for(request)) {
+    if (!shared.options.check_health) {
+      const problem missing{problem_type::not_found, {}, {}};
+      co_return problem_response(request, missing);
+    }
+    co_await suspend([&home, &owner, &reasons, check = *kind](std::unique_ptr<resumer> resume) {
+      const std::shared_ptr<resumer> kept{std::move(resume)};
+      auto receive = [&home, self = owner.shared_from_this(), kept, &reasons](std::vector<std::string> found) {
+        net::post(home.io(), [self, kept, &reasons, result = std::move(found)]() mutable {
+          reasons = std::move(result);
+          kept->go();
+        });
+      };
+      home.shared().options.check_health(check, std::move(receive));
+    });
+  }
+  co_return health_response(request, shared, home.gate(), std::move(reasons));
+}
+
 } // namespace
 
 http_exchange::http_exchange(io_thread& home, connection& owner, const connection_peer& peer)
@@ -60,7 +88,8 @@ http_exchange::http_exchange(io_thread& home, connection& owner, const connectio
     , listener_(peer.listener)
     , access_(home, peer, request_)
     , calls_(home, owner, request_, access_, call_)
-    , held_(home.shared().buffers) {}
+    , held_(home.shared().buffers)
+    , is_overflow_(peer.is_overflow) {}
 
 io_task<bool> http_exchange::serve() {
   const bool read = co_await read_request();
@@ -119,7 +148,7 @@ bool http_exchange::check_headers() {
 
 void http_exchange::accept_request() {
   began_ = std::chrono::steady_clock::now();
-  if (!parser_->keeps_alive()) keep_ = false;
+  if (!parser_->keeps_alive() || is_overflow_) keep_ = false;
   take_request_id(request_, home_);
   access_.take_origin();
 }
@@ -147,7 +176,7 @@ io_task<bool> http_exchange::read_request() {
     // Empty lines begin no request, so a client that sent some after its last one has its idle time all the same. Half
     // of one does: it would be input for ever.
     if (parser_->begun() || !input.unread().empty()) connection_.begin_headers();
-    if (const auto why = parser_->refused()) {
+    if (const auto why = early_refusal(*parser_, request_, is_overflow_)) {
       co_await refuse(*why);
       co_return false;
     }
@@ -193,17 +222,19 @@ io_task<bool> http_exchange::read_request() {
 
 io_task<void> http_exchange::refuse(problem_type type) {
   using reason = gateway_metrics::reason;
-  home_.shared().metrics.refused(type == problem_type::request_timeout ? reason::too_slow
-                                 : type == problem_type::overloaded    ? reason::buffers
-                                 : type == problem_type::bad_request   ? reason::malformed
-                                                                       : reason::too_large);
+  const bool has_no_room = is_overflow_ && type == problem_type::overloaded;
+  home_.shared().metrics.refused(has_no_room                             ? reason::connections
+                                 : type == problem_type::request_timeout ? reason::too_slow
+                                 : type == problem_type::overloaded      ? reason::buffers
+                                 : type == problem_type::bad_request     ? reason::malformed
+                                                                         : reason::too_large);
   if (!parser_->head_done()) request_.fields.clear();
   access_.take_origin(); // a proxy's last request was perhaps another client's
   select_dialect();
   take_request_id(request_, home_);
   route_ = "malformed";
   began_ = std::chrono::steady_clock::now();
-  problem why{type, {}, {}};
+  problem why{type, has_no_room ? "Node has too many connections." : "", {}};
   const bool large = type == problem_type::body_too_large || type == problem_type::request_too_large;
   if (large && parser_->refused())
     why.detail = "The request body exceeds the limit of " + std::to_string(parser_->body_bytes_max()) + " bytes.";
@@ -283,7 +314,7 @@ io_task<bool> http_exchange::answer() {
     answer_ = page_response(request_, access_.pages());
   } else if (asks_for_health(request_)) {
     route_ = "health";
-    answer_ = health_response(request_, home_.shared(), home_.gate());
+    answer_ = co_await serve_health(home_, connection_, request_);
   } else {
     co_await ask_elsewhere();
   }

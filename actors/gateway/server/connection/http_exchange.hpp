@@ -111,6 +111,7 @@ class http_exchange final : private parser_host {
   steady_time began_{};
   std::size_t body_read_ = 0;
   buffer_share held_;
+  const bool is_overflow_; ///< the connection serves one health probe, and nothing else
   bool keep_ = true;
   bool is_ahead_ = false; ///< read_ahead() has begun the request
   bool headers_checked_ = false;

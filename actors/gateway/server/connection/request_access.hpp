@@ -21,6 +21,7 @@ struct connection_peer {
   bool loopback = false;                           ///< only this machine can reach the listener
   bool near = false;                               ///< the peer is on this machine
   const client_certificate* certificate = nullptr; ///< null: it presented none
+  bool is_overflow = false;                        ///< the connection is beyond the limit
 };
 
 /// Reused for all requests of a connection. Functions that take a dialect need that of the current request.
