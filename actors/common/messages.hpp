@@ -260,7 +260,7 @@ struct node_status {
   std::size_t tenants = 0, queue_actors = 0, restarts = 0;
   bool ready = false;   ///< every shard here has a leader and can be written to
   bool settled = false; ///< every shard has one or is out of service for good: waiting longer helps nobody
-  bool disk_low = false, disk_stop = false;
+  bool disk_low = false, disk_stop = false, disk_hung = false;
 };
 
 // ---- supervision ------------------------------------------------------------------------------------------------

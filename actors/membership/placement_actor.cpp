@@ -195,6 +195,15 @@ void placement_shell::on_members(const members_changed& m) {
     ticks_.next(self_, now(), o_.every_while_moving);
     if (one.state != membership::member_state::alive && o_.lost) o_.lost(one.id);
   }
+  for (const auto& one : members_) {
+    auto& seen = seen_[one.id];
+    seen.stopping = one.facts.draining;
+    if (std::exchange(seen.disk, one.facts.disk) == one.facts.disk) continue;
+    seen.disk_since = now();
+    say("the disk of " + one.facts.name + " is " + std::string(to_string(seen.disk)));
+    busy_until_ = now() + busy_after_news;
+    ticks_.next(self_, now(), duration{0});
+  }
   tell_version();
 }
 
@@ -268,10 +277,11 @@ void placement_shell::carry_out(const group_order& m) {
 /// One that can go nowhere, since no other voter answers, ends with the process.
 void placement_shell::hand_over() {
   std::size_t going = 0;
+  const auto nodes = nodes_in(seen_);
   for (const auto& s : status_->shards) {
     if (!s.running || !s.replica.leads || s.shard.value >= replicas_.size()) continue;
     const auto self = own_member(s.group.members, o_.self.node);
-    const auto to = self ? successor_of(told_of(s, *self, 0)) : std::nullopt;
+    const auto to = self ? successor_of(told_of(s, *self, 0), nodes) : std::nullopt;
     if (!to) continue;
     ++going;
     self_->send(replicas_[s.shard.value], change_group{*to, {}});

@@ -30,6 +30,7 @@ public:
 
   caf::behavior behavior() {
     check_disk();
+    if (o_.probe) self_->delayed_send(self_, o_.probe_every, tick_atom_v, flush_atom_v);
     return {
         [this](persist& m) { queue(m); },
         [this](flush_atom) {
@@ -44,6 +45,7 @@ public:
           if (state_.busy || state_.under_pressure) self_->send(m.from, state_);
         },
         [this](tick_atom) { tick(); },
+        [this](tick_atom, flush_atom) { probe(); },
         [this](stop_atom) {
           stopping_ = true;
           if (queue_.empty()) finish();
@@ -66,6 +68,7 @@ private:
   void write_one_batch() {
     const auto batch = queue_.take_batch();
     if (batch.empty() || failed_) return;
+    const disk_operation operation(*o_.activity);
     const auto written = batch.items.size() == 1 ? o_.data->write(*batch.items.front().batch)
                                                  : o_.data->write(batch.merged());
     if (!written) return fail(written.error());
@@ -94,10 +97,31 @@ private:
     const std::chrono::duration<double> took = std::chrono::steady_clock::now() - began;
     if (o_.metrics) o_.metrics->synced(took.count());
     if (o_.flights) o_.flights->synced(std::chrono::duration_cast<std::chrono::microseconds>(took));
+    note_sync();
     synced_at_ = o_.clock().steady;
     if (o_.after_sync) o_.after_sync(*synced_at_);
     arm(o_.mark_after);
     return true;
+  }
+
+  void note_sync() {
+    last_sync_ = o_.clock().steady;
+    ++o_.activity->syncs;
+    o_.activity->probe_failed = false;
+  }
+
+  void probe() {
+    auto next = last_sync_ + o_.probe_every - o_.clock().steady;
+    if (next <= duration{0}) {
+      const disk_operation operation(*o_.activity);
+      check_disk();
+      if (o_.probe())
+        note_sync();
+      else
+        o_.activity->probe_failed = true;
+      next = o_.probe_every;
+    }
+    self_->delayed_send(self_, next, tick_atom_v, flush_atom_v);
   }
 
   /// One message a replica: its tickets ascend, so the highest says it for all.
@@ -140,6 +164,8 @@ private:
     if (o_.metrics) o_.metrics->disk_free(space.free);
     if (now.low != disk_.low || now.stop != disk_.stop) {
       disk_ = now;
+      o_.activity->low = now.low;
+      o_.activity->full = now.stop;
       if (o_.when_disk_changes) o_.when_disk_changes(now, space);
       for (const auto& [shard, replica] : replicas_) self_->send(replica, disk_);
     }
@@ -158,6 +184,7 @@ private:
     const auto now = o_.clock().steady;
     if (armed_ && now < *armed_) return; // one that was overtaken
     armed_.reset();
+    const disk_operation operation(*o_.activity);
     if (disk_.low || disk_.stop) check_disk();
     if (state_.under_pressure) tell_busy();
     mark_last_sync(now);
@@ -184,7 +211,7 @@ private:
   writer_state state_;
   std::optional<duration> armed_;
   std::optional<duration> synced_at_; ///< of the last sync, until it is marked
-  duration checked_at_{-1'000'000'000}, wrote_at_{0};
+  duration checked_at_{-1'000'000'000}, wrote_at_{0}, last_sync_{0};
   bool flushing_ = false, failed_ = false, stopping_ = false, unsynced_ = false;
 };
 

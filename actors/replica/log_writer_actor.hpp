@@ -4,6 +4,7 @@
 #pragma once
 
 #include "actors/common/actor_metrics.hpp"
+#include "actors/common/disk_activity.hpp"
 #include "actors/common/messages.hpp"
 #include "actors/common/shell.hpp"
 #include "cluster/base/limits.hpp"
@@ -42,6 +43,11 @@ struct log_writer_options {
   /// and every `pressure_check_every` while it returns true. May be null.
   std::function<bool()> check_pressure;
   duration pressure_check_every{20};
+  std::shared_ptr<disk_activity> activity = std::make_shared<disk_activity>();
+  /// Writes and syncs a block; returns false if that failed. Called when nothing was synced for `probe_every`, so that
+  /// an idle node notices a disk that hangs or fills. May be null.
+  std::function<bool()> probe;
+  duration probe_every{5'000};
 };
 
 /// Understands persist, fence, stop_atom (writes and syncs what waits, then ends). `detached`: a thread of its own, as

@@ -74,7 +74,8 @@ void node_shell::answer_status() {
       status_.shards.push_back({shard, {}, false, {}, {}});
   }
   std::ranges::sort(status_.shards, {}, &shard_status::shard);
-  status_.ready = !status_.disk_stop && stopping_ == stop_stage::running &&
+  status_.disk_hung = o_.disk && o_.disk->is_hung();
+  status_.ready = !status_.disk_stop && !status_.disk_hung && stopping_ == stop_stage::running &&
                   std::ranges::all_of(status_.shards, [this](const auto& s) { return s.led(o_.self); });
   status_.settled = std::ranges::all_of(status_.shards, [this](const auto& s) { return s.settled(o_.self); });
   status_.tenants = tenants_.size();

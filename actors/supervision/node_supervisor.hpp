@@ -4,6 +4,7 @@
 
 #include "actors/common/actor_metrics.hpp"
 #include "actors/common/cluster_version.hpp"
+#include "actors/common/disk_activity.hpp"
 #include "actors/common/leaders.hpp"
 #include "actors/common/messages.hpp"
 #include "actors/common/peer_transport.hpp"
@@ -57,6 +58,7 @@ struct node_supervisor_options {
   std::function<bool(shard_id)> must_check;
   std::shared_ptr<apply_crash_marker> witness; ///< may be null
   std::shared_ptr<flight_limit> flights;       ///< may be null
+  std::shared_ptr<disk_activity> disk;         ///< may be null
   notice_sink notice;                     ///< may be null
   /// Which shards have a replica here; no value: all, each a group of one.
   std::optional<std::vector<hosted_replica>> hosted;

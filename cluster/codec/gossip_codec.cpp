@@ -14,6 +14,8 @@ using membership::rumour;
 
 constexpr std::uint64_t counter_max = std::uint64_t{1} << 62; ///< lives and incarnations are raised by one, never wrap
 constexpr std::uint64_t age_max_ms = std::uint64_t{366} * 24 * 3600 * 1000;
+constexpr unsigned disk_condition_shift = 62; ///< within disk_size; see gossip.proto
+constexpr std::uint64_t disk_size_mask = (std::uint64_t{1} << disk_condition_shift) - 1;
 constexpr std::size_t probe_bytes_max = (limits::probe_rumours_max + 1) * limits::member_bytes_max;
 
 bool is_text(std::string_view text, std::size_t size_max) {
@@ -42,7 +44,8 @@ void write(proto::gossip_rumour& out, const rumour& in) {
   f.set_version(m.facts.version);
   f.set_load(m.facts.load);
   f.set_disk_free(m.facts.disk_free);
-  f.set_disk_size(m.facts.disk_size);
+  const auto condition = static_cast<std::uint64_t>(m.facts.disk);
+  f.set_disk_size((m.facts.disk_size & disk_size_mask) | condition << disk_condition_shift);
   f.set_draining(m.facts.draining);
   if (m.facts.machine > 1) f.set_machine(m.facts.machine);
   out.set_by(in.by.value);
@@ -61,6 +64,8 @@ std::optional<rumour> read(const proto::gossip_rumour& in) {
   out.about.facts = {f.name(), f.zone(), f.cluster(),   f.http(),      f.admin(),
                      f.version(), f.load(), f.disk_free(), f.disk_size(), f.draining(),
                      static_cast<std::uint16_t>(std::clamp<std::uint32_t>(f.machine(), 1, 0xFFFF))};
+  out.about.facts.disk_size &= disk_size_mask;
+  out.about.facts.disk = static_cast<membership::disk_condition>(f.disk_size() >> disk_condition_shift);
   if (!is_sound(out.about.facts)) return std::nullopt;
   return out;
 }

@@ -4,6 +4,7 @@
 
 #include "cluster/base/ids.hpp"
 #include "cluster/base/time.hpp"
+#include "cluster/membership/disk_health.hpp"
 
 #include <cstdint>
 #include <string>
@@ -24,7 +25,8 @@ struct member_facts {
   std::uint32_t load = 0; ///< shards that it leads
   std::uint64_t disk_free = 0, disk_size = 0; ///< bytes
   bool draining = false;
-  std::uint16_t machine = 1; ///< the highest version of the queue machine that the program knows (queue/types/version.hpp)
+  std::uint16_t machine = 1; ///< the highest queue machine version that the program knows (queue/types/version.hpp)
+  disk_condition disk = disk_condition::ok; ///< always ok for 0.2.0 and earlier
   bool operator==(const member_facts&) const = default;
 };
 

@@ -139,12 +139,14 @@ std::optional<node_id> successor(const view_index& seen, std::size_t shard) {
   const auto* const r = seen.report(shard);
   if (r == nullptr || r->changing || !r->config.leaving.empty()) return std::nullopt;
   const auto* const now = seen.entry(r->leader);
-  const bool must = now == nullptr || now->state != node_state::storage;
+  const auto disk = seen.disk(r->leader);
+  const bool must = now == nullptr || now->state != node_state::storage || disk != membership::disk_condition::ok;
   if (!must) {
     // Never while a copy is made from this leader.
     const bool copies = std::any_of(r->members.begin(), r->members.end(), [](const auto& m) { return m.installing; });
     if (copies || !seen.place(shard).newcomers.empty()) return std::nullopt;
   }
+  std::optional<node_id> last_resort; // a low disk still serves takes and deletes
   for (const auto node : seen.place(shard).leaders) {
     if (node == r->leader) {
       if (must) continue;
@@ -153,13 +155,14 @@ std::optional<node_id> successor(const view_index& seen, std::size_t shard) {
     const auto& voters = r->config.voters;
     const auto at = std::find_if(voters.begin(), voters.end(), [&](const auto& v) { return v.node == node; });
     if (at == voters.end() || !seen.takes(node) || !seen.ready(shard, *at)) continue;
-    const auto* const m = seen.seen(shard, at->replica);
+    if (!last_resort && !can_write(disk) && can_write(seen.disk(node))) last_resort = node;
+    if (!seen.may_lead(node)) continue;
     const auto& order = seen.place(shard).leaders;
     const auto wait = std::max(seen.steady(node), node == order.front() ? duration{} : seen.view.options.steady_heir);
-    if (!must && seen.view.now - m->caught_up_since < wait) continue;
+    if (!must && seen.view.now - seen.fit_since(shard, *at) < wait) continue;
     return node;
   }
-  return std::nullopt;
+  return last_resort;
 }
 
 } // namespace burrow::placement

@@ -20,11 +20,18 @@ report_order as_of(report_order report, instant now) {
   return report;
 }
 
-std::optional<node_id> successor_of(const group_told& told) {
+std::optional<node_id> successor_of(const group_told& told, const std::vector<node_seen>& nodes) {
   const raft::follower_progress* best = nullptr;
+  auto best_disk = membership::disk_condition::hung;
   for (const auto& f : told.followers) {
     const bool votes = std::ranges::find(told.config.voters, f.who) != told.config.voters.end();
-    if (votes && f.active && f.who.node != told.self.node && (best == nullptr || f.match > best->match)) best = &f;
+    if (!votes || !f.active || f.who.node == told.self.node) continue;
+    const auto node = std::ranges::find(nodes, f.who.node, &node_seen::node);
+    const auto disk = node == nodes.end() ? membership::disk_condition::ok : node->disk;
+    if (disk < best_disk || (best != nullptr && disk == best_disk && f.match > best->match)) {
+      best = &f;
+      best_disk = disk;
+    }
   }
   if (best == nullptr) return std::nullopt;
   return best->who.node;

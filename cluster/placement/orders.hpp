@@ -78,8 +78,9 @@ struct group_told {
   std::uint64_t bytes = 0;
 };
 
-/// Who is to lead when this leader ends: the voter that answers and has most. Nobody, if no other one answers.
-[[nodiscard]] std::optional<node_id> successor_of(const group_told& told);
+/// Who is to lead when this leader stops: of the responding voters with the best disk, the one with the longest log.
+/// No value if no other voter responds, or all of their disks are hung.
+[[nodiscard]] std::optional<node_id> successor_of(const group_told& told, const std::vector<node_seen>& nodes = {});
 
 /// The first map of a cluster that is one node yet: every group is its replica alone. No value: some shard was not
 /// reported, or is not so.

@@ -181,6 +181,8 @@ request_plan move_plan(const cluster_view& view, shard_id shard, node_id from, n
   const auto old = on(from);
   if (old == place.voters.end()) return refused(name + " has no voter on " + name_of(view, from));
   if (on(to) != place.voters.end()) return refused(name + " is on " + name_of(view, to) + " already");
+  if (seen.disk(to) == membership::disk_condition::hung)
+    return refused(name_of(view, to) + " cannot accept replicas: its disk is hung");
   if (!seen.takes(to)) return refused(name_of(view, to) + " cannot accept replicas: it is down, draining or leaving");
   if (seen.a_zone_is_gone())
     return refused("a whole zone is down; replicas cannot move until one of its nodes is back");
@@ -222,6 +224,8 @@ request_plan transfer_plan(const cluster_view& view, shard_id shard, node_id to)
   const auto& voters = r->config.voters;
   const auto at = std::find_if(voters.begin(), voters.end(), [&](const auto& v) { return v.node == to; });
   if (at == voters.end()) return refused(name + " has no voter on " + name_of(view, to));
+  if (const auto disk = seen.disk(to); disk != membership::disk_condition::ok)
+    return refused(name_of(view, to) + " cannot become a leader: its disk is " + std::string(to_string(disk)));
   if (!seen.takes(to)) return refused(name_of(view, to) + " cannot become a leader: it is down, draining or leaving");
   if (!seen.ready(shard.value, *at)) return refused(name_of(view, to) + " has not caught up with " + name);
   request_plan out;
@@ -262,7 +266,7 @@ request_plan rebalance_plan(const cluster_view& view) {
   for (const auto& r : view.shards) {
     if (r.shard.value >= orders.size()) continue;
     const auto first = orders[r.shard.value].front();
-    if (first != r.leader && seen.takes(first)) out.leaders.push_back({r.shard, r.leader, first, 0});
+    if (first != r.leader && seen.may_lead(first)) out.leaders.push_back({r.shard, r.leader, first, 0});
   }
   out.summary = counted(out.replicas.size(), "replica") + " (" + size_text(out.bytes) + ") and " +
                 counted(out.leaders.size(), "leader") + " to move.";

@@ -1,5 +1,6 @@
 #include "cluster/placement/safety.hpp"
 
+#include "cluster/placement/target.hpp"
 #include "cluster/placement/view_index.hpp"
 
 #include <algorithm>
@@ -9,18 +10,27 @@
 namespace burrow::placement {
 namespace {
 
-/// Whether the shard goes on with those voters that answer and are not struck out. A shard without a leader's report
-/// has none.
-bool goes_on(const view_index& seen, std::size_t n, const std::function<bool(node_id)>& struck) {
+/// Whether the voters that count are a majority. A shard without a leader's report has none.
+bool has_majority(const view_index& seen, std::size_t n, const std::function<bool(const raft::member&)>& counts) {
   const auto* const r = seen.report(n);
   if (r == nullptr) return false;
   for (const auto* const set : {&r->config.voters, &r->config.leaving}) {
-    const auto count = std::count_if(set->begin(), set->end(), [&](const raft::member& v) {
-      return seen.answers(n, v) && !struck(v.node);
-    });
+    const auto count = std::ranges::count_if(*set, counts);
     if (!set->empty() && static_cast<std::size_t>(count) * 2 <= set->size()) return false;
   }
   return true;
+}
+
+/// Whether the shard goes on with those voters that answer and are not struck out.
+bool goes_on(const view_index& seen, std::size_t n, const std::function<bool(node_id)>& struck) {
+  return has_majority(seen, n, [&](const raft::member& v) { return seen.answers(n, v) && !struck(v.node); });
+}
+
+/// Why the cluster cannot count on a node that is up. Empty if it can, or if the node is only suspected.
+std::string sickness(const view_index& seen, const node_entry& e) {
+  if (!can_write(seen.disk(e.node)))
+    return "the disk of " + e.name + " is " + std::string(to_string(seen.disk(e.node)));
+  return seen.alive(e.node) && !seen.dependable(e.node) ? e.name + " is stopping" : "";
 }
 
 bool all_go_on(const view_index& seen, const std::function<bool(node_id)>& struck) {
@@ -40,6 +50,7 @@ std::string hint_of(const view_index& seen, const loss& out) {
     if (!seen.stays(e.node)) continue;
     ++staying;
     if (!seen.up(e.node)) return e.name + " is down";
+    if (auto why = sickness(seen, e); !why.empty()) return why;
   }
   if (staying < 2) return "add two more nodes";
   if (staying < 3) return "add a third node";
@@ -62,6 +73,10 @@ std::string missing(const view_index& seen) {
     if (nodes.size() == all[zone] && all.size() > 1) add("zone " + zone);
     else for (const auto* const e : nodes) add(e->name);
   }
+  for (const auto& e : seen.view.nodes) {
+    const auto why = seen.stays(e.node) && seen.alive(e.node) ? sickness(seen, e) : "";
+    if (!why.empty()) out += (out.empty() ? "" : ", ") + why;
+  }
   return out;
 }
 
@@ -72,6 +87,27 @@ std::string sentence(const view_index& seen, const loss& out) {
   return "no node may fail: " + (why.empty() ? out.hint : why);
 }
 
+bool has_voter_on(const std::vector<raft::member>& voters, node_id node) {
+  return std::ranges::find(voters, node, &raft::member::node) != voters.end();
+}
+
+bool votes_in(const view_index& seen, std::size_t n, node_id node) {
+  const auto* const r = seen.report(n);
+  return has_voter_on(seen.place(n).voters, node) ||
+         (r != nullptr && (has_voter_on(r->config.voters, node) || has_voter_on(r->config.leaving, node)));
+}
+
+/// Whether the replica that fills this slot is complete, and votes if it is meant to.
+bool is_filled(const view_index& seen, std::size_t n, const shard_target& target, const slot& place) {
+  const auto* const r = seen.report(n);
+  if (r == nullptr || place.open() || !r->config.leaving.empty()) return false;
+  if (place.pending == nullptr) return seen.ready(n, place.voter);
+  const bool stays_learner = !target.grown && !target.may_grow && !target.moves_out;
+  return stays_learner && seen.ready(n, place.pending->who);
+}
+
+std::string shards_text(std::size_t count) { return std::to_string(count) + (count == 1 ? " shard" : " shards"); }
+
 } // namespace
 
 loss can_lose(const cluster_view& view) {
@@ -79,7 +115,7 @@ loss can_lose(const cluster_view& view) {
   loss out;
   const auto nobody = [](node_id) { return false; };
   // Who is only suspected has mostly failed: nobody may count on it when the next one does.
-  const auto silent = [&](node_id n) { return !seen.alive(n); };
+  const auto silent = [&](node_id n) { return !seen.dependable(n); };
   for (std::size_t n = 0; n < view.map.shards.size(); ++n) {
     if (!goes_on(seen, n, nobody)) out.stopped.push_back({static_cast<std::uint16_t>(n)});
   }
@@ -98,6 +134,37 @@ loss can_lose(const cluster_view& view) {
   out.text = out.any_zone ? "1 zone, or any 1 node" : out.any_node ? "any 1 node" : "nothing";
   out.hint = hint_of(seen, out);
   out.said = sentence(seen, out);
+  return out;
+}
+
+std::vector<std::string> why_not_caught_up(const cluster_view& view, node_id node) {
+  const view_index seen(view);
+  if (view.map.shards.empty() || seen.entry(node) == nullptr) return {"this node is not in the shard map yet"};
+  // The planner gives nothing to a suspected node, so its share would look empty.
+  if (!seen.alive(node)) return {"other nodes suspect this node"};
+  const auto targets = target_of(seen);
+  std::size_t behind = 0;
+  for (std::size_t n = 0; n < targets.size(); ++n) {
+    const auto is_behind = [&](const slot& one) { return one.to == node && !is_filled(seen, n, targets[n], one); };
+    if (std::ranges::any_of(targets[n].slots, is_behind)) ++behind;
+  }
+  if (behind == 0) return {};
+  return {"this node has not caught up with " + shards_text(behind)};
+}
+
+std::vector<std::string> why_not_safe_to_stop(const cluster_view& view, node_id node) {
+  const view_index seen(view);
+  if (view.map.shards.empty()) return {"this node has no shard map yet"};
+  std::size_t needed = 0;
+  for (std::size_t n = 0; n < view.map.shards.size(); ++n) {
+    const auto remains = [&](const raft::member& v) {
+      return v.node != node && seen.dependable(v.node) && seen.ready(n, v);
+    };
+    if (votes_in(seen, n, node) && !has_majority(seen, n, remains)) ++needed;
+  }
+  if (needed == 0) return {};
+  std::vector<std::string> out{shards_text(needed) + " would have no majority without this node"};
+  if (auto why = missing(seen); !why.empty()) out.push_back(std::move(why));
   return out;
 }
 

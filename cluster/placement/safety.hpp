@@ -20,6 +20,13 @@ struct loss {
 };
 [[nodiscard]] loss can_lose(const cluster_view& view);
 
+/// Why the replicas of this node cannot replace those of another yet. Empty: it has caught up.
+[[nodiscard]] std::vector<std::string> why_not_caught_up(const cluster_view& view, node_id node);
+
+/// Why this node must keep running. Empty: each shard in which it votes has a majority of other voters that are caught
+/// up and can write.
+[[nodiscard]] std::vector<std::string> why_not_safe_to_stop(const cluster_view& view, node_id node);
+
 /// The shards whose only voter is on this node: no other copy is bound to have what was acknowledged.
 [[nodiscard]] std::vector<shard_id> only_voter_of(const shard_map& map, node_id node);
 

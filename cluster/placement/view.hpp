@@ -14,6 +14,9 @@ struct node_seen {
   instant since; ///< in that state, as long as this planner has looked
   std::uint32_t falls = 0; ///< how often it was alive no more, until it stood for planner_options::falls_kept
   instant fell{};          ///< last
+  membership::disk_condition disk = membership::disk_condition::ok;
+  instant disk_since{};  ///< when that last changed
+  bool stopping = false; ///< it has begun to shut down
 };
 
 /// A member of a group as its leader sees it.
@@ -89,5 +92,13 @@ struct cluster_view {
   planner_options options;
   std::vector<shard_id> recent_zone_changes{}; ///< their preferred zone must not change again yet (zone_history)
 };
+
+/// As the node last announced it; ok for one that is not up.
+[[nodiscard]] inline membership::disk_condition disk_of(const cluster_view& view, node_id node) {
+  for (const auto& one : view.seen) {
+    if (one.node == node && is_here(one.state)) return one.disk;
+  }
+  return membership::disk_condition::ok;
+}
 
 } // namespace burrow::placement

@@ -4,6 +4,7 @@
 
 namespace burrow::placement {
 
+using membership::disk_condition;
 using membership::member_state;
 
 view_index::view_index(const cluster_view& from) : view(from) {
@@ -69,14 +70,22 @@ bool view_index::leaves(node_id node) const {
 
 bool view_index::stays(node_id node) const { return !leaves(node); }
 
+disk_condition view_index::disk(node_id node) const { return up(node) ? seen_.at(node)->disk : disk_condition::ok; }
+
+bool view_index::dependable(node_id node) const {
+  return alive(node) && !seen_.at(node)->stopping && can_write(disk(node));
+}
+
+bool view_index::may_lead(node_id node) const { return takes(node) && disk(node) == disk_condition::ok; }
+
 bool view_index::takes(node_id node) const {
   const auto* const e = entry(node);
-  return e != nullptr && e->state == node_state::storage && alive(node);
+  return e != nullptr && e->state == node_state::storage && alive(node) && disk(node) != disk_condition::hung;
 }
 
 bool view_index::answers(std::size_t shard, const raft::member& who) const {
   const auto* const m = seen(shard, who.replica);
-  return m != nullptr && up(who.node) && m->heard && !m->damaged;
+  return m != nullptr && up(who.node) && m->heard && !m->damaged && disk(who.node) != disk_condition::hung;
 }
 
 bool view_index::ready(std::size_t shard, const raft::member& who) const {
@@ -89,6 +98,10 @@ duration view_index::steady(node_id node) const {
   const auto& o = view.options;
   if (at == seen_.end() || at->second->falls == 0 || view.now - at->second->fell >= o.falls_kept) return o.steady;
   return o.steady * (1U << std::min(at->second->falls - 1, o.steady_doubled));
+}
+
+instant view_index::fit_since(std::size_t shard, const raft::member& who) const {
+  return std::max(seen(shard, who.replica)->caught_up_since, seen_.at(who.node)->disk_since);
 }
 
 std::size_t view_index::spread(const std::vector<node_id>& nodes) const {

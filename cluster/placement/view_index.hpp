@@ -29,17 +29,25 @@ class view_index {
   [[nodiscard]] bool lost(node_id node) const;
   /// To be emptied.
   [[nodiscard]] bool leaves(node_id node) const;
-  /// May be given something new: not drained, and not even suspected.
+  /// As it last announced it; ok for a node that is not up.
+  [[nodiscard]] membership::disk_condition disk(node_id node) const;
+  /// Alive, not shutting down, and able to write: the cluster can count on it when another node fails.
+  [[nodiscard]] bool dependable(node_id node) const;
+  /// May be given something new: not drained, not even suspected, and its disk is not hung.
   [[nodiscard]] bool takes(node_id node) const;
+  /// As takes(), and it has the disk space to accept inserts.
+  [[nodiscard]] bool may_lead(node_id node) const;
   /// Holds replicas for the time being and after: storage or draining.
   [[nodiscard]] bool stays(node_id node) const;
-  /// Up, hears its leader, is not damaged: it counts for a majority.
+  /// Up, hears its leader, is not damaged, and its disk is not hung: it counts for a majority.
   [[nodiscard]] bool answers(std::size_t shard, const raft::member& who) const;
   /// And has what the leader has.
   [[nodiscard]] bool ready(std::size_t shard, const raft::member& who) const;
   /// How long it has to have caught up before it leads again by preference. Who falls time and again would else take
   /// its shards down with it each time, and get them back each time.
   [[nodiscard]] duration steady(node_id node) const;
+  /// Since when this replica, which must be ready(), has been caught up on a disk in its present condition.
+  [[nodiscard]] instant fit_since(std::size_t shard, const raft::member& who) const;
 
   [[nodiscard]] const std::vector<node_id>& takers() const { return takers_; }
   /// Of the nodes that stay, dead ones too.

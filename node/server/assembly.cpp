@@ -21,6 +21,7 @@
 #include "node/server/check_member.hpp"
 #include "node/server/cluster_services.hpp"
 #include "node/server/damage_watch.hpp"
+#include "node/server/health/node_health.hpp"
 #include "node/server/identities.hpp"
 #include "node/server/join_watch.hpp"
 #include "node/server/listeners.hpp"
@@ -35,7 +36,6 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
-#include <mutex>
 #include <optional>
 #include <set>
 #include <thread>
@@ -70,6 +70,7 @@ private:
   void spawn_tree(std::shared_ptr<apply_crash_marker> witness, std::shared_ptr<tenant_budgets> budgets);
   void restart_replica(shard_id shard);
   void tell_ready(const node_status& now);
+  void serve_health();
   result<void> wait_until_ready();
   result<void> note_checked(const node_status& known);
   void settle_loss(const node_status& now);
@@ -105,7 +106,7 @@ private:
   std::optional<webhook_service> webhooks_;
   std::unique_ptr<admin_api> admin_;
   std::unique_ptr<startup_server> startup_; ///< has the ports until the gateway starts
-  std::mutex gateway_mutex_; ///< guards the pointer while the cluster's side may use it
+  node_health health_{with_.values, data_.identity.node};
   std::unique_ptr<gateway> gateway_;
   facts facts_;
   bool stopped_ = false;
@@ -126,6 +127,7 @@ void running_node::spawn_tree(std::shared_ptr<apply_crash_marker> witness, std::
   options.must_check = [loss = data_.loss](shard_id shard) { return loss->must_check(shard); };
   options.witness = std::move(witness);
   options.flights = std::make_shared<shared_flight_limit>();
+  options.disk = health_.disk();
   options.notice = log_notice;
   options.registry = registry_;
   options.metrics = metrics_;
@@ -157,8 +159,6 @@ void running_node::settle_loss(const node_status& now) {
 
 /// In a cluster shards come and go and elect while the node serves.
 void running_node::tell_ready(const node_status& now) {
-  const std::lock_guard lock(gateway_mutex_);
-  if (!gateway_) return;
   std::vector<std::string> reasons;
   if (const auto& join = *cluster_->watched_join(); join.is_on_hold()) {
     const auto found = join.findings();
@@ -170,7 +170,7 @@ void running_node::tell_ready(const node_status& now) {
     return !s.settled(data_.identity.node);
   });
   if (without > 0) reasons.push_back(fmt::format("{} shards on this node have no known leader", without));
-  gateway_->set_not_ready(std::move(reasons));
+  health_.set_not_ready(std::move(reasons));
 }
 
 result<void> running_node::wait_until_ready() {
@@ -278,6 +278,7 @@ result<void> running_node::start_gateway(std::vector<seal_key> keys, std::shared
   options.gate.signed_out = signed_out_;
   if (keystone_) options.gate.keystone = keystone_->authenticator();
   options.not_ready = {"it is starting"};
+  options.check_health = [this](health_check kind, health_receiver done) { health_.check(kind, std::move(done)); };
   options.registry = registry_;
   options.more_metrics = [this](bool with_names) { return admin_->metrics(with_names); };
   if (cluster_) options.forward = cluster_->forward();
@@ -285,7 +286,6 @@ result<void> running_node::start_gateway(std::vector<seal_key> keys, std::shared
   startup_->release_ports();
   auto made = gateway::start(*system_, supervisor_, std::move(options));
   if (!made) return made.error();
-  const std::lock_guard lock(gateway_mutex_);
   gateway_ = std::move(*made);
   const auto ports = gateway_->ports();
   for (std::size_t i = 0; i < shown->size() && i < ports.size(); ++i) {
@@ -297,9 +297,18 @@ result<void> running_node::start_gateway(std::vector<seal_key> keys, std::shared
   }
   if (auto started = webhooks_->start(supervisor_, ports, registry_); !started) return started;
   // Whoever waits for the node to be ready finds the key there.
-  if (auto written = write_operator_key(with_.values.data, facts_.admin, operator_); !written) return written;
-  if (!cluster_) gateway_->set_not_ready({}); // a single node has already waited for its shards
-  return {};
+  return write_operator_key(with_.values.data, facts_.admin, operator_);
+}
+
+void running_node::serve_health() {
+  if (!cluster_) {
+    health_.set_not_ready({}); // a single node has already waited for its shards
+    health_.watch_disk(nullptr);
+    return health_.serve(*gateway_, nullptr);
+  }
+  // A member has waited only for shard 0, and its next regular status can be a second away.
+  if (const auto now = ask_status(*system_, supervisor_)) tell_ready(*now);
+  health_.serve(*gateway_, [this] { return admin_->cluster(); });
 }
 
 result<void> running_node::start(std::unique_ptr<startup_server> startup) {
@@ -314,6 +323,7 @@ result<void> running_node::start(std::unique_ptr<startup_server> startup) {
     const auto told = [this](const node_status& s) { settle_loss(s), tell_ready(s); };
     auto begun = cluster_->start(*system_, supervisor_, metrics_, told, identities_, rates_);
     if (!begun) return begun;
+    health_.watch_disk([this](membership::disk_condition disk) { cluster_->announce(disk); });
   }
   if (!cluster_)
     if (auto ready = wait_until_ready(); !ready) return ready;
@@ -353,8 +363,7 @@ result<void> running_node::start(std::unique_ptr<startup_server> startup) {
                                                    keystone_ ? keystone_->authenticator() : nullptr,
                                                    cluster_ ? cluster_->join_findings() : nullptr});
   if (auto serving = start_gateway(std::move(*keys), budgets); !serving) return serving;
-  // A member has waited only for shard 0, and its next regular status can be a second away.
-  if (const auto now = cluster_ ? ask_status(*system_, supervisor_) : std::nullopt) tell_ready(*now);
+  serve_health();
   facts_.new_cluster = data_.fresh && !(cluster_ && cluster_->joined());
   facts_.seconds = std::chrono::duration<double>(steady::now() - started_).count();
   return {};
@@ -363,14 +372,12 @@ result<void> running_node::start(std::unique_ptr<startup_server> startup) {
 void running_node::stop() {
   if (std::exchange(stopped_, true)) return;
   webhooks_.reset();
-  if (cluster_) cluster_->hand_over(*system_);
+  health_.stop();
+  if (cluster_) cluster_->hand_over(*system_, health_.disk()->condition);
   if (gateway_) gateway_->drain(std::chrono::seconds(with_.values.drain));
   keystone_.reset();
   if (admin_) admin_->stop();
-  {
-    const std::lock_guard lock(gateway_mutex_);
-    gateway_.reset();
-  }
+  gateway_.reset();
   audit_->stop();
   if (cluster_) cluster_->stop();
   damage_watch_.reset();

@@ -333,7 +333,8 @@ result<void> cluster_services::start_membership(caf::actor_system& system) {
   control_ = control->actor;
 
   membership_actor_options m;
-  m.self = {identity_.node, life_, 1, membership::member_state::alive, own_facts(false)};
+  m.self = {identity_.node, life_, 1, membership::member_state::alive,
+            own_facts(false, membership::disk_condition::ok)};
   m.seed = random_number();
   m.clock = read_clocks;
   m.transport = transport_;
@@ -348,10 +349,11 @@ result<void> cluster_services::start_membership(caf::actor_system& system) {
   return {};
 }
 
-membership::member_facts cluster_services::own_facts(bool draining) const {
+membership::member_facts cluster_services::own_facts(bool draining, membership::disk_condition disk) const {
   const auto own = own_entry(with_, identity_.node);
   return {
-      own.name, own.zone, own.cluster, own.http, own.admin, own.version, 0, 0, 0, draining, queue::version_supported};
+      own.name, own.zone, own.cluster, own.http, own.admin, own.version, 0, 0, 0, draining, queue::version_supported,
+      disk};
 }
 
 std::optional<caf_network> cluster_services::network() const {
@@ -380,10 +382,14 @@ std::function<bool()> cluster_services::leads_metadata() const {
 
 void cluster_services::wake(shard_id shard) { caf::anon_send(supervisor_, wake_shard{shard}); }
 
-void cluster_services::hand_over(caf::actor_system& system) {
+void cluster_services::announce(membership::disk_condition disk) {
+  caf::anon_send(membership_, set_member_facts{own_facts(false, disk)});
+}
+
+void cluster_services::hand_over(caf::actor_system& system, membership::disk_condition disk) {
   if (!placement_) return;
   caf::scoped_actor self(system);
-  caf::anon_send(membership_, set_member_facts{own_facts(true)});
+  caf::anon_send(membership_, set_member_facts{own_facts(true, disk)});
   self->send(placement_, hand_over_leaders{caf::actor_cast<caf::actor>(self)});
   self->receive([](const leaders_handed_over&) {}, caf::after(std::chrono::seconds(6)) >> [] {});
   self->send(membership_, leave_cluster{caf::actor_cast<caf::actor>(self)});

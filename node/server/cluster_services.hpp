@@ -70,7 +70,9 @@ class cluster_services {
   /// This node's replica of the shard is to see to it that there is a leader.
   void wake(shard_id shard);
   /// Hands the leadership of its shards over and tells the others that it leaves. Blocks, a few seconds at most.
-  void hand_over(caf::actor_system& system);
+  void hand_over(caf::actor_system& system, membership::disk_condition disk);
+  /// Tells the other nodes. Any thread, between start() and hand_over().
+  void announce(membership::disk_condition disk);
   /// No frame comes or goes any more.
   void stop();
 
@@ -82,7 +84,7 @@ class cluster_services {
   void start_identities(caf::actor_system& system, std::shared_ptr<identity_store> identities);
   void start_looks(caf::actor_system& system, std::shared_ptr<rate_keeper> rates);
   [[nodiscard]] result<void> start_membership(caf::actor_system& system);
-  [[nodiscard]] membership::member_facts own_facts(bool draining) const;
+  [[nodiscard]] membership::member_facts own_facts(bool draining, membership::disk_condition disk) const;
 
   const settings with_;
   std::shared_ptr<prometheus::Registry> registry_;

@@ -13,7 +13,7 @@ std::optional<node_id> able_voter_in(const view_index& seen, std::size_t shard, 
   const auto& place = seen.place(shard);
   for (const auto node : place.leaders) {
     const auto voter = std::ranges::find(place.voters, node, &raft::member::node);
-    if (seen.zone(node) != zone || !seen.takes(node) || !seen.ready(shard, *voter)) continue;
+    if (seen.zone(node) != zone || !seen.may_lead(node) || !seen.ready(shard, *voter)) continue;
     if (seen.view.now - seen.seen(shard, voter->replica)->caught_up_since >= seen.steady(node)) return node;
   }
   return std::nullopt;

@@ -50,6 +50,8 @@ class admin_api {
                std::function<void(operation_result)> done);
   /// The part of /metrics that is not in the registry. Any thread; blocks for less than half a second.
   [[nodiscard]] std::string metrics(bool with_names) { return context_.scrape->text(with_names); }
+  /// Any thread; blocks for a few seconds if shard 0 has no leader.
+  [[nodiscard]] std::optional<cluster_groups> cluster() const { return context_.cluster(); }
   /// Answers what waits and ends the thread.
   void stop();
   static constexpr std::size_t requests_max = 64;

@@ -37,6 +37,7 @@ json member_json(const cluster_groups& seen, const placement::node_entry& n) {
            {"role", to_string(n.state)}, {"voters", votes}, {"newcomers", holds},
            {"leads", seen.whole ? json(leads) : json()}, {"cluster", n.cluster}, {"http", n.http}, {"admin", n.admin},
            {"version", n.version}};
+  out["disk"] = to_string(disk_of(seen.view, n.node));
   return out;
 }
 
@@ -59,7 +60,7 @@ json shard_json(const placement::cluster_view& view, std::size_t i) {
     for (const auto& m : seen->members) {
       out["members"].push_back({{"node", name_of(view.nodes, m.who.node)}, {"answers", m.heard}, {"lag", m.lag},
                                 {"caught_up", m.caught_up}, {"damaged", m.damaged}, {"installing", m.installing}});
-      problem = problem || !m.heard || m.damaged;
+      problem = problem || !m.heard || m.damaged || !can_write(disk_of(view, m.who.node));
     }
     out["changing"] = seen->changing;
     out["bytes"] = seen->bytes;

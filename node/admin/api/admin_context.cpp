@@ -97,6 +97,9 @@ std::optional<cluster_groups> admin_context::cluster() const {
   out.whole = true;
   out.view.nodes = {facts.self};
   out.view.seen = {{facts.self.node, membership::member_state::alive, {}}};
+  using disk = membership::disk_condition;
+  const auto space = known->disk_stop ? disk::full : known->disk_low ? disk::low : disk::ok;
+  out.view.seen.front().disk = known->disk_hung ? disk::hung : space;
   out.members = {{facts.self.node, 0, 0, membership::member_state::alive, {}}};
   for (const auto& s : known->shards) {
     out.view.map.shards.push_back({s.group.members.voters, {s.replica.in, s.group.configured}, {}, {facts.self.node}});

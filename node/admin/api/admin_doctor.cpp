@@ -99,7 +99,7 @@ recent_counters::values trouble_counters(const admin_facts& of) {
 std::optional<std::vector<finding>> own_findings(const admin_context& admin) {
   const auto known = ask_status(admin.system, admin.supervisor);
   if (!known) return std::nullopt;
-  auto facts = machine_facts(admin.facts.with.values);
+  auto facts = machine_facts(admin.facts.with.values, known->disk_hung);
   facts.running = true;
   facts.format = admin.facts.version->in_force();
   for (const auto& shard : known->shards) {

@@ -120,6 +120,7 @@ http_response serve_load(admin_context& admin, const admin_request& request) {
       shown = parse_json(found->second.text);
     nodes.push_back({{"node", n.name}, {"zone", n.zone}, {"state", state_text(*seen, n)},
                      {"load", shown.is_object() ? std::move(shown) : json()}});
+    nodes.back()["disk"] = to_string(disk_of(seen->view, n.node));
   }
   std::sort(nodes.begin(), nodes.end(), [](const json& a, const json& b) {
     return a["node"].get_ref<const std::string&>() < b["node"].get_ref<const std::string&>();

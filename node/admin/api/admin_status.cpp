@@ -78,7 +78,11 @@ std::int64_t seconds_since(std::chrono::steady_clock::time_point then) {
 /// What may be lost, and who is there. Of a lone node: nothing, and nobody.
 void describe_cluster(const admin_context& admin, json& out) {
   const auto seen = admin.cluster();
-  if (!admin.facts.placement || !seen) {
+  if (admin.facts.placement && !seen) {
+    out["can_lose"] = out["can_lose_text"] = "unknown: this node has no view of the cluster";
+    return;
+  }
+  if (!admin.facts.placement) {
     out["can_lose"] = "nothing";
     out["can_lose_text"] = "no node may fail: this is the only node";
     return;
@@ -98,7 +102,8 @@ void describe_cluster(const admin_context& admin, json& out) {
   }
   for (const auto& s : seen->view.shards) {
     const auto heard = std::ranges::count_if(s.members, [&](const placement::member_seen& m) {
-      return m.heard && !m.damaged && std::ranges::find(s.config.voters, m.who) != s.config.voters.end();
+      return m.heard && !m.damaged && can_write(placement::disk_of(seen->view, m.who.node)) &&
+             std::ranges::find(s.config.voters, m.who) != s.config.voters.end();
     });
     short_of += static_cast<std::size_t>(heard) < s.config.voters.size() ? 1 : 0;
   }
@@ -150,6 +155,7 @@ http_response serve_status(admin_context& admin, const admin_request& request) {
   out["backlog"] = backlog(ask_usage(admin.system, admin.reach(), "", accounts_counted_max));
   out["disk"] = {{"free", space.free}, {"total", space.total}, {"low", known->disk_low}, {"stop", known->disk_stop},
                  {"tables", inner.table_bytes}, {"wal", inner.wal_bytes}};
+  out["disk"]["hung"] = known->disk_hung;
   out["disk"]["used"] = read_disk_usage(s.data).used;
   out["last_backup"] = admin.backup->last();
   return json_response(200, out);

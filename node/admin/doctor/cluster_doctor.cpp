@@ -1,5 +1,6 @@
 #include "node/admin/doctor/cluster_doctor.hpp"
 
+#include "cluster/placement/requests.hpp"
 #include "cluster/placement/safety.hpp"
 #include "node/admin/doctor/identity_doctor.hpp"
 #include "node/base/text.hpp"
@@ -77,10 +78,14 @@ private:
     return at == reports_.end() ? "unknown" : name(at->second->leader);
   }
 
-  /// Decommissioning needs a leader of shard 0.
-  [[nodiscard]] std::string advice_if_lost(const std::string& node) const {
-    if (f.whole) return "run burrow node decommission " + node;
-    return "restore a majority first; if too few nodes are left for that, see burrow recover --help";
+  /// Decommissioning needs a leader of shard 0, and other nodes that can take the replicas.
+  [[nodiscard]] std::string advice_if_lost(const node_entry& node) const {
+    if (!f.whole) return "restore a majority first; if too few nodes are left for that, see burrow recover --help";
+    if (decommission_plan(f.view, node.node).allowed()) return "run burrow node decommission " + node.name;
+    const auto* const asked = find(f.view.nodes, f.asked);
+    return fmt::format("replace it by a node with the same name and an empty data directory: burrow serve --node {} "
+                       "--zone {} --join {}",
+                       node.name, node.zone, asked == nullptr ? "ADDRESS" : asked->cluster);
   }
 
   void members() {
@@ -89,12 +94,19 @@ private:
       const auto up = state_of(n->node);
       if (up == member_state::dead)
         say(severity::bad, "members", n->name, "the node is down: it does not respond",
-            "start it or check the network; if it is permanently lost, " + advice_if_lost(n->name));
+            "start it or check the network; if it is permanently lost, " + advice_if_lost(*n));
       else if (up == member_state::left)
         say(severity::warn, "members", n->name, "the node was shut down cleanly",
-            "start it again; if it will not return, " + advice_if_lost(n->name));
+            "start it again; if it will not return, " + advice_if_lost(*n));
       else if (up == member_state::suspect)
         say(severity::warn, "members", n->name, "the node is not responding", "check its load and its network");
+      if (const auto disk = disk_of(f.view, n->node); disk == membership::disk_condition::hung)
+        say(severity::bad, "members", n->name, "the node's disk is hung: its replicas do not count for a majority",
+            "check its disk and its kernel's log, and keep the other nodes running");
+      else if (disk != membership::disk_condition::ok)
+        say(severity::warn, "members", n->name,
+            fmt::format("the node's disk is {}: its leaders move to nodes that have space", to_string(disk)),
+            "free or add disk space there");
       const auto report = std::ranges::find(f.reports, n->node, &node_report::node);
       if (is_here(n->node) && report != f.reports.end() && !report->answered)
         say(severity::warn, "members", n->name, "the node did not report its findings within 4 s, although it is up",
@@ -151,7 +163,7 @@ private:
     if (!stopped.empty())
       say(severity::bad, "replicas", "shards " + listed(stopped),
           "no leader or no majority: these shards are unavailable",
-          "start the nodes that store them; see burrow shards --problems");
+          "start or repair the nodes that store them; see burrow shards --problems");
     if (!damaged.empty())
       say(severity::bad, "replicas", "shards " + listed(damaged), "a replica is damaged and no longer votes",
           "check the disk of its node (see burrow shards --problems); the replica is replaced automatically if the "
@@ -223,7 +235,9 @@ private:
     if (!f.whole) return;
     std::map<node_id, std::size_t> led;
     for (const auto* n : nodes_)
-      if (n->state == node_state::storage && is_here(n->node)) led[n->node] = 0;
+      if (n->state == node_state::storage && is_here(n->node) &&
+          disk_of(f.view, n->node) == membership::disk_condition::ok)
+        led[n->node] = 0;
     if (led.size() < 3) return; // only one of two nodes has votes
     for (const auto& [number, r] : reports_)
       if (const auto at = led.find(r->leader); at != led.end()) ++at->second;

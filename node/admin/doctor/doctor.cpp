@@ -19,6 +19,8 @@
 #include <algorithm>
 #include <chrono>
 #include <ctime>
+#include <future>
+#include <thread>
 
 namespace burrow {
 namespace {
@@ -28,6 +30,7 @@ constexpr double sync_slow_s = 0.1, sync_warn_s = 0.02;
 constexpr std::int64_t backup_age_max_s = 26 * 3600;
 constexpr auto recent_minutes = recent_counters::window.count();
 constexpr int sync_rounds = 8;
+constexpr std::chrono::seconds sync_rounds_time{2};
 constexpr std::int64_t certificate_warn_s = 14 * 86'400, certificate_bad_s = 2 * 86'400;
 
 class examiner {
@@ -71,6 +74,9 @@ private:
   }
 
   void sync() {
+    if (f.disk_hung)
+      return say(severity::bad, "sync", f.with.data, "the disk is hung: writes do not complete",
+                 "check the disk and the kernel's log; the node recovers by itself when writes complete again");
     if (f.in_memory)
       return say(severity::warn, "sync", f.with.data,
                  "the data directory is in memory (tmpfs): a sync does not make writes durable",
@@ -107,7 +113,11 @@ private:
     if (f.clock_disciplined == false)
       return say(severity::warn, "clock", "system", "the kernel reports that the clock is not synchronized",
                  "run a time service such as chrony or systemd-timesyncd; check it with systemctl status");
-    say(severity::ok, "clock", "system", f.clock_disciplined ? "synchronized" : "synchronization state unknown");
+    if (!f.clock_disciplined)
+      return say(severity::warn, "clock", "system",
+                 "cannot tell whether the clock is synchronized: the process may not query the kernel",
+                 "allow the system calls adjtimex and clock_adjtime, which need no privilege to read the state");
+    say(severity::ok, "clock", "system", "synchronized");
   }
 
   void ports() {
@@ -265,7 +275,8 @@ std::vector<double> time_syncs(const std::string& directory) {
   const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
   if (file < 0) return out;
   const std::string block(4096, 'x');
-  for (int i = 0; i < sync_rounds; ++i) {
+  const auto until = std::chrono::steady_clock::now() + sync_rounds_time;
+  for (int i = 0; i < sync_rounds && std::chrono::steady_clock::now() < until; ++i) {
     const auto began = std::chrono::steady_clock::now();
     if (::pwrite(file, block.data(), block.size(), 0) < 0 || ::fdatasync(file) != 0) {
       out.clear();
@@ -278,9 +289,18 @@ std::vector<double> time_syncs(const std::string& directory) {
   return out;
 }
 
+/// No value: the syncs did not finish in time. Their thread is then left to wait for the disk.
+std::optional<std::vector<double>> time_syncs_within(const std::string& directory, std::chrono::seconds limit) {
+  std::packaged_task<std::vector<double>()> task([directory] { return time_syncs(directory); });
+  auto times = task.get_future();
+  std::thread(std::move(task)).detach();
+  if (times.wait_for(limit) != std::future_status::ready) return std::nullopt;
+  return times.get();
+}
+
 } // namespace
 
-doctor_facts machine_facts(const settings& with) {
+doctor_facts machine_facts(const settings& with, bool disk_hung) {
   doctor_facts out;
   out.with = with;
   out.now_unix = std::time(nullptr);
@@ -290,7 +310,11 @@ doctor_facts machine_facts(const settings& with) {
   out.disk_used = disk.used;
   struct statfs kind {};
   if (::statfs(with.data.c_str(), &kind) == 0) out.in_memory = kind.f_type == TMPFS_MAGIC || kind.f_type == RAMFS_MAGIC;
-  out.sync_seconds = time_syncs(with.data);
+  // The rounds stop after sync_rounds_time, so only a single sync that exceeds disk.timeout reaches this limit.
+  const auto limit = std::chrono::seconds(with.disk_timeout) + sync_rounds_time;
+  auto times = disk_hung ? std::nullopt : time_syncs_within(with.data, limit);
+  out.disk_hung = !times;
+  if (times) out.sync_seconds = std::move(*times);
   rlimit files{};
   if (::getrlimit(RLIMIT_NOFILE, &files) == 0) out.files_max = files.rlim_max; // a start raises it to this
   timex state{};

@@ -33,6 +33,7 @@ struct doctor_facts {
   std::uint64_t disk_free = 0, disk_total = 0, disk_used = 0, files_max = 0;
   bool in_memory = false;                 ///< the data lie on a file system that a power failure empties
   std::vector<double> sync_seconds;       ///< of a small file in the data directory; empty = it cannot be written
+  bool disk_hung = false;                 ///< syncs do not complete, so there are no `sync_seconds`
   std::optional<bool> clock_disciplined;  ///< the kernel's word; nothing if it does not say
   std::vector<std::string> ports_taken;   ///< of a stopped node: it could not start
   bool ports_known = true;                ///< false: nothing says which ones a stopped node has
@@ -57,8 +58,8 @@ struct doctor_facts {
   bool certificate_reloads_failed = false;            ///< the current files are not the ones in use
 };
 
-/// What can be seen of the machine: writes and syncs a small file a few times.
-[[nodiscard]] doctor_facts machine_facts(const settings& with);
+/// What can be seen of the machine: writes and syncs a small file a few times, unless the disk is known to be hung.
+[[nodiscard]] doctor_facts machine_facts(const settings& with, bool disk_hung = false);
 
 /// One finding for each check at least, in a fixed order.
 [[nodiscard]] std::vector<finding> diagnose(const doctor_facts& facts);

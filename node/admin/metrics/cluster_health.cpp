@@ -19,8 +19,10 @@ struct shard_voters {
 };
 
 /// By shard number. A leader's report is more recent than the map, and knows which replicas respond.
-std::vector<shard_voters> voters_by_shard(const cluster_groups& cluster) {
-  const auto up = nodes_up(cluster);
+/// A voter is not available if its disk is `worst_disk` or worse.
+std::vector<shard_voters> voters_by_shard(const cluster_groups& cluster, membership::disk_condition worst_disk) {
+  auto up = nodes_up(cluster);
+  std::erase_if(up, [&](node_id node) { return disk_of(cluster.view, node) >= worst_disk; });
   std::vector<shard_voters> out;
   for (const auto& placed : cluster.view.map.shards) {
     auto& voters = out.emplace_back(shard_voters{placed.voters.size(), {}});
@@ -47,6 +49,8 @@ void add_member_metrics(metric_page& page, const cluster_groups& cluster) {
     const bool is_up = up.contains(entry.node);
     ++(is_up ? up_count : down_count);
     page.add("burrow_member_up", is_up, {entry.name, entry.zone});
+    if (const auto disk = disk_of(cluster.view, entry.node); disk != membership::disk_condition::ok)
+      page.add("burrow_member_disk", 1, {entry.name, to_string(disk)});
   }
   page.add("burrow_nodes", up_count, {"up"});
   page.add("burrow_nodes", down_count, {"down"});
@@ -54,7 +58,7 @@ void add_member_metrics(metric_page& page, const cluster_groups& cluster) {
 
 void add_replication_metrics(metric_page& page, const cluster_groups& cluster) {
   std::size_t under_replicated = 0, in_one_zone = 0;
-  for (const auto& voters : voters_by_shard(cluster)) {
+  for (const auto& voters : voters_by_shard(cluster, membership::disk_condition::full)) {
     std::set<zone_id> zones;
     for (const auto voter : voters.available)
       if (const auto* const entry = placement::find(cluster.view.nodes, voter)) zones.insert(entry->zone);
@@ -82,7 +86,7 @@ std::uint64_t largest_voter_lag(const cluster_groups& cluster, node_id leader) {
 std::set<shard_id> shards_without_leader(const cluster_groups& cluster, const node_status& own, node_id self) {
   std::set<shard_id> out, reported;
   for (const auto& report : cluster.view.shards) reported.insert(report.shard);
-  const auto voters = voters_by_shard(cluster);
+  const auto voters = voters_by_shard(cluster, membership::disk_condition::hung);
   for (std::size_t number = 0; number < voters.size(); ++number) {
     const shard_id shard{static_cast<std::uint16_t>(number)};
     // An idle shard sends no heartbeats, so its replicas may still name a leader after the majority is gone.

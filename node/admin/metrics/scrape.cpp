@@ -98,6 +98,7 @@ std::string metrics_scrape::text(bool with_names) {
   const auto led = shards_led_here(*own, cluster.get(), options_.self);
   page.add("burrow_shards_led", led.size());
   page.add("burrow_disk_low", own->disk_low || own->disk_stop);
+  page.add("burrow_disk_hung", own->disk_hung);
   if (cluster) add_cluster_metrics(page, *cluster, *own, options_.self);
   if (!with_queues) return page.text();
 

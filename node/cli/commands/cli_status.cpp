@@ -49,9 +49,10 @@ void print_status(const cli_json& s) {
              human_count(number(s, "backlog", "queues"), "queue"), human_size(number(s, "backlog", "bytes")));
   const auto used = s.at("disk").value("used", total - free); // 0.1.0 does not report it
   fmt::print("disk      {} free, {} used ({} %){}\n", human_size(free), human_size(used), used_per_cent(used, free),
-             s.at("disk").value("stop", false)  ? "   STOPPED: all writes are refused"
-             : s.at("disk").value("low", false) ? "   LOW: inserts are refused"
-                                                : "");
+             s.at("disk").value("hung", false)   ? "   HUNG: writes do not complete"
+             : s.at("disk").value("stop", false) ? "   STOPPED: all writes are refused"
+             : s.at("disk").value("low", false)  ? "   LOW: inserts are refused"
+                                                 : "");
   if (const auto last = s.find("last_backup"); last != s.end() && last->is_object())
     fmt::print("backup    {} as of {} in {}\n", human_size(last->value("bytes", std::uint64_t{0})),
                last->value("created", "?"), one_line(last->value("directory", "?"), 60));

@@ -3,7 +3,10 @@
 #include "actors/replica/log_writer_actor.hpp"
 #include "actors/replica/reader_actor.hpp"
 #include "node/base/node_process.hpp"
+#include "node/server/health/disk_probe.hpp"
 #include "node/server/log_notices.hpp"
+
+#include <algorithm>
 
 namespace burrow {
 
@@ -25,6 +28,9 @@ void set_store_actors(node_supervisor_options& options, const settings& with, co
   writer.stop_bytes = with.disk_stop;
   writer.queued_bytes_max = sizes.writer_queue_bytes;
   writer.check_pressure = [resources = &node.resources] { return resources->check_pressure(); };
+  writer.activity = options.disk;
+  writer.probe = [probe = std::make_shared<disk_probe>(with.data)] { return probe->write_and_sync(); };
+  writer.probe_every = std::min(writer.probe_every, duration{std::chrono::seconds(with.disk_timeout)} / 2);
   options.make_log_writer = [writer](caf::actor_system& system) { return spawn_log_writer(system, writer); };
 
   reader_options reader;

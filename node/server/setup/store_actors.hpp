@@ -18,7 +18,7 @@ struct store_services {
   node_resources& resources;
 };
 
-/// `options` must already have its metrics and flights.
+/// `options` must already have its metrics, flights and disk.
 void set_store_actors(node_supervisor_options& options, const settings& with, const store_services& node);
 
 } // namespace burrow
