@@ -173,7 +173,6 @@ private:
     std::optional<entry> original{};
     bool is_copy = false;
   };
-  void apply_rules_to_copy(const queue_ref& to, queue::message& m, instant now);
   void deliver(const queue_ref& to, entry e, const move_terms& terms, instant now);
   void move(const queue_ref& from, const queue_ref& to, shard_id shard, entry e, const move_terms& terms, instant now,
             std::uint64_t task);

@@ -18,26 +18,26 @@ void end_if_done(queue_model::model_task& t, instant now) {
   t.view.finished = now;
 }
 
-} // namespace
-
-bool queue_model::is_doomed(const queue_ref& ref, const message& m) const {
-  const auto rule = rules_of(ref).dead_letter;
-  return rule && m.claimed && m.claims >= rule->max_claims && may_go_on(m);
-}
-
 /// A copy gets the queue's delay, and makes room under drop_oldest.
-void queue_model::apply_rules_to_copy(const queue_ref& to, message& m, instant now) {
-  const auto rules = rules_of(to);
+void apply_rules_to_copy(queue_model_state& model, const queue_ref& to, message& m, instant now) {
+  const auto rules = model.rules_of(to);
   if (const auto delay = rules.default_hide_s.value_or(0); delay > 0)
     m.hidden_until = now + std::chrono::seconds(delay);
-  auto& list = queues[to];
+  auto& list = model.queues[to];
   const auto is_over = [&] {
-    std::uint64_t bytes = m.body.size + moving_bytes(to);
+    std::uint64_t bytes = m.body.size + model.moving_bytes(to);
     for (const auto& e : list) bytes += e.m.body.size;
     const auto messages_max = rules.max_messages.value_or(0), bytes_max = rules.max_bytes.value_or(0);
     return (messages_max > 0 && list.size() >= messages_max) || (bytes_max > 0 && bytes > bytes_max);
   };
   while (rules.overflow == overflow_rule::drop_oldest && !list.empty() && is_over()) list.erase(list.begin());
+}
+
+} // namespace
+
+bool queue_model::is_doomed(const queue_ref& ref, const message& m) const {
+  const auto rule = rules_of(ref).dead_letter;
+  return rule && m.claimed && m.claims >= rule->max_claims && may_go_on(m);
 }
 
 /// The message is not in `from` any more.
@@ -52,7 +52,7 @@ void queue_model::deliver(const queue_ref& to, entry e, const move_terms& terms,
   e.changed = e.reprieved = false;
   if (version >= 6) e.visible_since = now;
   if (rules.grouping() != group_mode::none) m.attributes.priority = 0;
-  if (terms.is_copy) apply_rules_to_copy(to, m, now);
+  if (terms.is_copy) apply_rules_to_copy(*this, to, m, now);
   sqs_rules{*this}.retain(to, m, terms, now);
   if (learns) {
     const auto real = learn ? learn(to, m.body) : std::nullopt;
