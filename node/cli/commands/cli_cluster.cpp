@@ -28,11 +28,15 @@ int members(const cli_context& context) {
   if (!page) return client->code() != exit_done ? client->code() : exit_failed;
   const auto& list = page->at("members");
   bool well = true;
-  for (const auto& m : list) well = well && text_of(m, "answers") == "ok";
+  for (const auto& m : list) well = well && text_of(m, "answers") == "ok" && m.value("disk", "ok") == "ok";
+  const auto state_of = [](const cli_json& m) {
+    const std::string disk = m.value("disk", "ok");
+    return text_of(m, "state") + (disk == "ok" ? "" : ", disk " + disk);
+  };
   if (!print_json_list(context, list)) {
     std::vector<std::vector<std::string>> rows;
     for (const auto& m : list)
-      rows.push_back({text_of(m, "node"), text_of(m, "zone"), text_of(m, "state"), number_of(m, "voters"),
+      rows.push_back({text_of(m, "node"), text_of(m, "zone"), state_of(m), number_of(m, "voters"),
                       number_of(m, "leads"), text_of(m, "cluster"), text_of(m, "version")});
     fmt::print("{}", table_text({"NODE", "ZONE", "STATE", "SHARDS", "LEADS", "CLUSTER", "VERSION"}, rows,
                                 context.heads));

@@ -11,7 +11,7 @@ import { safety } from "./overview";
 import { shards } from "./shards";
 
 type Member = api.Members["members"][0];
-export const words: Record<api.NodeState, [string, string]> = {
+const words: Record<api.NodeState, [string, string]> = {
   ok: ["up", "ok"],
   suspect: ["not responding", "warn"],
   dead: ["down", "bad"],
@@ -20,6 +20,12 @@ export const words: Record<api.NodeState, [string, string]> = {
   draining: ["draining", "warn"],
   leaving: ["decommissioning", "warn"],
 };
+
+/** A member's state in a word, and its tone. */
+export function stateOf({ state, disk, leads }: Member): [string, string] {
+  if (disk && disk !== "ok") return [`disk ${disk}`, disk === "low" ? "warn" : "bad"];
+  return state === "draining" && !leads ? ["drained", "warn"] : words[state];
+}
 
 const figures = [
   "Shards led",
@@ -131,7 +137,7 @@ export function cluster(at: Place) {
           then = before.get(m.node),
           up = m.answers === "ok" || m.answers === "suspect";
         resting = m.role !== "storage";
-        const [word, kind] = m.state === "draining" && !m.leads ? ["drained", "warn"] : words[m.state];
+        const [word, kind] = stateOf(m);
         say(state, word);
         tone(state, kind);
         const over = load && then ? load.uptime_s - then.uptime_s : 0;

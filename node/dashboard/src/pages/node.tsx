@@ -4,7 +4,7 @@ import { Chart, marksOf, Range, type Mark } from "../chart";
 import { h, Rows, say, tone } from "../dom";
 import { burrow, command, link, Part, type Place } from "../place";
 import { age, count, diskPerCent, rate, size, when } from "../text";
-import { words } from "./cluster";
+import { stateOf } from "./cluster";
 
 /** One node: how it is, what it did and used, and what happened to it. */
 export function node(at: Place) {
@@ -35,7 +35,7 @@ export function node(at: Place) {
       { members } = await ask<api.Members>(admin("members"));
     const load = nodes.find(n => n.node === name)?.load,
       mine = members.find(m => m.node === name);
-    const [word, kind] = mine ? words[mine.state] : ["not in this cluster", "bad"];
+    const [word, kind] = mine ? stateOf(mine) : ["not in this cluster", "bad"];
     say(state, word);
     tone(state, kind);
     say(

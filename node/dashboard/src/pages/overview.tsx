@@ -7,12 +7,20 @@ import { age, count, diskPerCent, growth, many, rate, short, when } from "../tex
 
 interface Trouble {
   tone: "bad" | "warn";
+  check?: string; // of the doctor; none for a queue
   text: string;
   short?: string;
   open?: string;
   advice: string;
 }
-const severe = (a: Trouble, b: Trouble) => Number(a.tone === "warn") - Number(b.tone === "warn");
+
+/** The doctor's checks, from those that can stop all queues downwards. The others follow, and then single queues. */
+const checksByReach = ["metadata", "replicas", "shards", "store", "members", "sync", "disk", "safety"];
+/** Redundancy is lost, which is worse than any problem of a single queue, even if the doctor only warns. */
+const costsRedundancy = (t: Trouble) => ["members", "replicas", "disk", "safety"].includes(t.check ?? "");
+const level = (t: Trouble) => (t.check && t.tone === "bad" ? 0 : costsRedundancy(t) ? 1 : t.tone === "bad" ? 2 : 3);
+const reach = (t: Trouble) => (checksByReach.indexOf(t.check ?? "") + 1 || checksByReach.length + 1) + Number(!t.check);
+const severe = (a: Trouble, b: Trouble) => level(a) - level(b) || reach(a) - reach(b);
 
 /** What all nodes did in the last ten seconds: their counters lose their meaning when one starts anew. */
 class Traffic {
@@ -71,6 +79,7 @@ function troubles({ findings }: api.Findings): Trouble[] {
     const parts = [about, f.evidence.startsWith("the node ") ? f.evidence.slice("the node".length) : `: ${f.evidence}`];
     return {
       tone: f.severity as "bad" | "warn",
+      check: f.check,
       advice: f.advice,
       text: parts.join(""),
       short: parts[0] + parts[1].replace(/(.)[:;,].*/, "$1"),
@@ -282,19 +291,21 @@ export function overview(at: Place) {
     idle: Trouble[] | undefined,
     marks: Mark[] = [];
   const judge = () => {
-    if (!findings || !idle) return;
-    const all = [...idle, ...findings].sort(severe); // messages first
+    // While shards are down the queues cannot be listed, which must not hide the reason.
+    if (!findings || (!idle && !findings.length)) return;
+    const all = [...findings, ...(idle ?? [])].sort(severe);
+    const isBad = all.some(t => t.tone === "bad");
     const [worst] = all;
     const more = all.length > 1 ? ` (and ${many(all.length - 1, "other issue")})` : "";
     say(
       sentence,
       !worst
         ? "No problems found"
-        : worst.tone === "bad"
+        : isBad
           ? (worst.short ?? worst.text) + more
           : `Running with ${many(all.length, "warning")}`,
     );
-    tone(sentence, worst?.tone ?? "ok");
+    tone(sentence, isBad ? "bad" : (worst?.tone ?? "ok"));
     found.root.hidden = !all.length;
     found.set(all.slice(0, shownMax));
     rest.hidden = all.length <= shownMax;
