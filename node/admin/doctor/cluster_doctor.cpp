@@ -78,14 +78,18 @@ private:
     return at == reports_.end() ? "unknown" : name(at->second->leader);
   }
 
+  [[nodiscard]] std::string join_address() const {
+    const auto* const asked = find(f.view.nodes, f.asked);
+    return asked == nullptr ? "ADDRESS" : asked->cluster;
+  }
+
   /// Decommissioning needs a leader of shard 0, and other nodes that can take the replicas.
   [[nodiscard]] std::string advice_if_lost(const node_entry& node) const {
     if (!f.whole) return "restore a majority first; if too few nodes are left for that, see burrow recover --help";
     if (decommission_plan(f.view, node.node).allowed()) return "run burrow node decommission " + node.name;
-    const auto* const asked = find(f.view.nodes, f.asked);
     return fmt::format("replace it by a node with the same name and an empty data directory: burrow serve --node {} "
                        "--zone {} --join {}",
-                       node.name, node.zone, asked == nullptr ? "ADDRESS" : asked->cluster);
+                       node.name, node.zone, join_address());
   }
 
   void members() {
@@ -110,7 +114,7 @@ private:
       const auto report = std::ranges::find(f.reports, n->node, &node_report::node);
       if (is_here(n->node) && report != f.reports.end() && !report->answered)
         say(severity::warn, "members", n->name, "the node did not report its findings within 4 s, although it is up",
-            fmt::format("query it directly: burrow doctor --endpoint http://{}", n->admin));
+            "on its own machine, run burrow doctor --node " + n->name);
       if (n->state == node_state::draining)
         say(severity::warn, "members", n->name, "the node is drained: it leads no shards and gets no new replicas",
             fmt::format("after the maintenance, run burrow node drain {} --undo", n->name));
@@ -189,7 +193,7 @@ private:
     for (const auto n : loss.needed_nodes) needed.push_back(name(n));
     say(severity::warn, "safety", listed(needed),
         fmt::format("{}; shards stop without {}", seen, needed.size() == 1 ? "this node" : "any one of these nodes"),
-        nodes_.size() < 3 ? "add a third node: burrow serve --join"
+        nodes_.size() < 3 ? "add a third node: burrow serve --node NAME --zone ZONE --join " + join_address()
                           : "keep these nodes running, and bring the missing nodes back");
   }
 

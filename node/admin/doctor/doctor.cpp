@@ -201,8 +201,10 @@ private:
   void shards() {
     for (const auto& [shard, why] : f.damaged)
       say(severity::bad, "shards", fmt::format("shard {}", shard), "damaged: " + why,
-          fmt::format("check the disk, then restore a backup, or stop the node and keep the readable data: burrow "
-                      "shard repair {} --accept-loss \"reason\" --data {}",
+          fmt::format("check the disk{} restore a backup, or stop the node and keep the readable data: burrow shard "
+                      "repair {} --accept-loss \"reason\" --data {}",
+                      f.member ? ". If other nodes have this shard, the replica is replaced automatically. If not,"
+                               : ", then",
                       shard, f.with.data));
     for (const auto& [shard, why] : f.quarantined)
       say(severity::bad, "shards", fmt::format("shard {}", shard), why,

@@ -16,7 +16,7 @@ finding diagnose_upgrade(std::uint16_t version, std::int64_t uptime_s) {
   if (uptime_s < week_s) return out;
   out.how = severity::warn;
   out.evidence += fmt::format("; this node has waited for {}", human_time(static_cast<double>(uptime_s)));
-  out.advice = "see burrow upgrade status, then run burrow upgrade finalize";
+  out.advice = "when burrow upgrade status shows the new release on every node, run burrow upgrade finalize";
   return out;
 }
 
