@@ -107,3 +107,15 @@ TEST_CASE("cut and flipped probes are refused or read, never more") {
   }
   CHECK(codec::decode_probe("").code() == errc::malformed);
 }
+
+TEST_CASE("the condition of a disk survives the wire, beside the disk's size") {
+  using membership::disk_condition;
+  for (const auto disk : {disk_condition::ok, disk_condition::low, disk_condition::full, disk_condition::hung}) {
+    auto rumour = sound();
+    rumour.about.facts.disk = disk;
+    rumour.about.facts.disk_size = 12345;
+    const auto decoded = codec::decode_gossip(codec::encode_gossip(std::vector{rumour}));
+    REQUIRE(decoded.ok());
+    CHECK(std::get<0>(*decoded).at(0).about.facts == rumour.about.facts);
+  }
+}

@@ -171,6 +171,25 @@ TEST_CASE_FIXTURE(machine_fixture, "ages are those of the oldest message and of 
   CHECK(stats().oldest_visible_since == first + 1s);
 }
 
+TEST_CASE_FIXTURE(machine_fixture, "a message waits from when its delay or claim ends") {
+  run({{{}, {}, set_version{version_visible_since}}});
+  const instant first = now;
+  put(items(1, {}, 20s));
+  pass(25s);
+  CHECK(stats().oldest_visible_since == first + 20s); // before an entry has processed the deadline
+  tick();
+  CHECK(stats().oldest_visible_since == first + 20s);
+  CHECK(stats().oldest_created == first);
+  put(items(1));
+  claim(1, 10s);
+  pass(15s);
+  CHECK(stats().oldest_visible_since == first + 25s); // the second message has waited longer than the first
+  claim(2, 10s);
+  pass(11s);
+  CHECK(stats().oldest_visible_since == first + 50s);
+  CHECK(check() == "");
+}
+
 TEST_CASE_FIXTURE(machine_fixture, "a queue with a name that cannot be is not there") {
   ref.queue = std::string("a\0b", 3);
   CHECK_FALSE(ask<stats_answer>(queue_stats{}).queue_exists);

@@ -210,9 +210,12 @@ TEST_CASE("accounts without a tenant are told where there are tenants") {
   CHECK(without_tenant(all, {"shop"}).empty());
 }
 
-TEST_CASE("a lost node is decommissioned only while the cluster has a majority") {
+TEST_CASE("a lost node is decommissioned only if the cluster has a majority and a node to take its place") {
   auto f = healthy_cluster();
   f.view.seen.at(2).state = member_state::dead;
+  CHECK(of(f, "members").at(0).advice.ends_with("burrow serve --node n3 --zone c --join 127.0.0.1:7710"));
+  f.view.nodes.push_back(entry(4, "c"));
+  f.view.seen.push_back({{4}, member_state::alive, {}});
   CHECK(of(f, "members").at(0).advice.ends_with("burrow node decommission n3"));
   f.view.seen.at(1).state = member_state::dead;
   f.whole = false;

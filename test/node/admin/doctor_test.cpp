@@ -74,6 +74,8 @@ TEST_CASE("each thing that is wrong is found, and says what to do") {
   wrong("files", severity::warn, [](auto& f) { f.files_max = 8192; });
   wrong("files", severity::bad, [](auto& f) { f.files_max = 1024; });
   wrong("clock", severity::warn, [](auto& f) { f.clock_disciplined = false; });
+  wrong("clock", severity::warn, [](auto& f) { f.clock_disciplined.reset(); });
+  wrong("sync", severity::bad, [](auto& f) { f.disk_hung = true; });
   wrong("clock", severity::warn, [](auto& f) { f.time_ahead_s = 9; });
   wrong("ports", severity::bad, [](auto& f) { f.ports_taken = {"127.0.0.1:1"}; });
   wrong("store", severity::bad, [](auto& f) { f.format = keys::format_latest + 1; });
