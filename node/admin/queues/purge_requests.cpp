@@ -76,20 +76,23 @@ result<json> purge_requests::start(const forecast& purge) {
 }
 
 result<json> purge_requests::list(const queue_ref& of, const queue_test& visible) {
-  auto stored = is_finalized() ? read(shards_of(of), of) : std::vector<queue::purges_answer::item>{};
-  if (!stored) return purges_unavailable();
-  std::ranges::sort(*stored, std::greater{}, [](const auto& one) { return std::pair(one.task.started, one.task.id); });
+  auto stored = is_finalized() ? read(shards_of(of), of) : stored_purges{};
+  if (!stored.complete && !of.queue.empty()) return purges_unavailable();
+  std::ranges::sort(stored.items, std::greater{},
+                    [](const auto& one) { return std::pair(one.task.started, one.task.id); });
   json tasks = json::array();
   std::size_t ended = 0;
   const auto has_room = [&](bool runs) { return runs || ++ended <= ended_listed_max; };
-  for (const auto& [name, task] : *stored)
+  for (const auto& [name, task] : stored.items)
     if (visible(name) && has_room(task.state == queue::task_state::running)) tasks.push_back(json_of(name, task));
   for (auto& task : legacy_.shown()) {
     const queue_ref name{task.at("account"), task.at("queue")};
     if (is_within(name, of) && visible(name) && has_room(task.at("state") == "running"))
       tasks.push_back(std::move(task));
   }
-  return tasks;
+  json page{{"tasks", std::move(tasks)}};
+  if (!stored.complete) page["complete"] = false;
+  return page;
 }
 
 result<json> purge_requests::cancel(const std::string& task, const queue_ref& of, const queue_test& visible) {
@@ -99,8 +102,8 @@ result<json> purge_requests::cancel(const std::string& task, const queue_ref& of
   if (!number || *number >= shards_.shards.size() || !is_finalized()) return errc::task_not_found;
   const shard_id home{static_cast<std::uint16_t>(*number)};
   const auto stored = read({home}, of);
-  if (!stored) return purges_unavailable();
-  for (const auto& [name, view] : *stored)
+  if (!stored.complete) return purges_unavailable();
+  for (const auto& [name, view] : stored.items)
     if (purge_name(view.id, home) == task && visible(name)) return submit(name, queue::cancel_task{view.id});
   return errc::task_not_found;
 }
@@ -112,9 +115,8 @@ std::vector<shard_id> purge_requests::shards_of(const queue_ref& of) const {
   return all;
 }
 
-std::optional<std::vector<queue::purges_answer::item>> purge_requests::read(const std::vector<shard_id>& shards,
-                                                                            const queue_ref& of) const {
-  std::vector<queue::purges_answer::item> purges;
+purge_requests::stored_purges purge_requests::read(const std::vector<shard_id>& shards, const queue_ref& of) const {
+  stored_purges purges;
   std::vector<shard_question> questions;
   questions.reserve(shards.size());
   for (const shard_id shard : shards) questions.push_back({shard, {{}, queue::list_purges{of, {}}}});
@@ -123,12 +125,13 @@ std::optional<std::vector<queue::purges_answer::item>> purge_requests::read(cons
     const bool complete = ask_all(system_, shards_, questions, [&](std::size_t i, answer_effect& response) {
       auto* const found = std::get_if<queue::purges_answer>(&*response.outcome);
       if (found == nullptr) return;
-      std::ranges::move(found->items, std::back_inserter(purges));
+      std::ranges::move(found->items, std::back_inserter(purges.items));
       if (!found->next.empty()) next.push_back({questions[i].shard, {{}, queue::list_purges{of, found->next}}});
     });
-    if (!complete) return std::nullopt;
+    purges.complete = purges.complete && complete;
     questions = std::move(next);
   }
+  purges.complete = purges.complete && questions.empty();
   return purges;
 }
 

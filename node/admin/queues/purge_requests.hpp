@@ -28,6 +28,7 @@ class purge_requests {
 
   using queue_test = std::function<bool(const queue_ref&)>;
   /// The purges of a queue, of an account (empty queue name) or of all accounts that `visible` accepts, newest first.
+  /// Returns the schema Purges. A shard that does not respond is an error only for a single queue.
   [[nodiscard]] result<nlohmann::ordered_json> list(const queue_ref& of, const queue_test& visible);
   /// Searches as list() does. A purge that has ended stays as it is. Errors: task_not_found, and those of a shard.
   [[nodiscard]] result<nlohmann::ordered_json> cancel(const std::string& task, const queue_ref& of,
@@ -36,9 +37,11 @@ class purge_requests {
  private:
   [[nodiscard]] bool is_finalized() const;
   [[nodiscard]] std::vector<shard_id> shards_of(const queue_ref& of) const;
-  /// Returns nothing if a shard did not respond.
-  [[nodiscard]] std::optional<std::vector<queue::purges_answer::item>> read(const std::vector<shard_id>& shards,
-                                                                            const queue_ref& of) const;
+  struct stored_purges {
+    std::vector<queue::purges_answer::item> items;
+    bool complete = true; ///< every shard responded
+  };
+  [[nodiscard]] stored_purges read(const std::vector<shard_id>& shards, const queue_ref& of) const;
   [[nodiscard]] result<nlohmann::ordered_json> submit(const queue_ref& name, queue::action command) const;
   [[nodiscard]] nlohmann::ordered_json json_of(const queue_ref& name, const queue::task_view& task) const;
 

@@ -123,7 +123,7 @@ queue_api::answer queue_api::purges(std::string_view query, const viewer& of) {
   if (read.mistake()) return *read.mistake();
   auto tasks = purges_.list(range, visible_to(of));
   if (!tasks) return problem_from(tasks.error());
-  return json{{"tasks", std::move(*tasks)}};
+  return std::move(*tasks);
 }
 
 queue_api::answer queue_api::queues(std::string_view query, const viewer& of) {

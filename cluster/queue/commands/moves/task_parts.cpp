@@ -6,7 +6,8 @@
 namespace burrow::queue {
 namespace {
 
-constexpr duration part_poll_interval{100};
+/// Each report is a log entry, so a part that makes no progress is polled less often.
+constexpr duration part_poll_interval{100}, idle_part_poll_interval{500};
 
 bool must_stop(const task_record& task) { return task.cancelled || (task.lacks_queue && task.view.to); }
 
@@ -58,10 +59,11 @@ void apply_report(work& w, queue_state& q, task_record& task, const part_report&
     task.view.skipped += progress.skipped - task.reported.skipped;
     task.view.failed += progress.failed - task.reported.failed;
   }
+  const bool is_idle = progress == task.reported && !must_stop(task);
   task.reported = progress;
   // A part that was lost, for example in a rebuild of its shard, starts again with the messages that are left.
   if (report.state == task_state::running && (exists || !is_at_limit(task)))
-    return set_step(w, q, task, w.now() + part_poll_interval);
+    return set_step(w, q, task, w.now() + (is_idle ? idle_part_poll_interval : part_poll_interval));
   if (report.state == task_state::cancelled && !must_stop(task)) task.cancelled = true;
   task.lacks_queue = task.lacks_queue || report.state == task_state::failed;
   task.parts.erase(task.parts.begin());
