@@ -185,6 +185,29 @@ def ttl_warning_behind_a_delay(node):
     wait(lambda: client.call('GET', SHOP + 'warned/~stats').json()['oldest_ttl_used'], 'the ttl behind a delay')
 
 
+def producers_of_deleted_queue(node, where):
+    client = node.client()
+    for partitions in (1, 4):
+        queue = f'{SHOP}renewed{partitions}/'
+        headers = [{'Burrow-Producer': f'p{n}', 'Burrow-Sequence': '1'} for n in range(8)]
+        for turn in range(2):
+            client.call('PUT', queue + '~settings', {'partitions': partitions})
+            got = [client.call('PUT', f'{queue}m{n}', b'x', headers[n]).status for n in range(8)]
+            checks.check(f'{where}, {partitions} partitions, queue {turn}: sequences begin at 1', got == [201] * 8, got)
+            client.call('DELETE', queue + '~settings?purge=true')
+
+
+def delete_with_marker(node):
+    client, queue = node.client(), SHOP + 'grouped'
+    client.call('PUT', queue + '/~settings', {'groups': 'fair'})
+    client.call('POST', queue + '/~messages', {'messages': [{'id': f'm{n}', 'body': 'x'} for n in range(3)]})
+    refused = client.call('DELETE', queue + '?marker=m1')
+    checks.check('a DELETE that cannot skip to its marker deletes nothing',
+                 refused.status == 400 and b'marker' in refused.body and len(client.call('GET', queue).json()) == 3, refused.body)
+    first = client.call('DELETE', queue + '?limit=1&detail=id').json()[0]['id']
+    checks.check('the marker of a deleted message is accepted', client.call('DELETE', f'{queue}?marker={first}').status == 204)
+
+
 def redrive_to_deleted_subscription(node):
     client = node.client()
     created = client.call('POST', SHOP + 'source/~subscriptions', {'queue': 'target'}).json()
@@ -214,7 +237,7 @@ def empty_sqs_parameters(port):
 
 
 def on_any_node(node, where):
-    for part in (long_inserts, sequences_in_batches, sequences_in_pipelines, quota_of_copies):
+    for part in (long_inserts, sequences_in_batches, sequences_in_pipelines, quota_of_copies, producers_of_deleted_queue):
         part(node, where)
 
 
@@ -229,6 +252,7 @@ def main():
         long_delays(node)
         quota_of_empty_bodies(node)
         ttl_warning_behind_a_delay(node)
+        delete_with_marker(node)
         used = node.client().call('GET', '/v1.0/copies/~limits').json()['stored_bytes']['used']
         node.kill()
         node.start()

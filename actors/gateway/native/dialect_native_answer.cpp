@@ -12,6 +12,9 @@
 namespace burrow {
 namespace {
 
+constexpr const char* order_of_groups_detail =
+    "A queue with groups is taken from the front. It does not support order=lifo for a claim, `marker` or `cursor` "
+    "for a DELETE, or, if its groups are fifo, match_hidden for a claim.";
 
 http_response json_response(std::string body) {
   http_response out;
@@ -224,6 +227,8 @@ http_response native_dialect::listed(const http_request& request, const plan& ma
   const auto& context = context_of(made);
   auto list = item_list::of(outcome, context);
   list.partitions = outcome.cursor;
+  if (list.problem == errc::invalid_parameter)
+    return problem_response(request, {problem_type::invalid_parameter, order_of_groups_detail, {}});
   if (list.problem != errc::ok) return problem_response(request, {problem_of(list.problem), {}, {}});
   const bool meta =
       !made.options.match_meta.empty() || (std::holds_alternative<queue::list_messages>(made.what->what) &&

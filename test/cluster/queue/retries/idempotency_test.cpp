@@ -1,3 +1,4 @@
+#include "cluster/queue/commands/retries/forgotten_producers.hpp"
 #include "cluster/queue/commands/retries/idempotency.hpp"
 #include "cluster/queue/types/version.hpp"
 #include "test/cluster/queue/machine_fixture.hpp"
@@ -252,6 +253,29 @@ TEST_CASE_FIXTURE(dedupe_fixture, "a producer is forgotten after seven days of s
   CHECK(put(by("p", 1)).items[0].status == insert_status::created);
   CHECK(put(by("p", 1)).items[0].status == insert_status::duplicate);
   CHECK(check() == "");
+}
+
+TEST_CASE_FIXTURE(dedupe_fixture, "deleting a queue forgets its producers, also within one millisecond") {
+  run({{{}, {}, set_version{version_forgets_producers}}});
+  configure deletion;
+  deletion.action = configure_action::forget;
+  deletion.deletes_queue = true;
+  put(by("q", 7));
+  for (int round = 0; round < 3; ++round) {
+    CHECK(put(by("p", 7)).items[0].status == insert_status::created);
+    CHECK(put(by("p", 7)).items[0].status == insert_status::duplicate);
+    run_one<settings_reply>(deletion);
+    CHECK(check() == "");
+  }
+  CHECK(put(by("r", 1)).items[0].status == insert_status::created); // forgotten producers leave room
+  CHECK(put(by("q", 1)).items[0].status == insert_status::created);
+  CHECK(put(by("p", 1)).items[0].problem == errc::dedupe_full);
+  for (int week = 0; week < 2; ++week) {
+    pass(limits::producer_silence_max + 1h);
+    tick();
+    CHECK(check() == "");
+  }
+  CHECK(memory_keys() == 0);
 }
 
 TEST_CASE_FIXTURE(dedupe_fixture, "a producer beyond the bound is refused, those known go on") {
