@@ -113,7 +113,11 @@ errc queue_model::store_one(turn& t, const insert_item& item, const queue::inser
   auto at = t.find(item.name);
   const bool found = at != t.list.end();
   if (const errc problem = guarded(item.guard, found ? &at->m : nullptr); problem != errc::ok) return problem;
-  if (new_producer && whole.bounds.producers_max > 0 && t.memory.producers.size() >= whole.bounds.producers_max)
+  const auto producer = t.memory.producers.find(item.attributes.producer);
+  const bool returns = item.sequence > 0 && !item.attributes.producer.empty() && producer != t.memory.producers.end() &&
+                       producer->second.is_forgotten;
+  const auto producers_max = whole.bounds.producers_max;
+  if ((new_producer || returns) && producers_max > 0 && t.memory.remembered_producers() >= producers_max)
     return errc::dedupe_full;
   const std::uint64_t counted = item.body_size + surcharge(message_of(item), t.list.size() - (found ? 1 : 0));
   const std::uint64_t size = counted + (new_producer ? limits::dedupe_record_bytes : 0);

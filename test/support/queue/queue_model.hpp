@@ -47,11 +47,16 @@ struct queue_model_state {
   struct kept_producer {
     std::uint64_t sequence = 0;
     instant used, looked_at;
+    bool is_forgotten = false; ///< by a deletion of the queue. Its marker has the empty name.
   };
   struct kept_memory {
     std::map<std::string, kept_key> keys; ///< of later steps with their number behind a colon
     std::map<std::string, kept_producer> producers;
     std::map<std::string, std::pair<instant, queue::insert_result>> ids; ///< until when, and the first message
+
+    [[nodiscard]] std::size_t remembered_producers() const;
+    [[nodiscard]] instant time_of_use(instant now) const;
+    void forget_producers(instant now);
   };
   struct leaving_one {
     queue_ref from;

@@ -28,6 +28,22 @@ bool is_full(const queue_model::kept_memory& memory, const dedupe_bounds& bounds
 
 } // namespace
 
+std::size_t queue_model_state::kept_memory::remembered_producers() const {
+  return static_cast<std::size_t>(std::ranges::count_if(producers, [](auto& p) { return !p.second.is_forgotten; }));
+}
+
+instant queue_model_state::kept_memory::time_of_use(instant now) const {
+  const auto marker = producers.find("");
+  return marker == producers.end() ? now : std::max(now, marker->second.used + duration{1});
+}
+
+void queue_model_state::kept_memory::forget_producers(instant now) {
+  if (remembered_producers() == 0) return;
+  const instant used = time_of_use(now);
+  producers.try_emplace("", kept_producer{0, now, now + limits::producer_silence_max}).first->second.used = used;
+  for (auto& [name, producer] : producers) producer.is_forgotten = true;
+}
+
 void queue_model::forget_old(instant now) {
   for (auto& [ref, memory] : memories) {
     std::erase_if(memory.keys, [&](const auto& k) { return is_removed(k.second.expires, now); });
@@ -94,8 +110,9 @@ errc queue_model::insert_one(turn& t, const insert_item& item, const queue::inse
   auto& producers = t.memory.producers;
   const auto at = producers.find(item.attributes.producer);
   const bool is_new = at == producers.end();
-  if (!is_new && at->second.used + limits::producer_silence_max > t.now() && item.sequence <= at->second.sequence) {
-    at->second.used = t.now();
+  const bool is_known = !is_new && !at->second.is_forgotten;
+  if (is_known && at->second.used + limits::producer_silence_max > t.now() && item.sequence <= at->second.sequence) {
+    at->second.used = t.memory.time_of_use(t.now());
     out.status = insert_status::duplicate;
     out.name = item.name;
     return errc::ok;
@@ -107,7 +124,7 @@ errc queue_model::insert_one(turn& t, const insert_item& item, const queue::inse
     t.refused_producers.emplace(item.attributes.producer, problem);
   if (problem != errc::ok) return problem;
   const instant look = is_new ? t.now() + limits::producer_silence_max : at->second.looked_at;
-  producers[item.attributes.producer] = {item.sequence, t.now(), look};
+  producers[item.attributes.producer] = {item.sequence, t.memory.time_of_use(t.now()), look};
   return errc::ok;
 }
 

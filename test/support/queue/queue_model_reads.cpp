@@ -206,6 +206,7 @@ reply queue_model::configure(turn& t, const queue::configure& what, const settin
            queue_count(t.ref.tenant) >= what.fallback.tenant_queues_max)
     out.problem = errc::quota_exceeded;
   if (out.problem != errc::ok) return out;
+  if (forget && what.deletes_queue && version >= 6) t.memory.forget_producers(t.now());
   if (forget && had && what.deletes_queue && version >= 5) {
     static_cast<void>(sqs_rules{*this}.purge(t, {.forget_ids = true}));
     tasks.erase(t.ref);

@@ -126,6 +126,14 @@ take_reply queue_model::take(turn& t, const queue::take& what, const take_reply&
     out.problem = errc::dedupe_full;
     return out;
   }
+  if (version >= 6 && what.action == take_action::remove && !by_place && what.only.empty()) {
+    const auto& from = what.from;
+    const auto last = from.after ? t.at(*from.after) : from.marker.empty() ? t.list.end() : t.find(from.marker);
+    if (last != t.list.end() && (!from.after || !from.lifo || last->m.hidden_until == no_instant)) {
+      out.problem = errc::invalid_parameter;
+      return out;
+    }
+  }
   const auto in_range =
       from_line ? range_of(t, without_cursor(what), out.lifo, false) : range_of(t, what, out.lifo, priorities);
   const bool went_far = claims && sqs_rules{*this}.divert(t);
