@@ -60,10 +60,11 @@ TEST_CASE("bytes that many put at once into queues of several shards fill the ac
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     actor_world w({.seed = seed});
     std::vector<std::uint64_t> puts;
-    for (std::size_t n = 0; n < 60; ++n) puts.push_back(put(w, queue_of(n % 12), {.bytes = 2050}));
+    for (std::size_t n = 0; n < 60; ++n) puts.push_back(put(w, queue_of(n % 12), {.bytes = 2080}));
     w.run(2s);
     CHECK(ends_of(w, puts) == counts{{errc::ok, 20}, {errc::quota_exceeded, 40}});
-    const auto more = put(w, queue_of(1), {.bytes = 2050}, 51), fits = put(w, queue_of(2), {.bytes = 2050}, 50);
+    // Both sizes exceed message_bytes_min, which a smaller message reserves while it is in flight.
+    const auto more = put(w, queue_of(1), {.bytes = 2080}, 81), fits = put(w, queue_of(2), {.bytes = 2080}, 80);
     w.run(200ms);
     CHECK(end_of(w, more) == errc::quota_exceeded);
     CHECK(end_of(w, fits) == errc::ok);
