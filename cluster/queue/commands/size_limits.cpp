@@ -2,6 +2,7 @@
 
 #include "cluster/queue/commands/walk.hpp"
 #include "cluster/queue/indexes/backlog.hpp"
+#include "cluster/queue/types/shares.hpp"
 #include "cluster/queue/types/version.hpp"
 
 #include <algorithm>
