@@ -16,13 +16,19 @@ groups:
           summary: '{{ $value }} shards have no leader, so their queues are unavailable.'
           runbook_url: alerts.md#burrowshardwithoutleader
 
-      # With service discovery, nodes that are gone have no series at all.
+      # A node that is waiting for the others can be scraped, but serves nothing. With service discovery, nodes that are
+      # gone have no series at all, so the last hour supplies their cluster's label.
       - alert: BurrowClusterUnreachable
-        expr: max by (cluster) (up{job="burrow"}) == 0 or absent(up{job="burrow"})
+        expr: |
+          max by (cluster) (
+            (up{job="burrow"} unless on (cluster, instance) burrow_node_starting == 1)
+            or 0 * max_over_time(up{job="burrow"}[1h])
+          ) == 0
+          or max by (cluster) (absent_over_time(up{job="burrow"}[1h]))
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: 'No node can be scraped: the cluster is down or unreachable.'
+          summary: 'No node that serves clients can be scraped: the cluster is down or unreachable.'
           runbook_url: alerts.md#burrowclusterunreachable
 
       - alert: BurrowZoneDown
@@ -158,12 +164,21 @@ groups:
           summary: 'The disk of {{ $labels.instance }} lost synced writes.'
           runbook_url: alerts.md#burrowstoresetaside
 
+      # Every node reports this, because the sick one may not respond to a scrape.
+      - alert: BurrowDiskHung
+        expr: max by (cluster, member) (burrow_member_disk{condition="hung"})
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: 'The disk of node {{ $labels.member }} does not complete writes.'
+          runbook_url: alerts.md#burrowdiskhung
+
       - alert: BurrowDiskLow
         expr: burrow_disk_low == 1
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.instance }} rejects inserts because its disk is full.'
+          summary: 'The disk of {{ $labels.instance }} is too full to lead shards that accept inserts.'
           runbook_url: alerts.md#burrowdisklow
 
       - alert: BurrowDiskAlmostFull

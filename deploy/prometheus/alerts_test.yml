@@ -36,6 +36,37 @@ tests:
       - {expr: *firing, eval_time: 0m, exp_samples: []}
       - {expr: *firing, eval_time: 2m, exp_samples: [{labels: '{alertname="BurrowClusterUnreachable"}', value: 1}]}
 
+  - name: all nodes are down, and one returns and waits for a majority
+    interval: 1m
+    input_series:
+      - {series: 'up{instance="n1", job="burrow"}', values: '1 0 0 0 1x9'}
+      - {series: 'burrow_node_starting{instance="n1"}', values: '0 stale _ _ 1x5 0x3'}
+      - {series: 'up{instance="n2", job="burrow"}', values: '1 0x8 1x3'}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS{alertname="BurrowClusterUnreachable", alertstate="firing"}[1h]) > bool 7',
+         eval_time: 9m, exp_samples: [{labels: '{alertname="BurrowClusterUnreachable", alertstate="firing", severity="critical"}', value: 1}]}
+      - {expr: *firing, eval_time: 10m, exp_samples: []}
+
+  - name: the targets of one of two clusters disappear, and one returns
+    interval: 1m
+    input_series:
+      - {series: 'up{instance="n1", job="burrow", cluster="live"}', values: '1 stale _ _ 1x5'}
+      - {series: 'burrow_node_starting{instance="n1", cluster="live"}', values: '_ _ _ _ 1x5'}
+      - {series: 'up{instance="n1", job="burrow", cluster="test"}', values: '1x9'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 3m, exp_samples: [{labels: '{alertname="BurrowClusterUnreachable"}', value: 1}]}
+      - {expr: *firing, eval_time: 4m, exp_samples: [{labels: '{alertname="BurrowClusterUnreachable"}', value: 1}]}
+
+  - name: a disk hangs, and only another node says so
+    interval: 1m
+    input_series:
+      - {series: 'burrow_member_disk{instance="n1", member="n2", condition="hung"}', values: '_ 1 1 stale'}
+      - {series: 'burrow_member_disk{instance="n1", member="n3", condition="low"}', values: '1x5'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 2m, exp_samples: [{labels: '{alertname="BurrowDiskHung"}', value: 1}]}
+      - {expr: *firing, eval_time: 3m, exp_samples: []}
+
   - name: all targets disappear
     interval: 1m
     input_series:
@@ -140,6 +171,7 @@ tests:
     input_series:
       - {series: 'burrow_node_starting{instance="n1"}', values: '1x11 0'}
       - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
+      - {series: 'up{instance="n2", job="burrow"}', values: '1x300'}
     promql_expr_test:
       - {expr: *firing, eval_time: 9m, exp_samples: []}
       - {expr: *firing, eval_time: 11m, exp_samples: [{labels: '{alertname="BurrowNodeStuckStarting"}', value: 1}]}

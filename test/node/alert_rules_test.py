@@ -65,6 +65,9 @@ def main():
                                                                  for i, query in enumerate(queries)]}]}, f)
         f.flush()
         promtool(f'the {len(queries)} queries of the dashboard parse', 'check', 'rules', f.name)
+    stats = [panel for panel in json.loads(read(SHIPPED + 'grafana.json'))['panels'] if panel['type'] == 'stat']
+    checks.check('single values are current, and not the last ones of the time range',
+                 stats and all(target.get('instant') for panel in stats for target in panel['targets']))
     known = known_metrics(rules)
     unknown = {name for query in queries + [rule['expr'] for rule in rules] for name in unknown_names(query, known)}
     checks.check('all queries use metrics and labels that exist', queries and not unknown, unknown)

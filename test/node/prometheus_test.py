@@ -104,6 +104,20 @@ def lost_zones(c, prometheus):
     checks.check('the alerts end when the zones are back', not prometheus.query(FIRING))
 
 
+def total_outage(c, prometheus):
+    for m in c.members:
+        m.kill()
+    await_alert(c, prometheus, 'BurrowClusterUnreachable')
+    panels = {title: prometheus.value(query) for title, query in dashboard_queries()[:6]}
+    checks.check('the top panels show the outage', list(panels.values()) == [0, 3, 9, 9, 0, None], panels)
+    c[0].start()
+    await_value(c, prometheus, 'min_over_time(burrow_node_starting[5s])', 1)
+    alerts = 'ALERTS{alertname="BurrowClusterUnreachable", alertstate="firing"}'
+    checks.check('the alert continues when one node returns', prometheus.query(alerts))
+    c[1].start()
+    await_value(c, prometheus, f'count({alerts})', None)
+
+
 def main():
     with Cluster(3, ['--shards', '8']) as c:
         c.form()
@@ -119,6 +133,7 @@ def main():
             stopping.set()
             c[0].client().call('DELETE', '/v1.0/load/jobs')
             lost_zones(c, prometheus)
+            total_outage(c, prometheus)
     return checks.finish()
 
 
