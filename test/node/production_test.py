@@ -5,6 +5,7 @@ boto3, and administered from another machine. --full adds HAProxy, Prometheus an
 usage: production_test.py [--full]     prints `N passed, N failed`
 """
 import contextlib
+import http.server
 import os
 import re
 import shutil
@@ -14,6 +15,7 @@ import ssl
 import subprocess
 import sys
 import tempfile
+import threading
 import urllib.parse
 
 import yaml
@@ -80,6 +82,52 @@ def clients(site, balancer):
     checks.check('and receives what it sent', printed == 'hello from boto3\n', printed)
 
 
+@contextlib.contextmanager
+def refusing_stand_in(member, certificates):
+    """Yields the list of the paths that were requested."""
+    seen = []
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def refuse(self):
+            self.rfile.read(int(self.headers.get('Content-Length', 0)))
+            seen.append(self.path)
+            self.send_error(503)
+        do_GET = do_POST = do_DELETE = refuse
+
+        def log_message(self, *_):
+            pass
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(certificates + '/http.pem', certificates + '/http.key')
+    with http.server.ThreadingHTTPServer((member.host, member.http), Handler) as server:
+        server.socket = context.wrap_socket(server.socket, server_side=True)
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        try:
+            yield seen
+        finally:
+            server.shutdown()
+
+
+def nginx_skips_a_node(site):
+    """In place of n2, a server responds to everything with 503, like a node that is cut off."""
+    token = re.search(r'brw_\w+', read(site.scratch + '/shop.key'))[0]
+    member = site.zones.members[1]
+    client = Client(site.zones.balancer, host='localhost', context=member.context, token=token)
+    member.kill(signal.SIGTERM)
+    with refusing_stand_in(member, site.scratch + '/certs') as seen:
+        path = '/v1.0/shop/a%20b'
+        statuses = [client.call(*request).status for n in range(9) for request in (
+            ('POST', f'{path}/~raw', f'body {n}'), ('GET', f'{path}/~stats'))]
+        checks.check('nginx skips a node that responds with 503', set(statuses) == {200, 201} and seen, statuses)
+        bodies = client.call('DELETE', f'{path}?detail=body').json()
+        checks.check('and stores each message once', bodies == [f'body {n}' for n in range(9)], bodies)
+        before = len(seen)
+        statuses = [client.call('DELETE', f'{path}?limit=5000').status for _ in range(6)]
+        checks.check('a 503 does not mark it as down, and a deletion in steps is not repeated',
+                     len(seen) == before + 2 and statuses.count(503) == 2, statuses)
+    member.start()
+    site.await_healthy()
+
+
 def nginx(site):
     directory = site.scratch + '/nginx'
     os.makedirs(directory + '/conf.d')
@@ -88,6 +136,8 @@ def nginx(site):
     site.paste('reload nginx', 'nginx is configured')
     with site.serving(site.zones.balancer, '/usr/sbin/nginx', '-p', directory, '-c', 'nginx.conf', '-e', 'stderr'):
         clients(site, 'nginx')
+        if '--full' in sys.argv:
+            nginx_skips_a_node(site)
 
 
 def remote_administration(site):
