@@ -15,13 +15,38 @@ DISK, LOW, STOP = 640 * MIB, 192 * MIB, 32 * MIB
     '--store-write-buffer', str(16 * MIB), '--store-wal', str(16 * MIB), '--disk-low', str(LOW), '--disk-low-per-cent',
     '0', '--disk-stop', str(STOP)])
 def disk_low(run):
-    """Below the reserve at the leader: inserts are refused, claims and acknowledgements go on, and it ends by itself."""
-    with faults.disk_filled(run.world, run.steady_leader(), LOW * 2 // 3):
-        time.sleep(3)
-        claimed = run.load.workers.claimed
-        run.last(4)
-        run.check('inserts are refused for want of space', run.refused('no-space') > 0)
-        run.check('claims go on meanwhile', run.load.workers.claimed > claimed or run.work_is_empty())
+    """Below the reserve at the leader: its leaders move away, and inserts go on. Then at a majority: inserts are refused,
+    claims and acknowledgements go on, and it ends by itself."""
+    leader = run.steady_leader()
+    with faults.disk_filled(run.world, leader, LOW * 2 // 3):
+        run.world.wait(lambda: run.leads(leader) == 0, 30, f'{leader.name} to lead nothing')
+        run.wait_for_writes(6)
+        refused = run.refused('no-space')
+        run.last(8)
+        run.wait_for_writes(6)
+        run.check('no insert is refused once the leaders have moved', run.refused('no-space') == refused)
+        run.check('and none moves back', run.leads(leader) == 0)
+        with faults.disk_filled(run.world, run.world.others(leader)[0], LOW * 2 // 3):
+            run.world.wait(lambda: run.refused('no-space') > refused, 30, 'inserts to be refused for want of space')
+            claimed = run.load.workers.claimed
+            run.last(4)
+            run.check('claims go on meanwhile', run.load.workers.claimed > claimed or run.work_is_empty())
+
+
+@scenario(patience=20, arguments=['--disk-timeout', '3'])
+def disk_hung(run):
+    """Syncs hang at a follower, then at the leader: the node is reported, leads nothing, and inserts go on."""
+    for choose in (run.follower, run.steady_leader):
+        sick = choose()
+        asked = run.world.others(sick)[0]
+        with faults.stalled_sync(run.world, sick):
+            run.world.wait(lambda: not sick.ready(), 30, f'{sick.name} to be unready')
+            run.world.wait(lambda: (asked.ask('/admin/v1/status') or {}).get('can_lose') == 'nothing', 30,
+                           'can lose to be nothing')
+            for _ in range(3):
+                run.wait_for_writes(6)
+                run.last(2)
+        run.ready()
 
 
 @scenario(network=True, small_disk=DISK, arguments=[

@@ -259,6 +259,28 @@ def states(b, s):
     b.url = direct
 
 
+def headline(b, s):
+    """A queue needs a minute to count as having no workers, so the stand-in says that one has none."""
+    def with_idle_queue(path):
+        page = Client(s.port).call('GET', path.replace('where=idle', 'where=dead')).json()
+        page['counts']['idle'] = 1
+        return 'application/json', json.dumps(page)
+    b.url, direct = s.url, b.url
+    s.rules['/admin/v1/queues'] = with_idle_queue
+    for severity, kind, first in (('bad', 'disk', 'n1, disk'), ('warn', 'members', 'n1, members'),
+                                  ('warn', 'backup', 'has no active workers')):
+        report = {'verdict': severity, 'findings': [
+            {'severity': how, 'check': name, 'node': 'n1', 'object': 'x', 'evidence': 'something', 'advice': 'act'}
+            for how, name in (('warn', 'config'), (severity, kind))]}
+        s.rules['/admin/v1/doctor'] = lambda _, text=json.dumps(report): ('application/json', text)
+        b.driver.get(f'{s.url}/ui/#')
+        b.driver.refresh()
+        check(f'with a {kind} finding and a queue without workers, the worse comes first',
+              b.shows('has no active workers', '.found') and b.shows(first, 'h1'), b.text('h1'))
+    s.rules.clear()
+    b.url = direct
+
+
 def signed_in(b, data):
     token = operator_token(data)
     _, key, secret = token.split('_', 2)
@@ -380,6 +402,7 @@ def main():
                 three.grow()  # it settles while the next parts wait
             s = StandIn(node.admin)
             part(states, b, s)
+            part(headline, b, s)
             part(large, b, check, s)
             part(foreign, b, check, client, s)
             if TIMING:
