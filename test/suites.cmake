@@ -178,7 +178,8 @@ burrow_test(all PART scenarios COST 900 ALONE COMMAND python3 test/chaos/run.py)
 foreach(suite account_limits addresses import partition_tools pinned_leader production queue_work resources shards_per_account zone_bodies)
   burrow_test(${suite} PART scenarios COST 90 COMMAND python3 test/node/${suite}_test.py --full)
 endforeach()
-foreach(suite arrivals backup_damage backup_s3 discards empty_pages foreign_cluster inserts layout_repair partition_limits)
+foreach(suite arrivals backup_damage backup_s3 discards empty_pages explanations foreign_cluster inserts layout_repair
+    partition_limits)
   burrow_test(${suite} PART scenarios COST 90 COMMAND python3 test/node/${suite}_test.py --full)
 endforeach()
 # The first run of these builds 0.2.0 from git.

@@ -27,6 +27,7 @@ void curl_request::begin(const std::string& url, response_limit limit) {
   set(CURLOPT_URL, url.c_str());
   set(CURLOPT_FOLLOWLOCATION, 0L);
   set(CURLOPT_NOSIGNAL, 1L);
+  set(CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L); // those of a proxy
   set(CURLOPT_HEADERFUNCTION, store_header);
   set(CURLOPT_HEADERDATA, this);
   set(CURLOPT_WRITEFUNCTION, store_body);

@@ -140,7 +140,7 @@ void work_off_queues(work& w, std::size_t floor) {
         continue;
       }
       if (is_subscription_deadline(name)) {
-        expire_subscription(w, name);
+        expire_subscription(w, name, floor);
         if (!w.ok()) return;
         is_last_page = false; // the rest of the page may name its delivery queue, which is gone
         break;

@@ -134,6 +134,44 @@ TEST_CASE_FIXTURE(discards_fixture,
   CHECK(check() == "");
 }
 
+TEST_CASE_FIXTURE(subscriptions_fixture, "discards: an expiring subscription dead-letters its backlog") {
+  std::uint16_t version = queue::version_discards;
+  shard_id target = here;
+  std::size_t count = 2500;
+  SUBCASE("in several entries") {}
+  SUBCASE("not before the upgrade is finalized") { version = queue::version_subscriptions; }
+  SUBCASE("when another shard has room") {
+    target = far;
+    count = limits::moves_open_max + 100;
+  }
+  run({{{}, {}, queue::set_version{version}}});
+  auto expiring = url_subscription(1);
+  expiring.options = queue::subscription_options{.url = "receiver", .dead_letter = "dead", .shard = target};
+  expiring.ttl = 10s;
+  add(expiring);
+  put_many(count - 1);
+  put(items(1, {}, 600s));
+  queue::take attempt;
+  attempt.hide = 60s;
+  REQUIRE(run_in<queue::take_reply>(delivery(1), attempt).items.size() == 1);
+  std::size_t moved = 0;
+  for (int round = 0; round < 10 && moved < count; ++round) {
+    pass(11s);
+    for (int entry = 0; entry < 10; ++entry) tick();
+    CHECK(check() == "");
+    if (target == here) continue;
+    CHECK((round > 0 || subscriptions().size() == 1));
+    for (std::size_t open = leaving().items.size(); open > 0; open = leaving().items.size()) {
+      have_left(open);
+      moved += open;
+    }
+  }
+  if (target == here) moved = stats_of("dead").visible;
+  CHECK(moved == (version == queue::version_discards ? count : 0));
+  CHECK(subscriptions().empty());
+  CHECK(stats().discards.of(discard_reason::subscription_expired).count == 0);
+}
+
 TEST_CASE_FIXTURE(discards_fixture, "discards: giving a message up counts once") {
   put(named({"a", "b"}));
   run_one<queue::targets_reply>(queue::remove{{{"a", {}}}});

@@ -3,6 +3,7 @@
 #include "cluster/base/assert.hpp"
 #include "cluster/queue/commands/moves/receiving.hpp"
 #include "cluster/queue/commands/subscriptions/copies.hpp"
+#include "cluster/queue/indexes/message_iterator.hpp"
 #include "cluster/queue/types/retention.hpp"
 
 #include <algorithm>
@@ -172,6 +173,22 @@ std::optional<move_key> send_off(work& w, queue_state& q, held& h, dead_letter_c
   if (!w.ok()) return std::nullopt;
   ++q.did.dead;
   return move_on(w, q, h, as_dead_letter(w, q, rule, h.item(), why), route, {});
+}
+
+drain_result dead_letter_all(work& txn, queue_state& queue, std::size_t floor) {
+  message_iterator oldest(txn, queue, {.match_hidden = true, .page = page_keys}, expire);
+  while (queue.exists() && txn.ok()) {
+    if (txn.budget() <= floor) return drain_result::out_of_budget;
+    auto next = oldest.next();
+    if (queue.record.moves.lined > 0) return drain_result::no_room;
+    if (!next) return queue.exists() ? drain_result::out_of_budget : drain_result::empty;
+    // It must not wait to move, because only expired and doomed messages stay in line.
+    if (lacks_room(txn, queue, route_of_dead_letter(txn, queue, next->item()).shard)) return drain_result::no_room;
+    const place at = next->item().place;
+    if (txn.ok()) static_cast<void>(send_off(txn, queue, *next, dead_letter_cause::expired));
+    if (txn.ok()) advance_first(queue, at);
+  }
+  return drain_result::empty;
 }
 
 void expire(work& w, queue_state& q, held& h) {

@@ -21,6 +21,9 @@ enum class dead_letter_cause : std::uint8_t { max_claims, expired };
 /// Sends a message away by the queue's rule, which applies to it. Afterwards it is not in the queue any more, or in
 /// line. What it has become if another shard has to be told: it is on its way, or has no number yet.
 std::optional<move_key> send_off(work& w, queue_state& q, held& h, dead_letter_cause why);
+enum class drain_result : std::uint8_t { empty, out_of_budget, no_room };
+/// Sends every message away by the queue's rule, as if it had expired, until the budget is down to `floor`.
+[[nodiscard]] drain_result dead_letter_all(work& txn, queue_state& queue, std::size_t floor);
 /// Its ttl has run out, and it was met: it goes, or moves if the rule says so.
 void expire(work& w, queue_state& q, held& h);
 

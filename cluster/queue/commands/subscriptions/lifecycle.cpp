@@ -2,6 +2,7 @@
 
 #include "cluster/base/assert.hpp"
 #include "cluster/queue/commands/commands.hpp"
+#include "cluster/queue/commands/moves/moving.hpp"
 #include "cluster/queue/commands/quota.hpp"
 #include "cluster/queue/commands/subscriptions/views.hpp"
 #include "cluster/queue/commands/takes/claims.hpp"
@@ -13,6 +14,9 @@
 
 namespace burrow::queue {
 namespace {
+
+/// A subscription that expires moves its backlog to its dead-letter queue.
+constexpr std::uint16_t version_keeps_backlog = 6;
 
 message_id parsed_id(const stored_subscription& x) { return message_id::parse26(x.record.id).value(); }
 
@@ -83,6 +87,11 @@ void erase_subscription(work& w, const stored_subscription& x) {
   if (x.record.expires != no_instant) w.state().erase(key::due(x.record.expires, {x.number}), deadline_value(x));
 }
 
+bool has_backlog_to_keep(work& txn, const stored_subscription& stored) {
+  if (txn.version() < version_keeps_backlog || stored.record.options.dead_letter.empty()) return false;
+  return txn.open(stored.delivery_queue()).record.messages() > 0;
+}
+
 bool is_allowed_target(const queue_ref& source, const subscription_options& options) {
   // Copies that went from one delivery queue to another could go round in a circle.
   return is_valid(options) && options.queue != source.queue && !looks_like_delivery_queue(options.queue) &&
@@ -95,10 +104,11 @@ std::optional<stored_subscription> find_same_target(work& w, const queue_state& 
   std::optional<stored_subscription> found;
   for (auto& one : read_subscriptions(w, source)) {
     const bool is_other = what.action == subscribe_action::create || one.record.id != what.id;
-    if (has_expired(one, w.now()))
-      erase_subscription(w, one);
-    else if (is_other && one.record.options.url == options.url && one.record.options.queue == options.queue)
+    if (has_expired(one, w.now())) {
+      if (!has_backlog_to_keep(w, one)) erase_subscription(w, one);
+    } else if (is_other && one.record.options.url == options.url && one.record.options.queue == options.queue) {
       found = std::move(one);
+    }
   }
   return found;
 }
@@ -205,10 +215,18 @@ void delete_subscriptions(work& w, queue_state& q) {
   for (const auto& one : read_subscriptions(w, q)) erase_subscription(w, one);
 }
 
-void expire_subscription(work& w, std::string_view deadline_value) {
+void expire_subscription(work& w, std::string_view deadline_value, std::size_t floor) {
   const auto expired = read_subscription(w, subscription_key_in(deadline_value));
   BURROW_ASSERT(expired || !w.ok());
-  if (expired) erase_subscription(w, *expired);
+  if (!expired) return;
+  const auto backlog = has_backlog_to_keep(w, *expired) ? dead_letter_all(w, w.open(expired->delivery_queue()), floor)
+                                                        : drain_result::empty;
+  if (!w.ok() || backlog == drain_result::out_of_budget) return;
+  if (backlog == drain_result::empty) return erase_subscription(w, *expired);
+  // A deadline that stayed due while the other shard is down would hold up all later ones.
+  stored_subscription postponed = *expired;
+  postponed.record.expires = w.now() + std::chrono::seconds(1);
+  store_subscription(w, postponed, &*expired);
 }
 
 void restore_subscription(work& w, const stored_subscription& x) {

@@ -11,8 +11,9 @@ namespace burrow::queue {
 
 /// Deletes the subscriptions of a source, or the subscription of a delivery queue. Check w.ok().
 void delete_subscriptions(work& w, queue_state& q);
-/// Deletes the subscription whose deadline has this value. Check w.ok().
-void expire_subscription(work& w, std::string_view deadline_value);
+/// Deletes the subscription whose deadline has this value, once its backlog is in its dead-letter queue, if it has one.
+/// It stays due if the budget falls to `floor` first. Check w.ok().
+void expire_subscription(work& w, std::string_view deadline_value, std::size_t floor);
 /// Stores a subscription in a state that is being rebuilt, after its queues. If the delivery queue was lost, so was
 /// the knowledge of whether it was paused, and it comes back paused.
 void restore_subscription(work& w, const stored_subscription& x);
