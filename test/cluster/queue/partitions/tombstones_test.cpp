@@ -1,5 +1,5 @@
 // The end of a partitioned queue, what its account is charged, and moves from and to partitions.
-#include "cluster/queue/commands/quota.hpp"
+#include "cluster/queue/types/stored_size.hpp"
 #include "test/cluster/queue/partitions/partitions_fixture.hpp"
 
 namespace burrow::queue {
