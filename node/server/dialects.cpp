@@ -3,6 +3,7 @@
 
 #include "actors/gateway/native/dialect_native.hpp"
 #include "actors/gateway/native/export/dialect_data.hpp"
+#include "actors/gateway/native/export/import_options.hpp"
 #include "actors/gateway/native/settings_json.hpp"
 #include "actors/gateway/sqs/dialect_sqs.hpp"
 #include "actors/gateway/sqs/message_attributes.hpp"
@@ -52,6 +53,11 @@ result<queue::settings_change> parse_queue_settings(std::string_view json) {
 
 std::string partition_conflict_of(std::string_view queue_name, const queue::settings& values) {
   return conflict_with_partitions(queue_name, values);
+}
+
+bool is_dead_letter_origin(std::string_view json) {
+  queue::insert_item item;
+  return !read_dead_letter_origin(json, {}, item);
 }
 
 result<std::string> encode_sqs_attributes(std::string_view request_json, queue::message_attributes& attributes) {

@@ -28,6 +28,9 @@ struct configured_dialect {
 /// Why the native API refuses several partitions for a queue with these settings; empty if it does not.
 [[nodiscard]] std::string partition_conflict_of(std::string_view queue_name, const queue::settings& values);
 
+/// Whether the native API accepts this `dead_letter` with keep_origin.
+[[nodiscard]] bool is_dead_letter_origin(std::string_view json);
+
 /// Adds the MessageAttributes and MessageSystemAttributes of a SendMessage request to `attributes`, as the SQS API
 /// does. Returns the trailer for the body. Error: invalid_parameter.
 [[nodiscard]] result<std::string> encode_sqs_attributes(std::string_view request_json,

@@ -127,8 +127,9 @@ int print_import(const cli_context& context, const import_totals& totals, const 
     fmt::print(stderr, "warning: nothing was imported, and the queue no longer has all messages of the earlier run; "
                        "to import them again, pass a new --id\n");
   const int code = has_merged || skips_missing ? exit_warnings : exit_done;
-  const bool is_json = print_json_list(
-      context, {{"imported", stored}, {"skipped", totals.skipped}, {"replaced", totals.replaced}, {"id", id}});
+  cli_json summary{{"imported", stored}, {"skipped", totals.skipped}, {"replaced", totals.replaced}, {"id", id}};
+  if (totals.lost_origins > 0) summary["lost_origins"] = totals.lost_origins;
+  const bool is_json = print_json_list(context, summary);
   if (is_json || context.quiet) return code;
   fmt::print("imported {}\n", human_count(stored, "message"));
   if (totals.skipped > 0)

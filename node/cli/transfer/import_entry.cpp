@@ -35,13 +35,8 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 6> entry_fie
      {"Body", "body"}}};
 /// An export has these for its reader and for --resume.
 constexpr std::array export_only_fields = {"created"sv, "claims"sv, "sender"sv, "cursor"sv};
-/// Fields of lists and of SQS that resemble a native one, but are no misspelling of it.
-constexpr std::array foreign_fields = {"Id"sv, "etag"sv, "expires"sv, "receipt"sv};
-
-template <class Names>
-bool is_among(const Names& names, std::string_view name) {
-  return std::ranges::find(names, name) != names.end();
-}
+/// Almost any shorter name is within two letters of `id`, `ttl` or `meta`.
+constexpr std::size_t misspelt_bytes_min = 5;
 
 std::string json_text_of(std::string_view text) {
   std::string json;
@@ -103,11 +98,11 @@ class entry_converter {
     if (mistake_.empty()) mistake_ = std::move(reason);
   }
 
+  /// Native fields come first, and take precedence.
   void set(std::string_view name, std::string_view json, std::string_view source_name) {
     if (json.empty()) return;
     const auto [field, is_new] = entry_.fields.emplace(name, json);
-    if (!is_new && field->second != json)
-      fail(fmt::format("{} conflicts with another field that sets {}; remove one of them", source_name, name));
+    if (!is_new && field->second != json) ignored_.add(source_name, line_);
   }
 
   void convert_native() {
@@ -182,9 +177,9 @@ class entry_converter {
   }
 
   void reject_or_ignore(const std::string& name) {
-    if (is_among(export_only_fields, name) || source_.at(name) == "null") return;
+    if (std::ranges::count(export_only_fields, name) > 0 || source_.at(name) == "null") return;
     static const std::vector<std::string> known(native_entry_fields.begin(), native_entry_fields.end());
-    if (const auto near = is_among(foreign_fields, name) ? std::nullopt : nearest(name, known))
+    if (const auto near = name.size() < misspelt_bytes_min ? std::nullopt : nearest(name, known))
       return fail(fmt::format("unknown field \"{}\"; did you mean {}?", one_line(name, 60), *near));
     ignored_.add(name, line_);
   }
@@ -217,7 +212,7 @@ class entry_converter {
     }
     // Earlier releases ignored the field, whatever it held.
     if (const auto origin = entry_.fields.find("dead_letter");
-        origin != entry_.fields.end() && !origin->second.starts_with('{')) {
+        origin != entry_.fields.end() && !is_dead_letter_origin(origin->second)) {
       ignored_.add(origin->first, line_);
       entry_.fields.erase(origin);
     }

@@ -47,6 +47,8 @@ TEST_CASE("an import uses a field or names it") {
       {R"({"body": 1, "delay": "2m", "MessageGroupId": "g", "ttl": "30"})", R"(1 body=1 group="g" hide=120 ttl=30; )"},
       {R"({"body": "AA==", "body_encoding": "base64", "trace": {"traceparent": "t"}, "cursor": "c", "group": null})",
        R"(1 body_base64="AA==" traceparent="t"; )"},
+      {R"({"body": 1, "hide": 1, "delay": 2, "ts": 3, "dead_letter": {"why": 4}})",
+       "1 body=1 hide=1; these fields are not imported: dead_letter (line 1), delay (line 1), ts (line 1)"},
       {R"({"MessageBody": "a", "Id": "1", "DelaySeconds": 5, "MessageDeduplicationId": "d", "sequence": 4})",
        R"(1 body="a" hide=5; these fields are not imported: Id (line 1), MessageDeduplicationId (line 1), )"
        "sequence (line 1)"},
@@ -65,7 +67,6 @@ TEST_CASE("an import refuses a mistake with its position") {
       {"id,body\n1,a", "line 1, column 1: expected a JSON object"},
       {"\n  {\"body\": \"Z\xFCrich\"}", "line 2, column 14: the text is not UTF-8"},
       {R"({"body": 1, "body": 2})", "line 1: \"body\" occurs twice"},
-      {R"({"body": 1, "hide": 1, "delay": 2})", "delay conflicts"},
       {R"({"body": 1, "gruop": "g"})", "did you mean group?"},
       {R"({"Body": "a", "MessageAttributes": {"n": {"DataType": "Number", "StringValue": "x"}}})", "decimal number"}};
   for (const auto& one : cases) {
