@@ -100,6 +100,7 @@ std::uint64_t drop_oldest_for_copy(work& txn, queue_state& queue, std::uint64_t 
   if (!queue.exists()) return dropped;
   // What the other partitions hold is unknown. An equal share could drop messages from a queue below its limit.
   const size_limits limits = size_limits_of(queue.record, {.other_partitions = queue_usage{}});
+  if (size > limits.bytes) size = 0; // emptying the queue would not make it fit
   txn.with_drop_allowance([&] { static_cast<void>(drop_oldest(txn, queue, limits, size, nullptr, dropped)); });
   return dropped;
 }

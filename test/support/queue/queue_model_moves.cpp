@@ -25,7 +25,7 @@ void apply_rules_to_copy(queue_model_state& model, const queue_ref& to, message&
     m.hidden_until = now + std::chrono::seconds(delay);
   auto& list = model.queues[to];
   const auto is_over = [&] {
-    std::uint64_t bytes = m.body.size + model.moving_bytes(to);
+    std::uint64_t bytes = (m.body.size > rules.max_bytes.value_or(0) ? 0 : m.body.size) + model.moving_bytes(to);
     for (const auto& e : list) bytes += e.m.body.size;
     const auto messages_max = rules.max_messages.value_or(0), bytes_max = rules.max_bytes.value_or(0);
     return (messages_max > 0 && list.size() >= messages_max) || (bytes_max > 0 && bytes > bytes_max);

@@ -26,7 +26,7 @@ subscription_view view_of(work& w, const stored_subscription& x) {
   subscription shown = x.record;
   if (const auto& target = r.fanout.target; target && target->missing_since != no_instant) {
     shown.last_attempt = {target->last_refused, 0,
-                          "the target queue was deleted through SQS; copies wait until it is created again"};
+                          "the target queue was deleted through SQS; create it with CreateQueue or give it settings"};
   }
   return {.source = x.source,
           .record = std::move(shown),

@@ -104,6 +104,21 @@ TEST_CASE_FIXTURE(targets_fixture, "a copy makes room under drop_oldest, and oth
   CHECK(stats_of("target").visible == 13);
 }
 
+TEST_CASE_FIXTURE(targets_fixture, "a copy that can never fit does not empty its target") {
+  subscribe_target();
+  limit_target(100);
+  configure_target(rule_change(queue::setting::max_bytes, &queue::queue_rules::max_bytes, 100));
+  put(items(5));
+  auto large = items(1);
+  large.items[0].body_size = 200;
+  put(large);
+  deliver();
+  CHECK(stats_of("target").visible == 6);
+  put(large);
+  deliver();
+  CHECK(stats_of("target").visible == 1);
+}
+
 TEST_CASE_FIXTURE(targets_fixture, "a target that is far above its limit does not make an atomic batch fail") {
   subscribe_target();
   put_many(2500);
