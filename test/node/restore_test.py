@@ -72,9 +72,9 @@ def undo_a_purge(size=1):
             as_json(node, 'restore', '--queue', 'shop/orders', '--as', name)
             checks.check(f'--as {name} gets every message', contents(node, *place) == orders)
         call(node, 'DELETE', 'shop/orders/~settings')
-        fill(node, 'shop/orders', 1, first=1000)
-        copies = c.wait(lambda: 'm1000' in (found := names_stored(node.endpoint, 'shop', 'billing')) and found, 30, 'a later copy')
-        checks.check('the subscriber got no restored message', len(copies) == 303, len(copies))
+        call(node, 'PUT', 'shop/orders/last', 'last')
+        c.wait(lambda: contents(node, 'shop', 'billing')[-1][1] == '"last"', 30, 'a later copy')
+        checks.check('the subscriber got no restored message', len(contents(node, 'shop', 'billing')) == 303)
         checks.check('other queues are untouched', len(names_stored(node.endpoint, 'shop', 'other')) == 5)
 
         for words, code, text in ((['--queue', 'orders'], 2, 'ACCOUNT/QUEUE'),
@@ -121,7 +121,7 @@ def partitions_and_dead_letters():
         c.wait(lambda: is_complete(numbers('orders')), 30, 'the redrive')
         checks.check('and is not missing after its redrive', as_json(c[2], 'restore', '--queue', 'shop/dead')['messages'] == 0)
 
-        as_json(node, 'queue', 'delete', 'shop/orders', '--yes')
+        call(node, 'DELETE', 'shop/orders/~settings?purge=true')
         as_json(c[1], 'restore', '--queue', 'shop/orders')
         found = numbers('orders')
         checks.check('a deleted queue gets its partitions back', call(node, 'GET', 'shop/orders/~settings').json()['partitions'] == 3)
@@ -136,7 +136,7 @@ def interrupt(c, member, account, *words, kills=True):
     if kills:
         member.kill()
     else:
-        as_json(member, 'backup', 'cancel')
+        burrow(member, 'backup', 'cancel').check_returncode()
     if len(c.members) == 1 and kills:
         member.start()
         c.wait(member.ready, 60, member.name)
@@ -196,7 +196,7 @@ def interrupted_by_previous_release():
         as_json(c[0], 'restore', *words)
         checks.check('every message is processed once', processed + names_stored(c[1].endpoint, 'shop2', 'orders') == names(0, 1200))
         call(c[1], 'DELETE', 'shop/orders?limit=50')
-        fails(checks, 'a node of 0.2.0 refuses --queue', burrow(c[1], 'restore', '--queue', 'shop/orders', '--as', 'new/orders'), 2, 'queue')
+        fails(checks, 'a node of 0.2.0 refuses --queue', burrow(c[1], 'restore', '--queue', 'shop/orders', '--as', 'new/orders'), 2, 'field')
         checks.check('a queue is restored in a mixed cluster', as_json(c[0], 'restore', '--queue', 'shop/orders')['messages'] == 50)
 
 
