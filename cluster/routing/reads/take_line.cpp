@@ -215,7 +215,7 @@ class take_line final : public job {
   void on_note_stored(queue_context& queue, taker& one, shard_id keeper, result_ptr outcome) {
     const shard_id target = one.noting.value_or(shard_id{});
     const auto* const reply = std::get_if<queue::take_reply>(&outcome->what);
-    const bool goes_on = !is_abandoned(one) && !is_moved(*outcome);
+    const bool goes_on = !is_abandoned(one) && !is_moved(*outcome) && queue.layout().index_of(keeper).has_value();
     if (goes_on && reply != nullptr && reply->problem == errc::ok) {
       one.noting.reset();
       return send_claim(queue, one, target);

@@ -23,8 +23,9 @@ struct depends_on_layout {
   bool operator()(const get_task&) const { return false; }
   bool operator()(const look_ahead&) const { return false; }
   bool operator()(const names_taken&) const { return false; }
-  // `moved` promises that nothing was done, which is not true after the first step.
-  bool operator()(const take& x) const { return x.step == 0; }
+  // `moved` promises that nothing was done, which is not true after the first step. A note has a step, but no earlier
+  // one (routing/reads/claim_notes.hpp).
+  bool operator()(const take& x) const { return x.step == 0 || (x.only.size() == 1 && x.only.front() == place{}); }
   // These are how layouts are read and spread.
   bool operator()(const get_settings&) const { return false; }
   bool operator()(const configure& x) const { return !x.copied && !x.erases_layout; }
