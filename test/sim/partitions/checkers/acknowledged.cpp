@@ -10,6 +10,10 @@ bool has_dead_letters(const plan& setup, const queue_ref& name) {
   return setup.has_dead_letters && name == queue_of(role::jobs);
 }
 
+bool is_dead_letter(const context& world, const queue_ref& name, const queue::message& message) {
+  return has_dead_letters(world.setup, name) && message.claimed && message.is_visible(world.now());
+}
+
 } // namespace
 
 void acknowledged::applied(const applied_entry& entry) {
@@ -106,9 +110,8 @@ void acknowledged::check_lookup(const client_request& request, const operation_r
   if (is_by_id && reply->items.at(0).problem == errc::message_not_found) missing = remove->targets.front().id;
   if (missing.empty()) return;
   const auto* const overlooked = stored_.find(request.what.queue, [&](const ledger::stored_message& m) {
-    const bool is_dead_letter =
-        has_dead_letters(world_.setup, request.what.queue) && m.message.claimed && m.message.is_visible(world_.now());
-    return m.since < request.started && m.message.shown_id() == missing && !is_dead_letter;
+    return m.since < request.started && m.message.shown_id() == missing &&
+           !is_dead_letter(world_, request.what.queue, m.message);
   });
   if (overlooked != nullptr)
     world_.fail("acknowledged", world_.name_of(overlooked->message.body.hash) + " is not found");
@@ -123,7 +126,7 @@ void acknowledged::check_removal(const client_request& request, const operation_
   if (!is_deleted && (!is_purged || stored_.layout_of(request.what.queue).ending)) return;
   for (const auto& [shard, partition] : stored_.of(request.what.queue).partitions) {
     for (const auto& [body, message] : partition.messages) {
-      if (message.since < request.started)
+      if (message.since < request.started && !is_dead_letter(world_, request.what.queue, message.message))
         return world_.fail("acknowledged", world_.name_of(body) + " survives a purge or deletion" + on_shard(shard));
     }
   }

@@ -15,7 +15,12 @@ void repeats::started(const client_request& request) {
 
 void repeats::check_claim(const applied_entry& entry, const queue::take& take) {
   const bool is_plain = take.request_hash != hash128{} && take.idempotency_key.empty() && !take.match_hidden;
-  if (!is_plain || std::get<queue::take_reply>(entry.reply()).count == 0) return;
+  if (!is_plain) return;
+  // An empty reply is not kept, so a copy that the resend has overtaken can still claim.
+  const auto& id = entry.command.request;
+  const bool is_empty = std::get<queue::take_reply>(entry.reply()).count == 0;
+  if (is_empty && id.again) resent_in_vain_.emplace(id.gateway, id.number);
+  if (is_empty || resent_in_vain_.contains({id.gateway, id.number})) return;
   // A late copy without a revision can run in a new queue of the same name.
   const bool is_new_queue = stored_.of(entry.command.queue).deleted + 5s > world_.now();
   if (!claimed_by_.insert(take.request_hash).second && !is_new_queue)
@@ -24,6 +29,10 @@ void repeats::check_claim(const applied_entry& entry, const queue::take& take) {
 
 void repeats::applied(const applied_entry& entry) {
   if (const auto* const take = entry.ran<queue::take>()) return check_claim(entry, *take);
+  // If the first claim has ended by the time of the resend, the take goes on.
+  const auto* const retold = entry.is_repeated() ? std::get_if<queue::take_reply>(&entry.reply()) : nullptr;
+  if (retold != nullptr && retold->count == 0)
+    claimed_by_.erase(std::get<queue::take>(entry.command.what).request_hash);
   const auto* const insert = entry.ran<queue::insert>();
   if (insert == nullptr) return;
   const auto& name = entry.command.queue;

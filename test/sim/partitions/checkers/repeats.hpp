@@ -27,10 +27,11 @@ class repeats {
   };
   context& world_;
   const ledger& stored_;
-  std::map<std::string, sent_item> items_;                      ///< by their sender attribute
-  std::set<hash128> claimed_by_;                                ///< the request hashes of takes
-  std::set<hash128> bodies_;                                    ///< that were stored
-  std::map<std::pair<queue_ref, std::string>, instant> claims_; ///< by key: when the first began
+  std::map<std::string, sent_item> items_;                           ///< by their sender attribute
+  std::set<hash128> claimed_by_;                                     ///< the request hashes of takes
+  std::set<std::pair<std::uint64_t, std::uint64_t>> resent_in_vain_; ///< retry ids
+  std::set<hash128> bodies_;                                         ///< that were stored
+  std::map<std::pair<queue_ref, std::string>, instant> claims_;      ///< by key: when the first began
 };
 
 } // namespace burrow::partition_sim
