@@ -128,7 +128,8 @@ void plan_new_key(const apply_json& key, const apply_options& options, apply_pla
   for (const auto& field : rights.items())
     if (!field.value().is_null()) body[field.key()] = field.value();
   if (expiry_of(key) <= options.now_unix) return;
-  if (expiry_of(key) != never_expires) body["expires_s"] = expiry_of(key) - options.now_unix;
+  if (expiry_of(key) != never_expires)
+    body["expires_s"] = static_cast<std::uint64_t>(expiry_of(key) - options.now_unix);
   // This includes keys for certificates: one that was deleted to revoke it would work again at once.
   if (!options.creates_secrets)
     return plan.warnings.push_back(

@@ -83,7 +83,8 @@ TEST_CASE("a document with a mistake is refused with its position") {
       {"a: {<<: 1}", "must be a mapping"},
       {"a: 1\x04\nb: 2", "line 1, column 5"},
       {",", "stray comma"},
-      {std::string(100'000, '['), "nested too deeply"},
+      {std::string(100'000, '[') + std::string(100'000, ']'), "line 1, column "},
+      {"a: " + std::string(40, '[') + std::string(40, ']'), "nested too deeply"},
       {aliases, "expand to too much"}};
   for (const auto& one : cases) {
     const auto outcome = document_outcome(one.first);
