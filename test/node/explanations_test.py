@@ -137,7 +137,7 @@ def exit_codes():
     with Node(arguments=['--upgrade-finalize', 'manual']) as node:
         shutil.copytree(ROOT + '/test/golden/format-1-queue-v4', node.data)
         node.start()
-        backup = {'to': node.scratch + '/backups'}
+        backup = {'directory': node.scratch + '/backups', 'incremental': True}
         for refused in (node.client().call('POST', SHOP + 'q/~subscriptions', {'queue': 'copies'}),
                         node.client().call('PUT', SHOP + 'q/~settings', {'partitions': 2}),
                         Client(node.admin).call('POST', '/admin/v1/backup', backup)):
