@@ -204,7 +204,7 @@ def delete_with_marker(node):
     refused = client.call('DELETE', queue + '?marker=m1')
     checks.check('a DELETE that cannot skip to its marker deletes nothing',
                  refused.status == 400 and b'marker' in refused.body and len(client.call('GET', queue).json()) == 3, refused.body)
-    first = client.call('DELETE', queue + '?limit=1&detail=id').json()[0]['id']
+    first = client.call('DELETE', queue + '?limit=1&detail=id').json()[0]
     checks.check('the marker of a deleted message is accepted', client.call('DELETE', f'{queue}?marker={first}').status == 204)
 
 

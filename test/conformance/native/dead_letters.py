@@ -191,7 +191,8 @@ def expired(t):
     for m in items.values():
         near(m['ttl'], 345600)
     eq(t.ids('&match_hidden=true'), ['stays'])
-    eq((t.ids('&match_hidden=true', t.a + '/r'), full(t, 'dead2')), (['stays'], []))
+    t.until(lambda: t.ids('&match_hidden=true', t.a + '/r') == ['stays'], 4, 'expiry in the later queue')
+    eq(full(t, 'dead2'), [])
 
 
 @check('the name is free in the source at once, and the receipt is no longer good')

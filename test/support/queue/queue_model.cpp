@@ -114,11 +114,9 @@ errc queue_model::store_one(turn& t, const insert_item& item, const queue::inser
   const bool found = at != t.list.end();
   if (const errc problem = guarded(item.guard, found ? &at->m : nullptr); problem != errc::ok) return problem;
   const auto producer = t.memory.producers.find(item.attributes.producer);
-  const bool returns = item.sequence > 0 && !item.attributes.producer.empty() && producer != t.memory.producers.end() &&
-                       producer->second.is_forgotten;
-  const auto producers_max = whole.bounds.producers_max;
-  if ((new_producer || returns) && producers_max > 0 && t.memory.remembered_producers() >= producers_max)
-    return errc::dedupe_full;
+  const bool returns = item.sequence > 0 && producer != t.memory.producers.end() && producer->second.is_forgotten;
+  const auto most = whole.bounds.producers_max;
+  if ((new_producer || returns) && most > 0 && t.memory.remembered_producers() >= most) return errc::dedupe_full;
   const std::uint64_t counted = item.body_size + surcharge(message_of(item), t.list.size() - (found ? 1 : 0));
   const std::uint64_t size = counted + (new_producer ? limits::dedupe_record_bytes : 0);
   const std::uint64_t bytes = size + stored_bytes(t.ref.tenant);
@@ -132,7 +130,6 @@ errc queue_model::store_one(turn& t, const insert_item& item, const queue::inser
     return errc::durability_unavailable;
   if (const errc problem = overflow(t, item, found, dropped); problem != errc::ok) return problem;
   at = t.find(item.name);
-
   const bool has_groups = rules.grouping() != group_mode::none || regrouping.contains(t.ref);
   const bool goes = found && has_groups && at->m.attributes.group != item.attributes.group; // to the end
   if (goes) std::rotate(at, at + 1, t.list.end());
