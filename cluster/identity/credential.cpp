@@ -7,9 +7,10 @@
 namespace burrow::identity {
 namespace {
 
-constexpr std::array<std::pair<role, std::string_view>, 6> role_names = {{{role::reader, "reader"},
+constexpr std::array<std::pair<role, std::string_view>, 7> role_names = {{{role::reader, "reader"},
                                                                           {role::producer, "producer"},
                                                                           {role::consumer, "consumer"},
+                                                                          {role::worker, "worker"},
                                                                           {role::owner, "owner"},
                                                                           {role::operator_, "operator"},
                                                                           {role::monitor, "monitor"}}};
@@ -35,13 +36,14 @@ std::optional<role> role_of(std::string_view name) {
 }
 
 bool may(role who, right what) {
+  const bool manages = who == role::owner || who == role::operator_;
   switch (what) {
   case right::open:
   case right::known: return true;
   case right::read: return who != role::producer && who != role::monitor;
-  case right::insert: return who == role::producer || who == role::owner || who == role::operator_;
-  case right::take: return who == role::consumer || who == role::owner || who == role::operator_;
-  case right::manage: return who == role::owner || who == role::operator_;
+  case right::insert: return who == role::producer || who == role::worker || manages;
+  case right::take: return who == role::consumer || who == role::worker || manages;
+  case right::manage: return manages;
   case right::watch: return who == role::monitor || who == role::operator_;
   case right::operate:
   case right::entrust: return who == role::operator_;
@@ -53,9 +55,9 @@ std::string_view to_string(right r) {
   switch (r) {
   case right::open: return "no key required";
   case right::known: return "any role";
-  case right::read: return "reader, consumer, owner, operator";
-  case right::insert: return "producer, owner, operator";
-  case right::take: return "consumer, owner, operator";
+  case right::read: return "reader, consumer, worker, owner, operator";
+  case right::insert: return "producer, worker, owner, operator";
+  case right::take: return "consumer, worker, owner, operator";
   case right::manage: return "owner, operator";
   case right::watch: return "monitor, operator";
   case right::operate:

@@ -17,7 +17,17 @@
 namespace burrow::identity {
 
 /// Part of the disk format: never renumber.
-enum class role : std::uint8_t { reader = 1, producer = 2, consumer = 3, owner = 4, operator_ = 5, monitor = 6 };
+enum class role : std::uint8_t {
+  reader = 1,
+  producer = 2,
+  consumer = 3,
+  owner = 4,
+  operator_ = 5,
+  monitor = 6,
+  worker = 7, ///< a consumer and a producer
+};
+/// The machine version from which a key can have the role `worker`. An older node cannot read a page with such a key.
+inline constexpr std::uint16_t version_worker_role = 6;
 [[nodiscard]] std::string_view to_string(role r);
 [[nodiscard]] std::optional<role> role_of(std::string_view name);
 /// Those that belong to no tenant.
@@ -29,7 +39,7 @@ enum class right : std::uint8_t {
   known,   ///< any good credential
   read,    ///< GET on queues and messages, ~stats
   insert,  ///< PUT, ~messages
-  take,    ///< POST and DELETE on messages, ~ack, ~extend
+  take,    ///< POST and DELETE on messages, ~ack, ~extend, ~settle
   manage,  ///< the account itself, ~settings, ~redrive, ~tasks
   watch,   ///< metrics and status of the service; no account
   operate, ///< everything else of the service

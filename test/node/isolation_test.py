@@ -17,9 +17,9 @@ from waiting import wait  # noqa: E402
 
 checks = Checks()
 JSON = {'Content-Type': 'application/json'}
-ROLES = 'reader', 'producer', 'consumer', 'owner', 'operator', 'monitor'
-READ, TAKE = {'reader', 'consumer', 'owner', 'operator'}, {'consumer', 'owner', 'operator'}
-INSERT, MANAGE = {'producer', 'owner', 'operator'}, {'owner', 'operator'}
+ROLES = 'reader', 'producer', 'consumer', 'worker', 'owner', 'operator', 'monitor'
+READ, TAKE = {'reader', 'consumer', 'worker', 'owner', 'operator'}, {'consumer', 'worker', 'owner', 'operator'}
+INSERT, MANAGE = {'producer', 'worker', 'owner', 'operator'}, {'owner', 'operator'}
 MARK = 'zqxwv'  # stands in every name and text of the other account, and in the name of the node
 OF_ACCOUNT = {'accounts': READ, 'queues': READ, 'history': READ, 'messages': READ, 'why': READ, 'takers': READ,
               'dead': READ, 'purge': TAKE, 'session': set(ROLES[:4]), 'signed-urls/revoke': MANAGE}

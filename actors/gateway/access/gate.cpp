@@ -286,9 +286,9 @@ namespace {
 std::string_view roles_with(identity::right what) {
   using enum identity::right;
   switch (what) {
-  case read: return "reader, consumer or owner";
-  case insert: return "producer or owner";
-  case take: return "consumer or owner";
+  case read: return "reader, consumer, worker or owner";
+  case insert: return "producer, worker or owner";
+  case take: return "consumer, worker or owner";
   case manage: return "owner";
   case watch: return "monitor or operator";
   default: return "operator";

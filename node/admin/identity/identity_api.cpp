@@ -100,6 +100,9 @@ identity_api::answer identity_api::order_keys(const order& what) const {
   const auto now = read_clocks().wall;
   const auto wanted = read_key_order(reader, *known_, now, what.who);
   if (reader.mistake()) return *reader.mistake();
+  const bool is_worker = wanted.made && wanted.made->role == identity::role::worker;
+  if (is_worker && version_->in_force() < identity::version_worker_role)
+    return problem_from(queue::upgrade_required(identity::version_worker_role));
   const auto made = wanted.made ? wanted.made->id : std::string{};
   if (auto noted =
           audit_->write({"key-" + wanted.action, what.who, "begins", what.request_id, audit_facts_of(wanted, *known_)});

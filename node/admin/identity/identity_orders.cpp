@@ -54,7 +54,7 @@ identity::credential successor_of(const identity::credential& old, order_reader&
 identity::credential described(order_reader& order, std::uint64_t owner, instant now) {
   identity::credential out;
   const auto role = identity::role_of(order.text("role"));
-  if (!role) order.wrong("\"role\" must be reader, producer, consumer, owner, operator or monitor.");
+  if (!role) order.wrong("\"role\" must be reader, producer, consumer, worker, owner, operator or monitor.");
   out.role = role.value_or(identity::role::reader);
   const auto tenant = order.text("tenant");
   const bool of_service = is_of_service(out.role);

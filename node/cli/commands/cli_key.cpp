@@ -245,7 +245,7 @@ constexpr const char* an_id = "BK3QWX7R2MZD5TNA6JVE";
 
 constexpr cli_flag key_role{
     "role", "ROLE",
-    "reader, producer, consumer or owner for a tenant; operator or monitor for the cluster. Default: owner."};
+    "reader, producer, consumer, worker or owner for a tenant; operator or monitor for the cluster. Default: owner."};
 constexpr cli_flag key_queue{
     "queue", "PATTERN",
     "Restrict the key to a queue (orders) or a prefix (orders*). Repeat for up to 16 patterns. Default: all queues."};
@@ -307,8 +307,8 @@ std::vector<cli_command> commands_of_all() {
 std::vector<cli_command> key_commands() {
   std::vector<cli_command> out{
       {"key create",
-       "burrow key create [TENANT] [--role reader|producer|consumer|owner|operator|monitor] [--queue NAME|NAME*]... "
-       "[--expires 90d] [--label TEXT] [--out FILE | --certificate SUBJECT]",
+       "burrow key create [TENANT] [--role reader|producer|consumer|worker|owner|operator|monitor] "
+       "[--queue NAME|NAME*]... [--expires 90d] [--label TEXT] [--out FILE | --certificate SUBJECT]",
        "Create a key and show its secret once.",
        "  burrow key create shop --role producer --queue 'orders*' --label till-7\n"
        "  burrow key create shop --role consumer --certificate CN=till-7\n"

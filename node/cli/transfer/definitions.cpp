@@ -155,7 +155,7 @@ std::string add_tenant(definitions& to, definition item) {
 
 std::string add_key(definitions& to, definition item) {
   if (!identity::role_of(item.at("role").get<std::string>()))
-    return "role must be reader, producer, consumer, owner, operator or monitor";
+    return "role must be reader, producer, consumer, worker, owner, operator or monitor";
   for (const auto& pattern : item.at("queues"))
     if (!pattern.is_string()) return "queues must be an array of strings";
   to.keys->push_back(std::move(item));

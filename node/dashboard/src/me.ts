@@ -13,6 +13,7 @@ const rights: Record<string, string> = {
   reader: "read",
   producer: "insert",
   consumer: "read take",
+  worker: "read insert take",
   owner: "read insert take manage",
 };
 /** The server decides; what is refused anyway is not offered. */

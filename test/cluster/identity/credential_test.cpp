@@ -18,9 +18,13 @@ TEST_CASE("each role may what the contract says of it, and nothing else") {
   using enum right;
   const std::vector<right> all{open, known, read, insert, take, manage, watch, operate, entrust};
   const std::vector<std::pair<role, std::vector<right>>> table{
-      {role::reader, {read}},         {role::producer, {insert}},
-      {role::consumer, {read, take}}, {role::owner, {read, insert, take, manage}},
-      {role::monitor, {watch}},       {role::operator_, {read, insert, take, manage, watch, operate, entrust}}};
+      {role::reader, {read}},
+      {role::producer, {insert}},
+      {role::consumer, {read, take}},
+      {role::owner, {read, insert, take, manage}},
+      {role::worker, {read, insert, take}},
+      {role::monitor, {watch}},
+      {role::operator_, {read, insert, take, manage, watch, operate, entrust}}};
   for (const auto& [who, rights] : table) {
     for (const auto one : all) {
       const auto name = to_string(who); // clang 14 captures no structured binding

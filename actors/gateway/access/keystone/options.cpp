@@ -16,13 +16,14 @@ std::string normalized_role_name(std::string_view text) {
   return out;
 }
 
-/// A credential has one role. No role combines only a producer's and a consumer's rights, and owner would add more, so
-/// the stronger of the two counts.
+/// A credential has one role, which never has a right that both lack. A reader who is also a producer cannot read.
 identity::role stronger_role(identity::role a, identity::role b) {
-  static_assert(identity::role::reader < identity::role::producer &&
-                identity::role::producer < identity::role::consumer &&
-                identity::role::consumer < identity::role::owner);
-  return std::max(a, b);
+  using enum identity::role;
+  const auto has = [&](identity::role wanted) { return a == wanted || b == wanted; };
+  if (has(owner)) return owner;
+  if (has(worker) || (has(producer) && has(consumer))) return worker;
+  if (has(consumer)) return consumer;
+  return has(producer) ? producer : reader;
 }
 
 } // namespace
@@ -38,7 +39,8 @@ result<role_map> role_map::parse(std::string_view text) {
     const auto role = identity::role_of(normalized_role_name(entry.substr(colon + 1)));
     if (!role || is_of_service(*role))
       return error{errc::config_invalid,
-                   "a role can map only to reader, producer, consumer or owner; for operators set keystone.operators"};
+                   "a role can map only to reader, producer, consumer, worker or owner; for operators set "
+                   "keystone.operators"};
     if (!out.roles_.emplace(name, *role).second) return error{errc::config_invalid, "a Keystone role is listed twice"};
   }
   return out;

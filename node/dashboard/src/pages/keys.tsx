@@ -43,7 +43,7 @@ function rotate(k: api.Key) {
   );
 }
 
-const roles = ["reader", "producer", "consumer", "owner"];
+const roles = ["reader", "producer", "consumer", "worker", "owner"];
 export function keyList(at: Place, tenant: string) {
   const make = () => {
     const role = (

@@ -106,6 +106,10 @@ TEST_CASE("keystone: the strongest mapped role counts, and no role maps to opera
   CHECK(roles.role_for({"reader", "MEMBER"}) == identity::role::owner);
   CHECK(roles.role_for({"queue:send", "reader"}) == identity::role::producer);
   CHECK_FALSE(roles.role_for({"admin"}));
+  const auto of_jobs = role_map::parse("send:producer, take:consumer, work:worker, own:owner, see:reader").value();
+  CHECK(of_jobs.role_for({"send", "see", "take"}) == identity::role::worker);
+  CHECK(of_jobs.role_for({"work", "take"}) == identity::role::worker);
+  CHECK(of_jobs.role_for({"work", "own"}) == identity::role::owner);
   for (const auto* text : {"", "member", "member:boss", "admin:operator", "a:monitor", "a:owner,", "a:owner,A:reader"})
     CHECK_FALSE(role_map::parse(text).ok());
 }
