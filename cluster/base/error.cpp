@@ -37,6 +37,8 @@ std::string_view to_string(errc code) {
     case errc::partitioned: return "partitioned";
     case errc::moved: return "moved";
     case errc::behind: return "behind";
+    case errc::no_dead_letter: return "no-dead-letter";
+    case errc::message_claimed: return "message-claimed";
     case errc::not_leader: return "not-leader";
     case errc::busy: return "busy";
     case errc::transferring: return "transferring";

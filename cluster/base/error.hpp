@@ -43,6 +43,8 @@ enum class errc : std::uint16_t {
   partitioned = 30,            ///< a queue with several partitions cannot do this; nothing was done
   moved = 31,                  ///< the shard has a later layout of the queue than the request; nothing was done
   behind = 32,                 ///< the shard has an earlier one, or none; nothing was done
+  no_dead_letter = 33,         ///< a rejected message has no dead-letter queue to go to; nothing was done
+  message_claimed = 34,        ///< a claimed message cannot be rescheduled; nothing was done
   // Answers of the replica and the actors.
   not_leader = 40,      ///< nothing was done; try the leader
   busy = 41,            ///< a bound is reached; nothing was done (503 overloaded)

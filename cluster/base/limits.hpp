@@ -24,6 +24,7 @@ inline constexpr std::size_t producer_bytes_max = 64;
 inline constexpr std::uint64_t sequence_max = ~std::uint64_t{0} >> 1;
 inline constexpr std::int64_t ttl_s_max = 315'360'000;
 inline constexpr std::int64_t hide_s_max = 1'209'600;
+inline constexpr std::int64_t delay_s_max = 31'622'400; ///< of an insert: 366 days
 inline constexpr std::int64_t default_ttl_s = 345'600;
 inline constexpr std::uint64_t claimed_default_max = 120'000;
 inline constexpr std::size_t body_bytes_max = 16 * mib;

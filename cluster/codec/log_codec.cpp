@@ -61,6 +61,8 @@ void write(proto::insert_item& out, const queue::insert_item& in) {
   out.set_refused(static_cast<std::uint32_t>(in.refused));
   out.set_once(static_cast<std::uint32_t>(in.once));
   if (in.origin) codec::write(*out.mutable_origin(), *in.origin);
+  if (in.due) out.set_due_ms(in.due->ms);
+  if (in.last_error) codec::write(*out.mutable_last_error(), *in.last_error);
 }
 
 void write(proto::command& out, const queue::insert& in) {
@@ -69,6 +71,7 @@ void write(proto::command& out, const queue::insert& in) {
   c.set_atomic(in.atomic);
   c.set_copies(in.copies);
   c.set_skips_copies(in.skips_copies);
+  c.set_waits_for_claim(in.waits_for_claim);
   if (!in.idempotency_key.empty()) c.set_idempotency_key(in.idempotency_key);
   if (in.request_hash != hash128{}) write(*c.mutable_request_hash(), in.request_hash);
   if (in.fallback != queue::defaults{}) write(*c.mutable_fallback(), in.fallback);
@@ -118,6 +121,19 @@ void write(proto::command& out, const queue::change& in) {
   write_targets(c, in.targets);
   if (in.ttl) c.set_ttl_ms(ms(*in.ttl));
   if (in.hide) c.set_hide_ms(ms(*in.hide));
+  if (in.due) c.set_due_ms(in.due->ms);
+}
+
+void write(proto::command& out, const queue::settle& in) {
+  auto& command = *out.mutable_settle();
+  for (const auto& one : in.targets) {
+    auto& target = *command.add_targets();
+    target.set_id(one.id);
+    write(*target.mutable_guard(), one.guard);
+    target.set_outcome(static_cast<std::uint32_t>(one.outcome));
+    if (one.after) target.set_after_ms(ms(*one.after));
+    if (!one.error.empty()) target.set_error(one.error);
+  }
 }
 
 void write(proto::command& out, const queue::remove& in) {
@@ -306,6 +322,11 @@ void write(proto::dead_letter_rule& out, const queue::dead_letter_rule& in) {
   out.set_fallback_ttl_s(static_cast<std::uint64_t>(in.fallback_ttl_s));
 }
 
+void write(proto::job_error& out, const queue::job_error& in) {
+  out.set_text(in.text);
+  out.set_at_ms(in.at.ms);
+}
+
 void write(proto::move_number& out, const queue::move_number& in) {
   out.set_life(in.life);
   out.set_number(in.number);
@@ -360,6 +381,7 @@ void write(proto::moved_message& out, const queue::moved_message& in) {
   out.set_needs_queue(in.needs_queue);
   out.set_delayed_until_ms(in.delayed_until.ms);
   out.set_is_copy(in.is_copy);
+  if (m.last_error) write(*out.mutable_last_error(), *m.last_error);
   if (in.route.revision != 0) write_route(*out.mutable_route(), in.route);
 }
 

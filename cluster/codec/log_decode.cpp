@@ -68,6 +68,8 @@ queue::insert_item read(reader& r, const proto::insert_item& in) {
   out.guard = read(in.guard());
   out.once = r.one_of(in.once(), queue::once_in::group);
   if (in.has_origin()) out.origin = codec::read(r, in.origin());
+  if (in.has_due_ms()) out.due = instant{in.due_ms()};
+  if (in.has_last_error()) out.last_error = codec::read(in.last_error());
   return out;
 }
 
@@ -78,6 +80,7 @@ queue::action read(reader& r, const proto::insert& in) {
   out.atomic = in.atomic();
   out.copies = r.narrow<std::uint8_t>(in.copies());
   out.skips_copies = in.skips_copies();
+  out.waits_for_claim = in.waits_for_claim();
   out.idempotency_key = in.idempotency_key();
   out.request_hash = read(in.request_hash());
   out.fallback = read(r, in.fallback());
@@ -120,6 +123,17 @@ queue::action read(reader& r, const proto::change& in) {
   out.targets = read_targets(in);
   if (in.has_ttl_ms()) out.ttl = r.time(in.ttl_ms());
   if (in.has_hide_ms()) out.hide = r.time(in.hide_ms());
+  if (in.has_due_ms()) out.due = instant{in.due_ms()};
+  return out;
+}
+
+queue::action read(reader& r, const proto::settle& in) {
+  queue::settle out;
+  for (const auto& one : in.targets()) {
+    const auto after = one.has_after_ms() ? std::optional(r.time(one.after_ms())) : std::nullopt;
+    out.targets.push_back(
+        {one.id(), read(one.guard()), r.one_of(one.outcome(), queue::job_outcome::release), after, one.error()});
+  }
   return out;
 }
 
@@ -222,6 +236,7 @@ queue::action read_action(reader& r, const proto::command& in) {
   case proto::command::kTake: return read(r, in.take());
   case proto::command::kChange: return read(r, in.change());
   case proto::command::kRemove: return queue::remove{read_targets(in.remove()), in.remove().gives_up()};
+  case proto::command::kSettle: return read(r, in.settle());
   case proto::command::kRenew:
     return queue::renew{{in.renew().claim()}, r.time(in.renew().hide_ms()), r.time(in.renew().grace_ms())};
   case proto::command::kPurge: return read(in.purge());
@@ -306,6 +321,8 @@ queue::dead_letter_origin read(reader& r, const proto::dead_letter_origin& in) {
           in.claims(), {in.at_ms()},                          r.narrow<std::uint8_t>(in.hops())};
 }
 
+queue::job_error read(const proto::job_error& in) { return {in.text(), {in.at_ms()}}; }
+
 queue::move_number read(const proto::move_number& in) { return {in.life(), in.number()}; }
 
 namespace {
@@ -347,6 +364,7 @@ queue::moved_message read(reader& r, const proto::moved_message& in) {
   out.keeps_ttl_start = in.keeps_ttl_start();
   out.delayed_until = {in.delayed_until_ms()};
   out.is_copy = in.is_copy();
+  if (in.has_last_error()) m.last_error = read(in.last_error());
   if (in.has_route()) out.route = read_route(r, in.route());
   out.needs_queue = in.needs_queue();
   return out;

@@ -41,11 +41,17 @@ bool fits(const queue::dead_letter_origin& origin) {
          fits(origin.reason, limits::name_bytes_max);
 }
 
+bool fits(const std::optional<instant>& due) { return !due || (due->ms >= 0 && due->ms <= ttl_start_ms_max); }
+
+bool fits(const std::optional<queue::job_error>& last) {
+  return !last || (!last->text.empty() && fits(last->text, queue::job_error_bytes_max) && last->at.ms >= 0);
+}
+
 bool fits(const queue::insert& c) {
   for (const auto& i : c.items) {
-    if (i.origin && !fits(*i.origin)) return false;
+    if ((i.origin && !fits(*i.origin)) || !fits(i.due) || !fits(i.last_error)) return false;
     if (!fits(i.name, limits::name_bytes_max) || i.body_size > limits::body_bytes_max || !fits(i.guard) ||
-        !fits(i.ttl, limits::ttl_s_max) || !fits(i.hide, limits::hide_s_max) || !fits(i.attributes) ||
+        !fits(i.ttl, limits::ttl_s_max) || !fits(i.hide, limits::delay_s_max) || !fits(i.attributes) ||
         i.sequence > limits::sequence_max || (i.refused == errc::ok && i.attributes.trailer_bytes > i.body_size)) {
       return false;
     }
@@ -76,7 +82,15 @@ bool fits(const std::vector<queue::target>& targets) {
 }
 
 bool fits(const queue::change& c) {
-  return fits(c.targets) && fits(c.ttl, limits::ttl_s_max) && fits(c.hide, limits::hide_s_max);
+  return fits(c.targets) && fits(c.ttl, limits::ttl_s_max) && fits(c.hide, limits::hide_s_max) && fits(c.due);
+}
+bool fits(const queue::settle& c) {
+  for (const auto& one : c.targets) {
+    if (!fits(one.id, limits::name_bytes_max) || !fits(one.guard) || one.outcome > queue::job_outcome::release ||
+        !fits(one.after, limits::hide_s_max) || !fits(one.error, queue::job_error_bytes_max))
+      return false;
+  }
+  return c.targets.size() <= limits::entry_messages_max;
 }
 bool fits(const queue::remove& c) { return fits(c.targets); }
 bool fits(const queue::unclaim& c) {
@@ -125,7 +139,7 @@ bool fits(const queue::redrive& c) {
 bool fits(const queue::redrive_step& c) { return c.taken.size() <= limits::entry_messages_max; }
 bool fits(const queue::message& m) {
   return fits(m.name, limits::name_bytes_max) && m.body.size <= limits::body_bytes_max && fits(m.attributes) &&
-         m.attributes.trailer_bytes <= m.body.size && (!m.dead_letter || fits(*m.dead_letter));
+         m.attributes.trailer_bytes <= m.body.size && (!m.dead_letter || fits(*m.dead_letter)) && fits(m.last_error);
 }
 bool fits(const queue::arrive& c) {
   for (const auto& i : c.items) {

@@ -67,7 +67,7 @@ using operation_body =
                  queue::configure, queue::redrive, queue::cancel_task, queue::list_tasks, queue::get_task,
                  queue::list_messages, queue::get_message, queue::queue_stats, queue::get_settings, queue::list_queues,
                  queue::list_tenants, delete_queues, delete_tenants, read_limits, queue::renew, queue::get_claim,
-                 queue::subscribe, queue::list_subscriptions, queue::look>;
+                 queue::subscribe, queue::list_subscriptions, queue::look, queue::settle>;
 
 struct operation {
   queue_ref queue;

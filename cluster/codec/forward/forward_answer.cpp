@@ -94,6 +94,7 @@ void write(proto::queue_summary& out, const queue::queue_summary& in) {
   out.set_blocked(in.blocked);
   out.set_is_delivery_queue(in.is_delivery_queue);
   out.set_subscriptions(in.subscriptions);
+  out.set_rate_due_ms(in.rate_due.ms);
   write_discards(out, in);
   if (in.layout_revision == 0) return;
   out.set_layout_revision(in.layout_revision);
@@ -115,6 +116,7 @@ queue::queue_summary read(reader& r, const proto::queue_summary& in) {
                            in.blocked(),
                            in.is_delivery_queue(),
                            in.subscriptions()};
+  out.rate_due = {in.rate_due_ms()};
   read_discards(in, out);
   if (in.layout_revision() == 0) return out;
   out.layout_revision = in.layout_revision();
@@ -133,12 +135,14 @@ void write(proto::answer& out, const queue::stats_answer& in) {
   m.set_deleted(in.last_minute.deleted);
   m.set_expired(in.last_minute.expired);
   m.set_dead(in.last_minute.dead);
+  m.set_retried(in.last_minute.retried);
+  m.set_rejected(in.last_minute.rejected);
   m.set_queue_exists(in.queue_exists);
   m.set_now_ms(in.now.ms);
 }
 queue::stats_answer read(reader& r, const proto::stats_answer& in) {
   return {read(r, in.summary()),
-          {in.inserted(), in.claimed(), in.deleted(), in.expired(), in.dead()},
+          {in.inserted(), in.claimed(), in.deleted(), in.expired(), in.dead(), in.retried(), in.rejected()},
           in.queue_exists(),
           {in.now_ms()}};
 }

@@ -91,6 +91,8 @@ void write(proto::message_view& out, const queue::message& in) {
   out.set_ttl_restarted_ms(in.ttl_restarted.ms);
   out.set_first_claimed_ms(in.first_claimed.ms);
   if (in.dead_letter) write(*out.mutable_dead_letter(), *in.dead_letter);
+  if (in.last_error) write(*out.mutable_last_error(), *in.last_error);
+  out.set_rerun_at_ms(in.rerun_at.ms);
 }
 queue::message read(reader& r, const proto::message_view& in) {
   queue::message out;
@@ -112,6 +114,8 @@ queue::message read(reader& r, const proto::message_view& in) {
   out.ttl_restarted = {in.ttl_restarted_ms()};
   out.first_claimed = {in.first_claimed_ms()};
   if (in.has_dead_letter()) out.dead_letter = read(r, in.dead_letter());
+  if (in.has_last_error()) out.last_error = read(in.last_error());
+  out.rerun_at = {in.rerun_at_ms()};
   if (!within_limits(out)) r.ok = false;
   return out;
 }

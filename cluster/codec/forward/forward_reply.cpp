@@ -80,6 +80,7 @@ void write(proto::reply& out, const queue::take_reply& in) {
   m.set_visible_left(in.visible_left);
   m.set_replayed(in.replayed);
   m.set_first_count(in.first_count);
+  m.set_groups(static_cast<std::uint32_t>(in.groups));
   m.set_problem(code(in.problem));
   m.set_now_ms(in.now.ms);
   write_moves(*m.mutable_moves(), in.moves);
@@ -99,6 +100,7 @@ queue::take_reply read(reader& r, const proto::take_reply& in) {
   out.visible_left = in.visible_left();
   out.replayed = in.replayed();
   out.first_count = in.first_count();
+  out.groups = r.one_of(in.groups(), queue::group_mode::fifo);
   out.problem = read_code(r, in.problem());
   out.now = {in.now_ms()};
   out.moves = read_moves(r, in.moves());
@@ -111,6 +113,8 @@ void write(proto::reply& out, const queue::targets_reply& in) {
     auto& item = *m.add_items();
     item.set_problem(code(one.problem));
     if (one.item) write(*item.mutable_item(), *one.item);
+    item.set_state(static_cast<std::uint32_t>(one.state));
+    item.set_delay_ms(static_cast<std::uint64_t>(one.delay.count()));
   }
   m.set_queue_exists(in.queue_exists);
   m.set_visible_left(in.visible_left);
@@ -124,6 +128,8 @@ queue::targets_reply read(reader& r, const proto::targets_reply& in) {
     auto& one = out.items.emplace_back();
     one.problem = read_code(r, item.problem());
     if (item.has_item()) one.item = read(r, item.item());
+    one.state = r.one_of(item.state(), queue::settled_state::dead);
+    one.delay = r.time(item.delay_ms());
   }
   out.queue_exists = in.queue_exists();
   out.visible_left = in.visible_left();

@@ -73,6 +73,8 @@ struct insert_item {
   condition guard;
   errc refused = errc::ok;    ///< the gateway already found this entry bad; kept so that replies line up
   std::optional<dead_letter_origin> origin{}; ///< of an imported dead letter (version_imports)
+  std::optional<instant> due{};               ///< the due time, instead of `hide` (version_long_delays)
+  std::optional<job_error> last_error{};      ///< of an imported message (version_jobs)
   bool operator==(const insert_item&) const = default;
 };
 
@@ -88,6 +90,9 @@ struct insert {
   /// and of the account: apply makes a copy for each subscription that exists.
   std::uint8_t copies = 0;
   bool skips_copies = false; ///< the subscribers get no copies (version_imports)
+  /// A claimed message that an item replaces keeps its claim, and starts again when that ends (version_jobs). The item
+  /// fails with invalid_parameter if it would change the group of such a message.
+  bool waits_for_claim = false;
   bool operator==(const insert&) const = default;
 };
 
@@ -157,6 +162,7 @@ struct change {
   std::vector<target> targets; ///< each stands alone
   ttl_choice ttl;
   std::optional<duration> hide;
+  std::optional<instant> due{}; ///< the due time, instead of `hide` (version_long_delays)
   bool operator==(const change&) const = default;
 };
 
@@ -167,6 +173,30 @@ struct remove {
   /// version_discards on, so it can be sent to a release that ignores it.
   bool gives_up = false;
   bool operator==(const remove&) const = default;
+};
+
+/// Part of the log format: never renumber.
+enum class job_outcome : std::uint8_t {
+  done = 0,    ///< deletes the message
+  retry = 1,   ///< delays it by `after` or the back-off; after its last attempt it becomes a dead letter
+  reject = 2,  ///< makes it a dead letter now
+  release = 3, ///< delays it by `after`, and does not count the attempt
+};
+
+struct settle_target {
+  std::string id;
+  condition guard; ///< must have a receipt
+  job_outcome outcome = job_outcome::done;
+  std::optional<duration> after{}; ///< of retry and release; at most limits::hide_s_max
+  std::string error{};             ///< of retry and reject; empty keeps the last one. At most job_error_bytes_max
+  bool operator==(const settle_target&) const = default;
+};
+
+/// ~settle: ends claims with an outcome (version_jobs). Reply: targets_reply. An item fails as for `remove`, or with
+/// no_dead_letter.
+struct settle {
+  std::vector<settle_target> targets; ///< each stands alone
+  bool operator==(const settle&) const = default;
 };
 
 /// The oldest messages of a partition, which `drop_oldest` discards because the whole queue is over its limit.
@@ -317,7 +347,7 @@ concept one_of = (std::same_as<Type, Alternatives> || ...);
 
 using action =
     std::variant<insert, take, change, remove, purge, unclaim, clock, registry_put, set_version, configure, redrive,
-                 cancel_task, redrive_step, arrive, left, begin_life, hold_arrivals, renew, subscribe>;
+                 cancel_task, redrive_step, arrive, left, begin_life, hold_arrivals, renew, subscribe, settle>;
 
 struct command {
   queue_ref queue; ///< both empty for commands of the whole shard
@@ -372,12 +402,20 @@ struct take_reply {
   errc problem = errc::ok;
   instant now;                   ///< shard time, for what is left of ttl and hide
   std::vector<move_key> moves;   ///< to other shards, begun by what it released: it is answered when they have left
+  group_mode groups = group_mode::none; ///< the queue's setting; reliable only if there are items
+  duration rate_wait{0}; ///< if only the rate holds messages back: until it allows the next. Never forwarded
 };
+
+/// What a `settle` has made of a message. Stored and forwarded: never renumber.
+enum class settled_state : std::uint8_t { none = 0, deleted = 1, delayed = 2, visible = 3, dead = 4 };
 
 /// For each target: ok and the message as it is now (change) or was (remove), or why not.
 struct target_result {
   errc problem = errc::ok;
   std::optional<message> item;
+  // Only for `settle`. Unlike `item`, these are also in the reply to a retry.
+  settled_state state = settled_state::none;
+  duration delay{0}; ///< if it is delayed
 };
 struct targets_reply {
   std::vector<target_result> items;

@@ -36,6 +36,7 @@ struct activity {
   std::uint64_t deleted = 0;  ///< by id, take or purge
   std::uint64_t expired = 0;
   std::uint64_t dead = 0;     ///< moved to a dead-letter queue
+  std::uint64_t retried = 0, rejected = 0; ///< outcomes that workers reported
   bool operator==(const activity&) const = default;
   activity& operator+=(const activity& more) {
     inserted += more.inserted;
@@ -43,6 +44,8 @@ struct activity {
     deleted += more.deleted;
     expired += more.expired;
     dead += more.dead;
+    retried += more.retried;
+    rejected += more.rejected;
     return *this;
   }
 };

@@ -45,6 +45,15 @@ struct dead_letter_origin {
   bool operator==(const dead_letter_origin&) const = default;
 };
 
+inline constexpr std::size_t job_error_bytes_max = 1024;
+
+/// Why an attempt failed, as its worker reported it.
+struct job_error {
+  std::string text; ///< user text: 1 to job_error_bytes_max bytes
+  instant at;
+  bool operator==(const job_error&) const = default;
+};
+
 /// What an insert says of a message besides its body; kept unchanged until it is replaced.
 struct message_attributes {
   std::string content_type; ///< empty = application/octet-stream
@@ -95,6 +104,10 @@ struct message {
   ttl_source ttl_from = ttl_source::unknown;
   instant ttl_restarted{}; ///< when a move last restarted its ttl; no_instant = none has
   instant first_claimed{}; ///< since its insert or redrive; no_instant = never, or before version_first_claim
+  std::optional<job_error> last_error{}; ///< kept through moves; a replacement clears it
+  /// Set if it was replaced under its claim. When that claim ends, it starts again, but not before this time.
+  instant rerun_at{};
+  bool rejected = false; ///< a worker rejected it, and it waits for room to move to the dead-letter queue
   bool operator==(const message&) const = default;
 
   [[nodiscard]] bool is_gone(instant now) const { return expires != no_instant && expires <= now; }

@@ -84,6 +84,7 @@ BURROW_OPERATION(insert,        writes, on_queue,   refused_first, deduplicated,
 BURROW_OPERATION(take,          writes, on_queue,   refused_next,  deduplicated, no_growth, work_of,     version_of);
 BURROW_OPERATION(change,        writes, on_queue,   refused_last,  deduplicated, no_growth, per_target,  version_of);
 BURROW_OPERATION(remove,        writes, on_queue,   refused_last,  deduplicated, no_growth, per_target,  version_of);
+BURROW_OPERATION(settle,        writes, on_queue,   refused_last,  deduplicated, no_growth, per_target,  version_of);
 BURROW_OPERATION(renew,         writes, on_queue,   refused_last,  deduplicated, no_growth, work_of,     version_of);
 BURROW_OPERATION(purge,         writes, on_queue,   refused_next,  deduplicated, no_growth, work_of,     version_of);
 BURROW_OPERATION(unclaim,       writes, on_queue,   refused_last,  deduplicated, no_growth, work_of,     any_version);
@@ -130,6 +131,17 @@ template <class... Operations>
         return operation_kind{row.access, row.scope, row.rank, row.retry, row.store};
       },
       operation);
+}
+
+/// Calls `visit` with the targets of a command or operation that names single messages. False for any other.
+template <class Operation, class Visit>
+bool visit_targets(Operation& operation, Visit visit) {
+  const auto visit_if = [&](auto* command) {
+    if (command != nullptr) visit(command->targets);
+    return command != nullptr;
+  };
+  return visit_if(std::get_if<remove>(&operation)) || visit_if(std::get_if<change>(&operation)) ||
+         visit_if(std::get_if<settle>(&operation));
 }
 
 /// The `store` column, except for a `redrive` that starts a purge or cancels a part: those must work on a full disk.

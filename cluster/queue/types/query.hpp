@@ -151,6 +151,7 @@ struct queue_summary {
   std::uint64_t layout_revision = 0; ///< not 0: this shard has a layout or a tombstone
   discard_counts discards{};
   expiry_forecast next_expiry{};
+  instant rate_due{}; ///< when the queue's rate allows the next message; no_instant = now, or it has no rate
 };
 struct stats_answer {
   queue_summary summary;
@@ -163,6 +164,9 @@ struct look_answer {
   bool queue_exists = false;
   instant next_visible; ///< of this queue, when nothing is visible: earliest known deadline; no_instant = none known
   bool remembered = false; ///< the claim with this key was made before
+  // For a queue with a rate. Never forwarded.
+  duration rate_wait{0};     ///< as in take_reply; `next_visible` is then the end of that time
+  std::uint64_t allowed = 0; ///< how many messages can be taken now
 };
 struct queues_answer {
   std::vector<queue_summary> items;

@@ -47,8 +47,15 @@ enum class setting : std::uint8_t {
   groups = 18,
   max_group_claimed = 19,
   partitions = 20,
+  retry_delay = 21,
+  retry_delay_max = 22,
+  rate = 23,
+  rate_period = 24,
+  rate_burst = 25,
 };
 [[nodiscard]] constexpr std::uint32_t bit_of(setting s) { return std::uint32_t{1} << static_cast<unsigned>(s); }
+
+inline constexpr std::uint32_t retry_delay_max_default_s = 3600;
 
 /// Those that requests on messages go by. Kept in the queue's record, so that they cost no read of their own.
 struct queue_rules {
@@ -63,7 +70,16 @@ struct queue_rules {
   std::optional<std::uint32_t> max_group_claimed; ///< 0: no bound
   std::optional<std::uint8_t> partitions;         ///< the machine stores 1 as unset
   std::optional<dead_letter_rule> dead_letter; ///< has a shape of its own: each_rule() does not visit it
+  std::optional<std::uint32_t> retry_delay_s, retry_delay_max_s; ///< back_off.hpp; a retry_delay_s of 0 = off
+  std::optional<std::uint32_t> rate, rate_period_s, rate_burst;  ///< records/rate_limit.hpp; a rate of 0 = no limit
   bool operator==(const queue_rules&) const = default;
+
+  [[nodiscard]] bool has_back_off() const { return retry_delay_s.value_or(0) > 0; }
+  [[nodiscard]] bool has_rate() const { return rate.value_or(0) > 0; }
+  /// `rate_burst`, or else the messages of a tenth of a second, rounded up.
+  [[nodiscard]] std::uint32_t burst() const {
+    return rate_burst.value_or(has_rate() ? (rate.value_or(1) - 1) / (10 * rate_period_s.value_or(1)) + 1 : 1);
+  }
 
   [[nodiscard]] std::uint8_t priority_max() const { return static_cast<std::uint8_t>(priorities.value_or(1) - 1); }
   [[nodiscard]] group_mode grouping() const { return groups.value_or(group_mode::none); }

@@ -51,6 +51,7 @@ struct setting_row {
   std::array<std::string_view, 3> choices{}; ///< of a choice, indexed by the stored value
   std::uint64_t default_value = 0;           ///< of a scalar in the native API
   std::string_view zero_means{};             ///< if 0 is a special value
+  std::string_view unset_means{};            ///< if the default is computed; JSON then shows null
   std::uint16_t version = version_first;     ///< the first machine version that can apply it
   std::string_view description;
 
@@ -123,6 +124,25 @@ inline constexpr std::array setting_rows = {
     setting_row{.number = setting::dead_letter, .name = "dead_letter", .type = setting_type::dead_letter,
                 .description = "The queue that receives a message after max_claims claims and, optionally, when it "
                                "expires."},
+    setting_row{.number = setting::retry_delay, .name = "retry_delay", .type = setting_type::seconds,
+                .field = &queue_rules::retry_delay_s, .range = {0, 86'400}, .zero_means = "no back-off",
+                .version = version_jobs,
+                .description = "Delay after a failed or expired first attempt. It doubles with each further attempt."},
+    setting_row{.number = setting::retry_delay_max, .name = "retry_delay_max", .type = setting_type::seconds,
+                .field = &queue_rules::retry_delay_max_s, .range = {1, limits::hide_s_max},
+                .default_value = retry_delay_max_default_s, .version = version_jobs,
+                .description = "Longest back-off, before up to 20 % of jitter is added."},
+    setting_row{.number = setting::rate, .name = "rate", .type = setting_type::count,
+                .field = &queue_rules::rate, .range = {0, 1'000'000}, .zero_means = "no limit",
+                .version = version_jobs,
+                .description = "Maximum number of messages that all workers together take per rate_period."},
+    setting_row{.number = setting::rate_period, .name = "rate_period", .type = setting_type::seconds,
+                .field = &queue_rules::rate_period_s, .range = {1, 86'400}, .default_value = 1,
+                .version = version_jobs, .description = "The period that rate refers to."},
+    setting_row{.number = setting::rate_burst, .name = "rate_burst", .type = setting_type::count,
+                .field = &queue_rules::rate_burst, .range = {1, 1'000'000}, .default_value = 1,
+                .unset_means = "the messages of a tenth of a second", .version = version_jobs,
+                .description = "Number of messages that can be taken at once after a pause, if the queue has a rate."},
     setting_row{.number = setting::dedupe_window, .name = "dedupe_window", .type = setting_type::seconds,
                 .field = &queue_rules::dedupe_window_s, .range = {0, limits::dedupe_window_s_max},
                 .default_value = limits::dedupe_window_default_s,

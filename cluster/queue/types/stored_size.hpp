@@ -2,7 +2,8 @@
 //
 // A message counts with the largest of its body, its attributes and a minimum. So the disk holds a small multiple of
 // the quota at most, while an ordinary message counts only with its body, as in earlier versions. The part beyond the
-// body is its *surcharge*. Each message records its own, so that messages from before the upgrade have none.
+// body is its *surcharge*. Each message records its own, so that messages from before the upgrade have none. The text
+// of its last error is added to the surcharge.
 #pragma once
 
 #include "cluster/queue/types/command.hpp"
@@ -25,6 +26,10 @@ inline constexpr std::uint64_t definition_bytes_free = 1024;
   return bytes;
 }
 
+[[nodiscard]] inline std::uint32_t error_bytes(const std::optional<job_error>& last_error) {
+  return last_error ? static_cast<std::uint32_t>(last_error->text.size()) : 0;
+}
+
 /// `others` is the number of other messages in its queue.
 [[nodiscard]] constexpr std::uint64_t counted_bytes(std::uint64_t body, std::uint64_t attributes,
                                                     std::uint64_t others) {
@@ -38,14 +43,16 @@ inline constexpr std::uint64_t definition_bytes_free = 1024;
   const std::uint64_t attributes =
       attribute_bytes(item.attributes) + (item.origin ? item.origin->queue.size() + item.origin->id.size() : 0);
   return counted_bytes(item.body_size, attributes + item.name.size(), others) +
-         copies * counted_bytes(item.body_size, attributes, small_messages_free);
+         copies * counted_bytes(item.body_size, attributes, small_messages_free) +
+         (1 + copies) * error_bytes(item.last_error);
 }
 
 [[nodiscard]] inline std::uint32_t surcharge_of(const message& stored, std::uint64_t others) {
   const auto& origin = stored.dead_letter;
   const std::uint64_t attributes =
       attribute_bytes(stored.attributes) + stored.name.size() + (origin ? origin->queue.size() + origin->id.size() : 0);
-  return static_cast<std::uint32_t>(counted_bytes(stored.body.size, attributes, others) - stored.body.size);
+  return static_cast<std::uint32_t>(counted_bytes(stored.body.size, attributes, others) - stored.body.size) +
+         error_bytes(stored.last_error);
 }
 
 [[nodiscard]] constexpr std::uint64_t surcharge_of_definition(std::uint64_t bytes) {

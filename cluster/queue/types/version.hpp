@@ -58,6 +58,10 @@ inline constexpr std::uint16_t version_claim_notes = 6;
 inline constexpr std::uint16_t version_counts_failures = 6;
 /// A message records when it became visible, if that was after its insert.
 inline constexpr std::uint16_t version_visible_since = 6;
+/// Outcomes of jobs with their last error, back-off, rates, and replacements that wait for a claim to end.
+inline constexpr std::uint16_t version_jobs = 6;
+/// A message can be due at a given time, and a delay can be longer than a claim.
+inline constexpr std::uint16_t version_long_delays = 6;
 /// The version of 0.1.0. Shards switch up to this one as soon as all nodes support it. A later one waits until the
 /// upgrade is finalized, so that the nodes can go back to the previous release.
 inline constexpr std::uint16_t version_automatic = 4;

@@ -33,18 +33,24 @@ bool uses_properties(const settings_change& change) {
 
 std::uint16_t version_needed(const settings_change& change) {
   std::uint16_t version = version_if(uses_properties(change), version_properties);
-  // 0.1.0 accepts `partitions` with its default, and ignores the bit.
-  const std::uint32_t named = change.named & ~bit_of(setting::partitions);
-  if (change.values.rules.partitions) version = std::max(version, version_partitions);
+  // Earlier releases ignore the bit of a setting that they do not know, so resetting such a setting needs no upgrade.
+  std::uint32_t used = change.named & (bit_of(setting::partitions) - 1);
+  each_rule([&](setting which, auto member) {
+    if (which >= setting::partitions && change.values.rules.*member) used |= bit_of(which);
+  });
   for (const auto& row : setting_rows)
-    if (row.number && (named & bit_of(*row.number)) != 0) version = std::max(version, row.version);
+    if (row.number && (used & bit_of(*row.number)) != 0) version = std::max(version, row.version);
   return version;
 }
 
 std::uint16_t version_of(const insert& command) {
   std::uint16_t version = std::max({version_if(command.copies > 0, version_subscriptions),
                                     version_for(command.fallback), version_if(command.skips_copies, version_imports)});
+  if (command.waits_for_claim) version = std::max(version, version_jobs);
   for (const auto& item : command.items) {
+    if (item.last_error) version = std::max(version, version_jobs);
+    if (item.due || item.hide > std::chrono::seconds(limits::hide_s_max))
+      version = std::max(version, version_long_delays);
     version = std::max({version, version_if(item.once != once_in::always, version_groups), version_for(item.attributes),
                         version_if(item.origin.has_value(), version_imports)});
   }
@@ -57,6 +63,7 @@ std::uint16_t version_of(const arrive& command) {
     version = std::max(
         {version, version_for(item.what.attributes), version_if(item.delayed_until != no_instant, version_backups)});
     if (item.is_copy || item.route.revision != 0) version = std::max(version, version_arrivals);
+    if (item.what.last_error) version = std::max(version, version_jobs);
   }
   return version;
 }
@@ -84,7 +91,10 @@ std::uint16_t version_of(const get_claim&) { return version_named_claims; }
 std::uint16_t version_of(const list_messages& read) {
   return version_if(read.filter != message_filter{}, version_list_filters);
 }
-std::uint16_t version_of(const change& command) { return version_for(command.targets); }
+std::uint16_t version_of(const change& command) {
+  return command.due ? version_long_delays : version_for(command.targets);
+}
+std::uint16_t version_of(const settle&) { return version_jobs; }
 std::uint16_t version_of(const remove& command) { return version_for(command.targets); }
 std::uint16_t version_of(const purge& command) {
   return command.overflow ? version_whole_queue_limits : version_if(command.forget_ids, version_groups);

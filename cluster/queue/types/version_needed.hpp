@@ -25,6 +25,7 @@ inline constexpr std::uint16_t version_trailers = 5, version_properties = 5;
 [[nodiscard]] std::uint16_t version_of(const take& command);
 [[nodiscard]] std::uint16_t version_of(const change& command);
 [[nodiscard]] std::uint16_t version_of(const remove& command);
+[[nodiscard]] std::uint16_t version_of(const settle& command);
 [[nodiscard]] std::uint16_t version_of(const purge& command);
 [[nodiscard]] std::uint16_t version_of(const renew& command);
 [[nodiscard]] std::uint16_t version_of(const subscribe& command);
