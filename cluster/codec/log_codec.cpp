@@ -286,6 +286,8 @@ void write(proto::attributes& out, const queue::message_attributes& in) {
   if (!in.tracestate.empty()) out.set_tracestate(in.tracestate);
   if (in.persistent) out.set_persistent(*in.persistent);
   out.set_trailer_bytes(in.trailer_bytes);
+  if (!in.original_id.empty()) out.set_original_id(in.original_id);
+  out.set_copy_hops(in.copy_hops);
 }
 
 void write(proto::position& out, const queue::position& in) {

@@ -279,6 +279,8 @@ queue::message_attributes read(reader& r, const proto::attributes& in) {
   out.tracestate = in.tracestate();
   if (in.has_persistent()) out.persistent = in.persistent();
   out.trailer_bytes = in.trailer_bytes();
+  out.original_id = in.original_id();
+  out.copy_hops = r.narrow<std::uint8_t>(in.copy_hops());
   return out;
 }
 

@@ -33,7 +33,8 @@ bool fits(const queue::message_attributes& a) {
   return a.meta.size() <= limits::meta_count_max && bytes <= limits::meta_bytes_max && a.priority <= priority_max &&
          fits(a.content_type, limits::content_type_bytes_max) && fits(a.group, limits::name_bytes_max) &&
          fits(a.sender, limits::name_bytes_max) && fits(a.producer, limits::dedupe_id_bytes_max) &&
-         fits(a.traceparent, limits::name_bytes_max) && fits(a.tracestate, limits::tracestate_bytes_max);
+         fits(a.traceparent, limits::name_bytes_max) && fits(a.tracestate, limits::tracestate_bytes_max) &&
+         fits(a.original_id, limits::name_bytes_max);
 }
 
 bool fits(const queue::dead_letter_origin& origin) {
@@ -111,8 +112,7 @@ bool fits(const queue::subscribe& c) {
   return c.action <= queue::subscribe_action::erase_all && fits(c.id, limits::name_bytes_max) &&
          (!c.options || queue::is_valid(*c.options)) && fits(c.ttl, limits::ttl_s_max) &&
          (!c.secret || fits(*c.secret, queue::webhook_secret_bytes_max)) &&
-         fits(std::optional{c.secret_overlap}, limits::ttl_s_max) &&
-         (!c.attempt || fits(c.attempt->error, queue::attempt_error_bytes_max)) && fits(c.fallback);
+         fits(std::optional{c.secret_overlap}, limits::ttl_s_max) && queue::has_valid_controls(c) && fits(c.fallback);
 }
 bool fits(const queue::task_plan& plan, const queue::redrive& c) {
   for (const auto& pattern : plan.filter.origins) {

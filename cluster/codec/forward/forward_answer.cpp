@@ -95,6 +95,7 @@ void write(proto::queue_summary& out, const queue::queue_summary& in) {
   out.set_is_delivery_queue(in.is_delivery_queue);
   out.set_subscriptions(in.subscriptions);
   out.set_rate_due_ms(in.rate_due.ms);
+  if (in.delivery != queue::delivery_health{}) codec::write(*out.mutable_delivery(), in.delivery);
   write_discards(out, in);
   if (in.layout_revision == 0) return;
   out.set_layout_revision(in.layout_revision);
@@ -117,6 +118,7 @@ queue::queue_summary read(reader& r, const proto::queue_summary& in) {
                            in.is_delivery_queue(),
                            in.subscriptions()};
   out.rate_due = {in.rate_due_ms()};
+  if (in.has_delivery()) out.delivery = codec::read(r, in.delivery());
   read_discards(in, out);
   if (in.layout_revision() == 0) return out;
   out.layout_revision = in.layout_revision();

@@ -19,6 +19,13 @@ void write_options(proto::subscription_options& out, const queue::subscription_o
   }
   if (in.post_data) out.set_post_data(*in.post_data);
   out.set_dialect_options(in.dialect_options);
+  const auto& controls = in.controls;
+  if (controls.concurrency != queue::webhook_concurrency_default) out.set_concurrency(controls.concurrency);
+  if (controls.timeout_s != queue::webhook_timeout_s_default) out.set_timeout_s(controls.timeout_s);
+  out.set_max_backlog(controls.max_backlog);
+  out.set_copies_arrivals(controls.copies_arrivals);
+  out.set_sends_attributes(controls.sends_attributes);
+  out.set_sealed_headers(controls.sealed_headers);
   if (!in.retry) return;
   auto& retry = *out.mutable_retry();
   retry.set_no_delay_retries(in.retry->no_delay_retries);
@@ -40,6 +47,13 @@ queue::subscription_options read_options(reader& r, const proto::subscription_op
   for (const auto& header : in.headers()) out.headers.emplace_back(header.name(), header.value());
   if (in.has_post_data()) out.post_data = in.post_data();
   out.dialect_options = in.dialect_options();
+  auto& controls = out.controls;
+  if (in.concurrency() != 0) controls.concurrency = r.narrow<std::uint16_t>(in.concurrency());
+  if (in.timeout_s() != 0) controls.timeout_s = r.narrow<std::uint16_t>(in.timeout_s());
+  controls.max_backlog = in.max_backlog();
+  controls.copies_arrivals = in.copies_arrivals();
+  controls.sends_attributes = in.sends_attributes();
+  controls.sealed_headers = in.sealed_headers();
   if (!in.has_retry()) return out;
   const auto& retry = in.retry();
   out.retry =
@@ -53,13 +67,32 @@ void write_attempt(proto::delivery_attempt& out, const queue::delivery_attempt& 
   out.set_at_ms(in.at.ms);
   out.set_status(in.status);
   out.set_error(in.error);
+  out.set_duration_ms(in.duration_ms);
+  out.set_number(in.number);
+  out.set_message(in.message);
 }
 
 queue::delivery_attempt read_attempt(reader& r, const proto::delivery_attempt& in) {
-  return {{in.at_ms()}, r.narrow<std::uint16_t>(in.status()), in.error()};
+  return {{in.at_ms()}, r.narrow<std::uint16_t>(in.status()), in.error(), in.duration_ms(), in.number(), in.message()};
 }
 
 } // namespace
+
+void write(proto::delivery_health& out, const queue::delivery_health& in) {
+  out.set_since_ms(in.since.ms);
+  out.set_last_ms(in.last.ms);
+  out.set_failures(in.failures);
+  out.set_status(in.status);
+  out.set_is_gone(in.is_gone);
+}
+
+queue::delivery_health read(reader& r, const proto::delivery_health& in) {
+  return {{in.since_ms()},
+          {in.last_ms()},
+          r.narrow<std::uint8_t>(in.failures()),
+          r.narrow<std::uint16_t>(in.status()),
+          in.is_gone()};
+}
 
 void write(proto::subscribe& out, const queue::subscribe& in) {
   out.set_action(static_cast<std::uint32_t>(in.action));
@@ -73,6 +106,11 @@ void write(proto::subscribe& out, const queue::subscribe& in) {
   if (in.attempt) write_attempt(*out.mutable_attempt(), *in.attempt);
   out.set_if_revision(in.if_revision);
   out.set_subscriptions_max(in.subscriptions_max);
+  for (const auto& attempt : in.attempts) write_attempt(*out.add_attempts(), attempt);
+  if (in.rate) out.set_rate(*in.rate);
+  if (in.rate_period_s) out.set_rate_period_s(*in.rate_period_s);
+  out.set_retries(in.retries);
+  if (in.resealed_previous_secret) out.set_resealed_previous_secret(*in.resealed_previous_secret);
 }
 
 queue::subscribe read(reader& r, const proto::subscribe& in) {
@@ -88,6 +126,11 @@ queue::subscribe read(reader& r, const proto::subscribe& in) {
   if (in.has_attempt()) out.attempt = read_attempt(r, in.attempt());
   out.if_revision = in.if_revision();
   out.subscriptions_max = in.subscriptions_max();
+  for (const auto& attempt : in.attempts()) out.attempts.push_back(read_attempt(r, attempt));
+  if (in.has_rate()) out.rate = in.rate();
+  if (in.has_rate_period_s()) out.rate_period_s = in.rate_period_s();
+  out.retries = in.retries();
+  if (in.has_resealed_previous_secret()) out.resealed_previous_secret = in.resealed_previous_secret();
   return out;
 }
 
@@ -111,6 +154,10 @@ void write(proto::subscription_view& out, const queue::subscription_view& in) {
   out.set_visible(in.visible);
   out.set_delayed(in.delayed);
   out.set_claimed(in.claimed);
+  for (const auto& attempt : record.recent_attempts) write_attempt(*out.add_recent_attempts(), attempt);
+  out.set_rate(in.rate);
+  if (in.rate_period_s != 1) out.set_rate_period_s(in.rate_period_s);
+  if (in.health != queue::delivery_health{}) write(*out.mutable_health(), in.health);
 }
 
 queue::subscription_view read(reader& r, const proto::subscription_view& in) {
@@ -133,6 +180,10 @@ queue::subscription_view read(reader& r, const proto::subscription_view& in) {
   out.visible = in.visible();
   out.delayed = in.delayed();
   out.claimed = in.claimed();
+  for (const auto& attempt : in.recent_attempts()) record.recent_attempts.push_back(read_attempt(r, attempt));
+  out.rate = in.rate();
+  if (in.rate_period_s() != 0) out.rate_period_s = in.rate_period_s();
+  if (in.has_health()) out.health = read(r, in.health());
   const bool names_fit = in.tenant().size() <= limits::name_bytes_max && in.source().size() <= limits::name_bytes_max &&
                          in.id().size() <= queue::subscription_id_bytes;
   if (!names_fit || (in.has_options() && !queue::is_valid(record.options))) r.ok = false;

@@ -10,6 +10,9 @@ namespace burrow::codec {
 void write(proto::subscribe& out, const queue::subscribe& in);
 [[nodiscard]] queue::subscribe read(reader& r, const proto::subscribe& in);
 
+void write(proto::delivery_health& out, const queue::delivery_health& in);
+[[nodiscard]] queue::delivery_health read(reader& r, const proto::delivery_health& in);
+
 void write(proto::subscription_view& out, const queue::subscription_view& in);
 [[nodiscard]] queue::subscription_view read(reader& r, const proto::subscription_view& in);
 

@@ -9,6 +9,7 @@
 #include "cluster/queue/commands/retries/deduplication.hpp"
 #include "cluster/queue/commands/retries/forgotten_producers.hpp"
 #include "cluster/queue/commands/subscriptions/lifecycle.hpp"
+#include "cluster/queue/commands/subscriptions/upkeep.hpp"
 #include "cluster/queue/indexes/backlog.hpp"
 #include "cluster/queue/records/deleted_queues.hpp"
 #include "cluster/queue/records/discards.hpp"
@@ -123,6 +124,7 @@ errc check_settings(work& w, const queue_state& q, const configure& what, const 
   const bool is_allowed = !r.fanout.is_delivery || fits_delivery_queue(what);
   if (!is_allowed || !is_valid(next)) return errc::invalid_settings;
   if (const errc problem = check_groups(w, r, next.rules); problem != errc::ok) return problem;
+  if (!what.deletes_queue && !can_follow_source(w, q, next.rules)) return errc::busy;
   // Longer ways back are found by whoever reads the settings of each queue on the way.
   if (next.rules.dead_letter && next.rules.dead_letter->queue == q.ref.queue) return errc::dead_letter_loop;
   if (what.action == configure_action::forget) return errc::ok;
@@ -166,6 +168,7 @@ void change_settings(work& w, queue_state& q, const configure& what, settings_re
   if (knows_existence && (out.created || forgets)) r.incarnation.created = r.settings_revision;
   if (what.applies_retention && !forgets && w.version() >= version_retention)
     begin_retention(w, q, before.rules, what.fallback.ttl);
+  if (w.ok()) after_settings_change(w, q, before.rules);
   if (plan.next && w.ok()) commit_layout(w, q, what, *std::move(plan.next));
   out.value = next;
 }

@@ -141,6 +141,7 @@ queue_summary summary_of(const queue_state& q) {
   s.bytes = q.record.bytes;
   s.has_settings = q.record.has_settings();
   s.is_delivery_queue = q.record.fanout.is_delivery;
+  if (s.is_delivery_queue) s.delivery = health_of(q.record);
   s.subscriptions = static_cast<std::uint32_t>(q.record.fanout.subscribers.size());
   const queue_partition& own = q.record.partition;
   s.partition = own.index;

@@ -97,7 +97,7 @@ bool regroup_listed(work& txn, const draft::pair& listed, std::size_t floor) {
 
 } // namespace
 
-void begin_retention(work& txn, queue_state& queue, const queue_rules& before, duration fallback) {
+void begin_retention(work& txn, queue_state& queue, const queue_rules& before, duration fallback, bool only_extends) {
   if (!queue.exists()) return;
   queue_record& record = queue.record;
   retention_change& change = record.retention;
@@ -105,6 +105,7 @@ void begin_retention(work& txn, queue_state& queue, const queue_rules& before, d
   if (!change.is_running()) change.previous_s = retention_seconds(before, fallback);
   change.ttl_s = retention_seconds(record.rules, fallback);
   change.spares_delays = txn.version() >= version_ttl_after_delay;
+  change.only_extends = only_extends;
   change.next = record.ttl_from = record.first;
   change.end = {txn.number()};
   record.ttl_due = record.ttl_last = no_instant;

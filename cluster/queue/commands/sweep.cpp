@@ -8,6 +8,7 @@
 #include "cluster/queue/commands/retries/idempotency.hpp"
 #include "cluster/queue/commands/retries/retry_cache.hpp"
 #include "cluster/queue/commands/subscriptions/lifecycle.hpp"
+#include "cluster/queue/commands/subscriptions/upkeep.hpp"
 #include "cluster/queue/commands/takes/claims.hpp"
 #include "cluster/queue/records/discards.hpp"
 
@@ -154,6 +155,7 @@ void work_off_queues(work& w, std::size_t floor) {
       }
       const bool done = work_off(w, q, w.budget() - std::min(w.budget(), floor));
       if (done && !continue_retention(w, q, retention_floor)) is_last_page = true;
+      if (done && w.ok() && !continue_upkeep(w, q, retention_floor)) is_last_page = true;
       if (!w.ok()) return;
       w.register_due(q);
       if (!done) return;

@@ -34,7 +34,9 @@ void apply_retention(const retention_change& change, stored_message& stored) {
   const bool is_delayed = item.hidden_until != no_instant && !item.claimed && !stored.lined;
   if (change.spares_delays && is_delayed && is_long_delay(item.hidden_until - item.ttl_start(), retention))
     item.ttl_restarted = item.hidden_until;
-  item.expires = expiry_under(item, retention);
+  const instant expires = expiry_under(item, retention);
+  const bool shortens = expires != no_instant && (item.expires == no_instant || expires < item.expires);
+  if (!shortens || !change.only_extends) item.expires = expires;
 }
 
 } // namespace burrow::queue

@@ -42,6 +42,7 @@ enum flag : std::uint32_t {
 };
 constexpr unsigned ttl_from_shift = 24;
 constexpr std::uint64_t visible_since_flag = std::uint64_t{1} << 32; // the first of the second word
+constexpr std::uint64_t copied_flag = std::uint64_t{1} << 40;
 
 std::int64_t made_ms(const message_id& id) { return static_cast<std::int64_t>(id.high >> 16); }
 
@@ -134,7 +135,8 @@ std::string encode(const stored_message& x) {
   std::string bytes;
   bytes.reserve(80 + m.name.size() + m.attributes.content_type.size());
   byte_writer out(bytes);
-  out.varint(flags | (x.visible_since == no_instant ? 0 : visible_since_flag));
+  const bool is_copied = m.attributes.copy_hops > 0 || !m.attributes.original_id.empty();
+  out.varint(flags | (is_copied ? copied_flag : 0) | (x.visible_since == no_instant ? 0 : visible_since_flag));
   out.u64(m.id.high);
   if (flags & own_number) out.u64(m.id.low);
   if (flags & named) out.sized(m.name);
@@ -161,6 +163,10 @@ std::string encode(const stored_message& x) {
   if (flags & ttl_restarted) out.varint(ms(m.ttl_restarted));
   if (flags & surcharged) out.varint(x.surcharge);
   if (x.visible_since != no_instant) out.varint(ms(x.visible_since));
+  if (is_copied) {
+    out.u8(m.attributes.copy_hops);
+    out.sized(m.attributes.original_id);
+  }
   return bytes;
 }
 
@@ -210,6 +216,10 @@ bool decode_message(place at, std::string_view bytes, stored_message& x) {
   if (flags & ttl_restarted) m.ttl_restarted = read_instant(in);
   if (flags & surcharged) x.surcharge = static_cast<std::uint32_t>(in.varint());
   if (all_flags & visible_since_flag) x.visible_since = read_instant(in);
+  if (all_flags & copied_flag) {
+    m.attributes.copy_hops = in.u8();
+    m.attributes.original_id = in.sized();
+  }
   x.reprieved = (flags & reprieved) != 0;
   return in.done() && m.attributes.trailer_bytes <= m.body.size;
 }

@@ -29,6 +29,7 @@
 // Numbers are big endian. Names have no byte below 0x20, so 0x00 sorts before all of them.
 #pragma once
 
+#include "cluster/queue/types/delivery_health.hpp"
 #include "cluster/queue/types/discard_counts.hpp"
 #include "cluster/queue/types/layout.hpp"
 #include "cluster/queue/types/message.hpp"
@@ -94,6 +95,7 @@ struct retention_change {
   std::uint32_t ttl_s = 0;      ///< the new retention; 0 = never
   std::uint32_t previous_s = 0; ///< the retention under which those messages were stored
   bool spares_delays = false;   ///< it began under version_ttl_after_delay
+  bool only_extends = false;    ///< no message expires earlier because of it (version_webhook_controls)
   bool operator==(const retention_change&) const = default;
   [[nodiscard]] bool is_running() const { return end != place{}; }
 };
@@ -115,6 +117,7 @@ struct queue_surcharge {
 struct subscriber {
   message_id id;
   instant expires; ///< no_instant = never
+  bool copies_arrivals = false;
   bool operator==(const subscriber&) const = default;
   [[nodiscard]] bool has_expired(instant now) const { return expires != no_instant && expires <= now; }
 };
@@ -130,11 +133,21 @@ struct forward_target {
   bool operator==(const forward_target&) const = default;
 };
 
+/// Work on the backlog of a subscription that can take many entries (commands/subscriptions/upkeep.hpp).
+struct delivery_upkeep {
+  std::uint64_t max_backlog = 0; ///< 0 = no limit
+  place retry_next, retry_end;   ///< messages in [next, end) that wait for a retry are still to be made visible
+  instant due{};                 ///< when the work continues; no_instant = there is none
+  bool operator==(const delivery_upkeep&) const = default;
+};
+
 /// A queue's part in subscriptions (commands/subscriptions/README.md). It is a source, a delivery queue, or neither.
 struct queue_fanout {
   std::vector<subscriber> subscribers; ///< of a source, ascending; so that an insert reads no subscription
   bool is_delivery = false;
   std::optional<forward_target> target; ///< of a delivery queue, unless it is for a URL
+  delivery_upkeep upkeep{};
+  delivery_health health{};
   bool operator==(const queue_fanout&) const = default;
   [[nodiscard]] bool is_used() const { return is_delivery || !subscribers.empty(); }
 };

@@ -3,14 +3,24 @@
 #include "cluster/base/assert.hpp"
 #include "cluster/queue/records/times.hpp"
 
+#include <algorithm>
 #include <limits>
 
 namespace burrow::queue {
 namespace {
 
 // Part of the disk format: never renumber.
-enum subscription_flag : std::uint8_t { is_confirmed = 1, has_post_data = 2, has_retry_policy = 4, has_attempt = 8 };
+enum subscription_flag : std::uint8_t {
+  is_confirmed = 1,
+  has_post_data = 2,
+  has_retry_policy = 4,
+  has_attempt = 8,
+  has_controls = 16,
+  has_recent_attempts = 32
+};
 enum fanout_role : std::uint8_t { role_source = 0, role_webhook = 1, role_forwarder = 2, role_waiting = 3 };
+/// Added to the role if the fields of version_webhook_controls follow the others.
+constexpr std::uint8_t role_extended = 0x10;
 
 /// A value that does not fit is cut. decode_subscription() notices that when it encodes the result again.
 template <class Number>
@@ -52,6 +62,84 @@ void read_options(byte_reader& in, std::uint8_t flags, subscription_options& x) 
     read_number(in, *n);
   p.backoff = static_cast<backoff_function>(in.u8());
   x.retry = p;
+}
+
+void write_controls(byte_writer& out, const delivery_controls& x) {
+  out.varint(x.concurrency);
+  out.varint(x.timeout_s);
+  out.varint(x.max_backlog);
+  out.u8(x.copies_arrivals ? 1 : 0);
+  out.u8(x.sends_attributes ? 1 : 0);
+  out.sized(x.sealed_headers);
+}
+
+void read_controls(byte_reader& in, delivery_controls& x) {
+  read_number(in, x.concurrency);
+  read_number(in, x.timeout_s);
+  x.max_backlog = in.varint();
+  x.copies_arrivals = in.u8() != 0;
+  x.sends_attributes = in.u8() != 0;
+  x.sealed_headers = in.sized();
+}
+
+void write_attempt(byte_writer& out, const delivery_attempt& x) {
+  out.varint(ms(x.at));
+  out.varint(x.status);
+  out.sized(x.error);
+}
+
+delivery_attempt read_attempt(byte_reader& in) {
+  delivery_attempt x;
+  x.at = read_instant(in);
+  read_number(in, x.status);
+  x.error = in.sized();
+  return x;
+}
+
+void write_recent_attempts(byte_writer& out, const std::vector<delivery_attempt>& recent) {
+  out.varint(recent.size());
+  for (const auto& x : recent) {
+    write_attempt(out, x);
+    out.varint(x.duration_ms);
+    out.varint(x.number);
+    out.sized(x.message);
+  }
+}
+
+void read_recent_attempts(byte_reader& in, std::vector<delivery_attempt>& recent) {
+  for (auto n = std::min<std::uint64_t>(in.varint(), recent_attempts_max); n > 0; --n) {
+    delivery_attempt& x = recent.emplace_back(read_attempt(in));
+    read_number(in, x.duration_ms);
+    read_number(in, x.number);
+    x.message = in.sized();
+  }
+}
+
+bool is_extended(const queue_fanout& x) {
+  return x.upkeep != delivery_upkeep{} || x.health != delivery_health{} ||
+         std::ranges::any_of(x.subscribers, &subscriber::copies_arrivals);
+}
+
+void write_extension(byte_writer& out, const queue_fanout& x) {
+  for (const auto& one : x.subscribers) out.u8(one.copies_arrivals ? 1 : 0);
+  if (!x.is_delivery) return;
+  for (const std::uint64_t n : {x.upkeep.max_backlog, x.upkeep.retry_next.value, x.upkeep.retry_end.value,
+                                ms(x.upkeep.due), ms(x.health.since), ms(x.health.last)})
+    out.varint(n);
+  out.u8(x.health.failures);
+  out.u16(x.health.status);
+  out.u8(x.health.is_gone ? 1 : 0);
+}
+
+bool read_extension(byte_reader& in, queue_fanout& x) {
+  for (auto& one : x.subscribers) one.copies_arrivals = in.u8() != 0;
+  if (!x.is_delivery) return is_extended(x);
+  for (auto* n : {&x.upkeep.max_backlog, &x.upkeep.retry_next.value, &x.upkeep.retry_end.value}) *n = in.varint();
+  for (instant* at : {&x.upkeep.due, &x.health.since, &x.health.last}) *at = read_instant(in);
+  x.health.failures = in.u8();
+  x.health.status = in.u16();
+  x.health.is_gone = in.u8() != 0;
+  return is_extended(x);
 }
 
 bool read_subscription_key(std::string_view key, stored_subscription& x) {
@@ -98,10 +186,13 @@ std::string subscription_key_in(std::string_view deadline_value) {
 
 std::string encode(const stored_subscription& x) {
   const subscription& r = x.record;
+  const bool has_own_controls = r.options.controls != delivery_controls{};
   std::string bytes;
   byte_writer out(bytes);
   out.u8(static_cast<std::uint8_t>((r.confirmed ? is_confirmed : 0) | (r.options.post_data ? has_post_data : 0) |
-                                   (r.options.retry ? has_retry_policy : 0) | (r.last_attempt ? has_attempt : 0)));
+                                   (r.options.retry ? has_retry_policy : 0) | (r.last_attempt ? has_attempt : 0) |
+                                   (has_own_controls ? has_controls : 0) |
+                                   (r.recent_attempts.empty() ? 0 : has_recent_attempts)));
   for (const std::uint64_t n :
        {x.number, std::uint64_t{x.fallback_ttl_s}, ms(r.created), static_cast<std::uint64_t>(r.ttl.count()),
         ms(r.expires), ms(r.previous_secret_expires)})
@@ -109,10 +200,9 @@ std::string encode(const stored_subscription& x) {
   out.sized(r.secret);
   out.sized(r.previous_secret);
   write_options(out, r.options);
-  if (!r.last_attempt) return bytes;
-  out.varint(ms(r.last_attempt->at));
-  out.varint(r.last_attempt->status);
-  out.sized(r.last_attempt->error);
+  if (r.last_attempt) write_attempt(out, *r.last_attempt);
+  if (has_own_controls) write_controls(out, r.options.controls);
+  if (!r.recent_attempts.empty()) write_recent_attempts(out, r.recent_attempts);
   return bytes;
 }
 
@@ -132,13 +222,9 @@ std::optional<stored_subscription> decode_subscription(std::string_view key, std
   r.secret = in.sized();
   r.previous_secret = in.sized();
   read_options(in, flags, r.options);
-  if ((flags & has_attempt) != 0) {
-    delivery_attempt attempt;
-    attempt.at = read_instant(in);
-    read_number(in, attempt.status);
-    attempt.error = in.sized();
-    r.last_attempt = std::move(attempt);
-  }
+  if ((flags & has_attempt) != 0) r.last_attempt = read_attempt(in);
+  if ((flags & has_controls) != 0) read_controls(in, r.options.controls);
+  if ((flags & has_recent_attempts) != 0) read_recent_attempts(in, r.recent_attempts);
   if (!in.done() || !is_valid(r.options) || x.fallback_ttl_s > limits::ttl_s_max || encode(x) != bytes)
     return std::nullopt;
   return x;
@@ -168,7 +254,12 @@ std::optional<shared_body> decode_shared_body(std::string_view key, std::string_
 
 void write_fanout(byte_writer& out, const queue_fanout& x) {
   const bool waits = x.target && x.target->missing_since != no_instant;
-  out.u8(waits ? role_waiting : x.target ? role_forwarder : x.is_delivery ? role_webhook : role_source);
+  const fanout_role role = waits           ? role_waiting
+                           : x.target      ? role_forwarder
+                           : x.is_delivery ? role_webhook
+                                           : role_source;
+  const bool extended = is_extended(x);
+  out.u8(static_cast<std::uint8_t>(role | (extended ? role_extended : 0)));
   if (x.target) {
     out.sized(x.target->queue);
     out.varint(x.target->shard.value);
@@ -176,17 +267,18 @@ void write_fanout(byte_writer& out, const queue_fanout& x) {
   }
   if (waits)
     for (const instant at : {x.target->missing_since, x.target->last_refused, x.target->retry_at}) out.varint(ms(at));
-  if (x.is_delivery) return;
-  out.varint(x.subscribers.size());
+  if (!x.is_delivery) out.varint(x.subscribers.size());
   for (const auto& one : x.subscribers) {
     out.u64(one.id.high);
     out.u64(one.id.low);
     out.varint(ms(one.expires));
   }
+  if (extended) write_extension(out, x);
 }
 
-bool read_fanout(byte_reader& in, queue_fanout& x) {
-  const auto role = in.u8();
+namespace {
+
+bool read_role(byte_reader& in, int role, queue_fanout& x) {
   x.is_delivery = role != role_source;
   if (role == role_forwarder || role == role_waiting) {
     const auto name = in.sized();
@@ -209,6 +301,13 @@ bool read_fanout(byte_reader& in, queue_fanout& x) {
     one.expires = read_instant(in);
   }
   return true;
+}
+
+} // namespace
+
+bool read_fanout(byte_reader& in, queue_fanout& x) {
+  const auto role = in.u8();
+  return read_role(in, role & ~role_extended, x) && ((role & role_extended) == 0 || read_extension(in, x));
 }
 
 } // namespace burrow::queue

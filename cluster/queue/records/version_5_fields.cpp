@@ -86,7 +86,7 @@ void write_accounting_fields(byte_writer& out, const queue_record& record) {
   out.u8(accounting_marker);
   for (const std::uint64_t n : {surcharge.messages, surcharge.moving, surcharge.settings, surcharge.subscription})
     out.varint(n);
-  out.u8(record.retention.spares_delays ? 1 : 0);
+  out.u8(record.retention.only_extends ? 2 : record.retention.spares_delays ? 1 : 0); // 2 implies 1
 }
 
 /// Reads the section if it comes next. False if it is malformed.
@@ -97,8 +97,9 @@ bool read_accounting_fields(byte_reader& in, queue_record& record) {
   for (auto* n : {&surcharge.messages, &surcharge.moving, &surcharge.settings, &surcharge.subscription})
     *n = in.varint();
   const auto spares_delays = in.u8();
-  record.retention.spares_delays = spares_delays == 1;
-  return spares_delays <= (record.retention.is_running() ? 1 : 0) && has_accounting_fields(record);
+  record.retention.spares_delays = spares_delays >= 1;
+  record.retention.only_extends = spares_delays == 2;
+  return spares_delays <= (record.retention.is_running() ? 2 : 0) && has_accounting_fields(record);
 }
 
 } // namespace

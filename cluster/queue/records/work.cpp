@@ -169,6 +169,7 @@ void work::register_due(queue_state& q) {
   // A change of retention is always due. Registering it at the current time lets other queues take their turns.
   instant deadline = r.retention.is_running() ? now() : earlier(r.ttl_due, r.group_due);
   if (r.fanout.target) deadline = earlier(deadline, r.fanout.target->retry_at);
+  deadline = earlier(deadline, r.fanout.upkeep.due);
   const instant want = q.exists() ? deadline : no_instant;
   if (want == r.registered) return;
   // A registration that is too early does no harm: once it is due the truth is looked up. Moving it with every

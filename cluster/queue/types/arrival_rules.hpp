@@ -11,21 +11,22 @@ namespace burrow::queue {
 enum class arrival_kind : std::uint8_t { insert, copy, dead_letter, redrive, restore };
 
 enum class arrival_rule : std::uint8_t {
-  pause,          ///< `pause_insert` refuses it
-  message_limits, ///< `max_body`, `max_ttl` and `durability` refuse it
-  account_limits, ///< the account's limits on queues and stored bytes refuse it
-  reject,         ///< a full queue refuses it
-  drop_oldest,    ///< a full queue drops older messages for it
-  default_hide,   ///< it gets the queue's delay
-  priorities,     ///< its priority is lowered to the queue's highest
-  replacement,    ///< it replaces a message with its name; otherwise it loses a name that is taken
-  subscriptions,  ///< the queue's subscriptions get a copy of it
-  spread,         ///< without a key, it may go to any partition
-  sqs_deletion,   ///< it waits at its source instead of creating a queue that SQS has deleted
+  pause,                 ///< `pause_insert` refuses it
+  message_limits,        ///< `max_body`, `max_ttl` and `durability` refuse it
+  account_limits,        ///< the account's limits on queues and stored bytes refuse it
+  reject,                ///< a full queue refuses it
+  drop_oldest,           ///< a full queue drops older messages for it
+  default_hide,          ///< it gets the queue's delay
+  priorities,            ///< its priority is lowered to the queue's highest
+  replacement,           ///< it replaces a message with its name; otherwise it loses a name that is taken
+  subscriptions,         ///< the queue's subscriptions get a copy of it
+  spread,                ///< without a key, it may go to any partition
+  sqs_deletion,          ///< it waits at its source instead of creating a queue that SQS has deleted
+  arrival_subscriptions, ///< the queue's subscriptions with `copy_arrivals` get a copy of it
 };
 
 /// A row for each rule, and a column for each kind.
-inline constexpr std::array<std::array<bool, 5>, 11> arrival_table{{
+inline constexpr std::array<std::array<bool, 5>, 12> arrival_table{{
     // clang-format off
     // insert  copy  dead letter  redrive  restore
     {  true,   false,   false,    false,   false}, // pause
@@ -39,6 +40,7 @@ inline constexpr std::array<std::array<bool, 5>, 11> arrival_table{{
     {  true,   false,   false,    false,   false}, // subscriptions
     {  true,   true,    true,     true,    false}, // spread; the router spreads inserts
     {  false,  true,    false,    false,   false}, // sqs_deletion
+    {  true,   true,    true,     true,    false}, // arrival_subscriptions
     // clang-format on
 }};
 

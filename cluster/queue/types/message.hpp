@@ -67,6 +67,8 @@ struct message_attributes {
   /// This many bytes at the end of the stored body belong to the dialect that inserted it, and are not part of the
   /// client's body. A dialect keeps large attributes there, so that they are read only when the body is.
   std::uint32_t trailer_bytes = 0;
+  std::uint8_t copy_hops = 0; ///< how often a subscription has copied it as an arrival (version_webhook_controls)
+  std::string original_id{};  ///< of a webhook's copy: the shown id of the message in the source
   bool operator==(const message_attributes&) const = default;
 };
 

@@ -151,6 +151,7 @@ struct queue_summary {
   std::uint64_t layout_revision = 0; ///< not 0: this shard has a layout or a tombstone
   discard_counts discards{};
   expiry_forecast next_expiry{};
+  delivery_health delivery{}; ///< of a delivery queue, unless a user has paused it
   instant rate_due{}; ///< when the queue's rate allows the next message; no_instant = now, or it has no rate
 };
 struct stats_answer {

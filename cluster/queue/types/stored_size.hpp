@@ -60,7 +60,7 @@ inline constexpr std::uint64_t definition_bytes_free = 1024;
 }
 
 [[nodiscard]] inline std::uint64_t surcharge_of(const subscription_options& options) {
-  std::uint64_t bytes = options.url.size() + options.dialect_options.size();
+  std::uint64_t bytes = options.url.size() + options.dialect_options.size() + options.controls.sealed_headers.size();
   if (options.post_data) bytes += options.post_data->size();
   for (const auto& [name, value] : options.headers) bytes += name.size() + value.size();
   return surcharge_of_definition(bytes);

@@ -3,6 +3,8 @@
 #include "cluster/base/assert.hpp"
 #include "cluster/base/limits.hpp"
 
+#include <algorithm>
+
 namespace burrow::queue {
 
 static_assert(subscribed_name_bytes_max + 1 + subscription_id_bytes == limits::name_bytes_max);
@@ -11,6 +13,13 @@ static_assert(atomic_messages_max == limits::entry_messages_max - limits::entry_
 namespace {
 
 std::uint64_t source_checksum(std::string_view source) { return hash_of("subscription", source).low >> 32U; }
+
+bool are_valid(const delivery_controls& controls) {
+  constexpr std::size_t seal_bytes_max = 256; // the nonce, the tag and the lengths
+  return controls.concurrency >= 1 && controls.concurrency <= webhook_concurrency_max && controls.timeout_s >= 1 &&
+         controls.timeout_s <= webhook_timeout_s_max && controls.max_backlog <= subscription_backlog_max &&
+         controls.sealed_headers.size() <= webhook_headers_bytes_max + seal_bytes_max;
+}
 
 } // namespace
 
@@ -54,7 +63,26 @@ bool is_valid(const subscription_options& options) {
          options.headers.size() <= webhook_headers_max && header_bytes <= webhook_headers_bytes_max &&
          (!options.post_data || options.post_data->size() <= webhook_post_data_bytes_max) &&
          (!options.retry || options.retry->backoff <= backoff_function::exponential) &&
-         options.dialect_options.size() <= dialect_options_bytes_max;
+         options.dialect_options.size() <= dialect_options_bytes_max && are_valid(options.controls);
+}
+
+bool has_valid_controls(const subscribe& command) {
+  const auto fits = [](const delivery_attempt& attempt) {
+    return attempt.error.size() <= attempt_error_bytes_max && attempt.message.size() <= subscription_id_bytes;
+  };
+  const std::uint32_t period_s = command.rate_period_s.value_or(1);
+  return (!command.attempt || fits(*command.attempt)) && command.attempts.size() <= recent_attempts_max &&
+         std::ranges::all_of(command.attempts, fits) && command.rate.value_or(0) <= webhook_rate_max && period_s >= 1 &&
+         period_s <= webhook_rate_period_s_max &&
+         command.resealed_previous_secret.value_or("").size() <= webhook_secret_bytes_max;
+}
+
+void add_recent_attempt(std::vector<delivery_attempt>& recent, delivery_attempt attempt) {
+  recent.push_back(std::move(attempt));
+  if (recent.size() <= recent_attempts_max) return;
+  const auto deliveries = static_cast<std::size_t>(std::ranges::count_if(recent, &delivery_attempt::is_delivered));
+  recent.erase(deliveries > recent_attempts_max / 2 ? std::ranges::find_if(recent, &delivery_attempt::is_delivered)
+                                                    : recent.begin());
 }
 
 } // namespace burrow::queue

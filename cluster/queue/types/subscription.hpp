@@ -2,6 +2,7 @@
 #pragma once
 
 #include "cluster/base/error.hpp"
+#include "cluster/queue/types/delivery_health.hpp"
 #include "cluster/queue/types/settings.hpp"
 
 #include <cstddef>
@@ -26,6 +27,16 @@ inline constexpr std::size_t webhook_url_bytes_max = 2048, webhook_headers_max =
                              webhook_post_data_bytes_max = 16'384, webhook_secret_bytes_max = 512,
                              dialect_options_bytes_max = 65'536, attempt_error_bytes_max = 200;
 
+inline constexpr std::uint16_t webhook_concurrency_default = 8, webhook_concurrency_max = 256;
+inline constexpr std::uint16_t webhook_timeout_s_default = 15, webhook_timeout_s_max = 300;
+inline constexpr std::uint32_t webhook_rate_max = 1'000'000, webhook_rate_period_s_max = 86'400;
+inline constexpr std::uint64_t subscription_backlog_max = 1'000'000'000'000;
+inline constexpr std::size_t recent_attempts_max = 20;
+/// Copies of arrivals are not charged to the work of an entry, so a queue can have only a few such subscriptions.
+inline constexpr std::size_t arrival_subscriptions_max = 4;
+/// A message that was copied as an arrival this often is in a loop, and its next copy is discarded.
+inline constexpr std::uint8_t copy_hops_max = 16;
+
 /// Part of the disk format: never renumber.
 enum class delivery_format : std::uint8_t { raw = 0, zaqar = 1 };
 enum class backoff_function : std::uint8_t { linear = 0, arithmetic = 1, geometric = 2, exponential = 3 };
@@ -35,6 +46,17 @@ struct retry_policy {
   std::uint32_t no_delay_retries = 3, min_delay_retries = 3, min_delay_s = 5, max_delay_s = 30, max_delay_retries = 3;
   backoff_function backoff = backoff_function::linear;
   bool operator==(const retry_policy&) const = default;
+};
+
+/// The options that need version_webhook_controls unless they have their defaults.
+struct delivery_controls {
+  std::uint16_t concurrency = webhook_concurrency_default; ///< requests in flight
+  std::uint16_t timeout_s = webhook_timeout_s_default;
+  std::uint64_t max_backlog = 0; ///< beyond it the oldest copies become dead letters, or are discarded; 0 = no limit
+  bool copies_arrivals = false;  ///< also dead letters, redriven messages and copies that enter the source
+  bool sends_attributes = false; ///< a request has the group and the metadata of its message
+  std::string sealed_headers{};  ///< the encrypted values of `headers`, whose own values are then empty
+  bool operator==(const delivery_controls&) const = default;
 };
 
 /// Where and how messages are delivered. Exactly one of `url` and `queue` is set.
@@ -50,15 +72,21 @@ struct subscription_options {
   std::optional<std::string> post_data{};
   std::optional<retry_policy> retry{};
   std::string dialect_options{}; ///< text that the creating dialect shows again; nothing else interprets it
+  delivery_controls controls{};
   bool operator==(const subscription_options&) const = default;
 };
 
 /// The outcome of a request to the URL.
 struct delivery_attempt {
-  instant at{};             ///< apply sets it
+  instant at{};             ///< when it ended. Apply sets that of `last_attempt`
   std::uint16_t status = 0; ///< 0 = there was no response
   std::string error{};
+  // Only recent attempts have these.
+  std::uint32_t duration_ms = 0;
+  std::uint32_t number = 0; ///< among the attempts of its message, from 1
+  std::string message{};    ///< its webhook-id
   bool operator==(const delivery_attempt&) const = default;
+  [[nodiscard]] bool is_delivered() const { return status / 100 == 2; }
 };
 
 /// The stored record. Secrets are sealed by the gateway, and the machine does not interpret them.
@@ -72,6 +100,7 @@ struct subscription {
   std::string secret{}, previous_secret{};
   instant previous_secret_expires{}; ///< `previous_secret` signs before this time
   std::optional<delivery_attempt> last_attempt{};
+  std::vector<delivery_attempt> recent_attempts{}; ///< oldest first; see add_recent_attempt()
   bool operator==(const subscription&) const = default;
 };
 
@@ -83,6 +112,8 @@ struct subscription_view {
   bool paused = false;
   bool ordered = false;                                ///< the delivery queue has `groups = fifo`
   std::uint64_t visible = 0, delayed = 0, claimed = 0; ///< the backlog; `claimed` includes copies that are moving
+  std::uint32_t rate = 0, rate_period_s = 1;           ///< of the delivery queue; 0 = no limit
+  delivery_health health{};
   bool operator==(const subscription_view&) const = default;
 };
 
@@ -107,6 +138,13 @@ struct subscribe {
   defaults fallback{};
   /// In the log: of this shard, 0 = no limit. Before that: of the account, as for `fallback`.
   std::uint64_t subscriptions_max = 0;
+
+  // These need version_webhook_controls.
+  std::vector<delivery_attempt> attempts{}; ///< to add to the recent ones, oldest first
+  std::optional<std::uint32_t> rate{}, rate_period_s{};
+  bool retries = false; ///< copies that wait for a retry become visible
+  /// If set, `secret`, this and the sealed headers replace the same values under an older key. Nothing else changes.
+  std::optional<std::string> resealed_previous_secret{};
   bool operator==(const subscribe&) const = default;
 };
 
@@ -151,5 +189,10 @@ struct subscriptions_answer {
 [[nodiscard]] bool is_reserved_for_delivery(std::string_view name);
 /// Whether every value is within its limit, and there is exactly one target.
 [[nodiscard]] bool is_valid(const subscription_options& options);
+/// Whether its attempts, rate and previous secret are within their limits.
+[[nodiscard]] bool has_valid_controls(const subscribe& command);
+/// Keeps at most recent_attempts_max. Deliveries displace failures from only half of them, so that a rare failure of a
+/// busy subscription can still be seen.
+void add_recent_attempt(std::vector<delivery_attempt>& recent, delivery_attempt attempt);
 
 } // namespace burrow::queue

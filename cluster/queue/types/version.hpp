@@ -62,6 +62,9 @@ inline constexpr std::uint16_t version_visible_since = 6;
 inline constexpr std::uint16_t version_jobs = 6;
 /// A message can be due at a given time, and a delay can be longer than a claim.
 inline constexpr std::uint16_t version_long_delays = 6;
+/// A subscription has limits, sealed headers and recent attempts, can copy arrivals, and follows the `groups` of its
+/// source. A copy knows its original (commands/subscriptions/README.md).
+inline constexpr std::uint16_t version_webhook_controls = 6;
 /// The version of 0.1.0. Shards switch up to this one as soon as all nodes support it. A later one waits until the
 /// upgrade is finalized, so that the nodes can go back to the previous release.
 inline constexpr std::uint16_t version_automatic = 4;

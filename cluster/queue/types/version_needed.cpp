@@ -11,6 +11,7 @@ namespace {
 std::uint16_t version_if(bool used, std::uint16_t version) { return used ? version : version_first; }
 
 std::uint16_t version_for(const message_attributes& attributes) {
+  if (attributes.copy_hops > 0 || !attributes.original_id.empty()) return version_webhook_controls;
   return version_if(attributes.trailer_bytes > 0, version_trailers);
 }
 
@@ -81,7 +82,12 @@ std::uint16_t version_of(const take& command) {
                    version_for(command.fallback)});
 }
 std::uint16_t version_of(const renew&) { return version_named_claims; }
-std::uint16_t version_of(const subscribe&) { return version_subscriptions; }
+std::uint16_t version_of(const subscribe& command) {
+  const bool has_controls = (command.options && command.options->controls != delivery_controls{}) ||
+                            !command.attempts.empty() || command.rate || command.rate_period_s || command.retries ||
+                            command.resealed_previous_secret;
+  return has_controls ? version_webhook_controls : version_subscriptions;
+}
 std::uint16_t version_of(const redrive& command) { return version_if(command.plan.has_value(), version_task_parts); }
 std::uint16_t version_of(const redrive_step& command) {
   return version_if(command.report.has_value(), version_task_parts);

@@ -12,10 +12,11 @@ constexpr std::size_t command_overhead_bytes = 256;
 
 std::size_t text_bytes_of(const queue::subscribe& what) {
   std::size_t total = (what.secret ? what.secret->size() : 0) + (what.attempt ? what.attempt->error.size() : 0);
+  for (const auto& attempt : what.attempts) total += attempt.error.size() + attempt.message.size();
   if (!what.options) return total;
   const auto& options = *what.options;
   for (const auto& [name, value] : options.headers) total += name.size() + value.size();
-  return total + options.url.size() + options.dialect_options.size() +
+  return total + options.url.size() + options.dialect_options.size() + options.controls.sealed_headers.size() +
          (options.post_data ? options.post_data->size() : 0);
 }
 

@@ -37,6 +37,12 @@ subscriptions_check check_subscriptions(const map_view& state) {
           out.wrong += "a deleted target is not tried again in time\n";
         target->missing_since = target->last_refused = target->retry_at = no_instant;
       }
+      const delivery_upkeep upkeep = record.fanout.upkeep;
+      if (upkeep.max_backlog > 0 && record.messages() - record.moves.lined > upkeep.max_backlog &&
+          upkeep.due == no_instant)
+        out.wrong += "a backlog stays over its limit\n";
+      record.fanout.upkeep = {.max_backlog = upkeep.max_backlog, .retry_next = {}, .retry_end = {}};
+      record.fanout.health = {};
       if (record.fanout.is_used()) stored.emplace(key::queue_of(k), record.fanout);
       if (record.fanout.is_delivery && !record.has_settings()) out.wrong += "a delivery queue without settings\n";
     }
@@ -45,9 +51,11 @@ subscriptions_check check_subscriptions(const map_view& state) {
     if (!x) return {"undecodable subscription\n", {}};
     const subscription& record = x->record;
     out.tenants.push_back(x->source.tenant);
-    wanted[x->source].subscribers.push_back({message_id::parse26(record.id).value(), record.expires});
+    wanted[x->source].subscribers.push_back(
+        {message_id::parse26(record.id).value(), record.expires, record.options.controls.copies_arrivals});
     queue_fanout& delivery = wanted[x->delivery_queue()];
     delivery.is_delivery = true;
+    delivery.upkeep.max_backlog = record.options.controls.max_backlog;
     if (record.options.url.empty())
       delivery.target = forward_target{record.options.queue, record.options.shard, x->fallback_ttl_s};
     if (record.expires != no_instant) out.deadlines[key::due(record.expires, {x->number})] = deadline_value(*x);

@@ -5,6 +5,7 @@
 #include "cluster/queue/commands/retries/idempotency.hpp"
 #include "cluster/queue/commands/size_limits.hpp"
 #include "cluster/queue/commands/subscriptions/copies.hpp"
+#include "cluster/queue/commands/subscriptions/upkeep.hpp"
 #include "cluster/queue/commands/takes/claims.hpp"
 #include "cluster/queue/commands/walk.hpp"
 #include "cluster/queue/types/retention.hpp"
@@ -33,9 +34,19 @@ class queue_entry {
     if (obeys(arrival_rule::priorities)) priority = std::min(priority, rules().priority_max());
     apply_delay();
     apply_ttl();
+    const bool was_shared = in_.item.body.shared;
+    if (in_.request == nullptr && obeys(arrival_rule::arrival_subscriptions)) {
+      delivery_queues_ = open_arrival_queues(txn_, queue_);
+      in_.item.body.shared = was_shared || !delivery_queues_.empty();
+    }
     if (const errc problem = store(); problem != errc::ok) return problem;
     ++queue_.did.inserted;
-    if (!delivery_queues_.empty() && txn_.ok()) make_copies(txn_, delivery_queues_, out_.stored.value().item());
+    if (queue_.record.fanout.is_delivery) schedule_trim(txn_, queue_);
+    if (delivery_queues_.empty() || !txn_.ok()) return errc::ok;
+    if (in_.request != nullptr)
+      make_copies(txn_, delivery_queues_, out_.stored.value().item());
+    else
+      copy_arrival(txn_, delivery_queues_, out_.stored.value().item(), was_shared);
     return errc::ok;
   }
 

@@ -63,6 +63,11 @@ void move_or_drop(work& w, queue_state& q, held& h) {
     remove_message(w, q, h, removal_reason::expired);
 }
 
+const char* reason_of(dead_letter_cause why) {
+  if (why == dead_letter_cause::max_backlog) return "max_backlog";
+  return why == dead_letter_cause::expired ? "expired" : "max_claims";
+}
+
 // As the message arrives, whatever is yet to become of its name, its ttl and its place.
 moved_message as_dead_letter(work& w, const queue_state& q, const dead_letter_rule& rule, const message& m,
                              dead_letter_cause why) {
@@ -81,9 +86,7 @@ moved_message as_dead_letter(work& w, const queue_state& q, const dead_letter_ru
   }
   if (rule.resets_claims) out.what.claims = 0;
   const auto hops = static_cast<std::uint8_t>((m.dead_letter ? m.dead_letter->hops : 0) + 1);
-  out.what.dead_letter = {
-      q.ref.queue, w.shard(), m.shown_id(), why == dead_letter_cause::expired ? "expired" : "max_claims",
-      m.claims,    w.now(),   hops};
+  out.what.dead_letter = {q.ref.queue, w.shard(), m.shown_id(), reason_of(why), m.claims, w.now(), hops};
   return out;
 }
 
@@ -175,6 +178,13 @@ std::optional<move_key> send_off(work& w, queue_state& q, held& h, dead_letter_c
   return move_on(w, q, h, as_dead_letter(w, q, rule, h.item(), why), route, {});
 }
 
+bool try_send_off(work& txn, queue_state& queue, held& loaded, dead_letter_cause why) {
+  // Only expired and doomed messages stay in line.
+  if (lacks_room(txn, queue, route_of_dead_letter(txn, queue, loaded.item()).shard)) return false;
+  if (txn.ok()) static_cast<void>(send_off(txn, queue, loaded, why));
+  return true;
+}
+
 drain_result dead_letter_all(work& txn, queue_state& queue, std::size_t floor) {
   message_iterator oldest(txn, queue, {.match_hidden = true, .page = page_keys}, expire);
   while (queue.exists() && txn.ok()) {
@@ -182,10 +192,8 @@ drain_result dead_letter_all(work& txn, queue_state& queue, std::size_t floor) {
     auto next = oldest.next();
     if (queue.record.moves.lined > 0) return drain_result::no_room;
     if (!next) return queue.exists() ? drain_result::out_of_budget : drain_result::empty;
-    // It must not wait to move, because only expired and doomed messages stay in line.
-    if (lacks_room(txn, queue, route_of_dead_letter(txn, queue, next->item()).shard)) return drain_result::no_room;
     const place at = next->item().place;
-    if (txn.ok()) static_cast<void>(send_off(txn, queue, *next, dead_letter_cause::expired));
+    if (!try_send_off(txn, queue, *next, dead_letter_cause::expired)) return drain_result::no_room;
     if (txn.ok()) advance_first(queue, at);
   }
   return drain_result::empty;

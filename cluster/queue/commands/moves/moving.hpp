@@ -11,7 +11,7 @@
 
 namespace burrow::queue {
 
-enum class dead_letter_cause : std::uint8_t { max_claims, expired };
+enum class dead_letter_cause : std::uint8_t { max_claims, expired, max_backlog };
 
 /// Whether a doomed message is dead-lettered as soon as its claim ends. Under an SQS rule it becomes visible instead.
 [[nodiscard]] bool leaves_when_released(work& w, const queue_record& q, const message& m);
@@ -21,6 +21,8 @@ enum class dead_letter_cause : std::uint8_t { max_claims, expired };
 /// Sends a message away by the queue's rule, which applies to it. Afterwards it is not in the queue any more, or in
 /// line. What it has become if another shard has to be told: it is on its way, or has no number yet.
 std::optional<move_key> send_off(work& w, queue_state& q, held& h, dead_letter_cause why);
+/// The same for a message that must not wait to move. False if there is no room; then nothing has changed.
+[[nodiscard]] bool try_send_off(work& txn, queue_state& queue, held& loaded, dead_letter_cause why);
 enum class drain_result : std::uint8_t { empty, out_of_budget, no_room };
 /// Sends every message away by the queue's rule, as if it had expired, until the budget is down to `floor`.
 [[nodiscard]] drain_result dead_letter_all(work& txn, queue_state& queue, std::size_t floor);

@@ -4,7 +4,9 @@
 #include "cluster/queue/commands/arrivals/destination.hpp"
 #include "cluster/queue/commands/arrivals/entry.hpp"
 #include "cluster/queue/commands/moves/moving.hpp"
+#include "cluster/queue/commands/subscriptions/upkeep.hpp"
 #include "cluster/queue/commands/walk.hpp"
+#include "cluster/queue/records/discards.hpp"
 #include "cluster/queue/records/shared_bodies.hpp"
 
 #include <algorithm>
@@ -30,12 +32,17 @@ message copy_of(const work& txn, const message& original) {
 }
 
 /// Nothing unless txn.ok().
-std::optional<held> store_copy(work& txn, queue_state& queue, const message& original, std::int64_t fallback_ttl_s) {
+std::optional<held> store_copy(work& txn, queue_state& queue, const message& original, std::int64_t fallback_ttl_s,
+                               bool is_arrival = false) {
   // A new id can be refused where names look like ids, and a copy must not be.
   arrival in{.kind = arrival_kind::copy,
              .item = copy_of(txn, original),
              .keeps_id = queue.record.id_like > 0,
              .fallback_ttl = std::chrono::seconds(fallback_ttl_s)};
+  const queue_fanout& fanout = queue.record.fanout;
+  const bool names_original = fanout.is_delivery && !fanout.target && txn.version() >= version_webhook_controls;
+  in.item.attributes.original_id = names_original ? original.shown_id() : std::string();
+  if (is_arrival) ++in.item.attributes.copy_hops;
   if (in.keeps_id) in.item.id = message_id::make(txn.now().ms, txn.shard(), txn.number());
   arrival_outcome out;
   const errc problem = enter_queue(txn, queue, in, out);
@@ -100,12 +107,19 @@ void forward_copy(work& txn, queue_state& delivery, const held& copy, const move
   static_cast<void>(depart(txn, delivery, std::move(moved), needs_original ? &item : nullptr, route, {}));
 }
 
+/// An insert has not paid for the copies that such a target makes, so it leaves its own copy to forward_backlog().
+bool local_target_copies_arrivals(work& txn, const queue_state& delivery) {
+  const queue_state& target = txn.open({delivery.ref.tenant, delivery.record.fanout.target.value().queue});
+  return std::ranges::any_of(target.record.fanout.subscribers, &subscriber::copies_arrivals);
+}
+
 void give_copy(work& txn, queue_state& delivery, const message& original) {
   std::optional<move_route> route;
   if (!delivery.exists()) { // it must not overtake a backlog
     check_local_target(txn, delivery);
     if (can_forward(txn, delivery)) route = route_of_copy(txn, delivery, original);
   }
+  if (route && route->shard == txn.shard() && local_target_copies_arrivals(txn, delivery)) route.reset();
   if (!txn.ok()) return;
   if (route && route->shard == txn.shard()) {
     ++delivery.did.inserted;
@@ -114,6 +128,7 @@ void give_copy(work& txn, queue_state& delivery, const message& original) {
   }
   const auto copy = store_copy(txn, delivery, original, limits::default_ttl_s);
   if (route && copy) forward_copy(txn, delivery, *copy, *route, true);
+  if (txn.ok()) trim_backlog(txn, delivery);
 }
 
 } // namespace
@@ -125,6 +140,29 @@ std::vector<queue_state*> open_delivery_queues(work& w, const queue_state& sourc
       open.push_back(&w.open({source.ref.tenant, delivery_queue_name(source.ref.queue, one.id.text26())}));
   }
   return open;
+}
+
+std::vector<queue_state*> open_arrival_queues(work& txn, const queue_state& source) {
+  std::vector<queue_state*> open;
+  for (const auto& one : source.record.fanout.subscribers) {
+    if (one.copies_arrivals && !one.has_expired(txn.now()))
+      open.push_back(&txn.open({source.ref.tenant, delivery_queue_name(source.ref.queue, one.id.text26())}));
+  }
+  return open;
+}
+
+void copy_arrival(work& txn, const std::vector<queue_state*>& delivery_queues, const message& original,
+                  bool was_shared) {
+  if (!was_shared) share_body(txn.state(), original.body, 1);
+  for (queue_state* const delivery : delivery_queues) {
+    if (!txn.ok()) return;
+    if (original.attributes.copy_hops >= copy_hops_max) {
+      note_discard(txn, *delivery, discard_reason::dropped, original);
+      continue;
+    }
+    add_holder(txn.state(), original.body);
+    if (txn.ok()) static_cast<void>(store_copy(txn, *delivery, original, limits::default_ttl_s, true));
+  }
 }
 
 void make_copies(work& w, const std::vector<queue_state*>& delivery_queues, const message& original) {

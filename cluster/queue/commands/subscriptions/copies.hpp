@@ -11,6 +11,13 @@ namespace burrow::queue {
 /// Check w.ok().
 [[nodiscard]] std::vector<queue_state*> open_delivery_queues(work& w, const queue_state& source);
 
+/// The same for those that copy arrivals.
+[[nodiscard]] std::vector<queue_state*> open_arrival_queues(work& txn, const queue_state& source);
+/// Gives each of them a copy of a message that has just arrived. `was_shared`: its body had a count of holders before.
+/// The copies only enter their delivery queues, so that one arrival cannot cause another.
+void copy_arrival(work& txn, const std::vector<queue_state*>& delivery_queues, const message& original,
+                  bool was_shared);
+
 /// Gives each of them a copy of a message that was just stored with a shared body. It cannot fail: the caller has
 /// checked the work limit and the account's bytes.
 void make_copies(work& w, const std::vector<queue_state*>& delivery_queues, const message& original);

@@ -4,6 +4,7 @@
 #include "cluster/queue/commands/commands.hpp"
 #include "cluster/queue/commands/moves/moving.hpp"
 #include "cluster/queue/commands/quota.hpp"
+#include "cluster/queue/commands/subscriptions/upkeep.hpp"
 #include "cluster/queue/commands/subscriptions/views.hpp"
 #include "cluster/queue/commands/takes/claims.hpp"
 #include "cluster/queue/records/deleted_queues.hpp"
@@ -25,10 +26,12 @@ void store_subscription(work& w, const stored_subscription& x, const stored_subs
   const std::string key = key::subscription(x.source, x.record.id);
   w.state().put(key, encode(x), before != nullptr ? std::optional(encode(*before)) : std::nullopt);
   const instant expires = x.record.expires;
-  if (before != nullptr && before->record.expires == expires) return;
-  if (before != nullptr && before->record.expires != no_instant)
+  const bool copies_arrivals = x.record.options.controls.copies_arrivals;
+  const bool keeps_expiry = before != nullptr && before->record.expires == expires;
+  if (keeps_expiry && before->record.options.controls.copies_arrivals == copies_arrivals) return;
+  if (!keeps_expiry && before != nullptr && before->record.expires != no_instant)
     w.state().erase(key::due(before->record.expires, {x.number}), deadline_value(x));
-  if (expires != no_instant) {
+  if (!keeps_expiry && expires != no_instant) {
     w.state().put(key::due(expires, {x.number}), deadline_value(x), std::nullopt);
     w.note_due(expires);
   }
@@ -36,9 +39,9 @@ void store_subscription(work& w, const stored_subscription& x, const stored_subs
   auto& list = source.record.fanout.subscribers;
   const auto at = std::ranges::lower_bound(list, parsed_id(x), {}, &subscriber::id);
   if (before != nullptr)
-    at->expires = expires;
+    *at = {parsed_id(x), expires, copies_arrivals};
   else
-    list.insert(at, {parsed_id(x), expires});
+    list.insert(at, {parsed_id(x), expires, copies_arrivals});
   source.changed = true;
 }
 
@@ -50,6 +53,8 @@ void configure_delivery(work& w, queue_state& q, const stored_subscription& x, s
   r.fanout.is_delivery = true;
   if (w.version() >= version_counts_copies) r.surcharge.subscription = surcharge_of(options);
   if (options.url.empty()) r.fanout.target = forward_target{options.queue, options.shard, x.fallback_ttl_s};
+  r.fanout.upkeep.max_backlog = options.controls.max_backlog;
+  schedule_trim(w, q);
   r.rules.dead_letter.reset();
   if (!options.dead_letter.empty()) {
     r.rules.dead_letter = dead_letter_rule{.queue = options.dead_letter,
@@ -124,13 +129,70 @@ void apply_members(const work& w, const subscribe& what, stored_subscription& x)
     r.expires = r.ttl.count() == 0 ? no_instant : w.now() + r.ttl;
   }
   if (what.confirmed) r.confirmed = *what.confirmed;
-  if (what.secret && *what.secret != r.secret) {
+  if (what.resealed_previous_secret) {
+    r.secret = what.secret.value_or(r.secret);
+    r.previous_secret = *what.resealed_previous_secret;
+  } else if (what.secret && *what.secret != r.secret) {
     const duration overlap = r.secret.empty() ? duration{0} : bounded_ttl(what.secret_overlap, {});
     r.previous_secret = overlap.count() > 0 ? r.secret : std::string();
     r.previous_secret_expires = overlap.count() > 0 ? w.now() + overlap : no_instant;
     r.secret = *what.secret;
   }
   if (what.attempt) r.last_attempt = delivery_attempt{w.now(), what.attempt->status, what.attempt->error};
+}
+
+void note_attempt(const work& w, delivery_health& health, const delivery_attempt& attempt) {
+  if (health.is_gone) return; // a request that was in flight
+  if (attempt.is_delivered()) {
+    health = {};
+    return;
+  }
+  if (health.since == no_instant) health.since = w.now();
+  health.last = w.now();
+  health.status = attempt.status;
+  if (health.failures < delivery_health::failing_after) ++health.failures;
+}
+
+/// Stores what the sender reports. A report can be repeated.
+void record_attempts(work& w, queue_state& q, const subscribe& what, subscription& record) {
+  if (!what.attempt || w.version() < version_webhook_controls) return;
+  delivery_health& health = q.record.fanout.health;
+  const delivery_health before = health;
+  for (const auto& attempt : what.attempts) {
+    if (std::ranges::count(record.recent_attempts, attempt) > 0) continue;
+    add_recent_attempt(record.recent_attempts, attempt);
+    note_attempt(w, health, attempt);
+  }
+  if (what.attempts.empty()) { // the sender can send nothing at all, so no more failures will follow
+    note_attempt(w, health, *what.attempt);
+    if (health.since != no_instant) health.failures = delivery_health::failing_after;
+  }
+  if (what.paused.value_or(false) && what.attempt->status == status_gone) health.is_gone = true;
+  q.changed = q.changed || health != before;
+}
+
+void apply_rate(work& w, queue_state& q, const subscribe& what) {
+  if (!what.rate && !what.rate_period_s) return;
+  settings next = settings_of(w, q);
+  next.rules = q.record.rules; // a new delivery queue has no settings yet
+  if (what.rate) next.rules.rate = *what.rate == 0 ? std::nullopt : what.rate;
+  if (what.rate_period_s) next.rules.rate_period_s = *what.rate_period_s == 1 ? std::nullopt : what.rate_period_s;
+  if (w.ok()) store_settings(w, q, next);
+}
+
+/// Whether the change may have repaired the delivery, so that the backlog should not wait for its retries.
+bool ends_back_off(const subscribe& what, const subscription_options& before) {
+  if (what.retries || what.paused == false) return true;
+  if (!what.options || what.resealed_previous_secret) return false;
+  const subscription_options& next = *what.options;
+  return next.url != before.url || next.headers != before.headers ||
+         next.controls.sealed_headers != before.controls.sealed_headers;
+}
+
+bool has_too_many_arrival_subscriptions(const queue_state& source, const subscribe& what) {
+  const auto is_other = [&](const subscriber& one) { return one.copies_arrivals && one.id.text26() != what.id; };
+  const auto others = static_cast<std::size_t>(std::ranges::count_if(source.record.fanout.subscribers, is_other));
+  return what.options.value().controls.copies_arrivals && others >= arrival_subscriptions_max;
 }
 
 /// Whether the account has room for options that replace those with the surcharge `before`.
@@ -142,7 +204,9 @@ errc admit_options(work& w, const queue_state& delivery, const subscribe& what, 
 
 errc check_room(work& w, const queue_state& source, const queue_state& delivery, const subscribe& what) {
   if (delivery.record.is_kept()) return errc::already_exists;
-  if (source.record.fanout.subscribers.size() >= subscriptions_per_queue_max) return errc::too_many_subscriptions;
+  if (source.record.fanout.subscribers.size() >= subscriptions_per_queue_max ||
+      has_too_many_arrival_subscriptions(source, what))
+    return errc::too_many_subscriptions;
   const tenant_record used = w.usage(source.ref.tenant);
   const std::uint64_t queues_max = what.fallback.tenant_queues_max, new_queues = source.record.is_in_use() ? 1 : 2;
   const bool is_over = (queues_max > 0 && used.queues + new_queues > queues_max) ||
@@ -167,6 +231,7 @@ subscription_reply create_subscription(work& w, queue_state& source, const subsc
   // A target queue needs no groups here, because its copies leave in the order of their places.
   if (!x.record.options.url.empty() && source.record.rules.grouping() == group_mode::fifo)
     q.record.rules.groups = group_mode::fifo;
+  apply_rate(w, q, what);
   configure_delivery(w, q, x, what.paused);
   store_subscription(w, x, nullptr);
   return {errc::ok, view_of(w, x)};
@@ -187,13 +252,24 @@ subscription_reply change_subscription(work& w, queue_state& source, const subsc
         what.options->url.empty() != before->record.options.url.empty())
       return {errc::invalid_parameter};
     if (const auto same = find_same_target(w, source, what)) return {errc::subscription_exists, view_of(w, *same)};
+    if (has_too_many_arrival_subscriptions(source, what)) return {errc::too_many_subscriptions};
     const errc problem = admit_options(w, q, what, surcharge_of(before->record.options));
     if (problem != errc::ok || !w.ok()) return {problem};
   }
   stored_subscription x = *before;
   apply_members(w, what, x);
-  if (what.options || what.ttl || what.paused || what.confirmed || what.secret)
+  record_attempts(w, q, what, x.record);
+  apply_rate(w, q, what);
+  if (what.options || what.ttl || what.paused || what.confirmed || what.secret || what.rate || what.rate_period_s ||
+      what.retries)
     configure_delivery(w, q, x, what.paused);
+  if (w.version() >= version_webhook_controls) {
+    const bool stays_gone = q.record.fanout.health.is_gone && q.record.rules.pause_take.value_or(false);
+    const delivery_health health = q.record.fanout.health;
+    if (ends_back_off(what, before->record.options)) retry_backlog(w, q);
+    if (stays_gone) q.record.fanout.health = health;
+    follow_source(w, source, q); // the source may have changed before the upgrade
+  }
   store_subscription(w, x, &*before);
   return {errc::ok, view_of(w, x)};
 }

@@ -21,6 +21,13 @@ std::vector<stored_subscription> read_subscriptions(work& w, const queue_state& 
   return all;
 }
 
+delivery_health health_of(const queue_record& delivery) {
+  const auto& target = delivery.fanout.target;
+  if (delivery.rules.pause_take.value_or(false) && !delivery.fanout.health.is_gone) return {};
+  if (!target || target->missing_since == no_instant) return delivery.fanout.health;
+  return {.since = target->missing_since, .last = target->last_refused, .failures = delivery_health::failing_after};
+}
+
 subscription_view view_of(work& w, const stored_subscription& x) {
   const queue_record& r = w.open(x.delivery_queue()).record;
   subscription shown = x.record;
@@ -35,7 +42,10 @@ subscription_view view_of(work& w, const stored_subscription& x) {
           .ordered = r.rules.grouping() == group_mode::fifo,
           .visible = r.visible,
           .delayed = r.delayed,
-          .claimed = r.claimed + r.moves.moving};
+          .claimed = r.claimed + r.moves.moving,
+          .rate = r.rules.rate.value_or(0),
+          .rate_period_s = r.rules.rate_period_s.value_or(1),
+          .health = health_of(r)};
 }
 
 subscriptions_answer list_of(work& w, const queue_state& source, const list_subscriptions& what) {

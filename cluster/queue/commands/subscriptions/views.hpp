@@ -14,6 +14,8 @@ namespace burrow::queue {
 [[nodiscard]] std::optional<stored_subscription> read_subscription(work& w, std::string_view key);
 [[nodiscard]] std::vector<stored_subscription> read_subscriptions(work& w, const queue_state& source);
 
+/// Of a delivery queue. A pause by a user hides earlier failures.
+[[nodiscard]] delivery_health health_of(const queue_record& delivery);
 [[nodiscard]] subscription_view view_of(work& w, const stored_subscription& x);
 
 [[nodiscard]] subscriptions_answer list_of(work& w, const queue_state& source, const list_subscriptions& what);

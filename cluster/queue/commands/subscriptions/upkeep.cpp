@@ -1,0 +1,149 @@
+#include "cluster/queue/commands/subscriptions/upkeep.hpp"
+
+#include "cluster/queue/commands/commands.hpp"
+#include "cluster/queue/commands/reindex.hpp"
+#include "cluster/queue/commands/subscriptions/copies.hpp"
+#include "cluster/queue/commands/walk.hpp"
+
+#include <algorithm>
+
+namespace burrow::queue {
+namespace {
+
+/// While the dead-letter queue's shard has no room for more moves.
+constexpr duration trim_pause{1000};
+
+/// Messages that wait to move are on their way out already.
+bool is_over_backlog_limit(const queue_record& delivery) {
+  const std::uint64_t limit = delivery.fanout.upkeep.max_backlog;
+  return limit > 0 && delivery.messages() - delivery.moves.lined > limit;
+}
+
+drain_result remove_excess(work& txn, queue_state& delivery, std::size_t floor) {
+  const queue_record& record = delivery.record;
+  if (!is_over_backlog_limit(record)) return drain_result::empty;
+  walk oldest(txn, delivery, {.match_hidden = true, .page = 16});
+  while (is_over_backlog_limit(record) && txn.ok()) {
+    if (txn.budget() <= floor) return drain_result::out_of_budget;
+    auto next = oldest.next();
+    if (record.moves.lined > 0) return drain_result::no_room;
+    if (!next || !is_over_backlog_limit(record)) break;
+    const place at = next->item().place;
+    if (!record.rules.dead_letter || !may_be_dead_lettered(next->item()))
+      remove_message(txn, delivery, *next, removal_reason::dropped);
+    else if (!try_send_off(txn, delivery, *next, dead_letter_cause::max_backlog))
+      return drain_result::no_room;
+    if (txn.ok()) advance_first(delivery, at);
+  }
+  return is_over_backlog_limit(record) ? drain_result::out_of_budget : drain_result::empty;
+}
+
+/// A delay that the producer asked for has no claims. Before version 6 the sender extended the claim instead.
+bool waits_for_retry(const queue_record& delivery, const held& loaded) {
+  const message& item = loaded.item();
+  return item.hidden_until != no_instant && item.claims > 0 && (!item.claimed || loaded.now.changed) &&
+         !loaded.now.lined && !is_doomed(delivery, item);
+}
+
+/// False if it has to continue in a later entry.
+bool end_retry_delays(work& txn, queue_state& delivery, std::size_t floor) {
+  const queue_record& record = delivery.record;
+  delivery_upkeep& upkeep = delivery.record.fanout.upkeep;
+  if (upkeep.retry_end == place{}) return true;
+  walk messages(txn, delivery, {.match_hidden = true, .from = upkeep.retry_next, .to = upkeep.retry_end, .page = 64});
+  while (record.delayed + record.claimed > 0) {
+    if (txn.budget() <= floor || !txn.ok()) return false;
+    auto next = messages.next();
+    if (!txn.ok() || (!next && messages.stopped())) return false;
+    if (!next) break;
+    upkeep.retry_next = {next->item().place.value + 1};
+    if (!waits_for_retry(record, *next)) continue;
+    next->item().claim = {};
+    ++next->item().revision;
+    set_hide(txn, delivery, *next, no_instant, false);
+    save(txn, delivery, *next);
+  }
+  upkeep.retry_next = upkeep.retry_end = {};
+  return true;
+}
+
+std::optional<group_mode> delivery_groups(const queue_rules& source) {
+  return source.grouping() == group_mode::fifo ? std::optional(group_mode::fifo) : std::nullopt;
+}
+
+/// A target queue needs no groups here, because its copies leave in the order of their places.
+bool lags_behind_source(const queue_record& delivery, const queue_rules& source) {
+  return !delivery.fanout.target && delivery.rules.groups != delivery_groups(source);
+}
+
+void extend_waiting_copies(work& txn, queue_state& delivery, const queue_rules& before) {
+  const duration fallback = std::chrono::seconds(limits::default_ttl_s);
+  const auto lifetime = [](duration ttl) { return ttl.count() == 0 ? duration::max() : ttl; };
+  const duration next = lifetime(retention_of(delivery.record.rules, fallback));
+  const retention_change& running = delivery.record.retention;
+  const bool is_covered = running.is_running() && lifetime(std::chrono::seconds(running.ttl_s)) >= next;
+  if (next > lifetime(retention_of(before, fallback)) && !is_covered)
+    begin_retention(txn, delivery, before, fallback, true);
+}
+
+} // namespace
+
+void schedule_trim(const work& txn, queue_state& delivery) {
+  instant& due = delivery.record.fanout.upkeep.due;
+  if (due != no_instant || !is_over_backlog_limit(delivery.record)) return;
+  due = txn.now();
+  delivery.changed = true;
+}
+
+void trim_backlog(work& txn, queue_state& delivery) {
+  if (!is_over_backlog_limit(delivery.record)) return;
+  txn.with_drop_allowance([&] { static_cast<void>(remove_excess(txn, delivery, 0)); });
+  schedule_trim(txn, delivery);
+}
+
+void retry_backlog(work& txn, queue_state& delivery) {
+  queue_fanout& fanout = delivery.record.fanout;
+  fanout.health = {};
+  delivery.changed = true;
+  if (fanout.target || delivery.record.delayed + delivery.record.claimed == 0) return;
+  fanout.upkeep.retry_next = delivery.record.first;
+  fanout.upkeep.retry_end = {txn.number()};
+  fanout.upkeep.due = txn.now();
+}
+
+bool continue_upkeep(work& txn, queue_state& delivery, std::size_t floor) {
+  instant& due = delivery.record.fanout.upkeep.due;
+  if (due == no_instant || due > txn.now()) return true;
+  delivery.changed = true;
+  due = txn.now(); // behind the other queues that are due
+  const drain_result trimmed = remove_excess(txn, delivery, floor);
+  if (trimmed == drain_result::out_of_budget || !end_retry_delays(txn, delivery, floor)) return false;
+  due = trimmed == drain_result::no_room ? txn.now() + trim_pause : no_instant;
+  return true;
+}
+
+bool can_follow_source(work& txn, const queue_state& source, const queue_rules& next) {
+  if (source.record.fanout.subscribers.empty() || txn.version() < version_webhook_controls) return true;
+  return std::ranges::none_of(open_delivery_queues(txn, source), [&](const queue_state* delivery) {
+    return lags_behind_source(delivery->record, next) && delivery->record.groups.was != 0;
+  });
+}
+
+void follow_source(work& txn, const queue_state& source, queue_state& delivery) {
+  if (!txn.ok() || !lags_behind_source(delivery.record, source.record.rules) || delivery.record.groups.was != 0) return;
+  settings next = settings_of(txn, delivery);
+  next.rules.groups = delivery_groups(source.record.rules);
+  if (txn.ok()) store_settings(txn, delivery, next);
+  delivery.record.settings_revision = txn.number();
+  delivery.changed = true;
+}
+
+void after_settings_change(work& txn, queue_state& queue, const queue_rules& before) {
+  if (!queue.record.fanout.is_used() || txn.version() < version_webhook_controls) return;
+  for (queue_state* const delivery : open_delivery_queues(txn, queue)) follow_source(txn, queue, *delivery);
+  if (!queue.record.fanout.is_delivery) return;
+  if (before.pause_take.value_or(false) && !queue.record.rules.pause_take.value_or(false)) retry_backlog(txn, queue);
+  extend_waiting_copies(txn, queue, before);
+}
+
+} // namespace burrow::queue
