@@ -16,7 +16,15 @@
 namespace burrow {
 namespace {
 
-int exit_of(int status) {
+/// Such a 503 is not an outage, and waiting does not end it.
+bool needs_finalized_upgrade(const cli_json& problem) {
+  return text_of(problem, "type") == "/problems/unavailable" &&
+         (problem.contains("upgrade_pending") || codec::release_0_2::is_upgrade_pending(text_of(problem, "detail")));
+}
+
+} // namespace
+
+int exit_code_for_status(int status) {
   switch (status) {
     case 400: case 405: case 413: case 414: case 415: case 422: case 431: return exit_usage;
     case 401: case 403: return exit_not_allowed;
@@ -27,14 +35,6 @@ int exit_of(int status) {
     default: return exit_failed;
   }
 }
-
-/// Such a 503 is not an outage, and waiting does not end it.
-bool needs_finalized_upgrade(const cli_json& problem) {
-  return text_of(problem, "type") == "/problems/unavailable" &&
-         (problem.contains("upgrade_pending") || codec::release_0_2::is_upgrade_pending(text_of(problem, "detail")));
-}
-
-} // namespace
 
 bool is_upgrade_refusal(const http_reply& reply) { return needs_finalized_upgrade(parse_json(reply.body)); }
 
@@ -104,7 +104,7 @@ std::optional<http_reply> cli_client::call(std::string_view method, const std::s
   }
   const bool is_allowed = (allow_403_ && reply->status == 403) || (allow_404_ && reply->status == 404);
   if (reply->status < 400 || is_allowed || (is_expected_ && is_expected_(*reply))) return std::move(*reply);
-  const int code = is_upgrade_refusal(*reply) ? exit_refused : exit_of(reply->status);
+  const int code = is_upgrade_refusal(*reply) ? exit_refused : exit_code_for_status(reply->status);
   code_ = cli_error(code, explain(*reply));
   return std::nullopt;
 }

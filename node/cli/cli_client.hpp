@@ -56,6 +56,8 @@ private:
   int code_ = exit_done;
 };
 
+/// The exit code for an HTTP status of 400 or more.
+[[nodiscard]] int exit_code_for_status(int status);
 /// A refusal in the node's words, and what to do about it.
 [[nodiscard]] std::string explain(const http_reply& reply);
 /// Whether the request was refused because an upgrade is not finalized.

@@ -49,6 +49,24 @@ std::string add_query(const std::string& to, const char* name, const std::string
   return value.empty() ? to : fmt::format("{}&{}={}", to, name, url_segment(value));
 }
 
+/// The column ERROR is there only if a worker has reported one.
+void print_dead_groups(const cli_context& context, const cli_json& groups) {
+  const auto error_of = [](const cli_json& g) {
+    return g.contains("other_errors") ? "(other errors)" : one_line(text_of(g, "error"), 60);
+  };
+  const bool has_errors = std::any_of(groups.begin(), groups.end(), [](const auto& g) { return g.contains("error"); });
+  std::vector<std::string> heads{"IN", "FROM", "REASON", "COUNT", "FIRST", "LAST", "SAMPLE"};
+  if (has_errors) heads.emplace_back("ERROR");
+  std::vector<std::vector<std::string>> rows;
+  for (const auto& g : groups) {
+    rows.push_back({one_line(text_of(g, "account") + "/" + text_of(g, "queue"), 40), one_line(text_of(g, "from"), 32),
+                    text_of(g, "reason"), human_count(count_in(g, "count")), text_of(g, "first").substr(0, 19),
+                    text_of(g, "last").substr(0, 19), one_line(text_of(g.at("sample"), "preview"), 24)});
+    if (has_errors) rows.back().push_back(error_of(g));
+  }
+  fmt::print("{}", table_text(heads, rows, context.heads));
+}
+
 int dead(const cli_context& context) {
   int code = exit_done;
   auto client = cli_client::make(context, code);
@@ -69,14 +87,8 @@ int dead(const cli_context& context) {
     fmt::print(stderr, "warning: examined only {} messages; there may be more\n", count_in(*page, "looked_at"));
   const int done = whole ? exit_done : exit_warnings;
   if (print_json_list(context, page->at("groups"))) return done;
-  std::vector<std::vector<std::string>> rows;
-  for (const auto& g : page->at("groups"))
-    rows.push_back({one_line(text_of(g, "account") + "/" + text_of(g, "queue"), 40), one_line(text_of(g, "from"), 32),
-                    text_of(g, "reason"), human_count(count_in(g, "count")), text_of(g, "first").substr(0, 19),
-                    text_of(g, "last").substr(0, 19), one_line(text_of(g.at("sample"), "preview"), 24)});
-  if (rows.empty() && !context.quiet) fmt::print(stderr, "none\n");
-  if (!rows.empty())
-    fmt::print("{}", table_text({"IN", "FROM", "REASON", "COUNT", "FIRST", "LAST", "SAMPLE"}, rows, context.heads));
+  if (page->at("groups").empty() && !context.quiet) fmt::print(stderr, "none\n");
+  if (!page->at("groups").empty()) print_dead_groups(context, page->at("groups"));
   return done;
 }
 
@@ -290,7 +302,8 @@ std::vector<cli_command> survey_commands() {
        queue_list_flags, 0, 1, list},
       {"queue dead",
        "burrow queue dead [ACCOUNT[/QUEUE]]",
-       "Summarize dead letters by queue, source and reason. Each row has a count, the first and last time, and a "
+       "Summarize dead letters by queue, source, reason and error. Each row has a count, the first and last time, and "
+       "a "
        "sample.",
        "  burrow queue dead\n  burrow queue dead demo/jobs-dead --output json\n",
        {},

@@ -33,8 +33,11 @@ error first_settings_error(const problem& refusal) {
 std::vector<configured_dialect> configured_dialects(const settings& s) {
   return {
       {describe_native({.unknown_parameters = s.unknown_parameters}), s.http, {}},
-      {sqs::describe({.account = s.sqs_account, .region = s.sqs_region, .url = s.sqs_url}), s.sqs,
-       fmt::format("account {}, region {}", s.auth != "none" ? "of the key" : s.sqs_account, s.sqs_region)},
+      {sqs::describe({.account = s.sqs_account,
+                      .region = s.sqs_region,
+                      .url = s.sqs_url,
+                      .max_delay_s = static_cast<std::int64_t>(s.sqs_max_delay)}),
+       s.sqs, fmt::format("account {}, region {}", s.auth != "none" ? "of the key" : s.sqs_account, s.sqs_region)},
       {zaqar::describe(std::chrono::seconds(s.zaqar_url_lifetime)), s.zaqar, {}},
   };
 }
@@ -58,6 +61,11 @@ std::string partition_conflict_of(std::string_view queue_name, const queue::sett
 bool is_dead_letter_origin(std::string_view json) {
   queue::insert_item item;
   return !read_dead_letter_origin(json, {}, item);
+}
+
+bool is_last_error(std::string_view json) {
+  queue::insert_item item;
+  return !read_last_error(json, item);
 }
 
 result<std::string> encode_sqs_attributes(std::string_view request_json, queue::message_attributes& attributes) {

@@ -30,6 +30,8 @@ struct configured_dialect {
 
 /// Whether the native API accepts this `dead_letter` with keep_origin.
 [[nodiscard]] bool is_dead_letter_origin(std::string_view json);
+/// Likewise for the field `last_error`.
+[[nodiscard]] bool is_last_error(std::string_view json);
 
 /// Adds the MessageAttributes and MessageSystemAttributes of a SendMessage request to `attributes`, as the SQS API
 /// does. Returns the trailer for the body. Error: invalid_parameter.

@@ -60,6 +60,8 @@ def queue_settings():
             allowed += ' ' + schema['x-burrow-unit']
         if 'x-burrow-zero' in schema:
             allowed += f' (0: {schema["x-burrow-zero"]})'
+        if 'x-burrow-null' in schema:
+            allowed += f' (null: {schema["x-burrow-null"]})'
         yield f'| `{name}` | {allowed} | `{json.dumps(schema["default"])}` | {schema["description"]} |'
 
 

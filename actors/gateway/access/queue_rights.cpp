@@ -204,8 +204,8 @@ bool reveals_bodies(const operation& what) {
 
 bool uses_import_options(const operation& requested) {
   const auto* const insert = std::get_if<queue::insert>(&requested.what);
-  const auto has_origin = [](const queue::insert_item& item) { return item.origin.has_value(); };
-  return insert != nullptr && (insert->skips_copies || std::ranges::any_of(insert->items, has_origin));
+  const auto has_history = [](const queue::insert_item& item) { return item.origin || item.last_error; };
+  return insert != nullptr && (insert->skips_copies || std::ranges::any_of(insert->items, has_history));
 }
 
 void apply_bounds(const identity::tenant& owner, operation& what) {

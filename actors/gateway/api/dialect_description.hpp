@@ -30,6 +30,8 @@ struct dialect_environment {
   bool partial_redrives = false; ///< the node runs plans that have a `part`
   std::shared_ptr<const burrow::webhooks::policy> webhooks = burrow::webhooks::policy::standard();
   std::uint64_t subscriptions_max = queue::subscriptions_per_account_default; ///< of an account; 0 = no limit
+  /// The machine version that is in force on this node. Null: the latest.
+  std::function<std::uint16_t()> machine_version{};
 };
 
 /// Maps the name of a queue to the name that a client may see.

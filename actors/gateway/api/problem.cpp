@@ -39,6 +39,8 @@ constexpr std::array problem_table = {
     problem_facts{409, "task-running", "Another task is running", true},
     problem_facts{409, "subscription-exists", "Target is already subscribed", false},
     problem_facts{409, "idempotency-in-progress", "Original request is still in progress", true, 1},
+    problem_facts{409, "no-dead-letter", "Message cannot become a dead letter", false},
+    problem_facts{409, "message-claimed", "Message is claimed", false},
     problem_facts{412, "receipt-stale", "Receipt is no longer valid", false},
     problem_facts{412, "etag-mismatch", "ETag does not match", false},
     problem_facts{412, "already-exists", "Message already exists", false},
@@ -119,6 +121,8 @@ problem_type problem_of(errc code) {
     case errc::account_not_found: return account_not_found;
     case errc::receipt_stale: return receipt_stale;
     case errc::receipt_required: return receipt_required;
+    case errc::no_dead_letter: return no_dead_letter;
+    case errc::message_claimed: return message_claimed;
     case errc::etag_mismatch: return etag_mismatch;
     case errc::already_exists: return already_exists;
     case errc::body_too_large: return body_too_large;

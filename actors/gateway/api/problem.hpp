@@ -39,6 +39,8 @@ enum class problem_type : std::uint8_t {
   task_running,
   subscription_exists,
   idempotency_in_progress,
+  no_dead_letter,
+  message_claimed,
   receipt_stale,
   etag_mismatch,
   already_exists,

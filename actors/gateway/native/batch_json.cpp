@@ -2,7 +2,9 @@
 
 #include "actors/gateway/text/base64.hpp"
 #include "actors/gateway/text/json_scan.hpp"
+#include "actors/gateway/text/timestamp.hpp"
 #include "actors/gateway/native/idempotency.hpp"
+#include "actors/gateway/native/parameters.hpp"
 #include "actors/gateway/api/names.hpp"
 #include "actors/gateway/api/trace_context.hpp"
 #include "cluster/base/nearest.hpp"
@@ -70,9 +72,9 @@ std::optional<std::string_view> raw_value(json_scan& scan) {
   return std::string_view{from, static_cast<std::size_t>(scan.at() - from)};
 }
 
-constexpr std::array<std::string_view, 15> message_members = {
-    "id",    "body",       "body_base64", "content_type", "ttl",      "hide",     "meta",        "priority",
-    "group", "persistent", "traceparent", "tracestate",   "producer", "sequence", "dialect_data"};
+constexpr std::array<std::string_view, 16> message_members = {
+    "id",    "body",       "body_base64", "content_type", "ttl",      "hide",     "meta",         "priority",
+    "group", "persistent", "traceparent", "tracestate",   "producer", "sequence", "dialect_data", "at"};
 constexpr std::array<std::string_view, 2> message_envelope = {"messages", "atomic"};
 constexpr std::array<std::string_view, 2> receipt_members = {"id", "receipt"};
 constexpr std::array<std::string_view, 2> receipt_envelope = {"messages", "hide"};
@@ -80,35 +82,37 @@ constexpr std::array<std::string_view, 2> receipt_envelope = {"messages", "hide"
 /// Members that messages are shown with. Whoever sends back what a list has given him means them as they are, so they
 /// are ignored; but not `body_encoding` of a message to be stored, since its body would be kept as Base64.
 bool is_shown(std::string_view name) {
-  constexpr std::array<std::string_view, 10> shown = {"created", "expires", "claims", "claims_total", "receipt",
-                                                      "cursor",  "sender",  "trace",  "etag",         "dead_letter"};
+  constexpr std::array<std::string_view, 12> shown = {"created", "expires",     "claims", "claims_total",
+                                                      "receipt", "cursor",      "sender", "trace",
+                                                      "etag",    "dead_letter", "due",    "last_error"};
   return std::ranges::find(shown, name) != shown.end();
 }
 
 /// Empty: nothing like it is known. Clients may add members of their own, as they always could; a misspelt one would do
 /// what nobody meant.
 std::string unknown_member(std::string_view name, std::span<const std::string_view> known) {
+  std::vector<std::string> candidates(known.begin(), known.end());
+  std::erase(candidates, "at"); // too many short names resemble it, and earlier releases accepted them
   // What lists show bodies with: ignored, it would have Base64 kept as it is.
-  const auto near = name == "body_encoding" ? std::optional<std::string>{"body_base64"}
-                                            : nearest(name, std::vector<std::string>(known.begin(), known.end()));
+  const auto near = name == "body_encoding" ? std::optional<std::string>{"body_base64"} : nearest(name, candidates);
   return near ? "Field " + std::string{name} + " is unknown; did you mean " + *near + "?" : std::string{};
 }
 
 /// The raw values of one entry; empty = absent or null.
 struct raw_message {
   std::string_view id, body, body_base64, content_type, ttl, hide, meta, priority, group, persistent, traceparent,
-      tracestate, producer, sequence, dialect_data;
-  std::string_view dead_letter; ///< used only with keep_origin
+      tracestate, producer, sequence, dialect_data, at;
+  std::string_view dead_letter, last_error; ///< used only with keep_origin
 
   std::string unknown; ///< what is said of the first member that is none of these
 
   std::string_view* member(std::string_view name) {
-    const auto at = std::ranges::find(message_members, name);
-    const std::array all = {&id,          &body,       &body_base64, &content_type, &ttl,
-                            &hide,        &meta,       &priority,    &group,        &persistent,
-                            &traceparent, &tracestate, &producer,    &sequence,     &dialect_data};
+    const auto found = std::ranges::find(message_members, name);
+    const std::array all = {&id,           &body,  &body_base64, &content_type, &ttl,        &hide,     &meta,
+                            &priority,     &group, &persistent,  &traceparent,  &tracestate, &producer, &sequence,
+                            &dialect_data, &at};
     static_assert(all.size() == message_members.size());
-    return at == message_members.end() ? nullptr : all[static_cast<std::size_t>(at - message_members.begin())];
+    return found == message_members.end() ? nullptr : all[static_cast<std::size_t>(found - message_members.begin())];
   }
 };
 
@@ -117,6 +121,7 @@ bool read_raw(field_scan& scan, raw_message& out) {
     const auto value = raw_value(scan);
     if (!value) return false;
     if (name == "dead_letter") out.dead_letter = *value;
+    if (name == "last_error") out.last_error = *value;
     if (auto* member = out.member(name)) *member = *value == "null" && name != "body" ? std::string_view{} : *value;
     else if (out.unknown.empty() && !is_shown(name))
       out.unknown = unknown_member(name, message_members);
@@ -136,6 +141,12 @@ bool seconds_of(std::string_view raw, std::int64_t most, std::optional<std::int6
   if (raw.empty()) return true;
   out = json_natural(raw);
   return out && *out <= most;
+}
+
+bool due_time_of(std::string_view raw, std::optional<instant>& out) {
+  if (raw.empty()) return true;
+  if (raw.front() == '"') out = parse_rfc3339(json_unquoted(raw));
+  return out.has_value();
 }
 
 bool body_of(const raw_message& raw, batch_message& out) {
@@ -215,7 +226,9 @@ std::optional<problem_type> interpret(const raw_message& raw, batch_message& out
   if (!string_of(raw.content_type, type) || (!type.empty() && !is_content_type(type)))
     return wrong("Field content_type must be a string of at most 255 printable characters.");
   if (!seconds_of(raw.ttl, limits::ttl_s_max, out.ttl)) return wrong("Field ttl" + seconds(limits::ttl_s_max));
-  if (!seconds_of(raw.hide, limits::hide_s_max, out.hide)) return wrong("Field hide" + seconds(limits::hide_s_max));
+  if (!seconds_of(raw.hide, limits::delay_s_max, out.hide)) return wrong("Field hide" + seconds(limits::delay_s_max));
+  if (!due_time_of(raw.at, out.at)) return wrong("Field at " + std::string{due_time_rule});
+  if (out.at && out.hide) return wrong("Field at cannot be combined with hide.");
   if (!body_of(raw, out)) return wrong("Field body_base64 must be padded Base64, and cannot be combined with body.");
   if (!trailer_of(raw.dialect_data, out)) return wrong("Field dialect_data must be padded Base64.");
   if (!meta_of(raw.meta, out.attributes))
@@ -292,6 +305,7 @@ std::variant<message_batch, problem> read_message_batch(std::string_view text, u
       auto& entry = out.entries.emplace_back();
       entry.refused = interpret(raw, entry);
       entry.dead_letter = raw.dead_letter;
+      entry.last_error = raw.last_error;
       if (strict && !entry.refused && !raw.unknown.empty()) {
         entry.refused = problem_type::invalid_parameter;
         entry.why = std::move(raw.unknown);

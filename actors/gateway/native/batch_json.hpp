@@ -22,10 +22,12 @@ struct batch_message {
   std::string id; ///< empty = none
   std::string body;
   std::optional<std::int64_t> ttl, hide; ///< seconds, within their ranges
+  std::optional<instant> at;             ///< the caller checks that it is not too far ahead
   queue::message_attributes attributes;
   bool has_priority = false;
   std::uint64_t sequence = 0; ///< of the producer; 0 = none
   std::string_view dead_letter;        ///< that field's JSON text, within the request; empty if it is absent
+  std::string_view last_error;         ///< likewise
   std::optional<problem_type> refused; ///< this entry alone is bad
   std::string why;                     ///< what is to be said of it beyond the problem's title
 };

@@ -5,6 +5,7 @@
 #include "actors/gateway/native/problem_pages.hpp"
 #include "actors/gateway/native/settings_json.hpp"
 #include "actors/gateway/native/subscriptions/subscription_requests.hpp"
+#include "cluster/queue/types/retention.hpp"
 
 namespace burrow {
 namespace {
@@ -48,6 +49,15 @@ std::optional<problem> ignored_selection(const http_request& request, std::uint3
     detail = "A receipt applies to one message. Add the id of that message to the path.";
   if (detail == nullptr) return std::nullopt;
   return problem{problem_type::invalid_parameter, detail, {}};
+}
+
+/// A POST that ignored `at` would report success for messages that it has not rescheduled.
+std::optional<problem> ignored_due_time(const http_request& request, std::uint32_t known) {
+  const bool may_have_it = request.query.find("at=") != std::string_view::npos;
+  if (request.method != http_method::post || (known & with_at) != 0 || !may_have_it) return std::nullopt;
+  parameters ignored;
+  if (!read_parameters(request.query, {with_at}, ignored) && !ignored.at) return std::nullopt;
+  return bad_parameter("at", "applies only to an insert, and to a POST on one message.");
 }
 
 } // namespace
@@ -119,7 +129,8 @@ std::shared_ptr<const dialect_description> describe_native(native_settings own) 
                        .rates = node.rates,
                        .waiters_max = node.waiters_max,
                        .partial_redrives = node.partial_redrives,
-                       .subscriptions = {node.webhooks, node.defaults, node.subscriptions_max}});
+                       .subscriptions = {node.webhooks, node.defaults, node.subscriptions_max},
+                       .machine_version = node.machine_version});
   };
   for (const auto& route : native_routes()) out->routes.push_back(route.metric);
   out->reserved_paths = {"/v1.0", "/problems", "/openapi.json"};
@@ -217,7 +228,8 @@ plan native_dialect::begin_at(http_request& request, const target_path& at) cons
     case place_kind::message: return on_message(request, at.queue, at.message);
     case place_kind::messages: return messages(request, at.queue);
     case place_kind::raw: return put(request, at.queue, {});
-    case place_kind::ack: return acknowledge(request, at.queue);
+    case place_kind::ack:
+    case place_kind::settle: return acknowledge(request, at.queue, at.kind);
     case place_kind::extend: return by_receipts(request, at.queue, true);
     case place_kind::stats: return stats(request, at.queue);
     case place_kind::limits: return account_limits(request, at.queue.tenant);
@@ -273,7 +285,10 @@ std::optional<problem> native_dialect::read_query(const http_request& request, p
   rule.strict = is_strict(request) || !(is_safe(request.method) || options_.unknown_parameters);
   if (rule.strict && request.method == http_method::delete_ && kind != place_kind::message)
     if (auto ignored = ignored_selection(request, rule.known)) return ignored;
-  return read_parameters(request.query, rule, out);
+  if (auto ignored = ignored_due_time(request, parameters_at(kind, request.method))) return ignored;
+  if (auto invalid = read_parameters(request.query, rule, out)) return invalid;
+  if (out.at && queue::is_too_far_ahead(*out.at, request.received)) return bad_parameter("at", due_time_rule);
+  return std::nullopt;
 }
 
 plan native_dialect::stats(const http_request& request, const queue_ref& queue) const {

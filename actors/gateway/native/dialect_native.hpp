@@ -33,6 +33,7 @@ struct native_options {
   std::size_t waiters_max = limits::waiters_per_tenant_max;
   bool partial_redrives = false; ///< somebody carries them out
   subscription_rules subscriptions{};
+  std::function<std::uint16_t()> machine_version{};
 };
 
 /// An entry of a batch that is refused before the operation.
@@ -51,7 +52,8 @@ struct list_start {
 struct native_context : dialect_context {
   detail_level detail = detail_level::none;
   bool is_list = false;      ///< the answer is an array; else one message
-  bool is_batch = false;     ///< ~messages as JSON, ~ack, ~extend
+  bool is_batch = false;     ///< ~messages as JSON, ~ack, ~extend, ~settle
+  bool settles = false;      ///< its results have `state` and `hide`
   bool acknowledges = false; ///< a claim of ~ack?take=true; the fields of a batch describe the acknowledgement
   bool claims_again = false; ///< that claim found nothing in a partitioned queue, and is repeated
   bool is_claim = false;     ///< receipts are shown
@@ -104,7 +106,10 @@ private:
   [[nodiscard]] std::optional<problem> attributes_of(const http_request& request, const parameters& given,
                                                      queue::message_attributes& out) const;
   [[nodiscard]] plan messages(http_request& request, const queue_ref& queue) const;
-  [[nodiscard]] plan acknowledge(const http_request& request, const queue_ref& queue) const;
+  /// `kind` is ack or settle.
+  [[nodiscard]] plan acknowledge(const http_request& request, const queue_ref& queue, place_kind kind) const;
+  /// Like by_receipts(), for ~settle.
+  [[nodiscard]] plan settle(const http_request& request, const queue_ref& queue, bool may_be_empty) const;
   /// The plan has no operation if no entry is valid; it has no context if the request is refused.
   [[nodiscard]] plan by_receipts(const http_request& request, const queue_ref& queue, bool extends,
                                  bool may_be_empty = false) const;

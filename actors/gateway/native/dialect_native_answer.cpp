@@ -6,6 +6,7 @@
 #include "actors/gateway/native/redrive_json.hpp"
 #include "actors/gateway/native/settings_json.hpp"
 #include "actors/gateway/native/subscriptions/subscription_requests.hpp"
+#include "cluster/queue/types/settings_table.hpp"
 
 #include <optional>
 
@@ -90,10 +91,25 @@ std::string_view body_at(const operation_result& outcome, std::size_t i) {
   return i < outcome.bodies.size() ? outcome.bodies[i].view() : std::string_view{};
 }
 
-void explain_refused_entries(native_context& context, const queue::insert_reply& reply) {
+void add_take_fields(http_response& out, const queue::take_reply& taken, bool is_claim) {
+  if (taken.replayed) add_replayed(out);
+  if (!is_claim || taken.items.empty()) return;
+  constexpr auto modes = queue::setting_rows[queue::row_index(queue::setting::groups)].choices;
+  out.fields.emplace_back("Burrow-Groups", modes.at(static_cast<std::size_t>(taken.groups)));
+}
+
+std::string entry_refusal_detail(const plan& made, errc code) {
+  const auto* const insert = std::get_if<queue::insert>(&made.what->what);
+  if (code == errc::invalid_parameter && insert != nullptr && insert->waits_for_claim)
+    return "With if_claimed=wait, a claimed message must keep its group.";
+  return insert_refusal_detail(code);
+}
+
+void explain_refused_entries(const plan& made, const queue::insert_reply& reply) {
+  auto& context = context_of(made);
   for (std::size_t i = 0; i < reply.items.size(); ++i) {
     const errc code = reply.items[i].problem;
-    if (auto why = insert_refusal_detail(code); !why.empty())
+    if (auto why = entry_refusal_detail(made, code); !why.empty())
       context.refused.push_back({i, problem_of(code), std::move(why)});
   }
 }
@@ -262,8 +278,7 @@ http_response native_dialect::listed(const http_request& request, const plan& ma
     out.fields.emplace_back("Burrow-Cursor", *context.cursor);
   }
   out.fields.emplace_back("Burrow-Count", std::to_string(list.count));
-  if (const auto* taken = std::get_if<queue::take_reply>(&outcome.what); taken != nullptr && taken->replayed)
-    add_replayed(out);
+  if (const auto* taken = std::get_if<queue::take_reply>(&outcome.what)) add_take_fields(out, *taken, context.is_claim);
   if (context.is_change) change_fields(out);
   return out;
 }
@@ -305,12 +320,12 @@ http_response native_dialect::one(const http_request& request, const plan& made,
   const auto& context = context_of(made);
   if (const auto* reply = std::get_if<queue::insert_reply>(&outcome.what)) {
     if (context.is_batch) {
-      explain_refused_entries(context_of(made), *reply);
+      explain_refused_entries(made, *reply);
       return inserted(request, made, *reply);
     }
     const auto code = reply->problem != errc::ok ? reply->problem
                     : reply->items.empty() ? errc::unknown_outcome : reply->items[0].problem;
-    if (code != errc::ok) return problem_response(request, {problem_of(code), insert_refusal_detail(code), {}});
+    if (code != errc::ok) return problem_response(request, {problem_of(code), entry_refusal_detail(made, code), {}});
     const auto& item = reply->items[0];
     http_response out;
     if (reply->replayed) add_replayed(out);

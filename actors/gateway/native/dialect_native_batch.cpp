@@ -1,10 +1,13 @@
-// ~messages, ~ack and ~extend: requests and answers.
+// ~messages, ~ack, ~extend and ~settle: requests and answers.
 #include "actors/gateway/text/json_write.hpp"
 #include "actors/gateway/native/batch_json.hpp"
 #include "actors/gateway/native/dialect_native_json.hpp"
 #include "actors/gateway/native/dialect_native_path.hpp"
 #include "actors/gateway/native/export/import_options.hpp"
 #include "actors/gateway/native/idempotency.hpp"
+#include "actors/gateway/native/outcomes/settle_json.hpp"
+#include "cluster/queue/types/retention.hpp"
+#include "cluster/queue/types/version_needed.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -24,9 +27,22 @@ unknown_members unknown_of(const native_options& options) {
 
 void keep_entry_origin(batch_message& entry, const queue_ref& target, queue::insert_item& item) {
   auto invalid = entry.refused ? std::nullopt : read_dead_letter_origin(entry.dead_letter, target.queue, item);
+  if (!invalid && !entry.refused) invalid = read_last_error(entry.last_error, item);
   if (!invalid) return;
   entry.refused = invalid->type;
   entry.why = std::move(invalid->detail);
+}
+
+/// An entry's own `at` or `hide` replaces both parameters of the query.
+void set_entry_delay(batch_message& entry, const parameters& given, instant now, queue::insert_item& item) {
+  if (!entry.refused && entry.at && queue::is_too_far_ahead(*entry.at, now)) {
+    entry.refused = problem_type::invalid_parameter;
+    entry.why = "Field at " + std::string{due_time_rule};
+  }
+  if (entry.refused) return;
+  const bool has_own = entry.at || entry.hide;
+  item.due = has_own ? entry.at : given.at;
+  if (const auto hide = has_own ? entry.hide : given.hide) item.hide = seconds_of(*hide);
 }
 
 /// Nobody knows the id of some entries: it is left out then.
@@ -38,10 +54,11 @@ void open_entry(std::string& out, std::string_view id) {
   out += ", ";
 }
 
-void entry_json(std::string& out, std::string_view id, int status) {
+void entry_json(std::string& out, std::string_view id, int status, const queue::target_result* settled = nullptr) {
   open_entry(out, id);
   out += "\"status\": ";
   append_number(out, status);
+  if (settled != nullptr) append_settled_state(out, *settled);
   out += "}";
 }
 
@@ -105,6 +122,7 @@ plan native_dialect::messages(http_request& request, const queue_ref& queue) con
   queue::insert insert;
   insert.atomic = batch.atomic;
   insert.skips_copies = !given.copies;
+  insert.waits_for_claim = given.waits_if_claimed;
   insert.fallback = options_.defaults;
   if (auto p = read_key(request, hash_of(request.body), insert)) return at_once(request, *p);
   bool bounded = !insert.idempotency_key.empty();
@@ -112,6 +130,7 @@ plan native_dialect::messages(http_request& request, const queue_ref& queue) con
   for (std::size_t i = 0; i < batch.entries.size(); ++i) {
     auto& entry = batch.entries[i];
     auto& item = insert.items.emplace_back();
+    set_entry_delay(entry, given, request.received, item);
     if (given.keep_origin) keep_entry_origin(entry, queue, item);
     if (entry.refused) {
       context->refused.push_back({i, *entry.refused, std::move(entry.why)});
@@ -123,7 +142,6 @@ plan native_dialect::messages(http_request& request, const queue_ref& queue) con
     item.body_size = static_cast<std::uint32_t>(entry.body.size());
     item.body_hash = hash_of(entry.body);
     if (const auto ttl = entry.ttl ? entry.ttl : given.ttl) item.ttl = seconds_of(*ttl);
-    if (const auto hide = entry.hide ? entry.hide : given.hide) item.hide = seconds_of(*hide);
     item.attributes = std::move(entry.attributes);
     item.sequence = entry.sequence;
     bounded = bounded || item.sequence > 0;
@@ -148,18 +166,22 @@ plan native_dialect::messages(http_request& request, const queue_ref& queue) con
   return out;
 }
 
-plan native_dialect::acknowledge(const http_request& request, const queue_ref& queue) const {
+plan native_dialect::acknowledge(const http_request& request, const queue_ref& queue, place_kind kind) const {
   parameters given;
   // Without take=true the parameters of a claim are ignored, whatever their values.
   auto invalid = read_parameters(request.query, {with_take}, given);
-  if (!invalid) invalid = read_query(request, place_kind::ack, given, given.take ? ~std::uint32_t{0} : with_take);
+  if (!invalid) invalid = read_query(request, kind, given, given.take ? ~std::uint32_t{0} : with_take);
   if (invalid) return at_once(request, *invalid);
-  if (!given.take) return by_receipts(request, queue, false);
+  const auto finish_messages = [&](bool may_be_empty) {
+    return kind == place_kind::settle ? settle(request, queue, may_be_empty)
+                                      : by_receipts(request, queue, false, may_be_empty);
+  };
+  if (!given.take) return finish_messages(false);
   if (given.hide.value_or(0) == 0)
     return at_once(request, {problem_type::invalid_parameter, "take=true requires `hide` of at least 1 second.", {}});
   if (given.detail == detail_level::none)
     return at_once(request, {problem_type::invalid_parameter, "take=true cannot be combined with detail=none.", {}});
-  plan ack = by_receipts(request, queue, false, true);
+  plan ack = finish_messages(true);
   if (!ack.context) return ack;
   // By default the messages have receipts, and the next request can acknowledge all of them.
   given.detail = given.detail.value_or(detail_level::full);
@@ -169,6 +191,7 @@ plan native_dialect::acknowledge(const http_request& request, const queue_ref& q
   if (claim.answer) return claim;
   auto& context = context_of(claim);
   context.acknowledges = true;
+  context.settles = context_of(ack).settles;
   context.entries = context_of(ack).entries;
   context.refused = std::move(context_of(ack).refused);
   context.ids = std::move(context_of(ack).ids);
@@ -219,6 +242,40 @@ plan native_dialect::by_receipts(const http_request& request, const queue_ref& q
   if (extends)
     out.what->what = queue::change{std::move(targets), {}, seconds_of(*batch.hide)};
   else out.what->what = queue::remove{std::move(targets)};
+  return out;
+}
+
+plan native_dialect::settle(const http_request& request, const queue_ref& queue, bool may_be_empty) const {
+  auto parsed = read_settle_batch(request.body, may_be_empty);
+  if (auto* invalid = std::get_if<problem>(&parsed)) return at_once(request, *invalid);
+  // Also without entries, so that a worker claims nothing that it could not settle.
+  if (options_.machine_version && options_.machine_version() < queue::version_jobs)
+    return at_once(request, problem_from(queue::upgrade_required(queue::version_jobs)));
+  auto context = std::make_unique<native_context>();
+  context->is_batch = context->is_change = context->settles = true;
+  queue::settle command;
+  for (auto& entry : std::get<std::vector<settle_entry>>(parsed)) {
+    const std::size_t index = context->entries++;
+    context->ids.push_back(entry.target.id);
+    const auto receipt = sealer_.open_receipt(queue, entry.receipt);
+    if (!receipt) {
+      context->refused.push_back({index, problem_type::receipt_stale});
+    } else if (entry.target.id.size() > limits::name_bytes_max) {
+      context->refused.push_back({index, problem_type::message_not_found});
+    } else {
+      receipt->add_to(entry.target.guard);
+      command.targets.push_back(std::move(entry.target));
+    }
+  }
+  plan out;
+  out.context = std::move(context);
+  if (command.targets.empty()) {
+    out.answer = acknowledged(out, {});
+    return out;
+  }
+  out.what = std::make_shared<operation>();
+  out.what->queue = queue;
+  out.what->what = std::move(command);
   return out;
 }
 
@@ -287,7 +344,8 @@ http_response acknowledged(const plan& made, const queue::targets_reply& reply) 
       // In a queue without messages an entry is missing like in any other.
       if (!ok) type = code == errc::queue_not_found ? problem_type::message_not_found : problem_of(code);
     }
-    if (ok) entry_json(results, id, 204);
+    if (ok)
+      entry_json(results, id, 204, context.settles ? &reply.items[at - 1] : nullptr);
     else
       entry_json(results, id, type, why);
     failed += ok ? 0 : 1;

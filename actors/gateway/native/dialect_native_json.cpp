@@ -83,6 +83,20 @@ void dead_letter_member(std::string& out, const queue::message& what) {
   out += "}";
 }
 
+/// Each is left out unless it applies.
+void retry_members(std::string& out, const queue::message& item, instant now) {
+  if (!item.claimed && item.hidden_until > now) {
+    out += ", \"due\": ";
+    json_time(out, item.hidden_until);
+  }
+  if (!item.last_error) return;
+  out += ", \"last_error\": {\"text\": ";
+  json_string(out, item.last_error->text);
+  out += ", \"at\": ";
+  json_time(out, item.last_error->at);
+  out += "}";
+}
+
 void full_members(std::string& out, const message_view& how, const queue::message& what) {
   const auto& attributes = what.attributes;
   out += ", \"content_type\": ";
@@ -118,6 +132,7 @@ void full_members(std::string& out, const message_view& how, const queue::messag
   out += ", \"etag\": ";
   json_string(out, etag_of(what.version()));
   dead_letter_member(out, what);
+  retry_members(out, what, how.now);
 }
 
 } // namespace

@@ -193,11 +193,12 @@ plan native_dialect::on_message(http_request& request, const queue_ref& queue, s
     if (auto p = guard_of(request, queue, given, target.guard)) return at_once(request, *p);
   }
   // With a guard even a POST that changes nothing has to be let by it.
-  if (posts && (given.ttl || given.hide || !(target.guard == queue::condition{}))) {
+  if (posts && (given.ttl || given.hide || given.at || !(target.guard == queue::condition{}))) {
     queue::change change;
     change.targets.push_back(std::move(target));
     if (given.ttl) change.ttl = seconds_of(*given.ttl);
     if (given.hide) change.hide = seconds_of(*given.hide);
+    change.due = given.at;
     what->what = std::move(change);
   } else if (request.method == http_method::delete_) {
     queue::remove remove;
@@ -249,14 +250,18 @@ plan native_dialect::put(http_request& request, const queue_ref& queue, std::str
   item.body_hash = hash_of(request.body);
   if (given.ttl) item.ttl = seconds_of(*given.ttl);
   if (given.hide) item.hide = seconds_of(*given.hide);
+  item.due = given.at;
   if (auto p = attributes_of(request, given, item.attributes)) return at_once(request, *p);
   if (auto p = guard_of(request, queue, {}, item.guard)) return at_once(request, *p);
   if (auto p = read_producer(request, item)) return at_once(request, *p);
-  if (given.keep_origin)
+  if (given.keep_origin) {
     if (auto p = read_dead_letter_origin(request.field("burrow-dead-letter"), queue.queue, item))
       return at_once(request, *p);
+    if (auto p = read_last_error(request.field("burrow-last-error"), item)) return at_once(request, *p);
+  }
   queue::insert insert;
   insert.skips_copies = !given.copies;
+  insert.waits_for_claim = given.waits_if_claimed;
   if (auto p = read_key(request, item.body_hash, insert)) return at_once(request, *p);
   if (!insert.idempotency_key.empty() || item.sequence > 0) insert.bounds = options_.dedupe;
   auto context = std::make_unique<native_context>();

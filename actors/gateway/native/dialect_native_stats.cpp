@@ -41,6 +41,8 @@ void append_stat_rates(std::string& out, const queue::activity& last_minute) {
   rate("claim", last_minute.claimed, ", ");
   rate("delete", last_minute.deleted, ", ");
   rate("expire", last_minute.expired, ", ");
+  rate("retry", last_minute.retried, ", ");
+  rate("reject", last_minute.rejected, ", ");
   rate("dead", last_minute.dead, "}");
 }
 
@@ -86,6 +88,10 @@ http_response stats_response(const operation_result& outcome, const std::string&
   append_stat(body, "waiters", outcome.waiters);
   append_stat_ages(body, answer.summary, answer.now);
   append_stat_rates(body, answer.last_minute);
+  if (answer.summary.rate_due > answer.now) {
+    body += ", \"rate_due\": ";
+    json_time(body, answer.summary.rate_due);
+  }
   append_stat_discards(body, answer.summary, answer.now);
   body += ", \"leader_zone\": ";
   json_string(body, home_zone);

@@ -15,10 +15,12 @@ constexpr std::uint32_t paged = with_limit | with_marker | with_cursor;
 constexpr std::uint32_t name_list = paged | with_detail | with_prefix | with_on_empty | names_only;
 constexpr std::uint32_t list =
     paged | with_match_hidden | with_detail | with_wait | with_order | with_on_empty | with_match_meta;
-constexpr std::uint32_t inserting =
-    with_ttl | with_hide | with_persistent | with_priority | with_copies | with_keep_origin;
+constexpr std::uint32_t inserting = with_ttl | with_hide | hide_is_delay | with_at | with_if_claimed | with_persistent |
+                                    with_priority | with_copies | with_keep_origin;
+constexpr std::uint32_t then_taking = with_take | with_ttl | with_hide | (list & ~std::uint32_t{with_on_empty});
 constexpr std::uint32_t in_insert = in_group | in_meta | in_trace | in_key | in_producer | in_origin;
 constexpr std::uint32_t changed = out_count | out_durability;
+constexpr std::uint32_t claimed = changed | out_replayed | out_groups;
 constexpr std::uint32_t on_page = out_cursor | out_link;
 
 // ---- answers ------------------------------------------------------------------------------------------------------
@@ -41,8 +43,8 @@ constexpr native_answer of_list[] = {{200,
                                      {204, "With detail=none", media::none, {}, on_page | out_count | out_etag},
                                      not_modified};
 constexpr native_answer of_take[] = {
-    {200, "The matching messages", media::json, "Messages", on_page | changed | out_no_store | out_replayed},
-    {204, "With detail=none", media::none, {}, on_page | changed | out_replayed}};
+    {200, "The matching messages", media::json, "Messages", on_page | claimed | out_no_store},
+    {204, "With detail=none", media::none, {}, on_page | claimed}};
 constexpr native_answer of_removal[] = {
     {200, "The matching messages", media::json, "Messages", on_page | changed | out_no_store},
     {204, "With detail=none", media::none, {}, on_page | changed}};
@@ -80,7 +82,7 @@ constexpr native_answer of_raw[] = {{201, "The message was stored", media::json,
 constexpr native_answer of_receipts[] = {
     {200, "One result per entry, in request order", media::json, "Results", out_durability}};
 constexpr native_answer of_ack[] = {{200, "One result per entry, in request order; with take=true also the claim",
-                                     media::json, "Acknowledged", changed | out_cursor | out_no_store | out_replayed}};
+                                     media::json, "Acknowledged", claimed | out_cursor | out_no_store}};
 constexpr native_answer of_stats[] = {{200, "Counts, ages and rates", media::json, "Stats"}};
 constexpr native_answer of_limits[] = {
     {200, "Each limit in effect and its current usage", media::json, "Limits", out_no_store}};
@@ -147,8 +149,9 @@ constexpr problem_type for_put[] = {invalid_name,
                                     dedupe_full,
                                     subscription_not_found};
 constexpr problem_type for_one[] = {invalid_name, invalid_parameter, message_not_found, etag_mismatch};
-constexpr problem_type for_change[] = {invalid_name,  invalid_parameter, ttl_too_long,   message_not_found,
-                                       receipt_stale, etag_mismatch,     already_exists, receipt_required};
+constexpr problem_type for_change[] = {invalid_name,      invalid_parameter, ttl_too_long,
+                                       message_not_found, receipt_stale,     etag_mismatch,
+                                       already_exists,    receipt_required,  message_claimed};
 constexpr problem_type for_remove[] = {invalid_name,  invalid_parameter, message_not_found, receipt_stale,
                                        etag_mismatch, already_exists,    receipt_required};
 constexpr problem_type for_messages[] = {invalid_name,
@@ -317,8 +320,8 @@ constexpr native_method at_message[] = {{put,
                                         {post,
                                          right::take,
                                          "changeMessage",
-                                         "Set ttl and hide of a message; a hide of 0 releases it",
-                                         with_detail | with_receipt | with_ttl | with_hide,
+                                         "Set ttl and hide of a message, or reschedule it; a hide of 0 releases it",
+                                         with_detail | with_receipt | with_ttl | with_hide | with_at,
                                          in_prefer | in_if_match | in_none_match | in_receipt,
                                          media::none,
                                          {},
@@ -349,8 +352,10 @@ constexpr native_method at_raw[] = {{post,
                                      for_put}};
 constexpr native_method at_ack[] = {{post, right::take, "acknowledgeMessages",
                                      "Delete up to 100 messages by receipt; with take=true also claim the next ones",
-                                     with_take | with_ttl | with_hide | (list & ~std::uint32_t{with_on_empty}),
-                                     in_prefer | in_key, media::json, "Acknowledge", of_ack, for_ack}};
+                                     then_taking, in_prefer | in_key, media::json, "Acknowledge", of_ack, for_ack}};
+constexpr native_method at_settle[] = {{post, right::take, "settleMessages",
+                                        "Report the outcome of up to 100 jobs; with take=true also claim the next ones",
+                                        then_taking, in_prefer | in_key, media::json, "Settle", of_ack, for_ack}};
 constexpr native_method at_extend[] = {{post, right::take, "extendMessages",
                                         "Set hide of up to 100 messages by receipt; 0 releases them", 0, in_prefer,
                                         media::json, "Extend", of_receipts, for_receipts}};
@@ -492,6 +497,7 @@ constexpr native_route routes[] = {
     {place_kind::raw, "/v1.0/{account}/{queue}/~raw", "raw", at_raw},
     {place_kind::ack, "/v1.0/{account}/{queue}/~ack", "ack", at_ack},
     {place_kind::extend, "/v1.0/{account}/{queue}/~extend", "extend", at_extend},
+    {place_kind::settle, "/v1.0/{account}/{queue}/~settle", "settle", at_settle},
     {place_kind::stats, "/v1.0/{account}/{queue}/~stats", "stats", at_stats},
     {place_kind::settings, "/v1.0/{account}/{queue}/~settings", "settings", at_settings},
     {place_kind::redrive, "/v1.0/{account}/{queue}/~redrive", "redrive", at_redrive},

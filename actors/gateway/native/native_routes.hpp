@@ -26,6 +26,7 @@ enum class place_kind : std::uint8_t {
   raw,
   ack,
   extend,
+  settle,
   stats,
   settings,
   redrive,
@@ -73,6 +74,7 @@ enum answer_field : std::uint32_t {
   out_duplicate = 1024,
   out_rate = 2048, ///< of an account that has a rate
   out_dropped = 4096,
+  out_groups = 8192,
 };
 
 /// In what form the schema of an answer or of a body comes.

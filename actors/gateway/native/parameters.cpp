@@ -2,6 +2,7 @@
 
 #include "actors/gateway/text/json_scan.hpp"
 #include "actors/gateway/text/json_write.hpp"
+#include "actors/gateway/text/timestamp.hpp"
 #include "actors/gateway/api/names.hpp"
 #include "cluster/base/nearest.hpp"
 
@@ -37,6 +38,8 @@ constexpr std::array known_names = {
     name_bit{"purge", with_purge},
     name_bit{"copies", with_copies},
     name_bit{"keep_origin", with_keep_origin},
+    name_bit{"at", with_at},
+    name_bit{"if_claimed", with_if_claimed},
 };
 
 /// Its place in `known_names`; their size: there is none.
@@ -99,10 +102,16 @@ bool set_meta(std::string_view text, std::vector<std::pair<std::string, std::str
   return true;
 }
 
+std::int64_t longest_hide(std::uint32_t known) {
+  return (known & hide_is_delay) != 0 ? limits::delay_s_max : limits::hide_s_max;
+}
+
 bool set(std::uint32_t bit, std::string& value, std::uint32_t known, parameters& out) {
   switch (bit) {
     case with_ttl: return set_number(value, limits::ttl_s_max, out.ttl);
-    case with_hide: return set_number(value, limits::hide_s_max, out.hide);
+    case with_hide: return set_number(value, longest_hide(known), out.hide);
+    case with_at: out.at = parse_rfc3339(value); return out.at.has_value();
+    case with_if_claimed: out.waits_if_claimed = value == "wait"; return value == "wait" || value == "replace";
     case with_limit: return set_limit(value, out.limit);
     case with_marker: out.marker = std::move(value); return true;
     case with_match_hidden: out.match_hidden = equal_ignoring_case(value, "true"); return true;
@@ -124,15 +133,6 @@ bool set(std::uint32_t bit, std::string& value, std::uint32_t known, parameters&
   }
 }
 
-problem bad_parameter(std::string_view name, std::string_view why) {
-  problem p{problem_type::invalid_parameter, {}, {}};
-  const std::string shown{utf8_is_valid(name) ? name.substr(0, 64) : "?"};
-  p.detail = "Parameter " + (utf8_is_valid(shown) ? shown : "?") + " " + std::string{why};
-  p.members = ", \"parameter\": ";
-  json_string(p.members, utf8_is_valid(shown) ? shown : "?");
-  return p;
-}
-
 /// What the value may be, for who has sent another.
 std::string allowed(std::uint32_t bit, std::uint32_t known) {
   const auto seconds = [](std::int64_t most) {
@@ -140,7 +140,9 @@ std::string allowed(std::uint32_t bit, std::uint32_t known) {
   };
   switch (bit) {
   case with_ttl: return seconds(limits::ttl_s_max);
-  case with_hide: return seconds(limits::hide_s_max);
+  case with_hide: return seconds(longest_hide(known));
+  case with_at: return std::string{due_time_rule};
+  case with_if_claimed: return "must be replace or wait.";
   case with_wait: return "must be a whole number of seconds, 0 or more.";
   case with_limit: return "must be an integer of at least 1.";
   case with_priority: return "must be an integer from 0 to 9.";
@@ -175,6 +177,15 @@ problem unknown(std::string_view name, std::uint32_t known) {
 }
 
 } // namespace
+
+problem bad_parameter(std::string_view name, std::string_view why) {
+  problem p{problem_type::invalid_parameter, {}, {}};
+  const std::string shown{utf8_is_valid(name) ? name.substr(0, 64) : "?"};
+  p.detail = "Parameter " + (utf8_is_valid(shown) ? shown : "?") + " " + std::string{why};
+  p.members = ", \"parameter\": ";
+  json_string(p.members, utf8_is_valid(shown) ? shown : "?");
+  return p;
+}
 
 std::optional<std::int64_t> whole_number(std::string_view text, std::int64_t low, std::int64_t high) {
   std::int64_t x = 0;
@@ -213,6 +224,7 @@ std::optional<problem> read_parameters(std::string_view query, const parameter_r
       return bad_parameter(known_names[at].name, allowed(known_names[at].bit, rule.known));
   }
   if (out.cursor && out.marker) return bad_parameter("cursor", "cannot be combined with marker.");
+  if (out.at && out.hide) return bad_parameter("at", "cannot be combined with hide.");
   return std::nullopt;
 }
 

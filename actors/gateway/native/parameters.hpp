@@ -41,10 +41,15 @@ enum parameter_name : std::uint32_t {
   with_purge = 524288,
   with_copies = 1048576,
   with_keep_origin = 2097152,
+  with_at = 1U << 22U,
+  with_if_claimed = 1U << 23U,
+  /// `hide` is the delay of an insert, which can be longer than a claim.
+  hide_is_delay = 1U << 24U,
 };
 
 struct parameters {
   std::optional<std::int64_t> ttl, hide; ///< seconds
+  std::optional<instant> at;
   std::optional<std::uint64_t> limit;
   std::optional<std::string> marker, cursor, receipt;
   std::string prefix;
@@ -60,6 +65,7 @@ struct parameters {
   bool purge = false;
   bool copies = true;
   bool keep_origin = false;
+  bool waits_if_claimed = false;
   std::vector<std::pair<std::string, std::string>> match_meta;
 };
 
@@ -71,6 +77,11 @@ struct parameter_rule {
 /// Reads the query into `out`.
 [[nodiscard]] std::optional<problem> read_parameters(std::string_view query, const parameter_rule& rule,
                                                      parameters& out);
+/// What `at` must be, as the end of a sentence about it.
+inline constexpr std::string_view due_time_rule =
+    "must be a time in RFC 3339 with an offset, such as 2030-01-31T08:00:00Z, and at most 366 days ahead.";
+/// The problem with a parameter; `why` continues a sentence that starts with its name.
+[[nodiscard]] problem bad_parameter(std::string_view name, std::string_view why);
 /// Decimal digits only, within the range.
 [[nodiscard]] std::optional<std::int64_t> whole_number(std::string_view text, std::int64_t low, std::int64_t high);
 

@@ -68,6 +68,11 @@ constexpr std::array pages = {
     problem_page{"The queue already has a subscription with this URL or target queue. `id` identifies it.",
                  "Use or change that subscription. If you do not have its secret, rotate it."},
     problem_page{"The first request with this Idempotency-Key is still in progress.", wait_and_repeat},
+    problem_page{"The outcome `reject` has nowhere to put the message: the queue has no dead_letter rule, the rule's "
+                 "target does not exist, or the message has been dead-lettered 8 times. The claim continues.",
+                 "Give the queue a dead_letter rule, or settle the message with `retry` or `done`."},
+    problem_page{"A worker holds the message, so `at` cannot reschedule it.",
+                 "Wait until the claim ends. The worker itself can settle the message with `release` and `after`."},
     problem_page{"The message was claimed again, replaced or released after this receipt was issued.",
                  "Abandon the work and do not retry. Another worker may hold the message."},
     problem_page{"The resource was changed by another request, or does not exist.",

@@ -120,6 +120,11 @@ bool is_listener(const listener_options& where, std::span<const listener_options
   });
 }
 
+std::function<std::uint16_t()> machine_version_of(const gateway_options& options) {
+  if (!options.partitions.version) return {};
+  return [version = options.partitions.version] { return version->in_force(); };
+}
+
 dialect_set create_dialects(const gateway_options& options) {
   const dialect_environment environment{.zone = options.zone,
                                         .seal_keys = options.seal_keys,
@@ -133,7 +138,8 @@ dialect_set create_dialects(const gateway_options& options) {
                                         .rates = options.gate.rates != nullptr,
                                         .partial_redrives = options.redrive_part != nullptr,
                                         .webhooks = options.webhooks,
-                                        .subscriptions_max = options.subscriptions_max};
+                                        .subscriptions_max = options.subscriptions_max,
+                                        .machine_version = machine_version_of(options)};
   dialect_set out;
   for (const auto& one : options.dialects) {
     const auto uses_it = [&](const listener_options& where) { return where.dialect == one.get(); };

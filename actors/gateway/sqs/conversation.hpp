@@ -20,6 +20,7 @@ struct tools {
   queue::defaults defaults; ///< where settings and requests are silent
   sealer seals;
   digester digests;
+  std::int64_t max_delay_s = 0; ///< of a send
 };
 
 /// What is known of a request beside its parameters.

@@ -118,7 +118,7 @@ std::shared_ptr<const dialect_description> describe(const options& own) {
 dialect_sqs::dialect_sqs(options with, const std::vector<seal_key>& keys, const queue::defaults& server,
                          sealer::life_of lives)
     : options_(std::move(with))
-    , tools_{defaults_of(server), sealer{keys, std::move(lives)}, {}} {}
+    , tools_{defaults_of(server), sealer{keys, std::move(lives)}, {}, options_.max_delay_s} {}
 
 bool dialect_sqs::recognizes(const http_request& head) const {
   const bool asks = head.query.starts_with("Action=") || head.query.find("&Action=") != head.query.npos;

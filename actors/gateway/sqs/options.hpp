@@ -1,6 +1,7 @@
 // What the settings of a node say of the SQS dialect.
 #pragma once
 
+#include <cstdint>
 #include <string>
 
 namespace burrow::sqs {
@@ -10,6 +11,7 @@ struct options {
   std::string region = "us-east-1";
   std::string url;               ///< sqs.url: what stands in QueueUrl in place of the address by which a request came
   bool partial_redrives = false; ///< the node runs move tasks of its own (partial_redrive.hpp)
+  std::int64_t max_delay_s = 900; ///< sqs.max_delay
 };
 
 } // namespace burrow::sqs

@@ -21,6 +21,12 @@ duration bounded_hide(std::optional<duration> requested, duration fallback) {
   return std::clamp<duration>(requested.value_or(fallback), duration{0}, std::chrono::seconds(limits::hide_s_max));
 }
 
+duration bounded_delay(duration requested) {
+  return std::clamp<duration>(requested, duration{0}, std::chrono::seconds(limits::delay_s_max));
+}
+
+bool is_too_far_ahead(instant due, instant now) { return due > now + std::chrono::seconds(limits::delay_s_max); }
+
 duration retention_of(const queue_rules& rules, duration fallback) {
   const duration ttl = rules.default_ttl_s ? std::chrono::seconds(*rules.default_ttl_s) : bounded_ttl({}, fallback);
   return rules.too_long(ttl) ? std::chrono::seconds(rules.max_ttl_s.value_or(0)) : ttl;

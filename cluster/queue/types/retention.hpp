@@ -2,7 +2,7 @@
 //
 // The retention of a queue is the ttl of messages that have none of their own. A delay must not lose its message, so
 // after a long delay such a ttl starts only when the delay ends (version_ttl_after_delay). A ttl that a client gave
-// always starts with its request.
+// starts with its request. With a due time (`at`), every ttl starts then.
 #pragma once
 
 #include "cluster/queue/types/command.hpp"
@@ -15,6 +15,10 @@ namespace burrow::queue {
 /// The requested ttl or hide, or else `fallback`, clamped to the range that a client may request.
 [[nodiscard]] duration bounded_ttl(std::optional<duration> requested, duration fallback);
 [[nodiscard]] duration bounded_hide(std::optional<duration> requested, duration fallback);
+/// Likewise for the delay of an insert, which can be longer than a claim.
+[[nodiscard]] duration bounded_delay(duration requested);
+/// Whether a due time is beyond the longest delay.
+[[nodiscard]] bool is_too_far_ahead(instant due, instant now);
 
 /// The queue's default_ttl or else `fallback`, within its max_ttl. 0 = never.
 [[nodiscard]] duration retention_of(const queue_rules& rules, duration fallback);

@@ -66,7 +66,10 @@ http_response serve_messages(admin_context& admin, const admin_request& request)
 }
 
 http_response serve_why(admin_context& admin, const admin_request& request) {
-  return admin_response(request, admin.queues->why(request.query, request.viewer));
+  const auto outcome = admin.queues->why(request.query, request.viewer);
+  if (const auto* const page = std::get_if<json>(&outcome); page != nullptr && page->contains("last_error"))
+    note_reading(admin, request);
+  return admin_response(request, outcome);
 }
 
 http_response serve_takers(admin_context& admin, const admin_request& request) {

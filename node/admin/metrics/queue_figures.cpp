@@ -23,6 +23,11 @@ void add_queue_series(metric_page& page, const queue_figures& figures, instant n
   page.add("burrow_queue_last_minute_messages", figures.minute.inserted, {account, name, partition, "inserted"});
   page.add("burrow_queue_last_minute_messages", figures.minute.claimed, {account, name, partition, "claimed"});
   page.add("burrow_queue_last_minute_messages", figures.minute.deleted, {account, name, partition, "deleted"});
+  // Most queues never have these, and each series costs memory in Prometheus.
+  if (figures.minute.retried + figures.minute.rejected > 0) {
+    page.add("burrow_queue_last_minute_messages", figures.minute.retried, {account, name, partition, "retried"});
+    page.add("burrow_queue_last_minute_messages", figures.minute.rejected, {account, name, partition, "rejected"});
+  }
 }
 
 /// Younger messages get no series: nearly every queue would have one.

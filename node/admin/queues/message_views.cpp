@@ -25,7 +25,11 @@ std::string_view state_of(const queue::message& m, instant now) {
   return m.is_visible(now) ? "visible" : m.claimed ? "claimed" : "delayed";
 }
 
-json message_json(const queue::message& m, instant now) {
+void put_last_error(json& into, const queue::message& m, bool is_shown) {
+  if (is_shown && m.last_error) into["last_error"] = {{"text", m.last_error->text}, {"at", at_text(m.last_error->at)}};
+}
+
+json message_json(const queue::message& m, instant now, bool shows_error) {
   const auto state = state_of(m, now);
   json out{{"id", m.shown_id()},
            {"state", state},
@@ -41,6 +45,7 @@ json message_json(const queue::message& m, instant now) {
   if (const auto& from = m.dead_letter)
     out["dead_letter"] = {
         {"queue", from->queue}, {"id", from->id}, {"reason", from->reason}, {"at", at_text(from->at)}};
+  put_last_error(out, m, shows_error);
   return out;
 }
 
@@ -48,14 +53,61 @@ json reason_json(std::string_view reason, json until = {}, json count = {}) {
   return {{"reason", reason}, {"until", std::move(until)}, {"count", std::move(count)}};
 }
 
-/// Messages that came to a queue by the same way.
+/// Messages that came to a queue by the same way, with the same error.
 struct dead_group {
   std::size_t count = 0;
   instant first, last;
   json sample;
   shard_id sample_shard;
   json ids = json::array();
+  std::string error;            ///< empty = none
+  bool has_many_errors = false; ///< it stands for the rarer errors
+
+  void absorb(dead_group& other) {
+    count += other.count;
+    first = std::min(first, other.first);
+    last = std::max(last, other.last);
+    for (auto& id : other.ids)
+      if (ids.size() < limits::redrive_ids_max) ids.push_back(std::move(id));
+    error.clear();
+    has_many_errors = true;
+  }
 };
+
+/// The dead-letter queue, the source queue and the reason.
+using dead_route = std::tuple<queue_ref, std::string, std::string>;
+using dead_groups = std::map<dead_route, std::map<std::string, dead_group>>;
+
+/// The most frequent errors of each route come first. Errors often contain an id, so the rare ones are merged.
+std::vector<std::pair<dead_route, dead_group>> rank_by_error(dead_groups& groups) {
+  constexpr std::size_t groups_per_route_max = 20;
+  std::vector<std::pair<dead_route, dead_group>> ranked;
+  for (auto& [route, by_error] : groups) {
+    std::vector<dead_group> sorted;
+    sorted.reserve(by_error.size());
+    for (auto& entry : by_error) sorted.push_back(std::move(entry.second));
+    std::ranges::stable_sort(sorted, std::greater{}, &dead_group::count);
+    for (std::size_t i = 0; i < sorted.size(); ++i) {
+      if (i < groups_per_route_max)
+        ranked.emplace_back(route, std::move(sorted[i]));
+      else
+        ranked.back().second.absorb(sorted[i]);
+    }
+  }
+  return ranked;
+}
+
+json dead_group_json(const dead_route& route, dead_group& group, bool with_ids) {
+  const auto& [queue, from, reason] = route;
+  json out{{"account", queue.tenant},     {"queue", queue.queue},
+           {"from", text_or_null(from)},  {"reason", text_or_null(reason)},
+           {"count", group.count},        {"first", at_text(group.first)},
+           {"last", at_text(group.last)}, {"sample", std::move(group.sample)}};
+  if (!group.error.empty()) out["error"] = group.error;
+  if (group.has_many_errors) out["other_errors"] = true;
+  if (with_ids) out["ids"] = std::move(group.ids);
+  return out;
+}
 
 } // namespace
 
@@ -120,7 +172,7 @@ result<json> message_views::messages(const message_choice& what) const {
       [&](const queue::message& m, instant now, shard_id shard) {
         const bool wanted = (what.state.empty() || state_of(m, now) == what.state) && m.shown_id().starts_with(what.id);
         if (wanted && found.size() == what.limit) return false;
-        if (wanted) found.emplace_back(shard, message_json(m, now));
+        if (wanted) found.emplace_back(shard, message_json(m, now, what.previews));
         return true;
       },
       what.newest_first, what.patterns);
@@ -206,6 +258,7 @@ result<message_views::located_message> message_views::locate(const queue_partiti
     ask.push_back(partitions.query(partition, queue::queue_stats{}));
   }
   std::vector<queue::message_answer> found(partitions.size());
+  std::vector<instant> rate_allows_at(partitions.size());
   std::uint64_t claimed = 0;
   queue::activity minute;
   queue::queue_summary whole_queue;
@@ -213,6 +266,7 @@ result<message_views::located_message> message_views::locate(const queue_partiti
     if (auto* const one = std::get_if<queue::message_answer>(&*reply.outcome)) found[i / 2] = std::move(*one);
     if (const auto* const stats = std::get_if<queue::stats_answer>(&*reply.outcome)) {
       claimed += stats->summary.claimed;
+      rate_allows_at[i / 2] = stats->summary.rate_due;
       minute += stats->last_minute;
       partitioning::add_summary(whole_queue, stats->summary);
     }
@@ -222,8 +276,8 @@ result<message_views::located_message> message_views::locate(const queue_partiti
   if (!of_copies) return of_copies.error();
   for (std::size_t i = 0; i < found.size(); ++i)
     if (auto& item = found[i].item)
-      return located_message{std::move(*item), found[i].now, partitions.shards[i], claimed, minute,
-                             whole_queue,      *of_copies};
+      return located_message{std::move(*item), found[i].now, partitions.shards[i], claimed,
+                             minute,           whole_queue,  *of_copies,           rate_allows_at[i]};
   const bool has_messages = std::ranges::any_of(found, &queue::message_answer::queue_exists);
   const errc missing = has_messages ? errc::message_not_found : errc::queue_not_found;
   auto notes = discard_notes(whole_queue.discards, {}, {});
@@ -244,11 +298,17 @@ result<json> message_views::why(const message_question& what) const {
   const auto state = state_of(m, found->now);
   json reasons = json::array();
   if (state == "claimed") reasons.push_back(reason_json("claimed", time_or_null(m.hidden_until), m.claims));
-  if (state == "delayed") reasons.push_back(reason_json("delayed", time_or_null(m.hidden_until)));
+  if (state == "delayed" && m.claims == 0) reasons.push_back(reason_json("delayed", time_or_null(m.hidden_until)));
+  if (state == "delayed" && m.claims > 0)
+    reasons.push_back(reason_json("backoff", time_or_null(m.hidden_until), m.claims));
   instant due = state == "visible" ? no_instant : m.hidden_until;
   if (rules.pause_take.value_or(false)) reasons.push_back(reason_json("taking_paused"));
   const auto most = rules.max_claimed.value_or(what.claimed_max);
   if (most > 0 && found->claimed >= most) reasons.push_back(reason_json("claimed_max", {}, most));
+  if (state == "visible" && found->rate_allows_at > found->now) {
+    reasons.push_back(reason_json("rate", at_text(found->rate_allows_at), rules.rate.value_or(0)));
+    reasons.back()["period"] = rules.rate_period_s.value_or(1);
+  }
   if (found->minute.claimed + found->minute.deleted == 0) reasons.push_back(reason_json("nobody_takes"));
   bool exact = true;
   if (state == "visible") {
@@ -269,6 +329,7 @@ result<json> message_views::why(const message_question& what) const {
                    {"reasons", std::move(reasons)},
                    {"exact", exact},
                    {"taken_per_second", static_cast<double>(found->minute.claimed) / 60}};
+  put_last_error(explanation, m, what.shows_errors);
   put_discards(explanation, found->whole_queue.discards, found->whole_queue.next_expiry, found->now);
   for (const auto& note : found->subscription_notes) explanation["notes"].push_back(note);
   return explanation;
@@ -321,7 +382,7 @@ json message_views::dead(const survey& all, const dead_letter_choice& what) cons
         (what.account.empty() || q.account == what.account) && (what.queue.empty() || q.dead_letters == what.queue);
     if (wanted && !q.dead_letters.empty()) lie_in.insert({q.account, q.dead_letters});
   }
-  std::map<std::tuple<queue_ref, std::string, std::string>, dead_group> groups;
+  dead_groups groups;
   std::size_t looked_at = 0;
   bool complete = all.complete;
   for (const auto& queue : lie_in) {
@@ -335,11 +396,13 @@ json message_views::dead(const survey& all, const dead_letter_choice& what) cons
       const auto from = m.dead_letter.value_or(queue::dead_letter_origin{});
       if ((!what.from.empty() && from.queue != what.from) || (!what.reason.empty() && from.reason != what.reason))
         return true;
-      auto& group = groups[{queue, from.queue, from.reason}];
+      const auto failure = what.previews && m.last_error ? m.last_error->text : std::string{};
+      auto& group = groups[{queue, from.queue, from.reason}][failure];
       const auto at = m.dead_letter ? from.at : m.created;
       if (group.count++ == 0) {
         group.first = group.last = at;
-        group.sample = message_json(m, now);
+        group.sample = message_json(m, now, what.previews);
+        group.error = failure;
         group.sample_shard = shard;
       }
       group.first = std::min(group.first, at);
@@ -352,23 +415,13 @@ json message_views::dead(const survey& all, const dead_letter_choice& what) cons
     complete = complete && seen && !seen->more;
     if (seen) looked_at += seen->looked_at;
   }
+  auto ranked = rank_by_error(groups);
   std::vector<previewed> samples;
-  samples.reserve(groups.size());
-  for (auto& [key, group] : groups) samples.push_back({std::get<0>(key), group.sample_shard, &group.sample});
+  samples.reserve(ranked.size());
+  for (auto& [route, group] : ranked) samples.push_back({std::get<0>(route), group.sample_shard, &group.sample});
   add_previews(samples, what.previews);
   json list = json::array();
-  for (auto& [key, group] : groups) {
-    const auto& [queue, from, reason] = key;
-    list.push_back({{"account", queue.tenant},
-                    {"queue", queue.queue},
-                    {"from", text_or_null(from)},
-                    {"reason", text_or_null(reason)},
-                    {"count", group.count},
-                    {"first", at_text(group.first)},
-                    {"last", at_text(group.last)},
-                    {"sample", std::move(group.sample)}});
-    if (what.with_ids) list.back()["ids"] = std::move(group.ids);
-  }
+  for (auto& [route, group] : ranked) list.push_back(dead_group_json(route, group, what.with_ids));
   return {{"as_of", at_text(all.at)}, {"complete", complete}, {"looked_at", looked_at}, {"groups", std::move(list)}};
 }
 

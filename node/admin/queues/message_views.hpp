@@ -28,6 +28,7 @@ struct message_question {
   queue_ref queue;
   std::string id;
   std::uint64_t claimed_max = 0; ///< of queues that do not say; 0 = no bound
+  bool shows_errors = true;      ///< an error is as private as a body
 };
 
 struct dead_letter_choice {
@@ -90,6 +91,7 @@ class message_views {
     queue::activity minute;    ///< of the whole queue
     queue::queue_summary whole_queue;
     std::vector<std::string> subscription_notes;
+    instant rate_allows_at; ///< when the rate of its partition allows the next take; no_instant = now
   };
   /// One sentence for each subscription of the queue that has discarded copies. Errors: not_leader.
   [[nodiscard]] result<std::vector<std::string>> subscription_discards(const queue_partitions& source) const;

@@ -187,7 +187,7 @@ queue_api::answer queue_api::messages(std::string_view query, const viewer& of) 
 
 queue_api::answer queue_api::why(std::string_view query, const viewer& of) {
   query_reader read(query, of);
-  const message_question what{read.queue(), read.text("id"), o_.claimed_max};
+  const message_question what{read.queue(), read.text("id"), o_.claimed_max, shows_bodies_to(of)};
   if (what.id.empty()) read.wrong("The parameter id is required.");
   if (read.mistake()) return *read.mistake();
   auto found = views_.why(what);

@@ -24,6 +24,7 @@ struct settings {
   std::string admin = "127.0.0.1:8081";
   std::string sqs; ///< empty: the dialect is off
   std::string sqs_account = "default", sqs_region = "us-east-1", sqs_url;
+  std::uint64_t sqs_max_delay = 900;
   std::string zaqar; ///< empty: the dialect is off
   std::uint64_t zaqar_url_lifetime = 0;
   std::string auth = "none";

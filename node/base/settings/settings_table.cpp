@@ -114,6 +114,8 @@ const setting_row setting_rows[] = {
     {"sqs.region", unit::text, &own::sqs_region, 0, 0, true, "Region in queue ARNs."},
     {"sqs.url", unit::text, &own::sqs_url, 0, 0, true,
      "Prefix of queue URLs, such as https://sqs.example.com. Set it if clients connect through a proxy."},
+    {"sqs.max_delay", unit::seconds, &own::sqs_max_delay, 900, limits::delay_s_max, true,
+     "Largest DelaySeconds of a message that an SQS client sends. Amazon's limit is 900."},
     {"zaqar.url_lifetime", unit::seconds, &own::zaqar_url_lifetime, 0, 315'360'000, true,
      "Longest lifetime of a pre-signed URL. An existing URL is refused while its expiry is further away. 0 means no "
      "limit."},

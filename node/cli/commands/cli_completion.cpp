@@ -92,6 +92,8 @@ candidates values_of(const std::string& command, const cli_context& context, con
   if (of_node) return listed(context, "members", "node");
   if (flag == "output") return {"table", "json", "jsonl"};
   if (flag == "role") return {"reader", "producer", "consumer", "worker", "owner", "operator", "monitor"};
+  if (flag == "if-claimed") return {"replace", "wait"};
+  if (flag == "persistent") return {"true", "false"};
   if (flag == "keys") return {"off", "keep"};
   if (flag == "mode") return {"insert", "batch", "take", "longpoll", "latency", "queues", "tenants"};
   if (flag == "from" && command == "queue tail") return {"start", "now"};

@@ -88,6 +88,11 @@ std::string reason_text(const cli_json& r, const cli_json& page) {
              count = human_count(count_in(r, "count"));
   if (reason == "claimed") return fmt::format("a worker has claimed it until {}; it was taken {} times", until, count);
   if (reason == "delayed") return fmt::format("it is delayed until {}", until);
+  if (reason == "backoff")
+    return fmt::format("it is in back-off until {}, after {}", until, human_count(count_in(r, "count"), "attempt"));
+  if (reason == "rate")
+    return fmt::format("the queue's rate of {} per {} s is used up; the next message is due at {}", count,
+                       count_in(r, "period"), until);
   if (reason == "expires_first") return fmt::format("it will expire at {}, before it is due", until);
   if (reason == "taking_paused")
     return "taking is paused; resume it with: burrow queue settings QUEUE paused.take=false";
@@ -113,6 +118,10 @@ int why(const cli_context& context) {
   if (print_json_list(context, *page)) return exit_done;
   for (const auto& r : page->at("reasons")) fmt::print("{}\n", reason_text(r, *page));
   if (page->at("reasons").empty()) fmt::print("nothing blocks it: the next worker will receive it\n");
+  if (page->contains("last_error")) {
+    const auto& failure = page->at("last_error");
+    fmt::print("last error, at {}: {}\n", clock_text(failure, "at"), one_line(text_of(failure, "text"), 1024));
+  }
   print_notes(*page);
   return exit_done;
 }

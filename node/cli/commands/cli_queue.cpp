@@ -1,8 +1,9 @@
-// `burrow queue put, take, peek, show, purge`: the native API by hand. Bodies go to standard output as they are
-// only when they are asked for alone; in tables they are cut and made harmless.
+// `burrow queue put, take, settle, peek, show, purge`: the native API by hand. Bodies go to standard output as they
+// are only when they are asked for alone; in tables they are cut and made harmless.
 #include "actors/common/text_file.hpp"
 #include "actors/common/whole_file.hpp"
 #include "actors/gateway/api/http.hpp"
+#include "actors/gateway/api/trace_context.hpp"
 #include "actors/gateway/text/base64.hpp"
 #include "cluster/queue/types/retention.hpp"
 #include "node/base/text.hpp"
@@ -65,17 +66,75 @@ bool retry_fields(const cli_context& context, http_client::fields& out) {
   return true;
 }
 
+/// The flags that are header fields of a single insert, and fields of a batch entry.
+constexpr std::pair<const char*, const char*> put_headers[] = {
+    {"group", "Burrow-Group"}, {"traceparent", "traceparent"}, {"tracestate", "tracestate"}};
+
+/// Those flags and --meta, as the fields of a batch entry. Error: invalid_parameter.
+result<cli_json> put_attributes(const cli_context& context) {
+  const auto mistake = [](std::string why) { return error{errc::invalid_parameter, std::move(why)}; };
+  // A header field would lose the spaces, and a line break would end it.
+  const auto fits_header = [](std::string_view text) {
+    return std::ranges::none_of(text, [](unsigned char c) { return c < 0x20 || c == 0x7F; }) &&
+           !text.starts_with(' ') && !text.ends_with(' ');
+  };
+  auto attributes = cli_json::object();
+  for (const auto& [flag, value] : context.options) {
+    const bool is_header = std::ranges::any_of(put_headers, [&name = flag](auto row) { return name == row.first; });
+    if (!is_header && flag != "meta") continue;
+    const auto equals = is_header ? std::string::npos : value.find('=');
+    const auto text = value.substr(equals + 1);
+    if (value.empty() || !fits_header(text))
+      return mistake(fmt::format("--{} must be text without control characters or surrounding spaces", flag));
+    const auto name = lower_case(value.substr(0, equals));
+    const bool is_meta_name =
+        !name.empty() && name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == name.npos;
+    if (!is_header && (equals == std::string::npos || !is_meta_name))
+      return mistake("--meta must be NAME=VALUE, with letters, digits and hyphens in the name");
+    (is_header ? attributes[flag] : attributes["meta"][name]) = text;
+  }
+  // The node would ignore an invalid trace context.
+  if (context.has("traceparent") && !is_traceparent(context.option("traceparent")))
+    return mistake("--traceparent must have the form 00-TRACE_ID-PARENT_ID-FLAGS of W3C Trace Context");
+  if (context.has("tracestate") && (!context.has("traceparent") || !is_tracestate(context.option("tracestate"))))
+    return mistake("--tracestate must be a list of KEY=VALUE, and requires --traceparent");
+  for (const char* const flag : {"at", "priority", "persistent", "if-claimed"})
+    if (context.has(flag) && context.option(flag).empty()) return mistake(fmt::format("--{} is empty", flag));
+  for (const char* const flag : {"if-claimed", "if-absent"})
+    if (context.has(flag) && context.option("id").empty()) return mistake(fmt::format("--{} requires --id", flag));
+  return attributes;
+}
+
+void add_attribute_headers(const cli_json& attributes, http_client::fields& fields) {
+  for (const auto& [name, header] : put_headers)
+    if (attributes.contains(name)) fields.emplace_back(header, text_of(attributes, name));
+  if (!attributes.contains("meta")) return;
+  for (const auto& [name, value] : attributes.at("meta").items())
+    fields.emplace_back("Burrow-Meta-" + name, value.get<std::string>());
+}
+
 std::optional<http_reply> send_put(const cli_context& context, cli_client& client, const std::string& path,
-                                   const std::string& body, http_client::fields fields) {
+                                   const std::string& body, const cli_json& attributes, http_client::fields fields) {
   const auto id = context.option("id"), type = context.option("type", "text/plain; charset=utf-8");
-  const auto query = parameters({{"ttl", seconds_option(context, "ttl")}, {"hide", seconds_option(context, "hide")}});
+  const auto query = parameters({{"ttl", seconds_option(context, "ttl")},
+                                 {"hide", seconds_option(context, "hide")},
+                                 {"at", context.option("at")},
+                                 {"priority", context.option("priority")},
+                                 {"persistent", context.option("persistent")},
+                                 {"if_claimed", context.option("if-claimed")}});
   fields.emplace_back("Content-Type", type);
-  if (!id.empty()) return client.call("PUT", path + "/" + url_segment(id) + query, body, fields);
+  // An older node must not ignore these parameters, even with compat.unknown_parameters.
+  if (context.has("at") || context.has("if-claimed")) fields.emplace_back("Prefer", "handling=strict");
+  if (context.has("if-absent")) fields.emplace_back("If-None-Match", "*");
   const auto media_type = std::string_view{type}.substr(std::min(type.find_first_not_of(" \t"), type.size()));
-  if (!begins_ignoring_case(media_type, "application/json"))
-    return client.call("POST", path + "/~messages" + query, body, fields);
+  if (!id.empty() || !begins_ignoring_case(media_type, "application/json")) {
+    add_attribute_headers(attributes, fields);
+    const auto target = id.empty() ? path + "/~messages" : path + "/" + url_segment(id);
+    return client.call(id.empty() ? "POST" : "PUT", target + query, body, fields);
+  }
   // ~messages would read a JSON body as a batch, and nodes of version 0.1.0 have no ~raw. Send a batch of one.
   cli_json entry{{"content_type", type}};
+  entry.update(attributes);
   if (is_utf8(body)) {
     entry["body"] = body;
   } else {
@@ -93,6 +152,7 @@ std::optional<http_reply> send_put(const cli_context& context, cli_client& clien
 
 void warn_if_ttl_ends_first(const cli_context& context, cli_client& client, const std::string& path,
                             const http_reply& reply) {
+  if (context.has("at")) return; // the ttl starts then
   auto ttl = parse_seconds(context.option("ttl", reply.field("burrow-ttl")));
   auto hide = parse_seconds(context.option("hide"));
   // A default ttl starts after a long delay, so it can only end during a short one.
@@ -116,11 +176,13 @@ int put(const cli_context& context) {
   const auto path = queue_path(context.words[0]);
   http_client::fields fields;
   if (!path || !retry_fields(context, fields)) return exit_usage;
+  const auto attributes = put_attributes(context);
+  if (!attributes) return cli_error(exit_usage, attributes.error().context);
   const auto body = read_body(context);
   if (!body) return exit_usage;
   auto client = cli_client::make(context, code);
   if (!client) return code;
-  const auto reply = send_put(context, *client, *path, *body, std::move(fields));
+  const auto reply = send_put(context, *client, *path, *body, *attributes, std::move(fields));
   if (!reply) return client->code();
   std::string shown = context.option("id");
   int status = reply->status;
@@ -211,6 +273,34 @@ int take(const cli_context& context) {
   if (failed == 0) return exit_done;
   return cli_error(exit_refused,
                    fmt::format("{} messages were not acknowledged: another consumer has claimed them", failed));
+}
+
+int settle(const cli_context& context) {
+  int code = exit_usage;
+  const auto path = queue_path(context.words[0]);
+  if (!path) return exit_usage;
+  if (context.option("receipt").empty())
+    return cli_error(exit_usage, "--receipt is required; burrow queue take --output json shows it");
+  cli_json entry{{"id", context.words[1]}, {"receipt", context.option("receipt")}, {"outcome", context.words[2]}};
+  if (context.has("after")) entry["after"] = context.seconds("after", 0, 0, limits::hide_s_max);
+  if (context.has("error")) entry["error"] = context.option("error");
+  auto client = cli_client::make(context, code);
+  if (!client) return code;
+  const auto reply = client->send_json("POST", *path + "/~settle", {{"messages", cli_json::array({entry})}});
+  if (!reply) return client->code();
+  const auto parsed = parse_answer(*reply);
+  if (!parsed || !parsed->contains("results")) return exit_failed;
+  const auto& result = parsed->at("results").at(0);
+  if (const auto status = count_in(result, "status"); status >= 400) {
+    http_reply refusal;
+    refusal.status = static_cast<int>(status);
+    refusal.body = result.at("problem").dump();
+    return cli_error(exit_code_for_status(refusal.status), explain(refusal));
+  }
+  if (print_json_list(context, result)) return exit_done;
+  const auto hide = count_in(result, "hide");
+  fmt::print("{}{}\n", text_of(result, "state"), hide > 0 ? " for " + human_time(static_cast<double>(hide)) : "");
+  return exit_done;
 }
 
 int peek(const cli_context& context) {
@@ -311,7 +401,18 @@ constexpr cli_flag put_flags[] = {
     {"id", "ID", "Message id. Default: generated by the node."},
     {"ttl", "S", "Time to live, such as 90, 15m or 2h; 0 never expires. Default: the queue's setting."},
     {"hide", "S", "Delay before the message becomes visible. Default: the queue's setting."},
+    {"at", "TIME", "When the message is due and its ttl starts, such as 2030-01-31T08:00:00Z. Default: --hide."},
     {"type", "T", "Content type. Default: text/plain; charset=utf-8."},
+    {"group", "NAME", "Group of the message. Default: none."},
+    {"priority", "N", "Priority from 0 to 9; 9 is taken first. Default: 0."},
+    {"meta", "NAME=VALUE", "Metadata. Repeat for up to 16 names. Default: none."},
+    {"persistent", "BOOL", "true refuses a queue with the durability memory. Default: unset."},
+    {"traceparent", "T", "W3C trace context to store with the message. Default: none."},
+    {"tracestate", "T", "Vendor data of that trace context. Default: none."},
+    {"if-claimed", "MODE",
+     "If a worker holds the message with this id: replace ends its claim, and wait delivers the new message after "
+     "it. Default: replace."},
+    {"if-absent", "", "Exit with 5 instead of replacing a message that has this id."},
     {"idempotency-key", "K", "Deduplicate retries that use the same key. Default: none."},
     {"producer", "P", "Producer name for deduplication; requires --sequence. Default: none."},
     {"sequence", "N", "The producer's sequence number for this message. Required with --producer."},
@@ -321,6 +422,11 @@ constexpr cli_flag take_flags[] = {{"limit", "N", "Maximum number of messages, 1
                                    {"wait", "S", "Seconds to wait for a message, 0 to 120. Default: 0."},
                                    {"ack", "", "Delete the messages after printing them."},
                                    body_only};
+constexpr cli_flag settle_flags[] = {
+    {"receipt", "R", "The receipt that the claim returned. Required."},
+    {"after", "S", "Delay of retry or release, such as 90 or 15m. Default: the queue's back-off, or 0 for release."},
+    {"error", "TEXT", "Why the job failed, for retry or reject. Default: none."},
+};
 constexpr cli_flag peek_flags[] = {{"limit", "N", "Maximum number of messages, 1 to 1000. Default: 10."},
                                    {"hidden", "", "Include claimed and delayed messages."},
                                    body_only};
@@ -334,18 +440,28 @@ constexpr cli_flag purge_flags[] = {
 std::vector<cli_command> queue_commands() {
   return {
       {"queue put",
-       "burrow queue put ACCOUNT/QUEUE [BODY | -] [--file F] [--id ID] [--ttl S] [--hide S] [--type T]\n"
+       "burrow queue put ACCOUNT/QUEUE [BODY | -] [--file F] [--id ID] [--ttl S]\n"
+       "       [--hide S | --at TIME] [--type T] [--group NAME] [--priority N] [--meta NAME=VALUE]...\n"
+       "       [--persistent BOOL] [--traceparent T [--tracestate T]] [--if-claimed MODE | --if-absent]\n"
        "       [--idempotency-key K] [--producer P --sequence N]",
        "Send one message and print its id. Without BODY or --file, the body is read from standard input. With "
        "--idempotency-key, or --producer and --sequence, a retry stores the message only once.",
        "  burrow queue put demo/jobs 'first message'\n"
        "  burrow queue put demo/jobs --id inv-1 --type application/json --file inv.json\n"
+       "  burrow queue put demo/jobs 'invoice' --group acme --meta kind=mail --hide 30d\n"
        "  burrow queue put demo/jobs 'once' --idempotency-key 5f1c\n",
        put_flags, 1, 2, put},
       {"queue take", "burrow queue take ACCOUNT/QUEUE [--limit N] [--hide S] [--wait S] [--ack] [--body]",
        "Claim messages and print them.",
        "  burrow queue take demo/jobs --ack\n  burrow queue take demo/jobs --limit 10 --wait 30 --output jsonl\n",
        take_flags, 1, 1, take},
+      {"queue settle",
+       "burrow queue settle ACCOUNT/QUEUE ID done|retry|reject|release --receipt R [--after S] [--error TEXT]",
+       "Finish a claimed message and print its new state. done deletes it, retry delays it for another attempt, reject "
+       "makes it a dead letter, and release returns it without counting the attempt.",
+       "  burrow queue settle demo/jobs inv-1 done --receipt RECEIPT\n"
+       "  burrow queue settle demo/jobs inv-1 retry --receipt RECEIPT --error 'provider is down'\n",
+       settle_flags, 3, 3, settle},
       {"queue peek", "burrow queue peek ACCOUNT/QUEUE [--limit N] [--hidden] [--body]",
        "Show messages without claiming them.",
        "  burrow queue peek demo/jobs\n  burrow queue peek demo/jobs --hidden --limit 100 --output json\n", peek_flags,

@@ -63,12 +63,12 @@ std::string message_line(cli_json message) {
   out["content_type"] = message.at("content_type");
   out["ttl"] = message.at("ttl");
   // A delay is kept. A claim is not, because its worker cannot finish the copy.
-  out["hide"] = message.at("claims") == 0 ? message.at("hide") : cli_json(0);
+  out["hide"] = message.at("claims") == 0 || message.contains("due") ? message.at("hide") : cli_json(0);
   if (message.at("priority") != 0) out["priority"] = message.at("priority");
   if (message.contains("trace") && !message.at("trace").is_null()) out.update(message.at("trace"));
   // An import ignores created, claims, sender and cursor.
-  for (const auto* const name :
-       {"group", "persistent", "meta", "dialect_data", "created", "claims", "sender", "dead_letter", "cursor"})
+  for (const auto* const name : {"group", "persistent", "meta", "dialect_data", "created", "claims", "sender",
+                                 "dead_letter", "last_error", "cursor"})
     if (message.contains(name) && !message.at(name).empty()) out[name] = std::move(message.at(name));
   return out.dump();
 }

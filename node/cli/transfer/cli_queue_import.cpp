@@ -214,6 +214,9 @@ int import_messages(const cli_context& context) {
   if (totals.lost_origins > 0)
     fmt::print(stderr, "warning: the origin of {} was not kept, because {}; redrive them with --to\n",
                human_count(totals.lost_origins, "dead letter"), totals.origin_obstacle);
+  if (totals.lost_errors > 0)
+    fmt::print(stderr, "warning: the last error of {} was not kept, because {}\n",
+               human_count(totals.lost_errors, "message"), totals.origin_obstacle);
   if (code == exit_done) return print_import(context, totals, id, target->messages);
   advise_after_failed_import(totals, *target, id, client->code());
   return code;

@@ -4,6 +4,7 @@
 #include "actors/gateway/text/base64.hpp"
 #include "actors/gateway/text/json_members.hpp"
 #include "actors/gateway/text/json_write.hpp"
+#include "actors/gateway/text/timestamp.hpp"
 #include "cluster/base/limits.hpp"
 #include "node/base/text.hpp"
 #include "node/server/dialects.hpp"
@@ -23,9 +24,12 @@ using json_fields = std::map<std::string, std::string_view, std::less<>>;
 
 constexpr std::size_t ignored_names_max = 100, message_fields_max = 4096;
 
-constexpr std::array native_entry_fields = {
-    "id"sv,    "body"sv,       "body_base64"sv, "content_type"sv, "ttl"sv,          "hide"sv,        "meta"sv,
-    "group"sv, "persistent"sv, "priority"sv,    "traceparent"sv,  "dialect_data"sv, "dead_letter"sv, "tracestate"sv};
+constexpr std::array native_entry_fields = {"id"sv,          "body"sv,       "body_base64"sv, "content_type"sv,
+                                            "ttl"sv,         "hide"sv,       "meta"sv,        "group"sv,
+                                            "persistent"sv,  "priority"sv,   "traceparent"sv, "dialect_data"sv,
+                                            "dead_letter"sv, "tracestate"sv, "at"sv,          "last_error"sv};
+/// The last ones. A name that resembles them is no error, because files that 0.2.0 imported may have it.
+constexpr std::ptrdiff_t fields_since_0_3 = 2;
 constexpr std::array<std::pair<std::string_view, std::string_view>, 6> entry_field_aliases = {
     {{"delay", "hide"},
      {"DelaySeconds", "hide"},
@@ -178,7 +182,8 @@ class entry_converter {
 
   void reject_or_ignore(const std::string& name) {
     if (std::ranges::count(export_only_fields, name) > 0 || source_.at(name) == "null") return;
-    static const std::vector<std::string> known(native_entry_fields.begin(), native_entry_fields.end());
+    static const std::vector<std::string> known(native_entry_fields.begin(),
+                                                native_entry_fields.end() - fields_since_0_3);
     if (const auto near = name.size() < misspelt_bytes_min ? std::nullopt : nearest(name, known))
       return fail(fmt::format("unknown field \"{}\"; did you mean {}?", one_line(name, 60), *near));
     ignored_.add(name, line_);
@@ -187,7 +192,7 @@ class entry_converter {
   /// Tools that convert tables write numbers as strings.
   void convert_numbers() {
     constexpr std::array<std::pair<std::string_view, std::uint64_t>, 3> ranges = {
-        {{"ttl", limits::ttl_s_max}, {"hide", limits::hide_s_max}, {"priority", limits::priorities_max - 1}}};
+        {{"ttl", limits::ttl_s_max}, {"hide", limits::delay_s_max}, {"priority", limits::priorities_max - 1}}};
     for (const auto& [name, most] : ranges) {
       const auto field = entry_.fields.find(name);
       if (field == entry_.fields.end()) continue;
@@ -197,6 +202,14 @@ class entry_converter {
             fmt::format("{} must be a whole number from 0 to {}", name == "hide" ? "hide or delay" : name, most));
       field->second = std::to_string(*number);
     }
+  }
+
+  /// Earlier releases ignored the field, whatever it held.
+  void ignore_unless(std::string_view name, bool (*is_usable)(std::string_view)) {
+    const auto field = entry_.fields.find(name);
+    if (field == entry_.fields.end() || is_usable(field->second)) return;
+    ignored_.add(name, line_);
+    entry_.fields.erase(field);
   }
 
   void check_fields() {
@@ -210,12 +223,10 @@ class entry_converter {
         fail(fmt::format("id is not a valid name. {}", why));
       if (name == "persistent" && json != "true" && json != "false") fail("persistent must be true or false");
     }
-    // Earlier releases ignored the field, whatever it held.
-    if (const auto origin = entry_.fields.find("dead_letter");
-        origin != entry_.fields.end() && !is_dead_letter_origin(origin->second)) {
-      ignored_.add(origin->first, line_);
-      entry_.fields.erase(origin);
-    }
+    if (entry_.has("at") && !parse_rfc3339(entry_.text("at"))) fail("at must be a time in RFC 3339 with an offset");
+    if (entry_.has("at") && entry_.has("hide")) fail("at cannot be combined with hide or delay");
+    ignore_unless("dead_letter", is_dead_letter_origin);
+    ignore_unless("last_error", is_last_error);
     if (!entry_.has("meta")) return;
     const auto meta = fields_of(entry_.fields.at("meta"), "meta");
     if (!meta) return fail(meta.error().context);
@@ -240,6 +251,13 @@ http_client::fields raw_headers(const import_entry& entry) {
                                      {"tracestate", "tracestate"},
                                      {"dead_letter", "Burrow-Dead-Letter"}})
     if (entry.has(name)) headers.emplace_back(header, entry.text(name));
+  if (entry.has("last_error")) {
+    auto json = entry.text("last_error");
+    // JSON allows DEL in a string, but a header field does not.
+    for (auto at = json.find('\x7F'); at != std::string::npos; at = json.find('\x7F', at))
+      json.replace(at, 1, "\\u007f");
+    headers.emplace_back("Burrow-Last-Error", std::move(json));
+  }
   if (!entry.has("meta")) return headers;
   const auto meta = fields_of(entry.fields.at("meta"), "meta");
   for (const auto& [name, value] : *meta) headers.emplace_back("Burrow-Meta-" + name, json_unquoted(value));
@@ -277,8 +295,9 @@ result<raw_insert> import_entry::raw_request(const std::string& producer, std::u
   raw_insert request{has("id") ? "PUT" : "POST", has("id") ? "/" + url_segment(text("id")) : "/~raw",
                      has("body") ? text("body") : base64_decoded(text("body_base64")).value_or(""), raw_headers(*this)};
   char separator = '?';
-  for (const auto* const name : {"ttl", "hide", "priority", "persistent"})
-    if (has(name)) request.target += fmt::format("{}{}={}", std::exchange(separator, '&'), name, text(name));
+  for (const auto* const name : {"ttl", "hide", "at", "priority", "persistent"})
+    if (has(name))
+      request.target += fmt::format("{}{}={}", std::exchange(separator, '&'), name, url_segment(text(name)));
   const auto is_control = [](unsigned char c) { return c < 0x20 || c == 0x7F; };
   for (const auto& [name, value] : request.fields)
     if (std::ranges::any_of(name + value, is_control) || name.find(':') != std::string::npos)

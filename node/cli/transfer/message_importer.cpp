@@ -47,7 +47,7 @@ int message_importer::add(const import_entry& entry, std::int64_t line) {
     if (const int code = send_all(batch); code != exit_done) return code;
   if (json.size() > import_entry_bytes_max) return send_raw(entry, line);
   batch.bytes += json.size();
-  batch.entries.push_back({std::move(json), line, entry.has("dead_letter")});
+  batch.entries.push_back({std::move(json), line, history::of(entry)});
   return exit_done;
 }
 
@@ -64,7 +64,7 @@ int message_importer::send_all(pending_batch& batch) {
     const auto part = rest.first(std::min(rest.size(), batch_entries_max_));
     raw_insert request{"POST", "/~messages", R"({"atomic":true,"messages":[)", {{"Content-Type", "application/json"}}};
     for (const auto& entry : part) request.body.append(entry.json) += &entry == &part.back() ? "]}" : ",";
-    const auto reply = send(request, std::ranges::any_of(part, &pending_entry::has_origin), part.size() > 1);
+    const auto reply = send(request, std::ranges::any_of(part, &history::any, &pending_entry::past), part.size() > 1);
     if (!reply) return batch_error(part);
     if (reply->status == 413) {
       // The copies for subscribers count towards the size of an atomic batch.
@@ -85,7 +85,7 @@ int message_importer::count_results(const http_reply& reply, std::span<const pen
     const auto status = count_in(one, "status");
     if (status >= 300)
       return cli_error(exit_failed, fmt::format("the queue refused line {}: {}", entries[i].line, one.dump()));
-    count(status == 208, status == 204, entries[i].has_origin);
+    count(status == 208, status == 204, entries[i].past);
   }
   return stop_if_dropped(reply);
 }
@@ -106,13 +106,13 @@ int message_importer::batch_error(std::span<const pending_entry> entries) const 
 int message_importer::send_raw(const import_entry& entry, std::int64_t line) {
   const auto request = entry.raw_request(producer_, sequence_);
   if (!request) return cli_error(exit_usage, fmt::format("line {}: {}", line, request.error().context));
-  const auto reply = send(*request, entry.has("dead_letter"), false);
+  const auto reply = send(*request, history::of(entry).any(), false);
   if (!reply) return cli_error(client_.code(), fmt::format("cannot import line {}", line));
-  count(reply->field("burrow-duplicate") == "true", reply->status == 204, entry.has("dead_letter"));
+  count(reply->field("burrow-duplicate") == "true", reply->status == 204, history::of(entry));
   return stop_if_dropped(*reply);
 }
 
-std::optional<http_reply> message_importer::send(const raw_insert& request, bool has_origin, bool may_shrink) {
+std::optional<http_reply> message_importer::send(const raw_insert& request, bool has_history, bool may_shrink) {
   const auto attempt = [&](bool keeps_origin) {
     auto target = path_ + request.target;
     const auto add_parameter = [&](const char* text) {
@@ -128,16 +128,18 @@ std::optional<http_reply> message_importer::send(const raw_insert& request, bool
     });
     return client_.call(request.method, target, request.body, headers);
   };
-  if (!has_origin || !totals_.origin_obstacle.empty()) return attempt(false);
+  if (!has_history || !totals_.origin_obstacle.empty()) return attempt(false);
   auto reply = attempt(true);
   if (reply) totals_.origin_obstacle = origin_obstacle_in(*reply);
   return totals_.origin_obstacle.empty() ? reply : attempt(false);
 }
 
-void message_importer::count(bool is_duplicate, bool has_replaced, bool has_origin) {
+void message_importer::count(bool is_duplicate, bool has_replaced, history past) {
   ++(is_duplicate ? totals_.skipped : totals_.imported);
   if (!is_duplicate && has_replaced) ++totals_.replaced;
-  if (!is_duplicate && has_origin && !totals_.origin_obstacle.empty()) ++totals_.lost_origins;
+  if (is_duplicate || totals_.origin_obstacle.empty()) return;
+  if (past.has_origin) ++totals_.lost_origins;
+  if (past.has_error) ++totals_.lost_errors;
 }
 
 int message_importer::stop_if_dropped(const http_reply& reply) {

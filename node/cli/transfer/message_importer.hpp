@@ -23,7 +23,8 @@ struct import_totals {
   std::uint64_t imported = 0, skipped = 0;
   std::uint64_t replaced = 0;     ///< of the imported messages
   std::uint64_t lost_origins = 0; ///< dead letters that were imported as ordinary messages
-  std::string origin_obstacle;    ///< why; empty while origins are kept
+  std::uint64_t lost_errors = 0;  ///< messages that were imported without their last error
+  std::string origin_obstacle;    ///< why; empty while origins and errors are kept
   /// If so, the same id cannot resume the import: the queue would skip the messages that it has dropped.
   bool has_dropped = false;
 };
@@ -39,10 +40,17 @@ class message_importer {
   [[nodiscard]] const import_totals& totals() const { return totals_; }
 
  private:
+  /// Which fields of a message need keep_origin.
+  struct history {
+    bool has_origin = false, has_error = false;
+
+    static history of(const import_entry& entry) { return {entry.has("dead_letter"), entry.has("last_error")}; }
+    [[nodiscard]] bool any() const { return has_origin || has_error; }
+  };
   struct pending_entry {
     std::string json;
     std::int64_t line = 0;
-    bool has_origin = false;
+    history past;
   };
   struct pending_batch {
     std::vector<pending_entry> entries;
@@ -54,8 +62,8 @@ class message_importer {
   [[nodiscard]] int batch_error(std::span<const pending_entry> entries) const;
   [[nodiscard]] int send_raw(const import_entry& entry, std::int64_t line);
   /// With `may_shrink`, a response of 413 is returned instead of being an error.
-  [[nodiscard]] std::optional<http_reply> send(const raw_insert& request, bool has_origin, bool may_shrink);
-  void count(bool is_duplicate, bool has_replaced, bool has_origin);
+  [[nodiscard]] std::optional<http_reply> send(const raw_insert& request, bool has_history, bool may_shrink);
+  void count(bool is_duplicate, bool has_replaced, history past);
   [[nodiscard]] int stop_if_dropped(const http_reply& reply);
 
   cli_client& client_;

@@ -1,6 +1,7 @@
 #include "actors/gateway/native/export/import_options.hpp"
 
 #include "actors/gateway/api/names.hpp"
+#include "actors/gateway/native/outcomes/settle_json.hpp"
 #include "actors/gateway/text/json_members.hpp"
 #include "actors/gateway/text/timestamp.hpp"
 
@@ -22,6 +23,10 @@ bool read_origin_field(std::string_view name, std::string_view json, queue::dead
   return claims >= 0 && claims <= std::numeric_limits<std::uint32_t>::max();
 }
 
+bool is_dead_letter_reason(std::string_view reason) {
+  return reason == "max_claims" || reason == "expired" || reason == "rejected";
+}
+
 } // namespace
 
 std::optional<problem> read_dead_letter_origin(std::string_view json, std::string_view target,
@@ -35,12 +40,31 @@ std::optional<problem> read_dead_letter_origin(std::string_view json, std::strin
   };
   const bool is_valid_origin = json_is_valid(json) && json_object(scan, read_field) &&
                                name_problem(origin.queue).empty() && name_problem(origin.id).empty() &&
-                               (origin.reason == "max_claims" || origin.reason == "expired") && origin.at != no_instant;
+                               is_dead_letter_reason(origin.reason) && origin.at != no_instant;
   if (!is_valid_origin)
     return problem{problem_type::invalid_parameter,
                    "Field dead_letter must have queue, id, reason, claims and at, as detail=full returns them.",
                    {}};
   if (origin.queue != target) item.origin = std::move(origin);
+  return std::nullopt;
+}
+
+std::optional<problem> read_last_error(std::string_view json, queue::insert_item& item) {
+  if (json.empty() || json == "null") return std::nullopt;
+  queue::job_error failure;
+  json_scan scan{json};
+  const auto read_field = [&](std::string_view name, std::string_view value) {
+    auto text = value.starts_with('"') ? json_unquoted(value) : std::string{};
+    if (name == "at")
+      failure.at = parse_timestamp(text).value_or(no_instant);
+    else if (name == "text")
+      failure.text = cut_error_text(std::move(text));
+    return true;
+  };
+  if (!json_is_valid(json) || !json_object(scan, read_field) || failure.text.empty() || failure.at == no_instant)
+    return problem{
+        problem_type::invalid_parameter, "Field last_error must have text and at, as detail=full returns them.", {}};
+  item.last_error = std::move(failure);
   return std::nullopt;
 }
 

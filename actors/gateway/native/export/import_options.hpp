@@ -13,5 +13,7 @@ namespace burrow {
 /// names `target`, the queue of the insert, set none. The dispatcher fills in the shard. Error: invalid_parameter.
 [[nodiscard]] std::optional<problem> read_dead_letter_origin(std::string_view json, std::string_view target,
                                                              queue::insert_item& item);
+/// Likewise for the field `last_error`.
+[[nodiscard]] std::optional<problem> read_last_error(std::string_view json, queue::insert_item& item);
 
 } // namespace burrow

@@ -23,6 +23,10 @@ constexpr named_bit parameter_rows[] = {
      "Seconds until the message expires; 0 means never"},
     {with_hide, "hide", R"({"type": "integer", "minimum": 0, "maximum": 1209600})",
      "Seconds until the message becomes visible; 0 means immediately"},
+    {with_at, "at", R"({"type": "string", "format": "date-time"})",
+     "When the message becomes visible and its ttl starts, at most 366 days ahead; instead of `hide`"},
+    {with_if_claimed, "if_claimed", R"({"type": "string", "enum": ["replace", "wait"]})",
+     "`wait` lets the claim of a replaced message continue; the new message is delivered when it ends"},
     {with_limit, "limit", R"({"type": "integer", "minimum": 1})",
      "Maximum number of items; a response lists at most 1000"},
     {with_marker, "marker", R"({"type": "string"})", "Match only items after this id; an unknown id is ignored"},
@@ -44,10 +48,11 @@ constexpr named_bit parameter_rows[] = {
      "Delete the whole queue: its messages, subscriptions and partitions too"},
     {with_copies, "copies", R"({"type": "boolean"})", "false makes no copies for subscribers; needs the role owner"},
     {with_keep_origin, "keep_origin", R"({"type": "boolean"})",
-     "Store the `dead_letter` of each message, so that it can be redriven; needs the role owner"},
+     "Store the `dead_letter` and `last_error` of each message; needs the role owner"},
     {with_match_meta, "match_meta", R"({"type": "array", "items": {"type": "string", "pattern": "^[^:]+:"}})",
      "`name:value`, repeatable: match only messages whose meta has all of these pairs"},
 };
+constexpr std::string_view delay_schema = R"({"type": "integer", "minimum": 0, "maximum": 31622400})";
 constexpr std::string_view detail_meaning = "Level of detail for each item";
 constexpr std::string_view detail_schema =
   R"({"type": "string", "enum": ["none", "id", "attributes", "body", "all", "full"]})";
@@ -69,6 +74,7 @@ constexpr named_bit field_rows[] = {
     {in_trace, "traceparent", text_schema, "W3C trace context, stored with the message; ignored if invalid"},
     {in_trace, "tracestate", text_schema, "Stored if traceparent is valid; at most 512 bytes"},
     {in_origin, "Burrow-Dead-Letter", text_schema, "With `keep_origin`: the `dead_letter` of the message, as JSON"},
+    {in_origin, "Burrow-Last-Error", text_schema, "With `keep_origin`: the `last_error` of the message, as JSON"},
     {in_last_event, "Last-Event-ID", text_schema, "Resume a stream after the event with this id"},
     {in_key, "Idempotency-Key", R"({"type": "string", "minLength": 1, "maxLength": 255})",
      "A retry with the same key returns the original response and has no effect"},
@@ -97,6 +103,8 @@ constexpr named_bit answer_rows[] = {
      "Number of further requests that would be accepted immediately, and for how many seconds that applies"},
     {out_duplicate, "Burrow-Duplicate", R"({"type": "string", "const": "true"})",
      "The producer's sequence number was already seen, so nothing was stored"},
+    {out_groups, "Burrow-Groups", R"({"type": "string", "enum": ["none", "fair", "fifo"]})",
+     "Of a claim: the queue's `groups` setting. With `fifo`, process the messages of each group in order"},
     {out_dropped, "Burrow-Dropped", R"({"type": "integer", "minimum": 1})",
      "How many of the queue's oldest messages were dropped to make room; pipelined inserts report them once"},
 };
@@ -178,7 +186,9 @@ void write_parameters(json_out& out, const native_route& route, const native_met
     parameter(out, "path", name, R"({"type": "string", "minLength": 1})", "One path segment, percent-encoded");
   }
   for (const auto& row : parameter_rows) {
-    if ((method.parameters & row.bit) != 0) parameter(out, "query", row.name, row.schema, row.meaning);
+    if ((method.parameters & row.bit) == 0) continue;
+    const bool is_delay = row.bit == with_hide && (method.parameters & hide_is_delay) != 0;
+    parameter(out, "query", row.name, is_delay ? delay_schema : row.schema, row.meaning);
   }
   if ((method.parameters & with_detail) != 0) {
     const auto schema = (method.parameters & names_only) != 0      ? names_detail

@@ -10,8 +10,10 @@ namespace {
 
 void append_setting_fields(std::string& out, const queue::setting_row* parent);
 
-void append_range(std::string& out, const queue::setting_range& range) {
-  out += R"("type": "integer", "minimum": )" + std::to_string(range.low);
+void append_range(std::string& out, const queue::setting_row& row) {
+  const auto& range = row.range;
+  out += row.unset_means.empty() ? R"("type": "integer")" : R"("type": ["integer", "null"])";
+  out += R"(, "minimum": )" + std::to_string(range.low);
   if (range.high != queue::setting_unlimited) out += R"(, "maximum": )" + std::to_string(range.high);
 }
 
@@ -30,7 +32,7 @@ void append_setting_type(std::string& out, const queue::setting_row& row) {
   case setting_type::count:
   case setting_type::seconds:
   case setting_type::bytes:
-    append_range(out, row.range);
+    append_range(out, row);
     out += R"(, "x-burrow-unit": )";
     json_string(out, row.type == setting_type::count ? "count" : row.type == setting_type::bytes ? "bytes" : "seconds");
     break;
@@ -58,6 +60,10 @@ void append_setting_schema(std::string& out, const queue::setting_row& row) {
   if (!row.zero_means.empty()) {
     out += R"(, "x-burrow-zero": )";
     json_string(out, row.zero_means);
+  }
+  if (!row.unset_means.empty()) {
+    out += R"(, "x-burrow-null": )";
+    json_string(out, row.unset_means);
   }
   out += "}";
 }

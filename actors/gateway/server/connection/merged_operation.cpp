@@ -38,6 +38,11 @@ std::size_t item_count(const operation& what) {
 }
 
 bool can_merge(const operation& first, const operation& next) {
+  const auto* const one = std::get_if<queue::insert>(&first.what);
+  const auto* const other = std::get_if<queue::insert>(&next.what);
+  if (one != nullptr && other != nullptr &&
+      (one->waits_for_claim != other->waits_for_claim || one->skips_copies != other->skips_copies))
+    return false;
   return first.what.index() == next.what.index() && first.queue == next.queue &&
          item_count(first) + item_count(next) <= limits::batch_entries_max &&
          stored_bytes_of(first) + stored_bytes_of(next) <= limits::entry_joined_bytes_max;

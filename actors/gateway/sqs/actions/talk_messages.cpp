@@ -10,7 +10,7 @@
 namespace burrow::sqs {
 namespace {
 
-constexpr std::int64_t delay_max = 900, wait_max = 20, visibility_max = 43'200, messages_max = 10;
+constexpr std::int64_t wait_max = 20, visibility_max = 43'200, messages_max = 10;
 constexpr std::size_t request_bytes_max = limits::mib;
 
 refusal bad_range(std::string_view name, std::int64_t value, std::int64_t low, std::int64_t high) {
@@ -152,7 +152,10 @@ class send_messages final : public message_conversation {
     if (from.body.size() + size_of(from.attributes) > most)
       return bad("One or more parameters are invalid. Reason: Message must be shorter than " + std::to_string(most) +
                  " bytes.");
-    if (auto why = check_range("DelaySeconds", from.delay, 0, delay_max)) return *why;
+    if (auto why = check_range("DelaySeconds", from.delay, 0, with_.max_delay_s)) {
+      if (from.delay > 0) why->text += " The limit is the server's setting sqs.max_delay.";
+      return *why;
+    }
     if (from.has_group && !is_fifo_id(from.group))
       return bad("MessageGroupId must be 1 to 128 letters, digits or ASCII punctuation characters.");
     if (from.has_deduplication && from.deduplication.empty())

@@ -10,7 +10,9 @@ import { preview } from "./messages";
 import { redriveTask, type Task } from "./tasks";
 
 type Group = api.DeadLetters["groups"][0];
-const key = (g: Group) => `${g.account}/${g.queue} from ${g.from ?? "no queue"}, ${g.reason ?? "sent directly"}`;
+const route = (g: Group) => `${g.account}/${g.queue} from ${g.from ?? "no queue"}, ${g.reason ?? "sent directly"}`;
+const key = (g: Group) => route(g) + (g.other_errors ? ", other errors" : g.error ? `: ${g.error}` : "");
+const idsMax = 1000; // of one redrive
 
 export function dead(at: Place) {
   const seen = <span class="soft" />,
@@ -34,6 +36,7 @@ export function dead(at: Place) {
         show: g => (g.reason === "max_claims" ? "too many claims" : (g.reason ?? "–")),
         wide: true,
       },
+      { name: "Error", text: true, part: 3, show: g => (g.other_errors ? "(other errors)" : (g.error ?? "–")) },
       { name: "Count", show: g => count(g.count), tone: () => "bad" },
       { name: "First", part: 1.4, show: g => when(g.first), wide: true },
       { name: "Last", part: 1.4, show: g => when(g.last), wide: true },
@@ -43,6 +46,8 @@ export function dead(at: Place) {
     at.end,
   );
   const chosen = () => groups.filter(g => table.chosen.has(key(g)));
+  /** A redrive can select by source and reason. If only some errors of those are chosen, it needs the ids. */
+  const needsIds = (g: Group) => groups.some(other => route(other) === route(g) && !table.chosen.has(key(other)));
 
   // ---- where they go, and how fast
   const elsewhere = (
@@ -92,7 +97,7 @@ export function dead(at: Place) {
     say(go, `Move ${many(n, "message")}`);
     go.disabled = there.checked ? !elsewhere.value : all.every(g => !g.from); // what was put there came from nowhere
     line.to(
-      all.length === 1
+      all.length === 1 && !needsIds(all[0])
         ? burrow(
             "queue",
             "redrive",
@@ -109,12 +114,30 @@ export function dead(at: Place) {
   /** A queue moves as a whole in one task, a group in one of its own: groups of one queue take turns. */
   const move = async () => {
     const all = chosen();
+    let moving = 0,
+      capped = false;
     for (const full of new Set(all.map(g => `${g.account}/${g.queue}`))) {
       const mine = all.filter(g => `${g.account}/${g.queue}` === full),
         whole = groups.filter(g => `${g.account}/${g.queue}` === full).length === mine.length;
+      const byId = new Set(mine.filter(needsIds).map(key)),
+        byRoute = mine.filter(g => !byId.has(key(g)));
       const parts: native.Redrive[] = whole
         ? [{}]
-        : mine.map(g => ({ from: g.from, reason: (g.reason ?? "none") as "none" }));
+        : [...new Map(byRoute.map(g => [route(g), g])).values()].map(g => ({
+            from: g.from,
+            reason: (g.reason ?? "none") as "none",
+          }));
+      moving += byRoute.reduce((n, g) => n + g.count, 0);
+      if (byId.size) {
+        const { account, queue } = mine[0],
+          now = await ask<api.DeadLetters>(admin("dead", { account, queue, ids: "true" })),
+          found = now.groups.filter(g => byId.has(key(g))),
+          ids = found.flatMap(g => g.ids ?? []).slice(0, idsMax);
+        // First, because the other kind of redrive can wait for its turn.
+        if (ids.length) parts.unshift({ ids });
+        moving += ids.length;
+        capped ||= found.reduce((n, g) => n + g.count, 0) > ids.length;
+      }
       for (const part of parts)
         await ask(`${queuePath(mine[0].account, mine[0].queue)}/~redrive`, {
           method: "POST",
@@ -127,12 +150,7 @@ export function dead(at: Place) {
     }
     table.clear();
     again();
-    tell(
-      `Moving ${many(
-        all.reduce((n, g) => n + g.count, 0),
-        "message",
-      )}`,
-    );
+    tell(`Moving ${many(moving, "message")}${capped ? ". Repeat this for the rest" : ""}`);
   };
 
   // ---- what is moving

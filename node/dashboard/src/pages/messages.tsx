@@ -51,6 +51,7 @@ export function messages(at: Place, account: string, queue: string) {
       { name: "Type", text: true, show: m => kind(m.type), wide: true },
       { name: "Size", show: m => size(m.size), wide: true },
       { name: "Body", text: true, part: 3.5, show: preview, wide: true },
+      { name: "Error", text: true, part: 2, show: m => m.last_error?.text ?? "", tone: () => "bad", wide: true },
     ],
     { key: m => m.id, open: m => open(m.id) },
     at.end,
@@ -240,6 +241,10 @@ function reasons({ reasons: all, exact, taken_per_second: pace }: api.Why): stri
       `A worker has claimed this message until ${until(r.until)}. ` +
       `It has been claimed ${r.count === 1 ? "once" : `${count(r.count)} times`}.`,
     delayed: r => `This message is delayed until ${until(r.until)}.`,
+    backoff: r => `This message is in back-off until ${until(r.until)}, after ${many(r.count!, "attempt")}.`,
+    rate: r =>
+      `The queue's rate of ${many(r.count!, "message")} per ${age(r.period!, true)} is used up. ` +
+      `The next message is due ${when(r.until!)}.`,
     expires_first: r => `This message will expire before it is due: ${until(r.until)}.`,
     taking_paused: () => "Takes from this queue are paused.",
     claimed_max: r => `Workers have reached the limit of ${many(r.count!, "claimed message")}.`,
@@ -276,6 +281,7 @@ async function detail(
     m = (await got.json()) as native.MessageFull,
     etag = got.headers.get("etag") ?? "";
   const from = seen?.dead_letter ?? m.dead_letter,
+    failure = m.last_error ?? seen?.last_error,
     claims = seen ?? m;
   const facts: [string, string | false | null | undefined][] = [
     ["Type", seen?.type ?? m.content_type],
@@ -283,6 +289,7 @@ async function detail(
     ["Expires", claims.expires ? full(claims.expires) : "never"],
     ["Claims", `${claims.claims}${claims.claims_total > claims.claims ? `, ${claims.claims_total} in total` : ""}`],
     ["Hidden for", !!m.hide && age(m.hide, true)],
+    ["Last error", failure && `${failure.text} (${when(failure.at)})`],
     ["Group", m.group],
     ...Object.entries(m.meta ?? {}),
     ["Trace", m.trace?.traceparent],

@@ -8,7 +8,7 @@ import { age, count, size } from "../text";
 
 type Row = { name: string; value: unknown; from: string };
 const shown = (value: unknown) => (typeof value === "string" ? value : JSON.stringify(value));
-type Schema = { description: string; "x-burrow-unit"?: string; "x-burrow-zero"?: string };
+type Schema = { description: string; "x-burrow-unit"?: string; "x-burrow-zero"?: string; "x-burrow-null"?: string };
 const schemas: Record<string, Schema | undefined> = properties;
 const units: Record<string, (n: number) => string> = { seconds: n => age(n, true), bytes: size, count };
 
@@ -16,6 +16,7 @@ const units: Record<string, (n: number) => string> = { seconds: n => age(n, true
 function meaning(name: string, value: unknown): string {
   const schema = schemas[name],
     unit = schema?.["x-burrow-unit"];
+  if (value === null) return schema?.["x-burrow-null"] ?? "";
   if (!unit || typeof value !== "number") return "";
   return (value === 0 && schema["x-burrow-zero"]) || units[unit](value);
 }

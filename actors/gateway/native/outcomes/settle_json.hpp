@@ -1,0 +1,28 @@
+// The body of ~settle, and its results (native.md section 9.5). Unlike other batches, it is refused as a whole for any
+// unknown field or invalid value: the worker would otherwise believe in an outcome that was not applied.
+#pragma once
+
+#include "actors/gateway/api/problem.hpp"
+#include "cluster/queue/types/command.hpp"
+
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+namespace burrow {
+
+struct settle_entry {
+  queue::settle_target target; ///< without its guard
+  std::string receipt;
+};
+
+/// Errors: invalid_json, invalid_parameter, batch_too_large.
+[[nodiscard]] std::variant<std::vector<settle_entry>, problem> read_settle_batch(std::string_view text,
+                                                                                 bool may_be_empty);
+/// Appends the fields `state` and `hide` to an open object.
+void append_settled_state(std::string& out, const queue::target_result& result);
+/// The longest prefix of valid UTF-8 that a message can keep as its error.
+[[nodiscard]] std::string cut_error_text(std::string text);
+
+} // namespace burrow
