@@ -108,8 +108,6 @@ private:
   [[nodiscard]] plan messages(http_request& request, const queue_ref& queue) const;
   /// `kind` is ack or settle.
   [[nodiscard]] plan acknowledge(const http_request& request, const queue_ref& queue, place_kind kind) const;
-  /// Like by_receipts(), for ~settle.
-  [[nodiscard]] plan settle(const http_request& request, const queue_ref& queue, bool may_be_empty) const;
   /// The plan has no operation if no entry is valid; it has no context if the request is refused.
   [[nodiscard]] plan by_receipts(const http_request& request, const queue_ref& queue, bool extends,
                                  bool may_be_empty = false) const;

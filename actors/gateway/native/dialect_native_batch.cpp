@@ -103,6 +103,42 @@ http_response batch_response(std::size_t failed, const std::string& results) {
   return out;
 }
 
+/// Like native_dialect::by_receipts(), for ~settle.
+plan settle_plan(const native_options& options, const sealer& seals, const http_request& request,
+                 const queue_ref& queue, bool may_be_empty) {
+  auto parsed = read_settle_batch(request.body, may_be_empty);
+  if (auto* invalid = std::get_if<problem>(&parsed)) return at_once(request, *invalid);
+  // Also without entries, so that a worker claims nothing that it could not settle.
+  if (options.machine_version && options.machine_version() < queue::version_jobs)
+    return at_once(request, problem_from(queue::upgrade_required(queue::version_jobs)));
+  auto context = std::make_unique<native_context>();
+  context->is_batch = context->is_change = context->settles = true;
+  queue::settle command;
+  for (auto& entry : std::get<std::vector<settle_entry>>(parsed)) {
+    const std::size_t index = context->entries++;
+    context->ids.push_back(entry.target.id);
+    const auto receipt = seals.open_receipt(queue, entry.receipt);
+    if (!receipt) {
+      context->refused.push_back({index, problem_type::receipt_stale});
+    } else if (entry.target.id.size() > limits::name_bytes_max) {
+      context->refused.push_back({index, problem_type::message_not_found});
+    } else {
+      receipt->add_to(entry.target.guard);
+      command.targets.push_back(std::move(entry.target));
+    }
+  }
+  plan out;
+  out.context = std::move(context);
+  if (command.targets.empty()) {
+    out.answer = acknowledged(out, {});
+    return out;
+  }
+  out.what = std::make_shared<operation>();
+  out.what->queue = queue;
+  out.what->what = std::move(command);
+  return out;
+}
+
 } // namespace
 
 plan native_dialect::messages(http_request& request, const queue_ref& queue) const {
@@ -173,7 +209,7 @@ plan native_dialect::acknowledge(const http_request& request, const queue_ref& q
   if (!invalid) invalid = read_query(request, kind, given, given.take ? ~std::uint32_t{0} : with_take);
   if (invalid) return at_once(request, *invalid);
   const auto finish_messages = [&](bool may_be_empty) {
-    return kind == place_kind::settle ? settle(request, queue, may_be_empty)
+    return kind == place_kind::settle ? settle_plan(options_, sealer_, request, queue, may_be_empty)
                                       : by_receipts(request, queue, false, may_be_empty);
   };
   if (!given.take) return finish_messages(false);
@@ -242,40 +278,6 @@ plan native_dialect::by_receipts(const http_request& request, const queue_ref& q
   if (extends)
     out.what->what = queue::change{std::move(targets), {}, seconds_of(*batch.hide)};
   else out.what->what = queue::remove{std::move(targets)};
-  return out;
-}
-
-plan native_dialect::settle(const http_request& request, const queue_ref& queue, bool may_be_empty) const {
-  auto parsed = read_settle_batch(request.body, may_be_empty);
-  if (auto* invalid = std::get_if<problem>(&parsed)) return at_once(request, *invalid);
-  // Also without entries, so that a worker claims nothing that it could not settle.
-  if (options_.machine_version && options_.machine_version() < queue::version_jobs)
-    return at_once(request, problem_from(queue::upgrade_required(queue::version_jobs)));
-  auto context = std::make_unique<native_context>();
-  context->is_batch = context->is_change = context->settles = true;
-  queue::settle command;
-  for (auto& entry : std::get<std::vector<settle_entry>>(parsed)) {
-    const std::size_t index = context->entries++;
-    context->ids.push_back(entry.target.id);
-    const auto receipt = sealer_.open_receipt(queue, entry.receipt);
-    if (!receipt) {
-      context->refused.push_back({index, problem_type::receipt_stale});
-    } else if (entry.target.id.size() > limits::name_bytes_max) {
-      context->refused.push_back({index, problem_type::message_not_found});
-    } else {
-      receipt->add_to(entry.target.guard);
-      command.targets.push_back(std::move(entry.target));
-    }
-  }
-  plan out;
-  out.context = std::move(context);
-  if (command.targets.empty()) {
-    out.answer = acknowledged(out, {});
-    return out;
-  }
-  out.what = std::make_shared<operation>();
-  out.what->queue = queue;
-  out.what->what = std::move(command);
   return out;
 }
 

@@ -20,7 +20,7 @@ constexpr std::uint32_t inserting = with_ttl | with_hide | hide_is_delay | with_
 constexpr std::uint32_t then_taking = with_take | with_ttl | with_hide | (list & ~std::uint32_t{with_on_empty});
 constexpr std::uint32_t in_insert = in_group | in_meta | in_trace | in_key | in_producer | in_origin;
 constexpr std::uint32_t changed = out_count | out_durability;
-constexpr std::uint32_t claimed = changed | out_replayed | out_groups;
+constexpr std::uint32_t out_claim = changed | out_replayed | out_groups;
 constexpr std::uint32_t on_page = out_cursor | out_link;
 
 // ---- answers ------------------------------------------------------------------------------------------------------
@@ -43,8 +43,8 @@ constexpr native_answer of_list[] = {{200,
                                      {204, "With detail=none", media::none, {}, on_page | out_count | out_etag},
                                      not_modified};
 constexpr native_answer of_take[] = {
-    {200, "The matching messages", media::json, "Messages", on_page | claimed | out_no_store},
-    {204, "With detail=none", media::none, {}, on_page | claimed}};
+    {200, "The matching messages", media::json, "Messages", on_page | out_claim | out_no_store},
+    {204, "With detail=none", media::none, {}, on_page | out_claim}};
 constexpr native_answer of_removal[] = {
     {200, "The matching messages", media::json, "Messages", on_page | changed | out_no_store},
     {204, "With detail=none", media::none, {}, on_page | changed}};
@@ -82,7 +82,7 @@ constexpr native_answer of_raw[] = {{201, "The message was stored", media::json,
 constexpr native_answer of_receipts[] = {
     {200, "One result per entry, in request order", media::json, "Results", out_durability}};
 constexpr native_answer of_ack[] = {{200, "One result per entry, in request order; with take=true also the claim",
-                                     media::json, "Acknowledged", claimed | out_cursor | out_no_store}};
+                                     media::json, "Acknowledged", out_claim | out_cursor | out_no_store}};
 constexpr native_answer of_stats[] = {{200, "Counts, ages and rates", media::json, "Stats"}};
 constexpr native_answer of_limits[] = {
     {200, "Each limit in effect and its current usage", media::json, "Limits", out_no_store}};

@@ -28,7 +28,7 @@ std::uint64_t whole(double value) { return value > 0 ? static_cast<std::uint64_t
 
 /// What happened to messages, by the label of the counter.
 void add_messages(json& out, const std::vector<prometheus::MetricFamily>& all) {
-  for (const char* event : {"inserted", "taken", "deleted", "expired", "dead"}) out[event] = 0;
+  for (const char* event : {"inserted", "taken", "deleted", "expired", "dead", "retried", "rejected"}) out[event] = 0;
   out["crossed_zones"] = 0;
   for (const auto& family : all)
     for (const auto& m : family.metric) {

@@ -62,14 +62,14 @@ class settle_reader {
   bool read_envelope(std::string_view text) {
     json_scan scan{text};
     scan.space();
-    std::string_view list;
+    std::string_view array;
     const bool is_object = json_object(scan, [&](std::string_view name, std::string_view value) {
-      list = value;
+      array = value;
       if (name == "messages") return true;
       mistake = problem{problem_type::invalid_json, unknown_field(name) + "the only field is messages.", {}};
       return false;
     });
-    return is_object && read_list(list);
+    return is_object && read_list(array);
   }
 
   std::vector<settle_entry> entries;
@@ -80,8 +80,8 @@ class settle_reader {
     return "Field " + cut_error_text(std::string{name}) + " is unknown; ";
   }
 
-  bool read_list(std::string_view list) {
-    json_scan scan{list};
+  bool read_list(std::string_view array) {
+    json_scan scan{array};
     if (!scan.take('[')) return false;
     if (scan.take(']')) return true;
     while (entries.size() < limits::batch_entries_max) {
