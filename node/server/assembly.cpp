@@ -259,7 +259,8 @@ result<void> running_node::start_gateway(std::vector<seal_key> keys, std::shared
   set_account_limits(s, options);
   options.partitions = {static_cast<std::uint16_t>(s.partitions), std::move(budgets), metrics_};
   options.partitions.version = version_;
-  webhooks_.emplace(*system_, s, identities_->keys(), cluster_ ? cluster_->listeners() : nullptr);
+  webhooks_.emplace(*system_, s, identities_->keys(), cluster_ ? cluster_->listeners() : nullptr, version_);
+  options.test_webhook = webhooks_->tester();
   options.webhooks = webhooks_->rules();
   options.public_metrics = s.http_metrics;
   options.content_length_on_204 = s.content_length_on_204;

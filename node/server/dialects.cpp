@@ -42,6 +42,18 @@ std::vector<configured_dialect> configured_dialects(const settings& s) {
   };
 }
 
+std::vector<webhooks::message_attribute> attributes_for_webhook(const queue::message_attributes& attributes,
+                                                                std::string_view stored_body) {
+  auto kept = sqs::attributes_of(attributes, stored_body);
+  std::vector<webhooks::message_attribute> all;
+  all.reserve(kept.sent.size());
+  for (auto& one : kept.sent) all.push_back({std::move(one.name), std::move(one.type), std::move(one.value)});
+  if (!kept.trace_header.empty()) all.push_back({"AWSTraceHeader", "String", std::move(kept.trace_header)});
+  for (const auto& [name, value] : attributes.meta)
+    if (value.empty()) all.push_back({name, "String", {}}); // SQS has no empty values
+  return all;
+}
+
 result<queue::settings_change> parse_queue_settings(std::string_view json) {
   auto parsed = read_settings(json, false);
   if (const auto* const refusal = std::get_if<problem>(&parsed)) return first_settings_error(*refusal);

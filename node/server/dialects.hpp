@@ -20,6 +20,10 @@ struct configured_dialect {
 /// All dialects, including those that are turned off. The first is the default, which is always on.
 [[nodiscard]] std::vector<configured_dialect> configured_dialects(const settings& s);
 
+/// The metadata and the SQS attributes of a message, as the SQS API shows them. It is a webhooks::attribute_reader.
+[[nodiscard]] std::vector<webhooks::message_attribute>
+attributes_for_webhook(const queue::message_attributes& attributes, std::string_view stored_body);
+
 // For commands that prepare requests, and must follow the rules of a dialect exactly.
 
 /// What the native API makes of the body of PUT ~settings. Error: invalid_settings, which names the first wrong field.

@@ -11,6 +11,7 @@
 #include "actors/gateway/api/signed_parts.hpp"
 #include "cluster/identity/access.hpp"
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -39,7 +40,13 @@ struct plan {
   std::optional<identity::demand> needs{};
   std::string_view route = "none"; ///< for metrics: one of dialect_description::routes
   bool streams = false;            ///< the answer goes on: after finish(), events() of one outcome after the other
+  /// If set, the node sends a sample to this webhook instead of running `what`.
+  std::shared_ptr<const queue::subscription_view> tested{};
 };
+
+/// Does that. `done` is called exactly once, on any thread, with an error or with a subscription_reply whose item has
+/// only the last attempt.
+using webhook_tester = std::function<void(const queue::subscription_view&, std::function<void(operation_result)> done)>;
 
 /// A piece of an answer that goes on.
 struct event_page {

@@ -29,6 +29,13 @@ std::optional<invalid_option> check_queue_target(std::string_view source, const 
   if (wanted.post_data) return invalid_option{"post_data", "Only a subscription to a URL can have a body template."};
   if (!wanted.dead_letter.empty())
     return invalid_option{"dead_letter", "Only a subscription to a URL can have a dead-letter queue."};
+  const auto& controls = wanted.controls;
+  if (controls.concurrency != queue::webhook_concurrency_default)
+    return invalid_option{"concurrency", "Only a subscription to a URL can have a concurrency."};
+  if (controls.timeout_s != queue::webhook_timeout_s_default)
+    return invalid_option{"timeout", "Only a subscription to a URL can have a timeout."};
+  if (controls.sends_attributes)
+    return invalid_option{"send_attributes", "A target queue always gets the attributes. This option is for a URL."};
   return check_receiving_queue("queue", "The target queue", wanted.queue, source);
 }
 
@@ -37,7 +44,8 @@ std::string subscription_refusal_text(errc code, std::uint64_t per_account_max) 
   case errc::subscription_exists: return "The queue already has a subscription with this target.";
   case errc::too_many_subscriptions:
     return "A queue can have at most " + std::to_string(queue::subscriptions_per_queue_max) +
-           " subscriptions. Delete one first.";
+           " subscriptions, of which " + std::to_string(queue::arrival_subscriptions_max) +
+           " can copy arrivals. Delete one first.";
   case errc::quota_exceeded:
     return "The account has reached its limit of " +
            (per_account_max > 0 ? std::to_string(per_account_max) + " subscriptions (limits.subscriptions), of "
@@ -79,6 +87,7 @@ std::optional<invalid_option> subscription_rules::check(std::string_view source,
 }
 
 queue::subscribe subscription_rules::creation(queue::subscription_options options) const {
+  policy->seal_headers(options);
   queue::subscribe out;
   out.options = std::move(options);
   out.fallback = defaults;
@@ -97,9 +106,23 @@ queue::subscribe subscription_rules::change(std::string id) const {
 queue::subscribe subscription_rules::change(const queue::subscription_view& read,
                                             queue::subscription_options options) const {
   auto out = change(read.record.id);
+  // Sealing the same values again gives other bytes, which would count as new headers.
+  const auto& stored = read.record.options;
+  if (!stored.controls.sealed_headers.empty() && options.controls.sealed_headers.empty()) {
+    if (auto opened = stored; policy->open_headers(opened) && opened.headers == options.headers) {
+      options.headers = stored.headers;
+      options.controls.sealed_headers = stored.controls.sealed_headers;
+    }
+  }
+  policy->seal_headers(options);
   out.options = std::move(options);
   out.if_revision = read.revision;
   return out;
+}
+
+queue::subscription_view subscription_rules::shown(queue::subscription_view view) const {
+  static_cast<void>(policy->open_headers(view.record.options));
+  return view;
 }
 
 problem subscription_rules::refusal(const queue::subscription_reply& reply) const {

@@ -31,13 +31,15 @@ struct subscription_rules {
   /// can still be changed after webhooks.allow was narrowed. The sender checks each connection in any case.
   [[nodiscard]] std::optional<invalid_option> check(std::string_view source, const queue::subscription_options& wanted,
                                                     const queue::subscription_options* stored) const;
-  /// The caller adds the secret of a URL.
+  /// This and change() encrypt the headers. The caller adds the secret of a URL.
   [[nodiscard]] queue::subscribe creation(queue::subscription_options options) const;
   /// A command that changes nothing until the caller sets members.
   [[nodiscard]] queue::subscribe change(std::string id) const;
   /// Replaces the options, unless the subscription has changed since it was read.
   [[nodiscard]] queue::subscribe change(const queue::subscription_view& read,
                                         queue::subscription_options options) const;
+  /// With the values of its headers, if this node can decrypt them.
+  [[nodiscard]] queue::subscription_view shown(queue::subscription_view view) const;
   /// For a reply whose problem is not errc::ok.
   [[nodiscard]] problem refusal(const queue::subscription_reply& reply) const;
 };

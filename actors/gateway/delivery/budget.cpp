@@ -15,7 +15,7 @@ bool fits_limit(std::size_t held, std::size_t amount, std::size_t limit) { retur
 budget_limits budget_limits_for(std::uint64_t memory_bytes) {
   const auto small = std::min<std::size_t>(memory_bytes / 16, 256 * limits::mib);
   budget_limits out;
-  out[resource::slots] = {.per_account = 64, .per_node = 1024};
+  out[resource::slots] = {.per_account = 384, .per_node = 1024};
   out[resource::small_bodies] = {.per_account = small / 2, .per_node = small};
   out[resource::large_bodies] = {.per_account = small / 2, .per_node = small * 2};
   return out;

@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <unordered_map>
 
 namespace burrow::webhooks {
@@ -18,6 +19,7 @@ struct client_options {
   std::function<clock_reading()> clock;
   std::shared_ptr<prometheus::Registry> registry;
   budget_limits limits;
+  std::string proxy{}; ///< empty: connect directly
 };
 
 class client {
@@ -34,17 +36,24 @@ class client {
 
   /// `done` is called on any thread, unless the client is stopped first.
   void send(sender_effects::request request, std::function<void(attempt_outcome)> done);
+  /// Sends one sample to the subscription's URL, outside the budget. `done` is called exactly once, on any thread.
+  /// Errors: busy, if too many tests are running; draining.
+  void test(queue::subscription_view view, std::function<void(result<queue::delivery_attempt>)> done);
+  [[nodiscard]] const policy& rules() const { return *options_.rules; }
   void count(disposition what) { metrics_.count(what); }
   /// Abandons the requests in flight.
   void stop();
 
  private:
+  class running_test;
+
   /// The mutex must be held.
   void after_budget_change();
 
   const client_options options_;
   metrics metrics_;
-  std::mutex mutex_; ///< guards the next two
+  std::mutex mutex_; ///< guards the next three
+  std::multiset<tenant_id> tests_;
   budget budget_;
   std::unordered_map<account, std::function<void()>> wakers_;
   /// The mail relay is exempt from the guard. It has its own pool, so that no webhook can reuse its connections.

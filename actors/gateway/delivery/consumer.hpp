@@ -2,7 +2,9 @@
 // its attempt. It keeps nothing that a new leader would need, because the queue counts attempts as claims. Pure.
 #pragma once
 
+#include "actors/gateway/delivery/attempt_reports.hpp"
 #include "actors/gateway/delivery/budget.hpp"
+#include "actors/gateway/delivery/lanes.hpp"
 #include "actors/gateway/delivery/request.hpp"
 #include "cluster/queue/types/query.hpp"
 #include "cluster/replica/effect.hpp"
@@ -11,12 +13,14 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace burrow::webhooks {
 
+/// With the default timeout or a shorter one.
 inline constexpr duration claim_time{30'000};
-inline constexpr std::size_t requests_per_subscription = 8;
+[[nodiscard]] duration claim_time_of(const destination& to);
 
 struct reservation {
   resource kind = resource::small_bodies;
@@ -28,6 +32,7 @@ struct claimed_message {
   shared_bytes body{};
   duration claimed_at{}; ///< when the take was sent, so the claim lasts at least claim_time from then
   reservation memory{};
+  lane from = lane::fresh;
 };
 
 /// After `paused` and `throttled` the request does not count as an attempt.
@@ -38,6 +43,8 @@ class consumer {
  public:
   consumer(destination_ptr to, duration now);
 
+  /// From now on the cluster has `settle` and keeps recent attempts.
+  void enable_controls() { has_controls_ = true; }
   void update(destination_ptr to, duration now);
   /// Starts nothing more until the next update(), and returns the messages that were claimed ahead.
   void retire();
@@ -60,7 +67,7 @@ class consumer {
   void taken(queue::take_reply* reply, std::vector<shared_bytes> bodies, duration now);
 
   [[nodiscard]] bool can_send(duration now) const;
-  [[nodiscard]] claimed_message begin_attempt();
+  [[nodiscard]] claimed_message begin_attempt(duration now);
   /// `sent_to` is what to() was when the attempt began.
   disposition attempted(const claimed_message& sent, const destination& sent_to, const attempt_outcome& outcome,
                         duration now);
@@ -70,6 +77,8 @@ class consumer {
   /// Its last attempt did not fail, and nothing suggests that its requests hang.
   [[nodiscard]] bool is_responsive(duration now) const;
 
+  /// Lines for the log, about a receiver that has begun or ceased to fail.
+  [[nodiscard]] std::vector<std::string> take_log_lines() { return std::exchange(log_lines_, {}); }
   /// The commands that are due. Each can be repeated safely. command_ended() must follow each.
   [[nodiscard]] std::vector<queue::command> take_commands(duration now);
   void command_ended(const queue::command& command);
@@ -80,31 +89,42 @@ class consumer {
   struct open_take {
     duration sent{};
     reservation memory{};
+    take_range range = take_range::all;
+    std::size_t limit = 0;
+    std::uint64_t revision = 0;
   };
 
   [[nodiscard]] bool is_active() const { return !is_retired_ && !to_->view.paused && to_->problem.empty(); }
-  [[nodiscard]] bool is_failing() const;
+  [[nodiscard]] bool has_visible() const { return has_fresh_ || has_retries_; }
   [[nodiscard]] std::size_t concurrency() const;
-  [[nodiscard]] std::size_t room() const;
-  [[nodiscard]] std::deque<claimed_message>::const_iterator next_to_send() const;
+  [[nodiscard]] bool can_start(lane which, duration now) const;
+  [[nodiscard]] std::size_t room(lane which) const;
+  [[nodiscard]] std::optional<take_range> next_range(duration now) const;
+  void note_remainder(const open_take& take, const queue::take_reply& reply, bool is_cut, duration now);
+  [[nodiscard]] std::deque<claimed_message>::const_iterator next_to_send(duration now) const;
   template <class Predicate>
   void unclaim_if(Predicate matches);
-  void unclaim(const queue::message& message);
-  void unclaim_all_with(const queue::message& message);
+  void unclaim(const queue::message& message, lane from);
+  void unclaim_all_with(const claimed_message& sent);
+  void pause_as_gone(duration now);
+  void return_stale(duration now);
   [[nodiscard]] bool is_over_rate_limit() const;
   void throttle(duration pause, duration now);
   [[nodiscard]] disposition settle_failure(const queue::message& message, const attempt_outcome& outcome);
   void give_up(const queue::message& message);
-  void hide(const queue::message& message, duration delay);
-  void adapt_pace(bool delivered, duration since_claim, duration now);
-  void note_outcome(const attempt_outcome& outcome, duration now);
-  void report(queue::delivery_attempt attempt, bool pauses);
+  void settle(const queue::message& message, queue::job_outcome outcome, duration delay, std::string error);
+  void adapt_pace(const claimed_message& sent, const attempt_outcome& outcome, duration now);
+  void log_change(const attempt_outcome& outcome, duration now);
+  [[nodiscard]] queue::subscribe& add_report();
 
   destination_ptr to_;
+  lanes lanes_;
+  attempt_reports reports_;
   std::deque<claimed_message> claimed_;    ///< not sent yet, oldest first
   std::set<std::string> groups_in_flight_; ///< only of an ordered queue
   std::vector<queue::target> to_remove_;
   std::vector<queue::command> commands_;
+  std::vector<std::string> log_lines_;
   per_resource<std::size_t> memory_;
   std::size_t claimed_bytes_ = 0; ///< the memory of `claimed_`
   std::size_t message_bytes_ = 1; ///< the most that a message of the last take needed
@@ -114,11 +134,13 @@ class consumer {
   std::size_t requests_since_throttle_ = 0;
   std::optional<std::size_t> deliveries_since_throttle_; ///< nothing: the receiver has not asked for a pause
   duration not_before_{0}, throttled_until_{0}, responsive_until_{0};
+  duration take_retries_at_{0}, log_failure_at_{0};
   duration look_at_ = duration::max();
   std::optional<open_take> take_;
-  std::optional<attempt_outcome> reported_, unreported_;
-  duration reported_at_{0};
-  bool has_visible_ = false, is_looking_ = false, is_removing_ = false, is_retired_ = false;
+  bool has_fresh_ = false, has_retries_ = false;    ///< the queue may have such messages to take
+  bool took_retries_ = false, took_newest_ = false; ///< whose turn it was last
+  bool is_looking_ = false, is_removing_ = false, is_retired_ = false;
+  bool has_controls_ = false, has_logged_failure_ = false;
 };
 
 } // namespace burrow::webhooks

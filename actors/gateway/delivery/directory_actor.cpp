@@ -61,7 +61,7 @@ class directory {
   struct account {
     std::map<std::string, std::vector<destination_ptr>> sources; ///< none of the lists is empty
     caf::actor sender;
-    duration idle_since{0};
+    duration idle_since{0}, longest_claim = claim_time;
     bool is_resolving = false, is_stopping = false;
   };
 
@@ -139,6 +139,7 @@ class directory {
   void assign(const queue_ref& source, std::vector<destination_ptr> destinations) {
     if (destinations.empty() && !accounts_.contains(source.tenant)) return;
     auto& known = accounts_[source.tenant];
+    for (const auto& to : destinations) known.longest_claim = std::max(known.longest_claim, claim_time_of(*to));
     if (known.sender) self_->send(known.sender, assign_source{source.queue, destinations});
     if (!destinations.empty()) {
       known.sources[source.queue] = std::move(destinations);
@@ -191,7 +192,7 @@ class directory {
       find_sender(tenant, known);
       if (!known.sources.empty() || !known.sender || known.is_stopping) continue;
       // By then its requests have ended.
-      known.is_stopping = now() >= known.idle_since + claim_time;
+      known.is_stopping = now() >= known.idle_since + known.longest_claim;
       known.is_stopping ? self_->send(known.sender, stop_atom_v) : tick_soon();
     }
     std::erase_if(accounts_, [](const auto& named) {

@@ -1,5 +1,6 @@
 #include "actors/gateway/delivery/request.hpp"
 
+#include "actors/gateway/delivery/message_headers.hpp"
 #include "actors/gateway/text/json_write.hpp"
 #include "actors/gateway/webhooks/retry.hpp"
 #include "actors/gateway/webhooks/signature.hpp"
@@ -35,6 +36,9 @@ result<void> prepare_http(destination& to, const policy& rules) {
   if (to.key.empty())
     return error{errc::unavailable, "The signing secret cannot be decrypted. Rotate the secret, or give every node the "
                                     "secret_key_file that it was created with."};
+  if (!rules.open_headers(to.view.record.options))
+    return error{errc::unavailable, "The values of the headers cannot be decrypted. Set the headers again, or give "
+                                    "every node the secret_key_file that they were stored with."};
   // The settings may have changed since the subscription was created.
   return rules.check_url(to.url);
 }
@@ -116,7 +120,9 @@ destination_ptr destination_of(queue::subscription_view view, shard_id shard, co
   auto out = std::make_shared<destination>();
   out->view = std::move(view);
   out->view.record.options.dialect_options = std::string{}; // large, and of no use here
+  out->view.record.recent_attempts = {};
   out->shard = shard;
+  out->attributes_of = rules.attributes_of();
   out->placeholders = count_placeholders(out->view.record.options.post_data.value_or(""));
   const auto& source = out->view.source;
   out->delivery_queue = {source.tenant, queue::delivery_queue_name(source.queue, out->view.record.id)};
@@ -129,6 +135,7 @@ std::size_t memory_of(const destination& to, const queue::message& message) {
   constexpr std::size_t map_node_bytes = 96;
   std::size_t bytes = sizeof message + message.attributes.tracestate.size() + message.body.size;
   for (const auto& [name, value] : message.attributes.meta) bytes += map_node_bytes + name.size() + value.size();
+  if (to.controls().sends_attributes) bytes += attribute_headers_bytes_max;
   return bytes + (is_notification(to) ? notification_bytes(to, message.body.size) : 0);
 }
 
@@ -137,7 +144,7 @@ result<outbound_request> request_of(const destination& to, const queue::message&
   const auto& options = to.view.record.options;
   const auto body = message.client_body(stored_body);
   const auto id = message.id.text26();
-  outbound_request out{.url = to.url, .timeout = request_timeout, .is_post = true};
+  outbound_request out{.url = to.url, .timeout = to.timeout(), .is_post = true};
   const bool is_wrapped = is_notification(to);
   const auto check_size = [&](std::size_t bytes) -> result<void> {
     if (!is_wrapped || bytes <= notification_bytes_max) return {};
@@ -170,8 +177,25 @@ result<outbound_request> request_of(const destination& to, const queue::message&
   add_default_header(out, "traceparent", message.attributes.traceparent);
   add_default_header(out, "tracestate", message.attributes.tracestate);
   out.headers.emplace_back("webhook-id", id);
+  add_message_headers(out.headers, to, message, stored_body);
   add_signature(out, to, id, now);
   return out;
+}
+
+result<outbound_request> sample_request(const destination& to, message_id id, instant now) {
+  queue::message sample;
+  sample.id = id;
+  sample.created = now;
+  sample.attributes.content_type = media_json;
+  sample.attributes.original_id = id.text26();
+  auto out = request_of(to, sample, R"({"test": true})", now);
+  if (out) out->headers.emplace_back("webhook-test", "true");
+  return out;
+}
+
+std::string attempt_outcome::describe() const {
+  if (status == 0) return error;
+  return "the receiver responded with status " + std::to_string(status) + (error.empty() ? "" : "; " + error);
 }
 
 attempt_outcome outcome_of(const result<outbound_response>& response, instant now) {
@@ -179,16 +203,17 @@ attempt_outcome outcome_of(const result<outbound_response>& response, instant no
     const auto kind = response.code() == errc::timed_out           ? outcome_kind::timeout
                       : response.code() == errc::invalid_parameter ? outcome_kind::refused
                                                                    : outcome_kind::connection_error;
-    return {.kind = kind, .error = storable_error(response.error().context)};
+    return {.kind = kind, .error = storable_error(response.error().context), .ended = now};
   }
   const auto status = static_cast<std::uint16_t>(response->status);
-  if (status / 100 == 2) return {.status = status};
+  if (status / 100 == 2) return {.status = status, .ended = now};
   auto pause = parse_retry_after(response->header("retry-after"), now);
   if (!pause && status == status_too_many_requests) pause = retry_after_min;
   return {.kind = outcome_kind::http_error,
           .status = status,
           .error = status / 100 == 3 ? "redirects are not followed" : "",
-          .retry_after = pause};
+          .retry_after = pause,
+          .ended = now};
 }
 
 } // namespace burrow::webhooks

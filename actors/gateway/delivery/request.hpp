@@ -13,11 +13,10 @@
 
 namespace burrow::webhooks {
 
-inline constexpr duration request_timeout{15'000};
 /// Escaping and `post_data` can make a Zaqar notification many times larger than its message.
 inline constexpr std::size_t notification_bytes_max = std::size_t{4} << 20U;
 
-/// A subscription to a URL, with its secrets opened.
+/// A subscription to a URL, with its secrets and headers opened.
 struct destination {
   queue::subscription_view view{};
   shard_id shard{};
@@ -28,6 +27,10 @@ struct destination {
   std::size_t placeholders = 0;      ///< in `post_data`
   /// Why this node cannot deliver at all. The backlog then waits, and uses up no attempts.
   std::string problem{};
+  attribute_reader attributes_of = nullptr;
+
+  [[nodiscard]] const queue::delivery_controls& controls() const { return view.record.options.controls; }
+  [[nodiscard]] duration timeout() const { return std::chrono::seconds(controls().timeout_s); }
 };
 using destination_ptr = std::shared_ptr<const destination>;
 
@@ -40,6 +43,9 @@ using destination_ptr = std::shared_ptr<const destination>;
 [[nodiscard]] result<outbound_request> request_of(const destination& to, const queue::message& message,
                                                   std::string_view stored_body, instant now);
 
+/// The request of `subscription test`. `id` is its webhook-id.
+[[nodiscard]] result<outbound_request> sample_request(const destination& to, message_id id, instant now);
+
 enum class outcome_kind : std::uint8_t { delivered, http_error, timeout, connection_error, refused };
 
 struct attempt_outcome {
@@ -47,6 +53,11 @@ struct attempt_outcome {
   std::uint16_t status = 0;              ///< 0 = there was no response
   std::string error{};                   ///< printable ASCII that fits the subscription's record
   std::optional<duration> retry_after{}; ///< the receiver asks for a pause
+  instant ended{};
+  duration elapsed{0};
+
+  /// As in "the receiver responded with status 503".
+  [[nodiscard]] std::string describe() const;
 };
 
 [[nodiscard]] attempt_outcome outcome_of(const result<outbound_response>& response, instant now);

@@ -9,6 +9,8 @@ namespace {
 
 /// A replica that is restarted does not reply.
 constexpr duration call_timeout{10'000}, call_retry_pause{200};
+/// The slots of an account that are open to receivers which have not shown that they respond.
+constexpr std::size_t slow_slots_max = 48;
 
 template <class Action>
 bool has_action(const std::optional<queue::command>& command) {
@@ -27,6 +29,11 @@ bool needs_retry(const result<queue::reply>& outcome) {
 
 } // namespace
 
+void sender::enable_controls() {
+  if (std::exchange(has_controls_, true)) return;
+  for (auto& named : entries_) named.second.state.enable_controls();
+}
+
 void sender::assign(const std::string& source, const std::vector<destination_ptr>& destinations, duration now) {
   if (is_stopping_) return;
   const auto prefix = queue::delivery_queue_name(source, "");
@@ -41,6 +48,7 @@ void sender::assign(const std::string& source, const std::vector<destination_ptr
       found = entries_.emplace(to->delivery_queue.queue, entry{consumer{to, now}}).first;
     else
       found->second.state.update(to, now);
+    if (has_controls_) found->second.state.enable_controls();
     changed_.insert(&found->second);
   }
 }
@@ -138,13 +146,15 @@ void sender::expire_calls(const clock_reading& at) {
 }
 
 void sender::begin_request(entry& owner, const clock_reading& at) {
-  auto sent = owner.state.begin_attempt();
+  const bool is_extra = owner.state.in_flight() >= queue::webhook_concurrency_default;
+  extra_requests_ += is_extra ? 1 : 0;
+  auto sent = owner.state.begin_attempt(at.steady);
   const auto& to = owner.state.to();
   const auto number = ++last_number_;
   auto http = request_of(*to, sent.message, sent.body.view(), at.wall);
   effects_.requests.push_back({number, std::move(http), to->mail.has_value()});
   sent.body = {};
-  requests_.emplace(number, open_request{&owner, std::move(sent), to});
+  requests_.emplace(number, open_request{&owner, std::move(sent), to, is_extra});
 }
 
 void sender::begin_take(entry& owner, duration now) {
@@ -171,6 +181,7 @@ void sender::responded(std::uint64_t number, const attempt_outcome& outcome, dur
   const auto done = requests_.extract(number);
   if (done.empty()) return;
   const auto& request = done.mapped();
+  extra_requests_ -= request.is_extra ? 1 : 0;
   effects_.settled.push_back(request.owner->state.attempted(request.sent, *request.to, outcome, now));
   changed_.insert(request.owner);
   release(resource::slots, 1);
@@ -179,6 +190,7 @@ void sender::responded(std::uint64_t number, const attempt_outcome& outcome, dur
 /// May erase the entry.
 void sender::advance(entry& one, duration now) {
   for (auto& command : one.state.take_commands(now)) call(one, std::move(command), now);
+  for (auto& line : one.state.take_log_lines()) effects_.log_lines.push_back(std::move(line));
   if (one.state.begin_look(now)) call(one, std::nullopt, now);
   wake_at_ = std::min(wake_at_, one.state.next_wake(now));
   for (const auto kind : all_resources) release(kind, one.memory[kind] - one.state.memory()[kind]);
@@ -196,16 +208,23 @@ bool sender::is_scarce(resource kind) const {
   return used_[kind] >= limit - limit / 4;
 }
 
-/// The subscription with the fewest requests goes first. The last quarter of the slots and of the memory for small
-/// bodies is only for responsive ones, so that receivers that fail or hang cannot take it all. Large bodies take turns
-/// regardless, because there may be room for only one.
+/// A raised concurrency counts only against a subscription that wants one too, so a busy one cannot lock out the
+/// others.
+bool sender::lacks_slow_slot(const consumer& state) const {
+  const bool is_extra = state.in_flight() >= queue::webhook_concurrency_default;
+  return is_scarce(resource::slots) || used_[resource::slots] - (is_extra ? 0 : extra_requests_) >= slow_slots_max;
+}
+
+/// The subscription with the fewest requests goes first. Most slots, and the last quarter of the memory for small
+/// bodies, are only for responsive ones, so that receivers that fail or hang cannot take it all. Large bodies take
+/// turns regardless, because there may be room for only one.
 std::deque<sender::entry*>::iterator sender::next_in_line(duration now) {
   const auto rank = [&](const entry* one) {
     const auto& state = one->state;
     const auto kind = state.take_memory().kind;
     const bool is_slow = !state.is_responsive(now), is_small = kind == resource::small_bodies;
     const bool lacks_memory = is_refused_[kind] || (is_slow && is_small && is_scarce(kind));
-    const bool must_wait = (is_slow && is_scarce(resource::slots)) || (lacks_memory && !state.can_send(now));
+    const bool must_wait = (is_slow && lacks_slow_slot(state)) || (lacks_memory && !state.can_send(now));
     return std::tuple{must_wait, state.in_flight(), is_slow && is_small};
   };
   const auto next = std::ranges::min_element(line_, {}, rank);

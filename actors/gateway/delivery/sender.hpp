@@ -34,6 +34,7 @@ struct sender_effects {
   std::map<shard_id, shard_calls> calls;
   std::vector<request> requests;
   std::vector<disposition> settled;
+  std::vector<std::string> log_lines;
   duration wake_at = duration::max(); ///< steady time by which take_effects() must be called again
 };
 
@@ -42,6 +43,8 @@ class sender {
   explicit sender(account_budget share)
       : budget_(std::move(share)) {}
 
+  /// The cluster has enabled queue::version_webhook_controls.
+  void enable_controls();
   /// Replaces the subscriptions of one queue.
   void assign(const std::string& source, const std::vector<destination_ptr>& destinations, duration now);
   void notice(const std::string& delivery_queue, bool visible, duration now);
@@ -71,6 +74,7 @@ class sender {
     entry* owner = nullptr;
     claimed_message sent{};
     destination_ptr to{};
+    bool is_extra = false; ///< beyond the default concurrency of its subscription
   };
 
   void call(entry& owner, std::optional<queue::command> command, duration now);
@@ -83,6 +87,7 @@ class sender {
   [[nodiscard]] bool acquire(resource kind, std::size_t amount);
   void release(resource kind, std::size_t amount);
   [[nodiscard]] bool is_scarce(resource kind) const;
+  [[nodiscard]] bool lacks_slow_slot(const consumer& state) const;
   [[nodiscard]] std::deque<entry*>::iterator next_in_line(duration now);
   void use_budget(const clock_reading& at);
 
@@ -93,12 +98,13 @@ class sender {
   std::map<std::uint64_t, open_call> calls_;
   std::map<std::uint64_t, open_request> requests_;
   std::uint64_t last_number_ = 0;
+  std::size_t extra_requests_ = 0;
   per_resource<std::size_t> used_;
   per_resource<bool> is_refused_; ///< in this call of use_budget()
   per_resource<bool> is_waiting_; ///< as the budget knows it
   sender_effects effects_;
   duration wake_at_ = duration::max();
-  bool is_stopping_ = false;
+  bool is_stopping_ = false, has_controls_ = false;
 };
 
 } // namespace burrow::webhooks

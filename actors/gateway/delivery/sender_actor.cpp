@@ -4,6 +4,7 @@
 #include "actors/replica/replica_handles.hpp"
 
 #include <caf/all.hpp>
+#include <spdlog/spdlog.h>
 
 namespace burrow::webhooks {
 namespace {
@@ -97,7 +98,9 @@ class sender_actor {
   void flush() {
     is_flushing_ = false;
     const auto at = now();
+    if (o_.shared->rules().has_controls()) core_.enable_controls();
     auto effects = core_.take_effects(at);
+    for (const auto& line : effects.log_lines) spdlog::warn("{}", line);
     for (auto& [shard, calls] : effects.calls) send_calls(shard, calls);
     for (auto& request : effects.requests) {
       auto done = [to = self_->address(), number = request.number](attempt_outcome outcome) {

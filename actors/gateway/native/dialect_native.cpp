@@ -31,8 +31,11 @@ place_kind place_below_tail(const std::vector<std::string_view>& segments) {
   if (segments.size() == 5 && tail == "~tasks") return place_kind::task;
   if (tail != "~subscriptions") return place_kind::nowhere;
   if (segments.size() == 5) return place_kind::subscription;
-  const bool rotates = segments.size() == 6 && !segments[4].empty() && percent_decoded(segments[5]) == "~rotate";
-  return rotates ? place_kind::rotate : place_kind::nowhere;
+  if (segments.size() != 6 || segments[4].empty()) return place_kind::nowhere;
+  const auto action = percent_decoded(segments[5]);
+  if (action == "~retry") return place_kind::retry;
+  if (action == "~test") return place_kind::test;
+  return action == "~rotate" ? place_kind::rotate : place_kind::nowhere;
 }
 
 /// A DELETE of many messages that ignored a selection would delete more than the client selected.
@@ -103,7 +106,8 @@ native_dialect::target_path native_dialect::target_path::of(std::string_view pat
   constexpr place_kind by_depth[] = {place_kind::service, place_kind::account, place_kind::queue, place_kind::message};
   out.kind = by_depth[depth - 1];
   if (last.starts_with('~'))
-    out.kind = last == "~limits" || last == "~rotate" ? place_kind::nowhere : place_of_tail(last);
+    out.kind = last == "~limits" || last == "~rotate" || last == "~retry" || last == "~test" ? place_kind::nowhere
+                                                                                             : place_of_tail(last);
   out.message = std::move(last);
   return out;
 }
@@ -239,6 +243,8 @@ plan native_dialect::begin_at(http_request& request, const target_path& at) cons
     case place_kind::task: return task(request, at.queue, at.message);
     case place_kind::subscriptions:
     case place_kind::subscription:
+    case place_kind::retry:
+    case place_kind::test:
     case place_kind::rotate: {
       parameters none;
       if (auto p = read_query(request, at.kind, none)) return at_once(request, *p);

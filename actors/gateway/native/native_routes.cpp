@@ -109,6 +109,8 @@ constexpr native_answer of_subscribed[] = {{201, "The subscription, with its sec
 constexpr native_answer of_subscription[] = {{200, "The subscription", media::json, "Subscription", out_no_store}};
 constexpr native_answer of_subscription_changed[] = {
     {200, "The subscription", media::json, "Subscription", out_durability | out_no_store}};
+constexpr native_answer of_subscription_test[] = {
+    {200, "The result of the request, whether or not it succeeded", media::json, "RecentAttempt", out_no_store}};
 constexpr native_answer of_subscription_gone[] = {{204, "Deleted", media::none, {}, out_durability}};
 constexpr native_answer of_openapi[] = {{200, "This document", media::json, "Document", out_etag}, not_modified};
 constexpr native_answer of_problem[] = {
@@ -194,11 +196,11 @@ constexpr problem_type for_redrive[] = {invalid_name,
                                         subscription_not_found};
 constexpr problem_type for_task[] = {invalid_name, invalid_parameter, task_not_found};
 constexpr problem_type for_subscribe[] = {invalid_name,        invalid_parameter, invalid_json, unsupported_media_type,
-                                          subscription_exists, quota_exceeded,    no_space};
+                                          subscription_exists, quota_exceeded,    no_space,     dead_letter_loop};
 constexpr problem_type for_subscription[] = {invalid_name, invalid_parameter, subscription_not_found};
 constexpr problem_type for_subscription_change[] = {
-    invalid_name,           invalid_parameter,   invalid_json,   unsupported_media_type,
-    subscription_not_found, subscription_exists, quota_exceeded, no_space};
+    invalid_name,        invalid_parameter, invalid_json, unsupported_media_type, subscription_not_found,
+    subscription_exists, quota_exceeded,    no_space,     dead_letter_loop};
 constexpr problem_type for_document[] = {invalid_parameter};
 constexpr problem_type for_openapi[] = {invalid_parameter, etag_mismatch};
 constexpr problem_type for_problem[] = {not_found, not_acceptable, invalid_parameter};
@@ -445,6 +447,12 @@ constexpr native_method at_subscription[] = {
 constexpr native_method at_rotate[] = {
     {post, right::manage, "rotateSecret", "Replace the secret and return it; the previous one also signs for a day",
      0, in_prefer, media::json_or_empty, "SecretChange", of_subscription_changed, for_subscription_change}};
+constexpr native_method at_retry[] = {
+    {post, right::manage, "retrySubscription", "Send the messages that wait for a retry now",
+     0, in_prefer, media::none, {}, of_subscription_changed, for_subscription}};
+constexpr native_method at_test[] = {
+    {post, right::manage, "testSubscription", "Send one signed sample to the URL",
+     0, in_prefer, media::none, {}, of_subscription_test, for_subscription}};
 // clang-format on
 constexpr native_method at_openapi[] = {{get,
                                          right::open,
@@ -507,6 +515,8 @@ constexpr native_route routes[] = {
     {place_kind::subscription, "/v1.0/{account}/{queue}/~subscriptions/{subscription}", "subscriptions",
      at_subscription},
     {place_kind::rotate, "/v1.0/{account}/{queue}/~subscriptions/{subscription}/~rotate", "subscriptions", at_rotate},
+    {place_kind::retry, "/v1.0/{account}/{queue}/~subscriptions/{subscription}/~retry", "subscriptions", at_retry},
+    {place_kind::test, "/v1.0/{account}/{queue}/~subscriptions/{subscription}/~test", "subscriptions", at_test},
     {place_kind::openapi, "/openapi.json", "document", at_openapi},
     {place_kind::problem, "/problems/{slug}", "document", at_problem},
     {place_kind::live, "/healthz/live", "health", at_live},

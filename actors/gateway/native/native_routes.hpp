@@ -35,6 +35,8 @@ enum class place_kind : std::uint8_t {
   subscriptions,
   subscription,
   rotate,
+  retry,
+  test,
   openapi,
   problem,
   live,

@@ -1,7 +1,7 @@
 // Where messages move to is another queue's business, too: the dispatcher says on which shard that queue lies, and
 // follows a dead-letter rule from queue to queue before it is set. Whoever changes two rules at once may still form a
 // loop; the machine ends that at the message.
-#include "actors/gateway/router/dispatcher_state.hpp"
+#include "actors/gateway/router/copy_loops.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -87,7 +87,9 @@ private:
   void change(dispatcher_state& dispatcher) {
     step_ = step::change;
     rule().shard = placement::shard_of({what_->queue.tenant, rule().queue}, dispatcher.routing());
-    dispatcher.send(what_, shared_from_this());
+    check_copy_loops(
+        dispatcher, owner_, rule().queue,
+        [change = what_, self = shared_from_this()](dispatcher_state& state) { state.send(change, self); });
   }
 
   void loop(dispatcher_state& dispatcher, std::string text) {

@@ -1,3 +1,4 @@
+#include "actors/gateway/router/copy_loops.hpp"
 #include "actors/gateway/router/dispatcher_state.hpp"
 #include "cluster/routing/operation_traits.hpp"
 
@@ -90,7 +91,7 @@ void dispatcher_state::begin(const call_ptr& what) {
     if (std::holds_alternative<read_limits>(body)) return start_read_limits(*this, what);
     if (queue::kind_of(body).scope == queue::operation_scope::on_account) return start_scatter_gather(*this, what);
     if (!what->made.options.match_meta.empty()) return start_take_by_meta(*this, what);
-    if (start_set_rule(*this, what)) return;
+    if (start_set_rule(*this, what) || start_arrival_subscription(*this, what)) return;
     place_target(*what->made.what, options_.routing);
   }
   what->number = core_.start(what->made.what, {what, call_handle}, {what->hops, what->asked_by, what->patience});

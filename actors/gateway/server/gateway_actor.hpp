@@ -118,6 +118,7 @@ struct gateway_options {
   /// Called before the registry is read for /metrics. May block briefly; may be null.
   std::function<void()> before_metrics{};
   std::shared_ptr<const burrow::webhooks::policy> webhooks = burrow::webhooks::policy::standard();
+  webhook_tester test_webhook{};                                              ///< null: a test fails with 503
   std::uint64_t subscriptions_max = queue::subscriptions_per_account_default; ///< of an account; 0 = no limit
 };
 

@@ -3,6 +3,7 @@
 #include "actors/gateway/webhooks/signature.hpp"
 #include "actors/gateway/webhooks/target.hpp"
 #include "actors/identity/secret_keys.hpp"
+#include "cluster/base/bytes.hpp"
 
 #include <fmt/format.h>
 #include <openssl/rand.h>
@@ -19,6 +20,12 @@ std::string secure_random(std::size_t size) {
 
 /// It does not name the tenant, so that a tenant that is restored under another name keeps its secrets.
 constexpr std::string_view secret_binding = "burrow webhook secret";
+constexpr std::string_view headers_binding = "burrow webhook headers";
+
+/// A sealed value starts with the number of its key.
+bool has_older_key(const secret_keys& keys, std::string_view sealed) {
+  return !sealed.empty() && !keys.all().empty() && byte_reader(sealed).varint() != keys.all().back().number;
+}
 
 } // namespace
 
@@ -38,6 +45,9 @@ result<void> policy::check_url(std::string_view url) const {
   if (!target) return target.error();
   if (options_.guard.allows_nothing())
     return error{errc::invalid_parameter, "Webhooks are disabled on this server (webhooks.allow = none)."};
+  // The proxy resolves names, so this is the only name that can be judged.
+  if (options_.uses_proxy && target->is_localhost)
+    return check_address(parse_ip_address("127.0.0.1").value(), target->port);
   return target->address ? check_address(*target->address, target->port) : result<void>{};
 }
 
@@ -73,6 +83,57 @@ result<new_secret> policy::import_secret(std::string_view text) const {
 
 std::optional<std::string> policy::open_secret(const std::string& sealed) const {
   return options_.keys->open_bound(secret_binding, sealed);
+}
+
+void policy::seal_headers(queue::subscription_options& options) const {
+  if (options.headers.empty() || !options.controls.sealed_headers.empty() || !has_controls()) return;
+  std::string values;
+  byte_writer out(values);
+  for (const auto& header : options.headers) out.sized(header.second);
+  auto sealed = options_.keys->seal_bound(headers_binding, values, secure_random(secret_nonce_bytes));
+  if (sealed.empty()) return;
+  options.controls.sealed_headers = std::move(sealed);
+  for (auto& header : options.headers) header.second.clear();
+}
+
+bool policy::open_headers(queue::subscription_options& options) const {
+  if (options.controls.sealed_headers.empty()) return true;
+  const auto values = options_.keys->open_bound(headers_binding, options.controls.sealed_headers);
+  if (!values) return false;
+  byte_reader in(*values);
+  for (auto& header : options.headers) header.second = in.sized();
+  options.controls.sealed_headers.clear();
+  return true;
+}
+
+policy::resealing policy::reseal(const queue::subscription_view& view, instant now) const {
+  const auto& record = view.record;
+  resealing out;
+  const auto renewed = [&](const std::string& sealed) {
+    if (!has_older_key(*options_.keys, sealed)) return sealed;
+    const auto key = open_secret(sealed);
+    ++(key ? out.changed : out.locked);
+    return key ? seal(*key).sealed : sealed;
+  };
+  const bool previous_signs = !record.previous_secret.empty() && record.previous_secret_expires > now;
+  queue::subscribe command{.action = queue::subscribe_action::change, .id = record.id, .if_revision = view.revision};
+  command.secret = renewed(record.secret);
+  const std::string previous = previous_signs ? renewed(record.previous_secret) : std::string();
+  if (has_controls()) {
+    command.resealed_previous_secret = previous;
+    const std::string& sealed = record.options.controls.sealed_headers;
+    auto options = record.options;
+    if (!options.headers.empty() && (sealed.empty() || has_older_key(*options_.keys, sealed))) {
+      const bool is_open = open_headers(options);
+      ++(is_open ? out.changed : out.locked);
+      seal_headers(options);
+      if (is_open) command.options = std::move(options);
+    }
+  } else if (previous_signs) { // the older command would end the overlap
+    out.locked += std::exchange(out.changed, 0);
+  }
+  if (out.changed > 0) out.command = std::move(command);
+  return out;
 }
 
 } // namespace burrow::webhooks

@@ -91,7 +91,10 @@ result<http_target> parse_http_url(std::string_view url) {
   http_target out;
   if (!authority.empty() && parsed &&
       curl_url_set(parsed.get(), CURLUPART_URL, std::string{url}.c_str(), 0) == CURLUE_OK) {
-    out.address = address_of_host(url_part(parsed.get(), CURLUPART_HOST));
+    auto host = lower_case(url_part(parsed.get(), CURLUPART_HOST));
+    if (host.ends_with('.')) host.pop_back();
+    out.address = address_of_host(host);
+    out.is_localhost = host == "localhost" || host.ends_with(".localhost");
     const auto port = url_part(parsed.get(), CURLUPART_PORT);
     std::from_chars(port.data(), port.data() + port.size(), out.port);
   }

@@ -23,6 +23,7 @@ using header_list = std::vector<std::pair<std::string, std::string>>;
 struct http_target {
   std::optional<ip_address> address; ///< if the host is an address, in any spelling
   std::uint16_t port = 0;
+  bool is_localhost = false; ///< the name is `localhost`, or below it
 };
 [[nodiscard]] result<http_target> parse_http_url(std::string_view url);
 

@@ -58,6 +58,7 @@ std::string shown_options(const queue::subscription_options& stored) {
 
 std::optional<refusal> set_options(queue::subscription_options& to, const json_fields& options) {
   to.headers.clear();
+  to.controls.sealed_headers.clear();
   if (is_present(options["post_headers"])) {
     const auto headers = as_object(options["post_headers"]);
     const auto is_text = [](const auto& field) { return field.second.starts_with('"'); };

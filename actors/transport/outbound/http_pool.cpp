@@ -1,6 +1,7 @@
 #include "actors/transport/outbound/http_pool.hpp"
 
 #include "actors/transport/outbound/curl_request.hpp"
+#include "actors/transport/tls/certificate_reload.hpp"
 
 #include <netdb.h>
 #include <sys/socket.h>
@@ -17,6 +18,11 @@
 namespace burrow {
 namespace {
 
+/// Null if libcurl has no default.
+const char* ca_bundle_of(const http_pool_options& options) {
+  return options.ca_file.empty() ? curl_version_info(CURLVERSION_NOW)->cainfo : options.ca_file.c_str();
+}
+
 /// One request, from its libcurl handle to its completion.
 class outbound_transfer {
  public:
@@ -30,6 +36,18 @@ class outbound_transfer {
     curl_.add_headers(request_.headers);
     curl_.set(CURLOPT_USERAGENT, "burrow");
     if (request_.is_post || !request_.body.empty()) curl_.set_body(request_.body);
+  }
+
+  /// Uses neither CAs that libcurl cached, nor a connection that it opened, longer ago than `age`.
+  void distrust_older_than(std::chrono::seconds age) {
+    constexpr std::chrono::seconds libcurl_cache_lifetime = std::chrono::hours(24);
+    const auto seconds = static_cast<long>(age.count());
+#if LIBCURL_VERSION_NUM >= 0x075700
+    curl_.set(CURLOPT_CA_CACHE_TIMEOUT, std::min<long>(seconds, libcurl_cache_lifetime.count())); // 0: no cache
+#endif
+    if (!request_.url.starts_with("https:")) return;
+    curl_.set(CURLOPT_MAXLIFETIME_CONN, seconds); // 0: no limit
+    curl_.set(CURLOPT_FRESH_CONNECT, seconds == 0 ? 1L : 0L);
   }
 
   [[nodiscard]] CURL* handle() const { return curl_.handle(); }
@@ -53,13 +71,15 @@ class outbound_transfer {
 #if LIBCURL_VERSION_NUM >= 0x075700
     curl_.set(CURLOPT_QUICK_EXIT, 1L); // otherwise a timeout waits for a hanging name resolution, and stalls the pool
 #endif
-    if (options.check_address) {
+    if (!options.proxy.empty()) {
+      curl_.set(CURLOPT_PROXY, options.proxy.c_str());
+      curl_.set(CURLOPT_NOPROXY, ""); // overrides the variable no_proxy
+    } else if (options.check_address) {
       curl_.set(CURLOPT_OPENSOCKETFUNCTION, open_socket);
       curl_.set(CURLOPT_OPENSOCKETDATA, this);
     }
     // With a CA directory, libcurl parses the whole bundle again for each connection, which stalls the pool.
-    const char* const bundle =
-        options.ca_file.empty() ? curl_version_info(CURLVERSION_NOW)->cainfo : options.ca_file.c_str();
+    const char* const bundle = ca_bundle_of(options);
     if (bundle == nullptr) return;
     if (options.ca_file.empty())
       curl_.set(CURLOPT_CAINFO, bundle);
@@ -91,6 +111,9 @@ class outbound_transfer {
 
   [[nodiscard]] error error_of(CURLcode code) const {
     if (refusal_ && !has_allowed_address_) return *refusal_;
+    // libcurl's text would give the proxy's address to a tenant.
+    if (!options_.proxy.empty() && (code == CURLE_COULDNT_RESOLVE_PROXY || code == CURLE_COULDNT_CONNECT))
+      return {errc::unavailable, "cannot connect to the proxy"};
     switch (code) {
     case CURLE_OPERATION_TIMEDOUT:
       return {errc::timed_out, "no response within " + std::to_string(request_.timeout.count()) + " ms"};
@@ -113,6 +136,7 @@ class curl_http_pool final : public http_pool {
   curl_http_pool(http_pool_options options, curl_multi_ptr multi)
       : options_(std::move(options))
       , multi_(std::move(multi))
+      , ca_reload_({ca_bundle_of(options_) != nullptr ? ca_bundle_of(options_) : ""})
       , thread_([this] { run(); }) {}
   ~curl_http_pool() override { join(); }
 
@@ -174,7 +198,18 @@ class curl_http_pool final : public http_pool {
     return due;
   }
 
+  /// libcurl cannot be told to read the CAs again, but it can be told how old its copy may be.
+  void apply_ca_reload(outbound_transfer& transfer) {
+    const auto now = clock::now();
+    if (ca_reload_.is_requested() || now >= next_ca_check_) {
+      next_ca_check_ = now + std::chrono::seconds(1);
+      if (ca_reload_.poll([] { return result<void>{}; })) ca_changed_ = now;
+    }
+    if (ca_changed_) transfer.distrust_older_than(std::chrono::floor<std::chrono::seconds>(now - *ca_changed_));
+  }
+
   void begin(std::unique_ptr<outbound_transfer> transfer) {
+    apply_ca_reload(*transfer);
     if (transfer->setup() != CURLE_OK) return transfer->complete(transfer->setup());
     auto* const handle = transfer->handle();
     if (curl_multi_add_handle(multi_.get(), handle) != CURLM_OK) return transfer->complete(CURLE_FAILED_INIT);
@@ -189,6 +224,9 @@ class curl_http_pool final : public http_pool {
 
   const http_pool_options options_;
   const curl_multi_ptr multi_;
+  certificate_reload ca_reload_;
+  clock::time_point next_ca_check_;
+  std::optional<clock::time_point> ca_changed_;
   std::map<CURL*, std::unique_ptr<outbound_transfer>> transfers_; ///< only the pool's thread uses it
   std::mutex mutex_;                                              ///< guards the next two
   std::multimap<clock::time_point, std::function<void()>> tasks_;

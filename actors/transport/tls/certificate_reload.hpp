@@ -1,4 +1,4 @@
-// Decides when certificate files are read again. The HTTPS listeners and the cluster transport each own one.
+// Decides when certificate files are read again. The listeners, the transport and each HTTP pool own one.
 #pragma once
 
 #include "cluster/base/result.hpp"

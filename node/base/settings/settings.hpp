@@ -34,7 +34,7 @@ struct settings {
   std::string keystone_roles = "admin:owner, member:owner, heat_stack_user:owner, reader:reader";
   std::uint64_t keystone_cache = 300, keystone_stale = 1800;
   bool keystone_ec2 = false;
-  std::string webhooks_allow = "public", webhooks_ca, webhooks_mail_url;
+  std::string webhooks_allow = "public", webhooks_ca, webhooks_mail_url, webhooks_proxy;
   bool insecure_http = false;
   std::string tls_certificate, tls_key, tls_client_ca, tls_ciphers;
   std::string cluster;

@@ -109,6 +109,9 @@ const setting_row setting_rows[] = {
      "CAs (PEM) to trust for https:// webhooks, in place of the system's."},
     {"webhooks.mail_url", unit::text, &own::webhooks_mail_url, 0, 0, true,
      "URL of an HTTP relay that sends the mail of Zaqar's mailto: subscriptions. Without it they are refused."},
+    {"webhooks.proxy", unit::text, &own::webhooks_proxy, 0, 0, true,
+     "HTTP proxy for all webhooks, such as http://proxy.example.com:3128. The proxy resolves names, so it must refuse "
+     "internal addresses itself."},
     {"sqs.account", unit::text, &own::sqs_account, 0, 0, true,
      "Account that SQS clients use with auth = none, regardless of their credentials."},
     {"sqs.region", unit::text, &own::sqs_region, 0, 0, true, "Region in queue ARNs."},

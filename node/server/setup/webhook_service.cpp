@@ -2,33 +2,57 @@
 
 #include "actors/gateway/delivery/directory_actor.hpp"
 #include "actors/gateway/delivery/sender_actor.hpp"
+#include "cluster/queue/types/version.hpp"
 #include "node/base/node_process.hpp"
+#include "node/server/dialects.hpp"
 
 #include <caf/all.hpp>
 
 namespace burrow {
 
 webhook_service::webhook_service(caf::actor_system& system, const settings& with,
-                                 std::shared_ptr<const secret_keys> keys, std::shared_ptr<listener_table> listeners)
+                                 std::shared_ptr<const secret_keys> keys, std::shared_ptr<listener_table> listeners,
+                                 std::shared_ptr<const cluster_version> version)
     : system_(system)
     , ca_file_(with.webhooks_ca)
+    , proxy_(with.webhooks_proxy)
     , memory_bytes_(with.memory)
-    , listeners_(listeners ? std::move(listeners) : std::make_shared<listener_table>()) {
+    , listeners_(listeners ? std::move(listeners) : std::make_shared<listener_table>())
+    , running_client_(std::make_shared<std::atomic<std::shared_ptr<webhooks::client>>>()) {
   const auto is_listener = [table = listeners_](const ip_address& address, std::uint16_t port) {
     return table->contains(address, port);
   };
+  const auto has_controls = [cluster = std::move(version)] {
+    return cluster->in_force() >= queue::version_webhook_controls;
+  };
   rules_ = std::make_shared<const webhooks::policy>(
       webhooks::policy_options{webhooks::address_guard::parse(with.webhooks_allow).value(), with.webhooks_mail_url,
-                               std::move(keys), is_listener});
+                               std::move(keys), is_listener, has_controls, !proxy_.empty(), attributes_for_webhook});
+}
+
+webhook_tester webhook_service::tester() const {
+  return [running = running_client_](const queue::subscription_view& view, std::function<void(operation_result)> done) {
+    auto respond = [finish = std::move(done)](result<queue::delivery_attempt> attempt) {
+      operation_result out;
+      if (attempt)
+        out.what = queue::subscription_reply{.item = queue::subscription_view{.record = {.last_attempt = *attempt}}};
+      else
+        out.what = attempt.error();
+      finish(std::move(out));
+    };
+    const auto client = running->load();
+    client ? client->test(view, std::move(respond)) : respond(errc::draining);
+  };
 }
 
 result<void> webhook_service::start(const caf::actor& supervisor, const std::vector<std::uint16_t>& own_ports,
                                     std::shared_ptr<prometheus::Registry> registry) {
   listeners_->set_own_ports(own_ports);
   auto started = webhooks::client::start(
-      {rules_, ca_file_, read_clocks, std::move(registry), webhooks::budget_limits_for(memory_bytes_)});
+      {rules_, ca_file_, read_clocks, std::move(registry), webhooks::budget_limits_for(memory_bytes_), proxy_});
   if (!started) return started.error();
   client_ = std::move(*started);
+  running_client_->store(client_);
   directory_ = webhooks::spawn_directory(system_, {supervisor, rules_, read_clocks});
   // Without it no webhook would be sent, and nothing would show why.
   directory_->attach_functor([](const caf::error& reason) {
@@ -40,6 +64,7 @@ result<void> webhook_service::start(const caf::actor& supervisor, const std::vec
 }
 
 webhook_service::~webhook_service() {
+  running_client_->store(nullptr);
   if (!directory_) return;
   caf::scoped_actor self{system_};
   self->monitor(directory_);

@@ -1,6 +1,8 @@
 // Starts and stops the delivery of webhooks on this node (actors/gateway/delivery).
 #pragma once
 
+#include "actors/common/cluster_version.hpp"
+#include "actors/gateway/api/dialect.hpp"
 #include "actors/gateway/webhooks/policy.hpp"
 #include "node/base/settings/settings.hpp"
 #include "node/server/setup/listener_table.hpp"
@@ -8,6 +10,7 @@
 #include <caf/actor.hpp>
 #include <caf/fwd.hpp>
 
+#include <atomic>
 #include <memory>
 #include <vector>
 
@@ -25,24 +28,27 @@ class webhook_service {
  public:
   /// `listeners` is null on a node without a cluster.
   webhook_service(caf::actor_system& system, const settings& with, std::shared_ptr<const secret_keys> keys,
-                  std::shared_ptr<listener_table> listeners);
+                  std::shared_ptr<listener_table> listeners, std::shared_ptr<const cluster_version> version);
   /// Gives requests in flight a few seconds to finish. The replicas must still be running.
   ~webhook_service();
   webhook_service(const webhook_service&) = delete;
   webhook_service& operator=(const webhook_service&) = delete;
 
   [[nodiscard]] const std::shared_ptr<const webhooks::policy>& rules() const { return rules_; }
+  /// It may be called before start() and after the destructor, and then fails with `draining`.
+  [[nodiscard]] webhook_tester tester() const;
   /// `own_ports` are those of the gateway. Errors: unavailable.
   [[nodiscard]] result<void> start(const caf::actor& supervisor, const std::vector<std::uint16_t>& own_ports,
                                    std::shared_ptr<prometheus::Registry> registry);
 
  private:
   caf::actor_system& system_;
-  const std::string ca_file_;
+  const std::string ca_file_, proxy_;
   const std::uint64_t memory_bytes_;
   const std::shared_ptr<listener_table> listeners_;
   std::shared_ptr<const webhooks::policy> rules_;
   std::shared_ptr<webhooks::client> client_;
+  const std::shared_ptr<std::atomic<std::shared_ptr<webhooks::client>>> running_client_;
   caf::actor directory_;
 };
 

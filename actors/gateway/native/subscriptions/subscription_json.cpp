@@ -19,7 +19,8 @@ problem unknown_subscription_field(std::string_view name) {
   constexpr std::size_t quoted_bytes_max = 64;
   const auto shown = name.size() <= quoted_bytes_max ? "The field `" + std::string{name} + "`" : "A field";
   return {problem_type::invalid_json,
-          shown + " is unknown. The fields are url, queue, headers, dead_letter, max_attempts, ttl, paused and secret.",
+          shown + " is unknown. The fields are url, queue, headers, dead_letter, max_attempts, concurrency, timeout, "
+                  "rate, rate_period, max_backlog, copy_arrivals, send_attributes, ttl, paused and secret.",
           {}};
 }
 
@@ -49,12 +50,24 @@ field_problem read_headers_field(std::string_view json, subscription_fields& out
   return field_must_be("headers", "an object of strings");
 }
 
-field_problem read_attempts_field(std::string_view json, subscription_fields& out) {
-  const std::int64_t count =
-      json == "null" ? queue::subscription_options{}.max_attempts : json_natural(json).value_or(0);
-  if (count < 1 || count > limits::dead_letter_claims_max)
-    return field_must_be("max_attempts", "an integer from 1 to " + std::to_string(limits::dead_letter_claims_max));
-  out.max_attempts = static_cast<std::uint16_t>(count);
+struct number_range {
+  std::uint64_t min = 0, max = 0, standard = 0;
+};
+
+template <class Number>
+field_problem read_number_field(std::string_view field, std::string_view json, number_range range,
+                                std::optional<Number>& out) {
+  // A negative result becomes larger than any maximum.
+  const auto number = json == "null" ? range.standard : static_cast<std::uint64_t>(json_natural(json).value_or(-1));
+  if (number < range.min || number > range.max)
+    return field_must_be(field, "an integer from " + std::to_string(range.min) + " to " + std::to_string(range.max));
+  out = static_cast<Number>(number);
+  return std::nullopt;
+}
+
+field_problem read_flag_field(std::string_view field, std::string_view json, std::optional<bool>& out) {
+  if (json != "true" && json != "false" && json != "null") return field_must_be(field, "true or false");
+  out = json == "true";
   return std::nullopt;
 }
 
@@ -71,13 +84,26 @@ field_problem read_subscription_field(std::string_view name, std::string_view js
   if (name == "queue") return read_queue_field(name, json, out.queue);
   if (name == "dead_letter") return read_queue_field(name, json, out.dead_letter);
   if (name == "headers") return read_headers_field(json, out);
-  if (name == "max_attempts") return read_attempts_field(json, out);
+  if (name == "max_attempts")
+    return read_number_field(
+        name, json, {1, limits::dead_letter_claims_max, queue::subscription_options{}.max_attempts}, out.max_attempts);
+  if (name == "concurrency")
+    return read_number_field(name, json, {1, queue::webhook_concurrency_max, queue::webhook_concurrency_default},
+                             out.concurrency);
+  if (name == "timeout")
+    return read_number_field(name, json, {1, queue::webhook_timeout_s_max, queue::webhook_timeout_s_default},
+                             out.timeout_s);
+  if (name == "rate") return read_number_field(name, json, {0, queue::webhook_rate_max, 0}, out.rate);
+  if (name == "rate_period")
+    return read_number_field(name, json, {1, queue::webhook_rate_period_s_max, 1}, out.rate_period_s);
+  if (name == "max_backlog")
+    return read_number_field(name, json, {0, queue::subscription_backlog_max, 0}, out.max_backlog);
+  if (name == "copy_arrivals") return read_flag_field(name, json, out.copy_arrivals);
+  if (name == "send_attributes") return read_flag_field(name, json, out.send_attributes);
   if (name == "ttl") return read_ttl_field(json, out);
   if (name == "secret") return read_text_field(name, json, out.secret);
-  if (name != "paused") return unknown_subscription_field(name);
-  if (json != "true" && json != "false" && json != "null") return field_must_be(name, "true or false");
-  out.paused = json == "true";
-  return std::nullopt;
+  if (name == "paused") return read_flag_field(name, json, out.paused);
+  return unknown_subscription_field(name);
 }
 
 /// Appends the comma and name of a field that is not the first.
@@ -91,7 +117,10 @@ void append_target_fields(std::string& out, const queue::subscription_options& o
   next_field(out, "headers") += '{';
   for (const auto& [name, value] : options.headers) {
     json_string(out.append(out.ends_with('{') ? "" : ", "), name);
-    json_string(out.append(": "), value);
+    if (options.controls.sealed_headers.empty())
+      json_string(out.append(": "), value);
+    else
+      out += ": null";
   }
   out += '}';
   json_string_or_null(next_field(out, "dead_letter"), options.dead_letter);
@@ -99,23 +128,68 @@ void append_target_fields(std::string& out, const queue::subscription_options& o
   json_string(next_field(out, "format"), options.format == queue::delivery_format::zaqar ? "zaqar" : "raw");
 }
 
-void append_last_attempt(std::string& out, queue::delivery_attempt attempt) {
+void append_control_fields(std::string& out, const queue::subscription_view& view) {
+  const auto& controls = view.record.options.controls;
+  const bool has_url = !view.record.options.url.empty();
+  const auto for_url = [&](std::string_view name, const std::string& json) {
+    next_field(out, name) += has_url ? json : "null";
+  };
+  for_url("concurrency", std::to_string(controls.concurrency));
+  for_url("timeout", std::to_string(controls.timeout_s));
+  for_url("rate", std::to_string(view.rate));
+  for_url("rate_period", std::to_string(view.rate_period_s));
+  for_url("send_attributes", controls.sends_attributes ? "true" : "false");
+  for_url("ordered", view.ordered ? "true" : "false");
+  append_number(next_field(out, "max_backlog"), controls.max_backlog);
+  next_field(out, "copy_arrivals") += controls.copies_arrivals ? "true" : "false";
+}
+
+/// Leaves the object open.
+void append_attempt_result(std::string& out, queue::delivery_attempt attempt) {
   // The text may quote a certificate, or be cut within a character.
   const auto is_not_ascii = [](char c) { return static_cast<unsigned char>(c) > 0x7F; };
   if (!utf8_is_valid(attempt.error)) std::ranges::replace_if(attempt.error, is_not_ascii, '?');
   json_time(out.append("{\"time\": "), attempt.at);
   next_field(out, "status") += attempt.status == 0 ? "null" : std::to_string(attempt.status);
   json_string_or_null(next_field(out, "error"), attempt.error);
-  out += '}';
+}
+
+void append_attempt_fields(std::string& out, const queue::subscription_view& view) {
+  const auto& record = view.record;
+  next_field(out, "last_attempt");
+  if (record.last_attempt) append_attempt_result(out, *record.last_attempt);
+  out += record.last_attempt ? "}" : "null";
+  json_time(next_field(out, "failing_since"), view.health.since);
+  next_field(out, "recent_attempts") += '[';
+  for (auto attempt = record.recent_attempts.rbegin(); attempt != record.recent_attempts.rend(); ++attempt)
+    append_attempt(out.append(out.ends_with('[') ? "" : ", "), *attempt);
+  out += ']';
 }
 
 } // namespace
+
+void append_attempt(std::string& out, const queue::delivery_attempt& attempt) {
+  append_attempt_result(out, attempt);
+  append_number(next_field(out, "duration_ms"), attempt.duration_ms);
+  json_string_or_null(next_field(out, "webhook_id"), attempt.message);
+  append_number(next_field(out, "attempt"), attempt.number);
+  out += '}';
+}
 
 void subscription_fields::apply_to(burrow::queue::subscription_options& options) const {
   if (url) options.url = *url;
   if (queue) options.queue = *queue;
   if (dead_letter) options.dead_letter = *dead_letter;
-  if (headers) options.headers = *headers;
+  auto& controls = options.controls;
+  if (headers) {
+    options.headers = *headers;
+    controls.sealed_headers.clear();
+  }
+  if (concurrency) controls.concurrency = *concurrency;
+  if (timeout_s) controls.timeout_s = *timeout_s;
+  if (max_backlog) controls.max_backlog = *max_backlog;
+  if (copy_arrivals) controls.copies_arrivals = *copy_arrivals;
+  if (send_attributes) controls.sends_attributes = *send_attributes;
   if (max_attempts) options.max_attempts = *max_attempts;
 }
 
@@ -145,6 +219,7 @@ void append_subscription(std::string& out, const queue::subscription_view& view,
   json_string(out.append("{\"id\": "), record.id);
   json_string(next_field(out, "source"), view.source.queue);
   append_target_fields(out, record.options);
+  append_control_fields(out, view);
   next_field(out, "paused") += view.paused ? "true" : "false";
   json_time(next_field(out, "created"), record.created);
   json_time(next_field(out, "expires"), record.expires);
@@ -152,11 +227,7 @@ void append_subscription(std::string& out, const queue::subscription_view& view,
   append_number(next_field(out, "backlog").append("{\"visible\": "), view.visible);
   append_number(next_field(out, "delayed"), view.delayed);
   append_number(next_field(out, "claimed"), view.claimed);
-  next_field(out.append("}"), "last_attempt");
-  if (record.last_attempt)
-    append_last_attempt(out, *record.last_attempt);
-  else
-    out += "null";
+  append_attempt_fields(out.append("}"), view);
   const bool previous_signs = !record.previous_secret.empty() && record.previous_secret_expires > now;
   json_time(next_field(out, "previous_secret_expires"), previous_signs ? record.previous_secret_expires : no_instant);
   if (!secret.empty()) json_string(next_field(out, "secret"), secret);

@@ -21,8 +21,15 @@ struct subscription_fields {
   std::optional<duration> ttl; ///< 0 = never
   std::optional<bool> paused;
   std::optional<std::string> secret;
+  std::optional<std::uint16_t> concurrency, timeout_s;
+  std::optional<std::uint64_t> max_backlog;
+  std::optional<bool> copy_arrivals, send_attributes;
+  std::optional<std::uint32_t> rate, rate_period_s;
 
-  [[nodiscard]] bool sets_options() const { return url || queue || dead_letter || headers || max_attempts; }
+  [[nodiscard]] bool sets_options() const {
+    return url || queue || dead_letter || headers || max_attempts || concurrency || timeout_s || max_backlog ||
+           copy_arrivals || send_attributes;
+  }
   void apply_to(burrow::queue::subscription_options& options) const;
 };
 
@@ -32,7 +39,10 @@ struct subscription_fields {
 /// An invalid_parameter that names `field`.
 [[nodiscard]] problem invalid_subscription_field(std::string_view field, std::string detail);
 
-/// `secret` is left out if it is empty. `now` decides whether the previous secret still signs.
+/// As an item of `recent_attempts`.
+void append_attempt(std::string& out, const queue::delivery_attempt& attempt);
+/// Headers that are still sealed are shown with the value null. `secret` is left out if it is empty. `now` decides
+/// whether the previous secret still signs.
 void append_subscription(std::string& out, const queue::subscription_view& view, instant now,
                          std::string_view secret = {});
 

@@ -7,7 +7,7 @@
 namespace burrow {
 namespace {
 
-enum class subscription_verb : std::uint8_t { list, create, show, change, rotate, erase };
+enum class subscription_verb : std::uint8_t { list, create, show, change, rotate, erase, retry, test };
 
 struct subscription_context final : native_context {
   subscription_verb verb = subscription_verb::list;
@@ -25,6 +25,8 @@ subscription_verb verb_of(place_kind kind, http_method method) {
   using enum subscription_verb;
   if (kind == place_kind::subscriptions) return is_safe(method) ? list : create;
   if (kind == place_kind::rotate) return rotate;
+  if (kind == place_kind::retry) return retry;
+  if (kind == place_kind::test) return test;
   return is_safe(method) ? show : method == http_method::patch ? change : erase;
 }
 
@@ -37,7 +39,7 @@ std::optional<problem> read_subscription_body(const http_request& request, subsc
   if (auto* const why = std::get_if<problem>(&read)) return std::move(*why);
   const auto& fields = context.fields = std::move(std::get<subscription_fields>(read));
   if (changes && fields.secret) return invalid_subscription_field("secret", "To replace the secret, use ~rotate.");
-  if (rotates && (fields.sets_options() || fields.ttl || fields.paused))
+  if (rotates && (fields.sets_options() || fields.ttl || fields.paused || fields.rate || fields.rate_period_s))
     return problem{problem_type::invalid_json, "The body of ~rotate can have only the field `secret`.", {}};
   return std::nullopt;
 }
@@ -50,6 +52,9 @@ std::optional<problem> apply_checked(const subscription_rules& rules, const subs
     return invalid_subscription_field(why->name, std::move(why->explanation));
   if (options.url.empty() && options.max_attempts != queue::subscription_options{}.max_attempts)
     return invalid_subscription_field("max_attempts", "Only a subscription to a URL can have `max_attempts`.");
+  if (options.url.empty() && (context.fields.rate.value_or(0) != 0 || context.fields.rate_period_s.value_or(1) != 1))
+    return invalid_subscription_field("rate",
+                                      "Only a subscription to a URL can have a rate. Set one on the target queue.");
   return std::nullopt;
 }
 
@@ -73,11 +78,19 @@ queue::subscribe with_ttl_and_pause(queue::subscribe command, const subscription
   return command;
 }
 
+/// Only a value that changes is sent, so that the defaults work before the upgrade is finalized.
+queue::subscribe with_rate(queue::subscribe command, const subscription_fields& fields,
+                           const queue::subscription_view& current) {
+  if (fields.rate != current.rate) command.rate = fields.rate;
+  if (fields.rate_period_s != current.rate_period_s) command.rate_period_s = fields.rate_period_s;
+  return command;
+}
+
 command_or_problem creation_command(const subscription_rules& rules, subscription_context& context) {
   queue::subscription_options options;
   if (auto why = apply_checked(rules, context, options, nullptr)) return std::move(*why);
   const bool has_url = !options.url.empty();
-  auto command = with_ttl_and_pause(rules.creation(std::move(options)), context.fields);
+  auto command = with_rate(with_ttl_and_pause(rules.creation(std::move(options)), context.fields), context.fields, {});
   if (has_url) return with_new_secret(rules, context, std::move(command));
   if (context.fields.secret) return queue_target_has_no_secret();
   return command;
@@ -85,6 +98,15 @@ command_or_problem creation_command(const subscription_rules& rules, subscriptio
 
 command_or_problem command_after_read(const subscription_rules& rules, subscription_context& context,
                                       const queue::subscription_view& read) {
+  if (context.verb == subscription_verb::retry) {
+    if (read.paused)
+      return problem{problem_type::invalid_parameter,
+                     "The subscription is paused. Resume it, which also sends its backlog at once.",
+                     {}};
+    auto command = rules.change(context.id);
+    command.retries = true;
+    return command;
+  }
   if (context.verb == subscription_verb::rotate) {
     if (read.record.options.url.empty()) return queue_target_has_no_secret();
     auto command = rules.change(context.id);
@@ -99,7 +121,7 @@ command_or_problem command_after_read(const subscription_rules& rules, subscript
   }
   auto options = read.record.options;
   if (auto why = apply_checked(rules, context, options, &read.record.options)) return std::move(*why);
-  return with_ttl_and_pause(rules.change(read, std::move(options)), context.fields);
+  return with_rate(with_ttl_and_pause(rules.change(read, std::move(options)), context.fields), context.fields, read);
 }
 
 void set_subscription_operation(plan& made, const queue_ref& source, operation_body body) {
@@ -112,14 +134,20 @@ http_response uncached_json(int status, std::string body) {
   return {status, {{"Content-Type", "application/json"}, {"Cache-Control", "no-store"}}, std::move(body), false};
 }
 
-http_response subscription_change_response(const http_request& request, const subscription_context& context,
+http_response subscription_change_response(const subscription_rules& rules, const http_request& request,
+                                           const subscription_context& context,
                                            const queue::subscription_reply& reply) {
   http_response out;
   out.status = 204;
+  if (context.verb == subscription_verb::test) {
+    out = uncached_json(200, {});
+    append_attempt(out.body, reply.item.value().record.last_attempt.value());
+    return out;
+  }
   if (reply.item && context.verb != subscription_verb::erase) {
     const bool creates = context.verb == subscription_verb::create;
     out = uncached_json(creates ? 201 : 200, {});
-    append_subscription(out.body, *reply.item, request.received, context.secret);
+    append_subscription(out.body, rules.shown(*reply.item), request.received, context.secret);
     if (creates) out.fields.emplace_back("Location", request.public_path() + '/' + reply.item->record.id);
   }
   change_fields(out);
@@ -144,7 +172,8 @@ plan begin_subscription_request(const subscription_rules& rules, const http_requ
     first = std::move(std::get<queue::subscribe>(command));
   } else if (context->verb == subscription_verb::erase) {
     first = subscription_deletion(context->id);
-  } else if (context->verb == subscription_verb::change && !context->fields.sets_options()) {
+  } else if (context->verb == subscription_verb::change && !context->fields.sets_options() && !context->fields.rate &&
+             !context->fields.rate_period_s) {
     first = with_ttl_and_pause(rules.change(context->id), context->fields);
   }
   plan out;
@@ -155,7 +184,8 @@ plan begin_subscription_request(const subscription_rules& rules, const http_requ
 
 bool continue_subscription_request(const subscription_rules& rules, plan& made, const operation_result& outcome) {
   auto& context = static_cast<subscription_context&>(*made.context);
-  if (context.verb != subscription_verb::change && context.verb != subscription_verb::rotate) return false;
+  using enum subscription_verb;
+  if (context.verb != change && context.verb != rotate && context.verb != retry && context.verb != test) return false;
   if (const auto* const reply = std::get_if<queue::subscription_reply>(&outcome.what)) {
     if (reply->problem != errc::etag_mismatch || context.attempts >= subscription_change_attempts_max) return false;
     set_subscription_operation(made, context.source, queue::list_subscriptions{context.id});
@@ -163,6 +193,15 @@ bool continue_subscription_request(const subscription_rules& rules, plan& made, 
   }
   const auto* const found = std::get_if<queue::subscriptions_answer>(&outcome.what);
   if (found == nullptr || found->items.empty()) return false;
+  if ((context.verb == test || context.verb == retry) && found->items.front().record.options.url.empty()) {
+    context.refusal =
+        problem{problem_type::invalid_parameter, "Only a subscription to a URL can be tested or retried.", {}};
+    return false;
+  }
+  if (context.verb == test) {
+    made.tested = std::make_shared<queue::subscription_view>(found->items.front());
+    return true;
+  }
   auto command = command_after_read(rules, context, found->items.front());
   if (auto* const why = std::get_if<problem>(&command)) {
     context.refusal = std::move(*why);
@@ -179,7 +218,7 @@ http_response subscription_response(const subscription_rules& rules, const http_
   if (context.refusal) return problem_response(request, *context.refusal);
   if (const auto* const reply = std::get_if<queue::subscription_reply>(&outcome.what)) {
     if (reply->problem != errc::ok) return problem_response(request, rules.refusal(*reply));
-    return subscription_change_response(request, context, *reply);
+    return subscription_change_response(rules, request, context, *reply);
   }
   const auto* const found = is_safe(request.method) || !outcome.failed() ? subscriptions_in(outcome) : nullptr;
   if (found == nullptr) {
@@ -189,7 +228,8 @@ http_response subscription_response(const subscription_rules& rules, const http_
   const bool lists = context.verb == subscription_verb::list;
   if (!lists && found->items.empty()) return problem_response(request, {problem_type::subscription_not_found, {}, {}});
   std::string items;
-  for (const auto& one : found->items) append_subscription(items.append(items.empty() ? "" : ", "), one, found->now);
+  for (const auto& one : found->items)
+    append_subscription(items.append(items.empty() ? "" : ", "), rules.shown(one), found->now);
   return uncached_json(200, lists ? '[' + items + ']' : std::move(items));
 }
 

@@ -1,5 +1,5 @@
-// Requests below ~subscriptions (native.md section 12.1). A rotation, and a change of more than `ttl` and `paused`,
-// first read the subscription.
+// Requests below ~subscriptions (native.md section 12.1). A rotation, a retry, a test, and a change of more than `ttl`
+// and `paused` first read the subscription.
 #pragma once
 
 #include "actors/gateway/api/dialect.hpp"

@@ -53,7 +53,12 @@ void submit_to_node(io_thread& home, const std::shared_ptr<connection>& owner, c
       std::exchange(waiting->resume, nullptr)->go();
     });
   };
-  home.shared().options.redrive_part(waiting->made.what, waiting->made.part, done);
+  const auto& options = home.shared().options;
+  if (!waiting->made.tested) return options.redrive_part(waiting->made.what, waiting->made.part, done);
+  if (options.test_webhook) return options.test_webhook(*waiting->made.tested, done);
+  operation_result refusal;
+  refusal.what = error{errc::unavailable};
+  done(std::move(refusal));
 }
 
 /// Marks a call as wanted while the coroutine waits for another one. Without it, its claim would be undone.
@@ -116,7 +121,7 @@ io_task<bool> call_runner::carry_out() {
   if (!submitted || is_waiting()) {
     co_await suspend([this, submitted](std::unique_ptr<resumer> resume) {
       call_->resume = std::move(resume);
-      if (call_->made.part) return submit_to_node(home_, connection_.shared_from_this(), call_);
+      if (call_->made.part || call_->made.tested) return submit_to_node(home_, connection_.shared_from_this(), call_);
       if (call_->made.what->wait.count() > 0) connection_.watch_client(call_);
       if (!submitted) home_.submit(call_);
     });

@@ -56,7 +56,7 @@ step if_visible(const request& r, step change, step absent) {
 std::string shown_subscription(const request& r, queue::subscription_view view, instant now) {
   auto& target = view.record.options.queue;
   if (!target.empty() && uses_signed_url(r)) target = "~hidden";
-  return subscription_object(view, now, !uses_signed_url(r));
+  return subscription_object(r.with.subscriptions.shown(std::move(view)), now, !uses_signed_url(r));
 }
 
 /// `stored` is null for a new subscription.

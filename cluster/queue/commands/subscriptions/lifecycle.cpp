@@ -122,7 +122,8 @@ void apply_members(const work& w, const subscribe& what, stored_subscription& x)
   subscription& r = x.record;
   if (what.options) {
     r.options = *what.options;
-    x.fallback_ttl_s = static_cast<std::uint32_t>(bounded_ttl(std::nullopt, what.fallback.ttl).count() / 1000);
+    if (!what.resealed_previous_secret)
+      x.fallback_ttl_s = static_cast<std::uint32_t>(bounded_ttl(std::nullopt, what.fallback.ttl).count() / 1000);
   }
   if (what.ttl) {
     r.ttl = bounded_ttl(what.ttl, {});
