@@ -6,6 +6,7 @@ still_holds(claimed)  whether the claims are still valid
 settle(done, failed)  acknowledges the first list, and releases the second
 """
 import collections
+import datetime
 import json
 import random
 import socket
@@ -61,6 +62,13 @@ class Native(Client):
         super().__init__(scenario, key, queue)
         self.path = f'/v1.0/{self.account}/{queue}'
         self.resends_whole_request = self.options.idempotency_keys
+        self.due_times = {}  # by the number of the message, because a retry must be the same request
+
+    def _delay(self, message):
+        if not message.delay or not self.options.due_times:
+            return {'hide': message.delay or None}
+        due = datetime.datetime.now(datetime.UTC) + datetime.timedelta(seconds=message.delay)
+        return {'at': self.due_times.setdefault(message.number, due.isoformat())}
 
     def _request(self, method, path, body=None, headers=None):
         return self.deployment.request(method, path, body, headers, self.key.token)
@@ -68,21 +76,21 @@ class Native(Client):
     def _encode(self, messages):
         first = messages[0]
         headers = {'Idempotency-Key': f'key-{first.number}'} if self.options.idempotency_keys else {}
+        query = without_none({'if_claimed': self.options.if_claimed})
         if self.options.batch > 1:
-            return 'POST', f'{self.path}/~messages', {'messages': [self._entry(m) for m in messages]}, headers
-        query = without_none({'hide': first.delay or None, 'ttl': first.ttl or None,
-                              'priority': first.priority or None})
+            path = f'{self.path}/~messages?{urllib.parse.urlencode(query)}'
+            return 'POST', path, {'messages': [self._entry(m) for m in messages]}, headers
+        query.update(without_none({**self._delay(first), 'ttl': first.ttl or None, 'priority': first.priority or None}))
         headers.update(without_none({
             'Content-Type': 'application/json', 'Burrow-Group': first.group, 'Burrow-Meta-note': first.meta,
             'Burrow-Producer': 'till' if first.sequence else None, 'Burrow-Sequence': first.sequence or None}))
         path = f'{self.path}/{first.name or "~raw"}?{urllib.parse.urlencode(query)}'
         return 'PUT' if first.name else 'POST', path, first.body.encode(), headers
 
-    @staticmethod
-    def _entry(message):
+    def _entry(self, message):
         return without_none({
             'id': message.name, 'body': message.body, 'content_type': 'application/json', 'group': message.group,
-            'hide': message.delay or None, 'ttl': message.ttl or None, 'priority': message.priority or None,
+            **self._delay(message), 'ttl': message.ttl or None, 'priority': message.priority or None,
             'meta': message.meta and {'note': message.meta}, 'producer': 'till' if message.sequence else None,
             'sequence': message.sequence or None})
 
@@ -127,8 +135,8 @@ class Native(Client):
             return response
         return [Claimed(self.ledger.identify(item['body']), item['id'], item['receipt']) for item in response.json()]
 
-    def _statuses(self, action, claimed, **fields):
-        entries = [{'id': claim.id, 'receipt': claim.receipt} for claim in claimed]
+    def _statuses(self, action, claimed, outcome=None, **fields):
+        entries = [{'id': claim.id, 'receipt': claim.receipt, **(outcome or {})} for claim in claimed]
         response = self._until_final('POST', f'{self.path}/{action}', {'messages': entries, **fields})
         return [entry['status'] for entry in response.json().get('results', [])]
 
@@ -136,9 +144,12 @@ class Native(Client):
         return self._statuses('~extend', claimed, hide=CLAIM_SECONDS) == [204] * len(claimed)
 
     def settle(self, done, failed):
-        for claim, status in zip(done, self._statuses('~ack', done) if done else ()):
+        action, outcome = ('~settle', {'outcome': 'done'}) if self.options.settles else ('~ack', None)
+        for claim, status in zip(done, self._statuses(action, done, outcome) if done else ()):
             claim.message.is_deleted = claim.message.is_deleted or status == 204
-        if failed:
+        if failed and self.options.settles:
+            self._statuses('~settle', failed, {'outcome': 'retry', 'error': 'it failed'})
+        elif failed:
             self._statuses('~extend', failed, hide=0)
 
 

@@ -204,6 +204,9 @@ FEATURES = [
     Feature('drop_oldest', settings={'overflow': 'drop_oldest'}, enable=limit_amply('drop_oldest'),
             step=operations.reach_limit_with_drop_oldest),
     Feature('max_claimed', settings={'max_claimed': 4}),
+    Feature('back_off', settings={'retry_delay': 1, 'retry_delay_max': 1}, shape=sometimes(0.1, is_faulty=True)),
+    Feature('take_rate', settings={'rate': 200, 'rate_burst': 8}),
+    Feature('outcomes', options={'settles': True}, shape=sometimes(0.1, is_faulty=True)),
     Feature('pause', step=operations.pause),
 
     DEAD_LETTER_RULE,
@@ -217,6 +220,8 @@ FEATURES = [
 
     Feature('long_delays', shapes='delay', shape=delay_long),
     Feature('named_ids', shapes='name', shape=name_or_replace),
+    Feature('due_times', needs=('delays',), options={'due_times': True}),
+    Feature('if_claimed', needs=('named_ids',), options={'if_claimed': 'wait'}),
 
     Feature('partitions', settings={'partitions': 4}, when='first'),
     Feature('partition_growth', settings={'partitions': SHARDS}, when='later'),
@@ -240,6 +245,7 @@ FEATURES = [
     Feature('sqs', set_up=add_clients(Sqs)),
     Feature('zaqar', set_up=add_clients(Zaqar)),
     Feature('roles', options={'separate_roles': True}),
+    Feature('worker_role', options={'worker_role': True}),
     Feature('queue_patterns', options={'queue_patterns': (f'{QUEUE}*',)}),
     Feature('keystone', prepare=use_keystone),
 ]
@@ -248,8 +254,9 @@ BY_NAME = {feature.name: feature for feature in FEATURES}
 # In the tables below, a combination has one feature of each word. `a|b` means either.
 PARTITIONED, RESTARTS = 'partitions|partition_growth', 'rolling_restart|leader_death'
 
-# Values of one setting.
-ALTERNATIVES = ['fifo_groups fair_groups', 'reject drop_oldest']
+# Values of one setting, and features that get 503 until an upgrade is finalized.
+ALTERNATIVES = ['fifo_groups fair_groups', 'reject drop_oldest', 'roles worker_role',
+                'unfinalized_upgrade back_off|take_rate|outcomes|due_times|if_claimed|worker_role']
 
 # Burrow refuses whichever of the two is enabled second. The test checks that.
 REFUSED = [f'{PARTITIONED} priorities|queue_subscription|webhook', 'fifo_groups|fair_groups priorities']

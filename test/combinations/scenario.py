@@ -22,6 +22,10 @@ class Options:
     pipeline: int = 1
     idempotency_keys: bool = False
     separate_roles: bool = False
+    worker_role: bool = False  # senders and workers have it
+    settles: bool = False  # native workers report outcomes
+    due_times: bool = False  # native senders give a delay as `at`
+    if_claimed: str = None
     queue_patterns: tuple = ()
     padding_max: int = 900
 
@@ -116,8 +120,9 @@ class Scenario:
         owner = self.deployment.create_key(self.account, 'owner', self.options.queue_patterns)
         self.keys = {'owner': dataclasses.replace(owner, token=token or owner.token)}
         for role in ('producer', 'consumer'):
-            self.keys[role] = (self.deployment.create_key(self.account, role, self.options.queue_patterns)
-                               if self.options.separate_roles else self.keys['owner'])
+            granted = 'worker' if self.options.worker_role else role if self.options.separate_roles else None
+            self.keys[role] = (self.deployment.create_key(self.account, granted, self.options.queue_patterns)
+                               if granted else self.keys['owner'])
         self.senders = [Sender(Native(self, self.keys['producer']), 1, self.options.pipeline)]
         self.workers = [Native(self, self.keys['consumer']) for _ in range(2)]
         self.configure(labels={'test': 'combinations'})  # SQS sees only queues with settings

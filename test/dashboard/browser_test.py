@@ -217,6 +217,24 @@ def dead_letters(b, client):
     check('the other group stays', client.call('GET', '/v1.0/shop/mail-dead/by-hand').status == 200)
 
 
+def job_errors(b, client):
+    """Dead letters with one reason and two errors, of which one looks like markup."""
+    queue, errors = '/v1.0/failing/jobs', {'a': '<b>bold</b> claim', 'b': 'no such customer', 'c': '<b>bold</b> claim'}
+    client.call('PATCH', queue + '/~settings', {'dead_letter': {'queue': 'dead', 'max_claims': 5}})
+    client.call('POST', queue + '/~messages', {'messages': [{'id': name, 'body': 'x'} for name in errors]})
+    client.call('POST', queue + '/~settle', {'messages': [
+        {'id': m['id'], 'receipt': m['receipt'], 'outcome': 'reject', 'error': errors[m['id']]}
+        for m in client.call('POST', queue + '?hide=60&detail=full').json()]})
+    b.open('#dead?account=failing')
+    check('dead letters are grouped by their error', b.shows(errors['a'], 'table') and b.shows(errors['b'], 'table'))
+    b.tick(errors['a'])
+    b.click('Move 2 messages')
+    b.until(lambda: client.call('GET', queue + '/~stats').json()['visible'] == 2, 'the group to be back')
+    check('and a redrive moves only that group', client.call('GET', '/v1.0/failing/dead?detail=id').json() == ['b'])
+    b.open('#queue/failing/jobs/messages?open=a')
+    check('a message shows its error as text', b.shows(errors['a'], '.detail') and b.shows(errors['a'], 'table'))
+
+
 def search(b, client):
     for i in range(20):
         client.call('PUT', f'/v1.0/wide/queue-{i:04}/1?ttl=0', b'x')
@@ -393,7 +411,7 @@ def main():
             part(first_steps, b)
             fill(client)
             part(every_page, b)
-            for way in (queues, messages, put_and_purge, settings, dead_letters, search):
+            for way in (queues, messages, put_and_purge, settings, dead_letters, job_errors, search):
                 part(way, b, client)
             part(subscriptions, b, check, client)
             part(partitions, b, check, client)

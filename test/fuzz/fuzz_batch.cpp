@@ -1,6 +1,7 @@
-// The envelopes of ~messages and ~ack: whatever is taken was JSON, keeps its bounds, and can be written down.
+// The envelopes of ~messages, ~ack and ~settle: whatever is taken was JSON, keeps its bounds, and can be written down.
 #include "actors/gateway/text/json_scan.hpp"
 #include "actors/gateway/native/batch_json.hpp"
+#include "actors/gateway/native/outcomes/settle_json.hpp"
 #include "actors/gateway/api/names.hpp"
 #include "cluster/base/assert.hpp"
 #include "cluster/base/limits.hpp"
@@ -24,6 +25,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   auto receipts = read_receipt_batch(text);
   if (const auto* batch = std::get_if<receipt_batch>(&receipts)) {
     BURROW_ASSERT(json_is_valid(text) && batch->entries.size() <= limits::batch_entries_max);
+  }
+  auto outcomes = read_settle_batch(text, true);
+  if (const auto* entries = std::get_if<std::vector<settle_entry>>(&outcomes)) {
+    BURROW_ASSERT(entries->size() <= limits::batch_entries_max);
+    for (const auto& entry : *entries)
+      BURROW_ASSERT(entry.target.error.size() <= queue::job_error_bytes_max && utf8_is_valid(entry.target.error));
   }
   return 0;
 }

@@ -24,7 +24,7 @@ from webhook_receiver import ALLOW_RECEIVER  # noqa: E402
 
 MANUAL = 'deploy/manual/'
 HTTP_API = MANUAL + 'http-api.md'
-API_PAGES = ('http-api.md', 'errors.md', 'queues.md')
+API_PAGES = ('http-api.md', 'errors.md', 'queues.md', 'retries.md', 'delays.md')
 SHOWN = '127.0.0.1:8080'
 # The statuses go to standard error, in order; what curl prints is left as it is.
 CURL = 'curl() { command curl -sS -w "%{stderr}<%{http_code}>\\n" "$@"; }\n'

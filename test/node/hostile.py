@@ -173,7 +173,7 @@ WRONG = [b'[]', b'{}', b'null', b'1', b'"x"', b'true', b'{"messages":null}', b'{
 ATTRIBUTES = [attribute(b'"ttl":' + t) for t in (
     b'-1', b'1.5', b'"60"', b'true', b'[]', b'{}', b'315360001', b'1e400', b'-1e400', b'9' * 400, b'18446744073709551616',
     b'18446744073709551617', b'4294967296', b'9223372036854775808')] + [attribute(t) for t in (
-        b'"hide":1209601', b'"hide":-1', b'"hide":"1"', b'"content_type":5', b'"content_type":"a\\r\\nb: c"',
+        b'"hide":31622401', b'"hide":-1', b'"hide":"1"', b'"content_type":5', b'"content_type":"a\\r\\nb: c"',
         b'"content_type":"' + b'x' * 5000 + b'"', b'"meta":5', b'"meta":{"a":5}', b'"meta":{"A B":"c"}',
         b'"meta":{"a":"' + b'x' * 5000 + b'"}', b'"persistent":"yes"', b'"priority":10', b'"priority":-1', b'"body_base64":5',
         b'"ttl":60,"ttl":-1')] + [

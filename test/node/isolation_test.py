@@ -46,7 +46,9 @@ def allowed(method, path, of_account=False):
     rest = path.removeprefix('/v1.0/{account}').removeprefix('/{queue}')
     if rest in ('/~messages', '/~raw') or (rest, method) == ('/{message}', 'put'):
         return INSERT
-    if rest in ('/~ack', '/~extend') or (method in ('post', 'delete') and path.endswith(('{queue}', '{message}'))):
+    if rest in ('/~ack', '/~extend', '/~settle'):
+        return TAKE
+    if method in ('post', 'delete') and path.endswith(('{queue}', '{message}')):
         return TAKE
     if rest in ('/~stats', '/~limits') or (method == 'get' and rest in ('', '/{message}')):
         return READ

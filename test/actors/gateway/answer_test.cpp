@@ -295,8 +295,8 @@ TEST_CASE("statistics of an empty queue are 200") {
   out.what = queue::stats_answer{{}, {12624, 11880, 1, 63, 0}, false, now};
   out.waiters = 2;
   const auto text = n.answer("GET", "/v1.0/a/q/~stats", out).body;
-  CHECK(text.find(R"("per_second": {"insert": 210.4, "claim": 198.0, "delete": 0.017, "expire": 1.05, "dead": 0.0})") !=
-        text.npos);
+  CHECK(text.find(R"("per_second": {"insert": 210.4, "claim": 198.0, "delete": 0.017, "expire": 1.05, )"
+                  R"("retry": 0.0, "reject": 0.0, "dead": 0.0})") != text.npos);
   const auto body = json::parse(text);
   CHECK(body["visible"] == 0);
   CHECK(body["waiters"] == 2);

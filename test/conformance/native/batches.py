@@ -60,7 +60,7 @@ def same_id(t):
 @check('bad entries fail alone')
 def bad_entries(t):
     answer = t.batch([{'id': 'a', 'body': 'x'}, {'id': 'b', 'body': '', 'ttl': -1}, {'id': 'c/d', 'body': ''},
-                      {'id': 'e', 'body_base64': '!!'}, {'id': 'f', 'body': '', 'hide': 1209601}, {'id': '~g', 'body': ''},
+                      {'id': 'e', 'body_base64': '!!'}, {'id': 'f', 'body': '', 'hide': 31622401}, {'id': '~g', 'body': ''},
                       {'id': 'h', 'body': 'x' * 1048577}, {'id': 'i', 'body': 'y'}, {'id': '', 'body': ''},
                       {'id': 'j', 'body': '', 'priority': 10}])
     eq(statuses(answer), [201, 400, 400, 400, 400, 400, 413, 201, 400, 400])

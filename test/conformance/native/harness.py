@@ -24,7 +24,7 @@ KNOWN = set('''invalid-name invalid-parameter invalid-cursor invalid-json invali
     receipt-required body-too-large request-too-large batch-too-large uri-too-long headers-too-large
     idempotency-key-reused batch-rejected rate-limited too-many-waiters dedupe-full quota-exceeded queue-full internal
     no-leader draining overloaded no-space unavailable commit-unknown cross-origin misdirected-request
-    subscription-not-found subscription-exists'''.split())
+    subscription-not-found subscription-exists no-dead-letter message-claimed'''.split())
 # Those that no check here can bring about, and the test that does.
 ELSEWHERE = {
     'request-timeout': 'test/node/bad_input_test.py',
@@ -129,9 +129,9 @@ def changes_something(method, path, answer):
     target, _, query = path.partition('?')
     if answer.headers.get('burrow-count') == '0' or method in ('GET', 'HEAD'):
         return False
-    if target.endswith(('~messages', '~ack', '~extend')):
+    if target.endswith(('~messages', '~ack', '~extend', '~settle')):
         return answer.status in (201, 204) or any(r['status'] < 300 for r in answer.json()['results'])
-    return method != 'POST' or target.endswith('~raw') or re.search(r'(^|&)(hide|ttl)=', query) is not None
+    return method != 'POST' or target.endswith('~raw') or re.search(r'(^|&)(hide|ttl|at)=', query) is not None
 
 
 def rules(method, path, headers, answer):

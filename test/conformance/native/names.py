@@ -72,7 +72,7 @@ def bad_values(t):
         refused(t, 'PUT', f'{t.q}/n?ttl={value}', 'ttl')
         refused(t, 'POST', f'{t.q}/m?ttl={value}', 'ttl')
         refused(t, 'POST', f'{t.q}?ttl={value}', 'ttl')
-    for value in ('x', '-1', '1209601', ''):
+    for value in ('x', '-1', '31622401', ''):
         refused(t, 'PUT', f'{t.q}/n?hide={value}', 'hide')
         refused(t, 'POST', f'{t.q}?hide={value}', 'hide')
         refused(t, 'POST', f'{t.q}/~messages?hide={value}', 'hide')
