@@ -80,7 +80,7 @@ actor_metrics::actor_metrics(std::shared_ptr<prometheus::Registry> registry)
   for (std::size_t i = 0; i < rules_.size(); ++i)
     rules_[i] = add_counter(r, "burrow_queue_rule_refusals_total", {{"rule", rules[i]}});
   messages_.dropped = add_counter(r, "burrow_messages_dropped_total");
-  const char* events[] = {"inserted", "taken", "deleted", "expired", "dead"};
+  const char* events[] = {"inserted", "taken", "deleted", "expired", "dead", "retried", "rejected"};
   for (std::size_t i = 0; i < messages_.events.size(); ++i)
     messages_.events[i] = add_counter(r, "burrow_messages_total", {{"event", events[i]}});
   forwarded_.across_zones = add_counter(r, "burrow_forwarded_across_zones_total");
@@ -126,7 +126,8 @@ void actor_metrics::refused(refusal why) { refused_.at(static_cast<std::size_t>(
 void actor_metrics::refused_by(rule which) { rules_.at(static_cast<std::size_t>(which))->Increment(); }
 void actor_metrics::dropped(std::uint64_t messages) { messages_.dropped->Increment(static_cast<double>(messages)); }
 void actor_metrics::messages(const queue::activity& more) {
-  const std::uint64_t counts[] = {more.inserted, more.claimed, more.deleted, more.expired, more.dead};
+  const std::uint64_t counts[] = {more.inserted, more.claimed, more.deleted, more.expired,
+                                  more.dead,     more.retried, more.rejected};
   for (std::size_t i = 0; i < messages_.events.size(); ++i)
     if (counts[i] > 0) messages_.events[i]->Increment(static_cast<double>(counts[i]));
 }

@@ -108,7 +108,7 @@ private:
  std::array<prometheus::Counter*, 5> restarts_;
  std::array<prometheus::Counter*, 5> rules_;
  struct {
-   std::array<prometheus::Counter*, 5> events;
+   std::array<prometheus::Counter*, 7> events;
    prometheus::Counter* dropped;
  } messages_{};
   std::array<prometheus::Counter*, 5> dedupe_;

@@ -24,6 +24,10 @@ budget_share share_for(const operation& what, const std::shared_ptr<tenant_budge
   return {budget, &tenant_budget::inflight, places_for(rank_of(what), budget->inflight_max)};
 }
 
+bool acknowledges(const queue::action& command) {
+  return std::holds_alternative<queue::remove>(command) || std::holds_alternative<queue::settle>(command);
+}
+
 void count_overflow(actor_metrics& metrics, const operation& what, const queue::reply& reply) {
   const auto* const purged = std::get_if<queue::purge_reply>(&reply);
   if (purged != nullptr && std::get<queue::purge>(what.what).overflow) metrics.dropped(purged->count);
@@ -117,8 +121,8 @@ void queue_shell::begin(key k) {
   if (auto query = query_of(r)) return ask(k, std::move(*query));
   // Behind an acknowledgement a take joins its entry for free, and a look would cost a second sync. It must not
   // overtake takers that are waiting.
-  const bool joins_entry = takers_.empty() && !outgoing_.proposals.empty() &&
-                           std::holds_alternative<queue::remove>(outgoing_.proposals.back().what.what);
+  const bool joins_entry =
+      takers_.empty() && !outgoing_.proposals.empty() && acknowledges(outgoing_.proposals.back().what.what);
   if (may_look_first(r) && !takeable_ && !joins_entry) return look(k);
   propose(k);
 }
@@ -126,8 +130,10 @@ void queue_shell::begin(key k) {
 void queue_shell::look(key k) {
   at(k).stage = request_stage::looking;
   const auto* take = std::get_if<queue::take>(&at(k).what->what);
-  // Groups may have something against taking from the end, which only the command finds out.
-  const bool hidden_too = take->match_hidden || take->order == queue::take_order::lifo;
+  // Groups may have something against taking from the end, which only the command finds out. The rate does not hold
+  // back a change of attributes.
+  const bool hidden_too =
+      take->match_hidden || take->order == queue::take_order::lifo || take->action == queue::take_action::change;
   const auto revision = at(k).what->layout_revision;
   outgoing_.questions.push_back({{k}, {o_.queue, queue::look{hidden_too, take->idempotency_key}, revision}, false});
 }
@@ -223,6 +229,7 @@ void queue_shell::on_reply(reply_effect& m) {
 void queue_shell::on_take(key k, reply_effect& m, queue::take_reply& r) {
   if (!r.replayed) queue_exists_ = r.queue_exists;
   takeable_ = r.visible_left && (r.count > 0 || r.replayed);
+  if (r.rate_wait.count() > 0) look_after(r.rate_wait);
   if (partitioned_) note_take(at(k), r);
   if (continue_take(at(k), r)) return propose(k);
   if (at(k).for_arriving && r.count == 0) left_alone_ = claims_again_after;

@@ -95,6 +95,10 @@ private:
   void own_look();
   void on_look(key k, const queue::look_answer& a);
   void look_again_at(instant next_visible);
+  /// Sets the time of the next own look, if the answer says when something can be taken.
+  void plan_look(const queue::look_answer& seen);
+  /// The queue's rate allows the next message after `wait`.
+  void look_after(duration wait);
   void withdraw_one(const withdraw& m);
   void expire_waiters(duration now);
   void hand_back();

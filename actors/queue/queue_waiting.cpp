@@ -227,11 +227,12 @@ void queue_shell::on_look(key k, const queue::look_answer& a) {
   if (k == 0) {
     // Something that no notice spoke of, or that those who wait do not match: not asked about all the time. Without
     // it and without a time, nothing is hidden, and a notice will come.
-    if (a.maybe || a.next_visible != no_instant) look_again_at(a.next_visible);
+    if (a.maybe) look_again_at(no_instant);
+    plan_look(a);
     if (partitioned_) note_takeable(a.maybe, own_look_notices_);
     if (!a.maybe) return;
     wake_readers();
-    wake_takers(1);
+    wake_takers(std::max<std::uint64_t>(a.allowed, 1));
     return;
   }
   if (std::holds_alternative<queue::look>(at(k).what->what)) return on_look_request(k, a);
@@ -239,7 +240,20 @@ void queue_shell::on_look(key k, const queue::look_answer& a) {
   auto& r = at(k);
   if (!can_wait(*r.what)) return finish(k, empty_result(*r.what, a.queue_exists));
   hold(k);
-  if (a.next_visible != no_instant) look_again_at(a.next_visible);
+  plan_look(a);
+}
+
+void queue_shell::plan_look(const queue::look_answer& seen) {
+  if (seen.rate_wait.count() > 0) return look_after(seen.rate_wait);
+  if (seen.next_visible != no_instant) look_again_at(seen.next_visible);
+}
+
+/// With a burst of 1, any lateness lowers the rate. So this uses a timer of its own, which the ticker does not round.
+void queue_shell::look_after(duration wait) {
+  const duration pause = std::min(wait, look_every_max), due = now() + pause;
+  if (look_at_ && *look_at_ <= due) return;
+  look_at_ = due;
+  self_->delayed_send(self_, pause, tick_atom_v);
 }
 
 /// The shard's time and this node's wall clock may differ a little: a look that comes too early sets the next.

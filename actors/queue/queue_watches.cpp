@@ -22,7 +22,7 @@ void queue_shell::on_look_request(key k, const queue::look_answer& a) {
   partitioned_ = true;
   const auto notices_seen = r.notices_seen;
   hold(k);
-  if (a.next_visible != no_instant) look_again_at(a.next_visible);
+  plan_look(a);
   note_takeable(a.maybe, notices_seen);
 }
 

@@ -49,7 +49,8 @@ void replica_shell::tell_counts() {
   if (!o_.metrics || !core_) return;
   if (const auto& did = core_->did(); did != told_) {
     o_.metrics->messages({did.inserted - told_.inserted, did.claimed - told_.claimed, did.deleted - told_.deleted,
-                          did.expired - told_.expired, did.dead - told_.dead});
+                          did.expired - told_.expired, did.dead - told_.dead, did.retried - told_.retried,
+                          did.rejected - told_.rejected});
     told_ = did;
   }
   const auto now_is = core_->moves();

@@ -57,6 +57,7 @@ result<void> restored_queues::configure(const std::string& name, queue::settings
   command.to.named = queue::bit_of(queue::setting::partitions) - 1;
   command.to.values = std::move(settings);
   command.to.values.rules.partitions.reset();
+  command.to.named |= queue::later_settings_in(command.to.values.rules);
   command.guard.if_none_match = !options_.queue.empty();
   auto stored = configure_home(name, command);
   if (!stored) return stored.error();

@@ -155,6 +155,11 @@ result<void> tenant_copy::visit_queue(shard_id shard, const queue_ref& name, con
     out.what = std::move(stored->item);
     if (stored->unnamed) out.what.name.clear();
     if (!out.what.claimed && !stored->lined) out.delayed_until = out.what.hidden_until;
+    if (out.what.rerun_at != no_instant) { // its claims were those of the body that it replaced
+      out.delayed_until = std::exchange(out.what.rerun_at, no_instant);
+      out.what.claims = out.what.claims_total = 0;
+      out.what.first_claimed = no_instant;
+    }
     return each({std::move(out), shard, record.partition.index, moves_expired || stored->lined});
   });
 }

@@ -8,6 +8,7 @@
 #include "cluster/queue/commands/sweep.hpp"
 #include "cluster/queue/commands/takes/claims.hpp"
 #include "cluster/queue/machine.hpp"
+#include "cluster/queue/records/rate_limit.hpp"
 #include "cluster/queue/types/settings_guard.hpp"
 
 #include <algorithm>
@@ -29,7 +30,8 @@ bool is_unusual(const queue_record& r, const take& what) {
 }
 
 // Known without a walk: such a take gets something.
-bool surely_finds(const queue_record& r, const take& what) {
+bool surely_finds(const queue_record& r, const take& what, instant now) {
+  if (counts_towards_rate(what) && rate_allowance(r, now) == 0) return false;
   const bool plain = !what.from.after && what.from.marker.empty() && !what.below && what.only.empty() && !what.ttl &&
                      what.idempotency_key.empty() && !r.rules.pause_take.value_or(false);
   return plain && within_reach(r, what) > 0 &&
@@ -46,7 +48,7 @@ bool surely_misses(const queue_record& r, const take& what, instant now) {
 }
 
 answer_if_idle try_it(work& w, queue_state& q, const take& what) {
-  if (surely_finds(q.record, what)) return std::nullopt;
+  if (surely_finds(q.record, what, w.now())) return std::nullopt;
   if (surely_misses(q.record, what, w.now())) {
     take_reply none;
     none.now = w.now();
@@ -63,8 +65,9 @@ answer_if_idle try_it(work& w, queue_state& q, const take& what) {
 
 change only(const change& what, const target& one) { return {{one}, what.ttl, what.hide}; }
 remove only(const remove&, const target& one) { return {{one}}; }
+settle only(const settle&, const settle_target& one) { return {{one}}; }
 bool changes_what_it_finds(const change& what) { return what.ttl || what.hide; }
-bool changes_what_it_finds(const remove&) { return true; }
+bool changes_what_it_finds(const one_of<remove, settle> auto&) { return true; }
 
 // One after the other, since the first that is met settles it.
 template <class What>
@@ -79,11 +82,12 @@ answer_if_idle try_targets(work& w, queue_state& q, const What& what) {
   }
   out.now = w.now();
   out.queue_exists = q.exists();
-  out.visible_left = q.record.takeable() > 0;
+  out.visible_left = can_take_now(q.record, w.now());
   return out;
 }
 answer_if_idle try_it(work& w, queue_state& q, const change& what) { return try_targets(w, q, what); }
 answer_if_idle try_it(work& w, queue_state& q, const remove& what) { return try_targets(w, q, what); }
+answer_if_idle try_it(work& w, queue_state& q, const settle& what) { return try_targets(w, q, what); }
 
 answer_if_idle try_it(work& w, queue_state& q, const renew& what) {
   auto made = run(w, q, what);

@@ -44,6 +44,7 @@ struct refusal {
   }
   reply operator()(const change& x) const { return all(x.targets.size()); }
   reply operator()(const remove& x) const { return all(x.targets.size()); }
+  reply operator()(const settle& x) const { return all(x.targets.size()); }
   reply operator()(const renew&) const { return all(1); }
   reply operator()(const purge&) const { return purge_reply{}; }
   reply operator()(const configure&) const {

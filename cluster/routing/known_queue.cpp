@@ -1,4 +1,5 @@
 #include "cluster/base/assert.hpp"
+#include "cluster/queue/types/operation_traits.hpp"
 #include "cluster/routing/inserts/insert_job.hpp"
 #include "cluster/routing/jobs/jobs.hpp"
 #include "cluster/routing/router_state.hpp"
@@ -20,13 +21,12 @@ bool is_one_of(const operation& what) {
 }
 
 bool receipts_belong_to(shard_id shard, const operation& part) {
-  const auto belongs = [shard](const queue::target& one) {
+  const auto belongs = [shard](const auto& one) {
     return !one.guard.receipt || one.guard.receipt_shard.value_or(shard) == shard;
   };
-  if (const auto* const removal = std::get_if<queue::remove>(&part.what))
-    return std::ranges::all_of(removal->targets, belongs);
-  const auto* const change = std::get_if<queue::change>(&part.what);
-  return change == nullptr || std::ranges::all_of(change->targets, belongs);
+  bool all_belong = true;
+  queue::visit_targets(part.what, [&](const auto& targets) { all_belong = std::ranges::all_of(targets, belongs); });
+  return all_belong;
 }
 
 } // namespace
@@ -90,7 +90,7 @@ void known_queue::run(request_number number, const job_ptr& owner) {
 
 job_ptr known_queue::job_for(const operation& what) {
   if (is_one_of<queue::insert>(what)) return make_insert_job(free_choice_);
-  if (is_one_of<queue::change, queue::remove>(what)) return make_targets_job();
+  if (is_one_of<queue::change, queue::remove, queue::settle>(what)) return make_targets_job();
   if (is_one_of<queue::configure>(what)) return make_settings_job();
   const bool names_partitions = what.cursor || !what.only_shards.empty();
   if (is_one_of<queue::take, queue::list_messages>(what) && (layout_.is_partitioned() || names_partitions)) {

@@ -20,6 +20,7 @@ bool needs_routing(const operation_body& what) {
   if (const auto* insert = std::get_if<queue::insert>(&what)) return names_receipt_shard(insert->items);
   if (const auto* removal = std::get_if<queue::remove>(&what)) return names_receipt_shard(removal->targets);
   if (const auto* change = std::get_if<queue::change>(&what)) return names_receipt_shard(change->targets);
+  if (const auto* settle = std::get_if<queue::settle>(&what)) return names_receipt_shard(settle->targets);
   const auto* configure = std::get_if<queue::configure>(&what);
   return configure != nullptr && configure->to.values.rules.partitions.value_or(1) > 1;
 }

@@ -8,6 +8,9 @@ namespace burrow::partitioning {
 /// Adds the counts of another partition, and keeps the greater ages.
 inline void add_summary(queue::queue_summary& sum, const queue::queue_summary& more) {
   const auto oldest = [](instant a, instant b) { return a == no_instant || (b != no_instant && b < a) ? b : a; };
+  // The next message comes from a partition that has one to take. no_instant means now, and is the lowest value.
+  const bool has_backlog = sum.visible > sum.blocked, adds_backlog = more.visible > more.blocked;
+  if (has_backlog == adds_backlog ? more.rate_due < sum.rate_due : adds_backlog) sum.rate_due = more.rate_due;
   sum.visible += more.visible;
   sum.delayed += more.delayed;
   sum.claimed += more.claimed;

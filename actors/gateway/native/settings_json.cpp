@@ -118,9 +118,11 @@ private:
  void scalar(const setting_row& row, std::string_view at, std::string_view value) {
    out.named |= bit_of(*row.number);
    const auto number = parse_scalar(row, value);
-   // 0.1.0 accepts one partition, but cannot decode that value in a command.
-   const bool is_one_partition = row.number == setting::partitions && number == 1U;
-   set(out.values.rules, *row.number, is_one_partition ? std::nullopt : number);
+   // Earlier releases cannot decode these values in a command. A client that writes back what it has read must not need
+   // a finalized upgrade.
+   const bool is_later_default =
+       row.version >= queue::version_partitions && row.unset_means.empty() && number == row.default_value;
+   set(out.values.rules, *row.number, is_later_default ? std::nullopt : number);
    if (!number && value != "null") fault(at, scalar_wanted(row));
  }
 
@@ -325,7 +327,10 @@ bool append_setting(std::string& to, const setting_row& row, const queue::settin
   default: break;
   }
   const auto value = row.is_scalar() ? own_value(own.rules, *row.number) : std::nullopt;
-  append_scalar(to, row, value.value_or(fallback));
+  if (!value && !row.unset_means.empty())
+    to += "null";
+  else
+    append_scalar(to, row, value.value_or(fallback));
   return value.has_value();
 }
 

@@ -10,6 +10,7 @@ namespace burrow::queue {
 [[nodiscard]] take_reply run(work& w, queue_state& q, const take& what);
 [[nodiscard]] targets_reply run(work& w, queue_state& q, const change& what);
 [[nodiscard]] targets_reply run(work& w, queue_state& q, const remove& what);
+[[nodiscard]] targets_reply run(work& txn, queue_state& queue, const settle& command);
 [[nodiscard]] targets_reply run(work& w, queue_state& q, const renew& what);
 [[nodiscard]] purge_reply run(work& w, queue_state& q, const purge& what);
 [[nodiscard]] done_reply run(work& w, queue_state& q, const unclaim& what);
@@ -65,7 +66,10 @@ struct taking_order {
 };
 [[nodiscard]] taking_order order_of(const queue_record& q, take_action what, take_order asked, const position& from);
 
-/// The message as a reader sees it: a hide that has run out is none, unless the message waits for its turn to move.
+/// Sets `visible_left`, `rate_wait` and `groups`.
+void note_what_is_left(take_reply& reply, const queue_record& queue, instant now);
+
+/// The message as it will be once a hide that has run out is processed. One that waits to move stays hidden.
 [[nodiscard]] message as_seen(const queue_record& q, message&& m, instant now);
 
 } // namespace burrow::queue

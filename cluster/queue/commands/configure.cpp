@@ -13,6 +13,7 @@
 #include "cluster/queue/indexes/backlog.hpp"
 #include "cluster/queue/records/deleted_queues.hpp"
 #include "cluster/queue/records/discards.hpp"
+#include "cluster/queue/records/rate_limit.hpp"
 #include "cluster/queue/types/stored_size.hpp"
 
 #include <algorithm>
@@ -75,6 +76,7 @@ void store_settings(work& w, queue_state& q, const settings& next) {
   const bool regroups = has_to_regroup(r, next.rules), other = next.rules != r.rules;
   // Those in line may go elsewhere, or nowhere, from now on.
   if (next.rules.dead_letter != r.rules.dead_letter && r.moves.lined > 0) w.edit_shard().line_moves = true;
+  adapt_rate(r, next.rules, w.now());
   r.rules = next.rules;
   if (regroups) begin_regroup(w, q, was);
   if (other) {
@@ -90,6 +92,7 @@ void delete_queue(work& w, queue_state& q) {
   if (!w.ok()) return;
   erase_discards(q);
   q.record.rules = {};
+  q.record.rate = {};
   q.record.settings_revision = q.record.incarnation.created = 0;
   q.changed = true;
 }
@@ -121,7 +124,7 @@ settings requested_settings(const settings& before, const configure& what) {
 errc check_settings(work& w, const queue_state& q, const configure& what, const settings& next) {
   const queue_record& r = q.record;
   if (const errc problem = guarded(what.guard, r); problem != errc::ok) return problem;
-  const bool is_allowed = !r.fanout.is_delivery || fits_delivery_queue(what);
+  const bool is_allowed = !r.fanout.is_delivery || fits_delivery_queue(what, w.version());
   if (!is_allowed || !is_valid(next)) return errc::invalid_settings;
   if (const errc problem = check_groups(w, r, next.rules); problem != errc::ok) return problem;
   if (!what.deletes_queue && !can_follow_source(w, q, next.rules)) return errc::busy;

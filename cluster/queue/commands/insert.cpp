@@ -21,6 +21,7 @@ void describe(work& txn, const insert_request& request, const body_ref& body, ar
   in.item.body = body;
   in.item.attributes = item.attributes;
   in.item.dead_letter = item.origin;
+  in.item.last_error = item.last_error;
   in.item.created = txn.now();
   if (item.hide) {
     in.item.hidden_until = after(bounded_hide(item.hide, {}));

@@ -37,7 +37,7 @@ struct key_collector {
   void operator()(const take& request) const { add_queue(!request.idempotency_key.empty() || request.named); }
   void operator()(const redrive& request) const { add_queue(!request.idempotency_key.empty()); }
   void operator()(const renew&) const { add_queue(true); }
-  void operator()(const one_of<change, remove, purge, subscribe, cancel_task, redrive_step> auto&) const {
+  void operator()(const one_of<change, remove, settle, purge, subscribe, cancel_task, redrive_step> auto&) const {
     add_queue(false);
   }
   void operator()(const configure&) const {
@@ -87,10 +87,10 @@ class prefetcher {
     demand& takes = takes_[queue.key];
     takes = {&queue, takes.total + request.limit, std::max<std::size_t>(takes.largest, request.limit)};
   }
-  void add(const queue_ref& ref, const one_of<change, remove> auto& request) {
+  void add(const queue_ref& ref, const one_of<change, remove, settle> auto& request) {
     const queue_state& queue = txn_.open(ref);
     std::vector<place> places;
-    for (const target& one : request.targets) {
+    for (const auto& one : request.targets) {
       if (one.guard.receipt_place)
         places.push_back(*one.guard.receipt_place);
       else

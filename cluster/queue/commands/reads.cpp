@@ -12,6 +12,7 @@
 #include "cluster/queue/commands/takes/named_claims.hpp"
 #include "cluster/queue/commands/walk.hpp"
 #include "cluster/queue/records/discards.hpp"
+#include "cluster/queue/records/rate_limit.hpp"
 
 #include <algorithm>
 
@@ -26,6 +27,7 @@ bool matches(const message& m, const std::vector<std::pair<std::string, std::str
   });
 }
 
+/// Takes the message from as_seen().
 bool passes(const message& m, const message_filter& filter, instant now) {
   if (!filter.not_sender.empty() && m.attributes.sender == filter.not_sender) return false;
   return m.hidden_until <= now || !(m.claimed ? filter.skips_claimed : filter.skips_delayed);
@@ -42,12 +44,13 @@ void add_by_ids(work& w, queue_state& q, const list_messages& what, messages_ans
   std::uint64_t bytes = 0;
   for (const auto& id : what.filter.ids) {
     auto h = find(w, q, id);
-    if (!h || !passes(h->item(), what.filter, w.now())) continue;
-    if (!what.match_hidden && !h->item().is_visible(w.now())) continue;
-    bytes += h->item().body.size;
+    if (!h) continue;
+    message seen = as_seen(q.record, std::move(h->item()), w.now());
+    if (!passes(seen, what.filter, w.now()) || (!what.match_hidden && !seen.is_visible(w.now()))) continue;
+    bytes += seen.body.size;
     a.more = !a.items.empty() && (a.items.size() >= what.limit || (what.bytes_max > 0 && bytes > what.bytes_max));
     if (a.more) return;
-    a.items.push_back(as_seen(q.record, std::move(h->item()), w.now()));
+    a.items.push_back(std::move(seen));
   }
 }
 
@@ -99,7 +102,7 @@ answer read_queue(work& w, queue_state& q, const list_messages& what) {
   while (a.items.size() < limit) {
     auto h = messages.next();
     if (!h) break;
-    const message& m = h->item();
+    message m = as_seen(q.record, std::move(h->item()), w.now());
     const bool wanted = matches(m, what.match_meta) && passes(m, what.filter, w.now());
     if (wanted && what.bytes_max > 0 && !a.items.empty() && bytes + m.body.size > what.bytes_max) {
       a.more = true;
@@ -109,7 +112,7 @@ answer read_queue(work& w, queue_state& q, const list_messages& what) {
     a.last_priority = messages.last_priority();
     if (!wanted) continue;
     bytes += m.body.size;
-    a.items.push_back(as_seen(q.record, std::move(h->item()), w.now()));
+    a.items.push_back(std::move(m));
   }
   if (messages.stopped()) {
     a.last = messages.last();
@@ -197,8 +200,17 @@ answer read_queue(work& w, queue_state& q, const queue_stats&) {
     a.summary.oldest_visible_since = ages.oldest_visible_since;
     a.summary.next_expiry = ages.next_expiry;
   }
+  if (const duration wait = rate_wait(q.record, w.now()); wait.count() > 0) a.summary.rate_due = w.now() + wait;
   a.queue_exists = q.exists();
   return a;
+}
+
+/// Turns "maybe" into a time, if the rate is used up.
+void apply_rate(look_answer& seen, const queue_record& queue, instant now) {
+  seen.allowed = std::min(rate_allowance(queue, now), queue.takeable());
+  seen.rate_wait = rate_wait(queue, now);
+  seen.maybe = seen.rate_wait.count() == 0;
+  if (!seen.maybe) seen.next_visible = now + seen.rate_wait;
 }
 
 answer read_queue(work& w, queue_state& q, const look& what) {
@@ -215,6 +227,9 @@ answer read_queue(work& w, queue_state& q, const look& what) {
             (hidden && r.group_due != no_instant && r.group_due <= w.now()) ||
             (r.groups.behind > 0 && next != no_instant && next <= w.now()) || a.remembered;
   if (!a.maybe && hidden) a.next_visible = next;
+  // Not every take that matches hidden messages counts towards the rate.
+  if (a.maybe && r.rules.has_rate() && !what.match_hidden && !a.remembered && !r.rules.pause_take.value_or(false))
+    apply_rate(a, r, w.now());
   return a;
 }
 

@@ -9,7 +9,7 @@
 #include "cluster/queue/commands/retries/retry_cache.hpp"
 #include "cluster/queue/commands/subscriptions/lifecycle.hpp"
 #include "cluster/queue/commands/subscriptions/upkeep.hpp"
-#include "cluster/queue/commands/takes/claims.hpp"
+#include "cluster/queue/commands/takes/outcomes.hpp"
 #include "cluster/queue/records/discards.hpp"
 
 #include <algorithm>
@@ -33,7 +33,7 @@ struct share {
 
 instant just_after(instant t) { return {t.ms + 1}; }
 
-void settle(work& w, queue_state& q, const std::string& key, place at) {
+void process_deadline(work& w, queue_state& q, const std::string& key, place at) {
   auto h = read(w, q, at);
   // It may have gone as part of an earlier group of this page: its ttl and its hide were both due.
   if (!h) return;
@@ -45,10 +45,7 @@ void settle(work& w, queue_state& q, const std::string& key, place at) {
     if (h->old_expiry) save(w, q, *h);
     return;
   }
-  discount_abandoned_claim(w, q, *h);
-  if (leaves_when_released(w, q.record, m)) return static_cast<void>(send_off(w, q, *h, dead_letter_cause::max_claims));
-  set_hide(w, q, *h, no_instant, false);
-  save(w, q, *h);
+  end_hide(w, q, *h);
 }
 
 bool work_off_groups(work& w, queue_state& q, share& bound) {
@@ -62,7 +59,7 @@ bool work_off_groups(work& w, queue_state& q, share& bound) {
     for (const auto& [key, places] : page.items) {
       for (const place at : decode_places(places)) {
         if (!bound.spend()) return false;
-        settle(w, q, key, at);
+        process_deadline(w, q, key, at);
         if (!w.ok()) return false;
       }
     }

@@ -5,13 +5,16 @@
 #include "cluster/queue/commands/sweep.hpp"
 #include "cluster/queue/commands/takes/claims.hpp"
 #include "cluster/queue/commands/takes/named_claims.hpp"
+#include "cluster/queue/commands/takes/outcomes.hpp"
 #include "cluster/queue/commands/walk.hpp"
+#include "cluster/queue/records/rate_limit.hpp"
 
 namespace burrow::queue {
 
 namespace {
 
-std::optional<held> locate(work& w, queue_state& q, const target& t) {
+template <class Target>
+std::optional<held> locate(work& w, queue_state& q, const Target& t) {
   if (!q.exists()) return std::nullopt;
   // A receipt knows the place, which saves the look-up of the name.
   if (t.guard.receipt_place) {
@@ -23,9 +26,9 @@ std::optional<held> locate(work& w, queue_state& q, const target& t) {
   return t.id.empty() ? std::nullopt : find(w, q, t.id);
 }
 
-// `refused` is what stands against all of them, whoever they are.
-template <class Act>
-targets_reply each(work& w, queue_state& q, const std::vector<target>& targets, errc refused, Act act) {
+// `refused` is what stands against all of them, whoever they are. `act` may refuse a message, if it changes nothing.
+template <class Target, class Act>
+targets_reply each(work& w, queue_state& q, const std::vector<Target>& targets, errc refused, Act act) {
   targets_reply out;
   out.now = w.now();
   out.queue_exists = q.exists();
@@ -42,15 +45,15 @@ targets_reply each(work& w, queue_state& q, const std::vector<target>& targets, 
     if (result.problem == errc::ok && !h) result.problem = errc::message_not_found;
     const bool is_held = h && h->item().claimed && h->item().hidden_until > w.now();
     if (result.problem == errc::ok && t.guard.held && !is_held) result.problem = errc::receipt_stale;
-    if (result.problem == errc::ok && !t.guard.receipt && q.record.rules.require_receipt.value_or(false))
-      result.problem = errc::receipt_required;
+    const bool needs_receipt = std::same_as<Target, settle_target> || q.record.rules.require_receipt.value_or(false);
+    if (result.problem == errc::ok && !t.guard.receipt && needs_receipt) result.problem = errc::receipt_required;
     if (result.problem == errc::ok) result.problem = refused;
     if (result.problem != errc::ok) continue;
-    act(*h, out);
+    result.problem = act(*h, t, out);
     if (!w.ok()) return out;
-    result.item = as_seen(q.record, std::move(h->item()), w.now());
+    if (result.problem == errc::ok) result.item = as_seen(q.record, std::move(h->item()), w.now());
   }
-  out.visible_left = q.record.takeable() > 0;
+  out.visible_left = can_take_now(q.record, w.now());
   return out;
 }
 
@@ -59,14 +62,31 @@ targets_reply each(work& w, queue_state& q, const std::vector<target>& targets, 
 targets_reply run(work& w, queue_state& q, const change& what) {
   const bool too_long = what.ttl && q.record.rules.too_long(*what.ttl);
   return each(w, q, what.targets, too_long ? errc::ttl_too_long : errc::ok,
-              [&](held& h, targets_reply& out) {
+              [&](held& h, const target&, targets_reply& out) {
                 if (const auto move = change_attributes(w, q, h, what.ttl, what.hide)) out.moves.push_back(*move);
+                return errc::ok;
               });
 }
 
 targets_reply run(work& w, queue_state& q, const remove& what) {
   const auto reason = what.gives_up ? removal_reason::given_up : removal_reason::deleted;
-  return each(w, q, what.targets, errc::ok, [&](held& h, targets_reply&) { remove_message(w, q, h, reason); });
+  return each(w, q, what.targets, errc::ok, [&](held& h, const target& one, targets_reply&) {
+    // A receipt acknowledges only the body that was claimed.
+    if (is_replaced(h.item()) && one.guard.receipt)
+      rerun(w, q, h);
+    else
+      remove_message(w, q, h, reason);
+    return errc::ok;
+  });
+}
+
+targets_reply run(work& txn, queue_state& queue, const settle& command) {
+  return each(txn, queue, command.targets, errc::ok, [&](held& loaded, const settle_target& one, targets_reply& out) {
+    target_result& result = out.items.back();
+    const errc problem = apply_outcome(txn, queue, loaded, one, result);
+    if (result.move) out.moves.push_back(*result.move);
+    return problem;
+  });
 }
 
 bool is_spared(work& w, const queue_state& q, const purge& what) {

@@ -274,9 +274,10 @@ void replace_contents(message& item, message& incoming) {
   item.created = incoming.created;
   item.ttl_from = incoming.ttl_from;
   item.ttl_restarted = incoming.ttl_restarted;
-  item.claim = {};
-  item.claims = item.claims_total = 0;
-  item.first_claimed = no_instant;
+  item.last_error = std::move(incoming.last_error);
+  item.rejected = false;
+  item.rerun_at = incoming.rerun_at;
+  if (!is_replaced(item)) reset_claims(item);
   ++item.revision;
 }
 
@@ -370,6 +371,7 @@ void set_hide(work& txn, queue_state& queue, held& loaded, instant until, bool b
   loaded.now.visible_since = keeps_time ? std::min(item.hidden_until, txn.now()) : no_instant;
   item.hidden_until = until;
   item.claimed = claimed;
+  item.rejected = false;
   index_state(txn, queue, loaded.now);
   queue.changed = true;
   const bool becomes_visible = !was_visible && until == no_instant;
@@ -401,6 +403,21 @@ void set_priority(work& txn, queue_state& queue, held& loaded, std::uint8_t prio
   queue.changed = true;
 }
 
+void reset_claims(message& item) {
+  item.claim = {};
+  item.claims = item.claims_total = 0;
+  item.first_claimed = item.rerun_at = no_instant;
+}
+
+void set_last_error(queue_state& queue, held& loaded, job_error failure) {
+  stored_message& stored = loaded.now;
+  count_message(queue.record, stored, -1);
+  stored.surcharge -= std::min(stored.surcharge, error_bytes(stored.item.last_error));
+  stored.item.last_error = std::move(failure);
+  stored.surcharge += error_bytes(stored.item.last_error);
+  count_message(queue.record, stored, 1);
+}
+
 void save(work& txn, queue_state& queue, held& loaded) {
   if (loaded.old_expiry) reindex_expiry(txn, queue, loaded, false);
   txn.state().put(key::message(queue.record.number, loaded.item().place), encode(loaded.now), loaded.stored);
@@ -424,10 +441,12 @@ void replace_message(work& txn, queue_state& queue, held& loaded, message&& inco
   count_message(record, loaded.now, -1);
   replace_contents(item, incoming);
   loaded.now.surcharge = txn.version() >= version_counts_copies ? surcharge_of(item, record.messages() - 1) : 0;
-  loaded.now.changed = false;
   count_message(record, loaded.now, 1);
   set_expiry(txn, queue, loaded, incoming.expires);
-  set_hide(txn, queue, loaded, incoming.hidden_until, false);
+  if (!is_replaced(item)) {
+    loaded.now.changed = false;
+    set_hide(txn, queue, loaded, incoming.hidden_until, false);
+  }
   save(txn, queue, loaded);
 }
 
@@ -443,7 +462,7 @@ void wait_to_move(work& txn, queue_state& queue, held& loaded) {
     item.in_ttl_order = false;
     stored.ttl_group = 0;
     stored.ended = stored.unnamed = true;
-  } else if (!item.claimed) { // a claim found it visible: is_doomed() keeps it hidden from now on
+  } else if (!item.claimed || item.claim.value == 0) { // no claim holds it: is_doomed() keeps it hidden from now on
     item.claimed = true;
     item.claim = {txn.number()};
   }

@@ -49,12 +49,16 @@ void set_hide(work& txn, queue_state& queue, held& loaded, instant until, bool b
 /// no_instant = never.
 void set_expiry(work& txn, queue_state& queue, held& loaded, instant expires);
 void set_priority(work& txn, queue_state& queue, held& loaded, std::uint8_t priority);
+/// Makes the message one that was never claimed. The caller also sets its hide.
+void reset_claims(message& item);
+void set_last_error(queue_state& queue, held& loaded, job_error failure);
 void save(work& txn, queue_state& queue, held& loaded);
 
 // ---- changing: these save the message -------------------------------------------------------------------------------
 
 /// Gives the message the body, attributes, times and origin of `incoming`, and resets its claims. It keeps its id, name
-/// and place, unless its group changes: then it goes to the end of the queue.
+/// and place, unless its group changes: then it goes to the end of the queue. If `incoming` has a `rerun_at`, the
+/// message also keeps its claim, and its group must stay.
 void replace_message(work& txn, queue_state& queue, held& loaded, message&& incoming);
 /// Hides the message without a deadline until it can move to another shard. If it has expired, its name becomes free.
 void wait_to_move(work& txn, queue_state& queue, held& loaded);

@@ -1,7 +1,10 @@
 #include "cluster/queue/records/loaded_message.hpp"
 
 #include "cluster/base/assert.hpp"
+#include "cluster/queue/types/back_off.hpp"
 #include "cluster/queue/types/retention.hpp"
+
+#include <algorithm>
 
 namespace burrow::queue {
 
@@ -20,6 +23,13 @@ std::optional<held> read(work& txn, const queue_state& queue, place at) {
   auto bytes = txn.state().get(key::message(queue.record.number, at));
   if (!bytes) return std::nullopt;
   return hold(queue.record, at, std::move(*bytes));
+}
+
+instant visible_from(const queue_record& record, const message& item) {
+  const instant end = item.hidden_until;
+  if (is_replaced(item)) return std::max(end, item.rerun_at);
+  if (!record.rules.has_back_off() || !item.claimed || is_doomed(record, item)) return end;
+  return end + cut_to_ttl(back_off(record.rules, item), item, end);
 }
 
 void apply_retention(const retention_change& change, stored_message& stored) {

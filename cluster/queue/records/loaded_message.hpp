@@ -30,14 +30,21 @@ void apply_retention(const retention_change& change, stored_message& stored);
 [[nodiscard]] inline bool may_be_dead_lettered(const message& item) {
   return !item.dead_letter || item.dead_letter->hops < limits::dead_letter_hops_max;
 }
-/// Whether the message is under the last claim that the queue's dead-letter rule allows.
+/// Whether the message was replaced under its claim, and starts again when that ends.
+[[nodiscard]] inline bool is_replaced(const message& item) { return item.rerun_at != no_instant; }
+/// Whether the message is under the last claim that the queue's dead-letter rule allows, or was rejected.
 [[nodiscard]] inline bool is_doomed(const queue_record& record, const message& item) {
   const auto& rule = record.rules.dead_letter;
-  return rule && item.claimed && item.claims >= rule->max_claims && may_be_dead_lettered(item);
+  return rule && item.claimed && (item.claims >= rule->max_claims || item.rejected) && may_be_dead_lettered(item) &&
+         !is_replaced(item);
 }
-/// Whether takes and lists see the message: its hide is over, and it is not waiting to move.
+/// When a hidden message can be taken if its hide runs out: then, after its back-off, or when its replacement is due.
+/// The result does not depend on when the deadline is processed.
+[[nodiscard]] instant visible_from(const queue_record& record, const message& item);
+/// Whether takes and lists see the message: its hide and any back-off are over, and it is not waiting to move.
 [[nodiscard]] inline bool shows(const queue_record& record, const message& item, instant now) {
-  return item.is_visible(now) && (item.hidden_until == no_instant || !is_doomed(record, item));
+  return item.is_visible(now) &&
+         (item.hidden_until == no_instant || (!is_doomed(record, item) && visible_from(record, item) <= now));
 }
 
 } // namespace burrow::queue

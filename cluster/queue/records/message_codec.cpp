@@ -42,6 +42,9 @@ enum flag : std::uint32_t {
 };
 constexpr unsigned ttl_from_shift = 24;
 constexpr std::uint64_t visible_since_flag = std::uint64_t{1} << 32; // the first of the second word
+constexpr std::uint64_t last_error_flag = std::uint64_t{1} << 33, rerun_flag = std::uint64_t{1} << 34;
+constexpr std::uint64_t rejected_flag = std::uint64_t{1} << 35; // no field follows
+constexpr std::uint64_t job_flags = last_error_flag | rerun_flag | rejected_flag;
 constexpr std::uint64_t copied_flag = std::uint64_t{1} << 40;
 
 std::int64_t made_ms(const message_id& id) { return static_cast<std::int64_t>(id.high >> 16); }
@@ -127,6 +130,27 @@ dead_letter_origin read_origin(byte_reader& in) {
   return o;
 }
 
+std::uint64_t job_flags_of(const message& m) {
+  return (m.last_error ? last_error_flag : 0) | (m.rerun_at == no_instant ? 0 : rerun_flag) |
+         (m.rejected ? rejected_flag : 0);
+}
+void write_job_fields(byte_writer& out, const message& m) {
+  if (m.last_error) {
+    out.sized(m.last_error->text);
+    out.varint(ms(m.last_error->at));
+  }
+  if (m.rerun_at != no_instant) out.varint(ms(m.rerun_at));
+}
+void read_job_fields(byte_reader& in, message& m, std::uint64_t flags) {
+  if (flags & last_error_flag) {
+    job_error& last = m.last_error.emplace();
+    last.text = in.sized();
+    last.at = read_instant(in);
+  }
+  if (flags & rerun_flag) m.rerun_at = read_instant(in);
+  m.rejected = (flags & rejected_flag) != 0;
+}
+
 } // namespace
 
 std::string encode(const stored_message& x) {
@@ -136,7 +160,8 @@ std::string encode(const stored_message& x) {
   bytes.reserve(80 + m.name.size() + m.attributes.content_type.size());
   byte_writer out(bytes);
   const bool is_copied = m.attributes.copy_hops > 0 || !m.attributes.original_id.empty();
-  out.varint(flags | (is_copied ? copied_flag : 0) | (x.visible_since == no_instant ? 0 : visible_since_flag));
+  out.varint(flags | job_flags_of(m) | (is_copied ? copied_flag : 0) |
+             (x.visible_since == no_instant ? 0 : visible_since_flag));
   out.u64(m.id.high);
   if (flags & own_number) out.u64(m.id.low);
   if (flags & named) out.sized(m.name);
@@ -163,6 +188,7 @@ std::string encode(const stored_message& x) {
   if (flags & ttl_restarted) out.varint(ms(m.ttl_restarted));
   if (flags & surcharged) out.varint(x.surcharge);
   if (x.visible_since != no_instant) out.varint(ms(x.visible_since));
+  write_job_fields(out, m);
   if (is_copied) {
     out.u8(m.attributes.copy_hops);
     out.sized(m.attributes.original_id);
@@ -216,6 +242,7 @@ bool decode_message(place at, std::string_view bytes, stored_message& x) {
   if (flags & ttl_restarted) m.ttl_restarted = read_instant(in);
   if (flags & surcharged) x.surcharge = static_cast<std::uint32_t>(in.varint());
   if (all_flags & visible_since_flag) x.visible_since = read_instant(in);
+  if (all_flags & job_flags) read_job_fields(in, m, all_flags);
   if (all_flags & copied_flag) {
     m.attributes.copy_hops = in.u8();
     m.attributes.original_id = in.sized();

@@ -129,7 +129,7 @@ struct forward_target {
   std::uint32_t fallback_ttl_s = 0; ///< if that queue has no default_ttl; 0 = never
   instant missing_since{};          ///< it has refused copies since then, because SQS deleted it; no_instant = never
   instant last_refused{};
-  instant retry_at{}; ///< no copy is sent before that
+  instant retry_at{}; ///< no copy is sent before that, because it is missing or because of the rate
   bool operator==(const forward_target&) const = default;
 };
 
@@ -171,6 +171,13 @@ struct queue_discards {
   bool operator==(const queue_discards&) const = default;
 };
 
+/// What takes have used of a queue's rate (rate_limit.hpp).
+struct queue_rate {
+  std::uint64_t debt = 0;
+  instant at{}; ///< of that debt; no_instant if it is 0
+  bool operator==(const queue_rate&) const = default;
+};
+
 /// One queue that holds messages or has settings, or tasks, or of which something is moving. Messages of the lowest
 /// priority in [head, tail) are fresh: a visible one has no ready key there, and has one everywhere else, as every
 /// visible one of a higher priority has.
@@ -201,6 +208,7 @@ struct queue_record {
   queue_fanout fanout;
   queue_partition partition;
   queue_discards discards;
+  queue_rate rate;
   bool operator==(const queue_record&) const = default;
   [[nodiscard]] std::uint64_t messages() const { return visible + delayed + claimed; }
   [[nodiscard]] bool has_settings() const { return settings_revision != 0; }
@@ -238,6 +246,7 @@ struct queue_record {
     r.fanout = fanout;
     r.partition = partition;
     r.discards = discards;
+    r.rate = rate;
     r.bytes = moves.moving_bytes;
     r.moves = moves;
     r.surcharge = surcharge;

@@ -19,7 +19,8 @@ enum kept_kind : std::uint8_t {
   of_done,
   of_settings,
   of_task,
-  of_subscription
+  of_subscription,
+  of_settled_targets
 };
 enum take_flag : std::uint8_t { more = 1, lifo = 2, by_priority = 4, take_replayed = 8 };
 constexpr std::uint8_t take_flags = more | lifo | by_priority | take_replayed;
@@ -109,15 +110,31 @@ take_reply read_take(byte_reader& in, bool& fine) {
 }
 
 void write(byte_writer& out, const targets_reply& x) {
-  out.u8(of_targets);
+  const bool has_states =
+      std::ranges::any_of(x.items, [](const target_result& item) { return item.state != settled_state::none; });
+  out.u8(has_states ? of_settled_targets : of_targets);
   out.u8(x.queue_exists ? 1 : 0);
   out.varint(x.items.size());
   for (const auto& item : x.items) out.varint(number_of(item.problem));
+  if (!has_states) return;
+  for (const auto& item : x.items) {
+    out.u8(static_cast<std::uint8_t>(item.state));
+    out.varint(static_cast<std::uint64_t>(item.delay.count()));
+  }
 }
 targets_reply read_targets(byte_reader& in, bool& fine) {
   targets_reply x;
   x.queue_exists = read_bool(in, fine);
   for (auto n = in.varint(); n > 0 && in.ok(); --n) x.items.push_back({read_problem(in), std::nullopt});
+  return x;
+}
+targets_reply read_settled_targets(byte_reader& in, bool& fine) {
+  targets_reply x = read_targets(in, fine);
+  for (auto& item : x.items) {
+    item.state = static_cast<settled_state>(in.u8());
+    item.delay = duration{static_cast<std::int64_t>(in.varint())};
+    fine = fine && item.state <= settled_state::dead;
+  }
   return x;
 }
 
@@ -228,7 +245,7 @@ struct keeper {
     targets_reply bare;
     bare.queue_exists = x.queue_exists;
     for (const auto& item : x.items) {
-      bare.items.push_back({item.problem, std::nullopt});
+      bare.items.push_back({item.problem, std::nullopt, item.state, item.delay});
       out.places.push_back(stays && item.item ? item.item->place : place{});
     }
     out.what = std::move(bare);
@@ -274,6 +291,7 @@ struct most_kept {
   }
   std::uint64_t operator()(const change& x) const { return fixed + x.targets.size() * pair; }
   std::uint64_t operator()(const remove& x) const { return fixed + x.targets.size() * pair; }
+  std::uint64_t operator()(const settle& x) const { return fixed + x.targets.size() * pair; }
   std::uint64_t operator()(const renew&) const { return fixed + named_claim_messages_max * pair; }
   std::uint64_t operator()(const one_of<purge, unclaim, configure, subscribe, redrive, cancel_task> auto&) const {
     return fixed;
@@ -314,6 +332,7 @@ std::optional<kept_reply> decode_kept(std::string_view bytes) {
     case of_insert: x.what = read_insert(in, fine); break;
     case of_take: x.what = read_take(in, fine); break;
     case of_targets: x.what = read_targets(in, fine); break;
+    case of_settled_targets: x.what = read_settled_targets(in, fine); break;
     case of_purge: x.what = purge_reply{in.varint()}; break;
     case of_done: x.what = read_done(in, fine); break;
     case of_settings: x.what = read_settings(in, fine); break;

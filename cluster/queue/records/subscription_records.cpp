@@ -253,7 +253,7 @@ std::optional<shared_body> decode_shared_body(std::string_view key, std::string_
 }
 
 void write_fanout(byte_writer& out, const queue_fanout& x) {
-  const bool waits = x.target && x.target->missing_since != no_instant;
+  const bool waits = x.target && (x.target->missing_since != no_instant || x.target->retry_at != no_instant);
   const fanout_role role = waits           ? role_waiting
                            : x.target      ? role_forwarder
                            : x.is_delivery ? role_webhook
@@ -287,7 +287,7 @@ bool read_role(byte_reader& in, int role, queue_fanout& x) {
     if (role == role_waiting) {
       for (instant* at : {&x.target->missing_since, &x.target->last_refused, &x.target->retry_at})
         *at = read_instant(in);
-      if (x.target->missing_since == no_instant) return false;
+      if (x.target->missing_since == no_instant && x.target->retry_at == no_instant) return false;
     }
     return is_name(name) && shard <= std::numeric_limits<std::uint16_t>::max() && ttl <= limits::ttl_s_max;
   }

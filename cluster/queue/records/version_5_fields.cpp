@@ -7,8 +7,9 @@
 namespace burrow::queue {
 namespace {
 
-/// A layout, discards and a part in subscriptions are optional. The last starts with a role, which is never a marker.
-constexpr std::uint8_t layout_marker = 0x80, discards_marker = 0x81;
+/// A layout, discards, a rate and a part in subscriptions are optional. The last starts with a role, which is never a
+/// marker.
+constexpr std::uint8_t layout_marker = 0x80, discards_marker = 0x81, rate_marker = 0x82;
 
 void write_partition(byte_writer& out, const queue_partition& x) {
   const layout& all = x.layout;
@@ -65,6 +66,19 @@ bool read_discards(byte_reader& in, queue_discards& x) {
   return x != queue_discards{};
 }
 
+void write_rate(byte_writer& out, const queue_rate& x) {
+  out.u8(rate_marker);
+  out.varint(x.debt);
+  out.varint(ms(x.at));
+}
+
+bool read_rate(byte_reader& in, queue_rate& x) {
+  static_cast<void>(in.u8());
+  x.debt = in.varint();
+  x.at = read_instant(in);
+  return x.debt != 0;
+}
+
 /// Takes the reader by value, to look ahead.
 bool is_next(byte_reader in, std::uint8_t marker) { return in.ok() && in.left() > 0 && in.u8() == marker; }
 
@@ -115,6 +129,7 @@ void write_version_5_fields(byte_writer& out, const queue_record& x) {
   write_accounting_fields(out, x);
   if (x.partition.has_layout()) write_partition(out, x.partition);
   if (x.discards != queue_discards{}) write_discards(out, x.discards);
+  if (x.rate.debt != 0) write_rate(out, x.rate);
   if (x.fanout.is_used()) write_fanout(out, x.fanout);
 }
 
@@ -124,6 +139,7 @@ bool read_version_5_fields(byte_reader& in, queue_record& x) {
   if (!read_accounting_fields(in, x)) return false;
   if (is_next(in, layout_marker) && !read_partition(in, x.partition)) return false;
   if (is_next(in, discards_marker) && !read_discards(in, x.discards)) return false;
+  if (is_next(in, rate_marker) && !read_rate(in, x.rate)) return false;
   return !in.ok() || in.left() == 0 || read_fanout(in, x.fanout);
 }
 

@@ -415,7 +415,8 @@ struct target_result {
   std::optional<message> item;
   // Only for `settle`. Unlike `item`, these are also in the reply to a retry.
   settled_state state = settled_state::none;
-  duration delay{0}; ///< if it is delayed
+  duration delay{0};              ///< if it is delayed
+  std::optional<move_key> move{}; ///< if it is dead and leaves for another shard. Neither kept nor forwarded
 };
 struct targets_reply {
   std::vector<target_result> items;

@@ -49,6 +49,14 @@ bool is_valid(const settings& x) {
   return fine && x.labels.size() <= limits::labels_max && (!x.zone || x.zone->size() <= limits::name_bytes_max);
 }
 
+std::uint32_t later_settings_in(const queue_rules& rules) {
+  std::uint32_t bits = 0;
+  each_rule([&](setting which, auto member) {
+    if (which >= setting::partitions && rules.*member) bits |= bit_of(which);
+  });
+  return bits;
+}
+
 settings after_change(settings from, const settings_change& by) {
   each_rule([&](setting which, auto member) {
     if ((by.named & bit_of(which)) != 0) from.rules.*member = by.values.rules.*member;

@@ -149,6 +149,9 @@ struct settings_change {
   std::vector<std::string> labels_erased; ///< names of labels or properties
   bool operator==(const settings_change&) const = default;
 };
+/// The bits of `partitions` and later settings, as far as they have a value. A release that does not know such a
+/// setting ignores its bit, but cannot decode its value.
+[[nodiscard]] std::uint32_t later_settings_in(const queue_rules& rules);
 /// The settings after the change. The result may have too many labels: is_valid() says so.
 [[nodiscard]] settings after_change(settings from, const settings_change& by);
 

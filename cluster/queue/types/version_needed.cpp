@@ -34,11 +34,8 @@ bool uses_properties(const settings_change& change) {
 
 std::uint16_t version_needed(const settings_change& change) {
   std::uint16_t version = version_if(uses_properties(change), version_properties);
-  // Earlier releases ignore the bit of a setting that they do not know, so resetting such a setting needs no upgrade.
-  std::uint32_t used = change.named & (bit_of(setting::partitions) - 1);
-  each_rule([&](setting which, auto member) {
-    if (which >= setting::partitions && change.values.rules.*member) used |= bit_of(which);
-  });
+  const std::uint32_t used =
+      (change.named & (bit_of(setting::partitions) - 1)) | later_settings_in(change.values.rules);
   for (const auto& row : setting_rows)
     if (row.number && (used & bit_of(*row.number)) != 0) version = std::max(version, row.version);
   return version;

@@ -26,6 +26,8 @@ void rate_table::add(duration now, const queue_ref& queue, const queue::activity
   add_to(s.deleted, did.deleted);
   add_to(s.expired, did.expired);
   add_to(s.dead, did.dead);
+  add_to(s.retried, did.retried);
+  add_to(s.rejected, did.rejected);
   if (lines_.size() > queues_max_) forget_front();
 }
 
@@ -41,6 +43,8 @@ queue::activity rate_table::of(duration now, const queue_ref& queue) const {
     out.deleted += s.deleted;
     out.expired += s.expired;
     out.dead += s.dead;
+    out.retried += s.retried;
+    out.rejected += s.rejected;
   }
   return out;
 }

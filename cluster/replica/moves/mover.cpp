@@ -160,6 +160,28 @@ std::optional<duration> mover::wake() const {
 
 // ---- replies --------------------------------------------------------------------------------------------------------
 
+namespace {
+
+/// A settled message whose dead-letter queue turned out not to exist is back in its queue.
+void correct_outcomes(reply_effect& reply, const std::set<queue::move_key>& refused) {
+  auto* const settled = reply.outcome ? std::get_if<queue::targets_reply>(&reply.outcome.value()) : nullptr;
+  if (settled == nullptr) return;
+  for (auto& result : settled->items) {
+    if (!result.move || !refused.contains(*result.move)) continue;
+    if (result.item && result.item->rejected)
+      result = {errc::no_dead_letter, std::nullopt};
+    else
+      result.state = queue::settled_state::visible;
+  }
+}
+
+} // namespace
+
+void held_replies::refused(const queue::move_key& move) {
+  const auto [from, to] = waiting_.equal_range(move);
+  for (auto at = from; at != to; ++at) held_.at(at->second).refused.insert(move);
+}
+
 void held_replies::expect(correlation_id who, const std::vector<queue::move_key>& moves, duration until) {
   if (full()) return;
   auto& h = held_[who];
@@ -182,7 +204,10 @@ void held_replies::release(std::map<correlation_id, held>::iterator at, std::vec
     while (from != to) from = from->second == at->first ? waiting_.erase(from) : std::next(from);
   }
   deadlines_.erase({at->second.until, at->first});
-  if (at->second.ready) out.push_back(std::move(*at->second.ready));
+  if (auto& ready = at->second.ready) {
+    correct_outcomes(*ready, at->second.refused);
+    out.push_back(std::move(*ready));
+  }
   held_.erase(at);
 }
 

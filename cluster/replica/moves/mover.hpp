@@ -97,6 +97,8 @@ public:
   void expect(correlation_id who, const std::vector<queue::move_key>& moves, duration until);
   /// The reply itself; it comes back if nothing holds it.
   [[nodiscard]] std::optional<reply_effect> add(reply_effect reply);
+  /// The target did not take this message. Call it before left().
+  void refused(const queue::move_key& move);
   /// These have left. Returns replies that nothing holds any more.
   [[nodiscard]] std::vector<reply_effect> left(const mover::settled& what);
   [[nodiscard]] std::vector<reply_effect> overdue(duration now);
@@ -106,7 +108,7 @@ public:
 
 private:
   struct held {
-    std::set<queue::move_key> open;
+    std::set<queue::move_key> open, refused;
     duration until;
     std::optional<reply_effect> ready;
   };

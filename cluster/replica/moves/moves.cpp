@@ -135,6 +135,7 @@ void move_driver::left(const queue::left& applied) {
   const mover::settled done{applied.to, applied.numbers};
   moves_.left(done);
   in_.counted.moves_left += applied.numbers.size();
+  for (const auto& number : applied.refused) held_.refused({applied.to, number});
   push(held_.left(done));
 }
 

@@ -17,7 +17,7 @@ inline constexpr unsigned reroutes_max = 16;
 /// Finishes the request with `refusal` if the home confirms the known layout, and restarts it otherwise. If the
 /// home cannot be read, the request fails with that error.
 [[nodiscard]] job_ptr make_refusal_job(result_ptr refusal);
-/// For queue::change and queue::remove.
+/// For queue::change, queue::remove and queue::settle.
 [[nodiscard]] job_ptr make_targets_job();
 [[nodiscard]] job_ptr make_get_message_job();
 [[nodiscard]] job_ptr make_stats_job();

@@ -1,6 +1,7 @@
-// Changes or removes single messages. A target with a receipt goes to the receipt's shard and nowhere else, because
-// places and claims repeat between shards. Any other goes to the partition that its id points to. If it is not there,
-// all partitions are searched, and the first that has it acts.
+// Changes, settles or removes single messages. A target with a receipt goes only to the receipt's shard, because places
+// and claims repeat between shards. Any other goes to the partition that its id points to. If it is not there, all
+// partitions are searched, and the first that has it acts.
+#include "cluster/queue/types/operation_traits.hpp"
 #include "cluster/routing/inserts/keys.hpp"
 #include "cluster/routing/jobs/jobs.hpp"
 
@@ -11,16 +12,28 @@
 namespace burrow::partitioning {
 namespace {
 
-template <class Operation>
-auto& targets_of(Operation& what) {
-  if (auto* removal = std::get_if<queue::remove>(&what.what)) return removal->targets;
-  return std::get<queue::change>(what.what).targets;
+std::vector<queue::target> targets_of(const operation& whole) {
+  std::vector<queue::target> all;
+  queue::visit_targets(whole.what, [&](const auto& targets) {
+    for (const auto& one : targets) all.push_back({one.id, one.guard});
+  });
+  return all;
+}
+
+/// The operation with only the targets at these positions.
+operation with_targets(operation whole, const std::vector<std::size_t>& positions) {
+  queue::visit_targets(whole.what, [&](auto& targets) {
+    auto all = std::exchange(targets, {});
+    for (const std::size_t n : positions) targets.push_back(std::move(all[n]));
+  });
+  return whole;
 }
 
 class targets_job final : public job {
  public:
   void start(queue_context& queue, request what) override {
     request_ = std::move(what);
+    targets_ = targets_of(*request_.what);
     states_.resize(targets().size());
     if (states_.empty()) return queue.delegate(request_.number, make_home_job());
     advance(queue);
@@ -45,7 +58,7 @@ class targets_job final : public job {
     shared_bytes body;
   };
 
-  [[nodiscard]] const std::vector<queue::target>& targets() const { return targets_of(*request_.what); }
+  [[nodiscard]] const std::vector<queue::target>& targets() const { return targets_; }
 
   void advance(queue_context& queue) {
     if (queue.layout().ending || ++rounds_ > reroutes_max) {
@@ -74,12 +87,8 @@ class targets_job final : public job {
     }
     groups_.clear();
     for (auto& [key, group] : by_shard) {
-      operation copy = *request_.what;
-      auto& own = targets_of(copy);
-      own.clear();
-      for (const std::size_t n : group) own.push_back(targets()[n]);
       ++open_;
-      queue.send(*this, key.first, std::move(copy), groups_.size());
+      queue.send(*this, key.first, with_targets(*request_.what, group), groups_.size());
       groups_.push_back(std::move(group));
     }
   }
@@ -180,6 +189,7 @@ class targets_job final : public job {
   }
 
   request request_;
+  std::vector<queue::target> targets_;
   std::vector<target_state> states_;
   std::vector<std::vector<std::size_t>> groups_; ///< the targets of each part of this round, by tag
   std::vector<std::size_t> searched_;            ///< not empty: this round is a search for these targets

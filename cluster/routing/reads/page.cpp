@@ -41,6 +41,7 @@ void page::add_taken(const operation& whole, shard_id shard, operation_result& p
   if (taken == nullptr) return;
   for (auto& undo : undo_of(whole, *taken, part.step)) joined_.claimed_elsewhere.push_back({shard, std::move(undo)});
   count_ += taken->count;
+  if (taken->count > 0) groups_ = taken->groups;
   counted_ += taken->replayed ? std::max(taken->count, taken->first_count) : taken->count;
   replayed_ = replayed_ || taken->replayed;
   now_ = std::max(now_, taken->now);
@@ -70,6 +71,7 @@ result_ptr page::join(const operation& whole, bool more) {
     auto& reply = joined_.what.emplace<queue::take_reply>();
     fill(reply);
     reply.count = count_;
+    reply.groups = groups_;
     reply.replayed = replayed_;
     reply.first_count = replayed_ ? counted_ : 0;
   } else {

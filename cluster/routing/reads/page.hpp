@@ -39,6 +39,7 @@ class page {
   instant now_;
   bool queue_exists_ = false;
   bool replayed_ = false;
+  queue::group_mode groups_ = queue::group_mode::none;
 };
 
 } // namespace burrow::partitioning

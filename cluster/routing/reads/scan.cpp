@@ -114,7 +114,9 @@ class scan final : public job {
   /// A take is probed by a look, because a list does not show the messages that the take itself would release.
   [[nodiscard]] operation probe(std::size_t index) const {
     if (take() == nullptr) return read_part(first_match(lanes_[index]));
-    return read_part(queue::look{take()->match_hidden, take()->idempotency_key});
+    // The rate does not hold back a change of attributes, and a look for hidden messages ignores it.
+    const bool looks_further = take()->match_hidden || take()->action == queue::take_action::change;
+    return read_part(queue::look{looks_further, take()->idempotency_key});
   }
 
   /// The places that a take with `only` names in this partition.

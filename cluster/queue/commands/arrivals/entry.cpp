@@ -57,6 +57,12 @@ class queue_entry {
   }
   /// The message that this one replaces, or null.
   [[nodiscard]] const held* previous() const { return out_.stored ? &*out_.stored : nullptr; }
+  /// Whether it replaces a message that stays with its worker. One that waits to move has none.
+  [[nodiscard]] bool waits_for_claim() const {
+    const held* const old = previous();
+    return old != nullptr && in_.request->command.waits_for_claim && old->item().claimed &&
+           old->item().hidden_until > txn_.now() && !old->now.lined;
+  }
 
   /// The rules that can refuse a message need a client to report to.
   errc admit_request(const insert_request& request) {
@@ -75,6 +81,8 @@ class queue_entry {
     if (!txn_.ok()) return errc::not_here;
     if (const errc problem = check(item.guard, out_.stored ? &out_.stored->item() : nullptr); problem != errc::ok)
       return problem;
+    if (waits_for_claim() && previous()->item().attributes.group != item.attributes.group)
+      return errc::invalid_parameter;
     if (const errc problem = obeys(arrival_rule::account_limits) ? check_account(request) : errc::ok;
         problem != errc::ok)
       return problem;
@@ -150,6 +158,7 @@ class queue_entry {
   errc store() {
     out_.replaced = out_.stored.has_value();
     if (out_.stored) {
+      if (waits_for_claim()) in_.item.rerun_at = std::max(in_.item.hidden_until, txn_.now());
       replace_message(txn_, queue_, *out_.stored, std::move(in_.item));
       return errc::ok;
     }

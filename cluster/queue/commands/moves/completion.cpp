@@ -22,8 +22,8 @@ void take_back(work& txn, queue_state& source, const leaving_message& refused) {
   if (refused.original.place == place{} && item.id.shard() != txn.shard() && is_copy) item.place = {txn.number()};
   if (item.place < source.record.incarnation.purged) return txn.body_gone(item.body);
   const instant due = is_copy && !item.claimed ? item.hidden_until : no_instant;
-  item.hidden_until = no_instant;
-  item.claimed = false;
+  item.hidden_until = item.rerun_at = no_instant;
+  item.claimed = item.rejected = false;
   // The retention may have changed while it was away.
   if (follows_retention(item.ttl_from) && item.expires != no_instant && source.record.rules.default_ttl_s) {
     const instant retained = expiry_under(item, retention_of(source.record.rules, {}));

@@ -40,13 +40,14 @@ ttl_source source_under_rule(const queue_rules& rules, const dead_letter_rule& r
 bool is_over_limit(work& w, const queue_state& q, const message& m) {
   const auto& rule = q.record.rules.dead_letter;
   return rule && m.claims >= rule->max_claims && may_be_dead_lettered(m) && has_sqs_rule(w, q.record) &&
-         !lacks_target(w, q);
+         !is_replaced(m) && !lacks_target(w, q);
 }
 
 /// Why an expired message moves; nothing if it is dropped. One that only waited for the next claim is not lost.
 std::optional<dead_letter_cause> reason_to_move(work& w, const queue_state& q, const held& h) {
   const message& m = h.item();
   const auto& rule = q.record.rules.dead_letter;
+  if (m.rejected && can_send_off(w, q, m)) return dead_letter_cause::rejected;
   const bool timed_out = h.now.ended || m.hidden_until <= m.expires;
   // Even if its dead-letter queue refused it earlier: that queue may exist by now.
   if (rule && timed_out && follows_retention(source_under_rule(q.record.rules, *rule, m)) && is_over_limit(w, q, m))
@@ -63,7 +64,8 @@ void move_or_drop(work& w, queue_state& q, held& h) {
     remove_message(w, q, h, removal_reason::expired);
 }
 
-const char* reason_of(dead_letter_cause why) {
+const char* reason_of(const message& item, dead_letter_cause why) {
+  if (item.rejected) return "rejected"; // also if it has waited to move since
   if (why == dead_letter_cause::max_backlog) return "max_backlog";
   return why == dead_letter_cause::expired ? "expired" : "max_claims";
 }
@@ -86,7 +88,7 @@ moved_message as_dead_letter(work& w, const queue_state& q, const dead_letter_ru
   }
   if (rule.resets_claims) out.what.claims = 0;
   const auto hops = static_cast<std::uint8_t>((m.dead_letter ? m.dead_letter->hops : 0) + 1);
-  out.what.dead_letter = {q.ref.queue, w.shard(), m.shown_id(), reason_of(why), m.claims, w.now(), hops};
+  out.what.dead_letter = {q.ref.queue, w.shard(), m.shown_id(), reason_of(m, why), m.claims, w.now(), hops};
   return out;
 }
 
@@ -140,6 +142,10 @@ bool leaves_when_released(work& w, const queue_record& q, const message& m) {
   return is_doomed(q, m) && !has_sqs_rule(w, q);
 }
 
+bool can_send_off(work& txn, const queue_state& queue, const message& item) {
+  return queue.record.rules.dead_letter && may_be_dead_lettered(item) && !lacks_target(txn, queue) && txn.ok();
+}
+
 bool is_spent(work& w, const queue_state& q, const held& h) {
   return !h.now.reprieved && is_over_limit(w, q, h.item());
 }
@@ -166,6 +172,7 @@ std::optional<move_key> move_on(work& txn, queue_state& source, const held& load
 
 std::optional<move_key> send_off(work& w, queue_state& q, held& h, dead_letter_cause why) {
   const dead_letter_rule rule = *q.record.rules.dead_letter;
+  if (why == dead_letter_cause::rejected) h.item().rejected = true;
   // Where messages are in order, one that goes does not overtake those that wait to.
   const bool waits = q.record.rules.grouping() == group_mode::fifo && q.record.moves.lined > 0 && !h.now.lined;
   const move_route route = route_of_dead_letter(w, q, h.item());

@@ -11,10 +11,12 @@
 
 namespace burrow::queue {
 
-enum class dead_letter_cause : std::uint8_t { max_claims, expired, max_backlog };
+enum class dead_letter_cause : std::uint8_t { max_claims, expired, max_backlog, rejected };
 
 /// Whether a doomed message is dead-lettered as soon as its claim ends. Under an SQS rule it becomes visible instead.
 [[nodiscard]] bool leaves_when_released(work& w, const queue_record& q, const message& m);
+/// Whether the queue has a rule that can move the message now. Check txn.ok() if not.
+[[nodiscard]] bool can_send_off(work& txn, const queue_state& queue, const message& item);
 /// Whether an SQS rule makes the next claim dead-letter it. Check w.ok().
 [[nodiscard]] bool is_spent(work& w, const queue_state& q, const held& h);
 

@@ -113,7 +113,8 @@ void store_moved(work& txn, queue_state& target, moved_message moved, const body
   item.place = {};
   item.hidden_until = moved.delayed_until > txn.now() ? moved.delayed_until : no_instant;
   item.claim = {};
-  item.claimed = item.in_ttl_order = false;
+  item.claimed = item.in_ttl_order = item.rejected = false;
+  item.rerun_at = no_instant;
   ++item.revision;
   arrival_outcome out;
   const errc problem = enter_queue(txn, target, in, out);

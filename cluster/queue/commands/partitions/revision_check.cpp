@@ -14,6 +14,7 @@ bool all_have_receipts(const std::vector<target>& targets) {
 struct depends_on_layout {
   bool operator()(const change& x) const { return !all_have_receipts(x.targets); }
   bool operator()(const remove& x) const { return !all_have_receipts(x.targets); }
+  bool operator()(const settle&) const { return false; } // it acts only with a receipt
   bool operator()(const renew&) const { return false; }
   bool operator()(const unclaim&) const { return false; }
   bool operator()(const get_claim&) const { return false; }

@@ -202,7 +202,7 @@ take_reply repeat_of(work& w, queue_state& q, keyed_request& key) {
     out.items.push_back(as_seen(q.record, std::move(h->item()), w.now()));
   }
   out.queue_exists = q.exists();
-  out.visible_left = q.record.takeable() > 0;
+  note_what_is_left(out, q.record, w.now());
   if (first.answered_again) return out;
   first.answered_again = true;
   w.state().put(key::remembered(w.memory(q).number, remembered_kind::key, key.rest), encode(*key.record),
@@ -233,7 +233,7 @@ std::optional<take_reply> hold_again(work& w, queue_state& q, keyed_request& key
     out.items.push_back(as_seen(q.record, std::move(h.item()), w.now()));
   }
   out.queue_exists = true;
-  out.visible_left = q.record.takeable() > 0;
+  note_what_is_left(out, q.record, w.now());
   if (first->answered_again) return out;
   first->answered_again = true;
   w.state().put(key::remembered(w.memory(q).number, remembered_kind::key, key.rest), encode(*key.record), key.stored);
@@ -312,7 +312,7 @@ errc refused_producers::problem_for(const insert_item& item) const {
 
 namespace {
 
-void settle(work& w, queue_state& q, const remembered_name& name, std::uint64_t number) {
+void expire_remembered(work& w, queue_state& q, const remembered_name& name, std::uint64_t number) {
   if (name.kind == remembered_kind::id) return remove_ids(w, q, name.rest);
   memory_record& memory = w.memory(q);
   const std::string key = key::remembered(memory.number, name.kind, name.rest);
@@ -359,7 +359,7 @@ void work_off_memory(work& w, std::size_t budget_left) {
     for (std::size_t n = 0; n < names.size(); ++n) {
       const auto& [due, value] = page.items[n];
       w.state().erase(due, value);
-      settle(w, w.open(names[n].queue), names[n], key::last_number(due));
+      expire_remembered(w, w.open(names[n].queue), names[n], key::last_number(due));
       if (!w.ok()) return;
     }
     if (names.size() < page.items.size()) return;

@@ -6,6 +6,7 @@
 #include "cluster/queue/commands/subscriptions/views.hpp"
 #include "cluster/queue/commands/takes/claims.hpp"
 #include "cluster/queue/indexes/backlog.hpp"
+#include "cluster/queue/records/rate_limit.hpp"
 #include "cluster/queue/types/operation_traits.hpp"
 #include "cluster/queue/types/replies.hpp"
 
@@ -56,18 +57,18 @@ struct reteller {
     }
     if (claims) x.count = x.items.size();
     x.queue_exists = q.exists();
-    x.visible_left = q.record.takeable() > 0;
+    note_what_is_left(x, q.record, w.now());
     return x;
   }
   reply operator()(targets_reply x) const {
     const bool fits = std::holds_alternative<change>(again.what) || std::holds_alternative<remove>(again.what) ||
-                      std::holds_alternative<renew>(again.what);
+                      std::holds_alternative<renew>(again.what) || std::holds_alternative<settle>(again.what);
     if (!fits) return refused_reply{};
     x.now = w.now();
     if (!is_name(again.queue.tenant) || !is_name(again.queue.queue)) return x;
     queue_state& q = w.open(again.queue);
     for (std::size_t n = 0; n < x.items.size(); ++n) x.items[n].item = message_at(w, q, kept.places.at(n));
-    x.visible_left = q.record.takeable() > 0;
+    x.visible_left = can_take_now(q.record, w.now());
     return x;
   }
   reply operator()(settings_reply x) const {

@@ -7,6 +7,7 @@
 #include "cluster/queue/commands/subscriptions/upkeep.hpp"
 #include "cluster/queue/commands/walk.hpp"
 #include "cluster/queue/records/discards.hpp"
+#include "cluster/queue/records/rate_limit.hpp"
 #include "cluster/queue/records/shared_bodies.hpp"
 
 #include <algorithm>
@@ -25,9 +26,10 @@ message copy_of(const work& txn, const message& original) {
   copy.attributes = original.attributes;
   copy.created = txn.now();
   copy.dead_letter = original.dead_letter;
+  copy.last_error = original.last_error;
   copy.ttl_from = ttl_source::queue;
-  if (!original.claimed && original.hidden_until > txn.now())
-    copy.ttl_restarted = copy.hidden_until = original.hidden_until;
+  const instant due = original.claimed ? original.rerun_at : original.hidden_until;
+  if (due > txn.now()) copy.ttl_restarted = copy.hidden_until = due;
   return copy;
 }
 
@@ -70,7 +72,24 @@ bool can_forward(work& txn, const queue_state& delivery) {
   if (!target || record.rules.pause_take.value_or(false) || target->retry_at != no_instant) return false;
   // A missing target is tried with one copy at a time.
   if (target->missing_since != no_instant && record.moves.moving > 0) return false;
-  return has_room_for_copy(txn, delivery, target->shard);
+  return rate_allowance(record, txn.now()) > 0 && has_room_for_copy(txn, delivery, target->shard);
+}
+
+/// Forwarding a copy counts as taking it.
+void count_forwarded(const work& txn, queue_state& delivery) {
+  ++delivery.did.deleted;
+  if (!delivery.record.rules.has_rate()) return;
+  spend_rate(delivery.record, 1, txn.now());
+  delivery.changed = true;
+}
+
+/// Lets a backlog wait until the rate allows its next copy.
+void wait_for_rate(const work& txn, queue_state& delivery) {
+  auto& target = delivery.record.fanout.target;
+  if (!target || target->retry_at != no_instant || !delivery.exists() || rate_allowance(delivery.record, txn.now()) > 0)
+    return;
+  target->retry_at = txn.now() + rate_wait(delivery.record, txn.now());
+  delivery.changed = true;
 }
 
 /// Nothing if there is no room to move to the partition of this message. `item` has the group of the copy.
@@ -93,7 +112,7 @@ void store_in_local_target(work& txn, const queue_state& delivery, const message
 void forward_copy(work& txn, queue_state& delivery, const held& copy, const move_route& route, bool is_new) {
   const forward_target& target = delivery.record.fanout.target.value();
   const message& item = copy.item();
-  ++delivery.did.deleted;
+  count_forwarded(txn, delivery);
   remove_message(txn, delivery, copy, removal_reason::moved);
   if (route.shard == txn.shard()) return store_in_local_target(txn, delivery, item);
   moved_message moved;
@@ -123,7 +142,7 @@ void give_copy(work& txn, queue_state& delivery, const message& original) {
   if (!txn.ok()) return;
   if (route && route->shard == txn.shard()) {
     ++delivery.did.inserted;
-    ++delivery.did.deleted;
+    count_forwarded(txn, delivery);
     return store_in_local_target(txn, delivery, original);
   }
   const auto copy = store_copy(txn, delivery, original, limits::default_ttl_s);
@@ -185,6 +204,7 @@ bool forward_backlog(work& txn, queue_state& delivery, std::size_t floor) {
     txn.edit_shard().turn = {number.value + 1}; // the other queues come first next time
     advance_first(delivery, copy->item().place);
   }
+  wait_for_rate(txn, delivery);
   return txn.ok();
 }
 

@@ -21,6 +21,6 @@ void restore_subscription(work& w, const stored_subscription& x);
 void renew_subscription(work& txn, const stored_subscription& before, instant start);
 
 /// Whether a client may make this change to the settings of a delivery queue. The others belong to its subscription.
-[[nodiscard]] bool fits_delivery_queue(const configure& what);
+[[nodiscard]] bool fits_delivery_queue(const configure& what, std::uint16_t version);
 
 } // namespace burrow::queue

@@ -1,12 +1,14 @@
 #include "cluster/queue/commands/takes/claims.hpp"
 
-#include "cluster/queue/commands/moves/moving.hpp"
-
 #include <algorithm>
 
 namespace burrow::queue {
 
 bool is_claim(const take& what) { return what.action == take_action::claim && bounded_hide(what.hide, {}).count() > 0; }
+
+bool counts_towards_rate(const take& what) {
+  return what.action == take_action::remove ? !what.match_hidden : is_claim(what);
+}
 
 namespace {
 
@@ -24,19 +26,27 @@ void reschedule_ttl(work& w, queue_state& q, held& h, duration delay) {
   if (m.expires != no_instant) set_expiry(w, q, h, due + ttl);
 }
 
-// Released for good: its receipt is stale, also while it waits for its turn to leave.
-std::optional<move_key> release_away(work& w, queue_state& q, held& h) {
-  h.item().claim = {w.number()};
+} // namespace
+
+void rerun(work& txn, queue_state& queue, held& loaded) {
+  message& item = loaded.item();
+  const instant due = item.rerun_at;
+  reset_claims(item);
+  ++item.revision;
+  loaded.now.changed = false;
+  set_hide(txn, queue, loaded, due > txn.now() ? due : no_instant, false);
+  save(txn, queue, loaded);
+}
+
+std::optional<move_key> release_away(work& w, queue_state& q, held& h, dead_letter_cause why) {
   ++h.item().revision;
   h.now.changed = true;
-  auto move = send_off(w, q, h, dead_letter_cause::max_claims);
+  auto move = send_off(w, q, h, why);
   h.item().claim = {};
   h.item().hidden_until = no_instant;
   h.item().claimed = false;
   return move;
 }
-
-} // namespace
 
 errc check(const condition& guard, const message* m) {
   const bool has_match = guard.if_match_any || !guard.if_match.empty();
@@ -72,6 +82,7 @@ void discount_abandoned_claim(work& w, const queue_state& q, held& h) {
 void grant(work& w, queue_state& q, held& h, claim_id claim, duration hide) {
   discount_abandoned_claim(w, q, h);
   message& m = h.item();
+  if (is_replaced(m)) reset_claims(m); // this is the first claim of the new body
   m.claim = claim;
   if (m.first_claimed == no_instant && w.version() >= version_first_claim) m.first_claimed = w.now();
   ++m.claims;
@@ -89,7 +100,14 @@ std::optional<move_key> change_attributes(work& w, queue_state& q, held& h, cons
   if (ttl) set_own_ttl(w, q, h, *ttl);
   if (hide) {
     const duration left = bounded_hide(hide, {});
-    if (left.count() == 0 && leaves_when_released(w, q.record, m)) return release_away(w, q, h);
+    if (left.count() == 0 && is_replaced(m)) {
+      rerun(w, q, h);
+      return std::nullopt;
+    }
+    if (left.count() == 0 && leaves_when_released(w, q.record, m)) {
+      m.claim = {w.number()}; // its receipt is stale, also while it waits to move
+      return release_away(w, q, h, dead_letter_cause::max_claims);
+    }
     if (left.count() == 0) m.claim = {};
     reschedule_ttl(w, q, h, left);
     set_hide(w, q, h, left.count() == 0 ? no_instant : w.now() + left, m.claim.value != 0);
@@ -105,6 +123,7 @@ void undo(work& w, queue_state& q, claim_id claim, place at) {
   if (!h) return;
   message& m = h->item();
   if (m.claim != claim || claim.value == 0 || h->now.changed || m.claims == 0 || m.is_gone(w.now())) return;
+  if (is_replaced(m)) return rerun(w, q, *h);
   m.claim = {};
   --m.claims;
   --m.claims_total;

@@ -2,12 +2,15 @@
 // order in which messages are taken (walk.hpp) nor when a hide has run out (sweep.hpp).
 #pragma once
 
+#include "cluster/queue/commands/moves/moving.hpp"
 #include "cluster/queue/indexes/backlog.hpp"
 
 namespace burrow::queue {
 
 /// Whether a take hides what it gets, with receipts. One without a hide only shows it.
 [[nodiscard]] bool is_claim(const take& what);
+/// Claims and removals do. A removal that includes hidden messages clears a queue, and is no worker's take.
+[[nodiscard]] bool counts_towards_rate(const take& what);
 
 /// Whether the guards let a request act on this message (null = there is none). Errors: receipt_stale, etag_mismatch,
 /// already_exists, message_not_found.
@@ -27,6 +30,10 @@ void grant(work& w, queue_state& q, held& h, claim_id claim, duration hide);
 /// any more then, and if another shard has to be told, it returns which move that is.
 std::optional<move_key> change_attributes(work& w, queue_state& q, held& h, const ttl_choice& ttl,
                                           std::optional<duration> hide);
+/// Ends the claim of a message that was replaced under it. The message starts again, and is saved.
+void rerun(work& txn, queue_state& queue, held& loaded);
+/// Sends a message whose receipt the caller has made stale to the dead-letter queue, and leaves it as a reply shows it.
+std::optional<move_key> release_away(work& w, queue_state& q, held& h, dead_letter_cause why);
 /// Undoes a claim: visible again and not counted, unless the message has moved on.
 void undo(work& w, queue_state& q, claim_id claim, place at);
 

@@ -3,6 +3,7 @@
 #include "cluster/queue/commands/commands.hpp"
 #include "cluster/queue/commands/retries/idempotency.hpp"
 #include "cluster/queue/commands/takes/claims.hpp"
+#include "cluster/queue/records/rate_limit.hpp"
 
 #include <algorithm>
 
@@ -123,7 +124,7 @@ targets_reply run(work& w, queue_state& q, const renew& what) {
     forget(w, q, found->key);
   else
     remember(w, q, found->key, found->key.record->request, found->key.record->answer);
-  out.visible_left = q.record.takeable() > 0;
+  out.visible_left = can_take_now(q.record, w.now());
   return out;
 }
 

@@ -120,11 +120,19 @@ message as_seen(const queue_record& q, message&& m, instant now) {
   if (m.hidden_until == no_instant || m.hidden_until > now) return std::move(m);
   if (is_doomed(q, m)) {
     m.hidden_until = now + duration{1};
-  } else {
-    m.hidden_until = no_instant;
-    m.claimed = false;
+    return std::move(m);
   }
+  const instant due = visible_from(q, m);
+  if (is_replaced(m)) reset_claims(m);
+  m.hidden_until = due > now ? due : no_instant;
+  m.claimed = false;
   return std::move(m);
+}
+
+void note_what_is_left(take_reply& reply, const queue_record& queue, instant now) {
+  reply.groups = queue.rules.grouping();
+  if (queue.rules.has_rate() && queue.takeable() > 0) reply.rate_wait = rate_wait(queue, now);
+  reply.visible_left = queue.takeable() > 0 && reply.rate_wait.count() == 0;
 }
 
 place_range range_of(work& w, queue_state& q, const position& at, bool lifo) {
@@ -178,6 +186,12 @@ bool would_delete_skipped(const taking& t) {
   return !from.lifo || h->item().is_visible(t.w.now());
 }
 
+// A worker that could get at what is held back would break the order of its group.
+bool breaks_group_order(const queue_record& queue, const take& what, bool lifo) {
+  const group_mode mode = queue.rules.grouping();
+  return mode != group_mode::none && (lifo || (what.match_hidden && mode == group_mode::fifo)) && is_claim(what);
+}
+
 take_reply take_now(work& w, queue_state& q, const take& what) {
   take_reply out;
   out.now = w.now();
@@ -188,11 +202,7 @@ take_reply take_now(work& w, queue_state& q, const take& what) {
   out.by_priority = order.by_priority;
   out.problem = order.problem;
   if (out.problem == errc::ok && what.ttl && q.record.rules.too_long(*what.ttl)) out.problem = errc::ttl_too_long;
-  // A worker that could get at what is held back would break the order of its group.
-  const group_mode mode = q.record.rules.grouping();
-  const bool jumps = out.lifo || (what.match_hidden && mode == group_mode::fifo);
-  if (out.problem == errc::ok && mode != group_mode::none && jumps && is_claim(what))
-    out.problem = errc::invalid_parameter;
+  if (out.problem == errc::ok && breaks_group_order(q.record, what, out.lifo)) out.problem = errc::invalid_parameter;
   if (out.problem != errc::ok) return out;
   // Half of the bound at most, so that a take gets on however much is due.
   // If more is due, the take returns what it knows to be visible. No message is delivered wrongly or twice, but older
@@ -202,6 +212,7 @@ take_reply take_now(work& w, queue_state& q, const take& what) {
 
   taking t{.w = w, .q = q, .what = what, .out = out};
   t.claims = is_claim(what);
+  if (q.record.rules.has_rate() && counts_towards_rate(what)) t.allowed = rate_allowance(q.record, w.now());
   t.named = is_named_claim(w, what);
   if (t.named && q.record.takeable() > 0 && !has_room_for_name(w, q, what.bounds)) {
     out.problem = errc::dedupe_full;
@@ -231,10 +242,11 @@ take_reply take_now(work& w, queue_state& q, const take& what) {
     out.more = true;
     out.last = {};
   }
+  if (t.allowed != no_rate_limit) spend_rate(q.record, out.count, w.now());
   if (t.claims) settle_diverted(out, t.awaits_move);
   if (t.named && !out.items.empty() && w.ok()) name_claim(w, q, out.items, bounded_hide(what.hide, {}));
   out.queue_exists = q.exists();
-  out.visible_left = q.record.takeable() > 0;
+  note_what_is_left(out, q.record, w.now());
   return out;
 }
 

@@ -9,6 +9,7 @@
 #include "cluster/queue/commands/takes/named_claims.hpp"
 #include "cluster/queue/commands/walk.hpp"
 #include "cluster/queue/indexes/groups.hpp"
+#include "cluster/queue/records/rate_limit.hpp"
 
 namespace burrow::queue {
 
@@ -22,8 +23,10 @@ struct taking {
   claim_id claim{};
   std::uint64_t bytes = 0;
   bool awaits_move = false; ///< the first message of a fifo group has left for another shard, and may come back
+  std::uint64_t allowed = no_rate_limit; ///< by the queue's rate
 
   bool has_room(const message* m) const {
+    if (out.count >= allowed) return false;
     // A claim that takes over a claimed message needs no more room than that one had.
     return !claims || (m != nullptr && m->claimed) || claims_left(q.record, what.fallback) > 0;
   }
