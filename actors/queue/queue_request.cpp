@@ -50,7 +50,8 @@ bool added_visible_message(const operation& insert, const queue::insert_reply& r
   for (std::size_t i = 0; i < std::min(request->items.size(), reply.items.size()); ++i) {
     const auto status = reply.items[i].status;
     const bool stored = status == queue::insert_status::created || status == queue::insert_status::replaced;
-    if (stored && request->items[i].hide.value_or(request->fallback.hide) == duration{0}) return true;
+    const auto& sent = request->items[i];
+    if (stored && !sent.due && sent.hide.value_or(request->fallback.hide) == duration{0}) return true;
   }
   return false;
 }

@@ -63,10 +63,10 @@ answer_if_idle try_it(work& w, queue_state& q, const take& what) {
   return idle ? answer_if_idle{std::move(made)} : std::nullopt;
 }
 
-change only(const change& what, const target& one) { return {{one}, what.ttl, what.hide}; }
+change only(const change& what, const target& one) { return {{one}, what.ttl, what.hide, what.due}; }
 remove only(const remove&, const target& one) { return {{one}}; }
 settle only(const settle&, const settle_target& one) { return {{one}}; }
-bool changes_what_it_finds(const change& what) { return what.ttl || what.hide; }
+bool changes_what_it_finds(const change& what) { return what.ttl || what.hide || what.due; }
 bool changes_what_it_finds(const one_of<remove, settle> auto&) { return true; }
 
 // One after the other, since the first that is met settles it.

@@ -17,10 +17,10 @@ import botocore.exceptions
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import ROOT, Checks, Client, Node  # noqa: E402
+from burrow_node import ROOT, Checks, Node  # noqa: E402
 from partitioned import EvenCluster, configure, stats_of  # noqa: E402
 from ports import free_ports  # noqa: E402
-from resource_usage import process_figure  # noqa: E402
+from resource_usage import process_figure, series  # noqa: E402
 
 CLIENTS, DAY = ROOT + '/test/conformance/sqs', 86400
 os.environ.update(AWS_ACCESS_KEY_ID='any', AWS_SECRET_ACCESS_KEY='thing', AWS_DEFAULT_REGION='us-east-1',
@@ -159,9 +159,6 @@ def million_delayed(node):
         seconds = statistics.median(take_seconds() for _ in range(500))
         return seconds, process_figure(node, 'status', 'RssAnon') / 1024
 
-    def log_length():
-        return sum(shard['applied'] for shard in Client(node.admin).call('GET', '/admin/v1/shards').json()['shards'])
-
     def fill(batches):
         sender = node.client()
         for _ in range(batches):
@@ -176,9 +173,9 @@ def million_delayed(node):
     check('a million messages that are due in a month do not slow takes', after[0] < 1.5 * before[0])
     check('and cost no memory', after[1] < before[1] + 16)
     time.sleep(70)  # until the shard has forgotten the requests of this gateway
-    entries = log_length()
+    writes = series(node, 'burrow_log_writes_total')
     time.sleep(15)
-    check('and no log entries', log_length() == entries)
+    check('and no log entries', writes and series(node, 'burrow_log_writes_total') == writes)
 
 
 def main():

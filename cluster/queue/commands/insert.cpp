@@ -15,7 +15,7 @@ namespace {
 /// The message of an item, with the delay and the ttl that the item gives. The queue's defaults come later.
 void describe(work& txn, const insert_request& request, const body_ref& body, arrival& in) {
   const insert_item& item = request.item;
-  const auto after = [&](duration time) { return time.count() == 0 ? no_instant : txn.now() + time; };
+  const auto after = [](instant start, duration time) { return time.count() == 0 ? no_instant : start + time; };
   in.request = &request;
   in.item.name = item.name;
   in.item.body = body;
@@ -23,8 +23,11 @@ void describe(work& txn, const insert_request& request, const body_ref& body, ar
   in.item.dead_letter = item.origin;
   in.item.last_error = item.last_error;
   in.item.created = txn.now();
-  if (item.hide) {
-    in.item.hidden_until = after(bounded_hide(item.hide, {}));
+  if (item.due) {
+    if (*item.due > txn.now()) in.item.hidden_until = in.item.ttl_restarted = *item.due;
+    in.fallback_delay.reset();
+  } else if (item.hide) {
+    in.item.hidden_until = after(txn.now(), bounded_delay(*item.hide));
     in.fallback_delay.reset();
   } else {
     in.fallback_delay = request.command.fallback.hide;
@@ -33,7 +36,7 @@ void describe(work& txn, const insert_request& request, const body_ref& body, ar
     in.fallback_ttl = request.command.fallback.ttl;
     return;
   }
-  in.item.expires = after(bounded_ttl(item.ttl, {}));
+  in.item.expires = after(in.item.ttl_start(), bounded_ttl(item.ttl, {}));
   if (txn.version() >= version_retention) in.item.ttl_from = ttl_source::own;
 }
 
@@ -41,6 +44,7 @@ errc insert_message(work& txn, queue_state& queue, const insert_request& request
                     insert_result& result, std::uint64_t& dropped) {
   if (request.item.refused != errc::ok) return request.item.refused;
   if (!request.item.name.empty() && !is_name(request.item.name)) return errc::invalid_name;
+  if (request.item.due && is_too_far_ahead(*request.item.due, txn.now())) return errc::invalid_parameter;
   arrival in;
   describe(txn, request, body, in);
   arrival_outcome out;

@@ -1,4 +1,5 @@
 #include "cluster/queue/commands/commands.hpp"
+#include "cluster/queue/commands/reschedule.hpp"
 #include "cluster/queue/commands/retries/deduplication.hpp"
 #include "cluster/queue/commands/retries/idempotency.hpp"
 #include "cluster/queue/commands/size_limits.hpp"
@@ -63,6 +64,7 @@ targets_reply run(work& w, queue_state& q, const change& what) {
   const bool too_long = what.ttl && q.record.rules.too_long(*what.ttl);
   return each(w, q, what.targets, too_long ? errc::ttl_too_long : errc::ok,
               [&](held& h, const target&, targets_reply& out) {
+                if (what.due) return reschedule(w, q, h, *what.due, what.ttl);
                 if (const auto move = change_attributes(w, q, h, what.ttl, what.hide)) out.moves.push_back(*move);
                 return errc::ok;
               });

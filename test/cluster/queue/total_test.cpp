@@ -56,7 +56,7 @@ TEST_CASE_FIXTURE(machine_fixture, "times beyond what a client may ask for are c
   put(what);
   const auto a = *ask<message_answer>(get_message{"a"}).item, b = *ask<message_answer>(get_message{"b"}).item;
   CHECK(a.expires == now + std::chrono::seconds(limits::ttl_s_max));
-  CHECK(a.hidden_until == now + std::chrono::seconds(limits::hide_s_max));
+  CHECK(a.hidden_until == now + std::chrono::seconds(limits::delay_s_max));
   CHECK(b.expires == no_instant);
   CHECK(b.hidden_until == no_instant);
 }

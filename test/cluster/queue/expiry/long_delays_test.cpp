@@ -17,6 +17,17 @@ struct delays_fixture : sqs_fixture {
     put(delayed(delay, ttl));
     return read("m").expires - now;
   }
+  queue::insert_result insert_at(instant due, std::optional<duration> ttl = {}) {
+    auto command = delayed(0s, ttl);
+    command.items[0].hide.reset();
+    command.items[0].due = due;
+    return put(command).items.at(0);
+  }
+  errc reschedule_to(instant due, std::optional<duration> ttl = {}) {
+    const errc problem = run_one<queue::targets_reply>(queue::change{{{"m", {}}}, ttl, {}, due}).items.at(0).problem;
+    CHECK(check() == "");
+    return problem;
+  }
   duration reschedule(duration delay) {
     run_one<queue::targets_reply>(queue::change{{{"m", {}}}, {}, delay});
     CHECK(check() == "");
@@ -51,6 +62,45 @@ TEST_CASE_FIXTURE(delays_fixture, "long delays: later messages stay in the ttl o
   send();
   CHECK(list().items.at(0).in_ttl_order);
   CHECK(check() == "");
+}
+
+TEST_CASE_FIXTURE(delays_fixture, "long delays: a delay of months has its own expiry deadline, whatever its ttl") {
+  upgrade();
+  CHECK(insert_delayed(366 * day, 400 * day) == 400 * day);
+  CHECK(read("m").hidden_until == now + 366 * day);
+  send();
+  CHECK(list().items.at(0).in_ttl_order);
+  CHECK(check() == "");
+}
+
+TEST_CASE_FIXTURE(delays_fixture, "long delays: every ttl starts at the due time") {
+  upgrade();
+  CHECK(insert_at(now + 1min).expires == now + 1min + 4 * day);
+  CHECK(insert_at(now - 1 * day, 1h).expires == now + 1h);
+  CHECK(stats().visible == 1);
+  CHECK(insert_at(now + 366 * day + 1ms).problem == errc::invalid_parameter);
+  CHECK(insert_at(now + 366 * day, 1h).expires == now + 366 * day + 1h);
+  CHECK(check() == "");
+  pass(366 * day - 1ms);
+  CHECK(claim(1, 1min).count == 0);
+  pass(1ms);
+  CHECK(claim(1, 1min).count == 1);
+}
+
+TEST_CASE_FIXTURE(delays_fixture, "long delays: a new due time keeps the length of the ttl, and ends an old receipt") {
+  upgrade();
+  insert_at(now + 30 * day, 1h);
+  CHECK(reschedule_to(now + 1 * day) == errc::ok);
+  CHECK(read("m").expires == now + 25h);
+  CHECK(reschedule_to(now + 367 * day) == errc::invalid_parameter);
+  CHECK(reschedule_to(now - 1s, 2h) == errc::ok);
+  REQUIRE(claim(1, 1min).count == 1);
+  CHECK(reschedule_to(now + 1 * day) == errc::message_claimed);
+  pass(1min);
+  CHECK(reschedule_to(now + 1 * day) == errc::ok);
+  CHECK(read("m").expires == now + 26h);
+  CHECK(read("m").claim.value == 0);
+  CHECK(stats().delayed == 1);
 }
 
 TEST_CASE_FIXTURE(delays_fixture, "long delays: rescheduling moves the ttl, but extending a claim does not") {
