@@ -350,6 +350,20 @@ groups:
           summary: 'A message in {{ $labels.account }}/{{ $labels.queue }} has used {{ $value | humanizePercentage }} of its ttl.'
           runbook_url: alerts.md#burrowmessagesabouttoexpire
 
+      - alert: BurrowSubscriptionFailing
+        expr: max by (cluster, account, source, subscription) (burrow_subscription_failing_seconds{state="failing"}) > 300
+        labels: {severity: warning}
+        annotations:
+          summary: 'Subscription {{ $labels.subscription }} of {{ $labels.account }}/{{ $labels.source }} is failing.'
+          runbook_url: alerts.md#burrowsubscriptionfailing
+
+      - alert: BurrowWebhookGone
+        expr: max by (cluster, account, source, subscription) (burrow_subscription_failing_seconds{state="gone"})
+        labels: {severity: warning}
+        annotations:
+          summary: 'A 410 has paused subscription {{ $labels.subscription }} of {{ $labels.account }}/{{ $labels.source }}.'
+          runbook_url: alerts.md#burrowwebhookgone
+
       - alert: BurrowWebhooksDropped
         expr: sum by (cluster) (increase(burrow_webhook_given_up_total{action="dropped"}[15m])) > 0
         labels: {severity: warning}

@@ -402,6 +402,17 @@ tests:
       - {expr: *firing, eval_time: 8m, exp_samples: [{labels: '{alertname="BurrowWebhooksDropped"}', value: 1}]}
       - {expr: *firing, eval_time: 30m, exp_samples: []}
 
+  - name: a subscription fails, and then its receiver is gone
+    interval: 1m
+    input_series:
+      - {series: 'burrow_subscription_failing_seconds{instance="n1", account="shop", source="orders", subscription="a", state="failing"}', values: '0+60x10 stale'}
+      - {series: 'burrow_subscription_failing_seconds{instance="n1", account="shop", source="orders", subscription="a", state="gone"}', values: '_x11 660+60x5'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 4m, exp_samples: []}
+      - {expr: *firing, eval_time: 7m, exp_samples: [{labels: '{alertname="BurrowSubscriptionFailing"}', value: 1}]}
+      - {expr: *firing, eval_time: 14m, exp_samples: [{labels: '{alertname="BurrowWebhookGone"}', value: 1}]}
+
   - name: an account is over its rate
     interval: 1m
     input_series:

@@ -246,8 +246,8 @@ constexpr cli_flag queue_list_flags[] = {
     {"text", "T", "With --all, list only queues whose ACCOUNT/QUEUE contains T. Default: all queues."},
     {"where", "CONDITION",
      "With --all, list only queues that are growing, old (a message has waited 5 minutes), idle (no worker takes), "
-     "dead (have dead letters), paused, discarded (have discarded messages) or expiring (a message has used 80 % of "
-     "its ttl). Default: all queues."},
+     "dead (have dead letters), paused, discarded (have discarded messages), expiring (a message has used 80 % of "
+     "its ttl) or failing (delivery queues of failing subscriptions). Default: all queues."},
     {"sort", "COLUMN", "With --all, sort by this column. Default: name."},
     {"limit", "N", "With --all, the maximum number of queues. Default: 100."},
 };

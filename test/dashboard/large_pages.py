@@ -31,7 +31,7 @@ def queues_page(path):
     total = {**{k: one[k] for k in ('visible', 'delayed', 'claimed', 'moving', 'bytes', 'oldest_visible_age')}, 'per_second': rates}
     return 'application/json', json.dumps({
         'as_of': '2026-01-31T12:00:00Z', 'complete': True, 'total': QUEUES, 'sum': total, 'queues': rows,
-        'counts': {'all': QUEUES, 'growing': 3, 'old': 0, 'idle': 0, 'dead': 0, 'paused': 0, 'discarded': 0, 'expiring': 0},
+        'counts': {'all': QUEUES, 'growing': 3, 'old': 0, 'idle': 0, 'dead': 0, 'paused': 0, 'discarded': 0, 'expiring': 0, 'failing': 0},
         'next': str(after + limit)})
 
 

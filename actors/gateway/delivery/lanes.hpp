@@ -6,6 +6,7 @@
 #pragma once
 
 #include "actors/gateway/delivery/request.hpp"
+#include "cluster/queue/types/command.hpp"
 
 #include <array>
 

@@ -199,6 +199,7 @@ http_response serve_events(admin_context& admin, const admin_request& request) {
   const auto from = as_event_time(since);
   if (!since.empty() && !from) return bad("\"since\" must be a UTC time such as 2026-01-31T12:00:00Z.");
   std::ranges::move(admin.key_events->all(), std::back_inserter(seen->events));
+  std::ranges::move(admin.queues->subscription_events(), std::back_inserter(seen->events));
   std::ranges::stable_sort(seen->events, {}, &cluster_event::wall);
   json list = json::array();
   for (auto e = seen->events.rbegin(); e != seen->events.rend() && list.size() < *limit; ++e) {

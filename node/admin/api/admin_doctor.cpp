@@ -78,6 +78,7 @@ void add_partition_findings(const admin_context& admin, std::vector<finding>& fi
   if (std::ranges::count(findings, severity::bad, &finding::how) > 0) return;
   const auto seen = admin.queues->latest_survey();
   if (!seen) return;
+  std::ranges::move(diagnose_deliveries(*seen), std::back_inserter(findings));
   std::ranges::move(diagnose_discards(*seen), std::back_inserter(findings));
   std::vector<partitioned_queue> queues;
   for (const auto& one : *seen->queues)

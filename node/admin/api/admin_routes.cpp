@@ -155,11 +155,12 @@ const admin_route admin_route_table[] = {
      .parameters = {
          {"account", any_string, "Only queues of this account"},
          {"text", any_string, "Only queues whose `account/queue` contains this text"},
-         {"where", R"({"enum": ["growing", "old", "idle", "dead", "paused", "discarded", "expiring"]})",
+         {"where", R"({"enum": ["growing", "old", "idle", "dead", "paused", "discarded", "expiring", "failing"]})",
           "growing: more messages arrive than leave; old: the first visible message has waited 5 minutes; "
           "idle: no worker takes messages; dead: the queue's dead-letter queue is not empty; "
           "discarded: it has discarded messages, even if it no longer exists; "
-          "expiring: its oldest message has used 80 % of its ttl"},
+          "expiring: its oldest message has used 80 % of its ttl; "
+          "failing: it is the delivery queue of a subscription that is failing, or that a 410 has paused"},
          {"sort", R"({"enum": ["name", "visible", "oldest", "claimed", "in", "taken", "growth", "dead", "bytes",
                                "discarded"]})",
           "Default: name. discarded is the time of the last unexpected discard"},

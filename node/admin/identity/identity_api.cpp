@@ -6,6 +6,7 @@
 #include "node/admin/common/cluster_names.hpp"
 #include "node/admin/identity/identity_audit.hpp"
 #include "node/admin/identity/key_secrets.hpp"
+#include "node/admin/identity/webhook_secrets.hpp"
 #include "node/base/node_process.hpp"
 
 #include <fmt/format.h>
@@ -136,6 +137,14 @@ identity_api::answer identity_api::order_all_keys(order_reader& reader, const or
   if (!done) return problem_of_order(done.error());
   json out{{"missing", json::array()}, {"changed", done->changed}, {"next", done->next ? json(*done->next) : json()}};
   if (seals) out["locked"] = count_locked_secrets(*known_);
+  if (!seals || done->next || version_->in_force() < queue::version_subscriptions) return out;
+  const bool has_controls = version_->in_force() >= queue::version_webhook_controls;
+  const webhooks::policy keys({.keys = known_->keys(), .has_controls = [has_controls] { return has_controls; }});
+  const auto resealed = reseal_webhooks(system_, shards_, keys);
+  if (!resealed) return problem_from(resealed.error());
+  out["changed"] = done->changed + resealed->changed;
+  out["locked"] = count_locked_secrets(*known_) + resealed->locked;
+  if (resealed->has_more) out["next"] = identity::pages_count - 1;
   return out;
 }
 

@@ -51,6 +51,9 @@ void add_discard_series(metric_page& page, const discard_figures& figures, insta
     page.add("burrow_queue_unexpected_discard_age_seconds",
              std::max(0.0, static_cast<double>(now.ms - unexpected.last.ms) / 1000),
              {account, name, partition, source, subscription});
+  if (const auto& health = figures.delivery; health.needs_attention(figures.backlog, now))
+    page.add("burrow_subscription_failing_seconds", std::max(0.0, static_cast<double>(now.ms - health.since.ms) / 1000),
+             {account, source, subscription, health.is_gone ? "gone" : "failing"});
   if (reports_ttl(figures.next_expiry, now))
     page.add("burrow_queue_oldest_ttl_used_ratio", static_cast<double>(figures.next_expiry.used_per_mille(now)) / 1000,
              {account, name, partition});
@@ -100,13 +103,15 @@ void select_queues(std::vector<queue_figures*>& queues, std::size_t most) {
 }
 
 bool has_discard_series(const queue::queue_summary& summary, instant listed_until) {
-  return !summary.discards.empty() || reports_ttl(summary.next_expiry, listed_until);
+  return !summary.discards.empty() || reports_ttl(summary.next_expiry, listed_until) ||
+         summary.delivery.since != no_instant;
 }
 
 void select_discards(std::vector<discard_figures>& queues, std::size_t most, instant now) {
   if (queues.size() <= most) return;
   const auto is_quiet = [&](const discard_figures& one) {
-    return one.counts.unexpected.last + discard_alert_lasts < now && !one.next_expiry.warns(now);
+    return one.counts.unexpected.last + discard_alert_lasts < now && !one.next_expiry.warns(now) &&
+           !one.delivery.needs_attention(one.backlog, now);
   };
   std::ranges::sort(queues, {}, [&](const discard_figures& one) {
     return std::tuple<bool, std::int64_t, const queue_ref&, shard_id>{is_quiet(one), -one.counts.total().last.ms,

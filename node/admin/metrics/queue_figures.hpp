@@ -34,7 +34,8 @@ struct queue_figures {
   bool holds_dead_letters = false;
 };
 
-/// A queue that has discarded messages, or may do so. These are selected apart from `queue_figures`, because depth says
+/// A queue that has discarded messages, or may do so, or whose subscription fails.
+/// These are selected apart from `queue_figures`, because depth says
 /// nothing about them.
 struct discard_figures {
   queue_ref name;
@@ -43,6 +44,8 @@ struct discard_figures {
   bool is_delivery_queue = false;
   queue::discard_counts counts{};
   queue::expiry_forecast next_expiry{};
+  queue::delivery_health delivery{};
+  std::uint64_t backlog = 0;
 };
 
 struct shard_figures {

@@ -73,8 +73,8 @@ void take_listed_page(const shard_question& asked, const queue::answer& page, sh
     const queue_ref name{account, summary.name};
     const std::string partition = summary.partitions > 1 ? std::to_string(summary.partition) : "";
     if (has_discard_series(summary, queues->now + shard_listing_age_max))
-      into.discards.push_back(
-          {name, asked.shard, partition, summary.is_delivery_queue, summary.discards, summary.next_expiry});
+      into.discards.push_back({name, asked.shard, partition, summary.is_delivery_queue, summary.discards,
+                               summary.next_expiry, summary.delivery, stored_counts::of(summary).messages()});
     const auto counts = stored_counts::of(summary);
     if (counts.messages() == 0) continue;
     into.queues.push_back({.name = name, .shard = asked.shard, .partition = partition, .counts = counts});

@@ -49,6 +49,7 @@ class queue_api {
   [[nodiscard]] usage_page usage_seen_by(const account_view& of);
   /// Null if the first survey takes longer than a moment.
   [[nodiscard]] std::shared_ptr<const survey> latest_survey() { return survey_.latest(); }
+  [[nodiscard]] std::vector<cluster_event> subscription_events() const { return survey_.events().all(); }
 
   struct order {
     const nlohmann::ordered_json& body;

@@ -12,8 +12,8 @@ namespace {
 
 using json = nlohmann::ordered_json;
 
-constexpr std::array<std::string_view, 7> conditions{"growing", "old",       "idle",    "dead",
-                                                     "paused",  "discarded", "expiring"};
+constexpr std::array<std::string_view, 8> conditions{"growing", "old",       "idle",     "dead",
+                                                     "paused",  "discarded", "expiring", "failing"};
 constexpr std::array<std::string_view, 10> orders{"name",  "visible", "oldest", "claimed", "in",
                                                   "taken", "growth",  "dead",   "bytes",   "discarded"};
 
@@ -50,7 +50,7 @@ unsigned conditions_of(const survey& all, const surveyed_queue& q) {
   const bool paused = q.insert_paused || q.take_paused;
   return unsigned{growing} | unsigned{age >= old_queue_age} << 1 | unsigned{idle} << 2 |
          unsigned{dead_letters_of(all, q) > 0} << 3 | unsigned{paused} << 4 | unsigned{!q.discards.empty()} << 5 |
-         unsigned{q.next_expiry.warns(all.at)} << 6;
+         unsigned{q.next_expiry.warns(all.at)} << 6 | unsigned{is_failing(q, all.at)} << 7;
 }
 /// 0: it is none, so that every queue is like that.
 unsigned bit_of(std::string_view condition) {
@@ -75,6 +75,7 @@ json queue_json(const survey& all, const surveyed_queue& q) {
            {"dead_letter_queue", q.dead_letters.empty() ? json() : json(q.dead_letters)},
            {"dead", q.dead_letters.empty() ? json() : json(dead_letters_of(all, q))}};
   put_discards(row, q.discards, q.next_expiry, all.at);
+  if (is_failing(q, all.at)) row["notes"].push_back("The subscription " + failure_text(q) + '.');
   return row;
 }
 

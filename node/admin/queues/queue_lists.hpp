@@ -36,7 +36,8 @@ struct queue_choice {
   std::optional<bool> down;  ///< nothing: names up, figures down
   std::size_t limit = 100, after = 0;
 };
-/// growing, old, idle (nobody takes), dead (its dead-letter queue holds something), paused, discarded, expiring.
+/// growing, old, idle (nobody takes), dead (its dead-letter queue holds something), paused, discarded, expiring,
+/// failing.
 [[nodiscard]] std::span<const std::string_view> queue_conditions();
 [[nodiscard]] std::span<const std::string_view> queue_orders();
 

@@ -96,6 +96,7 @@ void take_counts(surveyed_queue& to, const queue::queue_summary& from) {
   to.is_gone = !from.discards.empty() && !from.has_settings && to.messages() + from.subscriptions == 0;
   to.discards = from.discards;
   to.next_expiry = from.next_expiry;
+  to.delivery = from.delivery;
   if (from.has_settings) return;
   to.insert_paused = to.take_paused = false;
   to.dead_letters.clear();
@@ -177,6 +178,7 @@ void queue_survey::run(job& self) {
     lock.unlock();
     const auto begin = o_.clock().steady;
     auto made = take(before ? *before : survey{}, watched ? ~std::size_t{0} : unwatched_queues_max);
+    if (made) events_.observe(*made);
     if (made)
       history_.add(*made);
     else

@@ -8,6 +8,7 @@
 #include "cluster/placement/route.hpp"
 #include "node/admin/common/job_runner.hpp"
 #include "node/admin/common/shard_questions.hpp"
+#include "node/admin/queues/delivery_views.hpp"
 #include "node/admin/queues/queue_history.hpp"
 
 #include <map>
@@ -36,6 +37,7 @@ struct surveyed_queue {
   bool is_gone = false; ///< only its counts of discarded messages are left, so it does not count as a queue
   queue::discard_counts discards;
   queue::expiry_forecast next_expiry;
+  queue::delivery_health delivery{};
 
   [[nodiscard]] std::uint64_t messages() const { return visible + delayed + claimed; }
   [[nodiscard]] queue_ref ref() const { return {account, queue}; }
@@ -76,6 +78,7 @@ class queue_survey {
   /// The last one; waits a moment for the first, or where the last one is old. Null: it takes longer. Any thread.
   [[nodiscard]] std::shared_ptr<const survey> latest();
   [[nodiscard]] queue_history& history() { return history_; }
+  [[nodiscard]] const delivery_events& events() const { return events_; }
 
  private:
   struct seen_shard {
@@ -99,6 +102,7 @@ class queue_survey {
   caf::actor_system& system_;
   const survey_options o_;
   queue_history history_;
+  delivery_events events_;
   std::map<shard_id, seen_shard> seen_; ///< used only by the job
 
   std::mutex mutex_;

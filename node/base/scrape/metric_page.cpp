@@ -32,6 +32,9 @@ constexpr scraped_metric scraped_metric_rows[] = {
     {"burrow_queue_oldest_ttl_used_ratio", "account, queue, partition",
      "Share of its ttl that the oldest message of a queue has used. Only if it is at least 0.5, and the expiry would "
      "be an unexpected discard."},
+    {"burrow_subscription_failing_seconds", "account, source, subscription, state",
+     "Time since the first failure of a subscription that has failed at least three times in a row (failing), or that "
+     "a 410 has paused (gone). Other subscriptions have no series."},
     {"burrow_queues_omitted", "", "Queues and partitions that have messages but no series, because of metrics.queues."},
     {"burrow_queue_sample_age_seconds", "", "Age of the queue and account figures in this scrape."},
     {"burrow_account_messages", "account, state",

@@ -84,7 +84,7 @@ candidates listed(const cli_context& context, const char* list, const char* name
 candidates values_of(const std::string& command, const cli_context& context, const std::string& flag) {
   if (flag == "sort" && command == "queue list")
     return {"visible", "oldest", "claimed", "in", "taken", "growth", "dead", "bytes", "discarded"};
-  if (flag == "where") return {"growing", "old", "idle", "dead", "paused", "discarded", "expiring"};
+  if (flag == "where") return {"growing", "old", "idle", "dead", "paused", "discarded", "expiring", "failing"};
   if (flag == "state") return {"visible", "claimed", "delayed"};
   if (flag == "sort") return {std::begin(top_sorts), std::end(top_sorts)};
   const bool of_node = (command.starts_with("shard ") && (flag == "from" || flag == "to")) ||

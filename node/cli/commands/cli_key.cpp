@@ -169,7 +169,10 @@ int reseal_keys(const cli_context& context) {
     fmt::print("{} secrets were re-encrypted\n", number_of(*done, "changed"));
   const auto locked = done->value("locked", std::uint64_t{0});
   if (locked == 0) return code;
-  fmt::print(stderr, "warning: {} secrets are unchanged because the node lacks the key that encrypted them\n", locked);
+  fmt::print(stderr,
+             "warning: {} secrets are unchanged because the node lacks the key that encrypted them, or because a "
+             "webhook is within a rotation and the upgrade is not finalized\n",
+             locked);
   return exit_warnings;
 }
 
@@ -289,7 +292,8 @@ std::vector<cli_command> commands_of_all() {
   return {
       {"key reseal",
        "burrow key reseal",
-       "Re-encrypt the secrets of all keys with the last key in secret_key_file.",
+       "Re-encrypt the secrets of all keys, and the secrets and headers of all webhooks, with the last key in "
+       "secret_key_file.",
        "  burrow cert secrets --out /etc/burrow     # copy the file to each node; restart them in turn\n"
        "  burrow key reseal\n",
        {},

@@ -179,7 +179,7 @@ constexpr cli_flag redrive_flags[] = {
     {"to", "QUEUE", "Destination queue. Default: the queue that each message was dead-lettered from."},
     {"from", "QUEUE", "Move only dead letters from this queue. Default: any source."},
     {"reason", "REASON",
-     "Move only dead letters with this reason: max_claims, expired or rejected. Default: any reason."},
+     "Move only dead letters with this reason: max_claims, expired, rejected or max_backlog. Default: any reason."},
     {"limit", "N", "Maximum number of messages to move. Default: 0, which means no limit."},
     {"rate", "N", "Maximum messages per second. Default: 100."},
     {"id", "ID", "Move only this message. Repeat for several. Default: all messages."},
@@ -193,7 +193,7 @@ constexpr cli_flag redrive_flags[] = {
 std::vector<cli_command> redrive_commands() {
   return {
       {"queue redrive",
-       "burrow queue redrive ACCOUNT/QUEUE [--to QUEUE] [--from QUEUE] [--reason max_claims|expired|rejected]\n"
+       "burrow queue redrive ACCOUNT/QUEUE [--to QUEUE] [--from QUEUE] [--reason REASON]\n"
        "       [--limit N] [--rate N] [--id ID ...] [--dry-run] [--wait] [--idempotency-key K]",
        "Move messages to another queue, or return dead letters to their source. The command starts a task and prints "
        "its id.",

@@ -1,6 +1,7 @@
 // `burrow subscription`: copies of a queue's messages for other queues and for webhooks.
 #include "actors/common/text_file.hpp"
 #include "cluster/base/limits.hpp"
+#include "cluster/queue/types/subscription.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
 #include "node/cli/cluster_reader.hpp"
@@ -54,7 +55,7 @@ int request_subscription(const cli_context& context, const char* method, const c
   if (!reply) return client->code();
   code = print_subscription_reply(context, *reply);
   if (code == exit_done && body.is_null() && context.output == output_format::table)
-    print_subscription_discards(*client, context.words[0].substr(0, context.words[0].find('/')), *reply);
+    print_subscription_history(*client, context.words[0].substr(0, context.words[0].find('/')), *reply);
   return code;
 }
 
@@ -87,6 +88,29 @@ bool add_subscription_secret(const cli_context& context, cli_json& body) {
   return true;
 }
 
+/// `create` has the flags that turn an option on, and `set` also those that turn it off.
+bool add_subscription_controls(const cli_context& context, cli_json& body) {
+  if (context.has("concurrency"))
+    body["concurrency"] = context.number("concurrency", 0, 1, queue::webhook_concurrency_max);
+  if (context.has("request-timeout"))
+    body["timeout"] = context.seconds("request-timeout", 0, 1, queue::webhook_timeout_s_max);
+  if (context.has("rate")) body["rate"] = context.number("rate", 0, 0, queue::webhook_rate_max);
+  if (context.has("rate-period"))
+    body["rate_period"] = context.seconds("rate-period", 0, 1, queue::webhook_rate_period_s_max);
+  if (context.has("max-backlog"))
+    body["max_backlog"] = context.number("max-backlog", 0, 0, queue::subscription_backlog_max);
+  for (const auto& [flag, field] :
+       {std::pair{"copy-arrivals", "copy_arrivals"}, {"send-attributes", "send_attributes"}}) {
+    const std::string negation = std::string("no-") + flag;
+    if (context.has(flag) && context.has(negation)) {
+      cli_error(exit_usage, fmt::format("specify either --{} or --{}", flag, negation));
+      return false;
+    }
+    if (context.has(flag) || context.has(negation)) body[field] = context.has(flag);
+  }
+  return true;
+}
+
 /// The fields that the flags of `create` and `set` name. The node checks their values.
 std::optional<cli_json> subscription_fields(const cli_context& context) {
   for (const char* flag : {"queue", "dead-letter"}) {
@@ -104,7 +128,9 @@ std::optional<cli_json> subscription_fields(const cli_context& context) {
   if (const auto ttl = context.seconds("ttl", 0, 0, limits::ttl_s_max); context.has("ttl"))
     body["ttl"] = ttl == 0 ? cli_json() : cli_json(ttl);
   if (context.has("paused")) body["paused"] = true;
-  if (!add_subscription_headers(context, body) || !add_subscription_secret(context, body)) return std::nullopt;
+  if (!add_subscription_controls(context, body) || !add_subscription_headers(context, body) ||
+      !add_subscription_secret(context, body))
+    return std::nullopt;
   return body;
 }
 
@@ -146,7 +172,8 @@ std::optional<std::vector<cli_json>> subscriptions_in_scope(const cli_context& c
 int create_subscription(const cli_context& context) {
   if (context.has("url") == context.has("queue"))
     return cli_error(exit_usage, "specify either --url URL or --queue QUEUE");
-  for (const char* flag : {"header", "dead-letter", "max-attempts", "secret-file", "out"})
+  for (const char* flag : {"header", "dead-letter", "max-attempts", "secret-file", "out", "concurrency",
+                           "request-timeout", "rate", "rate-period", "send-attributes"})
     if (context.has(flag) && context.has("queue"))
       return cli_error(exit_usage, fmt::format("--{} needs --url; it does not apply to a queue", flag));
   // The file may hold the only copy of another subscription's secret.
@@ -168,6 +195,27 @@ int show_subscription(const cli_context& context) { return request_subscription(
 int rotate_subscription(const cli_context& context) {
   auto body = cli_json::object();
   return add_subscription_secret(context, body) ? request_subscription(context, "POST", body, "/~rotate") : exit_usage;
+}
+
+int retry_subscription(const cli_context& context) {
+  return request_subscription(context, "POST", cli_json::object(), "/~retry");
+}
+
+int test_subscription(const cli_context& context) {
+  const auto path = subscription_path(context);
+  if (!path) return exit_usage;
+  int code = exit_done;
+  auto client = cli_client::make(context, code);
+  if (!client) return code;
+  const auto reply = client->call("POST", *path + "/~test");
+  if (!reply) return client->code();
+  const auto attempt = parse_answer(*reply);
+  if (!attempt) return exit_failed;
+  const bool is_delivered = count_in(*attempt, "status") / 100 == 2;
+  if (!print_json_list(context, *attempt))
+    fmt::print("{} after {} ms: {}\n", is_delivered ? "delivered" : "failed", number_of(*attempt, "duration_ms"),
+               attempt_result(*attempt));
+  return is_delivered ? exit_done : exit_failed;
 }
 
 int list_subscriptions_command(const cli_context& context) {
@@ -247,6 +295,13 @@ constexpr cli_flag subscription_create_flags[] = {
     {"header", "HEADER", "Add 'NAME: VALUE' to each request. Repeat for more headers. Default: none."},
     {"dead-letter", "QUEUE", "Move a message here after its last failed attempt. Default: drop the message."},
     {"max-attempts", "N", "Attempts per message, 1 to 1000. Default: 30."},
+    {"concurrency", "N", "Requests in flight, 1 to 256. Default: 8."},
+    {"request-timeout", "DURATION", "Time for each request, at most 5m. Default: 15s."},
+    {"rate", "N", "Send at most N requests per --rate-period. Default: no limit."},
+    {"rate-period", "DURATION", "Period of --rate, at most 1d. Default: 1s."},
+    {"max-backlog", "N", "Beyond N waiting copies, dead-letter or discard the oldest. Default: no limit."},
+    {"copy-arrivals", "", "Also copy dead letters, redriven messages and copies that enter the queue."},
+    {"send-attributes", "", "Send the group, metadata and SQS attributes of each message as headers."},
     {"ttl", "DURATION", "Delete the subscription after this time, such as 12h. Default: never."},
     {"paused", "", "Collect messages, but deliver none until the subscription is resumed."},
     subscription_secret_flag,
@@ -259,6 +314,15 @@ constexpr cli_flag subscription_set_flags[] = {
      "Replace all headers with 'NAME: VALUE'. Repeat for more; '' removes all. Default: unchanged."},
     {"dead-letter", "QUEUE", "Queue for failed messages; '' drops them. Default: unchanged."},
     {"max-attempts", "N", "Attempts per message, 1 to 1000. Default: unchanged."},
+    {"concurrency", "N", "Requests in flight, 1 to 256. Default: unchanged."},
+    {"request-timeout", "DURATION", "Time for each request, at most 5m. Default: unchanged."},
+    {"rate", "N", "Requests per --rate-period; 0 means no limit. Default: unchanged."},
+    {"rate-period", "DURATION", "Period of --rate, at most 1d. Default: unchanged."},
+    {"max-backlog", "N", "Limit of waiting copies; 0 means no limit. Default: unchanged."},
+    {"copy-arrivals", "", "Also copy dead letters, redriven messages and copies that enter the queue."},
+    {"no-copy-arrivals", "", "Copy only messages that clients send."},
+    {"send-attributes", "", "Send the group, metadata and SQS attributes of each message as headers."},
+    {"no-send-attributes", "", "Stop sending them."},
     {"ttl", "DURATION", "Time from now until the subscription is deleted; 0 means never. Default: unchanged."},
 };
 constexpr cli_flag subscription_rotate_flags[] = {subscription_secret_flag, subscription_out_flag};
@@ -271,14 +335,41 @@ std::string subscription_example(const char* verb, const char* flags = "") {
   return fmt::format("  burrow subscription {} shop/orders 01JG8Z3V5T9KQ2M7X4C6B1N0RD{}\n", verb, flags);
 }
 
+std::vector<cli_command> webhook_commands() {
+  return {
+      {"subscription rotate", "burrow subscription rotate ACCOUNT/QUEUE ID [--secret-file FILE] [--out FILE]",
+       "Replace the secret of a webhook. For the next 24 hours, requests are signed with both secrets.",
+       subscription_example("rotate", " --out hook.secret"), subscription_rotate_flags, 2, 2, rotate_subscription},
+      {"subscription retry",
+       "burrow subscription retry ACCOUNT/QUEUE ID",
+       "Send the messages that wait for a retry now, for example after the receiver was repaired.",
+       subscription_example("retry"),
+       {},
+       2,
+       2,
+       retry_subscription},
+      {"subscription test",
+       "burrow subscription test ACCOUNT/QUEUE ID",
+       "Send one signed sample to a webhook, and print the result. The exit code is 1 unless the status is 2xx.",
+       subscription_example("test"),
+       {},
+       2,
+       2,
+       test_subscription},
+  };
+}
+
 } // namespace
 
 std::vector<cli_command> subscription_commands() {
-  return {
+  std::vector<cli_command> all{
       {"subscription create",
-       "burrow subscription create ACCOUNT/QUEUE --queue QUEUE [--ttl DURATION] [--paused]\n"
+       "burrow subscription create ACCOUNT/QUEUE --queue QUEUE [--max-backlog N] [--copy-arrivals] [--ttl DURATION] "
+       "[--paused]\n"
        "burrow subscription create ACCOUNT/QUEUE --url URL [--header HEADER]... [--dead-letter QUEUE] "
-       "[--max-attempts N] [--ttl DURATION] [--paused] [--secret-file FILE] [--out FILE]",
+       "[--max-attempts N] [--concurrency N] [--request-timeout DURATION] [--rate N] [--rate-period DURATION] "
+       "[--max-backlog N] [--copy-arrivals] [--send-attributes] [--ttl DURATION] [--paused] [--secret-file FILE] "
+       "[--out FILE]",
        "Deliver a copy of each new message to a queue or a URL. The secret that signs the requests to a URL is shown "
        "only once.",
        "  burrow subscription create shop/orders --queue audit\n"
@@ -295,7 +386,7 @@ std::vector<cli_command> subscription_commands() {
        list_subscriptions_command},
       {"subscription show",
        "burrow subscription show ACCOUNT/QUEUE ID",
-       "Show a subscription with its backlog and its last attempt.",
+       "Show a subscription with its backlog and its recent attempts.",
        subscription_example("show"),
        {},
        2,
@@ -304,7 +395,9 @@ std::vector<cli_command> subscription_commands() {
       {"subscription set",
        "burrow subscription set ACCOUNT/QUEUE ID [--url URL | --queue QUEUE] [--header HEADER]... [--dead-letter "
        "QUEUE] "
-       "[--max-attempts N] [--ttl DURATION]",
+       "[--max-attempts N] [--concurrency N] [--request-timeout DURATION] [--rate N] [--rate-period DURATION] "
+       "[--max-backlog N] [--copy-arrivals | --no-copy-arrivals] [--send-attributes | --no-send-attributes] [--ttl "
+       "DURATION]",
        "Change a subscription. It keeps its backlog and its secret.", subscription_example("set", " --max-attempts 10"),
        subscription_set_flags, 2, 2, set_subscription},
       {"subscription pause",
@@ -316,9 +409,6 @@ std::vector<cli_command> subscription_commands() {
        "Resume deliveries, starting with the backlog.",
        subscription_example("resume") + "  burrow subscription resume --all     # after a restore\n",
        subscription_pause_flags, 0, 2, resume_subscription},
-      {"subscription rotate", "burrow subscription rotate ACCOUNT/QUEUE ID [--secret-file FILE] [--out FILE]",
-       "Replace the secret of a webhook. For the next 24 hours, requests are signed with both secrets.",
-       subscription_example("rotate", " --out hook.secret"), subscription_rotate_flags, 2, 2, rotate_subscription},
       {"subscription delete",
        "burrow subscription delete ACCOUNT/QUEUE ID",
        "Delete a subscription and its undelivered messages.",
@@ -328,6 +418,8 @@ std::vector<cli_command> subscription_commands() {
        2,
        delete_subscription},
   };
+  std::ranges::move(webhook_commands(), std::inserter(all, all.end() - 1));
+  return all;
 }
 
 } // namespace burrow

@@ -164,6 +164,11 @@ class cluster_model {
       return refuse_step(exit_usage, invalid->explanation);
     if (step.body.value("ttl", std::int64_t{0}) > limits::ttl_s_max)
       return refuse_step(exit_usage, "expires must be within ten years");
+    const auto controls = subscription_control_defaults();
+    for (const auto& field : controls.items()) {
+      if (step.body.value(field.key(), field.value()) == field.value()) continue;
+      if (auto refusal = check_version(queue::version_webhook_controls)) return refusal;
+    }
     return is_new ? add_subscription(step.source) : std::nullopt;
   }
 

@@ -293,7 +293,7 @@ std::string subscription_step_path(const apply_json& subscription) {
 result<apply_json> resolve_headers(const apply_json& current, apply_json wanted) {
   for (const auto& header : wanted.items()) {
     if (!header.value().is_null()) continue;
-    if (!current.contains(header.key()))
+    if (!current.contains(header.key()) || current.at(header.key()).is_null())
       return error{errc::invalid_parameter, fmt::format("add the value of the header {} to the file", header.key())};
     header.value() = current.at(header.key());
   }
@@ -326,6 +326,9 @@ bool plan_new_subscription(const apply_json& wanted, const apply_options& option
   auto body = new_subscription_body(wanted, options);
   if (!body) return warn(body.error().context);
   if (expires != never_expires) (*body)["ttl"] = expires - options.now_unix;
+  const auto controls = subscription_control_defaults();
+  for (const auto& field : controls.items())
+    if (wanted.at(field.key()) != field.value()) (*body)[field.key()] = wanted.at(field.key());
   const bool paused = wanted.at("paused");
   (*body)["paused"] = paused;
   plan.steps.push_back({"create", "subscription", name, paused ? "paused" : "", "POST", subscription_step_path(wanted),
@@ -354,7 +357,8 @@ void plan_existing_subscription(const apply_json& current, const apply_json& wan
                                 apply_plan& plan) {
   const auto name = subscription_name(current);
   auto before = apply_json::object(), patch = apply_json::object();
-  for (const auto* const field : {"dead_letter", "max_attempts", "paused"}) {
+  for (const auto* const field : {"dead_letter", "max_attempts", "paused", "concurrency", "timeout", "rate",
+                                  "rate_period", "max_backlog", "copy_arrivals", "send_attributes"}) {
     if (current.at(field) == wanted.at(field)) continue;
     before[field] = current.at(field);
     patch[field] = wanted.at(field);

@@ -12,6 +12,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 namespace burrow {
@@ -31,14 +32,18 @@ definition key_defaults() {
 }
 definition queue_defaults() { return {{"queue", ""}, {"settings", definition::object()}}; }
 definition subscription_defaults() {
-  return {{"source", ""},           {"url", nullptr},
-          {"queue", nullptr},       {"headers", definition::object()},
-          {"dead_letter", nullptr}, {"max_attempts", queue::subscription_options{}.max_attempts},
-          {"format", "raw"},        {"paused", false},
-          {"expires", nullptr}};
+  definition all{{"source", ""},           {"url", nullptr},
+                 {"queue", nullptr},       {"headers", definition::object()},
+                 {"dead_letter", nullptr}, {"max_attempts", queue::subscription_options{}.max_attempts},
+                 {"format", "raw"},        {"paused", false},
+                 {"expires", nullptr}};
+  all.update(subscription_control_defaults());
+  return all;
 }
 /// The fields of a subscription that apply only to a URL.
-constexpr const char* webhook_only_fields[] = {"url", "headers", "dead_letter", "max_attempts", "format"};
+constexpr const char* webhook_only_fields[] = {"url",         "headers",        "dead_letter", "max_attempts",
+                                               "format",      "concurrency",    "timeout",     "rate",
+                                               "rate_period", "send_attributes"};
 
 definition with_defaults(const definition& item, definition out) {
   for (const auto& field : out.items())
@@ -104,10 +109,11 @@ std::string field_mistake(definition& item, const definition& defaults) {
     // In YAML this is what remains when the entries are commented out.
     if (like.is_object() && value.is_null()) value = like;
     using enum queue::setting_type;
-    const auto type = like.is_boolean()         ? boolean
-                      : !like.is_number()       ? choice
-                      : name.ends_with("bytes") ? bytes
-                                                : count;
+    const auto type = like.is_boolean()                            ? boolean
+                      : !like.is_number()                          ? choice
+                      : name.ends_with("bytes")                    ? bytes
+                      : name == "timeout" || name == "rate_period" ? seconds
+                                                                   : count;
     if (auto why = convert_at(item, name, type); !why.empty()) return why;
     if (name == "expires" && value.is_string() && !parse_timestamp(value.get<std::string>()))
       return "expires must be a time like 2031-04-02T09:00:00Z";
@@ -181,8 +187,13 @@ std::string add_subscription(definitions& to, definition item) {
   for (const auto& value : item.at("headers"))
     if (!value.is_string() && !value.is_null()) return "the value of a header must be a string or null";
   if (item.at("format") != "raw" && item.at("format") != "zaqar") return "format must be raw or zaqar";
-  if (item.at("max_attempts") < 1U || item.at("max_attempts") > limits::dead_letter_claims_max)
-    return fmt::format("max_attempts must be 1 to {}", limits::dead_letter_claims_max);
+  using range = std::tuple<const char*, std::uint64_t, std::uint64_t>;
+  for (const auto& [field, least, most] :
+       {range{"max_attempts", 1, limits::dead_letter_claims_max},
+        range{"concurrency", 1, queue::webhook_concurrency_max}, range{"timeout", 1, queue::webhook_timeout_s_max},
+        range{"rate", 0, queue::webhook_rate_max}, range{"rate_period", 1, queue::webhook_rate_period_s_max},
+        range{"max_backlog", 0, queue::subscription_backlog_max}})
+    if (item.at(field) < least || item.at(field) > most) return fmt::format("{} must be {} to {}", field, least, most);
   const auto name = subscription_name(item);
   return to.subscriptions->emplace(name, std::move(item)).second ? "" : one_line(name, 200) + " is listed twice";
 }
@@ -191,6 +202,9 @@ std::string add_subscription(definitions& to, definition item) {
 definition exported_subscription(definition item) {
   for (auto& value : item.at("headers")) value = nullptr;
   item.erase("id");
+  const auto controls = subscription_control_defaults();
+  for (const auto& field : controls.items())
+    if (item.at(field.key()) == field.value()) item.erase(field.key());
   if (item.at("url").is_string())
     item.erase("queue");
   else
@@ -219,10 +233,22 @@ std::string section_mistake(document& file, const char* section, const definitio
 definition tenant_definition(const definition& tenant) { return with_defaults(tenant, tenant_defaults()); }
 definition key_definition(const definition& key) { return with_defaults(key, key_defaults()); }
 
+definition subscription_control_defaults() {
+  return {{"concurrency", queue::webhook_concurrency_default},
+          {"timeout", queue::webhook_timeout_s_default},
+          {"rate", 0U},
+          {"rate_period", 1U},
+          {"max_backlog", 0U},
+          {"copy_arrivals", false},
+          {"send_attributes", false}};
+}
+
 definition subscription_definition(const definition& subscription) {
   auto out = with_defaults(subscription, subscription_defaults());
   out["source"] = subscription.at("account").get<std::string>() + '/' + subscription.at("source").get<std::string>();
-  if (out.at("max_attempts").is_null()) out["max_attempts"] = subscription_defaults().at("max_attempts");
+  const auto defaults = subscription_defaults();
+  for (const auto* const field : webhook_only_fields)
+    if (out.at(field).is_null()) out[field] = defaults.at(field);
   out["id"] = subscription.at("id");
   return out;
 }

@@ -29,6 +29,9 @@ struct definitions {
 [[nodiscard]] definitions::json key_definition(const definitions::json& key);
 /// The same for a subscription of cluster_reader. It keeps the id and the values of headers, which the file omits.
 [[nodiscard]] definitions::json subscription_definition(const definitions::json& subscription);
+/// The fields that a subscription has from queue::version_webhook_controls on, with their defaults. The file has only
+/// those that differ, so that earlier releases can read it.
+[[nodiscard]] definitions::json subscription_control_defaults();
 /// `ACCOUNT/QUEUE -> TARGET`. This identifies a subscription in any cluster, because a queue has each target once.
 [[nodiscard]] std::string subscription_name(const definitions::json& subscription);
 

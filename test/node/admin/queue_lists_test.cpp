@@ -64,7 +64,7 @@ TEST_CASE("queues are found by what is wrong with them") {
   const auto page = page_of(all, {});
   CHECK(page["counts"] ==
         nlohmann::ordered_json::parse(R"({"all": 6, "growing": 1, "old": 1, "idle": 1, "dead": 1, "paused": 1,
-                                          "discarded": 0, "expiring": 0})"));
+                                          "discarded": 0, "expiring": 0, "failing": 0})"));
   CHECK(page["sum"]["visible"] == 23);
   CHECK(page["sum"]["oldest_visible_age"] == 720);
   CHECK(page["sum"]["per_second"]["insert"] == 10.0);

@@ -26,18 +26,49 @@ std::string last_attempt_result(const cli_json& subscription) {
   return attempt.at("status").is_number() ? number_of(attempt, "status") : text_of(attempt, "error");
 }
 
+void print_subscription_line(const char* name, const std::string& value) {
+  fmt::print("{:16}{}\n", name, one_line(value, 2048));
+}
+
+/// A node of an earlier release does not have these fields.
+void print_subscription_controls(const cli_json& subscription) {
+  const auto line = print_subscription_line;
+  line("copies",
+       subscription.value("copy_arrivals", false)
+           ? "every message that enters the source"
+           : "messages that clients send; not dead letters, redriven messages or copies (see --copy-arrivals)");
+  if (const auto limit = count_in(subscription, "max_backlog"); limit > 0)
+    line("max backlog", human_count(limit, "message"));
+  if (count_in(subscription, "concurrency") == 0) return;
+  line("requests", fmt::format("{} at a time, with a timeout of {} s", number_of(subscription, "concurrency"),
+                               number_of(subscription, "timeout")));
+  if (count_in(subscription, "rate") > 0)
+    line("rate", fmt::format("{} per {} s", number_of(subscription, "rate"), number_of(subscription, "rate_period")));
+  line("order", subscription.at("ordered") == true ? "each group in order" : "none");
+  if (subscription.at("send_attributes") == true) line("attributes", "sent as headers");
+}
+
+void print_recent_attempts(const cli_json& subscription) {
+  std::vector<std::vector<std::string>> rows;
+  for (const auto& attempt : subscription.value("recent_attempts", cli_json::array()))
+    rows.push_back({text_of(attempt, "time"), text_of(attempt, "webhook_id"), number_of(attempt, "attempt"),
+                    number_of(attempt, "duration_ms") + " ms", attempt_result(attempt)});
+  if (!rows.empty())
+    fmt::print("\n{}", table_text({"TIME", "WEBHOOK-ID", "ATTEMPT", "DURATION", "RESULT"}, rows, true));
+}
+
 void print_subscription(const cli_json& subscription) {
-  const auto line = [](const char* name, const std::string& value) {
-    fmt::print("{:16}{}\n", name, one_line(value, 2048));
-  };
+  const auto line = print_subscription_line;
   const auto& backlog = subscription.at("backlog");
   line("id", text_of(subscription, "id"));
   line("source", subscription_source(subscription));
   line("target", subscription_target(subscription));
   line("state", subscription_state(subscription));
-  line("backlog",
-       fmt::format("{} waiting, {} delayed, {} being sent or retried", human_count(count_in(backlog, "visible")),
-                   human_count(count_in(backlog, "delayed")), human_count(count_in(backlog, "claimed"))));
+  if (subscription.value("failing_since", cli_json()).is_string())
+    line("failing since", text_of(subscription, "failing_since"));
+  line("backlog", fmt::format("{} waiting, {} delayed or waiting for a retry, {} being sent",
+                              human_count(count_in(backlog, "visible")), human_count(count_in(backlog, "delayed")),
+                              human_count(count_in(backlog, "claimed"))));
   if (const auto& attempt = subscription.at("last_attempt"); attempt.is_object())
     line("last attempt", fmt::format("{}: {}", text_of(attempt, "time"), last_attempt_result(subscription)));
   if (subscription.at("url").is_string()) {
@@ -50,6 +81,7 @@ void print_subscription(const cli_json& subscription) {
     if (!names.empty()) line("headers", fmt::format("{}", fmt::join(names, ", ")));
     line("format", text_of(subscription, "format"));
   }
+  print_subscription_controls(subscription);
   line("delivery queue", text_of(subscription, "account") + '/' + text_of(subscription, "delivery_queue"));
   line("created", text_of(subscription, "created"));
   if (subscription.at("expires").is_string()) line("expires", text_of(subscription, "expires"));
@@ -61,6 +93,12 @@ void print_subscription(const cli_json& subscription) {
 
 std::string subscription_target(const cli_json& subscription) {
   return subscription.at("url").is_string() ? text_of(subscription, "url") : "queue " + text_of(subscription, "queue");
+}
+
+std::string attempt_result(const cli_json& attempt) {
+  std::string text = attempt.at("status").is_number() ? "status " + number_of(attempt, "status") : "";
+  if (attempt.at("error").is_string()) text += (text.empty() ? "" : ", ") + text_of(attempt, "error");
+  return one_line(text, 250);
 }
 
 std::uint64_t backlog_size(const cli_json& subscription) {
@@ -90,13 +128,15 @@ int print_subscription_reply(const cli_context& context, const http_reply& reply
   return exit_done;
 }
 
-void print_subscription_discards(cli_client& client, const std::string& account, const http_reply& reply) {
-  const auto path = queue_path(account + '/' + text_of(parse_answer(reply).value_or(cli_json()), "delivery_queue"));
+void print_subscription_history(cli_client& client, const std::string& account, const http_reply& reply) {
+  const auto subscription = parse_answer(reply).value_or(cli_json::object());
+  const auto path = queue_path(account + '/' + text_of(subscription, "delivery_queue"));
   const auto counts = client.try_get(path.value_or("") + "/~stats").value("discarded", cli_json::object());
   std::vector<std::string> parts;
   for (const auto& count : counts.items())
     if (count.value() != 0) parts.push_back(fmt::format("{} {}", count.value().dump(), count.key()));
   if (!parts.empty()) fmt::print("discarded       {}\n", fmt::join(parts, ", "));
+  print_recent_attempts(subscription);
 }
 
 void print_subscription_list(const cli_context& context, const std::vector<cli_json>& subscriptions) {

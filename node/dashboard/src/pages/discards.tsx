@@ -24,7 +24,7 @@ export function discardText({ discarded, last_discard_age, oldest_ttl_used }: na
   );
 }
 
-/** Lists the queues that have lost messages in the last day, or are about to. */
+/** Lists the queues that have lost messages in the last day, or are about to, and failing subscriptions. */
 export function discardNotice(at: Place, account: string) {
   const rows = new Rows<api.Queue>(
     <div class="why" data-tone="warn" hidden={true} />,
@@ -48,8 +48,9 @@ export function discardNotice(at: Place, account: string) {
     const list = (where: string) => ask<api.Queues>(admin("queues", { account, where, sort: "discarded", limit: 3 }));
     const { queues, counts, as_of } = await list("discarded"),
       shown = queues.filter(q => Date.parse(as_of) - Date.parse(q.last_unexpected_discard ?? "") < dayMs);
-    for (const q of counts.expiring ? (await list("expiring")).queues : [])
-      if (!shown.some(other => other.account === q.account && other.queue === q.queue)) shown.push(q);
+    for (const where of ["failing", "expiring"] as const)
+      for (const q of counts[where] ? (await list(where)).queues : [])
+        if (!shown.some(other => other.account === q.account && other.queue === q.queue)) shown.push(q);
     rows.set(shown);
     rows.root.hidden = !shown.length;
   });

@@ -19,6 +19,7 @@ const conditions: [string, keyof api.Queues["counts"], string][] = [
   ["paused", "paused", "Paused"],
   ["discarded", "discarded", "Discarded"],
   ["expiring", "expiring", "Expiring"],
+  ["failing", "failing", "Failing subscriptions"],
 ];
 export const name = (q: { account: string; queue: string }) => `${q.account}/${q.queue}`;
 export const split = (text: string) => ({

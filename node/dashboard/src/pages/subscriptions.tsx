@@ -117,11 +117,55 @@ const remove = (source: Source, s: Subscription) =>
     },
   });
 
+const resultOf = (attempt: native.DeliveryAttempt) =>
+  attempt.status ? `HTTP ${attempt.status}` : (attempt.error ?? "no response");
+
+const showAttempts = (source: Source, s: Subscription) =>
+  confirm({
+    title: "Recent attempts",
+    button: "Send a test request",
+    text: (
+      <table aria-label={`Recent attempts of ${targetOf(s)}`}>
+        <thead>
+          <tr>
+            {["Time", "Result", "Attempt", "Duration"].map((text, i) => (
+              <th class={i < 2 ? "text" : ""} scope="col">
+                {text}
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {s.recent_attempts.map(attempt => (
+            <tr>
+              <td class="text">{when(attempt.time)}</td>
+              <td class="text">{resultOf(attempt)}</td>
+              <td>{count(attempt.attempt)}</td>
+              <td>{`${count(attempt.duration_ms)} ms`}</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    ),
+    line: () => burrow("subscription", "test", source.name, s.id),
+    order: async () => {
+      const attempt = await ask<native.RecentAttempt>(`${pathOf(source, s)}/~test`, { method: "POST", body: {} });
+      return `Test of ${targetOf(s)}: ${resultOf(attempt)} after ${count(attempt.duration_ms)} ms`;
+    },
+  });
+
+const retry = (source: Source, s: Subscription) =>
+  order(`${pathOf(source, s)}/~retry`, { method: "POST", body: {} }, `Retrying ${targetOf(s)}`).then(again);
+
 /** The second line of a target: where failed messages go, and what ends soon. */
 const notesOf = (s: Subscription) =>
   [
     s.url !== null &&
       `${many(s.max_attempts ?? 0, "attempt")}, then ${s.dead_letter ? `moved to queue ${s.dead_letter}` : "dropped"}`,
+    s.ordered && "each group in order",
+    s.rate && `at most ${count(s.rate)} per ${s.rate_period} s`,
+    s.max_backlog && `backlog of at most ${count(s.max_backlog)}`,
+    s.copy_arrivals && "copies arrivals",
     s.format === "zaqar" && "Zaqar format",
     s.expires && `expires ${full(s.expires)}`,
     s.previous_secret_expires && `old secret signs until ${full(s.previous_secret_expires)}`,
@@ -140,6 +184,8 @@ function row(source: Source, first: Subscription, deleted: () => void) {
   const setPaused = (paused: boolean) =>
     order(pathOf(source, s), { method: "PATCH", body: { paused } }, `${paused ? "Paused" : "Resumed"} ${targetOf(s)}`);
   const toggle = <button type="button" onClick={() => setPaused(!s.paused).then(again)} />,
+    attempts = <button type="button" hidden={s.url === null} onClick={() => showAttempts(source, s)} />,
+    retrying = <button type="button" onClick={() => retry(source, s)} />,
     rotating = <button type="button" hidden={s.url === null} onClick={() => rotate(source, s)} />,
     deleting = <button type="button" class="danger" onClick={() => remove(source, s).then(done => done && deleted())} />;
   const name = (element: HTMLElement, text: string) => {
@@ -164,6 +210,8 @@ function row(source: Source, first: Subscription, deleted: () => void) {
       <td>
         <div class="actions">
           {toggle}
+          {retrying}
+          {attempts}
           {rotating}
           {deleting}
         </div>
@@ -177,10 +225,14 @@ function row(source: Source, first: Subscription, deleted: () => void) {
     say(notes, notesOf(s));
     say(state, s.paused ? "paused" : isFailing(s) ? "failing" : "active");
     tone(state, s.paused ? "warn" : isFailing(s) ? "bad" : "ok");
-    say(attempt, !last ? "–" : last.status ? `HTTP ${last.status}` : (last.error ?? "no response"));
+    say(attempt, last ? resultOf(last) : "–");
     say(attemptTime, last ? when(last.time) : "");
     name(backlog, many(backlogOf(s), "message"));
-    say(backlogParts, s.backlog.claimed ? `${count(s.backlog.claimed)} being sent or retried` : "");
+    const pending = s.backlog.claimed + s.backlog.delayed;
+    say(backlogParts, pending ? `${count(pending)} being sent or delayed` : "");
+    retrying.hidden = s.url === null || s.paused || !s.backlog.delayed;
+    name(retrying, "Retry now");
+    name(attempts, "Attempts…");
     name(toggle, s.paused ? "Resume" : "Pause");
     name(rotating, "Rotate…");
     name(deleting, "Delete…");

@@ -30,6 +30,7 @@ struct sender_bench {
   std::deque<proposal> proposals;
   std::deque<std::uint64_t> requests;
   std::uint64_t last_place = 0;
+  bool has_retries = false; ///< otherwise a take that asks only for retries finds none
 
   explicit sender_bench(const budget_limits& sizes = limits_with_slots(), bool ordered = false)
       : shares(sizes)
@@ -54,6 +55,14 @@ struct sender_bench {
     for (auto& calls : effects.calls)
       for (auto& one : calls.second.proposals) proposals.push_back(std::move(one));
     for (const auto& one : effects.requests) requests.push_back(one.number);
+    const auto for_retries = std::ranges::find_if(proposals, [](const proposal& one) {
+      const auto* const take = std::get_if<queue::take>(&one.what.what);
+      return take != nullptr && take->below;
+    });
+    if (has_retries || for_retries == proposals.end()) return;
+    core.replied({for_retries->from, queue::reply{queue::take_reply{}}, {}}, at);
+    proposals.erase(for_retries);
+    run();
   }
 
   template <class Action>
@@ -150,6 +159,56 @@ TEST_CASE("webhook sender: a failure hides the message, and after five one reque
   CHECK(b.serve_take() == 1);
   b.respond(204);
   CHECK(b.serve_take() >= 8);
+}
+
+TEST_CASE("webhook sender: after the upgrade, failures are settled together with their error") {
+  sender_bench b;
+  b.core.enable_controls();
+  b.serve_take(2);
+  b.respond(503, 3);
+  const auto targets = b.pop<queue::settle>().second.targets;
+  REQUIRE(targets.size() == 3);
+  CHECK(targets[0].outcome == queue::job_outcome::retry);
+  CHECK(targets[0].after.value_or(0s) >= 10s);
+  CHECK(targets[0].error == "the receiver responded with status 503");
+  CHECK(b.pop<queue::subscribe>().second.attempts.size() == 3);
+  CHECK_FALSE(b.has<queue::change>());
+}
+
+TEST_CASE("webhook sender: messages that the receiver rejects do not slow down new ones") {
+  sender_bench b;
+  for (int round = 0; round < 10; ++round) {
+    CHECK(b.serve_take() == 8);
+    b.respond(400, 8);
+  }
+}
+
+TEST_CASE("webhook sender: after a failure, retries and new messages are taken in turn") {
+  sender_bench b;
+  b.has_retries = true;
+  b.serve_take();
+  b.respond(500);
+  const auto [number, retries] = b.pop<queue::take>();
+  CHECK(retries.below == place{9});
+  CHECK(retries.limit == 6);
+  b.core.replied({number, queue::reply{queue::take_reply{}}, {}}, b.at);
+  b.run();
+  CHECK(b.pop<queue::take>().second.from.after == place{8});
+}
+
+TEST_CASE("webhook lanes: a receiver that accepts some messages is not slowed down") {
+  lanes paced;
+  const attempt_outcome failure{.kind = outcome_kind::http_error, .status = 500};
+  const auto fail = [&](int count) {
+    for (int n = 0; n < count; ++n) paced.note_outcome(lane::fresh, {}, failure, 0s);
+  };
+  fail(9);
+  CHECK(paced.is_slowed(lane::fresh));
+  paced.note_outcome(lane::fresh, {}, {}, 0s);
+  fail(30);
+  CHECK_FALSE(paced.is_slowed(lane::fresh));
+  fail(30);
+  CHECK(paced.is_slowed(lane::fresh));
 }
 
 TEST_CASE("webhook sender: a message that is given up is not removed together with delivered ones") {
