@@ -103,6 +103,8 @@ burrow_test(bodies_world PART suites COMMAND burrow_sim --world replicas --from 
 burrow_test(upgrade_world PART suites COMMAND burrow_sim --world replicas --from 5000000001 --count 30)
 # Seeds from 7000000000 on also use subscriptions.
 burrow_test(fanout_world PART suites COMMAND burrow_sim --world replicas --from 7000000000 --count 30)
+# Seeds from 8000000000 on run jobs with outcomes, back-off and rates.
+burrow_test(jobs_world PART suites COMMAND burrow_sim --world replicas --from 8000000000 --count 15)
 burrow_test(partition_world PART suites
   COMMAND burrow_sim --world partitions --from 11000000000 --count 60 --each-case 2)
 burrow_test(mutations_apply PART suites COMMAND python3 test/mutations/run.py --dry-run)

@@ -18,6 +18,10 @@ operation clients::draw(std::size_t shard, random& chance) {
     draw_fanout(op, chance);
     return op;
   }
+  if (plan_.jobs > 0 && chance.chance(plan_.jobs)) {
+    draw_job(op, s, chance);
+    return op;
+  }
   if (plan_.changing > 0 && (!s.planned.empty() || chance.chance(plan_.changing)))
     draw_changing(op, s, chance);
   else if (plan_.ordered > 0 && chance.chance(plan_.ordered))
@@ -142,7 +146,8 @@ void clients::learn(const operation& op) {
     plain_[op.shard.value - 1].in_order = true;
   const auto* const take = op.reply ? std::get_if<queue::take_reply>(&*op.reply) : nullptr;
   if (take == nullptr || std::get<queue::take>(op.command->what).action != queue::take_action::claim) return;
-  auto& receipts = plain_[op.shard.value - 1].receipts;
+  auto& memory = plain_[op.shard.value - 1];
+  auto& receipts = op.queue().tenant == jobs_tenant ? memory.job_receipts : memory.receipts;
   for (const auto& m : take->items) {
     queue::target target{m.shown_id(), {}};
     target.guard.receipt = m.claim;

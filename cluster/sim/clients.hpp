@@ -46,6 +46,8 @@ class clients {
     bool in_order = false;                                    ///< its ordered queue has its setting
     std::deque<operation> once; ///< inserts whose messages are stored once, to be sent again
     std::uint64_t last_id = 0;
+    std::deque<receipt> job_receipts;
+    bool has_job_rules = false;
     std::deque<queue::command> planned; ///< the next operations on queues whose settings change
   };
   void draw_plain(operation& op, shard_memory& s, random& chance);
@@ -65,6 +67,8 @@ class clients {
   [[nodiscard]] queue::configure draw_changing_settings(const queue_ref& queue, random& chance) const;
   // fanout/clients_fanout.cpp
   void draw_fanout(operation& op, random& chance);
+  // clients_jobs.cpp
+  void draw_job(operation& op, shard_memory& memory, random& chance);
   // clients_moving.cpp
   void draw_moving(operation& op, shard_memory& s, random& chance);
   void draw_moving_insert(operation& op, queue_ref queue, random& chance);

@@ -28,12 +28,13 @@ std::uint64_t highest_drawn(setting which) {
   }
 }
 
-queue::configure draw_settings(random& chance) {
+queue::configure draw_settings(random& chance, bool with_jobs) {
   queue::configure what;
   what.action = chance.chance(500) ? queue::configure_action::merge : queue::configure_action::replace;
   auto& values = what.to.values;
   queue::each_rule([&]<class T>(setting which, std::optional<T> queue::queue_rules::*member) {
     if (which == setting::partitions) return; // needs a router, and has a world of its own
+    if (which >= setting::retry_delay && !with_jobs) return;
     if (!chance.chance(which == setting::groups ? 700 : 150)) return;
     what.to.named |= bit_of(which);
     const auto [low, high] = queue::range_of(which);
@@ -95,7 +96,7 @@ void use_claim_name(queue::command& c, random& chance) {
 } // namespace
 
 queue::configure clients::draw_changing_settings(const queue_ref& queue, random& chance) const {
-  auto what = draw_settings(chance);
+  auto what = draw_settings(chance, plan_.jobs > 0);
   auto& rules = what.to.values.rules;
   if (queue.tenant != lossy_tenant) {
     if (rules.overflow) rules.overflow = queue::overflow_rule::reject;

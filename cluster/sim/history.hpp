@@ -33,6 +33,11 @@ inline constexpr std::string_view plain_tenant = "plain", busy_tenant = "busy", 
 inline constexpr std::string_view moving_tenant = "moving";
 /// This one has subscriptions, and only fanout/fanout_checker.hpp follows its messages.
 inline constexpr std::string_view fanout_tenant = "fanout";
+/// This one's workers report outcomes, and only checkers/job_promises.hpp follows its messages.
+inline constexpr std::string_view jobs_tenant = "jobs";
+[[nodiscard]] inline bool has_own_checker(std::string_view tenant) {
+  return tenant == moving_tenant || tenant == fanout_tenant || tenant == jobs_tenant;
+}
 /// Queues of this one keep the messages of each group in order.
 inline constexpr std::string_view ordered_tenant = "ordered";
 /// The queues of these two change their settings. Only the second uses those that remove messages without naming them

@@ -9,6 +9,8 @@
 //   claim|delete|set Q limit=2 hide=5s ...  on the queue: match_hidden lifo fifo marker=ID after=ID below=ID
 //                                           bytes=N room=N; "cursor": `after` is one that a list made
 //   change|remove Q ID ... ttl= hide= receipt=ID   on messages; receipt: the one that the last claim of ID gave
+//   done|retry|reject|release Q ID receipt=ID after=5s error=TEXT
+//   version                                 switches to the latest machine; "wait" in an insert is if_claimed=wait
 //   unclaim Q ID key=K                      undoes the last claim of ID
 //   replace|merge Q max_messages=3 ...      settings, by names and numbers; "order=lifo", "label:x=y", "-x"
 //                                           erases label x, "unset:x" gives x its default; if=settings|none; forget Q
@@ -89,7 +91,7 @@ public:
     if (const auto question = query_of(verb, ref, l)) return test::to_text(ask({}, now_, *question, view_).result);
     const auto what = action_of(verb, ref, l);
     if (!what) return "unknown: " + verb;
-    const bool of_shard = verb == "clock" || verb == "left" || verb == "arrive";
+    const bool of_shard = verb == "version" || verb == "clock" || verb == "left" || verb == "arrive";
     return change_state({of_shard ? queue_ref{} : ref, {}, *what});
   }
 
@@ -151,6 +153,11 @@ private:
     if (verb == "set") return take_of(take_action::change, ref, l);
     if (verb == "change") return change{targets_of(l), l.time("ttl"), l.time("hide")};
     if (verb == "remove") return queue::remove{targets_of(l)};
+    if (verb == "version") return set_version{version_supported};
+    if (verb == "done") return settle_of(job_outcome::done, l);
+    if (verb == "retry") return settle_of(job_outcome::retry, l);
+    if (verb == "reject") return settle_of(job_outcome::reject, l);
+    if (verb == "release") return settle_of(job_outcome::release, l);
     if (verb == "left") {
       left what{shard_in(l), {}};
       for (std::size_t n = 2; n < l.words.size(); ++n)
@@ -216,14 +223,27 @@ private:
     return what;
   }
   configure configure_of(configure_action how, const queue_ref& ref, const line& l) {
-    static const std::map<std::string, setting> names{
-      {"default_ttl", setting::default_ttl}, {"default_hide", setting::default_hide}, {"max_ttl", setting::max_ttl},
-      {"max_body", setting::max_body}, {"max_messages", setting::max_messages}, {"max_bytes", setting::max_bytes},
-      {"max_claimed", setting::max_claimed}, {"overflow", setting::overflow}, {"durability", setting::durability},
-      {"order", setting::order}, {"priorities", setting::priorities}, {"require_receipt", setting::require_receipt},
-      {"dedupe_window", setting::dedupe_window}, {"pause_insert", setting::pause_insert},
-      {"pause_take", setting::pause_take}, {"zone", setting::zone}, {"labels", setting::labels},
-      {"dead_letter", setting::dead_letter}};
+    static const std::map<std::string, setting> names{{"default_ttl", setting::default_ttl},
+                                                      {"default_hide", setting::default_hide},
+                                                      {"max_ttl", setting::max_ttl},
+                                                      {"max_body", setting::max_body},
+                                                      {"max_messages", setting::max_messages},
+                                                      {"max_bytes", setting::max_bytes},
+                                                      {"max_claimed", setting::max_claimed},
+                                                      {"overflow", setting::overflow},
+                                                      {"durability", setting::durability},
+                                                      {"order", setting::order},
+                                                      {"priorities", setting::priorities},
+                                                      {"require_receipt", setting::require_receipt},
+                                                      {"dedupe_window", setting::dedupe_window},
+                                                      {"pause_insert", setting::pause_insert},
+                                                      {"pause_take", setting::pause_take},
+                                                      {"zone", setting::zone},
+                                                      {"labels", setting::labels},
+                                                      {"dead_letter", setting::dead_letter},
+                                                      {"retry_delay", setting::retry_delay},
+                                                      {"rate", setting::rate},
+                                                      {"rate_burst", setting::rate_burst}};
     configure what;
     what.action = how;
     what.fallback.tenant_queues_max = l.number("queues", 0);
@@ -254,13 +274,14 @@ private:
   insert insert_of(const line& l) {
     insert what;
     what.atomic = l.has("atomic");
+    what.waits_for_claim = l.has("wait");
     keyed(what, l);
     what.fallback.tenant_bytes_max = l.number("quota", 0);
     what.fallback.tenant_queues_max = l.number("queues", 0);
     what.fallback.body_bytes_max = static_cast<std::uint32_t>(l.number("body_max", 0));
     for (std::size_t n = 2; n < l.words.size(); ++n) {
       const line parts(l.words[n], ',');
-      if (parts.words.empty() || l.words[n] == "atomic" || l.words[n] == "unique") continue;
+      if (parts.words.empty() || l.words[n] == "atomic" || l.words[n] == "unique" || l.words[n] == "wait") continue;
       auto& item = what.items.emplace_back();
       if (parts.words[0] != "-") item.name = parts.words[0];
       item.body = static_cast<std::uint32_t>(what.items.size() - 1);
@@ -291,6 +312,12 @@ private:
     t.fallback.claimed_max = l.number("room", 0);
     keyed(t, l);
     return t;
+  }
+  queue::settle settle_of(job_outcome reported, const line& l) {
+    queue::settle command;
+    for (const auto& one : targets_of(l))
+      command.targets.push_back({one.id, one.guard, reported, l.time("after"), l.text("error")});
+    return command;
   }
   std::vector<target> targets_of(const line& l) {
     std::vector<target> all;

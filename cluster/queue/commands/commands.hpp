@@ -67,7 +67,7 @@ struct taking_order {
 [[nodiscard]] taking_order order_of(const queue_record& q, take_action what, take_order asked, const position& from);
 
 /// Sets `visible_left`, `rate_wait` and `groups`.
-void note_what_is_left(take_reply& reply, const queue_record& queue, instant now);
+void note_what_is_left(take_reply& out, const queue_record& queue, instant now);
 
 /// The message as it will be once a hide that has run out is processed. One that waits to move stays hidden.
 [[nodiscard]] message as_seen(const queue_record& q, message&& m, instant now);

@@ -55,7 +55,7 @@ void ledger::take_targets(const state_hashes::told& t, const queue::targets_repl
 }
 
 void ledger::take(const state_hashes::told& t) {
-  if (t.command.queue.tenant == moving_tenant || t.command.queue.tenant == fanout_tenant) return;
+  if (has_own_checker(t.command.queue.tenant)) return;
   const auto& what = t.command.what;
   if (const auto* const r = std::get_if<queue::insert_reply>(&t.reply)) take(t, std::get<queue::insert>(what), *r);
   if (const auto* const r = std::get_if<queue::take_reply>(&t.reply)) take(t, std::get<queue::take>(what), *r);

@@ -69,7 +69,7 @@ void check_renewal(const state_hashes::told& t, claim_id claim, const ledger& bo
 } // namespace
 
 void live_claims::logged(const state_hashes::told& t, const ledger& book, findings& found) {
-  if (t.command.queue.tenant == moving_tenant || t.command.queue.tenant == fanout_tenant) return;
+  if (has_own_checker(t.command.queue.tenant)) return;
   const auto& what = t.command.what;
   if (const auto* const c = std::get_if<queue::take>(&what)) {
     const auto& reply = std::get<queue::take_reply>(t.reply);

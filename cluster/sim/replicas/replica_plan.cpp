@@ -16,6 +16,8 @@ constexpr std::uint64_t first_by_ref_seed = 3'000'000'000;
 constexpr std::uint64_t first_upgrade_seed = 5'000'000'000;
 /// The first million seeds from here on use subscriptions, and one of four after them.
 constexpr std::uint64_t first_fanout_seed = 7'000'000'000, fanout_only_seeds = 1'000'000;
+/// The first million seeds from here on run jobs, and one of eight after them.
+constexpr std::uint64_t first_jobs_seed = 8'000'000'000, jobs_only_seeds = 1'000'000;
 
 /// A cut is tested only by messages that move between shards while it is made.
 void add_backups(replica_plan& p) {
@@ -80,6 +82,10 @@ replica_plan draw_replica_plan(std::uint64_t seed) {
     p.fanout = random(seed ^ 0xFA2007).between(300, 900);
     p.shards = std::max<std::size_t>(p.shards, 2);
   }
+  if (seed >= first_jobs_seed && (seed < first_jobs_seed + jobs_only_seeds || seed % 8 == 5) && !p.backups) {
+    p.jobs = random(seed ^ 0x70B5).between(400, 900);
+    p.finalize_at = 0;
+  }
   return p;
 }
 
@@ -92,7 +98,7 @@ std::string replica_plan::text() const {
          (backups ? ", backups" : "") + (rot > 0 ? ", bits flip" : "") + (forget > 0 ? ", disks forget" : "") +
          (moving > 0 ? ", " + n(moving) + " moving" : "") + (ordered > 0 ? ", " + n(ordered) + " ordered" : "") +
          (changing > 0 ? ", " + n(changing) + " changing" : "") + (named_claims ? ", named claims" : "") +
-         (fanout > 0 ? ", " + n(fanout) + " with subscriptions" : "") +
+         (fanout > 0 ? ", " + n(fanout) + " with subscriptions" : "") + (jobs > 0 ? ", " + n(jobs) + " jobs" : "") +
          (by_ref_above > 0 ? ", bodies above " + n(by_ref_above) + " bytes by reference" : "") +
          (finalize_at > 0 ? ", finalized at step " + n(finalize_at) : "") +
          (flight > 0 ? ", " + n(flight) + " unwritten beside others" : "") +

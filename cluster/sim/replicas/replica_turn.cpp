@@ -91,6 +91,10 @@ void replica_world::commit(replica_slot& s, log_index index) {
         if (set != nullptr && set->problem == errc::ok) ++met_.settings_changed;
         live_claims::logged(t, facts.book, found_);
         fanout_.logged(t, found_);
+        facts.jobs.logged(t, found_);
+        if (std::holds_alternative<queue::settle>(t.command.what)) ++met_.jobs_settled;
+        const auto* const taken = std::get_if<queue::take_reply>(&t.reply);
+        if (taken != nullptr && taken->rate_wait.count() > 0) ++met_.takes_at_rate;
         facts.book.take(t);
         quotas::logged(t, facts.book, found_);
         if (std::holds_alternative<queue::left>(t.command.what)) aimed_ = std::max(aimed_, sometimes);

@@ -9,6 +9,7 @@
 #include "cluster/sim/checkers/bodies.hpp"
 #include "cluster/sim/checkers/bounds.hpp"
 #include "cluster/sim/checkers/commits.hpp"
+#include "cluster/sim/checkers/job_promises.hpp"
 #include "cluster/sim/checkers/leaders.hpp"
 #include "cluster/sim/checkers/linearizable.hpp"
 #include "cluster/sim/checkers/live_claims.hpp"
@@ -82,6 +83,7 @@ class replica_world {
     commits committed;
     state_hashes states;
     ledger book;
+    job_promises jobs;
     acknowledged answers;
     repeats again;
     changes members;

@@ -180,6 +180,13 @@ queue::action any_move(dice& r, std::vector<raft::body_part>& bodies) {
   }
 }
 
+queue::action any_settle(dice& r) {
+  queue::settle out;
+  for (const auto& one : any_targets(r))
+    out.targets.push_back({one.id, one.guard, static_cast<queue::job_outcome>(r.below(4)), maybe_time(r), text(r, 50)});
+  return out;
+}
+
 queue::action any_action(dice& r, std::vector<raft::body_part>& bodies) {
   switch (r.below(13)) {
   case 0: {
@@ -219,7 +226,7 @@ queue::action any_action(dice& r, std::vector<raft::body_part>& bodies) {
     if (r.chance(300))
       return queue::renew{{r.next()}, maybe_time(r).value_or(duration{0}), maybe_time(r).value_or(duration{0})};
     return queue::change{any_targets(r), maybe_time(r), maybe_time(r)};
-  case 3: return queue::remove{any_targets(r), r.chance(500)};
+  case 3: return r.chance(500) ? any_settle(r) : queue::remove{any_targets(r), r.chance(500)};
   case 4: return queue::purge{r.chance(500), r.chance(500)};
   case 5:
     return queue::unclaim{{r.next()}, {{r.next()}, {r.next()}}, text(r, 9), static_cast<std::uint32_t>(r.below(3))};

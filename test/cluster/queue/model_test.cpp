@@ -43,6 +43,7 @@ public:
  }
 
  void with_sqs(std::uint64_t seed) { draw_.with_sqs(seed + 2); }
+ void with_jobs(std::uint64_t seed) { draw_.with_jobs(seed + 4); }
  void with_named_claims(std::uint64_t seed) {
    draw_.with_named_claims(seed + 3);
    has_named_claims_ = true;
@@ -313,11 +314,12 @@ private:
 };
 
 void run_lives(std::uint64_t first, std::uint64_t count, bool cold, bool groups = false, bool sqs = false,
-               bool named_claims = false) {
+               bool named_claims = false, bool jobs = false) {
   for (const auto seed : burrow::test::seeds(count, first)) {
     life one(seed, cold, groups);
     if (sqs) one.with_sqs(seed);
     if (named_claims) one.with_named_claims(seed);
+    if (jobs) one.with_jobs(seed);
     auto wrong = one.run(150);
     if (wrong.empty()) wrong = one.rebuilt();
     CHECK_MESSAGE(wrong.empty(), "BURROW_SEED=" << seed << " burrow_unit -tc='*reference model*': " << wrong);
@@ -347,6 +349,12 @@ TEST_CASE("named claims and list filters work as the reference model says") {
   run_lives(6000, 20, false, false, false, true);
   run_lives(7000, 10, false, true, false, true);
   run_lives(8000, 10, true, true, true, true);
+}
+
+TEST_CASE("outcomes, back-off and rates work as the reference model says") {
+  run_lives(9000, 21, false, false, false, false, true);
+  run_lives(10'000, 10, false, true, false, true, true);
+  run_lives(11'000, 10, true, true, true, false, true);
 }
 
 TEST_CASE("lives that once went wrong go right") {

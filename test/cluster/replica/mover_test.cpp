@@ -117,6 +117,25 @@ TEST_CASE("large bodies are loaded one at a time, and their targets take turns")
   for (const auto& [shard, count] : sent) CHECK(count > 0);
 }
 
+TEST_CASE("a reply does not call a job dead if its dead-letter queue has refused it") {
+  queue::targets_reply settled;
+  for (std::uint64_t n = 1; n <= 3; ++n) {
+    settled.moves.push_back({to, {1, n}});
+    settled.items.push_back({errc::ok, queue::message{}, queue::settled_state::dead, 0ms, settled.moves.back()});
+    settled.items.back().item.value().rejected = n != 2;
+  }
+  held_replies held;
+  held.expect({1}, settled.moves, 1000ms);
+  CHECK_FALSE(held.add({{1}, queue::reply{settled}, {}}));
+  held.refused(settled.moves.at(0));
+  held.refused(settled.moves.at(1));
+  const auto replies = held.left({to, {{1, 1}, {1, 2}, {1, 3}}});
+  const auto& results = std::get<queue::targets_reply>(replies.at(0).outcome.value()).items;
+  CHECK(results.at(0).problem == errc::no_dead_letter);
+  CHECK(results.at(1).state == queue::settled_state::visible);
+  CHECK(results.at(2).state == queue::settled_state::dead);
+}
+
 TEST_CASE("a reply waits for all its moves, and not beyond its time") {
   held_replies h;
   h.expect({1}, {{to, {1, 1}}, {to, {1, 2}}}, 1000ms);

@@ -50,6 +50,8 @@ struct drawing {
     out.claims_total = small();
     out.revision = number();
     out.in_ttl_order = yes();
+    if (yes()) out.last_error = job_error{"failed " + text(), {1'700'000'000'000}};
+    out.rerun_at = time();
     out.ttl_from = static_cast<ttl_source>(chance.below(4));
     out.ttl_restarted = time();
     out.first_claimed = time();

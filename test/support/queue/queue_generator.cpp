@@ -2,6 +2,7 @@
 
 #include "cluster/queue/commands/retries/retry_cache.hpp"
 #include "test/support/queue/queue_generator_claims.hpp"
+#include "test/support/queue/queue_generator_jobs.hpp"
 #include "test/support/queue/queue_generator_sqs.hpp"
 
 namespace burrow::test {
@@ -32,6 +33,7 @@ struct queue_generator::drawing {
     }
     if (sqs) make_like_sqs(c, model_, *sqs);
     if (named_claims) use_named_claims(c, model_, *named_claims);
+    if (jobs) use_jobs(c, model_, *jobs);
     maybe_again(c);
     maybe_numbered(c);
     return c;
@@ -45,7 +47,7 @@ struct queue_generator::drawing {
   }
   std::uint32_t bodies = 0; ///< drawn for this entry
   std::optional<random> groups; ///< draws what only lives with groups have
-  std::optional<random> sqs, named_claims;
+  std::optional<random> sqs, named_claims, jobs;
 
   void give_group(insert_item& item, bool keyed) {
     if (!groups || groups->chance(250)) return;
@@ -343,6 +345,7 @@ queue_generator::~queue_generator() = default;
 void queue_generator::with_groups(std::uint64_t seed) { drawing_->groups.emplace(seed); }
 void queue_generator::with_sqs(std::uint64_t seed) { drawing_->sqs.emplace(seed); }
 void queue_generator::with_named_claims(std::uint64_t seed) { drawing_->named_claims.emplace(seed); }
+void queue_generator::with_jobs(std::uint64_t seed) { drawing_->jobs.emplace(seed); }
 void queue_generator::begin_entry() { drawing_->bodies = 0; }
 command queue_generator::next() { return drawing_->next(); }
 void queue_generator::remember(const command& c, const reply& r) { drawing_->remember(c, r); }

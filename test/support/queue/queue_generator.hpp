@@ -24,6 +24,8 @@ public:
   void with_sqs(std::uint64_t seed);
   /// Commands use named claims. That is drawn from a sequence of its own.
   void with_named_claims(std::uint64_t seed);
+  /// Likewise for outcomes, back-off, rates and replacements that wait.
+  void with_jobs(std::uint64_t seed);
   void begin_entry();
   [[nodiscard]] queue::command next();
   /// What may be undone later.

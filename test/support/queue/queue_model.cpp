@@ -89,7 +89,27 @@ void fill(message& m, const insert_item& item, const defaults& d, const queue_ru
   m.claimed = false;
   m.claims = m.claims_total = 0;
   m.dead_letter.reset();
-  m.first_claimed = m.ttl_restarted = no_instant;
+  m.last_error.reset();
+  m.first_claimed = m.ttl_restarted = m.rerun_at = no_instant;
+}
+
+void keep_claim(message& replaced, const message& before, instant now) {
+  replaced.rerun_at = std::max(replaced.hidden_until, now);
+  replaced.hidden_until = before.hidden_until;
+  replaced.claim = before.claim;
+  replaced.claimed = true;
+  replaced.claims = before.claims;
+  replaced.claims_total = before.claims_total;
+  replaced.first_claimed = before.first_claimed;
+}
+
+void report_stored(insert_result& out, const message& m, bool replaced) {
+  out.status = replaced ? insert_status::replaced : insert_status::created;
+  out.id = m.id;
+  out.name = m.name;
+  out.place = m.place;
+  out.revision = m.revision;
+  out.expires = m.expires;
 }
 
 /// As far as it determines the stored bytes.
@@ -113,6 +133,8 @@ errc queue_model::store_one(turn& t, const insert_item& item, const queue::inser
   auto at = t.find(item.name);
   const bool found = at != t.list.end();
   if (const errc problem = guarded(item.guard, found ? &at->m : nullptr); problem != errc::ok) return problem;
+  const bool waits = found && whole.waits_for_claim && at->m.claimed;
+  if (waits && at->m.attributes.group != item.attributes.group) return errc::invalid_parameter;
   const auto producer = t.memory.producers.find(item.attributes.producer);
   const bool returns = item.sequence > 0 && producer != t.memory.producers.end() && producer->second.is_forgotten;
   const auto most = whole.bounds.producers_max;
@@ -135,17 +157,18 @@ errc queue_model::store_one(turn& t, const insert_item& item, const queue::inser
   if (goes) std::rotate(at, at + 1, t.list.end());
   entry& e = goes ? t.list.back() : found ? *at : t.list.emplace_back();
   message& m = e.m;
-  const instant was_hidden = m.hidden_until;
-  e.changed = false;
+  const message before = m;
+  e.changed = e.changed && waits;
   fill(m, item, d, rules, t.meta);
   if (!item.ttl && starts_ttl_late(m.hidden_until - t.now(), m.expires - t.now())) {
     m.expires = m.hidden_until + (m.expires - t.now());
     m.ttl_restarted = m.hidden_until;
   }
+  if (waits) keep_claim(m, before, t.now());
   if (version >= 5) m.ttl_from = item.ttl ? ttl_source::own : ttl_source::queue;
   if (found) {
     ++m.revision;
-    if (was_hidden != no_instant && m.hidden_until == no_instant) ++shown[t.ref];
+    if (before.hidden_until != no_instant && m.hidden_until == no_instant) ++shown[t.ref];
     if (goes) m.place = new_place(real, highest_, wrong);
   } else {
     m.name = item.name;
@@ -155,12 +178,7 @@ errc queue_model::store_one(turn& t, const insert_item& item, const queue::inser
     if (m.hidden_until == no_instant) ++shown[t.ref];
   }
   e.surcharge = surcharge(m, t.list.size() - 1);
-  out.status = found ? insert_status::replaced : insert_status::created;
-  out.id = m.id;
-  out.name = m.name;
-  out.place = m.place;
-  out.revision = m.revision;
-  out.expires = m.expires;
+  report_stored(out, m, found);
   return errc::ok;
 }
 
@@ -221,6 +239,10 @@ insert_reply queue_model::insert(turn& t, const queue::insert& what, const inser
 bool queue_model::change(turn& t, entry& e, const ttl_choice& ttl, const std::optional<duration>& hide) {
   if (!ttl && !hide) return false;
   if (ttl) sqs_rules{*this}.set_ttl(e.m, t.now(), *ttl);
+  if (hide && hide->count() == 0 && e.m.rerun_at != no_instant) {
+    job_rules{*this}.rerun(t.ref, e, t.now());
+    return false;
+  }
   if (hide && hide->count() == 0 && is_doomed(t.ref, e.m) && !sqs_rules{*this}.has_sqs_rule(t.ref)) {
     ++e.m.revision;
     const entry away = e;
@@ -267,7 +289,9 @@ reply queue_model::targets(turn& t, const std::vector<target>& list, const queue
     if (result.problem == errc::ok && what && what->ttl && rules.too_long(*what->ttl))
       result.problem = errc::ttl_too_long;
     if (result.problem != errc::ok) continue;
-    const bool goes = !what || change(t, *at, what->ttl, what->hide);
+    const bool reruns = !what && x.guard.receipt && at->m.rerun_at != no_instant;
+    if (reruns) job_rules{*this}.rerun(t.ref, *at, t.now());
+    const bool goes = what ? change(t, *at, what->ttl, what->hide) : !reruns;
     result.item = at->m;
     if (goes) t.list.erase(at);
   }
@@ -288,6 +312,10 @@ reply queue_model::unclaim(turn& t, const queue::unclaim& what) {
     if (at == t.list.end() || at->changed || at->m.claim != what.claim || at->m.claims == 0 || what.claim.value == 0)
       continue;
     out.changed = out.changed || at->m.claimed;
+    if (at->m.rerun_at != no_instant) {
+      job_rules{*this}.rerun(t.ref, *at, t.now());
+      continue;
+    }
     show(t, *at);
     at->m.claim = {};
     --at->m.claims;
@@ -313,6 +341,8 @@ reply queue_model::run_anew(const command& c, const apply_meta& meta, const repl
   else if (const auto* k = std::get_if<queue::take>(&c.what)) out = keyed_take(t, *k, std::get<take_reply>(real));
   else if (const auto* x = std::get_if<queue::change>(&c.what)) out = targets(t, x->targets, x);
   else if (const auto* r = std::get_if<queue::remove>(&c.what)) out = targets(t, r->targets, nullptr);
+  else if (const auto* outcomes = std::get_if<queue::settle>(&c.what))
+    out = job_rules{*this}.report(t, *outcomes);
   else if (const auto* n = std::get_if<queue::renew>(&c.what))
     out = claim_rules{*this}.renew(t, *n);
   else if (const auto* u = std::get_if<queue::unclaim>(&c.what)) out = unclaim(t, *u);
@@ -330,6 +360,7 @@ reply queue_model::run_anew(const command& c, const apply_meta& meta, const repl
     if (auto* taken = std::get_if<take_reply>(&out)) taken->visible_left |= std::get<take_reply>(real).visible_left;
     if (auto* them = std::get_if<targets_reply>(&out)) them->visible_left |= std::get<targets_reply>(real).visible_left;
   }
+  job_rules{*this}.hold_back(t, out);
   return out;
 }
 

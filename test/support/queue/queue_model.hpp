@@ -65,6 +65,11 @@ struct queue_model_state {
     bool purged = false;
     std::uint64_t surcharge = 0;
   };
+  /// What is left of a burst, in messages times the milliseconds of the period.
+  struct credit {
+    std::int64_t amount = 0;
+    instant at;
+  };
   struct source {
     queue::move_number below{0, 0};
     std::map<queue::move_number, errc> known;
@@ -90,6 +95,8 @@ struct queue_model_state {
   [[nodiscard]] std::uint64_t memory_bytes(const tenant_id& tenant) const;
   [[nodiscard]] std::uint64_t moving(const queue_ref& ref) const;
   [[nodiscard]] std::uint64_t moving_bytes(const queue_ref& ref) const;
+  [[nodiscard]] std::int64_t rate_credit(const queue_ref& ref, instant now) const;
+  [[nodiscard]] std::uint64_t rate_allows(const queue_ref& ref, instant now) const;
   /// Whether it counts as a queue of its tenant even without a message.
   [[nodiscard]] bool counts(const queue_ref& ref) const;
 
@@ -132,6 +139,7 @@ struct queue_model_state {
   std::map<queue::move_key, leaving_one> leaving;
   std::map<shard_id, source> sources;
   std::set<queue_ref> deleted_by_sqs;
+  std::map<queue_ref, credit> credits;
   std::map<queue_ref, std::vector<model_task>> tasks; ///< oldest first
   std::map<queue_ref, bool> regrouping;               ///< until the entry ends; whether takes have to wait for that
 };
@@ -168,6 +176,7 @@ private:
   struct turn;
   struct sqs_rules;
   struct claim_rules;
+  struct job_rules;
   queue::reply run_anew(const queue::command& c, const queue::apply_meta& meta, const queue::reply& real);
   queue::reply tell_again(const queue::command& c, const queue::apply_meta& meta, const queue::reply& first);
   [[nodiscard]] bool is_doomed(const queue_ref& ref, const queue::message& m) const;

@@ -51,7 +51,7 @@ bool queue_model::can_take(instant now, const queue_ref& ref) const {
   later.learns = false;
   later.end_regrouping();
   later.settle_queue(ref, now);
-  return later.can_take(ref);
+  return later.can_take(ref) && rate_allows(ref, now) > 0;
 }
 
 /// By its place alone: in `fifo` only the next one of its group.

@@ -76,7 +76,8 @@ std::uint64_t queue_model_state::surcharge(const message& m, std::uint64_t other
   for (const auto& [name, value] : a.meta) text.append(name).append(value);
   if (m.dead_letter) text.append(m.dead_letter->queue).append(m.dead_letter->id);
   const std::uint64_t least = text.size() > 64 ? text.size() : others >= 32 ? 64 : 0;
-  return version >= 6 && least > m.body.size ? least - m.body.size : 0;
+  return (version >= 6 && least > m.body.size ? least - m.body.size : 0) +
+         (m.last_error ? m.last_error->text.size() : 0);
 }
 
 std::uint64_t queue_model_state::stored_bytes(const tenant_id& tenant) const {

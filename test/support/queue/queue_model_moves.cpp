@@ -37,7 +37,7 @@ void apply_rules_to_copy(queue_model_state& model, const queue_ref& to, message&
 
 bool queue_model::is_doomed(const queue_ref& ref, const message& m) const {
   const auto rule = rules_of(ref).dead_letter;
-  return rule && m.claimed && m.claims >= rule->max_claims && may_go_on(m);
+  return rule && m.claimed && m.claims >= rule->max_claims && may_go_on(m) && m.rerun_at == no_instant;
 }
 
 /// The message is not in `from` any more.
@@ -45,8 +45,8 @@ void queue_model::deliver(const queue_ref& to, entry e, const move_terms& terms,
   const auto rules = rules_of(to);
   auto& list = queues[to];
   message& m = e.m;
-  m.hidden_until = no_instant;
-  m.claimed = false;
+  m.hidden_until = m.rerun_at = no_instant;
+  m.claimed = m.rejected = false;
   m.claim = {};
   ++m.revision;
   e.changed = e.reprieved = false;
@@ -106,6 +106,7 @@ void queue_model::send_off(const queue_ref& ref, entry e, instant now, bool expi
   const int hops = (m.dead_letter ? m.dead_letter->hops : 0) + 1;
   dead_letter_origin origin{ref.queue, own_shard, m.shown_id(), expired ? "expired" : "max_claims", m.claims, now,
                             static_cast<std::uint8_t>(hops)};
+  if (m.rejected) origin.reason = "rejected";
   m.dead_letter = origin;
   if (rule.resets_claims) m.claims = 0;
   move(ref, {ref.tenant, rule.queue}, rule.shard, std::move(e), terms, now, 0);
@@ -140,12 +141,7 @@ void queue_model::settle_queue(const queue_ref& ref, instant now) {
       at = list.erase(at);
       continue;
     }
-    if (due) {
-      if (version >= 6) e.visible_since = e.m.hidden_until;
-      e.m.hidden_until = no_instant;
-      e.m.claimed = false;
-      ++shown[ref];
-    }
+    if (due) job_rules{*this}.end_hide(ref, e, now);
     ++at;
   }
   for (auto& e : away) {

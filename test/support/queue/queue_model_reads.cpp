@@ -213,6 +213,7 @@ reply queue_model::configure(turn& t, const queue::configure& what, const settin
     if (what.applies_retention && version >= 6) deleted_by_sqs.insert(t.ref);
   }
   if (!forget) deleted_by_sqs.erase(t.ref);
+  job_rules{*this}.change_rate(t, next.rules);
   const queue_rules before = out.value.rules;
   const std::uint64_t created = had ? kept->second.created : version >= 5 ? real.revision : 0;
   static_cast<void>(regroup(t.ref, out.value.rules, next.rules, true));

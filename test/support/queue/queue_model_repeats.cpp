@@ -71,6 +71,7 @@ reply queue_model::tell_again(const command& c, const apply_meta& meta, const re
       set->revision = kept->second.revision;
     }
   }
+  job_rules{*this}.hold_back(t, out);
   std::erase_if(queues, [](const auto& q) { return q.second.empty(); });
   return out;
 }

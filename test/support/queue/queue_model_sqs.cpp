@@ -94,8 +94,8 @@ void queue_model::sqs_rules::put_back(const leaving_one& refused, instant now) c
   const auto rules = model.rules_of(refused.from);
   entry e{refused.original.value().m, false, refused.task == 0};
   message& m = e.m;
-  m.hidden_until = no_instant;
-  m.claimed = false;
+  m.hidden_until = m.rerun_at = no_instant;
+  m.claimed = m.rejected = false;
   if (rules.grouping() != group_mode::none) m.attributes.priority = 0;
   const instant before = m.expires;
   if (rules.default_ttl_s && (m.ttl_from == ttl_source::queue || m.ttl_from == ttl_source::presumed))

@@ -10,6 +10,7 @@ void queue_model::grant(turn& t, entry& e, const queue::take& what, claim_id cla
     wrong += "a message is claimed once too often\n";
   if (what.ttl) sqs_rules{*this}.set_ttl(e.m, t.now(), *what.ttl);
   if (what.named) claim_rules{*this}.outlive_claim(t, e, *what.hide, what.grace);
+  if (e.m.rerun_at != no_instant) job_rules::forget_claims(e.m);
   if (version >= 5 && e.m.first_claimed == no_instant) e.m.first_claimed = t.now();
   e.m.hidden_until = t.now() + *what.hide;
   e.m.claimed = true;
@@ -66,7 +67,11 @@ void queue_model::take_matches(turn& t, const queue::take& what, const take_repl
   const auto [problem, from_line, by_place] = rules_for(t.ref, what, out.lifo);
   const bool claims = what.action == take_action::claim && what.hide && what.hide->count() > 0;
   const claim_id claim = real.items.empty() ? claim_id{} : real.items.front().claim;
-  const auto room = [&](const message* m) { return !claims || (m && m->claimed) || !is_full(t.list, rules, what); };
+  const bool counts_as_take = claims || (what.action == take_action::remove && !what.match_hidden);
+  const auto room = [&](const message* m) {
+    if (counts_as_take && out.count >= rate_allows(t.ref, t.now())) return false;
+    return !claims || (m && m->claimed) || !is_full(t.list, rules, what);
+  };
   const auto act = [&](entry& e) {
     if (claims) return grant(t, e, what, claim), false;
     return what.action == take_action::remove || change(t, e, what.ttl, what.hide);
@@ -96,6 +101,7 @@ void queue_model::take_matches(turn& t, const queue::take& what, const take_repl
     out.items.push_back(at->m);
     if (goes) t.list.erase(at);
   }
+  if (counts_as_take) job_rules{*this}.spend(t, out.count);
   if (!by_place && what.only.empty()) beyond = out.count == what.limit && can_take(t.ref);
   // Only the machine knows whose turn it is, and so whether that one is too large for this answer.
   const bool turns = from_line && !by_place && rules.grouping() == group_mode::fair;

@@ -57,6 +57,25 @@ struct queue_model::claim_rules {
   void outlive_claim(turn& t, entry& e, duration hide, duration grace) const;
 };
 
+/// Outcomes, back-off, rates and replacements that wait (queue_model_jobs.cpp).
+struct queue_model::job_rules {
+  queue_model& model;
+
+  queue::reply report(turn& t, const queue::settle& command) const;
+  queue::target_result settle_one(turn& t, messages::iterator at, const queue::settle_target& report) const;
+  [[nodiscard]] bool can_leave(const queue_ref& ref, const queue::message& item) const;
+  /// Of a message that stays in its queue.
+  void end_hide(const queue_ref& ref, entry& stored, instant now) const;
+  void rerun(const queue_ref& ref, entry& stored, instant now) const;
+  void delay_until(const queue_ref& ref, entry& stored, instant due, instant now) const;
+  static void forget_claims(queue::message& item);
+  void spend(turn& t, std::uint64_t taken) const;
+  /// Before the settings change.
+  void change_rate(turn& t, const queue::queue_rules& next) const;
+  /// Clears `visible_left` if the rate is used up.
+  void hold_back(turn& t, queue::reply& out) const;
+};
+
 inline std::string key_of(const std::string& key, std::uint32_t step) {
   return step == 0 ? key : key + ':' + std::to_string(step);
 }

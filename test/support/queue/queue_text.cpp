@@ -11,9 +11,12 @@ using namespace queue;
 
 /// By number (queue::setting).
 constexpr const char* setting_names[] = {
-    "default_ttl", "default_hide", "max_ttl", "max_body",    "max_messages",    "max_bytes",         "max_claimed",
-    "overflow",    "durability",   "lifo",    "priorities",  "require_receipt", "dedupe_window",     "pause_insert",
-    "pause_take",  "zone",         "labels",  "dead_letter", "groups",          "max_group_claimed", "partitions"};
+    "default_ttl",   "default_hide",      "max_ttl",    "max_body",    "max_messages",    "max_bytes",
+    "max_claimed",   "overflow",          "durability", "lifo",        "priorities",      "require_receipt",
+    "dedupe_window", "pause_insert",      "pause_take", "zone",        "labels",          "dead_letter",
+    "groups",        "max_group_claimed", "partitions", "retry_delay", "retry_delay_max", "rate",
+    "rate_period",   "rate_burst"};
+constexpr const char* settled_state_names[] = {"", " deleted", " delayed", " visible", " dead"};
 
 std::string left(instant deadline, instant now) {
   return deadline == no_instant ? "-" : std::to_string(deadline.ms - now.ms) + "ms";
@@ -57,7 +60,8 @@ struct reply_writer {
   void operator()(const targets_reply& r) const {
     out << "targets" << (r.queue_exists ? "" : " gone") << (r.visible_left ? " visible-left" : "");
     for (const auto& t : r.items) {
-      out << "\n  " << problem(t.problem);
+      out << "\n  " << problem(t.problem) << settled_state_names[static_cast<int>(t.state)];
+      if (t.delay.count() > 0) out << ' ' << t.delay.count() << "ms";
       if (t.item) out << ' ' << to_text(*t.item, r.now);
     }
   }
@@ -167,6 +171,8 @@ std::string to_text(const message& m, instant now) {
       << m.claims << '/' << m.claims_total << " revision " << m.revision << " size " << m.body.size;
   if (m.attributes.priority > 0) out << " priority " << int{m.attributes.priority};
   if (m.first_claimed != no_instant) out << " first claimed " << left(m.first_claimed, now);
+  if (m.last_error) out << " error " << m.last_error->text << " at " << left(m.last_error->at, now);
+  if (m.rerun_at != no_instant) out << " reruns " << left(m.rerun_at, now);
   if (const auto& d = m.dead_letter)
     out << " from " << d->queue << '@' << d->shard.value << '/' << d->id << ' ' << d->reason << ' ' << d->claims
         << " hops " << int{d->hops};

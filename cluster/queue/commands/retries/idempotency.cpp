@@ -216,8 +216,8 @@ std::optional<take_reply> hold_again(work& w, queue_state& q, keyed_request& key
   std::vector<held> all;
   for (const place at : first->places) {
     auto h = read(w, q, at);
-    const bool holds = h && h->item().claim == first->claim && !h->now.changed && !h->item().is_visible(w.now()) &&
-                       !h->item().is_gone(w.now());
+    const bool holds = h && h->item().claim == first->claim && !h->now.changed && h->item().claimed &&
+                       !h->item().is_visible(w.now()) && !h->item().is_gone(w.now());
     if (!holds) return std::nullopt;
     all.push_back(std::move(*h));
   }

@@ -129,10 +129,10 @@ message as_seen(const queue_record& q, message&& m, instant now) {
   return std::move(m);
 }
 
-void note_what_is_left(take_reply& reply, const queue_record& queue, instant now) {
-  reply.groups = queue.rules.grouping();
-  if (queue.rules.has_rate() && queue.takeable() > 0) reply.rate_wait = rate_wait(queue, now);
-  reply.visible_left = queue.takeable() > 0 && reply.rate_wait.count() == 0;
+void note_what_is_left(take_reply& out, const queue_record& queue, instant now) {
+  out.groups = queue.rules.grouping();
+  if (queue.rules.has_rate() && queue.takeable() > 0) out.rate_wait = rate_wait(queue, now);
+  out.visible_left = queue.takeable() > 0 && out.rate_wait.count() == 0;
 }
 
 place_range range_of(work& w, queue_state& q, const position& at, bool lifo) {

@@ -1,0 +1,60 @@
+// Workers that report outcomes on queues with a back-off and a rate. checkers/job_promises.hpp follows their messages.
+#include "cluster/sim/clients.hpp"
+
+#include <utility>
+
+namespace burrow::sim {
+namespace {
+
+queue::configure draw_job_rules(std::size_t shards, random& chance) {
+  using queue::setting;
+  queue::configure command;
+  command.to.named = bit_of(setting::retry_delay) | bit_of(setting::retry_delay_max) | bit_of(setting::rate) |
+                     bit_of(setting::rate_period) | bit_of(setting::rate_burst) | bit_of(setting::dead_letter);
+  auto& rules = command.to.values.rules;
+  const auto between = [&](std::uint64_t low, std::uint64_t high) {
+    return static_cast<std::uint32_t>(chance.between(low, high));
+  };
+  rules.retry_delay_s = between(0, 2);
+  rules.retry_delay_max_s = between(1, 4);
+  rules.rate = between(0, 12);
+  rules.rate_period_s = between(1, 3);
+  if (chance.chance(500)) rules.rate_burst = between(1, 5);
+  const shard_id to{static_cast<std::uint16_t>(between(1, shards))};
+  if (chance.chance(700))
+    rules.dead_letter = {"dead-" + std::to_string(to.value), to, static_cast<std::uint16_t>(between(1, 4))};
+  return command;
+}
+
+queue::settle draw_outcome(const queue::target& claimed, random& chance) {
+  queue::settle_target one{claimed.id, claimed.guard, static_cast<queue::job_outcome>(chance.below(4))};
+  if (chance.chance(300)) one.after = some_ms(chance, 0, 2'000);
+  if (chance.chance(500)) one.error.assign(chance.between(1, 40), 'e');
+  return {{std::move(one)}};
+}
+
+} // namespace
+
+void clients::draw_job(operation& op, shard_memory& memory, random& chance) {
+  const queue_ref name{tenant_id(jobs_tenant), "j" + std::to_string(op.shard.value)};
+  const auto action = chance.below(100);
+  if (action < 2 || !std::exchange(memory.has_job_rules, true)) {
+    op.command = queue::command{name, {}, draw_job_rules(plan_.shards, chance)};
+  } else if (action < 25) {
+    draw_insert(op, name, chance);
+    auto& batch = std::get<queue::insert>(op.command.value().what);
+    batch.waits_for_claim = chance.chance(700);
+    for (auto& item : batch.items) item.ttl.reset();
+  } else if (action < 55 && !memory.job_receipts.empty()) {
+    op.command = queue::command{name, {}, draw_outcome(memory.job_receipts.back().target, chance)};
+    if (chance.chance(900)) memory.job_receipts.pop_back();
+  } else {
+    queue::take take;
+    take.action = chance.chance(900) ? queue::take_action::claim : queue::take_action::remove;
+    take.limit = static_cast<std::uint32_t>(chance.between(1, 4));
+    if (take.action == queue::take_action::claim) take.hide = some_ms(chance, 1, 1'500);
+    op.command = queue::command{name, {}, take};
+  }
+}
+
+} // namespace burrow::sim

@@ -1,0 +1,69 @@
+#include "test/support/queue/queue_generator_jobs.hpp"
+
+#include "cluster/queue/types/version.hpp"
+
+namespace burrow::test {
+namespace {
+
+void draw_job_settings(queue::settings_change& change, random& chance) {
+  const auto draw = [&](queue::setting which, std::optional<std::uint32_t>& value, std::uint64_t low,
+                        std::uint64_t high) {
+    if (!chance.chance(500)) return;
+    change.named |= queue::bit_of(which);
+    if (chance.chance(900)) value = static_cast<std::uint32_t>(chance.between(low, high));
+  };
+  auto& rules = change.values.rules;
+  draw(queue::setting::retry_delay, rules.retry_delay_s, 0, 3);
+  draw(queue::setting::retry_delay_max, rules.retry_delay_max_s, 1, 8);
+  draw(queue::setting::rate, rules.rate, 0, 7);
+  draw(queue::setting::rate_period, rules.rate_period_s, 1, 30);
+  draw(queue::setting::rate_burst, rules.rate_burst, 1, 5);
+}
+
+/// Null if no message of the queue has a receipt.
+const queue::message* draw_received(const queue_model::messages* stored, random& chance) {
+  if (stored == nullptr) return nullptr;
+  std::vector<const queue::message*> received;
+  for (const auto& one : *stored)
+    if (one.m.claim.value != 0) received.push_back(&one.m);
+  return received.empty() ? nullptr : received[chance.below(received.size())];
+}
+
+queue::settle draw_outcomes(const std::vector<queue::target>& targets, const queue_model::messages* stored,
+                            random& chance) {
+  queue::settle command;
+  for (const auto& drawn : targets) {
+    queue::settle_target one{drawn.id, drawn.guard, static_cast<queue::job_outcome>(chance.below(4))};
+    if (const auto* const received = draw_received(stored, chance); received != nullptr && chance.chance(900)) {
+      one.id = received->shown_id();
+      one.guard = {};
+      one.guard.receipt = received->claim;
+    }
+    if (chance.chance(400)) one.after = duration{static_cast<std::int64_t>(chance.below(4) * 1500)};
+    if (chance.chance(600)) one.error.assign(chance.between(1, 90), 'e');
+    command.targets.push_back(std::move(one));
+  }
+  return command;
+}
+
+} // namespace
+
+void use_jobs(queue::command& drawn, const queue_model& model, random& chance) {
+  if (model.version < queue::version_jobs) return;
+  const auto* const stored = model.of(drawn.queue);
+  if (auto* const change = std::get_if<queue::configure>(&drawn.what)) {
+    if (change->action != queue::configure_action::forget) draw_job_settings(change->to, chance);
+  } else if (auto* const batch = std::get_if<queue::insert>(&drawn.what)) {
+    batch->waits_for_claim = chance.chance(600);
+    const auto* const received = draw_received(stored, chance);
+    if (received == nullptr || batch->items.empty() || !chance.chance(400)) return;
+    batch->items.front().name = received->name;
+    if (chance.chance(800)) batch->items.front().attributes.group = received->attributes.group;
+  } else if (const auto* const removal = std::get_if<queue::remove>(&drawn.what)) {
+    if (chance.chance(700)) drawn.what = draw_outcomes(removal->targets, stored, chance);
+  } else if (const auto* const extension = std::get_if<queue::change>(&drawn.what)) {
+    if (chance.chance(500)) drawn.what = draw_outcomes(extension->targets, stored, chance);
+  }
+}
+
+} // namespace burrow::test
