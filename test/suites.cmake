@@ -189,6 +189,7 @@ foreach(suite backup_safety combinations restore tasks)
   burrow_test(${suite} PART scenarios COST 300 TIMEOUT 3000 ALONE COMMAND python3 test/node/${suite}_test.py --full)
 endforeach()
 burrow_test(webhooks PART scenarios COST 300 COMMAND python3 test/node/webhooks_test.py --full)
+burrow_test(webhook_receivers PART scenarios COST 120 COMMAND python3 test/node/webhook_receivers_test.py --full)
 burrow_test(partitions PART scenarios COST 150 HEAVY COMMAND python3 test/node/partitions_test.py --full)
 burrow_test(account_limits_all_shards PART scenarios COST 90
   COMMAND python3 test/node/account_limits_test.py --all-shards)

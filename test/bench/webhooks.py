@@ -1,13 +1,19 @@
 #!/usr/bin/env python3
 """Webhook deliveries per second: one node works off a backlog of 1 KiB messages, and nginx on loopback receives them.
 
-usage: test/bench/webhooks.py [--messages 50000] [--subscriptions 1] [--rounds 3]
+usage: test/bench/webhooks.py [--messages 50000] [--subscriptions 1] [--rounds 3] [--concurrency 8] [--delay-ms 0]
+
+With --delay-ms, a receiver in this process responds after that time.
 """
 import argparse
+import asyncio
+import contextlib
 import os
+import re
 import statistics
 import sys
 import tempfile
+import threading
 import time
 
 sys.dont_write_bytecode = True
@@ -23,12 +29,39 @@ from workloads import cpu_seconds  # noqa: E402
 SOURCE = '/v1.0/bench/orders'
 
 
-def measure(port, messages, subscriptions):
+@contextlib.contextmanager
+def slow_receiver(port, seconds):
+    async def serve(reader, writer):
+        with contextlib.suppress(asyncio.IncompleteReadError, ConnectionError), contextlib.closing(writer):
+            while True:
+                head = await reader.readuntil(b'\r\n\r\n')
+                await reader.readexactly(int(re.search(rb'Content-Length: (\d+)', head)[1]))
+                await asyncio.sleep(seconds)
+                writer.write(b'HTTP/1.1 204 No Content\r\n\r\n')
+    loop = asyncio.new_event_loop()
+    listener = loop.run_until_complete(asyncio.start_server(serve, '127.0.0.1', port, backlog=1024))
+    threading.Thread(target=loop.run_forever, daemon=True).start()
+    yield
+    loop.call_soon_threadsafe(listener.close)
+
+
+@contextlib.contextmanager
+def nginx(port):
+    with tempfile.TemporaryDirectory(prefix='burrow-nginx-') as scratch:
+        os.chmod(scratch, 0o755)
+        with open(scratch + '/conf', 'w') as f:
+            f.write(NGINX_CONFIG.format(scratch=scratch, port=port, status=200))
+        with server([NGINX, '-c', scratch + '/conf', '-e', scratch + '/log'], port, scratch + '/out'):
+            yield
+
+
+def measure(port, messages, subscriptions, concurrency):
     """Deliveries per second, and the node's CPU for each in microseconds."""
     with Node(arguments=ALLOW_RECEIVER) as node:
         node.start()
         client = node.client()
-        ids = [client.call('POST', SOURCE + '/~subscriptions', {'url': f'http://127.0.0.1:{port}/{n}', 'paused': True}).json()['id']
+        fields = {'paused': True, 'concurrency': concurrency}
+        ids = [client.call('POST', SOURCE + '/~subscriptions', {'url': f'http://127.0.0.1:{port}/{n}', **fields}).json()['id']
                for n in range(subscriptions)]
         batch = min(100, 500 // (1 + subscriptions))
         for _ in range(messages // subscriptions // batch):
@@ -49,16 +82,12 @@ def measure(port, messages, subscriptions):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    for name, default in ('--messages', 50000), ('--subscriptions', 1), ('--rounds', 3):
+    for name, default in ('--messages', 50000), ('--subscriptions', 1), ('--rounds', 3), ('--concurrency', 8), ('--delay-ms', 0):
         parser.add_argument(name, type=int, default=default)
     arguments = parser.parse_args()
     port, = free_ports(1)
-    with tempfile.TemporaryDirectory(prefix='burrow-nginx-') as scratch:
-        os.chmod(scratch, 0o755)
-        with open(scratch + '/conf', 'w') as f:
-            f.write(NGINX_CONFIG.format(scratch=scratch, port=port, status=200))
-        with server([NGINX, '-c', scratch + '/conf', '-e', scratch + '/log'], port, scratch + '/out'):
-            rounds = [measure(port, arguments.messages, arguments.subscriptions) for _ in range(arguments.rounds)]
+    with slow_receiver(port, arguments.delay_ms / 1000) if arguments.delay_ms else nginx(port):
+        rounds = [measure(port, arguments.messages, arguments.subscriptions, arguments.concurrency) for _ in range(arguments.rounds)]
     rate, cpu = map(statistics.median, zip(*rounds))
     print(f'{rate:.0f} deliveries per second, {cpu:.0f} us of the node\'s CPU each (median of {arguments.rounds})')
 

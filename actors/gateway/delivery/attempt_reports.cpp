@@ -1,5 +1,7 @@
 #include "actors/gateway/delivery/attempt_reports.hpp"
 
+#include "cluster/queue/types/discard_counts.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -10,6 +12,8 @@ namespace {
 constexpr duration report_every{1'000}, report_deliveries_every{10'000};
 /// Without recent attempts, a result that does not change is not worth more than this.
 constexpr duration report_same_every{60'000};
+/// A receiver that keeps failing and recovering must not fill the log.
+constexpr duration log_failure_every{600'000};
 
 } // namespace
 
@@ -38,6 +42,19 @@ void attempt_reports::take(queue::subscribe& into, duration now) {
   into.attempts = std::exchange(recent_, {});
   reported_ = std::exchange(unreported_, std::nullopt);
   reported_at_ = now;
+}
+
+void failure_log::add(const destination& to, const attempt_outcome& outcome, duration now) {
+  failures_ = outcome.kind == outcome_kind::delivered ? 0 : failures_ + 1;
+  if (failures_ == 0 && std::exchange(has_logged_failure_, false)) write(to, "is delivering again");
+  if (failures_ < queue::delivery_health::failing_after || now < next_failure_at_) return;
+  has_logged_failure_ = true;
+  next_failure_at_ = now + log_failure_every;
+  write(to, "is failing: " + outcome.describe());
+}
+
+void failure_log::write(const destination& to, const std::string& text) {
+  lines_.push_back("webhook " + queue::describe_queue(to.delivery_queue, true) + ' ' + text);
 }
 
 } // namespace burrow::webhooks

@@ -1,9 +1,11 @@
-// Collects the attempts of one subscription, and decides when they are written to its record. Pure.
+// Collects the attempts of one subscription, and decides when they are written to its record and to the log. Pure.
 #pragma once
 
 #include "actors/gateway/delivery/request.hpp"
 
 #include <optional>
+#include <string>
+#include <utility>
 #include <vector>
 
 namespace burrow::webhooks {
@@ -24,6 +26,24 @@ class attempt_reports {
   std::vector<queue::delivery_attempt> recent_;
   std::optional<attempt_outcome> reported_, unreported_;
   duration reported_at_{0};
+};
+
+/// Lines for the log, about a receiver that has begun or ceased to fail.
+class failure_log {
+ public:
+  void add(const destination& to, const attempt_outcome& outcome, duration now);
+  /// `text` follows the name of the subscription.
+  void write(const destination& to, const std::string& text);
+  void forget_failures() { failures_ = 0; }
+  /// Whether the last attempt failed.
+  [[nodiscard]] bool has_failures() const { return failures_ > 0; }
+  [[nodiscard]] std::vector<std::string> take_lines() { return std::exchange(lines_, {}); }
+
+ private:
+  std::vector<std::string> lines_;
+  std::size_t failures_ = 0; ///< in a row
+  duration next_failure_at_{0};
+  bool has_logged_failure_ = false;
 };
 
 } // namespace burrow::webhooks

@@ -2,7 +2,6 @@
 
 #include "actors/gateway/webhooks/retry.hpp"
 #include "cluster/base/limits.hpp"
-#include "cluster/queue/types/discard_counts.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -20,8 +19,6 @@ constexpr std::size_t take_bytes = std::size_t{256} * 1024;
 constexpr duration responsive_for{1'000};
 /// Each insert announces a visible message, which may be a retry. This limits the takes that find none.
 constexpr duration retries_pause{100};
-/// A receiver that keeps failing and recovering must not fill the log.
-constexpr duration log_failure_every{600'000};
 /// After a Retry-After requests go one at a time, and one more for each this many deliveries.
 constexpr std::size_t deliveries_per_request = 4;
 /// No notice announces the end of a delay, so the consumer looks for it.
@@ -78,7 +75,8 @@ void consumer::update(destination_ptr to, duration now) {
   is_retired_ = false;
   look_at_ = now;
   if (before && before->view.revision == to_->view.revision) return;
-  failures_ = prefetch_ = 0;
+  prefetch_ = 0;
+  log_.forget_failures();
   lanes_.forget_failures();
   not_before_ = throttled_until_ = duration{0};
   deliveries_since_throttle_.reset();
@@ -125,10 +123,6 @@ void consumer::looked(const queue::look_answer* answer, const clock_reading& at)
   look_at_ = std::min(look_at_, at.steady + std::clamp(answer->next_visible - at.wall, look_delay_min, look_delay_max));
 }
 
-bool consumer::can_start(lane which, duration now) const {
-  return now >= lanes_.not_before(which) && lanes_.in_flight(which) < lanes_.limit(which, concurrency());
-}
-
 std::size_t consumer::room(lane which) const {
   // While the lanes are split each fills its own limit, so that neither can keep the other from claiming.
   const auto is_counted = [&](const claimed_message& one) { return !lanes_.are_split() || one.from == which; };
@@ -170,7 +164,7 @@ reservation consumer::take_memory() const {
 }
 
 bool consumer::is_responsive(duration now) const {
-  return failures_ == 0 && (in_flight_ == 0 || now < responsive_until_);
+  return !log_.has_failures() && (in_flight_ == 0 || now < responsive_until_);
 }
 
 queue::take consumer::begin_take(duration now) {
@@ -242,7 +236,8 @@ void consumer::note_remainder(const open_take& take, const queue::take_reply& re
 }
 
 std::deque<claimed_message>::const_iterator consumer::next_to_send(duration now) const {
-  const bool sends_fresh = can_start(lane::fresh, now), sends_retries = can_start(lane::retries, now);
+  const bool sends_fresh = lanes_.can_start(lane::fresh, concurrency(), now);
+  const bool sends_retries = lanes_.can_start(lane::retries, concurrency(), now);
   return std::ranges::find_if(claimed_, [&](const claimed_message& one) {
     return (one.from == lane::fresh ? sends_fresh : sends_retries) &&
            !groups_in_flight_.contains(one.message.attributes.group);
@@ -285,7 +280,9 @@ disposition consumer::attempted(const claimed_message& sent, const destination& 
   }
   if (is_current) adapt_pace(sent, outcome, now);
   if (is_current && outcome.retry_after) {
-    const bool is_attempt = !is_over_rate_limit();
+    // Other requests cannot explain the refusal of the only request since the last pause. That one counts as an
+    // attempt, so a receiver that refuses a message forever does not keep it forever.
+    const bool is_attempt = requests_since_throttle_ == 1;
     throttle(*outcome.retry_after, now);
     if (!is_attempt) {
       unclaim_all_with(sent);
@@ -310,14 +307,9 @@ void consumer::pause_as_gone(duration now) {
   report.paused = true;
   report.if_revision = to_->view.revision; // a late or repeated pause must not undo a resume
   if (now >= not_before_ && !to_->view.paused)
-    log_lines_.push_back("webhook " + queue::describe_queue(to_->delivery_queue, true) +
-                         " is paused, because its receiver responded with status 410");
+    log_.write(*to_, "is paused, because its receiver responded with status 410");
   not_before_ = now + look_soon; // by then the pause is in force
 }
-
-/// Whether other requests can explain a Retry-After. They cannot if the refused one was the only request since the last
-/// pause. That one counts as an attempt, so a receiver that refuses a message forever does not keep it forever.
-bool consumer::is_over_rate_limit() const { return requests_since_throttle_ != 1; }
 
 void consumer::throttle(duration pause, duration now) {
   throttled_until_ = std::max(throttled_until_, now + pause);
@@ -330,7 +322,7 @@ disposition consumer::settle_failure(const queue::message& message, const attemp
   const auto& options = to_->view.record.options;
   const bool is_last = message.claims >= options.max_attempts;
   if (is_last && options.dead_letter.empty()) {
-    give_up(message);
+    commands_.push_back({to_->delivery_queue, {}, queue::remove{{receipt_of(message)}, true}});
     return disposition::dropped;
   }
   if (is_last && can_be_dead_lettered(message)) {
@@ -343,11 +335,6 @@ disposition consumer::settle_failure(const queue::message& message, const attemp
   settle(message, queue::job_outcome::retry, std::max(delay, outcome.retry_after.value_or(duration{0})),
          outcome.describe());
   return disposition::retried;
-}
-
-/// Drops a message whose last attempt has failed.
-void consumer::give_up(const queue::message& message) {
-  commands_.push_back({to_->delivery_queue, {}, queue::remove{{receipt_of(message)}, true}});
 }
 
 /// Before version_jobs a retry extends the claim, and the error is not kept.
@@ -368,9 +355,8 @@ void consumer::settle(const queue::message& message, queue::job_outcome outcome,
 void consumer::adapt_pace(const claimed_message& sent, const attempt_outcome& outcome, duration now) {
   const auto& options = to_->view.record.options;
   const bool delivered = outcome.kind == outcome_kind::delivered;
-  failures_ = delivered ? 0 : failures_ + 1;
   lanes_.note_outcome(sent.from, sent.message, outcome, now);
-  log_change(outcome, now);
+  log_.add(*to_, outcome, now);
   if (delivered) responsive_until_ = now + responsive_for;
   if (now < throttled_until_) return; // the request began before the pause
   if (delivered && deliveries_since_throttle_) ++*deliveries_since_throttle_;
@@ -386,16 +372,6 @@ void consumer::adapt_pace(const claimed_message& sent, const attempt_outcome& ou
   } else if (delivered && may_prefetch) {
     prefetch_ = std::min(prefetch_ + 1, prefetch_max);
   }
-}
-
-void consumer::log_change(const attempt_outcome& outcome, duration now) {
-  const bool has_recovered = failures_ == 0 && has_logged_failure_;
-  const bool is_due = failures_ >= queue::delivery_health::failing_after && now >= log_failure_at_;
-  if (!has_recovered && !is_due) return;
-  has_logged_failure_ = is_due;
-  if (is_due) log_failure_at_ = now + log_failure_every;
-  log_lines_.push_back("webhook " + queue::describe_queue(to_->delivery_queue, true) +
-                       (is_due ? " is failing: " + outcome.describe() : " is delivering again"));
 }
 
 /// The reference is valid until the next command is added.

@@ -13,7 +13,6 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <utility>
 #include <vector>
 
 namespace burrow::webhooks {
@@ -77,8 +76,7 @@ class consumer {
   /// Its last attempt did not fail, and nothing suggests that its requests hang.
   [[nodiscard]] bool is_responsive(duration now) const;
 
-  /// Lines for the log, about a receiver that has begun or ceased to fail.
-  [[nodiscard]] std::vector<std::string> take_log_lines() { return std::exchange(log_lines_, {}); }
+  [[nodiscard]] std::vector<std::string> take_log_lines() { return log_.take_lines(); }
   /// The commands that are due. Each can be repeated safely. command_ended() must follow each.
   [[nodiscard]] std::vector<queue::command> take_commands(duration now);
   void command_ended(const queue::command& command);
@@ -97,7 +95,6 @@ class consumer {
   [[nodiscard]] bool is_active() const { return !is_retired_ && !to_->view.paused && to_->problem.empty(); }
   [[nodiscard]] bool has_visible() const { return has_fresh_ || has_retries_; }
   [[nodiscard]] std::size_t concurrency() const;
-  [[nodiscard]] bool can_start(lane which, duration now) const;
   [[nodiscard]] std::size_t room(lane which) const;
   [[nodiscard]] std::optional<take_range> next_range(duration now) const;
   void note_remainder(const open_take& take, const queue::take_reply& reply, bool is_cut, duration now);
@@ -108,39 +105,35 @@ class consumer {
   void unclaim_all_with(const claimed_message& sent);
   void pause_as_gone(duration now);
   void return_stale(duration now);
-  [[nodiscard]] bool is_over_rate_limit() const;
   void throttle(duration pause, duration now);
   [[nodiscard]] disposition settle_failure(const queue::message& message, const attempt_outcome& outcome);
-  void give_up(const queue::message& message);
   void settle(const queue::message& message, queue::job_outcome outcome, duration delay, std::string error);
   void adapt_pace(const claimed_message& sent, const attempt_outcome& outcome, duration now);
-  void log_change(const attempt_outcome& outcome, duration now);
   [[nodiscard]] queue::subscribe& add_report();
 
   destination_ptr to_;
   lanes lanes_;
   attempt_reports reports_;
+  failure_log log_;
   std::deque<claimed_message> claimed_;    ///< not sent yet, oldest first
   std::set<std::string> groups_in_flight_; ///< only of an ordered queue
   std::vector<queue::target> to_remove_;
   std::vector<queue::command> commands_;
-  std::vector<std::string> log_lines_;
   per_resource<std::size_t> memory_;
   std::size_t claimed_bytes_ = 0; ///< the memory of `claimed_`
   std::size_t message_bytes_ = 1; ///< the most that a message of the last take needed
   std::size_t in_flight_ = 0, open_unclaims_ = 0;
   std::size_t prefetch_ = 0; ///< messages to claim beyond those that can be in flight
-  std::size_t failures_ = 0; ///< in a row
   std::size_t requests_since_throttle_ = 0;
   std::optional<std::size_t> deliveries_since_throttle_; ///< nothing: the receiver has not asked for a pause
   duration not_before_{0}, throttled_until_{0}, responsive_until_{0};
-  duration take_retries_at_{0}, log_failure_at_{0};
+  duration take_retries_at_{0};
   duration look_at_ = duration::max();
   std::optional<open_take> take_;
   bool has_fresh_ = false, has_retries_ = false;    ///< the queue may have such messages to take
   bool took_retries_ = false, took_newest_ = false; ///< whose turn it was last
   bool is_looking_ = false, is_removing_ = false, is_retired_ = false;
-  bool has_controls_ = false, has_logged_failure_ = false;
+  bool has_controls_ = false;
 };
 
 } // namespace burrow::webhooks

@@ -25,6 +25,9 @@ class lanes {
   [[nodiscard]] bool is_slowed(lane which) const;
   /// How many of the subscription's `concurrency` requests the lane may have.
   [[nodiscard]] std::size_t limit(lane which, std::size_t concurrency) const;
+  [[nodiscard]] bool can_start(lane which, std::size_t concurrency, duration now) const {
+    return now >= not_before(which) && in_flight(which) < limit(which, concurrency);
+  }
   [[nodiscard]] std::size_t in_flight(lane which) const { return of(which).in_flight; }
   [[nodiscard]] duration not_before(lane which) const { return of(which).not_before; }
 

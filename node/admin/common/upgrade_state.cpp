@@ -32,6 +32,7 @@ constexpr versioned_feature versioned_features[] = {
     {5, "fixes to message groups, delayed messages, and retries after a leader change"},
     {6, "fixes to long delays, producer sequences, quotas, and the limits of partitioned queues"},
     {6, "counts of discarded messages that survive a restart"},
+    {6, "limits, recent attempts, early retries and encrypted headers of webhooks"},
 };
 
 template <class T>

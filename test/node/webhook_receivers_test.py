@@ -1,0 +1,313 @@
+#!/usr/bin/env python3
+"""Webhooks to receivers that are slow, limited or partly broken. Every URL is on a server that this test has started.
+
+usage: webhook_receivers_test.py [--full | CASE...]
+  --full  the cases that wait for timeouts, restart a node, or need three nodes
+"""
+import json
+import os
+import select
+import signal
+import socket
+import socketserver
+import sys
+import tempfile
+import threading
+import time
+import urllib.parse
+from pathlib import Path
+
+from webhooks_test import Hook, call, checks, metric, refusal_of, stored
+from burrow_cluster import Cluster
+from burrow_node import BINARY, Client, Node, latency
+from cli_run import cli
+from manual_pages import run
+from ports import free_ports
+from waiting import wait
+from webhook_receiver import ALLOW_RECEIVER, Receiver
+
+
+def subscription_command(hook, verb, *flags):
+    return cli(hook.node, 'subscription', verb, hook.source, hook.resource.rsplit('/', 1)[1], *flags)
+
+
+def admin(node, path):
+    return Client(node.admin).call('GET', '/admin/v1/' + path).json()
+
+
+def seconds_for_good_message(hook, **fields):
+    sent = time.monotonic()
+    call(hook.node, 'POST', hook.source + '/~messages', {'messages': [{'body': 'good', **fields}]})
+    return wait(lambda: next((r for r in hook.requests() if b'good' in r.body), None), 'the good message').time - sent
+
+
+def partly_broken(node, receiver):
+    for status in 400, 500:
+        hook = Hook(node, receiver, f'broken{status}', lambda r, status=status: 204 if b'good' in r.body else status)
+        hook.send(300)
+        seconds = seconds_for_good_message(hook)
+        checks.check(f'a good message passes 300 that get {status}', seconds < latency(2, 20), seconds)
+        call(node, 'DELETE', hook.resource)
+
+
+def failing_and_repaired(node, receiver):
+    hook = Hook(node, receiver, 'locked', (401, {}, [b'internal text']), account='locked')
+    hook.send(3)
+    shown = wait(lambda: len((now := hook.show())['recent_attempts']) >= 3 and now, 'three attempts')
+    checks.check('recent attempts have their status, but no body', shown['recent_attempts'][0]['status'] == 401
+                 and shown['failing_since'] and 'internal' not in json.dumps(shown), shown)
+    checks.check('the CLI lists them', 'status 401' in subscription_command(hook, 'show').stdout)
+    wait(lambda: 'with status 401' in cli(node, 'doctor').stdout, 'the finding')
+    checks.check('there is an event', any('has been failing' in e['text'] for e in admin(node, 'events')['events']))
+    checks.check('and a log line', 'is failing: the receiver responded with status 401' in node.log_tail(100000))
+    checks.check('the dashboard can list it', admin(node, 'queues?where=failing&account=locked')['total'] == 1)
+    tested = subscription_command(hook, 'test')
+    checks.check('a test fails', tested.returncode == 1 and 'status 401' in tested.stdout, tested)
+    hook.reply(204)
+    tested = subscription_command(hook, 'test')
+    sample = next(r for r in hook.requests() if 'webhook-test' in r.headers)
+    checks.check('and succeeds after the repair, signed', tested.returncode == 0 and sample.is_signed_by(hook.secret), tested)
+    call(node, 'DELETE', hook.resource)
+
+
+def early_retries(node, receiver):
+    repairs = {'retry': lambda hook: subscription_command(hook, 'retry'),
+               'resume': lambda hook: [call(node, 'PATCH', hook.resource, {'paused': paused}) for paused in (True, False)],
+               'url': lambda hook: call(node, 'PATCH', hook.resource, {'url': receiver.url('/corrected')})}
+    for name, repair in repairs.items():
+        hook = Hook(node, receiver, 'early-' + name, (503, {'Retry-After': '3000'}))
+        hook.send()
+        wait(lambda: hook.show()['backlog']['delayed'] == 1, 'the back-off')
+        hook.reply(204)
+        repair(hook)
+        hook.wait_until_empty()
+        last = (receiver.requests('/corrected') if name == 'url' else hook.requests())[-1]
+        checks.check(f'{name}: the backlog is sent at once', last.headers['webhook-attempt'] == '2', last.headers)
+
+
+def backlog_limit(node, receiver):
+    kept = Hook(node, receiver, 'kept', paused=True, max_backlog=5, dead_letter='overflow')
+    dropped = Hook(node, receiver, 'dropped', paused=True)
+    for hook in kept, dropped:
+        hook.send(50)
+    subscription_command(dropped, 'set', '--max-backlog', '5')
+    wait(lambda: stored(node, 'shop/overflow') == 45 and dropped.show()['backlog']['visible'] == 5, 'the limits')
+    counts = call(node, 'GET', f'shop/{dropped.show()["delivery_queue"]}/~stats')['discarded']
+    checks.check('copies beyond the limit are reported', counts['dropped'] == 45, counts)
+    call(node, 'PATCH', kept.resource, {'paused': False})
+    checks.check('the newest stay', sorted(int(r.body) for r in kept.wait(5)) == list(range(45, 50)))
+
+
+def follows_settings(node, receiver):
+    hook = Hook(node, receiver, 'follows', paused=True)
+    hook.send(20, group='g')
+    delivery = 'shop/' + hook.show()['delivery_queue']
+    call(node, 'PATCH', delivery + '/~settings', {'default_ttl': 30 * 86400})
+    ttl = call(node, 'GET', delivery + '?detail=full')[0]['ttl']
+    checks.check('a raised ttl keeps the waiting copies', ttl > 29 * 86400, ttl)
+    call(node, 'PATCH', hook.source + '/~settings', {'groups': 'fifo'})
+    checks.check('the subscription shows the order of its source', call(node, 'PATCH', hook.resource, {'paused': False})['ordered'])
+    checks.check('and follows it', [int(r.body) for r in hook.wait(20)] == list(range(20)))
+
+
+def dead_letter_hook(node, receiver):
+    created = cli(node, 'subscription', 'create', 'shop/lost', '--queue', 'unused')
+    checks.check('the CLI says what is not copied', 'not dead letters' in created.stdout, created)
+    alarm = Hook(node, receiver, 'alarm', source='lost', copy_arrivals=True)
+    hook = Hook(node, receiver, 'losing', 500, max_attempts=1, dead_letter='lost')
+    hook.send()
+    checks.check('a dead letter calls a webhook', alarm.wait(1)[0].headers['webhook-dead-letter'] == 'max_claims')
+    letter, = call(node, 'GET', 'shop/lost?detail=full')
+    checks.check('and carries its last error', '500' in letter['last_error']['text'], letter)
+    call(node, 'POST', 'shop/a/~subscriptions', {'queue': 'b', 'copy_arrivals': True})
+    for method, path, body in [('POST', 'b/~subscriptions', {'queue': 'a', 'copy_arrivals': True}),
+                               ('POST', 'b/~subscriptions', {'url': receiver.url('/b'), 'dead_letter': 'a', 'copy_arrivals': True}),
+                               ('PATCH', 'b/~settings', {'dead_letter': {'queue': 'a', 'max_claims': 1}})]:
+        response = node.client().call(method, '/v1.0/shop/' + path, body)
+        checks.check(f'a loop is refused: {body}', b'b -> a -> b' in response.body, response.body)
+
+
+def limits(node, receiver):
+    hook = Hook(node, receiver, 'wide', receiver.hang, account='wide', concurrency=20, timeout=1, max_attempts=1)
+    hook.send(20)
+    checks.check('the timeout applies', 'within 1000 ms' in hook.last_attempt()['error'])
+    together = threading.Barrier(20)
+    hook = Hook(node, receiver, 'together', lambda _: together.wait(60) * 0 + 204, concurrency=20, timeout=90)
+    hook.send(20)
+    hook.wait_until_empty()
+    checks.check('20 requests can be in flight', len(hook.requests()) == 20)
+    hook = Hook(node, receiver, 'rate', rate=20)
+    began = time.monotonic()
+    hook.send(22)
+    checks.check('the rate applies', hook.wait(22)[-1].time - began > 0.95)
+    for body in {'concurrency': 257}, {'timeout': 0}, {'rate': -1}, {'max_backlog': '5'}, {'copy_arrivals': 1}:
+        response = node.client().call('PATCH', '/v1.0/' + hook.resource, body)
+        checks.check(f'{body} is refused', response.status == 400 and response.json()['parameter'] in body, response.body)
+
+
+def definitions(node, receiver):
+    hook = Hook(node, receiver, 'defined', account='defined', concurrency=3, rate=7, headers={'Authorization': 'x'})
+    exported = json.loads(cli(node, 'export').stdout)
+    item, = (one for one in exported['subscriptions'] if one['source'] == hook.source)
+    checks.check('an export has the fields that are set', (item['concurrency'], item['rate'], 'timeout' in item) == (3, 7, False), item)
+    del item['rate']
+    wanted = {'burrow_definitions': 1, 'subscriptions': [{**item, 'timeout': '1m'}]}
+    done, shown = cli(node, 'apply', '-', '--yes', stdin=json.dumps(wanted)), hook.show()
+    checks.check('apply changes them', (shown['rate'], shown['timeout'], shown['headers']) == (0, 60, {'Authorization': 'x'}), done)
+
+
+def message_headers(node, receiver, sqs_port):
+    hook = Hook(node, receiver, 'described', source='described', send_attributes=True)
+    plain = Hook(node, receiver, 'plain', source='described')
+    call(node, 'POST', hook.source + '/~messages', {'messages': [{'id': 'é 1', 'body': 1, 'group': 'a b', 'meta': {'color': 'r&d'}}]})
+    headers = hook.wait(1)[0].headers
+    checks.check('a request describes its message', [headers['webhook-' + name] for name in ('source', 'original-id', 'attempt', 'group', 'metadata')]
+                 == ['described', '%C3%A9%201', '1', 'a%20b', 'color=r%26d'], headers)
+    checks.check('attributes are sent only on request', 'webhook-metadata' not in plain.wait(1)[0].headers)
+    call(node, 'PATCH', hook.source + '/~settings', {'default_ttl': 600})
+    attributes = {'Note': {'DataType': 'String', 'StringValue': 'a\r\nX-Other: 1'}, 'Price': {'DataType': 'Number', 'StringValue': '9.5'},
+                  'Large': {'DataType': 'String', 'StringValue': 'x' * 20000}}
+    request = {'QueueUrl': 'described', 'MessageBody': 'x', 'MessageAttributes': attributes}
+    sent = Client(sqs_port).call('POST', '/', json.dumps(request), {'X-Amz-Target': 'AmazonSQS.SendMessage',
+                                                                    'Content-Type': 'application/x-amz-json-1.0'})
+    assert sent.status == 200, sent.body
+    headers = hook.wait(2)[1].headers
+    checks.check('SQS attributes arrive as text', dict(urllib.parse.parse_qsl(headers['webhook-metadata'])) ==
+                 {'Note': 'a\r\nX-Other: 1', 'Price': '9.5'} and 'x-other' not in headers, headers)
+    checks.check('with their types and omissions', (headers['webhook-metadata-types'], headers['webhook-omitted']) == ('Price=Number', 'Large'))
+
+
+def one_node():
+    port, = free_ports(1)
+    with Receiver() as receiver, Node(arguments=[*ALLOW_RECEIVER, '--sqs', f'127.0.0.1:{port}', '--sqs-account', 'shop']) as node:
+        node.start()
+        for case in partly_broken, failing_and_repaired, early_retries, backlog_limit, follows_settings, dead_letter_hook, limits, definitions:
+            case(node, receiver)
+        message_headers(node, receiver, port)
+
+
+class Tunnel(socketserver.StreamRequestHandler):
+    """A proxy for CONNECT. Whatever the request names, it connects to the test's receiver."""
+    rbufsize = 0
+
+    def handle(self):
+        self.server.requests.append(self.rfile.readline().decode())
+        while self.rfile.readline().strip():
+            pass
+        with socket.create_connection(('127.0.0.1', self.server.receiver_port)) as upstream:
+            self.wfile.write(b'HTTP/1.1 200 OK\r\n\r\n')
+            other = {self.connection: upstream, upstream: self.connection}
+            while data := (ready := select.select(list(other), [], [])[0][0]).recv(65536):
+                other[ready].sendall(data)
+
+
+def proxy_and_ca():
+    port, = free_ports(1)
+    with tempfile.TemporaryDirectory() as scratch, socketserver.ThreadingTCPServer(('127.0.0.1', port), Tunnel) as proxy:
+        for name in 'first', 'second':
+            run(BINARY, 'cert', 'server', '127.0.0.1', '--out', f'{scratch}/{name}', check=True)
+        bundle = Path(scratch, 'first/http-ca.pem')
+        arguments = [*ALLOW_RECEIVER, '--webhooks-ca', str(bundle), '--webhooks-proxy', f'http://127.0.0.1:{port}']
+        with Receiver(scratch + '/second') as receiver, Node(arguments=arguments, environment={'no_proxy': '*'}) as node:
+            proxy.daemon_threads, proxy.requests, proxy.receiver_port = True, [], receiver.port
+            threading.Thread(target=proxy.serve_forever, args=(0.05,), daemon=True).start()
+            node.start()
+            hook, original = Hook(node, receiver, 'proxied'), bundle.read_text()
+
+            def test():
+                return call(node, 'POST', hook.resource + '/~test')
+            checks.check('an unknown CA is refused through the proxy', 'SSL' in test()['error'])
+            checks.check('which got a CONNECT', proxy.requests[0].startswith(f'CONNECT 127.0.0.1:{receiver.port} '), proxy.requests)
+            for text, status in (original + Path(scratch, 'second/http-ca.pem').read_text(), 204), (original, None):
+                bundle.write_text(text)
+                node.process.send_signal(signal.SIGHUP)
+                checks.check(f'after SIGHUP the new CAs apply: {status}', wait(lambda: test()['status'] == status, 'the reload'))
+            for host in '127.0.0.1', 'localhost':
+                checks.check(f'the guard still judges {host}', 'listener' in refusal_of(node, f'http://{host}:{node.admin}/'))
+            proxy.shutdown()
+    done = run(BINARY, 'config', 'show', env={'BURROW_WEBHOOKS_PROXY': 'proxy:3128'})
+    checks.check('a wrong webhooks.proxy is named', done.returncode != 0 and 'webhooks.proxy' in done.stderr, done.stderr)
+
+
+def sealed_headers():
+    token = 'Bearer ' + os.urandom(16).hex()
+    with tempfile.TemporaryDirectory() as scratch, Receiver() as receiver:
+        keys = Path(scratch, 'secret-keys')
+        run(BINARY, 'cert', 'secrets', '--out', scratch, check=True)
+        with Node(arguments=[*ALLOW_RECEIVER, '--secret-key-file', str(keys)]) as node:
+            node.start()
+            hook = Hook(node, receiver, 'sealed', headers={'Authorization': token})
+            rotated = call(node, 'POST', hook.resource + '/~rotate')['secret']
+            checks.check('a backup is created', cli(node, 'backup', 'create', scratch + '/backup').returncode == 0)
+            node.kill()
+            files = [path for folder in (node.data, scratch) for path in Path(folder).rglob('*') if path.is_file()]
+            checks.check('no file has the value of a header', not any(token.encode() in path.read_bytes() for path in files))
+            run(BINARY, 'cert', 'secrets', '--out', scratch, check=True)
+            node.start()
+            counts = [cli(node, 'key', 'reseal').stdout.split()[0] for _ in range(2)]
+            checks.check('reseal covers both secrets and the headers, once', counts == ['3', '0'], counts)
+            node.kill()
+            keys.write_text(keys.read_text().splitlines()[-1] + '\n')
+            node.start()
+            hook.send()
+            request, = hook.wait(1)
+            checks.check('the webhook works without the old key', request.headers['authorization'] == token
+                         and request.is_signed_by(rotated) and request.is_signed_by(hook.secret))
+
+
+def hanging_messages():
+    with Receiver() as receiver, Node(arguments=ALLOW_RECEIVER) as node:
+        node.start()
+        call(node, 'PATCH', 'shop/ordered/~settings', {'groups': 'fifo'})
+        for name, limit in ('unordered', 3), ('ordered', 30):
+            hook = Hook(node, receiver, name, lambda r: 204 if b'good' in r.body else receiver.hang(r), timeout=1)
+            for n in range(20):
+                hook.send(group=str(n))
+            seconds = seconds_for_good_message(hook, group='good')
+            checks.check(f'{name}: a good message passes 20 that time out', seconds < latency(limit, 50), seconds)
+
+
+def down_for_all():
+    with Receiver() as receiver, Node(arguments=ALLOW_RECEIVER) as node:
+        node.start()
+        down, gone = Hook(node, receiver, 'down', 503), Hook(node, receiver, 'gone', 410)
+        down.send(500)
+        gone.send()
+        requests = down.wait(60)
+        checks.check('a receiver that fails for all is slowed down', requests[59].time - requests[0].time > 2)
+        for state in 'failing', 'gone':
+            wait(lambda: f'state="{state}"' in Client(node.admin).call('GET', '/metrics').body.decode(), f'the metric for {state}')
+        checks.check('the metric has the duration', metric(node, 'burrow_subscription_failing_seconds') > 2)
+        wait(lambda: 'responded with 410' in cli(node, 'doctor').stdout, 'the finding for 410')
+
+
+def three_nodes():
+    with Receiver() as receiver, Cluster(3, [*ALLOW_RECEIVER, '--shards', '4']) as cluster:
+        cluster.form()
+        cluster.wait(cluster.settled, 120, 'the cluster')
+        wait(lambda: cluster[0].client().call('POST', '/v1.0/shop/probe/~subscriptions', {'queue': 'b', 'max_backlog': 1}).status == 201,
+             'version 6')
+        for case in early_retries, backlog_limit, dead_letter_hook:
+            case(cluster[0], receiver)
+        hook = Hook(cluster[0], receiver, 'shared', 401, headers={'Authorization': 'x'})
+        hook.send(3)
+        wait(lambda: len(hook.show()['recent_attempts']) >= 3, 'three attempts')
+        cluster[0].kill()
+        for member in cluster.members[1:]:
+            hook.node = member
+            wait(lambda: member.client().call('GET', '/v1.0/' + hook.resource).status == 200, 'a leader')
+            checks.check(f'{member.name} has the attempts after kill -9', len(hook.show()['recent_attempts']) >= 3)
+            checks.check('and can test', call(member, 'POST', hook.resource + '/~test')['status'] == 401)
+            wait(lambda: admin(member, 'queues?where=failing')['total'] == 1, 'the failing subscription')
+
+
+def main():
+    quick, full = [one_node, proxy_and_ca], [sealed_headers, hanging_messages, down_for_all, three_nodes]
+    named = [case for case in quick + full if case.__name__ in sys.argv]
+    for case in named or (full if '--full' in sys.argv else quick):
+        case()
+    return checks.finish()
+
+
+if __name__ == '__main__':
+    sys.exit(main())
