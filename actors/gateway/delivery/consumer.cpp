@@ -87,8 +87,7 @@ void consumer::update(destination_ptr to, duration now) {
   const bool is_reported = last && last->error == to_->problem && (to_->view.paused || to_->view.health.failures > 0);
   if (to_->problem.empty() || is_reported) return;
   add_report().attempt = queue::delivery_attempt{.error = to_->problem};
-  log_lines_.push_back("webhook " + queue::describe_queue(to_->delivery_queue, true) +
-                       " cannot be sent: " + to_->problem);
+  log_.write(*to_, "cannot be sent: " + to_->problem);
 }
 
 void consumer::retire() { is_retired_ = true; }

@@ -173,7 +173,7 @@ int create_subscription(const cli_context& context) {
   if (context.has("url") == context.has("queue"))
     return cli_error(exit_usage, "specify either --url URL or --queue QUEUE");
   for (const char* flag : {"header", "dead-letter", "max-attempts", "secret-file", "out", "concurrency",
-                           "request-timeout", "rate", "rate-period", "send-attributes"})
+                           "request-timeout", "send-attributes"})
     if (context.has(flag) && context.has("queue"))
       return cli_error(exit_usage, fmt::format("--{} needs --url; it does not apply to a queue", flag));
   // The file may hold the only copy of another subscription's secret.
@@ -297,7 +297,7 @@ constexpr cli_flag subscription_create_flags[] = {
     {"max-attempts", "N", "Attempts per message, 1 to 1000. Default: 30."},
     {"concurrency", "N", "Requests in flight, 1 to 256. Default: 8."},
     {"request-timeout", "DURATION", "Time for each request, at most 5m. Default: 15s."},
-    {"rate", "N", "Send at most N requests per --rate-period. Default: no limit."},
+    {"rate", "N", "Send at most N requests or copies per --rate-period. Default: no limit."},
     {"rate-period", "DURATION", "Period of --rate, at most 1d. Default: 1s."},
     {"max-backlog", "N", "Beyond N waiting copies, dead-letter or discard the oldest. Default: no limit."},
     {"copy-arrivals", "", "Also copy dead letters, redriven messages and copies that enter the queue."},
@@ -316,7 +316,7 @@ constexpr cli_flag subscription_set_flags[] = {
     {"max-attempts", "N", "Attempts per message, 1 to 1000. Default: unchanged."},
     {"concurrency", "N", "Requests in flight, 1 to 256. Default: unchanged."},
     {"request-timeout", "DURATION", "Time for each request, at most 5m. Default: unchanged."},
-    {"rate", "N", "Requests per --rate-period; 0 means no limit. Default: unchanged."},
+    {"rate", "N", "Requests or copies per --rate-period; 0 means no limit. Default: unchanged."},
     {"rate-period", "DURATION", "Period of --rate, at most 1d. Default: unchanged."},
     {"max-backlog", "N", "Limit of waiting copies; 0 means no limit. Default: unchanged."},
     {"copy-arrivals", "", "Also copy dead letters, redriven messages and copies that enter the queue."},
@@ -364,7 +364,8 @@ std::vector<cli_command> webhook_commands() {
 std::vector<cli_command> subscription_commands() {
   std::vector<cli_command> all{
       {"subscription create",
-       "burrow subscription create ACCOUNT/QUEUE --queue QUEUE [--max-backlog N] [--copy-arrivals] [--ttl DURATION] "
+       "burrow subscription create ACCOUNT/QUEUE --queue QUEUE [--rate N] [--rate-period DURATION] [--max-backlog N] "
+       "[--copy-arrivals] [--ttl DURATION] "
        "[--paused]\n"
        "burrow subscription create ACCOUNT/QUEUE --url URL [--header HEADER]... [--dead-letter QUEUE] "
        "[--max-attempts N] [--concurrency N] [--request-timeout DURATION] [--rate N] [--rate-period DURATION] "

@@ -41,9 +41,8 @@ definition subscription_defaults() {
   return all;
 }
 /// The fields of a subscription that apply only to a URL.
-constexpr const char* webhook_only_fields[] = {"url",         "headers",        "dead_letter", "max_attempts",
-                                               "format",      "concurrency",    "timeout",     "rate",
-                                               "rate_period", "send_attributes"};
+constexpr const char* webhook_only_fields[] = {"url",    "headers",     "dead_letter", "max_attempts",
+                                               "format", "concurrency", "timeout",     "send_attributes"};
 
 definition with_defaults(const definition& item, definition out) {
   for (const auto& field : out.items())

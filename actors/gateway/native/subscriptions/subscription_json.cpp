@@ -136,8 +136,8 @@ void append_control_fields(std::string& out, const queue::subscription_view& vie
   };
   for_url("concurrency", std::to_string(controls.concurrency));
   for_url("timeout", std::to_string(controls.timeout_s));
-  for_url("rate", std::to_string(view.rate));
-  for_url("rate_period", std::to_string(view.rate_period_s));
+  append_number(next_field(out, "rate"), view.rate);
+  append_number(next_field(out, "rate_period"), view.rate_period_s);
   for_url("send_attributes", controls.sends_attributes ? "true" : "false");
   for_url("ordered", view.ordered ? "true" : "false");
   append_number(next_field(out, "max_backlog"), controls.max_backlog);

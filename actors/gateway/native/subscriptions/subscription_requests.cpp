@@ -52,9 +52,6 @@ std::optional<problem> apply_checked(const subscription_rules& rules, const subs
     return invalid_subscription_field(why->name, std::move(why->explanation));
   if (options.url.empty() && options.max_attempts != queue::subscription_options{}.max_attempts)
     return invalid_subscription_field("max_attempts", "Only a subscription to a URL can have `max_attempts`.");
-  if (options.url.empty() && (context.fields.rate.value_or(0) != 0 || context.fields.rate_period_s.value_or(1) != 1))
-    return invalid_subscription_field("rate",
-                                      "Only a subscription to a URL can have a rate. Set one on the target queue.");
   return std::nullopt;
 }
 

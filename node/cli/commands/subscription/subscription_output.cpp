@@ -39,11 +39,11 @@ void print_subscription_controls(const cli_json& subscription) {
            : "messages that clients send; not dead letters, redriven messages or copies (see --copy-arrivals)");
   if (const auto limit = count_in(subscription, "max_backlog"); limit > 0)
     line("max backlog", human_count(limit, "message"));
+  if (count_in(subscription, "rate") > 0)
+    line("rate", fmt::format("{} per {} s", number_of(subscription, "rate"), number_of(subscription, "rate_period")));
   if (count_in(subscription, "concurrency") == 0) return;
   line("requests", fmt::format("{} at a time, with a timeout of {} s", number_of(subscription, "concurrency"),
                                number_of(subscription, "timeout")));
-  if (count_in(subscription, "rate") > 0)
-    line("rate", fmt::format("{} per {} s", number_of(subscription, "rate"), number_of(subscription, "rate_period")));
   line("order", subscription.at("ordered") == true ? "each group in order" : "none");
   if (subscription.at("send_attributes") == true) line("attributes", "sent as headers");
 }
