@@ -55,7 +55,9 @@ def life(t):
     eq(first, {'id': first['id'], 'source': 'q', 'url': None, 'queue': 'audit', 'headers': {}, 'dead_letter': None,
                'max_attempts': None, 'format': 'raw', 'paused': False, 'created': first['created'], 'expires': None,
                'delivery_queue': 'q@' + first['id'], 'backlog': NO_BACKLOG, 'last_attempt': None,
-               'previous_secret_expires': None})
+               'previous_secret_expires': None, 'concurrency': None, 'timeout': None, 'rate': 0, 'rate_period': 1,
+               'send_attributes': None, 'ordered': None, 'max_backlog': 0, 'copy_arrivals': False,
+               'failing_since': None, 'recent_attempts': []})
     eq(want(t.get(path), 200).json(), first)
     eq(want(t.post(t.q + '/~subscriptions', {'queue': 'audit'}), 409, 'subscription-exists').json()['id'], first['id'])
     later = [subscribe(t, queue=f'copy{n}')[0] for n in range(8)]
