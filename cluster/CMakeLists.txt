@@ -1,5 +1,5 @@
 # One library a room. RocksDB is linked by burrow_rocks alone, protobuf by burrow_codec alone.
-foreach(room base queue raft sim replica membership placement routing identity codec storage backup)
+foreach(room base queue raft sim replica membership placement routing identity codec storage backup schedule)
   file(GLOB_RECURSE ${room}_sources CONFIGURE_DEPENDS ${room}/*.cpp)
 endforeach()
 file(GLOB checker_sources CONFIGURE_DEPENDS sim/checkers/*.cpp sim/history.cpp)
@@ -17,6 +17,8 @@ burrow_library(burrow_placement SOURCES ${placement_sources} LINK burrow_base xx
 target_compile_options(burrow_membership PRIVATE -O1)
 target_compile_options(burrow_placement PRIVATE -O1)
 burrow_library(burrow_routing SOURCES ${routing_sources} LINK burrow_queue burrow_placement)
+burrow_library(burrow_schedule SOURCES ${schedule_sources} LINK burrow_routing cctz::cctz)
+target_compile_options(burrow_schedule PRIVATE -O1)
 burrow_library(burrow_identity SOURCES ${identity_sources} LINK burrow_base)
 burrow_library(burrow_storage SOURCES ${storage_sources} LINK burrow_base)
 burrow_library(burrow_codec SOURCES ${codec_sources} LINK burrow_base burrow_queue burrow_raft burrow_membership
@@ -27,7 +29,7 @@ target_compile_options(burrow_backup PRIVATE -O1)
 # What must hold in the simulation, other tests want, too; the worlds they do not.
 burrow_library(burrow_checkers SOURCES ${checker_sources} LINK burrow_raft burrow_replica)
 burrow_library(burrow_sim_world SOURCES ${sim_sources} LINK burrow_checkers burrow_backup burrow_raft burrow_replica
-  burrow_routing)
+  burrow_routing burrow_schedule)
 burrow_library(burrow_rocks SOURCES ${rocks_sources} LINK burrow_storage rocksdb::rocksdb xxhash::xxhash lz4::lz4)
 
 # A fuzzer learns the bytes of a format from comparisons, at the price of a call for each. These get what is decoded
@@ -41,4 +43,4 @@ endif()
 add_library(burrow_cluster INTERFACE)
 target_link_libraries(burrow_cluster INTERFACE
   burrow_replica burrow_codec burrow_raft burrow_queue burrow_storage burrow_placement burrow_membership burrow_identity
-  burrow_routing burrow_backup burrow_base)
+  burrow_routing burrow_schedule burrow_backup burrow_base)

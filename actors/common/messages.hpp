@@ -126,6 +126,11 @@ struct subscriptions_notice {
   queue_ref source;
 };
 
+/// replica actor → scheduler: queue::schedules_due.
+struct schedules_notice {
+  shard_id shard;
+};
+
 // ---- replica actor <-> log writer, readers, ticker ----------------------------------------------------------------
 
 struct persist {
@@ -277,12 +282,17 @@ struct use_webhooks {
   caf::actor directory;
   sender_spawner spawn_sender;
 };
+/// To the node supervisor: start running schedules (gateway/scheduler).
+struct use_scheduler {
+  caf::actor scheduler;
+};
 /// node supervisor → replica, tenant and queue actors: the node's helpers as they are now, after one was restarted.
 struct services {
   caf::actor log_writer, ticker;
   caf::actor router; ///< shard_calls.hpp; null on a lone node: calls between shards stay here
   std::vector<caf::actor> readers;
   use_webhooks webhooks{}; ///< empty until the node serves requests
+  caf::actor scheduler{};  ///< likewise
 };
 /// log writer → replica actors: too much waits for the disk (or no longer): new proposals are answered `busy`.
 struct writer_state {
@@ -331,4 +341,6 @@ inline constexpr stop_atom stop_atom_v{};
 BURROW_MESSAGE_TYPES(BURROW_UNSAFE)
 #undef BURROW_UNSAFE
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::use_webhooks)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::use_scheduler)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::schedules_notice)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::subscriptions_notice)

@@ -35,13 +35,14 @@ tenant_account::tenant_account(std::vector<shard_id> shards)
     , queues_(shards_.size())
     , bytes_(shards_.size())
     , subscriptions_(shards_.size())
+    , schedules_(shards_.size())
     , subscriptions_held_(shards_.size()) {}
 
 std::size_t tenant_account::slot_of(shard_id shard) {
   const auto slot = static_cast<std::size_t>(std::ranges::find(shards_, shard) - shards_.begin());
   if (slot < shards_.size()) return slot;
   shards_.push_back(shard);
-  for (auto* pool : {&queues_, &bytes_, &subscriptions_}) pool->add_shard();
+  for (auto* pool : {&queues_, &bytes_, &subscriptions_, &schedules_}) pool->add_shard();
   return slot;
 }
 
@@ -49,7 +50,7 @@ std::size_t tenant_account::reported_slot_of(shard_id shard) {
   const auto known = shards_.size();
   const auto slot = slot_of(shard);
   if (slot == known)
-    for (auto* pool : {&queues_, &bytes_, &subscriptions_}) pool->holds(slot, 0);
+    for (auto* pool : {&queues_, &bytes_, &subscriptions_, &schedules_}) pool->holds(slot, 0);
   return slot;
 }
 
@@ -61,7 +62,7 @@ void tenant_account::expect(shard_id shard) {
 void tenant_account::go_without(shard_id shard) {
   const std::lock_guard lock(guard_);
   const auto slot = slot_of(shard);
-  for (auto* pool : {&queues_, &bytes_, &subscriptions_})
+  for (auto* pool : {&queues_, &bytes_, &subscriptions_, &schedules_})
     if (!pool->knows(slot)) pool->holds(slot, 0);
 }
 
@@ -136,6 +137,28 @@ result<account_share> tenant_account::ask(shard_id shard, queue::subscribe& what
   return share;
 }
 
+result<account_share> tenant_account::ask(shard_id shard, queue::change_schedule& command) {
+  const std::lock_guard lock(guard_);
+  const auto slot = reported_slot_of(shard);
+  if (!queues_.complete()) return errc::quota_contended;
+  account_share share;
+  bool has_room = true;
+  const auto reserve = [&](quota_pool& pool, quota_share& part, std::uint64_t amount, std::uint64_t& limit) {
+    if (limit == 0) return;
+    part = pool.ask(slot, amount, limit, false);
+    limit = part.bound;
+    has_room = has_room && part.bound > 0; // in a command, 0 would mean no limit
+  };
+  reserve(queues_, share.queues, 1, command.fallback.tenant_queues_max);
+  reserve(bytes_, share.bytes, queue::counted_bytes(command.message), command.fallback.tenant_bytes_max);
+  reserve(schedules_, share.schedules, 1, command.schedules_max);
+  if (has_room) return share;
+  queues_.settle(slot, share.queues);
+  bytes_.settle(slot, share.bytes);
+  schedules_.settle(slot, share.schedules);
+  return share.contended() ? errc::quota_contended : errc::quota_exceeded;
+}
+
 std::uint64_t tenant_account::subscriptions(shard_id shard) const {
   const auto slot = static_cast<std::size_t>(std::ranges::find(homes_, shard) - homes_.begin());
   return slot < homes_.size() ? subscriptions_held_[slot].load(std::memory_order_relaxed) : 0;
@@ -149,12 +172,14 @@ void tenant_account::settle(shard_id shard, const std::vector<account_share>& do
     queues_.holds(slot, now->queues);
     bytes_.holds(slot, now->bytes);
     subscriptions_.holds(slot, now->subscriptions);
+    schedules_.holds(slot, now->schedules);
     if (slot < homes_.size()) subscriptions_held_[slot].store(now->subscriptions, std::memory_order_relaxed);
   }
   for (const auto& share : done) {
     queues_.settle(slot, share.queues);
     bytes_.settle(slot, share.bytes);
     subscriptions_.settle(slot, share.subscriptions);
+    schedules_.settle(slot, share.schedules);
   }
 }
 

@@ -20,8 +20,10 @@ namespace burrow {
 
 /// What an insert in flight holds of its account.
 struct account_share {
-  quota_share queues, bytes, subscriptions{};
-  [[nodiscard]] bool contended() const { return queues.contended || bytes.contended || subscriptions.contended; }
+  quota_share queues, bytes, subscriptions{}, schedules{};
+  [[nodiscard]] bool contended() const {
+    return queues.contended || bytes.contended || subscriptions.contended || schedules.contended;
+  }
 };
 
 class tenant_account {
@@ -35,6 +37,8 @@ class tenant_account {
   [[nodiscard]] std::optional<account_share> ask(shard_id shard, queue::insert& what, bool queue_exists);
   /// The same for a new subscription. Errors: quota_exceeded, quota_contended (try again in a moment).
   [[nodiscard]] result<account_share> ask(shard_id shard, queue::subscribe& what);
+  /// The same for the put of a schedule.
+  [[nodiscard]] result<account_share> ask(shard_id shard, queue::change_schedule& command);
   /// How many subscriptions the tenant has on the shard, as far as this node knows. Takes no lock.
   [[nodiscard]] std::uint64_t subscriptions(shard_id shard) const;
   /// These inserts are applied (or never will be), and this is what the shard holds if that changed.
@@ -54,7 +58,7 @@ class tenant_account {
   mutable std::mutex guard_;
   const std::vector<shard_id> homes_;
   std::vector<shard_id> shards_; ///< by slot; the homes come first
-  quota_pool queues_, bytes_, subscriptions_;
+  quota_pool queues_, bytes_, subscriptions_, schedules_;
   std::vector<std::atomic<std::uint64_t>> subscriptions_held_; ///< by slot; only homes have subscriptions
 };
 

@@ -21,6 +21,12 @@ std::optional<usage_gate::request> usage_request_of(const operation& op, std::ui
     return usage_gate::request{.limit = {subscribe->fallback.tenant_queues_max, 0, subscribe->subscriptions_max},
                                .amount = {1, 0, 1}};
   }
+  if (const auto* const change = std::get_if<queue::change_schedule>(&op.what)) {
+    if (change->action != queue::schedule_action::put) return std::nullopt;
+    const queue::defaults& account = change->fallback;
+    return usage_gate::request{.limit = {account.tenant_queues_max, account.tenant_bytes_max, 0, change->schedules_max},
+                               .amount = {0, queue::counted_bytes(change->message), 0, 1}};
+  }
   const queue::defaults* bounds = nullptr;
   std::uint64_t bytes = key_of(op).empty() ? 0 : limits::dedupe_record_bytes;
   if (const auto* const insert = std::get_if<queue::insert>(&op.what)) {

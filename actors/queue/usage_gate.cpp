@@ -7,7 +7,8 @@
 namespace burrow {
 namespace {
 
-constexpr std::array usage_quantities{&account_usage::queues, &account_usage::bytes, &account_usage::subscriptions};
+constexpr std::array usage_quantities{&account_usage::queues, &account_usage::bytes, &account_usage::subscriptions,
+                                      &account_usage::schedules};
 constexpr std::uint64_t fresh_usage_divisor = 2, stale_usage_divisor = 20;
 constexpr duration usage_fresh_for{100};
 /// A queue that is assumed to exist may have been emptied, so an insert may create it after all.

@@ -19,7 +19,7 @@
 namespace burrow {
 
 struct account_usage {
-  std::uint64_t queues = 0, bytes = 0, subscriptions = 0;
+  std::uint64_t queues = 0, bytes = 0, subscriptions = 0, schedules = 0;
 };
 
 class usage_gate {

@@ -60,7 +60,7 @@ std::vector<routed_work> usage_refresh::begin() {
 
 void usage_refresh::record(shard_id shard, const queue::tenants_answer& totals) {
   account_usage usage; // a shard that holds nothing of the account lists nothing
-  for (const auto& total : totals.items) usage = {total.queues, total.bytes, total.subscriptions};
+  for (const auto& total : totals.items) usage = {total.queues, total.bytes, total.subscriptions, total.schedules};
   if (std::ranges::find(homes_, shard) == homes_.end()) {
     // A shard with an empty partition lists nothing either, but it has the mark.
     const bool occupied = totals.wide || !totals.items.empty();
@@ -71,7 +71,9 @@ void usage_refresh::record(shard_id shard, const queue::tenants_answer& totals) 
   common_->gate->record(shard, usage);
   // A leader on this node updates the account itself, and may have applied more since it responded.
   if (!common_->led_by->leads_here(shard))
-    common_->account->settle(shard, {}, queue::tenant_usage{tenant_, usage.queues, usage.bytes, usage.subscriptions});
+    common_->account->settle(
+        shard, {},
+        queue::tenant_usage{tenant_, usage.queues, usage.bytes, usage.subscriptions, false, usage.schedules});
 }
 
 std::vector<routed_work> usage_refresh::receive(const answer_effect& response) {

@@ -176,6 +176,11 @@ result<queue::reply> refused_subscription(errc problem) {
   return queue::reply{queue::subscription_reply{problem}};
 }
 
+result<queue::reply> refused_schedule(errc problem) {
+  if (problem == errc::quota_contended) return problem;
+  return queue::reply{queue::done_reply{problem, false, {}}};
+}
+
 /// Only a tenant that has subscriptions on this shard pays for reading the queue's record.
 std::uint8_t expected_copies(replica& core, const queue_ref& source, std::uint64_t of_tenant) {
   if (of_tenant == 0) return 0;
@@ -194,6 +199,13 @@ void replica_shell::propose(const clock_reading& at, const caf::actor& from,
     const auto reserved = account->ask(o_.shard.shard, *subscribe);
     if (!reserved)
       return callers_.results_for(from).replies.push_back({p.from, refused_subscription(reserved.code()), {}});
+    p.from = callers_.add({from, p.from, account, *reserved});
+    return core_->propose(at, std::move(p));
+  }
+  if (auto* const change = std::get_if<queue::change_schedule>(&what);
+      change != nullptr && change->action == queue::schedule_action::put && account && !p.what.request.again) {
+    const auto reserved = account->ask(o_.shard.shard, *change);
+    if (!reserved) return callers_.results_for(from).replies.push_back({p.from, refused_schedule(reserved.code()), {}});
     p.from = callers_.add({from, p.from, account, *reserved});
     return core_->propose(at, std::move(p));
   }
@@ -253,7 +265,8 @@ void replica_shell::account_told(const replica_callers::caller& who, const answe
   const auto& totals = std::get<queue::tenants_answer>(e.outcome.value());
   const auto& items = totals.items;
   queue::tenant_usage held;
-  if (!items.empty()) held = {items[0].name, items[0].queues, items[0].bytes, items[0].subscriptions};
+  if (!items.empty())
+    held = {items[0].name, items[0].queues, items[0].bytes, items[0].subscriptions, false, items[0].schedules};
   who.account->settle(o_.shard.shard, {}, held);
   self_->send(who.from, account_opened{o_.shard.shard, errc::ok, totals.wide});
 }

@@ -98,6 +98,10 @@ void replica_shell::carry_out(bodies_effect& e) {
 void replica_shell::carry_out(notify_effect& e) {
   if (const auto* const line = std::get_if<queue::messages_discarded>(&e.what))
     return log_discards(o_.shard.shard, *line);
+  if (std::holds_alternative<queue::schedules_due>(e.what)) {
+    if (o_.helpers.scheduler) self_->send(o_.helpers.scheduler, schedules_notice{o_.shard.shard});
+    return;
+  }
   const auto& directory = o_.helpers.webhooks.directory;
   if (auto* const changed = std::get_if<queue::subscriptions_changed>(&e.what)) {
     if (directory) self_->send(directory, subscriptions_notice{o_.shard.shard, std::move(changed->source)});

@@ -44,6 +44,10 @@ caf::behavior node_shell::behavior() {
         helpers_.webhooks = m;
         tell_services();
       },
+      [this](const use_scheduler& m) {
+        helpers_.scheduler = m.scheduler;
+        tell_services();
+      },
       [this](const wake_shard& m) {
         if (m.shard.value < replicas_.size() && replicas_[m.shard.value].alive)
           self_->send(replicas_[m.shard.value].handle, wake_group{});

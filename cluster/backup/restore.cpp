@@ -2,6 +2,7 @@
 
 #include "cluster/backup/restore_journal.hpp"
 #include "cluster/replica/recovery/offline.hpp"
+#include "cluster/replica/recovery/pause_schedules.hpp"
 #include "cluster/replica/recovery/pause_subscriptions.hpp"
 #include "cluster/replica/recovery/reidentify.hpp"
 #include "cluster/replica/recovery/repair.hpp"
@@ -64,6 +65,7 @@ result<void> restore_store(target& from, const manifest& backup, store& into, no
     if (auto renewed = has_loss ? rebuild_shard(into, identity, *damage) : reidentify_replica(into, identity); !renewed)
       return renewed;
     if (auto paused = pause_subscriptions(into, copy.shard, self); !paused) return paused;
+    if (auto paused = pause_schedules(into, copy.shard, self); !paused) return paused;
     newest = std::max(newest, copy.applied.index);
   }
   // As after a recovery, an empty shard starts above every index and life that the lost one can have had.

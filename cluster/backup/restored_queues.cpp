@@ -45,6 +45,16 @@ void restored_queues::plan_subscription(const queue::stored_subscription& origin
                                                      keeps_expiry && ttl <= duration{0}};
 }
 
+result<void> restored_queues::add_schedule(queue::schedule original) {
+  const std::string& name = original.queue.queue;
+  queue::change_schedule command{.run = {.name = original.name},
+                                 .timing = original.timing,
+                                 .message = std::move(original.message.value()),
+                                 .skips_overlap = original.skips_overlap,
+                                 .paused = true};
+  return send_command(cluster_, {shard_of(name), {{options_.as, name}, {}, std::move(command)}});
+}
+
 result<void> restored_queues::configure(const std::string& name, queue::settings settings,
                                         const std::vector<shard_id>& original) {
   if (const auto planned = subscriptions_.find(name); planned != subscriptions_.end())

@@ -21,6 +21,8 @@ class restored_queues {
 
   /// Under another tenant's name or another routing, a delivery queue needs a new id to lie beside its source.
   void plan_subscription(const queue::stored_subscription& original);
+  /// Stores it paused, in place of one with its name. `original` must have its message.
+  [[nodiscard]] result<void> add_schedule(queue::schedule original);
   /// Stores the backup's settings, or creates the planned subscription of a delivery queue. The restore of a single
   /// queue never replaces settings.
   [[nodiscard]] result<void> configure(const std::string& name, queue::settings settings,

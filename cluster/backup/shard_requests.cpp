@@ -50,9 +50,10 @@ errc problem_in(const result<queue::reply>& reply) {
 }
 
 error restore_refused(shard_id shard, errc problem) {
-  if (problem == errc::partitioned || problem == errc::invalid_settings)
+  if (problem == errc::partitioned || problem == errc::invalid_settings || problem == errc::group_required ||
+      problem == errc::body_too_large || problem == errc::ttl_too_long)
     return {errc::unavailable, about(shard) +
-                                   "an existing queue cannot take the backup's settings or subscriptions, "
+                                   "an existing queue cannot take the backup's settings, subscriptions or schedules, "
                                    "for example because it has partitions; restore with --as into a new account"};
   return {errc::unavailable, about(shard) + "the restore was refused (" + std::string(to_string(problem)) +
                                  "); repeat the command to continue"};

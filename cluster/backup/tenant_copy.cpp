@@ -61,6 +61,8 @@ result<void> tenant_copy::load_one(target& from, const manifest& backup, shard_i
       if (auto one = is_whole_tenant && is_own(key) ? decode_subscription(key, value) : std::nullopt)
         subscriptions_.push_back(std::move(*one));
       return false;
+    case key::schedule_family:
+    case key::schedule_message_family: return is_whole_tenant && is_own(key);
     case key::leaving_family: {
       const auto leaving = decode_leaving(key::move_of(key), value);
       return leaving && (is_selected(leaving->from) || is_selected(leaving->moved.to));
@@ -122,6 +124,23 @@ result<void> tenant_copy::for_each_message(const message_visitor& each) const {
       return visit_leaving(shard, key, value, each);
     });
     if (!done) return done;
+  }
+  return {};
+}
+
+result<void> tenant_copy::for_each_schedule(const std::function<result<void>(queue::schedule)>& each) const {
+  for (const auto shard : shards_) {
+    const auto visit = [&](std::string_view key, std::string_view value) -> result<void> {
+      auto stored = queue::decode_schedule(key, value);
+      if (!stored) return undecodable(shard);
+      queue::schedule& item = stored->item;
+      const auto message = get(shard, queue::key::schedule_message(item.queue, item.name));
+      if (!message) return message.error();
+      if (*message) item.message = queue::decode_schedule_message(**message);
+      if (item.message) return each(std::move(item));
+      return damage_.shards.contains(shard) ? result<void>{} : undecodable(shard);
+    };
+    if (auto done = scan(shard, std::string(1, queue::key::schedule_family), visit); !done) return done;
   }
   return {};
 }

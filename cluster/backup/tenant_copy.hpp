@@ -5,6 +5,7 @@
 #include "cluster/backup/read.hpp"
 #include "cluster/queue/records/move_records.hpp"
 #include "cluster/queue/records/records.hpp"
+#include "cluster/queue/records/schedule_records.hpp"
 #include "cluster/queue/records/subscription_records.hpp"
 
 #include <map>
@@ -43,6 +44,8 @@ class tenant_copy {
   /// Visits every message once, in the order of its partition, and always in the same sequence. A message that was
   /// between two queues comes last, for the queue that would have received it.
   [[nodiscard]] result<void> for_each_message(const message_visitor& each) const;
+  /// Visits each schedule with its message. The copy of one queue has none.
+  [[nodiscard]] result<void> for_each_schedule(const std::function<result<void>(queue::schedule)>& each) const;
   /// Returns nothing, and reports the message as lost, if its body is damaged and that loss is accepted.
   [[nodiscard]] result<std::optional<std::string>> read_body(const staged_message& message) const;
 

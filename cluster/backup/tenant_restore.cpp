@@ -88,6 +88,9 @@ class running_restore {
 
   result<void> prepare_tenant() {
     for (const auto& one : copy_.subscriptions()) queues_.plan_subscription(one);
+    // Before the settings, which may have become stricter since a schedule was stored.
+    auto added = copy_.for_each_schedule([&](queue::schedule item) { return queues_.add_schedule(std::move(item)); });
+    if (!added) return added;
     return copy_.for_each_settings([&](const queue_ref& name, queue::settings values) {
       return queues_.configure(name.queue, std::move(values), copy_.partitions_of(name.queue));
     });

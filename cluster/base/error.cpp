@@ -31,6 +31,8 @@ std::string_view to_string(errc code) {
     case errc::invalid_name: return "invalid-name";
     case errc::invalid_cursor: return "invalid-cursor";
     case errc::subscription_not_found: return "subscription-not-found";
+    case errc::schedule_not_found: return "schedule-not-found";
+    case errc::group_required: return "group-required";
     case errc::subscription_exists: return "subscription-exists";
     case errc::too_many_subscriptions: return "too-many-subscriptions";
     case errc::too_many_copies: return "too-many-copies";

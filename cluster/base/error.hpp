@@ -45,6 +45,8 @@ enum class errc : std::uint16_t {
   behind = 32,                 ///< the shard has an earlier one, or none; nothing was done
   no_dead_letter = 33,         ///< a rejected message has no dead-letter queue to go to; nothing was done
   message_claimed = 34,        ///< a claimed message cannot be rescheduled; nothing was done
+  schedule_not_found = 35,
+  group_required = 36, ///< the message of a schedule has no group, but its queue is an SQS FIFO queue
   // Answers of the replica and the actors.
   not_leader = 40,      ///< nothing was done; try the leader
   busy = 41,            ///< a bound is reached; nothing was done (503 overloaded)

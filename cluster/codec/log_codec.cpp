@@ -4,6 +4,7 @@
 #include "cluster/codec/commands.hpp"
 #include "cluster/codec/hashes.hpp"
 #include "cluster/codec/partitions/layout_codec.hpp"
+#include "cluster/codec/schedules/schedule_codec.hpp"
 #include "cluster/codec/subscriptions/subscription_codec.hpp"
 #include "cluster/queue/types/settings_table.hpp"
 
@@ -71,6 +72,7 @@ void write(proto::command& out, const queue::insert& in) {
   c.set_atomic(in.atomic);
   c.set_copies(in.copies);
   c.set_skips_copies(in.skips_copies);
+  if (in.scheduled) write(*c.mutable_scheduled(), *in.scheduled);
   c.set_waits_for_claim(in.waits_for_claim);
   if (!in.idempotency_key.empty()) c.set_idempotency_key(in.idempotency_key);
   if (in.request_hash != hash128{}) write(*c.mutable_request_hash(), in.request_hash);
@@ -195,6 +197,12 @@ void write(proto::command& out, const queue::subscribe& in) {
   auto& c = *out.mutable_subscribe();
   write(c, in);
   if (in.fallback != queue::defaults{}) write(*c.mutable_fallback(), in.fallback);
+}
+
+void write(proto::command& out, const queue::change_schedule& in) {
+  auto& change = *out.mutable_change_schedule();
+  write(change, in);
+  if (in.fallback != queue::defaults{}) write(*change.mutable_fallback(), in.fallback);
 }
 
 void write(proto::task_plan& out, const queue::task_plan& in) {

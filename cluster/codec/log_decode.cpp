@@ -4,6 +4,7 @@
 #include "cluster/codec/hashes.hpp"
 #include "cluster/codec/log_codec.hpp"
 #include "cluster/codec/partitions/layout_codec.hpp"
+#include "cluster/codec/schedules/schedule_codec.hpp"
 #include "cluster/codec/subscriptions/subscription_codec.hpp"
 #include "cluster/queue/types/settings_table.hpp"
 #include "cluster/queue/types/version.hpp"
@@ -80,6 +81,7 @@ queue::action read(reader& r, const proto::insert& in) {
   out.atomic = in.atomic();
   out.copies = r.narrow<std::uint8_t>(in.copies());
   out.skips_copies = in.skips_copies();
+  if (in.has_scheduled()) out.scheduled = read(r, in.scheduled());
   out.waits_for_claim = in.waits_for_claim();
   out.idempotency_key = in.idempotency_key();
   out.request_hash = read(in.request_hash());
@@ -174,6 +176,12 @@ queue::action read_subscribe(reader& r, const proto::subscribe& in) {
   return out;
 }
 
+queue::action read_schedule_change(reader& r, const proto::change_schedule& in) {
+  queue::change_schedule out = read(r, in);
+  out.fallback = read(r, in.fallback());
+  return out;
+}
+
 queue::task_plan read(reader& r, const proto::task_plan& in) {
   queue::task_plan out;
   out.filter = {in.from(), in.reason(), {in.origins().begin(), in.origins().end()}};
@@ -250,6 +258,7 @@ queue::action read_action(reader& r, const proto::command& in) {
     return queue::set_version{r.narrow<std::uint16_t>(in.set_version().number())};
   case proto::command::kConfigure: return read(r, in.configure());
   case proto::command::kSubscribe: return read_subscribe(r, in.subscribe());
+  case proto::command::kChangeSchedule: return read_schedule_change(r, in.change_schedule());
   case proto::command::kRedrive: return read(r, in.redrive());
   case proto::command::kCancelTask: return queue::cancel_task{{in.cancel_task().task()}};
   case proto::command::kRedriveStep: return read(r, in.redrive_step());

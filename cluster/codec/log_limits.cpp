@@ -49,6 +49,7 @@ bool fits(const std::optional<queue::job_error>& last) {
 }
 
 bool fits(const queue::insert& c) {
+  if (c.scheduled && !fits(c.scheduled->name, limits::name_bytes_max)) return false;
   for (const auto& i : c.items) {
     if ((i.origin && !fits(*i.origin)) || !fits(i.due) || !fits(i.last_error)) return false;
     if (!fits(i.name, limits::name_bytes_max) || i.body_size > limits::body_bytes_max || !fits(i.guard) ||
@@ -113,6 +114,9 @@ bool fits(const queue::subscribe& c) {
          (!c.options || queue::is_valid(*c.options)) && fits(c.ttl, limits::ttl_s_max) &&
          (!c.secret || fits(*c.secret, queue::webhook_secret_bytes_max)) &&
          fits(std::optional{c.secret_overlap}, limits::ttl_s_max) && queue::has_valid_controls(c) && fits(c.fallback);
+}
+bool fits(const queue::change_schedule& c) {
+  return queue::is_valid(c) && fits(c.message.attributes) && fits(c.fallback);
 }
 bool fits(const queue::task_plan& plan, const queue::redrive& c) {
   for (const auto& pattern : plan.filter.origins) {

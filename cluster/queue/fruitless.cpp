@@ -4,6 +4,7 @@
 #include "cluster/queue/commands/partitions/revision_check.hpp"
 #include "cluster/queue/commands/quota.hpp"
 #include "cluster/queue/commands/retries/forgotten_producers.hpp"
+#include "cluster/queue/commands/schedules/schedules.hpp"
 #include "cluster/queue/commands/subscriptions/lifecycle.hpp"
 #include "cluster/queue/commands/sweep.hpp"
 #include "cluster/queue/commands/takes/claims.hpp"
@@ -102,7 +103,8 @@ answer_if_idle try_it(work& w, queue_state& q, const purge& what) {
 }
 
 answer_if_idle try_it(work& w, queue_state& q, const configure& what) {
-  const bool had_none = !q.record.has_settings() && !q.record.fanout.is_used() && !what.erases_layout && !what.copied;
+  const bool had_none = !q.record.has_settings() && !q.record.fanout.is_used() && q.record.schedules.count == 0 &&
+                        !what.erases_layout && !what.copied;
   const bool erases_discards = what.deletes_queue && !q.record.discards.counts.empty();
   const bool forgets_producers = what.deletes_queue && forgotten_producers(w, q).remembered_count() > 0;
   auto made = run(w, q, what);
@@ -116,6 +118,13 @@ answer_if_idle try_it(work& w, queue_state& q, const configure& what) {
 answer_if_idle try_it(work& w, queue_state& q, const subscribe& what) {
   auto made = run(w, q, what);
   return made.problem != errc::ok ? answer_if_idle{std::move(made)} : std::nullopt;
+}
+
+answer_if_idle try_it(work& txn, queue_state& queue, const change_schedule& command) {
+  // Otherwise the entry is refused, or switches the version on.
+  if (txn.version() < version_schedules) return std::nullopt;
+  auto outcome = run(txn, queue, command);
+  return outcome.problem != errc::ok ? answer_if_idle{std::move(outcome)} : std::nullopt;
 }
 
 answer_if_idle refused(task_reply made) {

@@ -7,6 +7,7 @@
 #include "cluster/queue/commands/read_ahead.hpp"
 #include "cluster/queue/commands/reindex.hpp"
 #include "cluster/queue/commands/retries/retry_cache.hpp"
+#include "cluster/queue/commands/schedules/schedules.hpp"
 #include "cluster/queue/commands/subscriptions/lifecycle.hpp"
 #include "cluster/queue/commands/sweep.hpp"
 #include "cluster/queue/types/operation_traits.hpp"
@@ -58,7 +59,9 @@ struct refusal {
     r.problem = problem;
     return r;
   }
-  reply operator()(const unclaim&) const { return done_reply{.problem = problem, .changed = false, .value = {}}; }
+  reply operator()(const one_of<unclaim, change_schedule> auto&) const {
+    return done_reply{.problem = problem, .changed = false, .value = {}};
+  }
 
  private:
   reply all(std::size_t count) const {
@@ -181,6 +184,7 @@ pending_work pending(view& state) {
   pending_work waiting;
   waiting.earliest = shard.due;
   waiting.sweeping = shard.sweeps > 0 || shard.line_moves || shard.regrouping > 0;
+  waiting.schedule_due = first_schedule_due(w);
   waiting.life = shard.life;
   waiting.version = shard.version;
   waiting.moving = shard.moving;

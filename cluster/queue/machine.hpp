@@ -41,6 +41,7 @@ struct pending_work {
   std::vector<load_request> missing; ///< not empty: nothing else counts
   instant earliest;
   bool sweeping = false;
+  instant schedule_due;               ///< when the first schedule needs the scheduler; no_instant = never
   std::uint64_t life = 1;             ///< as the state knows it (begin_life)
   std::uint16_t version = 0;          ///< of the machine, in force
   std::uint64_t moving = 0;           ///< messages that leave for other shards

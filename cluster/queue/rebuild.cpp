@@ -1,5 +1,6 @@
 #include "cluster/queue/rebuild.hpp"
 
+#include "cluster/queue/commands/schedules/schedules.hpp"
 #include "cluster/queue/commands/subscriptions/lifecycle.hpp"
 #include "cluster/queue/indexes/backlog.hpp"
 #include "cluster/queue/records/discards.hpp"
@@ -24,6 +25,7 @@ void begin(queue_state& q, const queue_record& was) {
   q.record.surcharge = {.moving = moving_surcharge, .settings = was.surcharge.settings};
   q.record.fanout = {};                                // the records of the subscriptions bring it back
   q.record.discards = {.counts = was.discards.counts}; // storing it registers the deadline again
+  q.record.schedules = {};                             // as for the subscriptions
   q.record.number = was.number;
   q.record.moves = moves;
   q.record.bytes = moves.moving_bytes;
@@ -41,6 +43,7 @@ void rebuilder::lose(const queue_ref& of, std::string id, std::string why) {
 
 rebuild_report rebuilder::report() const {
   auto out = report_;
+  out.lost_records += awaiting_message_.size();
   for (const auto& [number, q] : queues_) {
     const auto had = q.record.messages();
     if (had <= q.seen) continue;
@@ -70,6 +73,8 @@ void rebuilder::pair(std::string_view key, std::string_view value) {
       return;
     case key::leaving_family: return take_leaving(key, value);
     case key::subscription_family: return take_subscription(key, value);
+    case key::schedule_family: return take_schedule(key, value);
+    case key::schedule_message_family: return take_schedule_message(key, value);
     case key::pair_family:
       // Numbers that were given out never come again; the rest is counted.
       if (const auto old = decode_pair(value)) pairs_[key::shard_of(key)].last = old->last;
@@ -78,6 +83,7 @@ void rebuilder::pair(std::string_view key, std::string_view value) {
     case key::memory_family: case key::task_family: return void(++report_.lost_records);
     case key::remembered_family: case key::memory_due_family: case key::line_family: case key::step_family:
     case key::regroup_family:
+    case key::schedule_due_family:
     case key::rehash_family:
     case key::shared_body_family:
     case key::ids_family:
@@ -146,6 +152,21 @@ void rebuilder::take_subscription(std::string_view key, std::string_view value) 
     ++report_.lost_records;
 }
 
+void rebuilder::take_schedule(std::string_view key, std::string_view value) {
+  if (const auto stored = decode_schedule(key, value))
+    awaiting_message_.emplace(key::schedule_message(stored->item.queue, stored->item.name), *stored);
+  else
+    ++report_.lost_records;
+}
+
+void rebuilder::take_schedule_message(std::string_view key, std::string_view value) {
+  const auto owner = awaiting_message_.find(key);
+  auto message = decode_schedule_message(value);
+  if (owner == awaiting_message_.end() || !message) return;
+  schedules_.emplace_back(std::move(owner->second), *std::move(message));
+  awaiting_message_.erase(owner);
+}
+
 /// What is on its way to other shards stays so, under its number: it may have arrived there.
 void rebuilder::put_leaving(work& w) {
   for (std::size_t i = 0; i < leaving_.size(); ++i) {
@@ -204,12 +225,13 @@ std::vector<delta::change> rebuilder::take() {
     readmit(w, q, std::move(message));
   }
   // Settings are kept without a message, too.
-  if (pending_.empty() || !subscriptions_.empty())
+  if (pending_.empty() || !subscriptions_.empty() || !schedules_.empty())
     for (const auto number : without_messages_) static_cast<void>(opened(number));
   const bool last = pending_.empty() && leaving_.empty();
   pending_.clear();
   put_leaving(w);
   for (const auto& one : std::exchange(subscriptions_, {})) restore_subscription(w, one);
+  for (const auto& [stored, message] : std::exchange(schedules_, {})) restore_schedule(w, stored, message);
   // Whatever a gateway sends again may have been done.
   if (last) w.edit_shard().gateways_lost = true;
   if (last)

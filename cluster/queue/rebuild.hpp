@@ -8,6 +8,7 @@
 #include "cluster/queue/machine.hpp"
 #include "cluster/queue/records/move_records.hpp"
 #include "cluster/queue/records/records.hpp"
+#include "cluster/queue/records/schedule_records.hpp"
 #include "cluster/queue/records/subscription_records.hpp"
 
 #include <functional>
@@ -44,7 +45,8 @@ public:
   void pair(std::string_view key, std::string_view value);
   /// Enough for one batch.
   [[nodiscard]] bool full() const {
-    return pending_.size() + leaving_.size() + bare_.size() + raw_.size() + subscriptions_.size() >= batch_max;
+    return pending_.size() + leaving_.size() + bare_.size() + raw_.size() + subscriptions_.size() + schedules_.size() >=
+           batch_max;
   }
   /// The pairs of the new state that follow from what came since the last call.
   [[nodiscard]] std::vector<delta::change> take();
@@ -63,6 +65,8 @@ private:
   void take_message(std::string_view key, std::string_view value);
   void take_leaving(std::string_view key, std::string_view value);
   void take_subscription(std::string_view key, std::string_view value);
+  void take_schedule(std::string_view key, std::string_view value);
+  void take_schedule_message(std::string_view key, std::string_view value);
   void put_leaving(work& w);
   void lose(const queue_ref& of, std::string id, std::string why);
 
@@ -79,6 +83,8 @@ private:
   std::map<shard_id, pair_record> pairs_;         ///< counted anew
   std::vector<std::uint64_t> without_messages_;   ///< queues with settings, to be written if nothing comes
   std::vector<stored_subscription> subscriptions_;
+  std::map<std::string, stored_schedule, std::less<>> awaiting_message_; ///< by the key of the message
+  std::vector<std::pair<stored_schedule, schedule_message>> schedules_;
   std::vector<delta::change> raw_;
   rebuild_report report_;
 };

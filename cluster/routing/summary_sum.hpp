@@ -17,6 +17,7 @@ inline void add_summary(queue::queue_summary& sum, const queue::queue_summary& m
   sum.moving += more.moving;
   sum.blocked += more.blocked;
   sum.bytes += more.bytes;
+  sum.schedules += more.schedules;
   sum.oldest_created = oldest(sum.oldest_created, more.oldest_created);
   sum.oldest_visible_since = oldest(sum.oldest_visible_since, more.oldest_visible_since);
   sum.discards += more.discards;

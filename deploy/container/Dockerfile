@@ -1,4 +1,5 @@
-# Burrow in a container: the program, the libraries that it loads, their licences and a CA bundle. There is no shell.
+# Burrow in a container: the program, the libraries that it loads, their licences, a CA bundle and the time zones.
+# There is no shell.
 #   docker build -f deploy/container/Dockerfile -t burrow .
 #   docker run --rm -v burrow-certs:/certs burrow cert server localhost --out /certs
 #   docker run --name burrow --read-only -p 127.0.0.1:8443:8443 -v burrow-data:/var/lib/burrow -v burrow-certs:/certs:ro burrow

@@ -3,6 +3,7 @@
 // numbered since may be taken for ours.
 #include "cluster/codec/identity_codec.hpp"
 #include "cluster/replica/recovery/offline.hpp"
+#include "cluster/replica/recovery/pause_schedules.hpp"
 #include "cluster/replica/recovery/pause_subscriptions.hpp"
 #include "cluster/replica/recovery/reidentify.hpp"
 #include "cluster/replica/recovery/restart_ttls.hpp"
@@ -89,7 +90,14 @@ namespace {
 
 /// A shard that is out of service cannot log the pause, and would call the receivers once it is repaired.
 result<void> pause_or_report(store& data, shard_id shard, bool is_in_service, restored_backup& out) {
-  if (is_in_service) return pause_subscriptions(data, shard, out.identity.node);
+  if (is_in_service) {
+    const auto paused = pause_subscriptions(data, shard, out.identity.node);
+    return paused ? pause_schedules(data, shard, out.identity.node) : paused;
+  }
+  if (const auto running = count_running_schedules(data, shard); running && *running > 0)
+    out.damaged.push_back(fmt::format("shard {}: it is out of service, so its schedules were not paused; they run as "
+                                      "soon as it is repaired",
+                                      shard.value));
   if (const auto has_any = stores_subscriptions(data, shard); has_any && *has_any)
     out.damaged.push_back(fmt::format("shard {}: it is out of service, so its subscriptions were not paused; set "
                                       "webhooks.allow = none until you have repaired it and paused them",

@@ -27,6 +27,7 @@
 #include "node/server/listeners.hpp"
 #include "node/server/log_notices.hpp"
 #include "node/server/seal_keys.hpp"
+#include "node/server/setup/schedule_service.hpp"
 #include "node/server/setup/store_actors.hpp"
 #include "node/server/setup/webhook_service.hpp"
 #include "node/server/startup.hpp"
@@ -104,6 +105,7 @@ private:
   std::optional<damage_watch> damage_watch_;
   std::unique_ptr<keystone_service> keystone_; ///< null: auth does not include keystone
   std::optional<webhook_service> webhooks_;
+  std::optional<schedule_service> schedules_;
   std::unique_ptr<admin_api> admin_;
   std::unique_ptr<startup_server> startup_; ///< has the ports until the gateway starts
   node_health health_{with_.values, data_.identity.node};
@@ -284,6 +286,7 @@ result<void> running_node::start_gateway(std::vector<seal_key> keys, std::shared
   options.more_metrics = [this](bool with_names) { return admin_->metrics(with_names); };
   if (cluster_) options.forward = cluster_->forward();
   if (auto applied = apply_hold(options); !applied) return applied;
+  schedules_.emplace(*system_, supervisor_, options, identities_);
   startup_->release_ports();
   auto made = gateway::start(*system_, supervisor_, std::move(options));
   if (!made) return made.error();
@@ -372,6 +375,7 @@ result<void> running_node::start(std::unique_ptr<startup_server> startup) {
 
 void running_node::stop() {
   if (std::exchange(stopped_, true)) return;
+  schedules_.reset();
   webhooks_.reset();
   health_.stop();
   if (cluster_) cluster_->hand_over(*system_, health_.disk()->condition);

@@ -68,6 +68,7 @@ void set_account_limits(const settings& s, gateway_options& out) {
   out.waiters_max = s.waiters;
   out.dedupe = {std::chrono::seconds(limits::dedupe_window_default_s), s.idempotency_keys, s.producers};
   out.subscriptions_max = s.subscriptions;
+  out.schedules_max = s.schedules;
 }
 
 result<void> check_listeners(const settings& s) {

@@ -20,10 +20,11 @@ ROOMS = {
     # What it places are a group's members, on nodes that membership calls alive or dead.
     'placement': {'raft', 'membership'},
     'routing': {'queue', 'placement'},
+    'schedule': {'queue', 'routing'},
     'storage': set(),
     # Who may do what; knows nothing of queues but their names.
     'identity': set(),
-    'sim': {'raft', 'replica', 'queue', 'storage', 'codec', 'backup', 'placement', 'routing'},
+    'sim': {'raft', 'replica', 'queue', 'storage', 'codec', 'backup', 'placement', 'routing', 'schedule'},
     'backup': {'queue', 'raft', 'replica', 'storage', 'codec', 'placement'},
     'codec': {'queue', 'raft', 'membership', 'placement', 'storage', 'identity'},
     'replica': {'queue', 'raft', 'storage', 'codec', 'placement'},
@@ -40,7 +41,7 @@ FOLDERS = {
 PLUGINS, LOOSE = '*', '.'
 SUBFOLDERS = {
     'cluster/queue': ['types', 'records', 'indexes', 'commands', LOOSE],
-    'actors/gateway': ['text', 'webhooks', 'api', 'access', PLUGINS, 'router', 'server', 'delivery'],
+    'actors/gateway': ['text', 'webhooks', 'api', 'access', PLUGINS, 'router', 'server', 'delivery', 'scheduler'],
     'node/admin': ['common', 'doctor', 'tasks', 'legacy_tasks', 'backup', 'queues', 'metrics', 'identity', 'api'],
 }
 PLUGIN_LISTS = {'actors/gateway': 'node/server/dialects.cpp'}

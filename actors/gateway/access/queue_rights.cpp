@@ -55,7 +55,7 @@ constexpr bool names_no_other_queue =
 /// A reply or answer: looks into the field that holds its messages, settings, tasks or subscriptions.
 template <class Result>
 void hide_in([[maybe_unused]] const queue_visibility& visible, [[maybe_unused]] Result& found) {
-  if constexpr (names_no_other_queue<Result>) {
+  if constexpr (names_no_other_queue<Result> || std::is_same_v<Result, queue::schedules_answer>) {
     return;
   } else if constexpr (requires { found.items; }) {
     for (auto& one : found.items) hide_in(visible, one);
@@ -142,6 +142,7 @@ class ranged_usage final : public ranged_read {
         sum_.messages += one.visible + one.delayed + one.claimed;
         sum_.bytes += one.bytes;
         sum_.subscriptions += one.subscriptions;
+        sum_.schedules += one.schedules;
       }
       if (!found.more || found.items.empty()) break;
       begin_page(found.items.back().name);
@@ -198,6 +199,7 @@ bool confine_to_patterns(const std::vector<std::string>& patterns, plan& made, b
 }
 
 bool reveals_bodies(const operation& what) {
+  if (const auto* const list = std::get_if<queue::list_schedules>(&what.what)) return list->with_messages;
   const auto* const subscribe = std::get_if<queue::subscribe>(&what.what);
   return what.want_bodies || (subscribe != nullptr && subscribe->options && !subscribe->options->url.empty());
 }
@@ -208,13 +210,15 @@ bool uses_import_options(const operation& requested) {
   return insert != nullptr && (insert->skips_copies || std::ranges::any_of(insert->items, has_history));
 }
 
+void apply_bounds(const identity::tenant& owner, queue::defaults& limits) {
+  if (owner.stored_bytes > 0) limits.tenant_bytes_max = owner.stored_bytes;
+  if (owner.queues > 0) limits.tenant_queues_max = owner.queues;
+}
+
 void apply_bounds(const identity::tenant& owner, operation& what) {
   std::visit(
       [&](auto& body) {
-        if constexpr (requires { body.fallback.tenant_bytes_max; }) {
-          if (owner.stored_bytes > 0) body.fallback.tenant_bytes_max = owner.stored_bytes;
-          if (owner.queues > 0) body.fallback.tenant_queues_max = owner.queues;
-        }
+        if constexpr (requires { body.fallback.tenant_bytes_max; }) apply_bounds(owner, body.fallback);
       },
       what.what);
 }

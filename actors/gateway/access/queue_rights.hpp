@@ -19,6 +19,7 @@ namespace burrow {
 [[nodiscard]] bool uses_import_options(const operation& requested);
 /// Bounds that a tenant has of its own take the place of the node's.
 void apply_bounds(const identity::tenant& owner, operation& what);
+void apply_bounds(const identity::tenant& owner, queue::defaults& limits);
 
 /// A dead letter from a queue outside the patterns looks like a message that was put into its queue.
 void hide_origin(const std::vector<std::string>& patterns, queue::message& what);

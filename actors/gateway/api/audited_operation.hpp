@@ -17,7 +17,8 @@ struct audited_operation {
 /// Called on an Asio thread, so it must not block.
 using operation_sink = std::function<void(const audited_operation&)>;
 
-/// Whether the operation empties or configures a queue, starts or cancels a task, or changes subscriptions.
+/// Whether the operation empties or configures a queue, starts or cancels a task, or changes a subscription or a
+/// schedule.
 [[nodiscard]] inline bool is_audited(const operation& what) {
   const auto& body = what.what;
   if (const auto* const take = std::get_if<queue::take>(&body))
@@ -25,7 +26,7 @@ using operation_sink = std::function<void(const audited_operation&)>;
   return std::holds_alternative<queue::purge>(body) || std::holds_alternative<queue::configure>(body) ||
          std::holds_alternative<queue::redrive>(body) || std::holds_alternative<queue::cancel_task>(body) ||
          std::holds_alternative<delete_queues>(body) || std::holds_alternative<delete_tenants>(body) ||
-         std::holds_alternative<queue::subscribe>(body);
+         std::holds_alternative<queue::subscribe>(body) || std::holds_alternative<queue::change_schedule>(body);
 }
 
 /// Call once for each operation that was submitted. `sink` may be null.

@@ -32,6 +32,7 @@ struct dialect_environment {
   std::uint64_t subscriptions_max = queue::subscriptions_per_account_default; ///< of an account; 0 = no limit
   /// The machine version that is in force on this node. Null: the latest.
   std::function<std::uint16_t()> machine_version{};
+  std::uint64_t schedules_max = queue::schedules_per_account_default; ///< of an account; 0 = no limit
 };
 
 /// Maps the name of a queue to the name that a client may see.

@@ -29,6 +29,7 @@ constexpr std::array problem_table = {
     problem_facts{404, "message-not-found", "No such message", false},
     problem_facts{404, "task-not-found", "No such task", false},
     problem_facts{404, "subscription-not-found", "No such subscription", false},
+    problem_facts{404, "schedule-not-found", "No such schedule", false},
     problem_facts{405, "method-not-allowed", "Method not allowed", false},
     problem_facts{406, "not-acceptable", "No acceptable media type", false},
     problem_facts{415, "unsupported-media-type", "Unsupported Content-Type", false},
@@ -141,6 +142,8 @@ problem_type problem_of(errc code) {
     case errc::task_not_found: return task_not_found;
     case errc::subscription_not_found: return subscription_not_found;
     case errc::subscription_exists: return subscription_exists;
+    case errc::schedule_not_found: return schedule_not_found;
+    case errc::group_required: return invalid_parameter;
     case errc::too_many_subscriptions: return quota_exceeded;
     case errc::too_many_copies: return batch_too_large;
     case errc::invalid_settings: return invalid_settings;

@@ -29,6 +29,7 @@ enum class problem_type : std::uint8_t {
   message_not_found,
   task_not_found,
   subscription_not_found,
+  schedule_not_found,
   method_not_allowed,
   not_acceptable,
   unsupported_media_type,

@@ -3,6 +3,7 @@
 #include "actors/gateway/native/etags.hpp"
 #include "actors/gateway/native/openapi/openapi.hpp"
 #include "actors/gateway/native/problem_pages.hpp"
+#include "actors/gateway/native/schedules/schedule_requests.hpp"
 #include "actors/gateway/native/settings_json.hpp"
 #include "actors/gateway/native/subscriptions/subscription_requests.hpp"
 #include "cluster/queue/types/retention.hpp"
@@ -29,6 +30,7 @@ bool has_json_document(const http_request& request, const native_method& method)
 place_kind place_below_tail(const std::vector<std::string_view>& segments) {
   const auto tail = percent_decoded(segments[3]);
   if (segments.size() == 5 && tail == "~tasks") return place_kind::task;
+  if (segments.size() == 5 && tail == "~schedules") return place_kind::schedule;
   if (tail != "~subscriptions") return place_kind::nowhere;
   if (segments.size() == 5) return place_kind::subscription;
   if (segments.size() != 6 || segments[4].empty()) return place_kind::nowhere;
@@ -99,6 +101,10 @@ native_dialect::target_path native_dialect::target_path::of(std::string_view pat
     return out;
   }
   if (depth > 4) {
+    if (place_below_tail(segments) == place_kind::schedule) {
+      if (name(4, out.message)) out.bad_name = name_problem(out.message);
+      return out.kind = place_kind::schedule, out;
+    }
     // A malformed id is reported as one that does not exist.
     out.message = percent_decoded(segments[4]).value_or("");
     return out.kind = place_below_tail(segments), out;
@@ -134,7 +140,8 @@ std::shared_ptr<const dialect_description> describe_native(native_settings own) 
                        .waiters_max = node.waiters_max,
                        .partial_redrives = node.partial_redrives,
                        .subscriptions = {node.webhooks, node.defaults, node.subscriptions_max},
-                       .machine_version = node.machine_version});
+                       .machine_version = node.machine_version,
+                       .schedules_max = node.schedules_max});
   };
   for (const auto& route : native_routes()) out->routes.push_back(route.metric);
   out->reserved_paths = {"/v1.0", "/problems", "/openapi.json"};
@@ -155,6 +162,10 @@ bool is_merge_patch(std::string_view type) {
 }
 
 body_rule native_dialect::body_limit(const http_request& head) const {
+  // Each byte of a message may be written as an escape of six.
+  if (head.path.find("/~schedules/") != std::string_view::npos ||
+      head.path.find("/%7Eschedules/") != std::string_view::npos)
+    return {8 * queue::schedule_body_bytes_max, problem_type::request_too_large};
   if (head.path.ends_with("/~settings")) {
     // A PUT can carry dialect_data. Its values are often JSON themselves, so their quotes are escaped.
     const std::size_t dialect_data = head.method == http_method::put ? 2 * queue::properties_bytes_max : 0;
@@ -250,6 +261,13 @@ plan native_dialect::begin_at(http_request& request, const target_path& at) cons
       if (auto p = read_query(request, at.kind, none)) return at_once(request, *p);
       return begin_subscription_request(options_.subscriptions, request, at.kind, at.queue,
                                         at.kind == place_kind::subscriptions ? std::string{} : at.message);
+    }
+    case place_kind::schedules:
+    case place_kind::schedule: {
+      parameters given;
+      if (auto p = read_query(request, at.kind, given)) return at_once(request, *p);
+      return begin_schedule_request(options_, request, given, at.queue,
+                                    at.kind == place_kind::schedules ? std::string{} : at.message);
     }
     case place_kind::live:
     case place_kind::ready:

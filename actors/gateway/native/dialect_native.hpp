@@ -34,6 +34,7 @@ struct native_options {
   bool partial_redrives = false; ///< somebody carries them out
   subscription_rules subscriptions{};
   std::function<std::uint16_t()> machine_version{};
+  std::uint64_t schedules_max = queue::schedules_per_account_default; ///< of an account; 0 = no limit
 };
 
 /// An entry of a batch that is refused before the operation.

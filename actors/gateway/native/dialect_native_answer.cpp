@@ -4,6 +4,7 @@
 #include "actors/gateway/native/dialect_native_path.hpp"
 #include "actors/gateway/native/etags.hpp"
 #include "actors/gateway/native/redrive_json.hpp"
+#include "actors/gateway/native/schedules/schedule_requests.hpp"
 #include "actors/gateway/native/settings_json.hpp"
 #include "actors/gateway/native/subscriptions/subscription_requests.hpp"
 #include "cluster/queue/types/settings_table.hpp"
@@ -199,6 +200,8 @@ http_response native_dialect::finish(const http_request& request, const plan& ma
   if (context.acknowledges && !ack_failed) {
     if (outcome.failed() == nullptr) out = listed(request, made, outcome);
     out = acknowledged_and_taken(made, outcome, std::move(out));
+  } else if (is_schedule_plan(made)) {
+    out = schedule_response(request, made, outcome);
   } else if (is_subscription_plan(made)) {
     out = subscription_response(options_.subscriptions, request, made, outcome);
   } else if (const auto* failed = outcome.failed()) {

@@ -40,6 +40,7 @@ http_response limits_response(const read_limits& bounds, const operation_result&
   limit("waiters", options.waiters_max);
   limit("queues", defaults.tenant_queues_max, held.queues);
   limit("subscriptions", options.subscriptions.per_account_max, held.subscriptions);
+  limit("schedules", options.schedules_max, held.schedules);
   limit("stored_bytes", defaults.tenant_bytes_max, held.bytes);
   limit("max_body", defaults.body_bytes_max);
   limit("json_request", limits::http_json_bytes_max);

@@ -3,6 +3,7 @@
 #include "actors/gateway/native/dialect_native_path.hpp"
 #include "actors/gateway/native/idempotency.hpp"
 #include "actors/gateway/native/redrive_json.hpp"
+#include "actors/gateway/native/schedules/schedule_requests.hpp"
 #include "actors/gateway/native/subscriptions/subscription_requests.hpp"
 
 namespace burrow {
@@ -79,6 +80,7 @@ plan native_dialect::task(const http_request& request, const queue_ref& queue, s
 }
 
 bool native_dialect::goes_on(const http_request&, plan& made, operation_result& outcome) const {
+  if (is_schedule_plan(made)) return continue_schedule_request(made, outcome);
   if (is_subscription_plan(made)) return continue_subscription_request(options_.subscriptions, made, outcome);
   if (continue_queue_deletion(made, outcome) || claim_after_acknowledgement(made, outcome)) return true;
   return options_.partial_redrives && continue_task_request(made.what, made.part, outcome);

@@ -112,6 +112,15 @@ constexpr native_answer of_subscription_changed[] = {
 constexpr native_answer of_subscription_test[] = {
     {200, "The result of the request, whether or not it succeeded", media::json, "RecentAttempt", out_no_store}};
 constexpr native_answer of_subscription_gone[] = {{204, "Deleted", media::none, {}, out_durability}};
+constexpr native_answer of_schedules[] = {
+    {200, "Schedules, ordered by name", media::json, "Schedules", out_link | out_no_store}};
+constexpr native_answer of_schedule[] = {{200, "The schedule", media::json, "Schedule", out_no_store}};
+constexpr native_answer of_schedule_set[] = {
+    {200, "Replaced", media::json, "Schedule", out_durability | out_no_store},
+    {201, "Created", media::json, "Schedule", out_location | out_durability | out_no_store}};
+constexpr native_answer of_schedule_paused[] = {
+    {200, "The schedule, without its message", media::json, "Schedule", out_durability | out_no_store}};
+constexpr native_answer of_schedule_gone[] = {{204, "Deleted", media::none, {}, out_durability}};
 constexpr native_answer of_openapi[] = {{200, "This document", media::json, "Document", out_etag}, not_modified};
 constexpr native_answer of_problem[] = {
     {200, "The meaning of the problem and what to do about it", media::html, "ProblemPage"}};
@@ -201,6 +210,11 @@ constexpr problem_type for_subscription[] = {invalid_name, invalid_parameter, su
 constexpr problem_type for_subscription_change[] = {
     invalid_name,        invalid_parameter, invalid_json, unsupported_media_type, subscription_not_found,
     subscription_exists, quota_exceeded,    no_space,     dead_letter_loop};
+constexpr problem_type for_schedule[] = {invalid_name, invalid_parameter, schedule_not_found};
+constexpr problem_type for_schedule_set[] = {invalid_name,   invalid_parameter,      invalid_json,   ttl_too_long,
+                                             body_too_large, unsupported_media_type, quota_exceeded, no_space};
+constexpr problem_type for_schedule_pause[] = {invalid_name, invalid_parameter, invalid_json, unsupported_media_type,
+                                               schedule_not_found};
 constexpr problem_type for_document[] = {invalid_parameter};
 constexpr problem_type for_openapi[] = {invalid_parameter, etag_mismatch};
 constexpr problem_type for_problem[] = {not_found, not_acceptable, invalid_parameter};
@@ -453,6 +467,18 @@ constexpr native_method at_retry[] = {
 constexpr native_method at_test[] = {
     {post, right::manage, "testSubscription", "Send one signed sample to the URL",
      0, in_prefer, media::none, {}, of_subscription_test, for_subscription}};
+constexpr native_method at_schedules[] = {
+    {get, right::read, "listSchedules", "List the queue's schedules; detail=attributes leaves out their messages",
+     with_limit | with_marker | with_detail, in_prefer, media::none, {}, of_schedules, for_queue}};
+constexpr native_method at_schedule[] = {
+    {get, right::read, "getSchedule", "Get a schedule with its next times and its last run",
+     with_detail, in_prefer, media::none, {}, of_schedule, for_schedule},
+    {put, right::manage, "putSchedule", "Create or replace a schedule; unchanged timing keeps the next due time",
+     0, in_prefer, media::json, "ScheduleDefinition", of_schedule_set, for_schedule_set},
+    {patch, right::manage, "patchSchedule", "Pause or resume a schedule",
+     0, in_prefer, media::merge_patch, "SchedulePause", of_schedule_paused, for_schedule_pause},
+    {delete_, right::manage, "deleteSchedule", "Delete a schedule; messages that it has sent stay",
+     0, in_prefer, media::none, {}, of_schedule_gone, for_schedule}};
 // clang-format on
 constexpr native_method at_openapi[] = {{get,
                                          right::open,
@@ -517,6 +543,8 @@ constexpr native_route routes[] = {
     {place_kind::rotate, "/v1.0/{account}/{queue}/~subscriptions/{subscription}/~rotate", "subscriptions", at_rotate},
     {place_kind::retry, "/v1.0/{account}/{queue}/~subscriptions/{subscription}/~retry", "subscriptions", at_retry},
     {place_kind::test, "/v1.0/{account}/{queue}/~subscriptions/{subscription}/~test", "subscriptions", at_test},
+    {place_kind::schedules, "/v1.0/{account}/{queue}/~schedules", "schedules", at_schedules},
+    {place_kind::schedule, "/v1.0/{account}/{queue}/~schedules/{schedule}", "schedules", at_schedule},
     {place_kind::openapi, "/openapi.json", "document", at_openapi},
     {place_kind::problem, "/problems/{slug}", "document", at_problem},
     {place_kind::live, "/healthz/live", "health", at_live},

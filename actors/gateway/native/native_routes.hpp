@@ -37,6 +37,8 @@ enum class place_kind : std::uint8_t {
   rotate,
   retry,
   test,
+  schedules,
+  schedule,
   openapi,
   problem,
   live,
@@ -117,7 +119,7 @@ struct native_method {
 
 struct native_route {
   place_kind kind = place_kind::nowhere;
-  std::string_view path;   ///< with {account}, {queue}, {message}, {task}, {subscription}, {slug}
+  std::string_view path;   ///< with {account}, {queue}, {message}, {task}, {subscription}, {schedule}, {slug}
   std::string_view metric; ///< the label `route`
   std::span<const native_method> methods;
 

@@ -52,6 +52,7 @@ constexpr std::array pages = {
     problem_page{"The subscription does not exist. It may have been deleted or have expired, and its delivery queue "
                  "with it.",
                  "List the queue's subscriptions."},
+    problem_page{"The queue has no schedule with this name.", "List the queue's schedules."},
     problem_page{"The path does not support this method.", "Use one of the methods in the Allow header."},
     problem_page{"The Accept header allows none of the available media types.",
                  "Accept a different media type, or */*."},

@@ -232,6 +232,7 @@ class account_sum final : public dispatcher_job {
         sum_.messages += t.messages;
         sum_.bytes += t.bytes;
         sum_.subscriptions += t.subscriptions;
+        sum_.schedules += t.schedules;
       }
     }
     if (--open_ > 0) return;

@@ -120,6 +120,7 @@ struct gateway_options {
   std::shared_ptr<const burrow::webhooks::policy> webhooks = burrow::webhooks::policy::standard();
   webhook_tester test_webhook{};                                              ///< null: a test fails with 503
   std::uint64_t subscriptions_max = queue::subscriptions_per_account_default; ///< of an account; 0 = no limit
+  std::uint64_t schedules_max = queue::schedules_per_account_default;         ///< likewise
 };
 
 /// Creates the dialects for one thread. `options` must outlive the result.

@@ -2,6 +2,7 @@
 #include "cluster/base/limits.hpp"
 #include "cluster/codec/forward/forward_parts.hpp"
 #include "cluster/codec/partitions/layout_codec.hpp"
+#include "cluster/codec/schedules/schedule_codec.hpp"
 #include "cluster/codec/subscriptions/subscription_codec.hpp"
 
 namespace burrow::codec {
@@ -94,6 +95,7 @@ void write(proto::queue_summary& out, const queue::queue_summary& in) {
   out.set_blocked(in.blocked);
   out.set_is_delivery_queue(in.is_delivery_queue);
   out.set_subscriptions(in.subscriptions);
+  out.set_schedules(in.schedules);
   out.set_rate_due_ms(in.rate_due.ms);
   if (in.delivery != queue::delivery_health{}) codec::write(*out.mutable_delivery(), in.delivery);
   write_discards(out, in);
@@ -118,6 +120,7 @@ queue::queue_summary read(reader& r, const proto::queue_summary& in) {
                            in.is_delivery_queue(),
                            in.subscriptions()};
   out.rate_due = {in.rate_due_ms()};
+  out.schedules = in.schedules();
   if (in.has_delivery()) out.delivery = codec::read(r, in.delivery());
   read_discards(in, out);
   if (in.layout_revision() == 0) return out;
@@ -183,6 +186,7 @@ void write(proto::answer& out, const queue::tenants_answer& in) {
     item.set_messages(one.messages);
     item.set_bytes_stored(one.bytes);
     item.set_subscriptions(one.subscriptions);
+    item.set_schedules(one.schedules);
   }
   m.set_more(in.more);
   m.set_wide(in.wide);
@@ -193,7 +197,8 @@ queue::tenants_answer read(reader& r, const proto::tenants_answer& in) {
   bounded(r, in.items_size(), limits::list_items_max);
   for (const auto& item : in.items()) {
     if (item.name().size() > limits::name_bytes_max) r.ok = false;
-    out.items.push_back({item.name(), item.queues(), item.messages(), item.bytes_stored(), item.subscriptions()});
+    out.items.push_back(
+        {item.name(), item.queues(), item.messages(), item.bytes_stored(), item.subscriptions(), item.schedules()});
   }
   out.more = in.more();
   return out;
@@ -365,6 +370,8 @@ queue::answer read(reader& r, const proto::answer& in) {
   case proto::answer::kLookAhead: return read(r, in.look_ahead());
   case proto::answer::kNames: return read(r, in.names());
   case proto::answer::kSubscriptions: return read(r, in.subscriptions());
+  case proto::answer::kSchedules: return read(r, in.schedules());
+  case proto::answer::kDueSchedules: return read(r, in.due_schedules());
   case proto::answer::kMismatch: return read(r, in.mismatch());
   case proto::answer::WHAT_NOT_SET: break;
   }

@@ -1,6 +1,7 @@
 // Queries on their way to the leader of their shard.
 #include "cluster/base/limits.hpp"
 #include "cluster/codec/forward/forward_parts.hpp"
+#include "cluster/codec/schedules/schedule_codec.hpp"
 
 namespace burrow::codec {
 namespace {
@@ -173,6 +174,8 @@ decltype(queue::query::what) read_what(reader& r, const proto::query& in) {
   case proto::query::kNamesTaken: return read(r, in.names_taken());
   case proto::query::kListSubscriptions: return queue::list_subscriptions{name(r, in.list_subscriptions().id())};
   case proto::query::kListShardSubscriptions: return read(r, in.list_shard_subscriptions());
+  case proto::query::kListSchedules: return codec::read(r, in.list_schedules());
+  case proto::query::kListDueSchedules: return codec::read(r, in.list_due_schedules());
   case proto::query::WHAT_NOT_SET: break;
   }
   r.ok = false; // of a later version

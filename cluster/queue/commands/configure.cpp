@@ -8,6 +8,7 @@
 #include "cluster/queue/commands/reindex.hpp"
 #include "cluster/queue/commands/retries/deduplication.hpp"
 #include "cluster/queue/commands/retries/forgotten_producers.hpp"
+#include "cluster/queue/commands/schedules/schedules.hpp"
 #include "cluster/queue/commands/subscriptions/lifecycle.hpp"
 #include "cluster/queue/commands/subscriptions/upkeep.hpp"
 #include "cluster/queue/indexes/backlog.hpp"
@@ -87,6 +88,7 @@ void store_settings(work& w, queue_state& q, const settings& next) {
 
 void delete_queue(work& w, queue_state& q) {
   store_more(w, q, {});
+  delete_schedules(w, q);
   forgotten_producers(w, q).add_all();
   delete_contents(w, q);
   if (!w.ok()) return;
@@ -155,6 +157,7 @@ void change_settings(work& w, queue_state& q, const configure& what, settings_re
   const bool knows_existence = w.version() >= version_existence;
   if (forgets && what.deletes_queue) {
     delete_subscriptions(w, q);
+    delete_schedules(w, q);
     forgotten_producers(w, q).add_all();
   }
   if (!w.ok()) return;

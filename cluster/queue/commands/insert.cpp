@@ -3,6 +3,7 @@
 #include "cluster/queue/commands/commands.hpp"
 #include "cluster/queue/commands/retries/deduplication.hpp"
 #include "cluster/queue/commands/retries/idempotency.hpp"
+#include "cluster/queue/commands/schedules/schedules.hpp"
 #include "cluster/queue/commands/size_limits.hpp"
 #include "cluster/queue/types/retention.hpp"
 
@@ -205,6 +206,20 @@ insert_reply put_rest(work& w, queue_state& q, const keyed_request& key, const i
   return out;
 }
 
+/// The message is stored and its schedule advances, or neither happens.
+insert_reply put_scheduled(work& txn, queue_state& queue, const insert& command, const schedule_run& planned) {
+  insert_reply out;
+  const errc problem = command.items.size() == 1 ? check_schedule_run(txn, queue, planned) : errc::invalid_parameter;
+  if (problem != errc::ok) {
+    refuse(txn, command, problem, out);
+    return out;
+  }
+  out = put_all(txn, queue, command);
+  if (txn.ok() && out.items.front().status != insert_status::failed)
+    complete_schedule_run(txn, queue, planned, out.items.front().id);
+  return out;
+}
+
 } // namespace
 
 void not_stored(work& w, const insert_item& item) {
@@ -212,6 +227,7 @@ void not_stored(work& w, const insert_item& item) {
 }
 
 insert_reply run(work& w, queue_state& q, const insert& what) {
+  if (what.scheduled) return put_scheduled(w, q, what, *what.scheduled);
   if (what.idempotency_key.empty()) return put_all(w, q, what);
   insert_reply out;
   auto key = recall(w, q, what.idempotency_key);

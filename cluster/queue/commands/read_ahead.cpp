@@ -5,6 +5,7 @@
 #include "cluster/queue/commands/subscriptions/copies.hpp"
 #include "cluster/queue/indexes/groups.hpp"
 #include "cluster/queue/records/loaded_message.hpp"
+#include "cluster/queue/records/schedule_records.hpp"
 #include "cluster/queue/types/operation_traits.hpp"
 
 #include <algorithm>
@@ -32,6 +33,7 @@ struct key_collector {
     const auto is_remembered = [](const insert_item& item) {
       return is_sequenced(item) || item.once != once_in::always;
     };
+    if (batch.scheduled) keys.insert(key::schedule(queue, batch.scheduled->name));
     add_queue(!batch.idempotency_key.empty() || std::ranges::any_of(batch.items, is_remembered));
   }
   void operator()(const take& request) const { add_queue(!request.idempotency_key.empty() || request.named); }
@@ -39,6 +41,10 @@ struct key_collector {
   void operator()(const renew&) const { add_queue(true); }
   void operator()(const one_of<change, remove, settle, purge, subscribe, cancel_task, redrive_step> auto&) const {
     add_queue(false);
+  }
+  void operator()(const change_schedule& command) const {
+    add_queue(false);
+    keys.insert(key::schedule(queue, command.run.name));
   }
   void operator()(const configure&) const {
     add_queue(false);
@@ -99,8 +105,9 @@ class prefetcher {
     load_messages(queue, places);
   }
   void add(const queue_ref& ref, const unclaim& request) { load_messages(txn_.open(ref), request.places); }
-  void add(const queue_ref& ref,
-           const one_of<renew, purge, configure, subscribe, redrive, cancel_task, redrive_step> auto&) {
+  void
+  add(const queue_ref& ref,
+      const one_of<renew, purge, configure, subscribe, change_schedule, redrive, cancel_task, redrive_step> auto&) {
     static_cast<void>(txn_.open(ref));
   }
   void add(const queue_ref&, const arrive& batch) {

@@ -6,6 +6,7 @@
 #include "cluster/queue/commands/partitions/layout_changes.hpp"
 #include "cluster/queue/commands/partitions/revision_check.hpp"
 #include "cluster/queue/commands/retries/idempotency.hpp"
+#include "cluster/queue/commands/schedules/schedules.hpp"
 #include "cluster/queue/commands/subscriptions/views.hpp"
 #include "cluster/queue/commands/sweep.hpp"
 #include "cluster/queue/commands/takes/claims.hpp"
@@ -145,6 +146,7 @@ queue_summary summary_of(const queue_state& q) {
   s.has_settings = q.record.has_settings();
   s.is_delivery_queue = q.record.fanout.is_delivery;
   if (s.is_delivery_queue) s.delivery = health_of(q.record);
+  s.schedules = static_cast<std::uint32_t>(q.record.schedules.count);
   s.subscriptions = static_cast<std::uint32_t>(q.record.fanout.subscribers.size());
   const queue_partition& own = q.record.partition;
   s.partition = own.index;
@@ -236,6 +238,11 @@ answer read_queue(work& w, queue_state& q, const look& what) {
 answer read_queue(work& w, queue_state& q, const list_subscriptions& what) { return list_of(w, q, what); }
 answer list(work& w, const list_shard_subscriptions& what) { return list_of(w, what); }
 
+answer read_queue(work& txn, queue_state& queue, const list_schedules& request) {
+  return read_schedules(txn, queue, request);
+}
+answer list(work& txn, const list_due_schedules& request) { return read_due_schedules(txn, request); }
+
 answer list(work& w, const list_purges& what) { return read_purges(w, what); }
 answer read_queue(work& w, queue_state& q, const list_tasks&) { return read_tasks(w, q); }
 answer read_queue(work& w, queue_state& q, const get_task& what) { return read_task(w, q, what.task); }
@@ -282,7 +289,8 @@ bool is_listed(work& w, const queue_record& r, const list_queues& what) {
   // Before that version the leader adds its own counts to the result, and needs to know what kind of queue each is.
   if (what.include_discards && (!r.discards.counts.empty() || (r.has_settings() && w.version() < version_discards)))
     return true;
-  return r.messages() > 0 || (what.include_empty && (r.has_settings() || r.fanout.is_used())) ||
+  return r.messages() > 0 ||
+         (what.include_empty && (r.has_settings() || r.fanout.is_used() || r.schedules.count > 0)) ||
          (what.include_tombstones && r.partition.has_layout());
 }
 
@@ -350,7 +358,7 @@ answer list(work& w, const list_tenants& what) {
         a.more = true;
         return a;
       }
-      a.items.push_back({name, held.queues, held.messages, held.bytes, held.subscriptions});
+      a.items.push_back({name, held.queues, held.messages, held.bytes, held.subscriptions, held.schedules});
     }
     complete = page.complete;
   }
@@ -362,7 +370,7 @@ answer list(work& w, const tenant_total& what) {
   a.wide = is_wide(w, what.tenant);
   const tenant_record held = w.usage(what.tenant);
   if (held != tenant_record{.discarding_queues = held.discarding_queues})
-    a.items.push_back({what.tenant, held.queues, held.messages, held.bytes, held.subscriptions});
+    a.items.push_back({what.tenant, held.queues, held.messages, held.bytes, held.subscriptions, held.schedules});
   return a;
 }
 
@@ -395,7 +403,8 @@ constexpr bool
 needs_deadlines(const one_of<list_messages, get_message, get_claim, queue_stats, look_ahead, names_taken> auto&) {
   return true;
 }
-constexpr bool needs_deadlines(const one_of<look, get_settings, list_tasks, get_task, list_subscriptions> auto&) {
+constexpr bool
+needs_deadlines(const one_of<look, get_settings, list_tasks, get_task, list_subscriptions, list_schedules> auto&) {
   return false;
 }
 

@@ -135,7 +135,43 @@ queue_ref queue_of(std::string_view key) {
 
 } // namespace key
 
+namespace {
+
+/// A shard with schedules stores every field. The record of any other has fewer numbers.
+std::string encode_shard_with_schedules(const shard_record& shard) {
+  std::string bytes;
+  byte_writer out(bytes);
+  for (const std::uint64_t n :
+       {ms(shard.due), shard.sweeps, shard.life, shard.moving, shard.lines, std::uint64_t{shard.line_moves},
+        shard.turn.value, shard.steps, shard.ended, ms(shard.gateways_due), std::uint64_t{shard.gateways_lost},
+        std::uint64_t{shard.version}, shard.regrouping, shard.quiet_since.value, ms(shard.held_until), shard.schedules})
+    out.varint(n);
+  return bytes;
+}
+
+std::optional<shard_record> decode_shard_with_schedules(std::string_view bytes) {
+  byte_reader in(bytes);
+  shard_record shard;
+  shard.due = read_instant(in);
+  for (auto* n : {&shard.sweeps, &shard.life, &shard.moving, &shard.lines}) *n = in.varint();
+  shard.line_moves = in.varint() == 1;
+  for (auto* n : {&shard.turn.value, &shard.steps, &shard.ended}) *n = in.varint();
+  shard.gateways_due = read_instant(in);
+  shard.gateways_lost = in.varint() == 1;
+  shard.version = static_cast<std::uint16_t>(in.varint());
+  for (auto* n : {&shard.regrouping, &shard.quiet_since.value}) *n = in.varint();
+  shard.held_until = read_instant(in);
+  shard.schedules = in.varint();
+  const bool is_known = shard.version >= version_first && shard.version <= version_supported;
+  if (!in.done() || shard.schedules == 0 || !is_known || encode_shard_with_schedules(shard) != bytes)
+    return std::nullopt;
+  return shard;
+}
+
+} // namespace
+
 std::string encode(const shard_record& x) {
+  if (x.schedules > 0) return encode_shard_with_schedules(x);
   std::string bytes;
   byte_writer out(bytes);
   out.varint(ms(x.due));
@@ -156,6 +192,7 @@ std::string encode(const shard_record& x) {
   return bytes;
 }
 std::optional<shard_record> decode_shard(std::string_view bytes) {
+  if (auto with_schedules = decode_shard_with_schedules(bytes)) return with_schedules;
   byte_reader in(bytes);
   shard_record x;
   x.due = read_instant(in);
@@ -314,8 +351,9 @@ std::string encode(const tenant_record& x) {
   out.varint(x.queues);
   out.varint(x.messages);
   out.varint(x.bytes);
-  if (x.subscriptions > 0 || x.discarding_queues > 0) out.varint(x.subscriptions);
-  if (x.discarding_queues > 0) out.varint(x.discarding_queues);
+  if (x.subscriptions > 0 || x.discarding_queues > 0 || x.schedules > 0) out.varint(x.subscriptions);
+  if (x.discarding_queues > 0 || x.schedules > 0) out.varint(x.discarding_queues);
+  if (x.schedules > 0) out.varint(x.schedules);
   return bytes;
 }
 std::optional<tenant_record> decode_tenant(std::string_view bytes) {
@@ -324,11 +362,12 @@ std::optional<tenant_record> decode_tenant(std::string_view bytes) {
   x.queues = in.varint();
   x.messages = in.varint();
   x.bytes = in.varint();
-  const bool has_subscriptions = in.ok() && in.left() > 0;
-  if (has_subscriptions) x.subscriptions = in.varint();
-  const bool has_discards = in.ok() && in.left() > 0;
-  if (has_discards) x.discarding_queues = in.varint();
-  const bool is_canonical = has_discards ? x.discarding_queues > 0 : has_subscriptions == (x.subscriptions > 0);
+  bool is_canonical = true; // zeros at the end are left out
+  for (auto* n : {&x.subscriptions, &x.discarding_queues, &x.schedules}) {
+    if (!in.ok() || in.left() == 0) break;
+    *n = in.varint();
+    is_canonical = *n > 0;
+  }
   if (!in.done() || !is_canonical) return std::nullopt;
   return x;
 }

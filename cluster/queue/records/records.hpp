@@ -24,6 +24,7 @@
 //   0x31 to 0x39                             moves and tasks (move_records.hpp)
 //   0x3A, 0x3B                               subscriptions and shared bodies (subscription_records.hpp)
 //   0x3C                                     purges by age (move_records.hpp)
+//   0x3D to 0x3F                             schedules (schedule_records.hpp)
 //   0x60 key                                 registry of the cluster (shard 0)
 //
 // Numbers are big endian. Names have no byte below 0x20, so 0x00 sorts before all of them.
@@ -68,6 +69,7 @@ struct shard_record {
   std::uint64_t regrouping = 0; ///< queues whose messages are indexed anew; later versions than the first have some
   log_index quiet_since{};      ///< the entry of a hold_arrivals after which nothing has arrived; 0 = none
   instant held_until{};         ///< arrivals are refused before this time
+  std::uint64_t schedules = 0;  ///< those that are not paused
   bool operator==(const shard_record&) const = default;
 };
 
@@ -178,6 +180,13 @@ struct queue_rate {
   bool operator==(const queue_rate&) const = default;
 };
 
+/// A queue's schedules, so that no other command has to read them.
+struct queue_schedules {
+  std::uint64_t count = 0, grouped = 0; ///< `grouped`: those whose message has a group
+  std::uint64_t bytes = 0;              ///< of their messages, for the account's limit
+  bool operator==(const queue_schedules&) const = default;
+};
+
 /// One queue that holds messages or has settings, or tasks, or of which something is moving. Messages of the lowest
 /// priority in [head, tail) are fresh: a visible one has no ready key there, and has one everywhere else, as every
 /// visible one of a higher priority has.
@@ -209,6 +218,7 @@ struct queue_record {
   queue_partition partition;
   queue_discards discards;
   queue_rate rate;
+  queue_schedules schedules;
   bool operator==(const queue_record&) const = default;
   [[nodiscard]] std::uint64_t messages() const { return visible + delayed + claimed; }
   [[nodiscard]] bool has_settings() const { return settings_revision != 0; }
@@ -221,7 +231,8 @@ struct queue_record {
   /// Visible messages that a take may have.
   [[nodiscard]] std::uint64_t takeable() const { return sorts_first() ? 0 : visible - groups.behind; }
   [[nodiscard]] bool is_in_use() const {
-    return messages() > 0 || has_settings() || moves.moving > 0 || moves.tasks > 0 || !fanout.subscribers.empty();
+    return messages() > 0 || has_settings() || moves.moving > 0 || moves.tasks > 0 || !fanout.subscribers.empty() ||
+           schedules.count > 0;
   }
   /// Whether it has a record.
   [[nodiscard]] bool is_kept() const { return is_in_use() || partition.has_layout() || !discards.counts.empty(); }
@@ -247,6 +258,7 @@ struct queue_record {
     r.partition = partition;
     r.discards = discards;
     r.rate = rate;
+    r.schedules = schedules;
     r.bytes = moves.moving_bytes;
     r.moves = moves;
     r.surcharge = surcharge;
@@ -260,6 +272,7 @@ struct queue_record {
 struct tenant_record {
   std::uint64_t queues = 0, messages = 0, bytes = 0, subscriptions = 0;
   std::uint64_t discarding_queues = 0; ///< records with counts of discarded messages; not all of them are in `queues`
+  std::uint64_t schedules = 0;
   bool operator==(const tenant_record&) const = default;
 };
 

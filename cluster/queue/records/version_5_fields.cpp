@@ -9,7 +9,7 @@ namespace {
 
 /// A layout, discards, a rate and a part in subscriptions are optional. The last starts with a role, which is never a
 /// marker.
-constexpr std::uint8_t layout_marker = 0x80, discards_marker = 0x81, rate_marker = 0x82;
+constexpr std::uint8_t layout_marker = 0x80, discards_marker = 0x81, rate_marker = 0x82, schedules_marker = 0x83;
 
 void write_partition(byte_writer& out, const queue_partition& x) {
   const layout& all = x.layout;
@@ -79,6 +79,17 @@ bool read_rate(byte_reader& in, queue_rate& x) {
   return x.debt != 0;
 }
 
+void write_schedule_counts(byte_writer& out, const queue_schedules& counts) {
+  out.u8(schedules_marker);
+  for (const std::uint64_t n : {counts.count, counts.grouped, counts.bytes}) out.varint(n);
+}
+
+bool read_schedule_counts(byte_reader& in, queue_schedules& counts) {
+  static_cast<void>(in.u8());
+  for (auto* n : {&counts.count, &counts.grouped, &counts.bytes}) *n = in.varint();
+  return counts.count > 0 && counts.grouped <= counts.count;
+}
+
 /// Takes the reader by value, to look ahead.
 bool is_next(byte_reader in, std::uint8_t marker) { return in.ok() && in.left() > 0 && in.u8() == marker; }
 
@@ -130,6 +141,7 @@ void write_version_5_fields(byte_writer& out, const queue_record& x) {
   if (x.partition.has_layout()) write_partition(out, x.partition);
   if (x.discards != queue_discards{}) write_discards(out, x.discards);
   if (x.rate.debt != 0) write_rate(out, x.rate);
+  if (x.schedules.count > 0) write_schedule_counts(out, x.schedules);
   if (x.fanout.is_used()) write_fanout(out, x.fanout);
 }
 
@@ -140,6 +152,7 @@ bool read_version_5_fields(byte_reader& in, queue_record& x) {
   if (is_next(in, layout_marker) && !read_partition(in, x.partition)) return false;
   if (is_next(in, discards_marker) && !read_discards(in, x.discards)) return false;
   if (is_next(in, rate_marker) && !read_rate(in, x.rate)) return false;
+  if (is_next(in, schedules_marker) && !read_schedule_counts(in, x.schedules)) return false;
   return !in.ok() || in.left() == 0 || read_fanout(in, x.fanout);
 }
 

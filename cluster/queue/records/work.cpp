@@ -38,6 +38,8 @@ void add_change(tenant_record& sum, const queue_state& q) {
   sum.bytes += q.record.surcharge.total() - q.before.surcharge.total();
   sum.bytes += bytes_of_tombstone(q.record) - bytes_of_tombstone(q.before);
   sum.subscriptions += std::uint64_t{q.record.fanout.is_delivery} - std::uint64_t{q.before.fanout.is_delivery};
+  sum.schedules += q.record.schedules.count - q.before.schedules.count;
+  sum.bytes += q.record.schedules.bytes - q.before.schedules.bytes;
   sum.discarding_queues +=
       std::uint64_t{!q.record.discards.counts.empty()} - std::uint64_t{!q.before.discards.counts.empty()};
   if (q.memory) sum.bytes += q.memory->record.bytes() - q.memory->before.bytes();
@@ -281,7 +283,8 @@ void work::store_tenants(outcome& out) {
     sum.bytes += change.bytes;
     sum.subscriptions += change.subscriptions;
     sum.discarding_queues += change.discarding_queues;
-    out.usage.push_back({tenant, sum.queues, sum.bytes, sum.subscriptions, wide});
+    sum.schedules += change.schedules;
+    out.usage.push_back({tenant, sum.queues, sum.bytes, sum.subscriptions, wide, sum.schedules});
     if (sum != tenant_record{}) draft_.put(key::tenant(tenant), encode(sum), stored);
     else if (stored) draft_.erase(key::tenant(tenant), *stored);
   }

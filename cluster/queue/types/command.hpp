@@ -10,6 +10,7 @@
 #include "cluster/queue/types/layout.hpp"
 #include "cluster/queue/types/message.hpp"
 #include "cluster/queue/types/moves.hpp"
+#include "cluster/queue/types/schedule.hpp"
 #include "cluster/queue/types/settings.hpp"
 #include "cluster/queue/types/subscription.hpp"
 
@@ -93,6 +94,9 @@ struct insert {
   /// A claimed message that an item replaces keeps its claim, and starts again when that ends (version_jobs). The item
   /// fails with invalid_parameter if it would change the group of such a message.
   bool waits_for_claim = false;
+  /// Its only item is the message of this run, which advances the schedule (version_schedules). The item fails with
+  /// etag_mismatch if the run is stale, and with already_exists if it has to be skipped.
+  std::optional<schedule_run> scheduled{};
   bool operator==(const insert&) const = default;
 };
 
@@ -345,9 +349,9 @@ struct hold_arrivals {
 template <class Type, class... Alternatives>
 concept one_of = (std::same_as<Type, Alternatives> || ...);
 
-using action =
-    std::variant<insert, take, change, remove, purge, unclaim, clock, registry_put, set_version, configure, redrive,
-                 cancel_task, redrive_step, arrive, left, begin_life, hold_arrivals, renew, subscribe, settle>;
+using action = std::variant<insert, take, change, remove, purge, unclaim, clock, registry_put, set_version, configure,
+                            redrive, cancel_task, redrive_step, arrive, left, begin_life, hold_arrivals, renew,
+                            subscribe, settle, change_schedule>;
 
 struct command {
   queue_ref queue; ///< both empty for commands of the whole shard

@@ -21,13 +21,16 @@ struct subscriptions_changed {
   queue_ref source;
 };
 
+/// A schedule of this shard needs the scheduler. The leader repeats this until that has changed.
+struct schedules_due {};
+
 /// A line for the log. The leader derives these from `outcome::discards`, at a limited rate.
 struct messages_discarded {
   queue_ref queue; ///< empty = several queues, too many to name
   discard_counts counts;
 };
 
-using effect = std::variant<became_visible, subscriptions_changed, messages_discarded>;
+using effect = std::variant<became_visible, subscriptions_changed, messages_discarded, schedules_due>;
 
 /// What one entry did to the messages of a queue, counted where it happens: for rates, no part of the state.
 struct activity {
@@ -58,6 +61,7 @@ struct tenant_usage {
   tenant_id tenant;
   std::uint64_t queues = 0, bytes = 0, subscriptions = 0;
   bool wide = false; ///< the entry touched a partitioned queue. False does not mean that the account has none
+  std::uint64_t schedules = 0;
 };
 
 } // namespace burrow::queue

@@ -111,6 +111,8 @@ BURROW_OPERATION(get_task,      reads,  on_queue,   refused_next,  runs_again,  
 BURROW_OPERATION(list_queues,   reads,  on_account, refused_next,  runs_again,   no_growth, not_logged,  any_version);
 BURROW_OPERATION(list_tenants,  reads,  on_account, refused_next,  runs_again,   no_growth, not_logged,  any_version);
 BURROW_OPERATION(list_subscriptions, reads, on_queue, refused_next, runs_again,  no_growth, not_logged,  version_of);
+BURROW_OPERATION(change_schedule, writes, on_queue, refused_next,  deduplicated, no_growth, one_message, version_of);
+BURROW_OPERATION(list_schedules, reads, on_queue,   refused_next,  runs_again,   no_growth, not_logged,  version_of);
 // clang-format on
 
 /// The columns of a row that do not depend on the operation's type.
@@ -145,10 +147,12 @@ bool visit_targets(Operation& operation, Visit visit) {
 }
 
 /// The `store` column, except for a `redrive` that starts a purge or cancels a part: those must work on a full disk.
+/// Of the changes to a schedule, only a put grows the store.
 [[nodiscard]] inline bool grows_store(const action& command) {
   const auto* const task = std::get_if<redrive>(&command);
   if (task != nullptr && task->plan && (task->plan->older_than || (task->plan->part && task->plan->part->cancels)))
     return false;
+  if (const auto* const change = std::get_if<change_schedule>(&command)) return change->action == schedule_action::put;
   return kind_of(command).store == store_effect::grows;
 }
 

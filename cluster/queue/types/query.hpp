@@ -109,7 +109,7 @@ struct query {
   queue_ref queue;
   std::variant<list_messages, get_message, queue_stats, look, list_queues, list_tenants, tenant_total, registry_get,
                get_settings, list_tasks, get_task, list_leaving, look_ahead, names_taken, get_claim, list_subscriptions,
-               list_shard_subscriptions, list_purges>
+               list_shard_subscriptions, list_purges, list_schedules, list_due_schedules>
       what;
   std::uint64_t revision = 0; ///< as in a command
 };
@@ -152,7 +152,8 @@ struct queue_summary {
   discard_counts discards{};
   expiry_forecast next_expiry{};
   delivery_health delivery{}; ///< of a delivery queue, unless a user has paused it
-  instant rate_due{}; ///< when the queue's rate allows the next message; no_instant = now, or it has no rate
+  instant rate_due{};         ///< when the queue's rate allows the next message; no_instant = now, or it has no rate
+  std::uint32_t schedules = 0;
 };
 struct stats_answer {
   queue_summary summary;
@@ -177,7 +178,7 @@ struct queues_answer {
 };
 struct tenant_summary {
   tenant_id name;
-  std::uint64_t queues = 0, messages = 0, bytes = 0, subscriptions = 0;
+  std::uint64_t queues = 0, messages = 0, bytes = 0, subscriptions = 0, schedules = 0;
 };
 struct tenants_answer {
   std::vector<tenant_summary> items;
@@ -241,6 +242,7 @@ struct names_answer {
 
 using answer = std::variant<messages_answer, message_answer, stats_answer, look_answer, queues_answer, tenants_answer,
                             registry_answer, settings_answer, tasks_answer, task_answer, leaving_answer,
-                            look_ahead_answer, names_answer, subscriptions_answer, layout_mismatch, purges_answer>;
+                            look_ahead_answer, names_answer, subscriptions_answer, layout_mismatch, purges_answer,
+                            schedules_answer, due_schedules_answer>;
 
 } // namespace burrow::queue

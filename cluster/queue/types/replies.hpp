@@ -15,6 +15,7 @@ namespace burrow::queue {
            std::ranges::any_of(put->items, [](const auto& item) { return item.problem == errc::quota_exceeded; });
   if (const auto* const set = std::get_if<settings_reply>(&outcome)) return set->problem == errc::quota_exceeded;
   if (const auto* const sub = std::get_if<subscription_reply>(&outcome)) return sub->problem == errc::quota_exceeded;
+  if (const auto* const done = std::get_if<done_reply>(&outcome)) return done->problem == errc::quota_exceeded;
   const auto* const task = std::get_if<task_reply>(&outcome);
   return task != nullptr && task->problem == errc::quota_exceeded;
 }

@@ -45,6 +45,7 @@ std::uint16_t version_of(const insert& command) {
   std::uint16_t version = std::max({version_if(command.copies > 0, version_subscriptions),
                                     version_for(command.fallback), version_if(command.skips_copies, version_imports)});
   if (command.waits_for_claim) version = std::max(version, version_jobs);
+  if (command.scheduled) version = std::max(version, version_schedules);
   for (const auto& item : command.items) {
     if (item.last_error) version = std::max(version, version_jobs);
     if (item.due || item.hide > std::chrono::seconds(limits::hide_s_max))
@@ -90,6 +91,8 @@ std::uint16_t version_of(const redrive_step& command) {
   return version_if(command.report.has_value(), version_task_parts);
 }
 std::uint16_t version_of(const list_subscriptions&) { return version_subscriptions; }
+std::uint16_t version_of(const change_schedule&) { return version_schedules; }
+std::uint16_t version_of(const list_schedules&) { return version_schedules; }
 std::uint16_t version_of(const get_claim&) { return version_named_claims; }
 std::uint16_t version_of(const list_messages& read) {
   return version_if(read.filter != message_filter{}, version_list_filters);

@@ -35,6 +35,8 @@ inline constexpr std::uint16_t version_trailers = 5, version_properties = 5;
 [[nodiscard]] std::uint16_t version_of(const list_messages& read);
 [[nodiscard]] std::uint16_t version_of(const get_claim& read);
 [[nodiscard]] std::uint16_t version_of(const list_subscriptions& read);
+[[nodiscard]] std::uint16_t version_of(const change_schedule& command);
+[[nodiscard]] std::uint16_t version_of(const list_schedules& read);
 
 /// The error for a command that needs a version which the cluster has not enabled.
 [[nodiscard]] error upgrade_required(std::uint16_t version);

@@ -29,6 +29,8 @@ std::size_t size_of(const proposal& p) {
     for (const auto& name : configure->to.labels_erased) total += name.size();
   }
   if (const auto* const subscribe = std::get_if<queue::subscribe>(&p.what.what)) total += text_bytes_of(*subscribe);
+  if (const auto* const change = std::get_if<queue::change_schedule>(&p.what.what))
+    total += queue::counted_bytes(change->message) + change->timing.cron.size();
   return total;
 }
 

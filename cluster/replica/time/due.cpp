@@ -11,6 +11,7 @@ using namespace std::chrono_literals;
 // Looking for the earliest deadline reads the state, so not after every entry; a clock entry costs a sync.
 constexpr duration look_every = 20ms;
 constexpr duration clock_every = 100ms;
+constexpr duration report_schedules_every = 100ms;
 constexpr duration tell_ahead_every = 10s;
 constexpr std::size_t recent_bytes_idle = 4096; ///< an idle shard that somebody looks at need not wake for less
 
@@ -54,6 +55,11 @@ void replica::impl::check_due() {
   if (due_stale || draining) return;
   if (needs_regroup_repair(version.in_force, version.known)) switch_version();
   moves.start_tasks(found);
+  if (found.schedule_due != no_instant && found.schedule_due <= shard_now() &&
+      now.steady - schedules_reported >= report_schedules_every) {
+    schedules_reported = now.steady;
+    effects.push_back(notify_effect{queue::schedules_due{}});
+  }
   if (proposals.has_clock()) return;
   const bool is_due = found.earliest != no_instant && found.earliest <= shard_now();
   if (!found.sweeping && !is_due) return;
@@ -103,6 +109,8 @@ std::optional<duration> replica::impl::next_wake() {
   if (looks && !due_stale && !proposals.has_clock() && found.earliest != no_instant) {
     by(std::max(clock.steady_at(found.earliest, voters_time()), clock_proposed + clock_every));
   }
+  if (looks && !due_stale && found.schedule_due != no_instant)
+    by(std::max(clock.steady_at(found.schedule_due, voters_time()), schedules_reported + report_schedules_every));
   // One that is under way, or has to wait, is seen to by moves.wake().
   if (looks && !due_stale) {
     const auto next = std::ranges::find_if(found.tasks, [&](const auto& t) {

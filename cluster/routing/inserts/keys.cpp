@@ -34,6 +34,7 @@ shard_id shard_of_name(std::string_view name, const queue::layout& layout) {
 
 std::vector<insert_share> split_insert(const queue::insert& whole, const item_list& items,
                                        const queue::layout& layout) {
+  if (whole.scheduled && !items.empty()) return {insert_share{layout.shards.front(), items}}; // the home has its record
   std::vector<std::optional<shard_id>> own;
   own.reserve(items.size());
   for (const std::size_t n : items) own.push_back(shard_by_own_key(whole.items[n], layout));
@@ -64,6 +65,7 @@ operation insert_part(const operation& whole, const item_list& items, shard_id s
                      .fallback = all.fallback,
                      .bounds = all.bounds,
                      .skips_copies = all.skips_copies};
+  some.scheduled = all.scheduled;
   some.items.reserve(items.size());
   for (const std::size_t n : items) {
     auto& item = some.items.emplace_back(all.items[n]);
@@ -71,7 +73,7 @@ operation insert_part(const operation& whole, const item_list& items, shard_id s
     if (item.refused == errc::ok && leaves_its_group(item, shard, layout)) item.refused = errc::receipt_stale;
     const std::size_t body = std::exchange(item.body, 0U);
     if (item.refused != errc::ok) continue;
-    BURROW_ASSERT(n != items.back() || shard_by_own_key(item, layout).value_or(shard) == shard);
+    BURROW_ASSERT(n != items.back() || all.scheduled || shard_by_own_key(item, layout).value_or(shard) == shard);
     item.body = static_cast<std::uint32_t>(part.bodies.size());
     part.bodies.push_back(whole.bodies.at(body));
   }

@@ -191,6 +191,8 @@ const setting_row setting_rows[] = {
      "keep them."},
     {"limits.subscriptions", unit::count, &own::subscriptions, 0, 1'000'000, true,
      "Maximum number of subscriptions per account. Creating another gets 429 quota-exceeded. 0 means no limit."},
+    {"limits.schedules", unit::count, &own::schedules, 0, 1'000'000, true,
+     "Maximum number of schedules per account. Creating another gets 429 quota-exceeded. 0 means no limit."},
     {"limits.requests", unit::count, &own::requests, 0, 1'000'000'000, true,
      "Maximum requests per second per account, across all nodes. Further requests get 429 rate-limited. 0 means no "
      "limit. With auth = none, it applies only if set explicitly."},

@@ -76,6 +76,15 @@ void describe_subscribe(const queue::subscribe& command, const operation_result*
   if (command.confirmed) line.facts.emplace_back("confirmed", *command.confirmed ? "true" : "false");
 }
 
+void describe_schedule(const queue::change_schedule& command, audit_event& line) {
+  using action = queue::schedule_action;
+  line.event = command.action == action::put     ? "schedule-set"
+               : command.action == action::erase ? "schedule-delete"
+                                                 : "schedule-change";
+  line.facts.emplace_back("schedule", command.run.name);
+  if (command.action != action::erase) line.facts.emplace_back("paused", command.paused ? "true" : "false");
+}
+
 void describe_operation(const operation& what, const operation_result* outcome, audit_event& line) {
   if (!what.queue.queue.empty()) line.facts.emplace_back("queue", what.queue.tenant + '/' + what.queue.queue);
   if (const auto* const change = std::get_if<queue::configure>(&what.what)) {
@@ -88,6 +97,8 @@ void describe_operation(const operation& what, const operation_result* outcome, 
     line.facts.emplace_back("task", queue::text_of(cancel->task));
   } else if (const auto* const subscribe = std::get_if<queue::subscribe>(&what.what)) {
     describe_subscribe(*subscribe, outcome, line);
+  } else if (const auto* const schedule = std::get_if<queue::change_schedule>(&what.what)) {
+    describe_schedule(*schedule, line);
   } else if (const auto* const queues = std::get_if<delete_queues>(&what.what)) {
     line.event = "account-purge";
     if (!queues->which.prefix.empty()) line.facts.emplace_back("prefix", queues->which.prefix);
@@ -105,6 +116,7 @@ errc problem_of_result(const operation_result* outcome) {
   if (const auto* const reply = std::get_if<queue::settings_reply>(&outcome->what)) return reply->problem;
   if (const auto* const reply = std::get_if<queue::task_reply>(&outcome->what)) return reply->problem;
   if (const auto* const reply = std::get_if<queue::take_reply>(&outcome->what)) return reply->problem;
+  if (const auto* const reply = std::get_if<queue::done_reply>(&outcome->what)) return reply->problem;
   if (const auto* const reply = std::get_if<queue::subscription_reply>(&outcome->what)) return reply->problem;
   return errc::ok;
 }

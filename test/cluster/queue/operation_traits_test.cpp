@@ -22,7 +22,7 @@ void check_command_rows(std::type_identity<std::variant<Commands...>> /*unused*/
     // A command of the first release, without optional parts, must work in a cluster that still has such nodes.
     const bool is_newer = std::holds_alternative<hold_arrivals>(one) || std::holds_alternative<renew>(one) ||
                           std::holds_alternative<subscribe>(one);
-    const bool is_of_jobs = std::holds_alternative<settle>(one);
+    const bool is_of_jobs = std::holds_alternative<settle>(one) || std::holds_alternative<change_schedule>(one);
     CHECK(version_needed(one) == (is_of_jobs ? version_jobs : is_newer ? 5 : version_first));
   }
 }

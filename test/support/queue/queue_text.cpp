@@ -129,6 +129,19 @@ struct answer_writer {
     for (const auto& t : a.items) out << "\n  " << to_text(t);
   }
   void operator()(const task_answer& a) const { out << "task " << (a.item ? to_text(*a.item) : "nothing"); }
+  void operator()(const schedules_answer& page) const {
+    out << "schedules" << (page.more ? " more" : "");
+    for (const auto& item : page.items) {
+      out << "\n  " << item.name << (item.paused ? " paused" : "") << " missed " << item.missed;
+      if (item.due != no_instant) out << " due in " << (item.due - page.now).count();
+      if (item.retry_at != no_instant) out << " retry in " << (item.retry_at - page.now).count();
+      if (item.last) out << " last " << item.last->result;
+    }
+  }
+  void operator()(const due_schedules_answer& page) const {
+    out << "due schedules";
+    for (const auto& item : page.items) out << "\n  " << item.queue.queue << ' ' << item.name;
+  }
   void operator()(const purges_answer& a) const {
     out << "purges";
     for (const auto& one : a.items) out << "\n  " << one.queue.queue << ' ' << to_text(one.task);

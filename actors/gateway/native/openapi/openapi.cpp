@@ -45,7 +45,7 @@ constexpr named_bit parameter_rows[] = {
     {with_include_empty, "include_empty", R"({"type": "boolean"})",
      "Include queues that have settings but no messages"},
     {with_purge, "purge", R"({"type": "boolean"})",
-     "Delete the whole queue: its messages, subscriptions and partitions too"},
+     "Delete the whole queue: its messages, subscriptions, schedules and partitions too"},
     {with_copies, "copies", R"({"type": "boolean"})", "false makes no copies for subscribers; needs the role owner"},
     {with_keep_origin, "keep_origin", R"({"type": "boolean"})",
      "Store the `dead_letter` and `last_error` of each message; needs the role owner"},

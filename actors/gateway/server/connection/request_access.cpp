@@ -44,7 +44,7 @@ identity::refusal judge_tenant(const gate& by, const identity::tenant* owner) {
 bool adds_data(const operation& requested) {
   const auto& action = requested.what;
   return std::holds_alternative<queue::insert>(action) || std::holds_alternative<queue::configure>(action) ||
-         std::holds_alternative<queue::subscribe>(action);
+         std::holds_alternative<queue::subscribe>(action) || std::holds_alternative<queue::change_schedule>(action);
 }
 
 /// What a request needs of its sender, unless it is signed.

@@ -33,6 +33,8 @@ struct depends_on_layout {
   // A partitioned queue refuses subscriptions under any revision.
   bool operator()(const subscribe&) const { return false; }
   bool operator()(const list_subscriptions&) const { return false; }
+  // Schedules live in the home.
+  bool operator()(const one_of<change_schedule, list_schedules, list_due_schedules> auto&) const { return false; }
   bool operator()(const one_of<insert, purge, redrive> auto&) const { return true; }
   bool operator()(const one_of<list_messages, get_message, queue_stats, look> auto&) const { return true; }
   // These name no queue.

@@ -101,7 +101,9 @@ struct reteller {
     return std::holds_alternative<purge>(again.what) ? reply{x} : reply{refused_reply{}};
   }
   reply operator()(done_reply x) const {
-    return std::holds_alternative<unclaim>(again.what) ? reply{x} : reply{refused_reply{}};
+    const bool fits =
+        std::holds_alternative<unclaim>(again.what) || std::holds_alternative<change_schedule>(again.what);
+    return fits ? reply{x} : reply{refused_reply{}};
   }
   reply operator()(const one_of<arrive_reply, refused_reply, layout_mismatch> auto&) const { return refused_reply{}; }
 };

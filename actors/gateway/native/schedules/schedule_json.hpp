@@ -1,0 +1,17 @@
+// Schedules as JSON (native.md section 12.2).
+#pragma once
+
+#include "actors/gateway/api/problem.hpp"
+#include "cluster/queue/types/schedule.hpp"
+
+#include <variant>
+
+namespace burrow {
+
+/// The command of a PUT, or of a PATCH if `is_patch` is set. It lacks the limits of the account.
+[[nodiscard]] std::variant<queue::change_schedule, problem>
+read_schedule_change(std::string_view json, const std::string& name, bool is_patch, instant now);
+
+void append_schedule(std::string& out, const queue::schedule& item);
+
+} // namespace burrow

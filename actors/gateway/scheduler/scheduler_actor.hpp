@@ -1,0 +1,23 @@
+// Runs cluster/schedule/scheduler.hpp: one actor per node. Its inserts go through a dispatcher of its own, like those
+// of clients, so the limits of accounts and of partitioned queues apply.
+#pragma once
+
+#include "actors/gateway/router/dispatcher.hpp"
+#include "cluster/schedule/scheduler.hpp"
+
+namespace prometheus {
+class Registry;
+}
+
+namespace burrow::schedules {
+
+struct scheduler_options {
+  dispatcher_options dispatcher; ///< without `deliver`
+  std::function<account_terms(const tenant_id&)> terms_of;
+  std::shared_ptr<prometheus::Registry> registry;
+};
+
+/// Understands schedules_notice from the replicas (see use_scheduler). Exits if its dispatcher does.
+[[nodiscard]] caf::actor spawn_scheduler(caf::actor_system& system, scheduler_options options);
+
+} // namespace burrow::schedules
