@@ -18,6 +18,10 @@ operation clients::draw(std::size_t shard, random& chance) {
     draw_fanout(op, chance);
     return op;
   }
+  if (plan_.schedules > 0 && chance.chance(plan_.schedules)) {
+    draw_schedule(op, s, chance);
+    return op;
+  }
   if (plan_.jobs > 0 && chance.chance(plan_.jobs)) {
     draw_job(op, s, chance);
     return op;
@@ -139,6 +143,7 @@ void clients::draw_busy(operation& op, shard_memory& s, random& chance) {
 
 void clients::learn(const operation& op) {
   if (op.queue().tenant == fanout_tenant) return;
+  if (op.queue().tenant == timed_tenant) return learn_schedules(op);
   if (op.queue().tenant == moving_tenant) return learn_moving(op);
   const bool sets = op.queue().tenant == ordered_tenant && op.reply && op.command &&
                     std::holds_alternative<queue::settings_reply>(*op.reply);

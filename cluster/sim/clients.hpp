@@ -48,6 +48,7 @@ class clients {
     std::uint64_t last_id = 0;
     std::deque<receipt> job_receipts;
     bool has_job_rules = false;
+    std::deque<operation> planned_runs; ///< of schedules; many are stale
     std::deque<queue::command> planned; ///< the next operations on queues whose settings change
   };
   void draw_plain(operation& op, shard_memory& s, random& chance);
@@ -67,6 +68,9 @@ class clients {
   [[nodiscard]] queue::configure draw_changing_settings(const queue_ref& queue, random& chance) const;
   // fanout/clients_fanout.cpp
   void draw_fanout(operation& op, random& chance);
+  // schedules/clients_schedules.cpp
+  void draw_schedule(operation& op, shard_memory& memory, random& chance);
+  void learn_schedules(const operation& op);
   // clients_jobs.cpp
   void draw_job(operation& op, shard_memory& memory, random& chance);
   // clients_moving.cpp

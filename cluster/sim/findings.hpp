@@ -37,6 +37,7 @@ struct replica_coverage {
   std::uint64_t entries_before_finalize = 0, entries_with_mixed_versions = 0;
   std::uint64_t copies_delivered = 0;
   std::uint64_t jobs_settled = 0, takes_at_rate = 0;
+  std::uint64_t schedule_runs = 0;
 };
 
 /// How often rare things happened: a run that meets none of them proves little.
@@ -100,6 +101,7 @@ inline constexpr coverage_field coverage_fields[] = {
     {"entries_before_finalize", &coverage::entries_before_finalize},
     {"entries_with_mixed_versions", &coverage::entries_with_mixed_versions},
     {"copies_delivered", &coverage::copies_delivered},
+    {"schedule_runs", &coverage::schedule_runs},
     {"jobs_settled", &coverage::jobs_settled},
     {"takes_at_rate", &coverage::takes_at_rate},
     {"bodies_from_zone", &coverage::bodies_from_zone},

@@ -35,8 +35,10 @@ inline constexpr std::string_view moving_tenant = "moving";
 inline constexpr std::string_view fanout_tenant = "fanout";
 /// This one's workers report outcomes, and only checkers/job_promises.hpp follows its messages.
 inline constexpr std::string_view jobs_tenant = "jobs";
+/// This one has schedules, and only checkers/schedule_runs.hpp follows its messages.
+inline constexpr std::string_view timed_tenant = "timed";
 [[nodiscard]] inline bool has_own_checker(std::string_view tenant) {
-  return tenant == moving_tenant || tenant == fanout_tenant || tenant == jobs_tenant;
+  return tenant == moving_tenant || tenant == fanout_tenant || tenant == jobs_tenant || tenant == timed_tenant;
 }
 /// Queues of this one keep the messages of each group in order.
 inline constexpr std::string_view ordered_tenant = "ordered";

@@ -233,7 +233,7 @@ std::vector<cli_command> all_commands() {
         doctor_commands,       config_commands,         context_commands,      bench_commands,        simulate_commands,
         backup_commands,       shard_commands,          recover_commands,      cluster_commands,      change_commands,
         upgrade_commands,      definition_commands,     queue_export_commands, queue_import_commands, cert_commands,
-        subscription_commands, completion_commands})
+        subscription_commands, schedule_commands,       completion_commands})
     for (auto& command : part()) all.push_back(std::move(command));
   all.push_back({"version",
                  "burrow version",

@@ -68,6 +68,7 @@ std::vector<cli_command> queue_commands();
 std::vector<cli_command> queue_settings_commands();
 std::vector<cli_command> redrive_commands();
 std::vector<cli_command> subscription_commands();
+std::vector<cli_command> schedule_commands();
 std::vector<cli_command> survey_commands();
 std::vector<cli_command> inspect_commands();
 std::vector<cli_command> status_commands();

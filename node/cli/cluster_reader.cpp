@@ -58,6 +58,7 @@ std::optional<account_listing> cluster_reader::account(const std::string& name) 
     const auto id = text_of(item, "id");
     out.queues.push_back(name + '/' + id);
     if (item.at("has_settings") == true) configured.insert(id);
+    if (count_in(item, "schedules") > 0) out.scheduled.push_back(id);
     if (queue::looks_like_delivery_queue(id)) possible_sources.insert(id.substr(0, id.rfind('@')));
   };
   if (!each_queue(name, add)) return std::nullopt;
@@ -82,6 +83,40 @@ std::optional<std::vector<cli_json>> cluster_reader::subscriptions(const std::st
   for (const auto& subscription : *list) {
     out.push_back(cli_json::object({{"account", account_name}}));
     out.back().update(subscription);
+  }
+  return out;
+}
+
+std::optional<std::vector<cli_json>> cluster_reader::schedules(const std::string& account_name,
+                                                               const std::string& queue, bool with_messages) {
+  const auto first = fmt::format("/v1.0/{}/{}/~schedules?detail={}", url_segment(account_name), url_segment(queue),
+                                 with_messages ? "full" : "attributes");
+  std::vector<cli_json> out;
+  for (auto target = first;;) {
+    const auto reply = client_.call("GET", target);
+    const auto page = reply ? parse_answer(*reply) : std::nullopt;
+    if (!reply || !page) return std::nullopt;
+    for (const auto& item : *page) {
+      out.push_back(cli_json::object({{"account", account_name}, {"queue", queue}}));
+      out.back().update(item);
+    }
+    if (reply->field("link").empty() || page->empty()) return out;
+    target = first + "&marker=" + url_segment(text_of(out.back(), "name"));
+  }
+}
+
+std::optional<std::vector<cli_json>> cluster_reader::account_schedules(const std::string& account_name,
+                                                                       bool with_messages) {
+  std::vector<std::string> queues;
+  const auto add = [&](const cli_json& item) {
+    if (count_in(item, "schedules") > 0) queues.push_back(text_of(item, "id"));
+  };
+  if (!each_queue(account_name, add)) return std::nullopt;
+  std::vector<cli_json> out;
+  for (const auto& queue : queues) {
+    const auto found = schedules(account_name, queue, with_messages);
+    if (!found) return std::nullopt;
+    out.insert(out.end(), found->begin(), found->end());
   }
   return out;
 }

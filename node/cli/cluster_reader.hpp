@@ -13,6 +13,7 @@ namespace burrow {
 struct account_listing {
   std::vector<std::string> configured; ///< ACCOUNT/QUEUE of the queues with settings, except delivery queues
   std::vector<std::string> queues;     ///< ACCOUNT/QUEUE of all queues
+  std::vector<std::string> scheduled;  ///< QUEUE of those with schedules
   std::vector<cli_json> subscriptions; ///< as cluster_reader::subscriptions() returns them
 };
 
@@ -34,6 +35,12 @@ class cluster_reader {
   /// The subscriptions of one queue as the native API returns them, each with the additional field `account`.
   [[nodiscard]] std::optional<std::vector<cli_json>> subscriptions(const std::string& account_name,
                                                                    const std::string& queue);
+
+  /// The schedules of one queue as the native API returns them, each with the additional fields `account` and `queue`.
+  [[nodiscard]] std::optional<std::vector<cli_json>> schedules(const std::string& account_name,
+                                                               const std::string& queue, bool with_messages);
+  [[nodiscard]] std::optional<std::vector<cli_json>> account_schedules(const std::string& account_name,
+                                                                       bool with_messages);
 
   [[nodiscard]] int code() const { return client_.code() != exit_done ? client_.code() : code_; }
 

@@ -16,7 +16,8 @@ Run a node and use queues (try burrow serve, and then burrow queue put demo/jobs
   serve         Start a node
   queue         Send, receive, inspect and redrive messages; configure queues
   subscription  Deliver copies of messages to other queues and to webhooks
-  export        Write tenants, keys, queue settings and subscriptions to a file
+  schedule      Send messages at recurring times
+  export        Write tenants, keys, queue settings, subscriptions and schedules to a file
   apply         Make the cluster match such a file
   config        Check and show node settings; list metrics
 

@@ -4,6 +4,7 @@
 #include "actors/gateway/native/dialect_native.hpp"
 #include "actors/gateway/native/export/dialect_data.hpp"
 #include "actors/gateway/native/export/import_options.hpp"
+#include "actors/gateway/native/schedules/schedule_json.hpp"
 #include "actors/gateway/native/settings_json.hpp"
 #include "actors/gateway/sqs/dialect_sqs.hpp"
 #include "actors/gateway/sqs/message_attributes.hpp"
@@ -64,6 +65,13 @@ result<queue::settings_change> parse_queue_settings(std::string_view json) {
     if (const auto refusal = read_dialect_data(fields.dialect_data, fields.change))
       return first_settings_error(*refusal);
   return std::move(fields.change);
+}
+
+result<queue::change_schedule> parse_schedule(const std::string& name, std::string_view json) {
+  auto parsed = read_schedule_change(json, name, false, no_instant);
+  if (auto* const refusal = std::get_if<problem>(&parsed))
+    return error{errc::invalid_parameter, std::move(refusal->detail)};
+  return std::get<queue::change_schedule>(std::move(parsed));
 }
 
 std::string partition_conflict_of(std::string_view queue_name, const queue::settings& values) {

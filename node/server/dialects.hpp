@@ -29,6 +29,9 @@ attributes_for_webhook(const queue::message_attributes& attributes, std::string_
 /// What the native API makes of the body of PUT ~settings. Error: invalid_settings, which names the first wrong field.
 [[nodiscard]] result<queue::settings_change> parse_queue_settings(std::string_view json);
 
+/// What the native API makes of the body of PUT ~schedules/NAME. Error: invalid_parameter.
+[[nodiscard]] result<queue::change_schedule> parse_schedule(const std::string& name, std::string_view json);
+
 /// Why the native API refuses several partitions for a queue with these settings; empty if it does not.
 [[nodiscard]] std::string partition_conflict_of(std::string_view queue_name, const queue::settings& values);
 

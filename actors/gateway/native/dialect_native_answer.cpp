@@ -129,6 +129,7 @@ void queue_json(std::string& out, const queue::queue_summary& q, detail_level de
     out += ", \"oldest_age\": ";
     append_number(out, age_s(q.oldest_created, now));
     out += q.has_settings ? ", \"has_settings\": true" : ", \"has_settings\": false";
+    if (q.schedules > 0) append_number(out.append(", \"schedules\": "), q.schedules);
   }
   out += "}";
 }

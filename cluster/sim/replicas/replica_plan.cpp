@@ -18,6 +18,8 @@ constexpr std::uint64_t first_upgrade_seed = 5'000'000'000;
 constexpr std::uint64_t first_fanout_seed = 7'000'000'000, fanout_only_seeds = 1'000'000;
 /// The first million seeds from here on run jobs, and one of eight after them.
 constexpr std::uint64_t first_jobs_seed = 8'000'000'000, jobs_only_seeds = 1'000'000;
+/// Likewise for schedules.
+constexpr std::uint64_t first_schedule_seed = 9'000'000'000, schedule_only_seeds = 1'000'000;
 
 /// A cut is tested only by messages that move between shards while it is made.
 void add_backups(replica_plan& p) {
@@ -86,6 +88,12 @@ replica_plan draw_replica_plan(std::uint64_t seed) {
     p.jobs = random(seed ^ 0x70B5).between(400, 900);
     p.finalize_at = 0;
   }
+  if (seed >= first_schedule_seed && (seed < first_schedule_seed + schedule_only_seeds || seed % 8 == 1) &&
+      !p.backups) {
+    p.schedules = random(seed ^ 0x5C4ED).between(400, 900);
+    p.think = std::max(p.think, 100 * ms); // so that many due times pass
+    p.finalize_at = 0;
+  }
   return p;
 }
 
@@ -98,6 +106,7 @@ std::string replica_plan::text() const {
          (backups ? ", backups" : "") + (rot > 0 ? ", bits flip" : "") + (forget > 0 ? ", disks forget" : "") +
          (moving > 0 ? ", " + n(moving) + " moving" : "") + (ordered > 0 ? ", " + n(ordered) + " ordered" : "") +
          (changing > 0 ? ", " + n(changing) + " changing" : "") + (named_claims ? ", named claims" : "") +
+         (schedules > 0 ? ", " + n(schedules) + " with schedules" : "") +
          (fanout > 0 ? ", " + n(fanout) + " with subscriptions" : "") + (jobs > 0 ? ", " + n(jobs) + " jobs" : "") +
          (by_ref_above > 0 ? ", bodies above " + n(by_ref_above) + " bytes by reference" : "") +
          (finalize_at > 0 ? ", finalized at step " + n(finalize_at) : "") +

@@ -92,6 +92,7 @@ void replica_world::commit(replica_slot& s, log_index index) {
         live_claims::logged(t, facts.book, found_);
         fanout_.logged(t, found_);
         facts.jobs.logged(t, found_);
+        if (facts.schedules.logged(t, found_)) ++met_.schedule_runs;
         if (std::holds_alternative<queue::settle>(t.command.what)) ++met_.jobs_settled;
         const auto* const taken = std::get_if<queue::take_reply>(&t.reply);
         if (taken != nullptr && taken->rate_wait.count() > 0) ++met_.takes_at_rate;

@@ -18,6 +18,7 @@
 #include "cluster/sim/checkers/promises.hpp"
 #include "cluster/sim/checkers/quotas.hpp"
 #include "cluster/sim/checkers/repeats.hpp"
+#include "cluster/sim/checkers/schedule_runs.hpp"
 #include "cluster/sim/checkers/times.hpp"
 #include "cluster/sim/clients.hpp"
 #include "cluster/sim/events.hpp"
@@ -84,6 +85,7 @@ class replica_world {
     state_hashes states;
     ledger book;
     job_promises jobs;
+    schedule_runs schedules;
     acknowledged answers;
     repeats again;
     changes members;

@@ -40,10 +40,13 @@ std::optional<double> metric_value(const std::vector<prometheus::MetricFamily>& 
 
 constexpr const char* store_stalls_counter = "store stalls";
 
+constexpr const char* unknown_zones_counter = "burrow_schedule_runs_total unknown_time_zone";
+
 /// Whether the counter grows when the node reaches a limit or an actor fails. Any client can cause the other reasons of
 /// burrow_http_refused_total, such as a malformed request, and the operator cannot fix them.
 bool is_trouble(const std::string& family, const std::string& label) {
   if (family == "burrow_http_refused_total") return label == "connections" || label == "buffers";
+  if (family == "burrow_schedule_runs_total") return label == "unknown_time_zone";
   return family == "burrow_refused_total" || family == "burrow_restarts_total";
 }
 
@@ -112,6 +115,7 @@ std::optional<std::vector<finding>> own_findings(const admin_context& admin) {
   auto recent = admin.trouble.increases(read_clocks().steady, trouble_counters(admin.facts));
   if (const auto stalls = recent.extract(store_stalls_counter))
     facts.stalls = static_cast<std::uint64_t>(stalls.mapped());
+  const bool lacks_time_zone = recent.erase(unknown_zones_counter) > 0;
   facts.refusals.assign(recent.begin(), recent.end());
   const auto metrics = admin.facts.registry->Collect();
   add_certificate_facts(admin, metrics, facts);
@@ -119,6 +123,10 @@ std::optional<std::vector<finding>> own_findings(const admin_context& admin) {
   if (last.is_object()) facts.backup_unix = last.value("unix", std::int64_t{0});
   facts.member = admin.facts.placement != nullptr;
   auto out = diagnose(facts);
+  if (lacks_time_zone)
+    out.push_back({severity::bad, "schedules", "time zones",
+                   "a schedule could not run in the last 5 minutes, because this node lacks its time zone",
+                   "install or upgrade the package tzdata; burrow schedule list shows it as unknown-time-zone"});
   if (auto problem = admin.backups->problem(); !problem.empty())
     out.push_back({severity::warn, "backup", admin.facts.with.values.backup_to, std::move(problem),
                    "fix the cause, then run burrow backup create"});

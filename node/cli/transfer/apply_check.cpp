@@ -59,6 +59,8 @@ class cluster_model {
       ++accounts_[account_part(source)].subscriptions;
       delivery_queues_.insert(source + '@' + step_text(entry.second, "id"));
     }
+    if (current.schedules)
+      for (const auto& entry : *current.schedules) ++accounts_[account_part(entry.first)].schedules;
     if (const auto guard = webhooks::address_guard::parse(facts.webhooks_allow))
       subscription_rules_.policy = std::make_shared<const webhooks::policy>(webhooks::policy_options{*guard});
   }
@@ -73,13 +75,14 @@ class cluster_model {
     }
     if (step.kind == "key") return step.action == "create" ? create_key(step.body) : std::nullopt;
     if (step.kind == "queue") return step.action == "delete" ? delete_settings(step.name) : put_settings(step);
+    if (step.kind == "schedule") return change_schedule(step);
     // Subscriptions are deleted after all others are created, so that frees no room.
     return step.action == "delete" ? std::nullopt : put_subscription(step);
   }
 
  private:
   struct account_use {
-    std::uint64_t queues = 0, subscriptions = 0;
+    std::uint64_t queues = 0, subscriptions = 0, schedules = 0;
   };
 
   void add_queue(const std::string& name) {
@@ -170,6 +173,42 @@ class cluster_model {
       if (auto refusal = check_version(queue::version_webhook_controls)) return refusal;
     }
     return is_new ? add_subscription(step.source) : std::nullopt;
+  }
+
+  step_verdict change_schedule(const apply_step& step) {
+    auto& count = accounts_[account_part(step.name)].schedules;
+    if (step.action == "delete") {
+      --count;
+      return std::nullopt;
+    }
+    if (auto refusal = check_version(queue::version_schedules)) return refusal;
+    if (auto refusal = check_scheduled_message(step)) return refusal;
+    if (step.action == "create" && ++count > facts_.schedules_max && facts_.schedules_max > 0)
+      return refuse_step(exit_limited, fmt::format("the account would have more than {} schedules (limits.schedules)",
+                                                   facts_.schedules_max));
+    if (queues_.contains(step.source)) return std::nullopt;
+    add_queue(step.source);
+    return check_queue_count(step.source);
+  }
+
+  step_verdict check_scheduled_message(const apply_step& step) {
+    if (delivery_queues_.contains(step.source))
+      return refuse_step(exit_usage, "a delivery queue cannot have schedules");
+    const auto parsed = parse_schedule(step.name.substr(step.source.size() + 1), step.body.dump());
+    if (!parsed) return refuse_step(exit_usage, parsed.error().context);
+    const queue::schedule_message& message = parsed->message;
+    queue::settings values;
+    const queue::queue_rules& rules = values.rules = rules_[step.source];
+    const bool has_group = !message.attributes.group.empty();
+    if (has_group && rules.partitions.value_or(1) > 1)
+      return refuse_step(exit_usage, "a schedule of a partitioned queue cannot have a group");
+    if (!has_group &&
+        queue::deduplication_scope_of(queue_part(step.source), values) != queue::deduplication_scope::none)
+      return refuse_step(exit_usage, "this is a FIFO queue, so the message needs a group");
+    if ((rules.max_body && message.body.size() - message.attributes.trailer_bytes > *rules.max_body) ||
+        (message.ttl_s && rules.too_long(std::chrono::seconds(*message.ttl_s))))
+      return refuse_step(exit_usage, "the message exceeds the queue's max_body or max_ttl");
+    return std::nullopt;
   }
 
   step_verdict add_subscription(const std::string& source) {

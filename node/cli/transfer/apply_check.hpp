@@ -18,7 +18,7 @@ namespace burrow {
 struct apply_facts {
   std::uint64_t version = queue::version_supported; ///< of the queue machine
   std::uint64_t partitions_max = limits::partitions_max;
-  std::uint64_t queues_max = 0, subscriptions_max = 0; ///< of an account; 0 = no limit
+  std::uint64_t queues_max = 0, subscriptions_max = 0, schedules_max = 0; ///< of an account; 0 = no limit
   std::string webhooks_allow = "public";
   std::set<std::string> queues;          ///< ACCOUNT/QUEUE of all that exist
   std::set<std::string> deleted_tenants; ///< whose data is still being removed

@@ -1,9 +1,10 @@
 // What `burrow apply` has to do. An old file must not undo a decision about security or delete messages, so it never
-// enables a key, resumes a tenant or a subscription, or deletes a tenant.
+// enables a key, resumes a tenant, a subscription or a schedule, or deletes a tenant.
 #include "actors/gateway/text/timestamp.hpp"
 #include "cluster/base/limits.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/transfer/definitions.hpp"
+#include "node/cli/transfer/schedule_definitions.hpp"
 
 #include <fmt/format.h>
 
@@ -419,8 +420,10 @@ void plan_subscriptions(const definitions& current, const definitions& wanted, c
 apply_plan plan_apply(const definitions& current, const definitions& wanted, const apply_options& options) {
   apply_plan plan;
   plan_tenants(current, wanted, options, plan);
+  plan_schedule_deletions(current, wanted, options, plan);
   plan_queues(current, wanted, options, plan);
   plan_subscriptions(current, wanted, options, plan); // after the queues, because it inherits their `groups`
+  plan_schedules(current, wanted, plan);
   plan_keys(current, wanted, options, plan);
   return plan;
 }

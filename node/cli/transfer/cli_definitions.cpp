@@ -10,6 +10,7 @@
 #include "node/cli/progress.hpp"
 #include "node/cli/transfer/apply_check.hpp"
 #include "node/cli/transfer/definitions.hpp"
+#include "node/cli/transfer/schedule_definitions.hpp"
 
 #include <fmt/format.h>
 
@@ -52,6 +53,7 @@ class definitions_reader {
       if (key == "webhooks.allow") facts_.webhooks_allow = value;
       if (key == "limits.queues") facts_.queues_max = parse_number(value).value_or(0);
       if (key == "limits.subscriptions") facts_.subscriptions_max = parse_number(value).value_or(0);
+      if (key == "limits.schedules") facts_.schedules_max = parse_number(value).value_or(0);
       if (key == "limits.partitions") facts_.partitions_max = parse_number(value).value_or(facts_.partitions_max);
     }
     // The first shard holds the metadata.
@@ -92,17 +94,26 @@ class definitions_reader {
            cluster_.each_item("/admin/v1/keys?", "keys", add_live_key);
   }
 
-  /// Reads the subscriptions, and the names of the queues that have settings.
+  /// Reads the subscriptions and schedules, and the names of the queues that have settings.
   bool read_accounts(definitions& out) {
     const auto accounts = cluster_.accounts();
     if (!accounts) return false;
     auto& subscriptions = out.subscriptions.emplace();
+    auto& schedules = out.schedules.emplace();
     for (const auto& account : *accounts) {
       if (facts_.deleted_tenants.contains(account)) continue;
       const auto listing = cluster_.account(account);
       if (!listing) return false;
       facts_.queues.insert(listing->queues.begin(), listing->queues.end());
       configured_.insert(configured_.end(), listing->configured.begin(), listing->configured.end());
+      for (const auto& queue : listing->scheduled) {
+        const auto found = cluster_.schedules(account, queue, true);
+        if (!found) return false;
+        for (const auto& schedule : *found) {
+          const auto item = schedule_definition(schedule);
+          schedules.emplace(schedule_name(item), item);
+        }
+      }
       for (const auto& subscription : listing->subscriptions) {
         const auto item = subscription_definition(subscription);
         subscriptions.emplace(subscription_name(item), item);
@@ -168,7 +179,8 @@ void print_apply_plan(const cli_context& context, const apply_plan& plan) {
                rows.empty() ? "no changes\n" : table_text({"ACTION", "KIND", "NAME", "DETAIL"}, rows, context.heads));
   for (const auto& warning : plan.warnings) fmt::print(stderr, "warning: {}\n", one_line(warning, 400));
   if (plan.not_in_file > 0 && !context.quiet)
-    fmt::print(stderr, "keys, queues and subscriptions not in the file: {}; they are kept unless you pass --prune\n",
+    fmt::print(stderr,
+               "keys, queues, subscriptions and schedules not in the file: {}; they are kept unless you pass --prune\n",
                plan.not_in_file);
 }
 
@@ -273,7 +285,8 @@ constexpr cli_flag apply_definitions_flags[] = {
     {"file", "FILE", "The definitions as YAML or JSON, or - for standard input; also -f. Required."},
     {"dry-run", "", "Show and check the plan, but change nothing."},
     {"prune", "",
-     "Also delete keys, queue settings and subscriptions that are not in the file. Tenants and messages are kept, "
+     "Also delete keys, queue settings, subscriptions and schedules that are not in the file. Tenants and messages are "
+     "kept, "
      "except for the backlog of a deleted subscription."},
     {"keys-to", "DIR",
      "Create missing keys and webhooks, and write their new secrets here. Default: only report them."},
@@ -284,7 +297,8 @@ constexpr cli_flag apply_definitions_flags[] = {
 std::vector<cli_command> definition_commands() {
   return {
       {"export", "burrow export [--out FILE]",
-       "Write tenants, their limits, key descriptions, queue settings and subscriptions as JSON. The output contains "
+       "Write tenants, their limits, key descriptions, queue settings, subscriptions and schedules as JSON. The output "
+       "contains "
        "no secrets and no messages.",
        "  burrow export --out cluster.json\n", export_definitions_flags, 0, 0, export_definitions},
       {"apply", "burrow apply -f FILE [--dry-run] [--prune] [--keys-to DIR]",

@@ -1,12 +1,14 @@
 #include "node/cli/transfer/definitions.hpp"
 
 #include "actors/gateway/api/names.hpp"
+#include "actors/gateway/text/json_scan.hpp"
 #include "actors/gateway/text/timestamp.hpp"
 #include "cluster/identity/credential.hpp"
 #include "cluster/queue/types/settings_table.hpp"
 #include "cluster/queue/types/subscription.hpp"
 #include "node/base/files/document.hpp"
 #include "node/base/text.hpp"
+#include "node/cli/transfer/schedule_definitions.hpp"
 #include "node/server/dialects.hpp"
 
 #include <fmt/format.h>
@@ -39,6 +41,10 @@ definition subscription_defaults() {
                  {"expires", nullptr}};
   all.update(subscription_control_defaults());
   return all;
+}
+definition schedule_defaults() {
+  return {{"queue", ""},          {"name", ""},         {"cron", nullptr}, {"every", 0U},
+          {"time_zone", nullptr}, {"overlap", "allow"}, {"paused", false}, {"message", definition::object()}};
 }
 /// The fields of a subscription that apply only to a URL.
 constexpr const char* webhook_only_fields[] = {"url",    "headers",     "dead_letter", "max_attempts",
@@ -108,11 +114,11 @@ std::string field_mistake(definition& item, const definition& defaults) {
     // In YAML this is what remains when the entries are commented out.
     if (like.is_object() && value.is_null()) value = like;
     using enum queue::setting_type;
-    const auto type = like.is_boolean()                            ? boolean
-                      : !like.is_number()                          ? choice
-                      : name.ends_with("bytes")                    ? bytes
-                      : name == "timeout" || name == "rate_period" ? seconds
-                                                                   : count;
+    const auto type = like.is_boolean()                                               ? boolean
+                      : !like.is_number()                                             ? choice
+                      : name.ends_with("bytes")                                       ? bytes
+                      : name == "timeout" || name == "rate_period" || name == "every" ? seconds
+                                                                                      : count;
     if (auto why = convert_at(item, name, type); !why.empty()) return why;
     if (name == "expires" && value.is_string() && !parse_timestamp(value.get<std::string>()))
       return "expires must be a time like 2031-04-02T09:00:00Z";
@@ -197,6 +203,27 @@ std::string add_subscription(definitions& to, definition item) {
   return to.subscriptions->emplace(name, std::move(item)).second ? "" : one_line(name, 200) + " is listed twice";
 }
 
+std::string add_schedule(definitions& to, definition item) {
+  using enum queue::setting_type;
+  if (!is_full_queue_name(item.at("queue").get<std::string>())) return "queue must be a valid ACCOUNT/QUEUE";
+  if (!is_definition_name(item.at("name").get<std::string>())) return "name must be a valid name";
+  if (item.at("every") == 0U) item.erase("every");
+  for (const auto& [path, type] :
+       {std::pair{"message.ttl", seconds}, {"message.priority", count}, {"message.persistent", boolean}})
+    if (auto why = convert_at(item, path, type); !why.empty()) return why;
+  const auto name = schedule_name(item);
+  if (const auto parsed = parse_schedule(item.at("name"), schedule_request_body(item).dump()); !parsed)
+    return name + ": " + one_line(parsed.error().context, 400);
+  return to.schedules->emplace(name, std::move(item)).second ? "" : name + " is listed twice";
+}
+
+/// YAML has only text, so the numbers within a structured body would silently become strings.
+std::string add_yaml_schedule(definitions& to, definition item) {
+  if (item.at("message").value("body", definition()).is_structured())
+    return "in YAML, write the body as a quoted string, and add content_type: application/json";
+  return add_schedule(to, std::move(item));
+}
+
 /// Headers often carry credentials, so the file has only their names.
 definition exported_subscription(definition item) {
   for (auto& value : item.at("headers")) value = nullptr;
@@ -273,6 +300,9 @@ std::string definitions_text(const definitions& all) {
     auto& list = out["subscriptions"] = definition::array();
     for (const auto& entry : *all.subscriptions) list.push_back(exported_subscription(entry.second));
   }
+  // Left out if it is empty, so that earlier releases can read the file.
+  if (all.schedules)
+    for (const auto& entry : *all.schedules) out["schedules"].push_back(entry.second);
   return out.dump(2) + '\n';
 }
 
@@ -292,13 +322,21 @@ result<definitions> parse_definitions(std::string_view text) {
   if (file.contains("keys")) out.keys.emplace();
   if (file.contains("queues")) out.queues.emplace();
   if (file.contains("subscriptions")) out.subscriptions.emplace();
+  if (file.contains("schedules")) out.schedules.emplace();
   const auto list = definition::array();
-  auto why = field_mistake(
-      file, {{"burrow_definitions", 1U}, {"tenants", list}, {"keys", list}, {"queues", list}, {"subscriptions", list}});
+  auto why = field_mistake(file, {{"burrow_definitions", 1U},
+                                  {"tenants", list},
+                                  {"keys", list},
+                                  {"queues", list},
+                                  {"subscriptions", list},
+                                  {"schedules", list}});
   if (why.empty()) why = section_mistake(*parsed, "tenants", tenant_defaults(), add_tenant, out);
   if (why.empty()) why = section_mistake(*parsed, "keys", key_defaults(), add_key, out);
   if (why.empty()) why = section_mistake(*parsed, "queues", queue_defaults(), add_queue, out);
   if (why.empty()) why = section_mistake(*parsed, "subscriptions", subscription_defaults(), add_subscription, out);
+  const bool is_json = json_is_valid(text.substr(std::min(text.find('{'), text.size())));
+  if (why.empty())
+    why = section_mistake(*parsed, "schedules", schedule_defaults(), is_json ? add_schedule : add_yaml_schedule, out);
   if (!why.empty()) return error{errc::invalid_parameter, std::move(why)};
   return out;
 }

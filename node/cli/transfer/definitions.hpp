@@ -22,6 +22,7 @@ struct definitions {
   std::optional<std::map<std::string, json>> queues;  ///< the queue's own settings, by ACCOUNT/QUEUE
   /// By subscription_name(); each has all fields of subscription_definition().
   std::optional<std::map<std::string, json>> subscriptions;
+  std::optional<std::map<std::string, json>> schedules{}; ///< by schedule_name()
 };
 
 /// The fields that the file keeps of a tenant or key of the admin API, with defaults for those that are missing.
@@ -42,17 +43,17 @@ struct definitions {
 /// One request.
 struct apply_step {
   std::string action; ///< create, change or delete
-  std::string kind;   ///< tenant, key, queue or subscription
+  std::string kind;   ///< tenant, key, queue, subscription or schedule
   std::string name, detail;
   std::string method, path;
   definitions::json body; ///< null if there is none
-  std::string source{};   ///< ACCOUNT/QUEUE of a subscription that is created or changed
+  std::string source{};   ///< ACCOUNT/QUEUE of a subscription or schedule that is created or changed
 };
 
 struct apply_plan {
   std::vector<apply_step> steps;     ///< in the order in which they must run
   std::vector<std::string> warnings; ///< differences that the steps leave
-  std::size_t not_in_file = 0;       ///< keys, queue settings and subscriptions that --prune would delete
+  std::size_t not_in_file = 0;       ///< keys, queue settings, subscriptions and schedules that --prune would delete
 };
 
 struct apply_options {

@@ -24,7 +24,8 @@ constexpr openapi_schema schemas[] = {
     "required": ["id", "visible", "hidden", "bytes", "oldest_age", "has_settings"],
     "properties": {"id": {"$ref": "#/components/schemas/Id"}, "visible": {"$ref": "#/components/schemas/Count"},
       "hidden": {"$ref": "#/components/schemas/Count"}, "bytes": {"$ref": "#/components/schemas/Count"},
-      "oldest_age": {"$ref": "#/components/schemas/Seconds"}, "has_settings": {"type": "boolean"}}})"},
+      "oldest_age": {"$ref": "#/components/schemas/Seconds"}, "has_settings": {"type": "boolean"},
+      "schedules": {"type": "integer", "minimum": 1, "description": "How many the queue has; absent if none"}}})"},
     {"Queues", R"({"type": "array", "items": {"anyOf": [{"$ref": "#/components/schemas/Id"},
     {"$ref": "#/components/schemas/Named"}, {"$ref": "#/components/schemas/QueueFull"}]}})"},
 

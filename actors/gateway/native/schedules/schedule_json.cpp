@@ -137,10 +137,10 @@ std::string base64_encoded(std::string_view bytes) {
 }
 
 /// Chooses the form that a PUT reads back as the same bytes.
-void append_scheduled_body(std::string& out, std::string_view body, std::string_view content_type) {
+void append_scheduled_body(std::string& out, std::string_view body, std::string_view content_type, bool as_text) {
   const bool is_json_value =
       content_type == "application/json" && !body.starts_with('"') && json_is_valid(body) && json_compact(body) == body;
-  if (is_json_value)
+  if (is_json_value && !as_text)
     schedule_member(out, "body") += body;
   else if (!content_type.empty() && utf8_is_valid(body))
     json_string(schedule_member(out, "body"), body);
@@ -148,7 +148,7 @@ void append_scheduled_body(std::string& out, std::string_view body, std::string_
     json_string(schedule_member(out, "body_base64"), base64_encoded(body));
 }
 
-void append_scheduled_message(std::string& out, const queue::schedule_message& message) {
+void append_scheduled_message(std::string& out, const queue::schedule_message& message, bool body_as_text) {
   const auto& attributes = message.attributes;
   const std::string_view stored = message.body;
   const std::size_t body_size = stored.size() - attributes.trailer_bytes;
@@ -156,7 +156,7 @@ void append_scheduled_message(std::string& out, const queue::schedule_message& m
     if (!value.empty()) json_string(schedule_member(out, name), value);
   };
   out += '{';
-  append_scheduled_body(out, stored.substr(0, body_size), attributes.content_type);
+  append_scheduled_body(out, stored.substr(0, body_size), attributes.content_type, body_as_text);
   text("content_type", attributes.content_type);
   if (message.ttl_s) append_number(schedule_member(out, "ttl"), *message.ttl_s);
   if (attributes.priority > 0) append_number(schedule_member(out, "priority"), unsigned{attributes.priority});
@@ -212,13 +212,13 @@ std::variant<queue::change_schedule, problem> read_schedule_change(std::string_v
   return command;
 }
 
-void append_schedule(std::string& out, const queue::schedule& item) {
+void append_schedule(std::string& out, const queue::schedule& item, bool body_as_text) {
   out += '{';
   json_string(schedule_member(out, "name"), item.name);
   json_string_or_null(schedule_member(out, "cron"), item.timing.cron);
   schedule_member(out, "every") += item.timing.every_s > 0 ? std::to_string(item.timing.every_s) : "null";
   json_string_or_null(schedule_member(out, "time_zone"), item.timing.time_zone);
-  if (item.message) append_scheduled_message(schedule_member(out, "message"), *item.message);
+  if (item.message) append_scheduled_message(schedule_member(out, "message"), *item.message, body_as_text);
   json_string(schedule_member(out, "overlap"), item.skips_overlap ? "skip" : "allow");
   schedule_member(out, "paused") += item.paused ? "true" : "false";
   json_time(schedule_member(out, "created"), item.created);

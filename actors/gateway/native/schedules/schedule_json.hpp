@@ -12,6 +12,7 @@ namespace burrow {
 [[nodiscard]] std::variant<queue::change_schedule, problem>
 read_schedule_change(std::string_view json, const std::string& name, bool is_patch, instant now);
 
-void append_schedule(std::string& out, const queue::schedule& item);
+/// With `body_as_text`, a JSON body is a string too, which no reader of the response will reformat.
+void append_schedule(std::string& out, const queue::schedule& item, bool body_as_text);
 
 } // namespace burrow

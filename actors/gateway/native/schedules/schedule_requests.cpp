@@ -38,12 +38,13 @@ problem schedule_refusal(errc code) {
 }
 
 http_response schedule_page(const http_request& request, const queue::list_schedules& query,
-                            const queue::schedules_answer& page) {
+                            const queue::schedules_answer& page, bool is_full) {
   http_response out{200, {{"Content-Type", "application/json"}, {"Cache-Control", "no-store"}}, "[", false};
-  for (const auto& item : page.items) append_schedule(out.body.append(out.body.size() > 1 ? ", " : ""), item);
+  for (const auto& item : page.items) append_schedule(out.body.append(out.body.size() > 1 ? ", " : ""), item, is_full);
   out.body += ']';
   if (!page.more) return out;
   std::string next = request.public_path() + "?limit=" + std::to_string(query.limit);
+  if (is_full) next += "&detail=full";
   percent_append(next.append(query.with_messages ? "&marker=" : "&detail=attributes&marker="), page.items.back().name);
   out.fields.emplace_back("Link", '<' + next + ">; rel=\"next\"");
   return out;
@@ -55,14 +56,17 @@ plan begin_schedule_request(const native_options& options, const http_request& r
                             const queue_ref& queue, const std::string& name) {
   if (is_safe(request.method)) {
     const detail_level detail = given.detail.value_or(detail_level::all);
-    if (detail != detail_level::all && detail != detail_level::attributes)
-      return at_once(request, {problem_type::invalid_parameter, "`detail` must be `attributes` or `all`.", {}});
+    if (detail != detail_level::all && detail != detail_level::attributes && detail != detail_level::full)
+      return at_once(request, {problem_type::invalid_parameter, "`detail` must be `attributes`, `all` or `full`.", {}});
     const auto limit =
         std::min<std::uint64_t>(given.limit.value_or(queue::schedules_page_max), queue::schedules_page_max);
     if (given.marker && given.marker->size() > limits::name_bytes_max)
       return at_once(request, {problem_type::invalid_parameter, "`marker` must be the name of a schedule.", {}});
-    return schedule_plan(queue, queue::list_schedules{name, given.marker.value_or(""),
-                                                      static_cast<std::uint32_t>(limit), detail == detail_level::all});
+    plan out =
+        schedule_plan(queue, queue::list_schedules{name, given.marker.value_or(""), static_cast<std::uint32_t>(limit),
+                                                   detail != detail_level::attributes});
+    context_of(out).detail = detail;
+    return out;
   }
   if (request.method == http_method::delete_)
     return schedule_plan(queue, queue::change_schedule{.action = queue::schedule_action::erase, .run = {.name = name}});
@@ -111,12 +115,13 @@ http_response schedule_response(const http_request& request, const plan& made, o
         {problem_type::commit_unknown, "The change was stored, but could not be read back. Repeat the request.", {}});
   if (page == nullptr || query == nullptr)
     return problem_response(request, problem_from(outcome.failed() ? *outcome.failed() : error{errc::corrupt}));
-  if (query->name.empty()) return schedule_page(request, *query, *page);
+  const bool is_full = context.detail == detail_level::full;
+  if (query->name.empty()) return schedule_page(request, *query, *page, is_full);
   if (page->items.empty()) return problem_response(request, {problem_type::schedule_not_found, {}, {}});
   queue::schedule& item = page->items.front();
   if (context.message) item.message = context.message;
   out = {context.is_new ? 201 : 200, {{"Content-Type", "application/json"}, {"Cache-Control", "no-store"}}, {}, false};
-  append_schedule(out.body, item);
+  append_schedule(out.body, item, is_full);
   if (context.is_new) out.fields.emplace_back("Location", request.public_path());
   if (is_change) change_fields(out);
   return out;

@@ -3,7 +3,7 @@
 #include "cluster/base/assert.hpp"
 #include "cluster/queue/commands/arrivals/destination.hpp"
 #include "cluster/queue/commands/quota.hpp"
-#include "cluster/queue/indexes/backlog.hpp"
+#include "cluster/queue/commands/walk.hpp"
 
 #include <algorithm>
 

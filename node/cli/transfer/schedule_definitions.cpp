@@ -1,0 +1,90 @@
+#include "node/cli/transfer/schedule_definitions.hpp"
+
+#include "node/base/text.hpp"
+#include "node/server/dialects.hpp"
+
+#include <fmt/format.h>
+
+namespace burrow {
+namespace {
+
+std::string schedule_step_path(const definitions::json& definition) {
+  const std::string queue = definition.at("queue");
+  const auto slash = queue.find('/');
+  return fmt::format("/v1.0/{}/{}/~schedules/{}", url_segment(queue.substr(0, slash)),
+                     url_segment(queue.substr(slash + 1)), url_segment(definition.at("name").get<std::string>()));
+}
+
+std::string schedule_timing_text(const queue::schedule_timing& timing) {
+  return timing.every_s > 0 ? fmt::format("every {} s", timing.every_s) : timing.cron + " in " + timing.time_zone;
+}
+
+/// Empty if the schedules are equal, however their definitions are written.
+std::string schedule_differences(const definitions::json& current, const definitions::json& wanted) {
+  const auto before = parse_schedule(current.at("name"), schedule_request_body(current).dump());
+  const auto after = parse_schedule(wanted.at("name"), schedule_request_body(wanted).dump());
+  if (!before || !after) return "all fields"; // this machine lacks the time zone
+  std::string out;
+  const auto add = [&](bool differs, const std::string& text) {
+    if (differs) out += (out.empty() ? "" : ", ") + text;
+  };
+  add(before->timing != after->timing,
+      schedule_timing_text(before->timing) + " -> " + schedule_timing_text(after->timing));
+  add(before->skips_overlap != after->skips_overlap, after->skips_overlap ? "overlap: skip" : "overlap: allow");
+  add(before->paused != after->paused, "paused");
+  add(before->message != after->message, "message");
+  return out;
+}
+
+} // namespace
+
+definitions::json schedule_definition(const definitions::json& schedule) {
+  definitions::json out{
+      {"queue", schedule.at("account").get<std::string>() + '/' + schedule.at("queue").get<std::string>()}};
+  for (const auto* const field : {"name", "cron", "every", "time_zone", "overlap", "paused", "message"})
+    if (!schedule.at(field).is_null()) out[field] = schedule.at(field);
+  return out;
+}
+
+std::string schedule_name(const definitions::json& definition) {
+  return definition.at("queue").get<std::string>() + '/' + definition.at("name").get<std::string>();
+}
+
+definitions::json schedule_request_body(definitions::json definition) {
+  definition.erase("queue");
+  definition.erase("name");
+  return definition;
+}
+
+void plan_schedule_deletions(const definitions& current, const definitions& wanted, const apply_options& options,
+                             apply_plan& plan) {
+  if (!wanted.schedules || !current.schedules) return;
+  for (const auto& [name, definition] : *current.schedules) {
+    if (wanted.schedules->contains(name)) continue;
+    if (options.prune)
+      plan.steps.push_back({"delete", "schedule", name, "", "DELETE", schedule_step_path(definition), nullptr});
+    else
+      ++plan.not_in_file;
+  }
+}
+
+void plan_schedules(const definitions& current, const definitions& wanted, apply_plan& plan) {
+  if (!wanted.schedules || !current.schedules) return;
+  for (auto [name, definition] : *wanted.schedules) {
+    const std::string queue = definition.at("queue");
+    const auto found = current.schedules->find(name);
+    const bool exists = found != current.schedules->end();
+    if (exists && found->second.at("paused") == true && definition.at("paused") == false) {
+      definition["paused"] = true;
+      plan.warnings.push_back(fmt::format("schedule {} is paused; to resume it, run burrow schedule resume {} {}", name,
+                                          queue, definition.at("name").get<std::string>()));
+    }
+    std::string detail = definition.at("paused") == true ? "paused" : "";
+    if (exists) detail = schedule_differences(found->second, definition);
+    if (exists && detail.empty()) continue;
+    plan.steps.push_back({exists ? "change" : "create", "schedule", name, std::move(detail), "PUT",
+                          schedule_step_path(definition), schedule_request_body(definition), queue});
+  }
+}
+
+} // namespace burrow
