@@ -38,7 +38,7 @@ function(burrow_suite name)
 endfunction()
 
 # Helpers of one suite live in support/ in that suite's folder, so that the pure suites link neither RocksDB nor CAF.
-set(cores base queue raft replica membership placement routing identity codec backup)
+set(cores base queue raft replica membership placement routing identity codec backup schedule)
 foreach(core ${cores})
   list(APPEND pure cluster/${core}/*.cpp)
 endforeach()

@@ -88,7 +88,7 @@ replica_plan draw_replica_plan(std::uint64_t seed) {
     p.jobs = random(seed ^ 0x70B5).between(400, 900);
     p.finalize_at = 0;
   }
-  if (seed >= first_schedule_seed && (seed < first_schedule_seed + schedule_only_seeds || seed % 8 == 1) &&
+  if (seed >= first_schedule_seed && (seed < first_schedule_seed + schedule_only_seeds || seed % 8 == 3) &&
       !p.backups) {
     p.schedules = random(seed ^ 0x5C4ED).between(400, 900);
     p.think = std::max(p.think, 100 * ms); // so that many due times pass

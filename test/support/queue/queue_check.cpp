@@ -4,6 +4,7 @@
 #include "cluster/queue/records/group_records.hpp"
 #include "cluster/queue/records/idempotency_records.hpp"
 #include "cluster/queue/records/move_records.hpp"
+#include "cluster/queue/records/schedule_records.hpp"
 
 #include <sstream>
 #include <utility>
@@ -57,6 +58,8 @@ struct checker {
     tenants[ref.tenant].queues += r.is_in_use() && r.partition.index == 0 ? 1 : 0;
     tenants[ref.tenant].bytes += r.bytes + r.surcharge.total() + (r.partition.layout.is_tombstone() ? 256 : 0);
     tenants[ref.tenant].messages += r.messages();
+    tenants[ref.tenant].schedules += r.schedules.count;
+    tenants[ref.tenant].bytes += r.schedules.bytes;
   }
 
   void queue_of(const std::string& key, const std::string& value) {
@@ -392,6 +395,30 @@ struct checker {
   }
 };
 
+/// Each schedule has its message and its entry in the due index, and is counted by its queue and its shard.
+std::string check_schedules(const map_view& state) {
+  std::map<queue_ref, queue_schedules> counted, stored;
+  std::map<std::string, std::string> due, indexed;
+  std::map<std::string, hash128> messages, referenced;
+  std::uint64_t running = 0;
+  for (const auto& [k, v] : state.pairs) {
+    if (k == key::shard()) running = decode_shard(v).value().schedules;
+    if (k.front() == key::schedule_due_family) indexed[k] = v;
+    if (k.front() == key::schedule_message_family) messages[k] = hash_of(k, v);
+    if (k.front() == key::queue_family)
+      if (const auto record = decode_queue(v); record && record->schedules.count > 0)
+        stored[key::queue_of(k)] = record->schedules;
+    if (k.front() != key::schedule_family) continue;
+    const stored_schedule one = decode_schedule(k, v).value();
+    queue_schedules& counts = counted[one.item.queue];
+    counts = {counts.count + 1, counts.grouped + (one.has_group ? 1 : 0), counts.bytes + one.message_bytes};
+    referenced[key::schedule_message(one.item.queue, one.item.name)] = one.message_hash;
+    if (!one.item.paused) due[key::schedule_due(one.wake_time(), one.item.revision)] = k;
+  }
+  const bool agrees = counted == stored && due == indexed && messages == referenced && running == due.size();
+  return agrees ? "" : "the records of schedules disagree\n";
+}
+
 } // namespace
 
 std::string check_state(const map_view& state, const std::set<body_name>& bodies) {
@@ -406,7 +433,7 @@ std::string check_state(const map_view& state, const std::set<body_name>& bodies
   auto subscriptions = check_subscriptions(state);
   c.due.merge(subscriptions.deadlines);
   for (const auto& tenant : subscriptions.tenants) ++c.tenants[tenant].subscriptions;
-  c.wrong << check_regrouping(state) << check_ids(state) << subscriptions.wrong;
+  c.wrong << check_regrouping(state) << check_ids(state) << subscriptions.wrong << check_schedules(state);
   const auto gateways = check_gateways(state);
   c.wrong << gateways.wrong;
   c.gateways_due = gateways.due;
