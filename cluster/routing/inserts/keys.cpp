@@ -64,7 +64,8 @@ operation insert_part(const operation& whole, const item_list& items, shard_id s
                      .request_hash = all.request_hash,
                      .fallback = all.fallback,
                      .bounds = all.bounds,
-                     .skips_copies = all.skips_copies};
+                     .skips_copies = all.skips_copies,
+                     .waits_for_claim = all.waits_for_claim};
   some.scheduled = all.scheduled;
   some.items.reserve(items.size());
   for (const std::size_t n : items) {
