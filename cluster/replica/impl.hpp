@@ -128,7 +128,6 @@ struct replica::impl : replica_context {
 
   std::optional<duration> delta_since; ///< when the oldest unsent delta was made
   duration clock_proposed{-1'000'000};
-  duration schedules_reported{-1'000'000}; ///< when the last schedules_due was emitted
   duration active{now.steady}; ///< when something was last asked of it
   std::optional<std::optional<duration>> last_timer;
   std::optional<duration> time_ahead_told; ///< when; no value: there is no alarm

@@ -104,8 +104,11 @@ private:
   caf::actor supervisor_;
   std::optional<damage_watch> damage_watch_;
   std::unique_ptr<keystone_service> keystone_; ///< null: auth does not include keystone
-  std::optional<webhook_service> webhooks_;
-  std::optional<schedule_service> schedules_;
+  /// What the node does by itself for the shards that it leads.
+  struct leader_services {
+    std::optional<webhook_service> webhooks;
+    std::optional<schedule_service> schedules;
+  } services_;
   std::unique_ptr<admin_api> admin_;
   std::unique_ptr<startup_server> startup_; ///< has the ports until the gateway starts
   node_health health_{with_.values, data_.identity.node};
@@ -261,9 +264,9 @@ result<void> running_node::start_gateway(std::vector<seal_key> keys, std::shared
   set_account_limits(s, options);
   options.partitions = {static_cast<std::uint16_t>(s.partitions), std::move(budgets), metrics_};
   options.partitions.version = version_;
-  webhooks_.emplace(*system_, s, identities_->keys(), cluster_ ? cluster_->listeners() : nullptr, version_);
-  options.test_webhook = webhooks_->tester();
-  options.webhooks = webhooks_->rules();
+  services_.webhooks.emplace(*system_, s, identities_->keys(), cluster_ ? cluster_->listeners() : nullptr, version_);
+  options.test_webhook = services_.webhooks->tester();
+  options.webhooks = services_.webhooks->rules();
   options.public_metrics = s.http_metrics;
   options.content_length_on_204 = s.content_length_on_204;
   options.admin = [this](const http_request& request, std::function<void(http_response)> done) {
@@ -286,7 +289,7 @@ result<void> running_node::start_gateway(std::vector<seal_key> keys, std::shared
   options.more_metrics = [this](bool with_names) { return admin_->metrics(with_names); };
   if (cluster_) options.forward = cluster_->forward();
   if (auto applied = apply_hold(options); !applied) return applied;
-  schedules_.emplace(*system_, supervisor_, options, identities_);
+  services_.schedules.emplace(*system_, supervisor_, options, identities_);
   startup_->release_ports();
   auto made = gateway::start(*system_, supervisor_, std::move(options));
   if (!made) return made.error();
@@ -299,7 +302,7 @@ result<void> running_node::start_gateway(std::vector<seal_key> keys, std::shared
                                          : facts_.dialects[one.setting];
     urls.push_back(fmt::format("{}:{}", one.url, ports[i]));
   }
-  if (auto started = webhooks_->start(supervisor_, ports, registry_); !started) return started;
+  if (auto started = services_.webhooks->start(supervisor_, ports, registry_); !started) return started;
   // Whoever waits for the node to be ready finds the key there.
   return write_operator_key(with_.values.data, facts_.admin, operator_);
 }
@@ -375,8 +378,8 @@ result<void> running_node::start(std::unique_ptr<startup_server> startup) {
 
 void running_node::stop() {
   if (std::exchange(stopped_, true)) return;
-  schedules_.reset();
-  webhooks_.reset();
+  services_.schedules.reset();
+  services_.webhooks.reset();
   health_.stop();
   if (cluster_) cluster_->hand_over(*system_, health_.disk()->condition);
   if (gateway_) gateway_->drain(std::chrono::seconds(with_.values.drain));

@@ -132,6 +132,7 @@ problem_type problem_of(errc code) {
     case errc::idempotency_key_reused: return idempotency_key_reused;
     case errc::idempotency_in_progress: return idempotency_in_progress;
     case errc::dedupe_full: return dedupe_full;
+    case errc::too_many_subscriptions:
     case errc::quota_exceeded: return quota_exceeded;
     case errc::queue_full: return queue_full;
     case errc::queue_paused: return queue_paused;
@@ -143,10 +144,9 @@ problem_type problem_of(errc code) {
     case errc::subscription_not_found: return subscription_not_found;
     case errc::subscription_exists: return subscription_exists;
     case errc::schedule_not_found: return schedule_not_found;
-    case errc::group_required: return invalid_parameter;
-    case errc::too_many_subscriptions: return quota_exceeded;
     case errc::too_many_copies: return batch_too_large;
     case errc::invalid_settings: return invalid_settings;
+    case errc::group_required:
     case errc::partitioned:
     case errc::invalid_parameter: return invalid_parameter;
     case errc::invalid_name: return invalid_name;
@@ -154,8 +154,7 @@ problem_type problem_of(errc code) {
     case errc::malformed: return invalid_json;
     case errc::not_leader:
     case errc::transferring: return no_leader;
-    case errc::moved:
-    case errc::behind:
+    case errc::moved: case errc::behind:
     case errc::busy: return overloaded;
     case errc::no_space: return no_space;
     case errc::unavailable: return unavailable;

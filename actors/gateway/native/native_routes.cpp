@@ -165,25 +165,12 @@ constexpr problem_type for_change[] = {invalid_name,      invalid_parameter, ttl
                                        already_exists,    receipt_required,  message_claimed};
 constexpr problem_type for_remove[] = {invalid_name,  invalid_parameter, message_not_found, receipt_stale,
                                        etag_mismatch, already_exists,    receipt_required};
-constexpr problem_type for_messages[] = {invalid_name,
-                                         invalid_parameter,
-                                         invalid_json,
-                                         ttl_too_long,
-                                         queue_paused,
-                                         durability_unavailable,
-                                         receipt_stale,
-                                         etag_mismatch,
-                                         message_not_found,
-                                         body_too_large,
-                                         batch_too_large,
-                                         batch_rejected,
-                                         quota_exceeded,
-                                         queue_full,
-                                         no_space,
-                                         idempotency_in_progress,
-                                         idempotency_key_reused,
-                                         dedupe_full,
-                                         subscription_not_found};
+// clang-format off
+constexpr problem_type for_messages[] = {
+    invalid_name, invalid_parameter, invalid_json, ttl_too_long, queue_paused, durability_unavailable, receipt_stale,
+    etag_mismatch, message_not_found, body_too_large, batch_too_large, batch_rejected, quota_exceeded, queue_full,
+    no_space, idempotency_in_progress, idempotency_key_reused, dedupe_full, subscription_not_found};
+// clang-format on
 constexpr problem_type for_receipts[] = {invalid_name, invalid_parameter, invalid_json, batch_too_large};
 constexpr problem_type for_ack[] = {invalid_name, invalid_parameter, invalid_cursor, invalid_json, batch_too_large};
 constexpr problem_type for_queue[] = {invalid_name, invalid_parameter};

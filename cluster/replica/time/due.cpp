@@ -43,6 +43,8 @@ result<bool> due_work::look() {
 
 duration due_work::next_look() const { return looked_ + look_every; }
 
+duration due_work::next_schedule_report() const { return schedules_reported_ + report_schedules_every; }
+
 void replica::impl::check_due() {
   if (!serves || damaged || due.is_loading()) return;
   const auto fresh = due.look();
@@ -56,8 +58,8 @@ void replica::impl::check_due() {
   if (needs_regroup_repair(version.in_force, version.known)) switch_version();
   moves.start_tasks(found);
   if (found.schedule_due != no_instant && found.schedule_due <= shard_now() &&
-      now.steady - schedules_reported >= report_schedules_every) {
-    schedules_reported = now.steady;
+      now.steady >= due.next_schedule_report()) {
+    due.note_schedule_report();
     effects.push_back(notify_effect{queue::schedules_due{}});
   }
   if (proposals.has_clock()) return;
@@ -110,7 +112,7 @@ std::optional<duration> replica::impl::next_wake() {
     by(std::max(clock.steady_at(found.earliest, voters_time()), clock_proposed + clock_every));
   }
   if (looks && !due_stale && found.schedule_due != no_instant)
-    by(std::max(clock.steady_at(found.schedule_due, voters_time()), schedules_reported + report_schedules_every));
+    by(std::max(clock.steady_at(found.schedule_due, voters_time()), due.next_schedule_report()));
   // One that is under way, or has to wait, is seen to by moves.wake().
   if (looks && !due_stale) {
     const auto next = std::ranges::find_if(found.tasks, [&](const auto& t) {

@@ -17,12 +17,15 @@ class due_work {
   [[nodiscard]] const queue::pending_work& found() const { return found_; }
   [[nodiscard]] duration next_look() const;
   void drop_loads() { loads_ = {}; }
+  /// The earliest time at which schedules_due may be emitted again.
+  [[nodiscard]] duration next_schedule_report() const;
+  void note_schedule_report() { schedules_reported_ = in_.now.steady; }
 
  private:
   replica_context& in_;
   queue::pending_work found_;
   load_holder loads_;
-  duration looked_{-1'000'000};
+  duration looked_{-1'000'000}, schedules_reported_{-1'000'000};
 };
 
 } // namespace burrow
