@@ -112,10 +112,8 @@ constexpr native_answer of_openapi[] = {{200, "This document", media::json, "Doc
 constexpr native_answer of_problem[] = {
     {200, "The meaning of the problem and what to do about it", media::html, "ProblemPage"}};
 constexpr native_answer of_live[] = {{200, "The process is responding", media::text}};
-constexpr native_answer of_ready[] = {{200, "The node is ready", media::text},
-                                      {503, "The node is not ready; the body gives the reasons", media::text}};
-constexpr native_answer of_health_check[] = {{200, "The check passed", media::text},
-                                             {503, "The check failed; the body gives the reasons", media::text}};
+constexpr native_answer of_ready[] = {{200, "The node is ready; otherwise a 503 gives the reasons", media::text}};
+constexpr native_answer of_health_check[] = {{200, "The check passed; otherwise a 503 gives the reasons", media::text}};
 constexpr native_answer of_metrics[] = {{200, "Metrics in the Prometheus text format", media::text}};
 
 // ---- problems -----------------------------------------------------------------------------------------------------

@@ -122,7 +122,8 @@ def both_ways(t):
 def fields(t):
     doc = t.get('/openapi.json').json()
     known = {'Prefer', 'If-Match', 'If-None-Match', 'Burrow-Receipt', 'Burrow-Group', 'Burrow-Meta-*', 'traceparent',
-             'tracestate', 'Last-Event-ID', 'X-Request-Id', 'Idempotency-Key', 'Burrow-Producer', 'Burrow-Sequence'}
+             'tracestate', 'Last-Event-ID', 'X-Request-Id', 'Idempotency-Key', 'Burrow-Producer', 'Burrow-Sequence',
+             'Burrow-Dead-Letter'}
     for template, method, operation in operations(doc):
         eq({p['name'] for p in operation['parameters'] if p['in'] == 'header'} - known, set(), f'{method} {template}')
 
