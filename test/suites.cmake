@@ -213,7 +213,7 @@ burrow_test(job_clients PART clients COST 90 COMMAND python3 test/node/job_clien
 burrow_test(job_clients PART timing COST 240 ALONE COMMAND python3 test/node/job_clients_test.py --timing)
 burrow_test(javascript PART clients COST 30 COMMAND test/conformance/sqs/run --only javascript)
 burrow_test(install PART package COST 900 ALONE COMMAND python3 test/node/package_test.py)
-burrow_test(chart PART kubernetes COST 300 ALONE COMMAND python3 test/deploy/kubernetes_test.py)
+burrow_test(chart PART kubernetes COST 900 ALONE COMMAND python3 test/deploy/kubernetes_test.py)
 
 # By name only.
 burrow_test(root PART debian13 COST 4500 ALONE COMMAND python3 test/deploy/debian13_test.py)

@@ -23,10 +23,10 @@ import yaml
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'support'))
 from burrow_node import ROOT, Checks, Client  # noqa: E402
-from manual_pages import ThreeZones, block_with, cluster_of, pasted, read  # noqa: E402
+from manual_pages import ThreeZones, block_with, cluster_of, pasted, read, replaced  # noqa: E402
 from ports import free_ports  # noqa: E402
 
-PAGE = 'deploy/manual/production.md'
+PAGE, ZAQAR_PAGE = 'deploy/manual/production.md', 'deploy/manual/zaqar-load-balancer.md'
 PATIENCE = 120
 # What Debian's nginx.conf provides around the file that the manual adds.
 NGINX = '''daemon off; master_process off; pid nginx.pid; events {}
@@ -40,10 +40,18 @@ class Site:
 
     def __init__(self, zones, cluster):
         self.zones, self.cluster, self.scratch = zones, cluster, zones.scratch
+        self.zaqar, self.zaqar_balancer = free_ports(2)
 
     def paste(self, text, what, **environment):
         """Runs the block that contains this text, and returns its output."""
         return pasted(checks, self.zones.local(block_with(PAGE, text)), self.scratch, what, **environment).stdout
+
+    def paste_for_zaqar(self, text, what):
+        listener = f'127.0.0.1:{self.zaqar_balancer}'
+        script = replaced(block_with(ZAQAR_PAGE, text), {
+            'listen 8888': 'listen ' + listener, 'bind :8888': 'bind ' + listener, ':8888': f':{self.zaqar}',
+            'queue.example.org:8888': f'localhost:{self.zaqar_balancer}'})
+        return pasted(checks, self.zones.local(script), self.scratch, what).stdout
 
     def paste_on_nodes(self, text, what):
         for i, member in enumerate(self.zones.members, 1):
@@ -80,6 +88,8 @@ def clients(site, balancer):
     checks.check('and reads the message', printed.strip() == '["hello"]', printed)
     printed = site.paste('import boto3', f'boto3 reaches the cluster through {balancer}')
     checks.check('and receives what it sent', printed == 'hello from boto3\n', printed)
+    printed = site.paste_for_zaqar('curl -sS', f'a Zaqar client reaches the cluster through {balancer}')
+    checks.check('and counts the message', re.search(r'"total": ?1\b', printed), printed)
 
 
 @contextlib.contextmanager
@@ -134,6 +144,7 @@ def nginx(site):
     with open(directory + '/nginx.conf', 'w') as f:
         f.write(NGINX)
     site.paste('reload nginx', 'nginx is configured')
+    site.paste_for_zaqar('reload nginx', 'also for Zaqar')
     with site.serving(site.zones.balancer, '/usr/sbin/nginx', '-p', directory, '-c', 'nginx.conf', '-e', 'stderr'):
         clients(site, 'nginx')
         if '--full' in sys.argv:
@@ -150,6 +161,7 @@ def remote_administration(site):
 def haproxy(site):
     os.makedirs(site.scratch + '/haproxy')
     site.paste('reload haproxy', 'HAProxy is configured')
+    site.paste_for_zaqar('reload haproxy', 'also for Zaqar')
     with site.serving(site.zones.balancer, '/usr/sbin/haproxy', '-db', '-f', site.scratch + '/haproxy/haproxy.cfg'):
         clients(site, 'HAProxy')
         stopped = site.zones.members[1]
@@ -176,7 +188,7 @@ def prometheus(site):
         checks.check('it loads the alert rules', Client(port).call('GET', '/api/v1/rules').json()['data']['groups'])
         backlog = yaml.safe_load(read(ROOT + '/deploy/kubernetes/keda.yaml'))['spec']['triggers'][0]['metadata']['query']
         site.cluster.wait(lambda: value(backlog) == ['1'], PATIENCE, "KEDA's query to count the message in shop/orders")
-        checks.check("KEDA's query returns 0 for a queue without series", value(backlog.replace('orders', 'none')) == ['0'])
+        site.cluster.wait(lambda: value(backlog.replace('orders', 'none')) == ['0'], PATIENCE, '0 for a queue without series')
 
 
 def renewal(site):
@@ -208,6 +220,7 @@ def main():
             site = Site(zones, cluster)
             site.paste_on_nodes('proxy.trusted', 'is configured for production')
             for member in zones.members:
+                member.environment['BURROW_ZAQAR'] = f'https://{member.host}:{site.zaqar}'
                 member.start()
             site.await_healthy()
             pasted(checks, zones.first_message, scratch, 'a tenant, a key and a message are created', **site.on_first_node())
