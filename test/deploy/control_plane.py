@@ -12,7 +12,7 @@ HOST, PORT = '10.77.0.254', 6443
 TOKEN = 'administrator-of-this-test'
 ZONE = 'topology.kubernetes.io/zone'
 CONTROLLERS = ('statefulset', 'endpointslice', 'disruption', 'serviceaccount', 'root-ca-cert-publisher',
-               'persistentvolume-binder', 'pvc-protection', 'garbagecollector')
+               'persistentvolume-binder', 'pvc-protection', 'garbagecollector', 'job')
 
 
 class ControlPlane:
@@ -87,11 +87,11 @@ class ControlPlane:
     def add_zone(self, zone, machines, volumes):
         """Adds machines, and volumes of the default storage class that any machine of the zone can mount."""
         room = {'cpu': '8', 'memory': '32Gi', 'pods': '100'}
-        for name in (f'machine-{zone}-{i}' for i in range(machines)):
+        for name in (f'machine-{zone.lower()}-{i}' for i in range(machines)):
             self.call('POST', '/api/v1/nodes', {
                 'metadata': {'name': name, 'labels': {ZONE: zone, 'kubernetes.io/hostname': name}},
                 'status': {'capacity': room, 'allocatable': room}})
-        for name in (f'volume-{zone}-{i}' for i in range(volumes)):
+        for name in (f'volume-{zone.lower()}-{i}' for i in range(volumes)):
             os.makedirs(f'{self.directory}/{name}/lost+found', 0o700)
             self.call('POST', '/api/v1/persistentvolumes', {'metadata': {'name': name}, 'spec': {
                 'storageClassName': 'zonal', 'capacity': {'storage': '20Gi'}, 'accessModes': ['ReadWriteOnce'],
@@ -101,7 +101,8 @@ class ControlPlane:
     def add_storage_class(self):
         self.call('POST', '/apis/storage.k8s.io/v1/storageclasses', {
             'metadata': {'name': 'zonal', 'annotations': {'storageclass.kubernetes.io/is-default-class': 'true'}},
-            'provisioner': 'kubernetes.io/no-provisioner', 'volumeBindingMode': 'WaitForFirstConsumer'})
+            'provisioner': 'kubernetes.io/no-provisioner', 'volumeBindingMode': 'WaitForFirstConsumer',
+            'allowVolumeExpansion': True})
 
     def add_kind(self, group, version, kind):
         """Makes the API server accept another project's kind of object, without that project's schema."""

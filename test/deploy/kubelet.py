@@ -20,6 +20,7 @@ from burrow_node import Client
 from control_plane import HOST, PORT
 
 DNS_LAG_SECONDS = 3
+BACK_OFF_SECONDS = 5
 UNVERIFIED = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)  # the kubelet does not verify the certificate in a probe
 UNVERIFIED.check_hostname, UNVERIFIED.verify_mode = False, ssl.CERT_NONE
 
@@ -49,6 +50,8 @@ def project(directory, files, mode, group):
 
 
 class Pod:
+    """A pod of the StatefulSet."""
+
     def __init__(self, kubelet, record, space):
         self.kubelet, self.api, self.space, self.address = kubelet, kubelet.api, space, kubelet.network.hosts[space]
         self.metadata, self.spec, self.name = record['metadata'], record['spec'], record['metadata']['name']
@@ -56,24 +59,25 @@ class Pod:
         self.directory = tempfile.mkdtemp(prefix=self.name + '-', dir=kubelet.directory)
         self.volumes, self.contents = {}, {}
         self.process, self.restarts, self.ready, self.deleted_at, self.terminated = None, 0, None, None, False
+        self.started, self.next_start = False, 0
         for volume in self.spec['volumes']:
             self.create_volume(volume)
         self.update_volumes()
         write(self.directory + '/hosts', '')
         for init in self.spec.get('initContainers', []):
-            # The machine's own sh, sed and curl take the place of the init container's image.
-            done = subprocess.run([self.entrance(init, kubelet.shell_image, {'/usr': '/usr'}), *self.words(init)],
+            done = subprocess.run([self.entrance(init), *self.words(init)],
                                   stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=120)
             if done.returncode != 0:
                 raise RuntimeError(f'the init container of {self.name} failed: {done.stderr}')
-        self.enter = self.entrance(self.container, kubelet.image, {'/etc/hosts': self.directory + '/hosts'})
+        self.enter = self.entrance(self.container)
         shutil.copy(self.enter, f'{kubelet.directory}/exec-{self.name}')
 
     def create_volume(self, volume):
         path = f'{self.directory}/{volume["name"]}'
         if claim := volume.get('persistentVolumeClaim'):
             bound = self.kubelet.get('persistentvolumeclaims/' + claim['claimName'])['spec']['volumeName']
-            path = self.api.call('GET', '/api/v1/persistentvolumes/' + bound)['spec']['local']['path']
+            spec = self.api.call('GET', '/api/v1/persistentvolumes/' + bound)['spec']
+            path = (spec.get('local') or spec['hostPath'])['path']
         os.makedirs(path, exist_ok=True)
         os.chown(path, 0, self.security['fsGroup'])
         os.chmod(path, 0o2775)
@@ -100,7 +104,7 @@ class Pod:
         fields = {'metadata.name': self.name, 'spec.nodeName': self.spec['nodeName'], 'status.podIP': self.address,
                   **{f"metadata.labels['{k}']": v for k, v in self.metadata['labels'].items()}}
         own = {}
-        for variable in container['env']:
+        for variable in container.get('env', []):
             source = variable.get('valueFrom', {})
             if 'resourceFieldRef' in source:
                 kind, resource = source['resourceFieldRef']['resource'].split('.')
@@ -113,11 +117,14 @@ class Pod:
         words = container.get('command', ['/usr/bin/burrow']) + container.get('args', [])
         return [expanded(word, self.variables(container)) for word in words]
 
-    def entrance(self, container, image, more_mounts):
+    def entrance(self, container):
         """Writes a script that runs its arguments inside the container, and returns its path."""
         root = f'{self.directory}/{container["name"]}-root'
+        # The machine's own sh and curl take the place of the image that has them.
+        is_shell = container['image'].startswith('curlimages/curl:')
+        image = self.kubelet.shell_image if is_shell else self.kubelet.images[container['image'].rpartition(':')[2]]
         subprocess.run(['cp', '-al', image, root], check=True)
-        mounts = [(source, target, 'ro') for target, source in more_mounts.items()]
+        mounts = [('/usr', '/usr', 'ro') if is_shell else (self.directory + '/hosts', '/etc/hosts', 'ro')]
         mounts += [('/dev', '/dev', 'rw'), ('/proc', '/proc', 'rw')]
         mounts += [(self.volumes[m['name']], m['mountPath'], 'ro' if m.get('readOnly') else 'rw')
                    for m in container['volumeMounts']]
@@ -147,7 +154,12 @@ class Pod:
         return next(port['containerPort'] for port in self.container['ports'] if port['name'] == name)
 
     def passes(self, probe):
-        request = self.container[probe]['httpGet']
+        return self.responds(self.container[probe]['httpGet'])
+
+    def is_caught_up(self):
+        return self.responds({'path': '/healthz/caught-up', 'port': 'https', 'scheme': 'HTTPS'})
+
+    def responds(self, request):
         client = Client(self.port(request['port']), 10, self.address, UNVERIFIED if request['scheme'] == 'HTTPS' else None)
         try:
             return client.call('GET', request['path']).status == 200
@@ -156,17 +168,22 @@ class Pod:
         finally:
             client.close()
 
-    def keep_running(self):
-        if self.process and self.process.poll() is None:
-            return
-        if self.process:
-            self.restarts += 1
-        with open(self.directory + '/log', 'ab') as log:
+    def start(self):
+        with open(self.directory + '/log', 'ab') as log, open(self.directory + '/output', 'ab') as output:
             self.process = subprocess.Popen([self.enter, *self.words(self.container)], stdin=subprocess.DEVNULL,
-                                            stdout=log, stderr=log)
+                                            stdout=output, stderr=log)
+
+    def keep_running(self):
+        if self.process and self.name in self.kubelet.broken:
+            self.process.kill()
+        elif (not self.process or self.process.poll() is not None) and time.monotonic() > self.next_start:
+            self.restarts += bool(self.process)
+            self.started, self.next_start = False, time.monotonic() + BACK_OFF_SECONDS
+            self.start()
 
     def report(self):
-        ready = self.passes('readinessProbe')
+        self.started = self.started or self.passes('startupProbe')
+        ready = self.started and self.passes('readinessProbe')
         if ready == self.ready:
             return
         self.ready = ready
@@ -196,13 +213,38 @@ class Pod:
             return f'--- {self.name} at {self.address}\n{f.read()[-1500:]}'
 
 
-class Kubelet:
-    """Use as a context manager. `pods` has the current pods by name, and `removed` lists the earlier ones."""
+class JobPod(Pod):
+    """Runs once, and resolves no names."""
 
-    def __init__(self, api, network, namespace, image, directory):
-        self.api, self.network, self.namespace, self.image, self.directory = api, network, namespace, image, directory
-        self.base, self.spaces = f'/api/v1/namespaces/{namespace}', list(network.hosts)
-        self.pods, self.removed, self.dns_history, self.failure = {}, [], [], None
+    def set_names(self, records):
+        pass
+
+    def keep_running(self):
+        if not self.process:
+            self.start()
+
+    def report(self):
+        phase = {None: 'Running', 0: 'Succeeded'}.get(self.process.poll(), 'Failed')
+        if phase != self.ready:
+            self.ready = phase
+            with open(f'{self.kubelet.directory}/log-{self.metadata["labels"]["job-name"]}', 'w') as log:
+                subprocess.run(['cat', 'output', 'log'], cwd=self.directory, stdout=log, check=True)
+            self.api.request('PATCH', f'{self.kubelet.base}/pods/{self.name}/status', {'status': {'phase': phase}})
+
+    def terminate(self):
+        return True
+
+
+class Kubelet:
+    """Use as a context manager. `pods` has the current pods of the StatefulSet by name, and `removed` lists the earlier
+    ones. `images` has the root directory for each tag. The pods named in `broken` are killed and not restarted.
+    `on_deletion` is called with each pod when Kubernetes asks to stop it, and `on_removal` when it has stopped."""
+
+    def __init__(self, api, network, spaces, namespace, images, directory):
+        self.api, self.network, self.namespace, self.images, self.directory = api, network, namespace, images, directory
+        self.base, self.spaces = f'/api/v1/namespaces/{namespace}', spaces
+        self.pods, self.jobs, self.removed, self.dns_history, self.failure = {}, {}, [], [], None
+        self.broken, self.on_deletion, self.on_removal = set(), None, None
         self.stopping, self.thread = threading.Event(), threading.Thread(target=self.run)
         self.shell_image = directory + '/shell-image'
         os.makedirs(self.shell_image)
@@ -228,26 +270,51 @@ class Kubelet:
                                        for service, e in self.ready_endpoints() if 'hostname' in e}))
         return next((records for when, records in reversed(self.dns_history) if when < now - DNS_LAG_SECONDS), {})
 
-    def step(self):
-        records = {r['metadata']['uid']: r for r in self.get('pods')['items'] if r['spec'].get('nodeName')}
-        pods = dict(self.pods)
-        for pod in self.pods.values():
+    def has_secrets(self, record):
+        return all(self.api.request('GET', f'{self.base}/secrets/{volume["secret"]["secretName"]}').status == 200
+                   for volume in record['spec']['volumes'] if 'secret' in volume)
+
+    def synchronize(self, kind, current, records):
+        """Stops and starts pods of one kind. Returns those that exist afterwards, by name."""
+        pods = dict(current)
+        for pod in current.values():
             record = records.get(pod.metadata['uid'])
-            if record is None or 'deletionTimestamp' in record['metadata'] and pod.terminate():
-                pod.remove()
-                self.removed.append(pods.pop(pod.name))
-                self.api.request('DELETE', f'{self.base}/pods/{pod.name}',
-                                 {'gracePeriodSeconds': 0, 'preconditions': {'uid': pod.metadata['uid']}})
-        for record in records.values():
-            if record['metadata']['name'] not in pods and 'deletionTimestamp' not in record['metadata']:
-                pods[record['metadata']['name']] = Pod(self, record, self.spaces.pop(0))
+            if record and 'deletionTimestamp' not in record['metadata']:
+                continue
+            if kind is Pod and not pod.deleted_at and self.on_deletion:
+                self.on_deletion(pod)
+            if record is None or pod.terminate():
+                pods.pop(pod.name).remove()
+                if kind is Pod:
+                    if self.on_removal:
+                        self.on_removal(pod)
+                    self.removed.append(pod)
+        for uid, record in records.items():
+            name = record['metadata']['name']
+            if name in pods:
+                continue
+            if 'deletionTimestamp' in record['metadata']:
+                self.api.request('DELETE', f'{self.base}/pods/{name}', {'gracePeriodSeconds': 0, 'preconditions': {'uid': uid}})
+            elif self.has_secrets(record):
+                pods[name] = kind(self, record, self.spaces.pop(0))
+        return pods
+
+    def step(self):
+        records = {Pod: {}, JobPod: {}}
+        for record in self.get('pods')['items']:
+            if record['spec'].get('nodeName'):
+                records[JobPod if 'job-name' in record['metadata']['labels'] else Pod][record['metadata']['uid']] = record
+        pods, self.jobs = self.synchronize(Pod, self.pods, records[Pod]), self.synchronize(JobPod, self.jobs, records[JobPod])
         names = self.dns_records()
-        for pod in pods.values():
+        for pod in [*pods.values(), *self.jobs.values()]:
             pod.set_names(names)
             if not pod.deleted_at:
                 pod.keep_running()
                 pod.report()
         self.pods = pods
+
+    def log_tails(self):
+        return '\n'.join(pod.log_tail() for pod in [*self.pods.values(), *self.jobs.values()])
 
     def run(self):
         try:
@@ -260,7 +327,7 @@ class Kubelet:
         try:
             value = self.api.wait(lambda: self.failure or condition(), what)
         except RuntimeError as failure:
-            raise RuntimeError('\n'.join([str(failure), *(pod.log_tail() for pod in self.pods.values())])) from None
+            raise RuntimeError(f'{failure}\n{self.log_tails()}') from None
         if self.failure:
             raise self.failure
         return value
@@ -272,5 +339,5 @@ class Kubelet:
     def __exit__(self, *_):
         self.stopping.set()
         self.thread.join()
-        for pod in self.pods.values():
+        for pod in [*self.pods.values(), *self.jobs.values()]:
             pod.remove()

@@ -57,6 +57,33 @@ def alerts(rules):
     checks.check('every alert links to its entry', all(url == 'alerts.md#' + name.lower() for name, url in links.items()))
 
 
+def keda(known):
+    """Each case gives the shards that n1 and n2 lead, or None if the scrape fails, and the series of the queue."""
+    query = yaml.safe_load(read(ROOT + '/deploy/kubernetes/keda.yaml'))['spec']['triggers'][0]['metadata']['query']
+    checks.check("KEDA's query uses metrics and labels that exist", not list(unknown_names(query, known)))
+    partitions, tests = {'0': 200, '1': 300}, []
+    for name, led, omitted, queue, wanted in (
+            ('a backlog', (5, 4), 0, {'': 500}, 500), ('an empty queue', (5, 4), 0, {}, 0),
+            ('its leader is not scraped', (5, None), 0, {}, None), ('another node is not scraped', (5, None), 0, {'': 500}, 500),
+            ('its shard has no leader', (5, 3), 0, {}, None), ('it may be omitted', (5, 4), 1, {}, None),
+            ('no node is scraped', (None, None), 0, {}, None), ('partitions', (5, 4), 0, partitions, 500),
+            ('a partition is not scraped', (5, None), 0, {'0': 0}, None)):
+        series = {f'burrow_queue_messages{{instance="n1",account="shop",queue="orders",state="visible",partition="{number}"}}': count
+                  for number, count in queue.items()}
+        for node, shards in zip(('n1', 'n2'), led):
+            scraped = {'up': 1, 'burrow_shards': 9, 'burrow_shards_led': shards, 'burrow_queues_omitted': omitted}
+            for metric, value in (scraped if shards else {'up': 0}).items():
+                series[f'{metric}{{job="burrow",instance="{node}"}}'] = value
+        samples = [] if wanted is None else [{'labels': '{}', 'value': wanted}]
+        tests.append({'name': name, 'interval': '1m', 'promql_expr_test': [{'expr': query, 'exp_samples': samples}],
+                      'input_series': [{'series': one.replace(',partition=""', ''), 'values': str(value)}
+                                       for one, value in series.items()]})
+    with tempfile.NamedTemporaryFile('w', suffix='.yml') as f:
+        yaml.safe_dump({'tests': tests}, f)
+        f.flush()
+        promtool('and has a result only if the backlog is known', 'test', 'rules', f.name)
+
+
 def main():
     rules, queries = rules_of(rule_file()), [query for _, query in dashboard_queries()]
     alerts(rules)
@@ -73,6 +100,7 @@ def main():
     checks.check('all queries use metrics and labels that exist', queries and not unknown, unknown)
     checks.check('a misspelt metric or label would be found',
                  list(unknown_names('burrow_nodez + burrow_nodes{stat="up"}', known)) == ['burrow_nodez', 'stat'])
+    keda(known)
     return checks.finish()
 
 

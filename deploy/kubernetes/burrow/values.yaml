@@ -1,11 +1,23 @@
 # deploy/manual/kubernetes.md describes the installation. FULLNAME below is the release's name, with "-burrow" added
 # unless the name contains "burrow".
 
+# The chart ignores this. A parent chart can name it in the condition of its dependency.
+enabled: true
+# These replace "burrow" in names and labels, FULLNAME, and the release's namespace. Set them only at installation.
+nameOverride: ""
+fullnameOverride: ""
+namespaceOverride: ""
+# Added to every object and pod.
+commonLabels: {}
+commonAnnotations: {}
+
 image:
   # Required. Build the image from deploy/container/Dockerfile and push it to your registry.
   repository: ""
   # Default: the chart's appVersion.
   tag: ""
+  # Example: sha256:4f2a...
+  digest: ""
   pullPolicy: IfNotPresent
   pullSecrets: []
 
@@ -19,9 +31,9 @@ zone:
   #   auto    label from version 1.35 on, otherwise lookup
   #   none    all nodes are in one zone, for a Kubernetes cluster without zones
   source: auto
-  # Pods stay pending rather than share fewer zones than this.
+  # The first pods, this many, stay pending rather than share a zone. Further pods prefer the zone with the fewest.
   minimum: 3
-  # For lookup: an image with sh, sed and curl.
+  # For lookup and for the check before an upgrade: an image with curl, sh and the POSIX utilities.
   lookupImage: curlimages/curl:8.16.0
 
 # Names of existing secrets.
@@ -29,6 +41,7 @@ secrets:
   # tls.crt, tls.key and ca.crt for HTTPS. Default: FULLNAME-tls.
   tls: ""
   # ca.pem, secret-keys, and POD.pem and POD.key for each pod. Default: FULLNAME-nodes.
+  # With certManager.nodeIssuerRef, only secret-keys.
   nodes: ""
 
 certManager:
@@ -36,14 +49,27 @@ certManager:
   issuerRef: {}
   # Names in addition to those of the client service.
   dnsNames: []
+  # If set, cert-manager issues and renews the certificate of the nodes. The issuer's CA must sign nothing else.
+  nodeIssuerRef: {}
 
-# Further node settings, as listed in deploy/manual/reference/settings.md. Example: {log.level: debug, shards: 128}
+# Further node settings, as listed in deploy/manual/reference/settings.md. Example:
+#   log.format: json   # one JSON object per line, on standard error
+#   log.audit: true    # the audit log on standard output
 settings: {}
 
+zaqar:
+  # Serves the OpenStack Zaqar API over HTTPS, on this port of the client service.
+  enabled: false
+  port: 8888
+
 storage:
+  # deploy/manual/kubernetes-operation.md describes how to enlarge existing volumes.
   size: 20Gi
   # Default: the cluster's default class. Use a class with volumeBindingMode WaitForFirstConsumer.
   className: ""
+  # Of the PersistentVolumeClaims. Set them only at installation.
+  labels: {}
+  annotations: {}
 
 # The node derives its threads from the CPU request, and its caches and buffers from the memory limit.
 # There is no CPU limit, because throttling delays heartbeats and can cause elections.
@@ -60,25 +86,59 @@ shutdown:
   # Seconds that busy connections then get to finish.
   drain: 10
 
-# Seconds that a restarted pod must be ready before a rolling update stops the next one.
+# A new pod becomes ready once it has caught up. With true, it becomes ready as soon as it can serve requests.
+skipCatchUp: false
+# A job refuses an upgrade or rollback that would cost a majority. To skip it once, pass --no-hooks to helm instead.
+skipUpgradeCheck: false
+# Seconds that a rolling update then waits before it stops the next pod. Some versions of Kubernetes ignore this.
 minReadySeconds: 15
+
+# For commands that need stopped nodes; see deploy/manual/kubernetes-recovery.md.
+maintenance:
+  # The pods to stop: none, all, or others (all except the first of maintenance.pods).
+  stop: none
+  # Numbers of the pods whose data the job gets, as /volumes/NUMBER/data.
+  pods: [0]
+  # If set, each helm upgrade runs burrow with these arguments in the job FULLNAME-offline. This needs stop: all.
+  args: []
 
 service:
   type: ClusterIP
   port: 8443
+  labels: {}
+  annotations: {}
+  # 0 lets Kubernetes choose.
+  nodePort: 0
+  loadBalancerClass: ""
+  loadBalancerSourceRanges: []
+  externalTrafficPolicy: ""
+headlessService:
+  labels: {}
+  annotations: {}
+
+# For the client port. Use annotations to make the controller connect over HTTPS and allow responses to take 130 s.
+ingress:
+  enabled: false
+  className: ""
+  hosts: []
+  tls: []
+  labels: {}
   annotations: {}
 
 networkPolicy:
   # The ports between nodes are then open only to the pods of this release.
   enabled: true
-  # NetworkPolicy peers that may reach the client port and the admin port. An empty list allows all.
+  # NetworkPolicy peers that may reach the client ports and the admin port. An empty list allows all.
   clients: []
   operators: []
+  # Further ingress rules, for example for the port of a sidecar.
+  extraIngress: []
 
 # These need the Prometheus Operator.
 serviceMonitor:
   enabled: false
   interval: 30s
+  scrapeTimeout: ""
   labels: {}
   # Secret whose entry "token" is a key with the role monitor. Default: FULLNAME-monitor.
   keySecret: ""
@@ -91,14 +151,49 @@ prometheusRule:
   rules: ""
   labels: {}
 
-# Added to the container and the pod as they are, for example for the credentials or the directory of backups.
+serviceAccount:
+  create: true
+  # Default: FULLNAME.
+  name: ""
+  annotations: {}
+podDisruptionBudget:
+  enabled: true
+statefulSet:
+  labels: {}
+  annotations: {}
+
+# Added to the nodes and the maintenance job as they are, for example for the credentials or the directory of backups.
 extraEnv: []
+extraEnvFrom: []
 extraVolumes: []
 extraVolumeMounts: []
+# Added to the pods of the nodes.
+initContainers: []
+extraContainers: []
+# Further objects of the release. They may contain template expressions.
+extraObjects: []
+
+# Each entry replaces the chart's own, and "" removes it. By default the containers run as user and group 10001, with a
+# read-only root and no capabilities. For OpenShift: podSecurityContext: {runAsUser: "", runAsGroup: "", fsGroup: ""}
+podSecurityContext: {}
+securityContext: {}
+# Likewise. Example: {liveness: {failureThreshold: 12}}
+probes:
+  startup: {}
+  liveness: {}
+  readiness: {}
 
 clusterDomain: cluster.local
 podAnnotations: {}
 podLabels: {}
 nodeSelector: {}
 tolerations: []
+affinity: {}
+# If set, these replace the chart's constraints for zones and machines.
+topologySpreadConstraints: []
 priorityClassName: ""
+schedulerName: ""
+runtimeClassName: ""
+dnsPolicy: ""
+dnsConfig: {}
+hostAliases: []

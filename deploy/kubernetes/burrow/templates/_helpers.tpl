@@ -1,29 +1,85 @@
+{{/*
+`helm upgrade --reuse-values` takes its defaults from the installed chart. A value that 0.2.0 lacks may therefore be
+absent: read it as (.Values.a).b, and let its absence mean the default.
+*/}}
+
 {{/* At most 52 characters, because Kubernetes appends a hash to a StatefulSet's name to form a label value. */}}
 {{- define "burrow.fullname" -}}
-{{- $name := contains "burrow" .Release.Name | ternary .Release.Name (printf "%s-burrow" .Release.Name) -}}
-{{- $name | replace "." "-" | trunc 52 | trimSuffix "-" -}}
+{{- $chart := include "burrow.name" . -}}
+{{- $name := contains $chart .Release.Name | ternary .Release.Name (printf "%s-%s" .Release.Name $chart) -}}
+{{- .Values.fullnameOverride | default $name | replace "." "-" | trunc 52 | trimSuffix "-" -}}
+{{- end }}
+
+{{- define "burrow.name" -}}
+{{ .Values.nameOverride | default "burrow" }}
+{{- end }}
+
+{{- define "burrow.namespace" -}}
+{{ .Values.namespaceOverride | default .Release.Namespace }}
 {{- end }}
 
 {{- define "burrow.selector" -}}
-app.kubernetes.io/name: burrow
+app.kubernetes.io/name: {{ include "burrow.name" . | quote }}
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{/* The pods of jobs have another name, so that no service or disruption budget selects them. */}}
+{{- define "burrow.jobSelector" -}}
+app.kubernetes.io/name: {{ printf "%s-job" (include "burrow.name" .) | quote }}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
 {{- define "burrow.labels" -}}
-{{ include "burrow.selector" . }}
-app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
-app.kubernetes.io/managed-by: {{ .Release.Service }}
+{{- $own := dict "app.kubernetes.io/version" .Chart.AppVersion "app.kubernetes.io/managed-by" .Release.Service -}}
+{{ merge (include "burrow.selector" . | fromYaml) $own (.Values.commonLabels | default dict) | toYaml }}
 {{- end }}
 
+{{/* The metadata of an object. Takes root, and optionally name, suffix, labels, annotations and clusterWide. */}}
 {{- define "burrow.metadata" -}}
-name: {{ include "burrow.fullname" . }}
-namespace: {{ .Release.Namespace | quote }}
+name: {{ .name | default (print (include "burrow.fullname" .root) (.suffix | default "")) | quote }}
+{{- if not .clusterWide }}
+namespace: {{ include "burrow.namespace" .root | quote }}
+{{- end }}
 labels:
-  {{- include "burrow.labels" . | nindent 2 }}
+  {{- merge (dict) (.labels | default dict) (include "burrow.labels" .root | fromYaml) | toYaml | nindent 2 }}
+{{- with merge (dict) (.annotations | default dict) (.root.Values.commonAnnotations | default dict) }}
+annotations:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- end }}
+
+{{/* Prints the entries of a dictionary that are not empty. */}}
+{{- define "burrow.fields" -}}
+{{- range $key, $value := . }}
+{{- if $value }}
+{{ $key }}: {{ toJson $value }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Takes a list of defaults and overrides. An override that is "" or null removes the entry. */}}
+{{- define "burrow.overridden" -}}
+{{- $result := first . }}
+{{- range $key, $value := last . }}
+  {{- $_ := set $result $key $value }}
+  {{- if has (toJson $value) (list "null" `""`) }}
+    {{- $_ := unset $result $key }}
+  {{- end }}
+{{- end }}
+{{- toJson $result }}
+{{- end }}
+
+{{- define "burrow.image" -}}
+{{- $repository := required "set image.repository to the image that you built" .Values.image.repository -}}
+{{ $repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}{{ with .Values.image.digest }}@{{ . }}{{ end }}
+{{- end }}
+
+{{- define "burrow.serviceAccount" -}}
+{{ (.Values.serviceAccount).name | default (include "burrow.fullname" .) }}
 {{- end }}
 
 {{- define "burrow.serviceHost" -}}
-{{ include "burrow.fullname" . }}.{{ .Release.Namespace }}.svc
+{{ include "burrow.fullname" . }}.{{ include "burrow.namespace" . }}.svc
 {{- end }}
 
 {{- define "burrow.tlsSecret" -}}
@@ -38,17 +94,75 @@ labels:
 {{- end -}}
 {{- end }}
 
+{{/* The part of a pod's spec that nodes and jobs share. */}}
+{{- define "burrow.podSpec" -}}
+automountServiceAccountToken: false
+# Service links would define BURROW_* variables, which the node reads as settings.
+enableServiceLinks: false
+{{- $security := dict "runAsNonRoot" true "runAsUser" 10001 "runAsGroup" 10001 "fsGroup" 10001
+  "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+securityContext: {{ include "burrow.overridden" (list $security .Values.podSecurityContext) }}
+{{- include "burrow.fields" (dict "imagePullSecrets" .Values.image.pullSecrets) }}
+{{- include "burrow.fields" (pick .Values "nodeSelector" "tolerations" "priorityClassName" "schedulerName"
+  "runtimeClassName" "dnsPolicy" "dnsConfig" "hostAliases") }}
+{{- end }}
+
+{{/* A job follows only the node affinity. The rules between pods are meant for the nodes. */}}
+{{- define "burrow.jobPodSpec" -}}
+restartPolicy: Never
+{{ include "burrow.podSpec" . }}
+{{- with (.Values.affinity).nodeAffinity }}
+affinity: {nodeAffinity: {{ toJson . }}}
+{{- end }}
+{{- end }}
+
+{{/* A sidecar that a service mesh injects would keep the job from completing. */}}
+{{- define "burrow.jobPodMetadata" -}}
+{{- $labels := merge (include "burrow.jobSelector" . | fromYaml) (dict "sidecar.istio.io/inject" "false") }}
+{{- $annotations := dict "linkerd.io/inject" "disabled" -}}
+labels: {{ merge $labels (include "burrow.labels" . | fromYaml) .Values.podLabels | toJson }}
+annotations: {{ merge $annotations .Values.podAnnotations (.Values.commonAnnotations | default dict) | toJson }}
+{{- end }}
+
 {{- define "burrow.containerSecurity" -}}
-allowPrivilegeEscalation: false
-readOnlyRootFilesystem: true
-capabilities:
-  drop: [ALL]
+{{- $security := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true
+  "capabilities" (dict "drop" (list "ALL")) -}}
+{{ include "burrow.overridden" (list $security .Values.securityContext) }}
+{{- end }}
+
+{{/* A container that runs one of the chart's scripts. Takes root and script. */}}
+{{- define "burrow.scriptContainer" -}}
+image: {{ .root.Values.zone.lookupImage | quote }}
+command: [sh, -euc, {{ .root.Files.Get .script | replace "$" "$$" | quote }}]
+resources:
+  requests: {cpu: 10m, memory: 32Mi}
+  limits: {memory: 32Mi}
+securityContext: {{ include "burrow.containerSecurity" .root }}
+terminationMessagePolicy: FallbackToLogsOnError
+{{- end }}
+
+{{- define "burrow.apiAccessVolume" -}}
+name: api-access
+projected:
+  sources:
+    - serviceAccountToken: {path: token, expirationSeconds: 600}
+    - configMap: {name: kube-root-ca.crt}
+{{- end }}
+
+{{- define "burrow.claimSpec" -}}
+accessModes: [ReadWriteOnce]
+{{- with .Values.storage.className }}
+storageClassName: {{ quote . }}
+{{- end }}
+resources:
+  requests:
+    storage: {{ .Values.storage.size | quote }}
 {{- end }}
 
 {{/* The flags of `burrow serve`, as a YAML list. Kubernetes expands $(NAME), and turns $$ into $. */}}
 {{- define "burrow.flags" -}}
 {{- $name := include "burrow.fullname" . }}
-{{- $domain := printf "%s-nodes.%s.svc.%s:7700" $name .Release.Namespace .Values.clusterDomain }}
+{{- $domain := printf "%s-nodes.%s.svc.%s:7700" $name (include "burrow.namespace" .) .Values.clusterDomain }}
 {{- /* The brackets allow the pod's address to be IPv6. Loopback is for kubectl exec and kubectl port-forward. */}}
 {{- $own := dict
   "node" "$(POD_NAME)"
@@ -64,6 +178,13 @@ capabilities:
   "tls.key" "/etc/burrow/tls/tls.key"
   "disk.failure_marker" "/run/burrow/disk-failed"
   "drain" (toJson .Values.shutdown.drain) }}
+{{- if .Values.certManager.nodeIssuerRef }}
+  {{- $_ := mergeOverwrite $own (dict "cluster_ca" "/etc/burrow/node-tls/ca.crt"
+    "cluster_certificate" "/etc/burrow/node-tls/tls.crt" "cluster_key" "/etc/burrow/node-tls/tls.key") }}
+{{- end }}
+{{- if (.Values.zaqar).enabled }}
+  {{- $_ := set $own "zaqar" "https://[$(POD_IP)]:8888" }}
+{{- end }}
 {{- $flags := dict "auth" "keys" "sqs" "127.0.0.1:9324" }}
 {{- range $key, $value := .Values.settings }}
   {{- if or (hasKey $own $key) (has $key (list "zone" "data" "bootstrap_expect" "config")) }}

@@ -3,7 +3,7 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "burrow.metadata" . | nindent 2 }}
+  {{- include "burrow.metadata" (dict "root" .) | nindent 2 }}
 data:
   {{- range $i := until (int .Values.replicas) }}
   {{ include "burrow.fullname" $ }}-{{ $i }}.conf: |

@@ -2,7 +2,7 @@
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  {{- include "burrow.metadata" . | nindent 2 }}
+  {{- include "burrow.metadata" (dict "root" .) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:
@@ -14,12 +14,16 @@ spec:
         - podSelector:
             matchLabels:
               {{- include "burrow.selector" . | nindent 14 }}
-    - ports: [{port: 8443}]
+    - ports: [{port: 8443}{{ if (.Values.zaqar).enabled }}, {port: 8888}{{ end }}]
       {{- with .Values.networkPolicy.clients }}
       from: {{ toJson . }}
       {{- end }}
     - ports: [{port: 8444}]
       {{- with .Values.networkPolicy.operators }}
-      from: {{ toJson . }}
+      {{- $jobs := dict "podSelector" (dict "matchLabels" (include "burrow.jobSelector" $ | fromYaml)) }}
+      from: {{ append . $jobs | toJson }}
       {{- end }}
+    {{- range .Values.networkPolicy.extraIngress }}
+    - {{ toJson . }}
+    {{- end }}
 {{- end }}

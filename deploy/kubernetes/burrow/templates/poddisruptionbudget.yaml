@@ -1,9 +1,11 @@
+{{- if ne (toJson (.Values.podDisruptionBudget).enabled) "false" }}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  {{- include "burrow.metadata" . | nindent 2 }}
+  {{- include "burrow.metadata" (dict "root" .) | nindent 2 }}
 spec:
   maxUnavailable: 1
   selector:
     matchLabels:
       {{- include "burrow.selector" . | nindent 6 }}
+{{- end }}

@@ -4,10 +4,7 @@
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- merge (dict) .labels (include "burrow.labels" $ | fromYaml) | toYaml | nindent 4 }}
+  {{- include "burrow.metadata" (dict "root" $ "labels" .labels) | nindent 2 }}
 spec:
   selector:
     matchLabels:
@@ -17,6 +14,9 @@ spec:
     - port: admin
       scheme: https
       interval: {{ quote .interval }}
+      {{- with .scrapeTimeout }}
+      scrapeTimeout: {{ quote . }}
+      {{- end }}
       tlsConfig:
         serverName: {{ .serverName | default (include "burrow.serviceHost" $) | quote }}
         {{- if .privateCa }}
@@ -29,7 +29,7 @@ spec:
         # The alert rules select this job.
         - {action: replace, targetLabel: job, replacement: burrow}
         # They group by this label, so that a healthy release does not hide the outage of another.
-        - {action: replace, targetLabel: cluster, replacement: {{ printf "%s/%s" $.Release.Namespace $name | quote }}}
+        - {action: replace, targetLabel: cluster, replacement: {{ printf "%s/%s" (include "burrow.namespace" $) $name | quote }}}
         # A pod keeps its name across restarts, but not its address.
         - {action: replace, targetLabel: instance, sourceLabels: [__meta_kubernetes_pod_name]}
 {{- end }}
@@ -40,10 +40,7 @@ spec:
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- merge (dict) .labels (include "burrow.labels" $ | fromYaml) | toYaml | nindent 4 }}
+  {{- include "burrow.metadata" (dict "root" $ "labels" .labels) | nindent 2 }}
 spec:
   groups:
     {{- (fromYaml .rules).groups | required "prometheusRule.rules must be the contents of a rule file" | toYaml | nindent 4 }}

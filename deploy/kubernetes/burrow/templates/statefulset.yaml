@@ -1,12 +1,18 @@
 {{- $name := include "burrow.fullname" . }}
 {{- $zone := include "burrow.zoneSource" . }}
+{{- $stop := (.Values.maintenance).stop | default "none" }}
+{{- $probes := .Values.probes | default dict }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  {{- include "burrow.metadata" . | nindent 2 }}
+  {{- $own := .Values.statefulSet | default dict }}
+  {{- include "burrow.metadata" (dict "root" . "labels" $own.labels "annotations" $own.annotations) | nindent 2 }}
 spec:
   serviceName: {{ $name }}-nodes
-  replicas: {{ .Values.replicas }}
+  replicas: {{ get (dict "none" .Values.replicas "others" 1 "all" 0) $stop }}
+  {{- if eq $stop "others" }}
+  ordinals: {start: {{ .Values.maintenance.pods | default (list 0) | first }}}
+  {{- end }}
   # No node is ready without a majority, so the pods must start together. Updates still replace one pod at a time.
   podManagementPolicy: Parallel
   minReadySeconds: {{ .Values.minReadySeconds }}
@@ -18,59 +24,32 @@ spec:
       labels:
         {{- merge (include "burrow.labels" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
       annotations:
-        {{- merge (dict "kubectl.kubernetes.io/default-container" "burrow") .Values.podAnnotations | toYaml | nindent 8 }}
+        {{- merge (dict "kubectl.kubernetes.io/default-container" "burrow") .Values.podAnnotations
+          (.Values.commonAnnotations | default dict) | toYaml | nindent 8 }}
     spec:
-      serviceAccountName: {{ $name }}
-      automountServiceAccountToken: false
-      # Service links would define BURROW_* variables, which the node reads as settings.
-      enableServiceLinks: false
+      serviceAccountName: {{ include "burrow.serviceAccount" . | quote }}
+      {{- include "burrow.podSpec" . | nindent 6 }}
       # On SIGTERM a node takes up to 8 seconds to hand over its leaders, then drains, then closes its store.
       terminationGracePeriodSeconds: {{ add .Values.shutdown.delay .Values.shutdown.drain 45 }}
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 10001
-        runAsGroup: 10001
-        fsGroup: 10001
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile:
-          type: RuntimeDefault
-      topologySpreadConstraints:
-        {{- if ne $zone "none" }}
-        - topologyKey: topology.kubernetes.io/zone
-          maxSkew: 1
-          minDomains: {{ .Values.zone.minimum }}
-          whenUnsatisfiable: DoNotSchedule
-          labelSelector:
-            matchLabels:
-              {{- include "burrow.selector" . | nindent 14 }}
-        {{- end }}
-        - topologyKey: kubernetes.io/hostname
-          maxSkew: 1
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels:
-              {{- include "burrow.selector" . | nindent 14 }}
-      {{- range $key, $value := dict "imagePullSecrets" .Values.image.pullSecrets "nodeSelector" .Values.nodeSelector
-        "tolerations" .Values.tolerations "priorityClassName" .Values.priorityClassName }}
-      {{- if $value }}
-      {{ $key }}: {{ toJson $value }}
+      {{- with .Values.affinity }}
+      affinity: {{ toJson . }}
       {{- end }}
+      topologySpreadConstraints:
+        {{- .Values.topologySpreadConstraints | default (include "burrow.spread" . | fromYamlArray) | toYaml | nindent 8 }}
+      {{- if or (eq $zone "lookup") .Values.initContainers }}
+      initContainers:
+        {{- range .Values.initContainers }}
+        - {{ toJson . }}
+        {{- end }}
       {{- end }}
       {{- if eq $zone "lookup" }}
-      initContainers:
         - name: zone
-          image: {{ .Values.zone.lookupImage | quote }}
-          command: [sh, -euc, {{ .Files.Get "lookup-zone.sh" | replace "$" "$$" | quote }}]
+          {{- include "burrow.scriptContainer" (dict "root" . "script" "lookup-zone.sh") | nindent 10 }}
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - name: NODE_NAME
               valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
-          resources:
-            requests: {cpu: 10m, memory: 32Mi}
-            limits: {memory: 32Mi}
-          securityContext:
-            {{- include "burrow.containerSecurity" . | nindent 12 }}
           volumeMounts:
             - {name: config, mountPath: /etc/burrow/config, readOnly: true}
             - {name: api-access, mountPath: /etc/burrow/api, readOnly: true}
@@ -78,8 +57,7 @@ spec:
       {{- end }}
       containers:
         - name: burrow
-          {{- $repository := required "set image.repository to the image that you built" .Values.image.repository }}
-          image: {{ printf "%s:%s" $repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+          image: {{ include "burrow.image" . | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args:
             - serve
@@ -105,35 +83,27 @@ spec:
             {{- range .Values.extraEnv }}
             - {{ toJson . }}
             {{- end }}
+          {{- with .Values.extraEnvFrom }}
+          envFrom: {{ toJson . }}
+          {{- end }}
           ports:
             - {name: https, containerPort: 8443}
             - {name: admin, containerPort: 8444}
             - {name: control, containerPort: 7700}
             - {name: peer, containerPort: 7701}
-          # A node that waits for a majority is live but not ready. Restarting it would not help.
-          startupProbe:
-            httpGet: {path: /healthz/live, port: https, scheme: HTTPS}
-            periodSeconds: 2
-            timeoutSeconds: 2
-            failureThreshold: 150
-          livenessProbe:
-            httpGet: {path: /healthz/live, port: https, scheme: HTTPS}
-            periodSeconds: 10
-            timeoutSeconds: 5
-            failureThreshold: 6
-          readinessProbe:
-            httpGet: {path: /healthz/ready, port: https, scheme: HTTPS}
-            periodSeconds: 2
-            timeoutSeconds: 2
-            failureThreshold: 3
+            {{- if (.Values.zaqar).enabled }}
+            - {name: zaqar, containerPort: 8888}
+            {{- end }}
+          {{- range $kind, $probe := include "burrow.probes" . | fromYaml }}
+          {{ $kind }}Probe: {{ include "burrow.overridden" (list $probe (get $probes $kind | default dict)) }}
+          {{- end }}
           lifecycle:
             preStop:
               sleep: {seconds: {{ .Values.shutdown.delay }}}
           terminationMessagePolicy: FallbackToLogsOnError
           resources:
             {{- toYaml .Values.resources | nindent 12 }}
-          securityContext:
-            {{- include "burrow.containerSecurity" . | nindent 12 }}
+          securityContext: {{ include "burrow.containerSecurity" . }}
           # No subPath: Kubernetes would not update those files when a certificate is renewed.
           volumeMounts:
             - {name: data, mountPath: /var/lib/burrow}
@@ -141,9 +111,15 @@ spec:
             - {name: tls, mountPath: /etc/burrow/tls, readOnly: true}
             - {name: nodes, mountPath: /etc/burrow/nodes, readOnly: true}
             - {name: run, mountPath: /run/burrow}
+            {{- if .Values.certManager.nodeIssuerRef }}
+            - {name: node-tls, mountPath: /etc/burrow/node-tls, readOnly: true}
+            {{- end }}
             {{- range .Values.extraVolumeMounts }}
             - {{ toJson . }}
             {{- end }}
+        {{- range .Values.extraContainers }}
+        - {{ toJson . }}
+        {{- end }}
       volumes:
         - name: config
           configMap: {name: {{ $name }}}
@@ -155,15 +131,17 @@ spec:
           secret:
             secretName: {{ .Values.secrets.nodes | default (printf "%s-nodes" $name) | quote }}
             defaultMode: 288
+        {{- if .Values.certManager.nodeIssuerRef }}
+        - name: node-tls
+          secret:
+            secretName: {{ $name }}-node-tls
+            defaultMode: 288
+        {{- end }}
         # Survives a restart of the container but not of the pod, as disk.failure_marker requires.
         - name: run
           emptyDir: {medium: Memory, sizeLimit: 1Mi}
         {{- if eq $zone "lookup" }}
-        - name: api-access
-          projected:
-            sources:
-              - serviceAccountToken: {path: token, expirationSeconds: 600}
-              - configMap: {name: kube-root-ca.crt}
+        - {{- include "burrow.apiAccessVolume" . | nindent 10 }}
         {{- end }}
         {{- range .Values.extraVolumes }}
         - {{ toJson . }}
@@ -171,11 +149,10 @@ spec:
   volumeClaimTemplates:
     - metadata:
         name: data
-      spec:
-        accessModes: [ReadWriteOnce]
-        {{- with .Values.storage.className }}
-        storageClassName: {{ quote . }}
+        {{- range $key, $value := pick .Values.storage "labels" "annotations" }}
+        {{- if $value }}
+        {{ $key }}: {{ toJson $value }}
         {{- end }}
-        resources:
-          requests:
-            storage: {{ .Values.storage.size | quote }}
+        {{- end }}
+      spec:
+        {{- include "burrow.claimSpec" . | nindent 8 }}

@@ -1,0 +1,157 @@
+"""What the chart renders, and where Kubernetes schedules it. No node runs."""
+import collections
+import json
+import os
+import shutil
+
+import yaml
+
+from burrow_node import BINARY, ROOT
+from control_plane import ZONE
+from manual_pages import read, run
+from release import CHART, checks
+
+IMAGE = ('--set', 'image.repository=registry.example.org/burrow')
+TAGS = {'labels': {'a': 'b'}, 'annotations': {'c': 'd'}}
+EVERY_OPTION = {
+    'enabled': True, 'nameOverride': 'mq', 'namespaceOverride': 'default', 'commonLabels': {'team': 'x'},
+    'commonAnnotations': {'owner': 'y'}, 'replicas': 6, 'zone': {'source': 'none'}, 'secrets': {'tls': 'web', 'nodes': 'peers'},
+    'image': {'tag': '1', 'digest': 'sha256:' + '0' * 64, 'pullSecrets': [{'name': 'registry'}]},
+    'certManager': {'issuerRef': {'name': 'ca'}, 'dnsNames': ['q.example.org'], 'nodeIssuerRef': {'name': 'nodes'}},
+    'settings': {'limits.queues': 2000000, 'log.access': True, 'dashboard.name': 'a "b": $(POD_IP)'},
+    'zaqar': {'enabled': True, 'port': 80}, 'storage': {'className': 'fast', **TAGS}, 'headlessService': TAGS, 'statefulSet': TAGS,
+    'service': {'type': 'LoadBalancer', 'port': 443, 'nodePort': 30443, 'loadBalancerClass': 'example.org/lb',
+                'loadBalancerSourceRanges': ['10.0.0.0/8'], 'externalTrafficPolicy': 'Local', **TAGS},
+    'ingress': {'enabled': True, 'className': 'web', 'hosts': ['q.example.org'], 'tls': [{'secretName': 'web'}], **TAGS},
+    'networkPolicy': {'clients': [{'podSelector': {}}], 'operators': [{'ipBlock': {'cidr': '10.0.0.0/8'}}],
+                      'extraIngress': [{'ports': [{'port': 9000}]}]},
+    'serviceMonitor': {'enabled': True, 'privateCa': False, 'scrapeTimeout': '5s', 'labels': {'a': 'b'}},
+    'prometheusRule': {'rules': 'groups: [{name: a, rules: []}]'}, 'podLabels': {'a': '1'}, 'podAnnotations': {'a': 'b'},
+    'serviceAccount': {'name': 'mq', 'annotations': {'a': 'b'}}, 'podDisruptionBudget': {'enabled': False},
+    'podSecurityContext': {'runAsUser': '', 'fsGroup': 2000}, 'securityContext': {'readOnlyRootFilesystem': False},
+    'probes': {'liveness': {'failureThreshold': 12}}, 'extraEnv': [{'name': 'A', 'value': 'b'}],
+    'extraEnvFrom': [{'secretRef': {'name': 'aws'}}], 'extraContainers': [{'name': 'beside', 'image': 'a'}],
+    'extraVolumes': [{'name': 'more', 'emptyDir': {}}], 'extraVolumeMounts': [{'name': 'more', 'mountPath': '/more'}],
+    'extraObjects': [{'apiVersion': 'v1', 'kind': 'ConfigMap', 'metadata': {'name': 'of-{{ .Chart.Name }}'}}]}
+# These values are fields of the pod's spec.
+POD_FIELDS = {
+    'nodeSelector': {'a': 'b'}, 'tolerations': [{'operator': 'Exists'}], 'priorityClassName': 'high', 'schedulerName': 'own',
+    'runtimeClassName': 'own', 'dnsPolicy': 'ClusterFirst', 'dnsConfig': {'searches': ['example.org']},
+    'hostAliases': [{'ip': '10.0.0.1', 'hostnames': ['a']}], 'initContainers': [{'name': 'before', 'image': 'a'}],
+    'topologySpreadConstraints': [{'topologyKey': 'rack', 'maxSkew': 2, 'whenUnsatisfiable': 'ScheduleAnyway'}],
+    'affinity': {'nodeAffinity': {'preferredDuringSchedulingIgnoredDuringExecution': [
+        {'weight': 1, 'preference': {'matchExpressions': [{'key': 'a', 'operator': 'Exists'}]}}]}}}
+MAINTENANCE = ('--set-json', 'maintenance={"stop": "all", "pods": [2, 5], "args": ["recover"]}')
+REFUSED = (('image.repository=', 'set image.repository'), ('replicas=2', 'replicas'), ('replica=3', 'replica'),
+           ('settings.join=n1:7700', 'sets join itself'), ('prometheusRule.rules=a', 'a rule file'),
+           ('zaqar.enabled=true,settings.zaqar=a:1', 'sets zaqar itself'), ('ingress.enabled=true', 'set ingress.hosts'),
+           ('maintenance.args={recover}', 'needs maintenance.stop=all'),
+           ('certManager.issuerRef.name=a,certManager.nodeIssuerRef.name=a', 'must differ'))
+
+
+def helm(release, *words):
+    return run('helm', *words, env=release.environment)
+
+
+def write_yaml(path, content):
+    with open(path, 'w') as f:
+        yaml.safe_dump(content, f)
+    return path
+
+
+def pod_spec(rendered):
+    return next(one for one in yaml.safe_load_all(rendered) if one and one['kind'] == 'StatefulSet')['spec']['template']['spec']
+
+
+def variants(release):
+    """Returns the rendered variants of the chart."""
+    every = ('--values', write_yaml(release.scratch + '/every-option.yaml', {**EVERY_OPTION, **POD_FIELDS}))
+    rendered = {}
+    for name, words in (('1.31', ('--kube-version', '1.31.0')), ('1.35', ('--kube-version', '1.35.0')),
+                        ('every option', every), ('maintenance', every + MAINTENANCE)):
+        done = helm(release, 'lint', '--strict', CHART, *IMAGE, *words)
+        checks.check(f'helm lint: {name}', done.returncode == 0, done.stdout + done.stderr)
+        rendered[name] = helm(release, 'template', 'a-release.with-a-name-as-long-as-helm-allows-it-to-be', CHART, *IMAGE,
+                              *words).stdout
+    return rendered
+
+
+def values(release, rendered):
+    checks.check('only versions before 1.35 get a ClusterRole', ['ClusterRole' in text for text in rendered.values()] ==
+                 [True, False, False, False])
+    flags = ('"--limits-queues=2000000"', '"--log-access=true"', r'"--dashboard-name=a \"b\": $$(POD_IP)"')
+    checks.check('settings reach the node unchanged', all(flag in rendered['every option'] for flag in flags))
+    spec = pod_spec(rendered['every option'])
+    checks.check("the pod's fields arrive unchanged", {key: spec.get(key) for key in POD_FIELDS} == POD_FIELDS, spec)
+    security, (container, sidecar) = spec['securityContext'], spec['containers']
+    checks.check('an override replaces or removes only its own entry', (
+        security['fsGroup'], 'runAsUser' in security, security['runAsNonRoot'], container['livenessProbe']['periodSeconds'],
+        container['livenessProbe']['failureThreshold'], container['securityContext']['readOnlyRootFilesystem'],
+        sidecar['name']) == (2000, False, True, 10, 12, False, 'beside'), spec)
+    for value in ('image.tag=0.2.0', 'skipCatchUp=true'):
+        probe = pod_spec(helm(release, 'template', CHART, *IMAGE, '--set', value).stdout)['containers'][0]['startupProbe']
+        checks.check(f'with {value} a pod does not wait to catch up', probe['httpGet']['path'] == '/healthz/live', probe)
+    for value, message in REFUSED:
+        done = helm(release, 'template', CHART, *IMAGE, '--set', value)
+        checks.check(f'refused: {value}', done.returncode != 0 and message in done.stderr, done.stderr)
+    version = run(BINARY, '--version').stdout.split()[1]
+    checks.check("the chart has the program's version", yaml.safe_load(read(CHART + '/Chart.yaml'))['appVersion'] == version)
+
+
+def dry_runs(release, rendered):
+    for name, text in {**rendered, 'keda.yaml': read(ROOT + '/deploy/kubernetes/keda.yaml')}.items():
+        with open(release.scratch + '/objects.yaml', 'w') as f:
+            f.write(text)
+        release.shell('kubectl apply --dry-run=server --validate=strict -f objects.yaml', f'server-side dry run: {name}')
+
+
+def install_as_subchart(release):
+    parent = release.scratch + '/parent'
+    os.makedirs(parent + '/charts')
+    shutil.copytree(CHART, parent + '/charts/burrow')
+    write_yaml(parent + '/Chart.yaml', {'apiVersion': 'v2', 'name': 'parent', 'version': '1.0.0', 'dependencies': [
+        {'name': 'burrow', 'version': '*', 'alias': 'queue', 'condition': 'queue.enabled'}]})
+    write_yaml(parent + '/values.yaml', {'global': {'a': 'b'}, 'queue': {
+        'enabled': True, 'fullnameOverride': 'mq', 'replicas': 6, 'image': {'repository': 'a'}}})
+    release.shell('helm install shop parent -n shop --create-namespace', 'six pods are installed as a subchart')
+
+
+def scheduling(release):
+    """The kubelet does not serve this namespace."""
+    api, base = release.api, '/api/v1/namespaces/shop/pods'
+    zones = {node['metadata']['name']: node['metadata']['labels'][ZONE] for node in api.call('GET', '/api/v1/nodes')['items']}
+
+    def placed():
+        return {pod['metadata']['name']: zones[pod['spec']['nodeName']]
+                for pod in api.call('GET', base)['items'] if 'nodeName' in pod['spec']}
+
+    def delete(name):
+        api.call('DELETE', f'{base}/{name}', {'gracePeriodSeconds': 0})
+    api.wait(lambda: len(placed()) == 6, 'six scheduled pods')
+    before = placed()
+    checks.check('each zone gets two', list(collections.Counter(before.values()).values()) == [2] * 3, before)
+    down = before['mq-0']
+    lost = {name for name, zone in before.items() if zone == down}
+    for machine in (name for name, zone in zones.items() if zone == down):
+        api.call('PATCH', '/api/v1/nodes/' + machine,
+                 {'spec': {'taints': [{'key': 'node.kubernetes.io/unreachable', 'effect': 'NoSchedule'}]}})
+    for name in lost:
+        delete(name)
+    remaining = {name: zone for name, zone in before.items() if name not in lost}
+    for name in remaining:
+        delete(name)
+        api.wait(lambda name=name: name in placed(), f'{name} to be scheduled while a zone is down', 60)
+    checks.check('while a zone is down, the pods of the others are scheduled again', placed() == remaining, placed())
+    helm(release, 'install', 'two', CHART, '-n', 'shop', *IMAGE).check_returncode()
+    api.wait(lambda: json.dumps(api.call('GET', base + '?labelSelector=app.kubernetes.io/instance%3Dtwo')).count(
+        'topology spread constraints') == 1 and len(placed()) == len(remaining) + 2, 'one pod of a new release to be refused')
+    checks.check('the first pods of a new release do not share a zone',
+                 len({zone for name, zone in placed().items() if name.startswith('two-')}) == 2, placed())
+
+
+def templates(release):
+    rendered = variants(release)
+    values(release, rendered)
+    dry_runs(release, rendered)
+    install_as_subchart(release)
+    scheduling(release)
