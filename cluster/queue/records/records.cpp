@@ -191,8 +191,7 @@ std::string encode(const shard_record& x) {
   out.varint(ms(x.held_until));
   return bytes;
 }
-std::optional<shard_record> decode_shard(std::string_view bytes) {
-  if (auto with_schedules = decode_shard_with_schedules(bytes)) return with_schedules;
+static std::optional<shard_record> decode_shard_without_schedules(std::string_view bytes) {
   byte_reader in(bytes);
   shard_record x;
   x.due = read_instant(in);
@@ -226,6 +225,11 @@ std::optional<shard_record> decode_shard(std::string_view bytes) {
   }
   if (!in.done()) return std::nullopt;
   return x;
+}
+std::optional<shard_record> decode_shard(std::string_view bytes) {
+  auto shard = decode_shard_without_schedules(bytes);
+  if (!shard) shard = decode_shard_with_schedules(bytes);
+  return shard;
 }
 
 namespace {

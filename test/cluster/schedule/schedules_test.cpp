@@ -177,6 +177,18 @@ TEST_CASE_FIXTURE(schedule_fixture, "a schedule cannot have a group in a partiti
   CHECK(change(grouped) == errc::partitioned);
 }
 
+TEST_CASE_FIXTURE(schedule_fixture, "a schedule without a group sends nothing into a queue that became a FIFO queue") {
+  ref.queue = "jobs.fifo";
+  REQUIRE(change(every(10)) == errc::ok);
+  queue::queue_rules fifo;
+  fifo.groups = queue::group_mode::fifo;
+  REQUIRE(configure(queue::setting::groups, fifo) == errc::ok);
+  lead_after(10s);
+  CHECK(shown().last.value().result == "group-required");
+  CHECK(sent_by.empty());
+  CHECK(change(every(10, "second")) == errc::group_required);
+}
+
 TEST_CASE_FIXTURE(schedule_fixture,
                   "schedules count for their account, survive a purge and a repair, and end with the queue") {
   auto limited = every(10, "second");

@@ -107,6 +107,13 @@ void restart_schedule(schedule& item, instant now, const schedule_run& hint) {
   if (hint.expected <= now && now < hint.due) item.due = hint.due;
 }
 
+/// Whether it is a FIFO queue of SQS.
+bool requires_scheduled_group(const queue_state& queue) {
+  settings rules_only;
+  rules_only.rules = queue.record.rules;
+  return deduplication_scope_of(queue.ref.queue, rules_only) != deduplication_scope::none;
+}
+
 errc check_schedule_message(work& txn, const queue_state& queue, const change_schedule& command) {
   const queue_record& record = queue.record;
   const schedule_message& message = command.message;
@@ -115,10 +122,7 @@ errc check_schedule_message(work& txn, const queue_state& queue, const change_sc
   if (!record.has_settings() && is_former_delivery_queue(txn, queue)) return errc::invalid_parameter;
   const bool has_group = !message.attributes.group.empty();
   if (has_group && record.partition.layout.is_partitioned()) return errc::partitioned;
-  settings rules_only;
-  rules_only.rules = record.rules;
-  if (!has_group && deduplication_scope_of(queue.ref.queue, rules_only) != deduplication_scope::none)
-    return errc::group_required;
+  if (!has_group && requires_scheduled_group(queue)) return errc::group_required;
   const std::uint32_t body_max = record.rules.max_body.value_or(command.fallback.body_bytes_max);
   if (body_max > 0 && message.body.size() - message.attributes.trailer_bytes > body_max) return errc::body_too_large;
   return message.ttl_s && record.rules.too_long(std::chrono::seconds(*message.ttl_s)) ? errc::ttl_too_long : errc::ok;
@@ -232,6 +236,8 @@ errc check_schedule_run(work& txn, queue_state& queue, const schedule_run& plann
   const auto stored = load_schedule(txn, queue, planned.name);
   if (!txn.ok()) return errc::not_here;
   if (!stored || !can_settle_run(stored->item, planned, txn.now())) return errc::etag_mismatch;
+  // The queue may have become a FIFO queue since the schedule was stored.
+  if (!stored->has_group && requires_scheduled_group(queue)) return errc::group_required;
   if (!stored->item.skips_overlap || stored->last_message.low == 0) return errc::ok;
   const bool overlaps = find(txn, queue, stored->last_message.text26()).has_value();
   if (!txn.ok()) return errc::not_here;
