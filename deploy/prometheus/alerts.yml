@@ -302,6 +302,7 @@ groups:
           ) > 0
           and queue:burrow_queue_consumed:max == 0
           and queue:burrow_queue_dead_letters:max == 0
+          unless max by (cluster, account, queue) (burrow_queue_rate_wait_seconds)
         for: 15m
         labels: {severity: warning}
         annotations:

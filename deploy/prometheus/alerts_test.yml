@@ -313,6 +313,18 @@ tests:
               summary: shop/orders has 161 messages and no consumer.
               runbook_url: alerts.md#burrowqueuehasnoconsumer
 
+  - name: a queue that waits for its rate misses no consumer until the rate allows a take
+    interval: 1m
+    input_series:
+      - {series: 'burrow_queue_messages{instance="n1", account="a", queue="q", state="visible"}', values: '3x40'}
+      - {series: 'burrow_queue_last_minute_messages{instance="n1", account="a", queue="q", event="claimed"}', values: '0x40'}
+      - {series: 'burrow_queue_dead_letters{instance="n1", account="a", queue="q"}', values: '0x40'}
+      - {series: 'burrow_queue_rate_wait_seconds{instance="n1", account="a", queue="q"}', values: '1200-60x19 stale'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 30m, exp_samples: []}
+      - {expr: *firing, eval_time: 37m, exp_samples: [{labels: '{alertname="BurrowQueueHasNoConsumer"}', value: 1}]}
+
   - name: the partitions of a queue add up, and one that two nodes report counts once
     interval: 1m
     input_series:

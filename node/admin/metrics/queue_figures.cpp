@@ -28,6 +28,9 @@ void add_queue_series(metric_page& page, const queue_figures& figures, instant n
     page.add("burrow_queue_last_minute_messages", figures.minute.retried, {account, name, partition, "retried"});
     page.add("burrow_queue_last_minute_messages", figures.minute.rejected, {account, name, partition, "rejected"});
   }
+  if (figures.rate_due > now)
+    page.add("burrow_queue_rate_wait_seconds", static_cast<double>(figures.rate_due.ms - now.ms) / 1000,
+             {account, name, partition});
 }
 
 /// Younger messages get no series: nearly every queue would have one.

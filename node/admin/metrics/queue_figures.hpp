@@ -32,6 +32,7 @@ struct queue_figures {
   instant oldest_visible{};
   queue::activity minute{};
   bool holds_dead_letters = false;
+  instant rate_due{};
 };
 
 /// A queue that has discarded messages, or may do so, or whose subscription fails.

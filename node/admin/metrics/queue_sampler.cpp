@@ -43,6 +43,7 @@ void reuse_details(queue_figures& figures, const std::vector<queue_figures>& bef
   figures.has_details = true;
   figures.oldest_visible = figures.counts.visible > 0 ? previous->oldest_visible : no_instant;
   figures.minute = previous->minute;
+  figures.rate_due = previous->rate_due;
   figures.holds_dead_letters = previous->holds_dead_letters;
 }
 
@@ -134,6 +135,7 @@ void queue_sampler::read_details(const std::vector<queue_figures*>& queues) cons
       figures.counts = stored_counts::of(stats->summary);
       figures.oldest_visible = stats->summary.oldest_visible_since;
       figures.minute = stats->last_minute;
+      figures.rate_due = stats->summary.rate_due;
       figures.has_details = true;
       if (figures.minute != queue::activity{}) figures.last_used = clock_().steady;
     } else if (const auto* const messages = std::get_if<queue::messages_answer>(&*reply.outcome)) {

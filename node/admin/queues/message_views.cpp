@@ -305,11 +305,13 @@ result<json> message_views::why(const message_question& what) const {
   if (rules.pause_take.value_or(false)) reasons.push_back(reason_json("taking_paused"));
   const auto most = rules.max_claimed.value_or(what.claimed_max);
   if (most > 0 && found->claimed >= most) reasons.push_back(reason_json("claimed_max", {}, most));
-  if (state == "visible" && found->rate_allows_at > found->now) {
+  const bool waits_for_rate = found->rate_allows_at > found->now;
+  if (state == "visible" && waits_for_rate) {
     reasons.push_back(reason_json("rate", at_text(found->rate_allows_at), rules.rate.value_or(0)));
     reasons.back()["period"] = rules.rate_period_s.value_or(1);
   }
-  if (found->minute.claimed + found->minute.deleted == 0) reasons.push_back(reason_json("nobody_takes"));
+  if (found->minute.claimed + found->minute.deleted == 0 && !waits_for_rate)
+    reasons.push_back(reason_json("nobody_takes"));
   bool exact = true;
   if (state == "visible") {
     const auto before = look_before({what.queue, {found->shard}}, m, rules);

@@ -46,7 +46,7 @@ unsigned conditions_of(const survey& all, const surveyed_queue& q) {
   const duration age = std::chrono::seconds(age_of(q, all.at));
   const bool growing = q.visible > 0 && rise_of(q) >= static_cast<double>(growth_in_60_s);
   const bool idle = q.visible > q.blocked && !q.take_paused && !q.keeps_dead_letters && age >= idle_queue_age &&
-                    q.minute.claimed + q.minute.deleted == 0;
+                    q.minute.claimed + q.minute.deleted == 0 && q.rate_due <= all.at;
   const bool paused = q.insert_paused || q.take_paused;
   return unsigned{growing} | unsigned{age >= old_queue_age} << 1 | unsigned{idle} << 2 |
          unsigned{dead_letters_of(all, q) > 0} << 3 | unsigned{paused} << 4 | unsigned{!q.discards.empty()} << 5 |

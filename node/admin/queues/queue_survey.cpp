@@ -55,6 +55,7 @@ void add_partition(surveyed_queue& sum, const surveyed_queue& part) {
   sum.moving += part.moving;
   sum.bytes += part.bytes;
   sum.minute += part.minute;
+  sum.rate_due = std::max(sum.rate_due, part.rate_due);
   sum.discards += part.discards;
   sum.next_expiry.merge(part.next_expiry);
   if (part.oldest != no_instant && (sum.oldest == no_instant || part.oldest < sum.oldest)) sum.oldest = part.oldest;
@@ -74,6 +75,7 @@ bool keep_details(surveyed_queue& fresh, const surveyed_queue& then) {
   const bool same = holds_the_same(fresh, then);
   if (same) fresh.oldest = then.oldest;
   fresh.minute = then.minute;
+  fresh.rate_due = then.rate_due;
   fresh.dead_letters = then.dead_letters;
   fresh.insert_paused = then.insert_paused;
   fresh.take_paused = then.take_paused;
@@ -315,6 +317,7 @@ bool queue_survey::look_into(queue_list& queues, const std::vector<bool>& change
       take_counts(q, stats->summary);
       q.oldest = stats->summary.oldest_visible_since;
       q.minute = stats->last_minute;
+      q.rate_due = stats->summary.rate_due;
     } else if (const auto* const set = std::get_if<queue::settings_answer>(&*a.outcome)) {
       const auto& rules = set->value.rules;
       q.insert_paused = rules.pause_insert.value_or(false);

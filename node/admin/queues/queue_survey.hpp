@@ -38,6 +38,7 @@ struct surveyed_queue {
   queue::discard_counts discards;
   queue::expiry_forecast next_expiry;
   queue::delivery_health delivery{};
+  instant rate_due{}; ///< as in queue::queue_summary; the latest of its partitions
 
   [[nodiscard]] std::uint64_t messages() const { return visible + delayed + claimed; }
   [[nodiscard]] queue_ref ref() const { return {account, queue}; }

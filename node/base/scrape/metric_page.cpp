@@ -23,6 +23,8 @@ constexpr scraped_metric scraped_metric_rows[] = {
     {"burrow_queue_last_minute_messages", "account, queue, partition, event",
      "Messages inserted, claimed and deleted in the last 60 seconds, and retried and rejected if there were any. The "
      "count restarts when the leader changes."},
+    {"burrow_queue_rate_wait_seconds", "account, queue, partition",
+     "Time until the rate of a queue allows the next take. Only while the rate is used up."},
     {"burrow_queue_discarded_messages_total", "account, queue, partition, source, subscription, reason",
      "Messages that a queue has discarded: expired, dropped, given_up or subscription_expired. The series starts with "
      "the first one, and remains while the queue is empty. Only a delivery queue has source and subscription."},

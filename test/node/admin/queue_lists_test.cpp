@@ -178,6 +178,15 @@ TEST_CASE("a queue whose messages wait behind their groups misses no taker") {
   CHECK_FALSE(is_idle());
 }
 
+TEST_CASE("a queue whose rate is used up is not idle") {
+  using namespace std::chrono_literals;
+  auto one = queue_of("shop", "hourly", 5, 12min);
+  one.rate_due = survey_time + 1s;
+  CHECK_FALSE(is_in("idle", survey_of({one}), one));
+  one.rate_due = survey_time;
+  CHECK(is_in("idle", survey_of({one}), one));
+}
+
 TEST_CASE("a preview is text where the body is, also when a character was cut in two") {
   nlohmann::ordered_json out;
   put_preview(out, std::string(255, 'x') + "\xC3\xA4" + "rest");

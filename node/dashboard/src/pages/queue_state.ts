@@ -1,10 +1,10 @@
 import type { native } from "../api";
-import { age, count, many, rate } from "../text";
+import { age, count, many, rate, when } from "../text";
 
 export type Rules = Pick<native.SettingsValues, "paused" | "max_claimed">;
 /** Why a queue stands as it does; the first that fits. Only from what was read, so nothing flashes while it loads. */
 export function why(s: native.Stats, set: Rules, sources: string[]): [string, string, string] {
-  const { insert, claim, delete: done, expire, dead } = s.per_second,
+  const { insert, claim, delete: done, expire, retry, dead } = s.per_second,
     taken = Math.max(claim, done),
     net = insert - done - expire - dead;
   if (set.paused.take)
@@ -26,6 +26,12 @@ export function why(s: native.Stats, set: Rules, sources: string[]): [string, st
       "",
       "All visible messages are blocked by earlier messages in their groups.",
       `${many(s.claimed + s.delayed, "message")} must first be acknowledged or become visible.`,
+    ];
+  if (s.visible > 0 && s.rate_due)
+    return [
+      net >= 0.1 ? "warn" : "",
+      "The queue's rate limits its workers.",
+      `The next message is due ${when(s.rate_due)}.` + (net >= 0.1 ? ` The queue is growing by ${rate(net)}.` : ""),
     ];
   if (s.visible > 0 && !s.waiters && !taken)
     return [
@@ -52,8 +58,9 @@ export function why(s: native.Stats, set: Rules, sources: string[]): [string, st
   if (net >= 0.1 && claim >= 0.1 && done + dead < claim / 2)
     return [
       "warn",
-      "Workers are claiming messages without acknowledging them.",
-      `Claimed: ${rate(claim)}, deleted: ${rate(done)}. The rest become visible again when their claims expire.`,
+      retry > done ? "Most jobs are failing." : "Workers are claiming messages without acknowledging them.",
+      `Claimed: ${rate(claim)}, deleted: ${rate(done)}. ` +
+        (retry > done ? `Retried: ${rate(retry)}.` : "The rest become visible again when their claims expire."),
     ];
   if (net >= 0.1)
     return ["warn", `The queue is growing by ${rate(net)}.`, `Inserted: ${rate(insert)}, taken: ${rate(taken)}.`];
