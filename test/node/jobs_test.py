@@ -88,6 +88,8 @@ def rates(node):
     why = cli(node, 'queue', 'why', 'rate/q', 'b').stdout
     check('queue why explains a rate', 'rate of 2 per 7200 s is used up; the next message is due at 2' in why, why)
     check('queue show has its due time', 'rate_due' in cli(node, 'queue', 'show', 'rate/q').stdout)
+    wait(lambda: 'burrow_queue_rate_wait_seconds{account="rate",queue="q"} 3'
+         in Client(node.admin).call('GET', '/metrics').body.decode(), 'the metric of the rate')
     definitions = cli(node, 'export').stdout
     output(node, 'queue', 'settings', 'rate/q', '--defaults')
     applied = cli(node, 'apply', '-f', '-', '--yes', stdin=definitions)
@@ -126,6 +128,12 @@ def transfers(node, scratch):
         output(node, 'queue', 'import', f'copy/{queue}', '-', stdin=cli(node, 'queue', 'export', f'shop/{queue}').stdout)
     check('an export keeps errors, back-offs and long delays', summary('copy') == before and before[1:4] == (True, True, 4),
           (before, summary('copy')))
+    for account in ('bounded', 'bounded-copy'):
+        output(node, 'queue', 'settings', f'{account}/q', 'max_ttl=600')
+    output(node, 'queue', 'put', 'bounded/q', 'x', '--id', 'a', '--hide', '2d')
+    output(node, 'queue', 'import', 'bounded-copy/q', '-', stdin=cli(node, 'queue', 'export', 'bounded/q').stdout)
+    stored = message(node, 'bounded-copy/q/a')
+    check('even if the delay is longer than max_ttl', stored['hide'] > DAY and stored['ttl'] - stored['hide'] == 600, stored)
     large = {'id': 'large', 'body': 'x' * (9 << 20), 'at': message(node, 'shop/q/far')['due'], 'last_error': before[0]}
     output(node, 'queue', 'settings', 'copy/q', f'max_body={10 << 20}')
     output(node, 'queue', 'import', 'copy/q', '-', stdin=json.dumps(large))

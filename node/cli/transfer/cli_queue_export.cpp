@@ -1,5 +1,6 @@
 // `burrow queue export`: a queue's messages as JSON Lines, one page in memory at a time. The queue is not changed.
 #include "actors/gateway/text/json_document.hpp"
+#include "cluster/base/limits.hpp"
 #include "node/base/files/durable_file.hpp"
 #include "node/base/output.hpp"
 #include "node/base/text.hpp"
@@ -61,7 +62,8 @@ std::string message_line(cli_json message) {
   cli_json out{{"id", message.at("id")}};
   out[message.contains("body_encoding") ? "body_base64" : "body"] = std::move(message.at("body"));
   out["content_type"] = message.at("content_type");
-  out["ttl"] = message.at("ttl");
+  // A ttl that starts at a due time can end later than a new one can.
+  out["ttl"] = std::min(message.at("ttl").get<std::int64_t>(), limits::ttl_s_max);
   // A delay is kept. A claim is not, because its worker cannot finish the copy.
   out["hide"] = message.at("claims") == 0 || message.contains("due") ? message.at("hide") : cli_json(0);
   if (message.at("priority") != 0) out["priority"] = message.at("priority");

@@ -1,8 +1,11 @@
 // `burrow queue import`: checks a file, inserts its messages, and reports the result.
 #include "actors/common/text_file.hpp"
 #include "actors/gateway/text/json_document.hpp"
+#include "actors/gateway/text/json_scan.hpp"
+#include "actors/gateway/text/json_write.hpp"
 #include "cluster/base/ids.hpp"
 #include "node/base/files/data_directory.hpp"
+#include "node/base/node_process.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
 #include "node/cli/partitions.hpp"
@@ -95,12 +98,34 @@ int choose_import_id(const cli_context& context, import_input& input, std::strin
   return exit_done;
 }
 
-int send_messages(const cli_context& context, import_input& input, message_importer& importer) {
+/// An exported ttl includes the delay, so it can exceed max_ttl. With a due time it starts after the delay instead.
+/// No value if the entry needs no change.
+std::optional<import_entry> fit_to_max_ttl(const import_entry& entry, std::int64_t max_ttl) {
+  if (max_ttl == 0) return std::nullopt;
+  const auto ttl = json_natural(entry.text("ttl")).value_or(0), delay = json_natural(entry.text("hide")).value_or(0);
+  if (delay == 0 || ttl <= max_ttl || ttl <= delay) return std::nullopt;
+  import_entry changed = entry;
+  changed.fields.erase("hide");
+  changed.fields["ttl"] = std::to_string(ttl - delay);
+  json_time(changed.fields["at"], read_clocks().wall + std::chrono::seconds(delay));
+  return changed;
+}
+
+/// 0 if the queue has none, or if the key may not read it. No value after an error, which has been printed.
+std::optional<std::int64_t> read_max_ttl(cli_client& client, const std::string& path) {
+  client.allow([](const http_reply& reply) { return reply.status == 403 || reply.status == 404; });
+  const auto reply = client.call("GET", path + "/~settings");
+  if (!reply) return std::nullopt;
+  return reply->status == 200 ? static_cast<std::int64_t>(count_in(parse_json(reply->body), "max_ttl")) : 0;
+}
+
+int send_messages(const cli_context& context, import_input& input, message_importer& importer, std::int64_t max_ttl) {
   const auto size = input.size().value_or(0);
   progress_bar bar("importing", !context.quiet && size > 0);
   const int code = input.for_each([&](const import_entry& entry, const message_record& record, std::uint64_t offset) {
     bar.show(offset, size);
-    return importer.add(entry, record.line);
+    const auto changed = fit_to_max_ttl(entry, max_ttl);
+    return importer.add(changed ? *changed : entry, record.line);
   });
   return code != exit_done ? code : importer.flush();
 }
@@ -207,8 +232,10 @@ int import_messages(const cli_context& context) {
   if (!target) return code;
   if (!context.has("skip-copies")) code = warn_of_copies(context, *client, *path);
   if (code != exit_done) return code;
+  const auto max_ttl = read_max_ttl(*client, *path);
+  if (!max_ttl) return client->code();
   message_importer importer(*client, *path, id, target->layout, context.has("skip-copies"));
-  code = send_messages(context, input, importer);
+  code = send_messages(context, input, importer, *max_ttl);
   input.warn_of_ignored_fields();
   const auto& totals = importer.totals();
   if (totals.lost_origins > 0)

@@ -41,6 +41,7 @@ int message_importer::add(const import_entry& entry, std::int64_t line) {
                                     ? 0
                                     : queue::keyed_partition(layout_, entry.text("group"), entry.text("id"))
                                           .value_or(queue::partition_of(producer_, layout_.keyed));
+  has_due_times_ = has_due_times_ || entry.has("at");
   auto& batch = batches_[partition];
   auto json = entry.batch_json(producer_, sequence_);
   if (batch.entries.size() >= batch_entries_max_ || batch.bytes + json.size() > import_batch_bytes)
@@ -120,6 +121,8 @@ std::optional<http_reply> message_importer::send(const raw_insert& request, bool
     };
     if (skips_copies_) add_parameter("copies=false");
     if (keeps_origin) add_parameter("keep_origin=true");
+    // This is the default. A node that would ignore the field `at` refuses it.
+    if (has_due_times_) add_parameter("if_claimed=replace");
     // An older node must not ignore these parameters, even with compat.unknown_parameters.
     auto headers = request.fields;
     headers.emplace_back("Prefer", "handling=strict");

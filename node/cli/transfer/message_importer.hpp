@@ -73,6 +73,7 @@ class message_importer {
   std::vector<pending_batch> batches_; ///< by partition
   std::size_t batch_entries_max_ = limits::batch_entries_max;
   std::uint64_t sequence_ = 0;
+  bool has_due_times_ = false;
   import_totals totals_;
 };
 
