@@ -14,6 +14,7 @@ import { partitions } from "./queue_partitions";
 import { settings } from "./queue_settings";
 import { purgeDialog, put } from "./queue_dialogs";
 import { why, type Rules } from "./queue_state";
+import { schedules } from "./schedules";
 import { subscriptions } from "./subscriptions";
 import { purgeTask, redriveTask, type Task } from "./tasks";
 
@@ -21,6 +22,7 @@ const tabs: [string, string][] = [
   ["", "Queue"],
   ["messages", "Messages"],
   ["subscriptions", "Subscriptions"],
+  ["schedules", "Schedules"],
   ["settings", "Settings"],
 ];
 
@@ -66,7 +68,7 @@ export function queue(at: Place) {
   const nav = (
     <nav class="tabs" aria-label="Queue pages">
       {tabs
-        .filter(([id]) => id === "" || id === "messages" || may("manage"))
+        .filter(([id]) => ["", "messages", "schedules"].includes(id) || may("manage"))
         .map(([id, text]) => (
           <a href={link(["queue", account, name, ...(id ? [id] : [])])} aria-current={id === tab ? "page" : false}>
             {text}
@@ -136,14 +138,8 @@ export function queue(at: Place) {
   });
   const figures = new Figures(),
     byPartition = partitions(at);
-  const body =
-    tab === "messages"
-      ? messages(at, account, name)
-      : tab === "settings"
-        ? settings(at, account, name)
-        : tab === "subscriptions"
-          ? subscriptions(at, account, name)
-          : overview(at, account, name, [figures.root, byPartition.root]);
+  const page = new Map(Object.entries({ messages, subscriptions, schedules, settings })).get(tab);
+  const body = page ? page(at, account, name) : overview(at, account, name, [figures.root, byPartition.root]);
   return (
     <div>
       {head}

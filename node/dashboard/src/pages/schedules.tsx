@@ -1,0 +1,130 @@
+// The Schedules tab of a queue.
+import { again, ask, queuePath } from "../ask";
+import type { native } from "../api";
+import { confirm, order } from "../dialog";
+import { h, Rows, say, tone } from "../dom";
+import { may } from "../me";
+import { burrow, command, empty, Part, type Place } from "../place";
+import { age, count, full, when } from "../text";
+
+type Schedule = native.Schedule;
+interface Owner {
+  name: string; // ACCOUNT/QUEUE
+  path: string; // of its list of schedules
+}
+
+const pathOf = (owner: Owner, s: Schedule) => `${owner.path}/${encodeURIComponent(s.name)}`;
+const isRefused = ({ last }: Schedule) => !!last && last.result !== "sent" && last.result !== "skipped";
+const timingOf = (s: Schedule) =>
+  (s.every === null ? `${s.cron} in ${s.time_zone}` : `every ${age(s.every, true)}`) +
+  (s.overlap === "skip" ? " · skips overlaps" : "");
+
+const remove = (owner: Owner, s: Schedule) =>
+  confirm({
+    title: "Delete the schedule",
+    button: "Delete schedule",
+    danger: true,
+    text: `This deletes the schedule ${s.name}. Messages that it has sent stay in the queue.`,
+    line: () => burrow("schedule", "delete", owner.name, s.name),
+    order: async () => {
+      await ask(pathOf(owner, s), { method: "DELETE" });
+      again();
+      return `Deleted the schedule ${s.name}`;
+    },
+  });
+
+function row(owner: Owner, first: Schedule, deleted: () => void) {
+  let s = first;
+  const [timing, later, lastTime] = [0, 1, 2].map(() => <small />);
+  const next = <span />,
+    result = <span />,
+    missed = <td />;
+  const setPaused = (paused: boolean) =>
+    order(pathOf(owner, s), { method: "PATCH", body: { paused } }, `${paused ? "Paused" : "Resumed"} ${s.name}`);
+  const toggle = <button type="button" onClick={() => setPaused(!s.paused).then(again)} />,
+    deleting = <button type="button" class="danger" onClick={() => remove(owner, s).then(done => done && deleted())} />;
+  const label = (element: HTMLElement, text: string) => {
+    say(element, text);
+    element.setAttribute("aria-label", `${text} (${s.name})`);
+  };
+  const element = (
+    <tr>
+      <td class="text">
+        {s.name}
+        {timing}
+      </td>
+      <td class="text">
+        {next}
+        {later}
+      </td>
+      <td class="text">
+        {result}
+        {lastTime}
+      </td>
+      {missed}
+      <td>{may("manage") && <div class="actions">{[toggle, deleting]}</div>}</td>
+    </tr>
+  );
+  const fill = (now: Schedule) => {
+    s = now;
+    say(timing, timingOf(s));
+    say(next, s.paused ? "paused" : full(s.next[0] ?? null));
+    tone(next, s.paused ? "warn" : "");
+    say(later, s.next.length > 1 ? `then ${when(s.next[1])}` : "");
+    say(result, s.last?.result ?? "–");
+    tone(result, isRefused(s) ? "bad" : "");
+    say(lastTime, s.last ? when(s.last.at) : "");
+    say(missed, count(s.missed));
+    label(toggle, s.paused ? "Resume" : "Pause");
+    label(deleting, "Delete…");
+  };
+  return { element, fill };
+}
+
+export function schedules(at: Place, account: string, queue: string) {
+  const owner = { name: `${account}/${queue}`, path: `${queuePath(account, queue)}/~schedules` };
+  const heading = <h2 tabIndex={-1}>Schedules</h2>;
+  const rows = new Rows<Schedule>(
+    <tbody />,
+    s => s.name,
+    s => row(owner, s, () => heading.focus()),
+  );
+  const table = (
+    <table class="schedules" aria-label="Schedules">
+      <thead>
+        <tr>
+          {["Schedule", "Next run", "Last run", "Missed", "Actions"].map((text, i) => (
+            <th class={i < 3 ? "text" : ""} scope="col">
+              {text}
+            </th>
+          ))}
+        </tr>
+      </thead>
+      {rows.root}
+    </table>
+  );
+  const none = empty(
+    "This queue has no schedules. A schedule sends a message at recurring times.",
+    burrow("schedule", "set", owner.name, "nightly", "--cron", "30 2 * * *", "report"),
+  );
+  const part = new Part(
+    <div class="log">
+      {table}
+      {none}
+    </div>,
+  );
+  at.keep(2, part, async () => {
+    // Without their messages, all schedules of a queue fit on one page.
+    const all = await ask<Schedule[]>(`${owner.path}?detail=attributes`);
+    rows.set(all);
+    table.hidden = !all.length;
+    none.hidden = all.length > 0;
+  });
+  return (
+    <div>
+      <div class="title">{heading}</div>
+      {part.root}
+      <p class="as soft">CLI equivalent: {command(burrow("schedule", "list", owner.name))}</p>
+    </div>
+  );
+}
