@@ -5,6 +5,7 @@
 #include "actors/gateway/access/keystone/metrics.hpp"
 #include "actors/common/cluster_version.hpp"
 #include "actors/gateway/delivery/metrics.hpp"
+#include "actors/gateway/scheduler/scheduler_actor.hpp"
 #include "actors/gateway/server/gateway_metrics.hpp"
 #include "actors/transport/metrics.hpp"
 #include "node/base/node_metrics.hpp"
@@ -41,6 +42,7 @@ std::vector<metric_line> metric_lines() {
   const resource_metrics resources(registry);
   const transport::metrics between(registry);
   const webhooks::metrics deliveries(registry);
+  schedules::register_metrics(*registry);
   std::vector<metric_line> out;
   for (const auto& family : registry->Collect()) {
     std::string labels;

@@ -163,8 +163,7 @@ bool is_merge_patch(std::string_view type) {
 
 body_rule native_dialect::body_limit(const http_request& head) const {
   // Each byte of a message may be written as an escape of six.
-  if (head.path.find("/~schedules/") != std::string_view::npos ||
-      head.path.find("/%7Eschedules/") != std::string_view::npos)
+  if (head.path.find("schedules/") != std::string_view::npos && target_path::of(head.path).kind == place_kind::schedule)
     return {8 * queue::schedule_body_bytes_max, problem_type::request_too_large};
   if (head.path.ends_with("/~settings")) {
     // A PUT can carry dialect_data. Its values are often JSON themselves, so their quotes are escaped.

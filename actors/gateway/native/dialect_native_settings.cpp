@@ -57,7 +57,8 @@ std::string partition_conflict(std::string_view name, const queue::configure& ch
     return "The queue has " + std::to_string(had) + " partitions. That number can be raised, but not lowered.";
   if (wanted == 1) return {};
   if (auto conflict = conflict_with_partitions(name, next); !conflict.empty()) return conflict;
-  if (had == 1 && is_valid(next)) return "A queue with subscriptions cannot be partitioned. Delete them first.";
+  if (had == 1 && is_valid(next))
+    return "A queue with subscriptions, or with schedules that have a group, cannot be partitioned. Delete them first.";
   return {};
 }
 

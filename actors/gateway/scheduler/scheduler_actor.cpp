@@ -139,4 +139,6 @@ caf::actor spawn_scheduler(caf::actor_system& system, scheduler_options options)
   return system.spawn(run_shell<scheduler_actor, scheduler_options>, std::move(options));
 }
 
+void register_metrics(prometheus::Registry& registry) { static_cast<void>(schedule_metrics(registry)); }
+
 } // namespace burrow::schedules

@@ -19,5 +19,7 @@ struct scheduler_options {
 
 /// Understands schedules_notice from the replicas (see use_scheduler). Exits if its dispatcher does.
 [[nodiscard]] caf::actor spawn_scheduler(caf::actor_system& system, scheduler_options options);
+/// Adds the metrics burrow_schedule_* without starting a scheduler, for the list of all metrics.
+void register_metrics(prometheus::Registry& registry);
 
 } // namespace burrow::schedules

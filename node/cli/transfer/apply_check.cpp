@@ -59,8 +59,7 @@ class cluster_model {
       ++accounts_[account_part(source)].subscriptions;
       delivery_queues_.insert(source + '@' + step_text(entry.second, "id"));
     }
-    if (current.schedules)
-      for (const auto& entry : *current.schedules) ++accounts_[account_part(entry.first)].schedules;
+    if (current.schedules) add_schedules(*current.schedules);
     if (const auto guard = webhooks::address_guard::parse(facts.webhooks_allow))
       subscription_rules_.policy = std::make_shared<const webhooks::policy>(webhooks::policy_options{*guard});
   }
@@ -87,6 +86,13 @@ class cluster_model {
 
   void add_queue(const std::string& name) {
     if (queues_.insert(name).second) ++accounts_[account_part(name)].queues;
+  }
+
+  void add_schedules(const std::map<std::string, step_json>& schedules) {
+    for (const auto& [name, definition] : schedules) {
+      ++accounts_[account_part(name)].schedules;
+      if (definition.at("message").contains("group")) grouped_schedules_.insert(name);
+    }
   }
 
   step_verdict check_queue_count(const std::string& name) {
@@ -138,6 +144,9 @@ class cluster_model {
                                                  facts_.partitions_max));
     if (subscriptions_[name] > 0)
       return refuse_step(exit_usage, "a queue with subscriptions cannot be partitioned; delete them first");
+    if (const auto grouped = grouped_schedules_.lower_bound(name + '/');
+        grouped != grouped_schedules_.end() && grouped->starts_with(name + '/'))
+      return refuse_step(exit_usage, fmt::format("the schedule {} has a group; remove that first", *grouped));
     auto conflict = partition_conflict_of(queue_part(name), wanted);
     return conflict.empty() ? std::nullopt : refuse_step(exit_usage, std::move(conflict));
   }
@@ -179,6 +188,7 @@ class cluster_model {
     auto& count = accounts_[account_part(step.name)].schedules;
     if (step.action == "delete") {
       --count;
+      grouped_schedules_.erase(step.name);
       return std::nullopt;
     }
     if (auto refusal = check_version(queue::version_schedules)) return refusal;
@@ -234,7 +244,7 @@ class cluster_model {
   const definitions& current_;
   const apply_facts& facts_;
   subscription_rules subscription_rules_;
-  std::set<std::string> tenants_, certificates_, queues_, delivery_queues_;
+  std::set<std::string> tenants_, certificates_, queues_, delivery_queues_, grouped_schedules_;
   std::map<std::string, queue::queue_rules> rules_;  ///< by ACCOUNT/QUEUE
   std::map<std::string, std::size_t> subscriptions_; ///< by source
   std::map<std::string, account_use> accounts_;

@@ -40,6 +40,9 @@ class definitions_reader {
     return std::nullopt;
   }
 
+  /// After read(): the version of the queue machine.
+  [[nodiscard]] std::uint64_t version() const { return facts_.version; }
+
   /// After read(). Sets `code` on failure.
   std::optional<apply_facts> read_facts(int& code) {
     const auto settings = cluster_.get("/admin/v1/config");
@@ -147,8 +150,11 @@ int export_definitions(const cli_context& context) {
   int code = exit_done;
   auto client = cli_client::make(context, code);
   if (!client) return code;
-  const auto all = definitions_reader(*client, !context.quiet).read(code);
+  definitions_reader reader(*client, !context.quiet);
+  auto all = reader.read(code);
   if (!all) return code;
+  // Until the upgrade is finalized, 0.2.0 can still read the file.
+  if (reader.version() < queue::version_schedules && all->schedules.value().empty()) all->schedules.reset();
   const auto text = definitions_text(*all);
   if (!context.has("out")) {
     keep_piped_output_exact();
@@ -286,8 +292,7 @@ constexpr cli_flag apply_definitions_flags[] = {
     {"dry-run", "", "Show and check the plan, but change nothing."},
     {"prune", "",
      "Also delete keys, queue settings, subscriptions and schedules that are not in the file. Tenants and messages are "
-     "kept, "
-     "except for the backlog of a deleted subscription."},
+     "kept, except for the backlog of a deleted subscription."},
     {"keys-to", "DIR",
      "Create missing keys and webhooks, and write their new secrets here. Default: only report them."},
 };
@@ -298,8 +303,7 @@ std::vector<cli_command> definition_commands() {
   return {
       {"export", "burrow export [--out FILE]",
        "Write tenants, their limits, key descriptions, queue settings, subscriptions and schedules as JSON. The output "
-       "contains "
-       "no secrets and no messages.",
+       "contains no secrets and no messages.",
        "  burrow export --out cluster.json\n", export_definitions_flags, 0, 0, export_definitions},
       {"apply", "burrow apply -f FILE [--dry-run] [--prune] [--keys-to DIR]",
        "Make the cluster match a file of burrow export. The command shows its plan and asks before it changes "

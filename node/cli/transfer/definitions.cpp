@@ -300,9 +300,10 @@ std::string definitions_text(const definitions& all) {
     auto& list = out["subscriptions"] = definition::array();
     for (const auto& entry : *all.subscriptions) list.push_back(exported_subscription(entry.second));
   }
-  // Left out if it is empty, so that earlier releases can read the file.
-  if (all.schedules)
-    for (const auto& entry : *all.schedules) out["schedules"].push_back(entry.second);
+  if (all.schedules) {
+    auto& list = out["schedules"] = definition::array();
+    for (const auto& entry : *all.schedules) list.push_back(entry.second);
+  }
   return out.dump(2) + '\n';
 }
 
@@ -334,7 +335,7 @@ result<definitions> parse_definitions(std::string_view text) {
   if (why.empty()) why = section_mistake(*parsed, "keys", key_defaults(), add_key, out);
   if (why.empty()) why = section_mistake(*parsed, "queues", queue_defaults(), add_queue, out);
   if (why.empty()) why = section_mistake(*parsed, "subscriptions", subscription_defaults(), add_subscription, out);
-  const bool is_json = json_is_valid(text.substr(std::min(text.find('{'), text.size())));
+  const bool is_json = text.find('{') < text.find("burrow_definitions") && json_is_valid(text.substr(text.find('{')));
   if (why.empty())
     why = section_mistake(*parsed, "schedules", schedule_defaults(), is_json ? add_schedule : add_yaml_schedule, out);
   if (!why.empty()) return error{errc::invalid_parameter, std::move(why)};

@@ -28,7 +28,7 @@ std::string steps_text(const apply_plan& plan) {
 /// Why the plan between two YAML files would fail; empty if it would not.
 std::string refusal_between(const std::string& current, const std::string& wanted, const apply_facts& facts = {}) {
   auto from = parse_definitions("{burrow_definitions: 1, " + current + "}").value();
-  for (auto* const section : {&from.tenants, &from.queues, &from.subscriptions})
+  for (auto* const section : {&from.tenants, &from.queues, &from.subscriptions, &from.schedules})
     if (!*section) section->emplace();
   if (!from.keys) from.keys.emplace();
   const auto to = parse_definitions("{burrow_definitions: 1, " + wanted + "}").value();
@@ -215,6 +215,9 @@ TEST_CASE("apply finds the step that the cluster would refuse") {
   CHECK(refusal_between("", key).starts_with("No tenant"));
   const std::string partitioned = "queues: [{queue: t/a, settings: {partitions: 2}}]";
   CHECK(refusal_between(copies, partitioned).find("with subscriptions") != std::string::npos);
+  const std::string grouped = "schedules: [{queue: t/a, name: s, every: 1m, message: {body: x, group: g}}]";
+  CHECK(refusal_between(grouped, partitioned).find("t/a/s has a group") != std::string::npos);
+  CHECK(refusal_between(partitioned, grouped).find("cannot have a group") != std::string::npos);
   CHECK(refusal_between(partitioned, copies).find("several partitions") != std::string::npos);
   apply_facts facts;
   facts.queues_max = 2;
