@@ -4,6 +4,7 @@
 #include "node/base/text.hpp"
 #include "node/cli/cli_offline.hpp"
 #include "node/cli/help.hpp"
+#include "node/cli/worker/cli_work.hpp"
 #include "node/version.hpp"
 
 #include <fmt/format.h>
@@ -233,7 +234,7 @@ std::vector<cli_command> all_commands() {
         doctor_commands,       config_commands,         context_commands,      bench_commands,        simulate_commands,
         backup_commands,       shard_commands,          recover_commands,      cluster_commands,      change_commands,
         upgrade_commands,      definition_commands,     queue_export_commands, queue_import_commands, cert_commands,
-        subscription_commands, schedule_commands,       completion_commands})
+        subscription_commands, schedule_commands,       work_commands,         completion_commands})
     for (auto& command : part()) all.push_back(std::move(command));
   all.push_back({"version",
                  "burrow version",
@@ -332,6 +333,8 @@ int run_words(std::vector<std::string> words, int (*simulator)(const cli_context
   const cli_command* command = find_command(all, words);
   if (!command) return unknown_command(all, named);
   words.insert(words.begin(), before.begin(), before.end());
+  // The umask also covers the directories and files that RocksDB creates. The commands of a worker keep the user's.
+  if (command->name != "work") ::umask(S_IRWXG | S_IRWXO);
   return command->name == "serve" ? serve_command(words) : run_command(*command, words);
 }
 
@@ -339,8 +342,6 @@ int run_words(std::vector<std::string> words, int (*simulator)(const cli_context
 
 int run_cli(int argc, char** argv, int (*simulator)(const cli_context&)) {
   open_output();
-  // The umask also covers the directories and files that RocksDB creates.
-  ::umask(S_IRWXG | S_IRWXO);
   try {
     return output_code(run_words({argv + std::min(argc, 1), argv + argc}, simulator));
   } catch (const nlohmann::json::exception& failure) {

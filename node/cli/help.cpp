@@ -15,18 +15,17 @@ constexpr std::string_view overview_text = R"(usage: burrow COMMAND [ARGUMENT...
 Run a node and use queues (try burrow serve, and then burrow queue put demo/jobs 'first message'):
   serve         Start a node
   queue         Send, receive, inspect and redrive messages; configure queues
+  work          Run a command for each message of a queue, or post it to a URL
   subscription  Deliver copies of messages to other queues and to webhooks
   schedule      Send messages at recurring times
   export        Write tenants, keys, queue settings, subscriptions and schedules to a file
   apply         Make the cluster match such a file
   config        Check and show node settings; list metrics
-
 Control access:
   tenant        Manage tenants and their limits
   key           Create, rotate and revoke keys
   cert          Create and inspect TLS certificates
   auth          Allow nodes to start without authentication again
-
 Monitor:
   status        Show the health of a node
   top           Show live activity
@@ -35,7 +34,6 @@ Monitor:
   shards        List shards with their leaders and replicas
   events        Show recent cluster events
   audit         Show the audit log
-
 Maintain and recover:
   node          Drain or remove a node
   shard         Move or repair a shard, or choose its leader
@@ -44,7 +42,6 @@ Maintain and recover:
   backup        Create, list and verify backups
   restore       Restore a cluster or one tenant from a backup
   recover       Form a new cluster from the surviving nodes
-
 Tools:
   context       Save endpoints and switch between them
   bench         Measure throughput and latency

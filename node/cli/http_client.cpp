@@ -2,6 +2,7 @@
 
 #include "actors/transport/outbound/curl_request.hpp"
 #include "node/base/text.hpp"
+#include "node/cli/http_cancellation.hpp"
 #include "node/cli/http_credentials.hpp"
 
 #include <fmt/format.h>
@@ -18,6 +19,8 @@ namespace burrow {
 namespace {
 
 constexpr std::size_t reply_bytes_max = std::size_t{64} << 20;
+
+thread_local int cancel_descriptor = -1;
 
 /// The state of one request, which libcurl's callbacks fill in.
 struct http_transfer {
@@ -136,8 +139,10 @@ class http_client::session {
       }
       const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - steady_clock::now()).count();
       int ready = 0;
-      if (curl_multi_poll(multi, nullptr, 0, static_cast<int>(std::clamp<long>(left, 0, 60'000)), &ready) != CURLM_OK)
-        break;
+      const auto wait_ms = static_cast<int>(std::clamp<long>(left, 0, 60'000));
+      curl_waitfd cancel{cancel_descriptor, CURL_WAIT_POLLIN, 0};
+      if (curl_multi_poll(multi, &cancel, cancel.fd < 0 ? 0 : 1, wait_ms, &ready) != CURLM_OK) break;
+      if (cancel.revents != 0 && ready == 1) break; // a response that is arriving is still read
       if (ready > 0) {
         deadline = steady_clock::now() + timeout;
       } else if (left <= 0) {
@@ -196,6 +201,8 @@ class http_client::session {
   curl_multi_ptr connections_{nullptr, ::curl_multi_cleanup}; ///< keeps the connection open between requests
   std::unique_ptr<curl_request> request_;
 };
+
+void cancel_requests_on(int descriptor) { cancel_descriptor = descriptor; }
 
 std::string_view http_reply::field(std::string_view name) const {
   for (const auto& [key, value] : fields)

@@ -1,0 +1,132 @@
+// Posts each job to a URL. The request has no time limit, and only the start of the response is read.
+#include "actors/gateway/webhooks/retry.hpp"
+#include "actors/transport/outbound/curl_request.hpp"
+#include "node/base/text.hpp"
+#include "node/cli/worker/job_handler.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace burrow::work {
+namespace {
+
+constexpr long connect_timeout_s = 10;
+/// Of the headers and the body together.
+constexpr std::size_t response_bytes_max = std::size_t{256} << 10;
+
+bool is_http_url(const std::string& url) {
+  const std::unique_ptr<CURLU, decltype(&::curl_url_cleanup)> parsed(curl_url(), ::curl_url_cleanup);
+  return (url.starts_with("http://") || url.starts_with("https://")) && parsed &&
+         curl_url_set(parsed.get(), CURLUPART_URL, url.c_str(), 0) == CURLUE_OK;
+}
+
+/// Percent-encodes `%` and all that is not visible ASCII, which a header cannot carry unchanged.
+std::string header_text(std::string_view text) {
+  std::string out;
+  for (const char byte : text) {
+    if (byte > ' ' && byte < '\x7f' && byte != '%')
+      out += byte;
+    else
+      out += fmt::format("%{:02X}", static_cast<unsigned char>(byte));
+  }
+  return out;
+}
+
+outbound_headers job_headers(const claimed_message& message, const std::string& queue) {
+  const bool has_type =
+      !message.content_type.empty() && message.content_type.find_first_of("\r\n") == std::string::npos;
+  outbound_headers headers{{"Content-Type", has_type ? message.content_type : "application/octet-stream"},
+                           {"Burrow-Message-Id", header_text(message.id)},
+                           {"Burrow-Queue", header_text(queue)},
+                           {"Burrow-Attempt", std::to_string(message.attempt)},
+                           {"Burrow-Meta", message.meta}};
+  if (!message.group.empty()) headers.emplace_back("Burrow-Group", header_text(message.group));
+  if (!message.traceparent.empty()) headers.emplace_back("traceparent", header_text(message.traceparent));
+  return headers;
+}
+
+CURLcode run_transfer(CURL* transfer, const poll_flag& cancel) {
+  const curl_multi_ptr multi(curl_multi_init(), ::curl_multi_cleanup);
+  if (!multi || curl_multi_add_handle(multi.get(), transfer) != CURLM_OK) return CURLE_FAILED_INIT;
+  auto code = CURLE_ABORTED_BY_CALLBACK;
+  curl_waitfd cancelled{cancel.get(), CURL_WAIT_POLLIN, 0};
+  for (int count = 0; cancelled.revents == 0 && curl_multi_perform(multi.get(), &count) == CURLM_OK;) {
+    if (const auto* const finished = curl_multi_info_read(multi.get(), &count)) {
+      code = finished->data.result;
+      break;
+    }
+    if (curl_multi_poll(multi.get(), &cancelled, 1, 60'000, nullptr) != CURLM_OK) break;
+  }
+  curl_multi_remove_handle(multi.get(), transfer);
+  return code;
+}
+
+std::uint64_t release_delay(const outbound_headers& headers) {
+  const auto header = std::ranges::find_if(headers, [](const auto& one) { return one.first == "retry-after"; });
+  if (header == headers.end()) return release_delay_s;
+  if (const auto seconds = parse_number(header->second)) return std::clamp<std::uint64_t>(*seconds, 1, seconds_max);
+  const auto now = std::chrono::duration_cast<duration>(std::chrono::system_clock::now().time_since_epoch());
+  const auto delay = webhooks::parse_retry_after(header->second, instant{now.count()});
+  return delay ? static_cast<std::uint64_t>(std::chrono::ceil<std::chrono::seconds>(*delay).count()) : release_delay_s;
+}
+
+job_result result_of_response(const outbound_response& reply) {
+  if (reply.status >= 200 && reply.status < 300) return {};
+  if (reply.status == 429) return {.kind = outcome::release, .after = release_delay(reply.headers)};
+  auto text = fmt::format("status {}: {}", reply.status, std::string_view(reply.body).substr(0, error_bytes_max));
+  text.erase(text.find_last_not_of(": \t\r\n") + 1);
+  return {.kind = reply.status == 422 ? outcome::reject : outcome::retry, .error = std::move(text)};
+}
+
+int note_connection(void* is_connected, char* /*remote_ip*/, char* /*local_ip*/, int /*remote_port*/,
+                    int /*local_port*/) {
+  *static_cast<bool*>(is_connected) = true;
+  return CURL_PREREQFUNC_OK;
+}
+
+class url_handler final : public job_handler {
+ public:
+  url_handler(std::string url, std::string queue)
+      : url_(std::move(url))
+      , queue_(std::move(queue)) {}
+
+  /// Each job has its own connection. If a reused one broke, it would be unknown whether the job had started.
+  job_result run(std::size_t /*slot*/, const claimed_message& message, const poll_flag& cancel) override {
+    bool is_connected = false;
+    curl_request post;
+    post.begin(url_, {response_bytes_max, true});
+    post.connect_directly();
+    post.set(CURLOPT_CONNECTTIMEOUT, connect_timeout_s);
+    post.set(CURLOPT_TCP_KEEPALIVE, 1L);
+    post.set(CURLOPT_PREREQFUNCTION, note_connection);
+    post.set(CURLOPT_PREREQDATA, &is_connected);
+    for (const char* const line : {"Expect:", "Connection: close"}) post.add_header_line(line);
+    post.add_headers(job_headers(message, queue_));
+    post.set_body(message.body);
+    const auto code = post.setup() == CURLE_OK ? run_transfer(post.handle(), cancel) : post.setup();
+    if (!is_connected)
+      return {.kind = outcome::release,
+              .error = fmt::format("cannot connect to the server of --url: {}", curl_easy_strerror(code)),
+              .never_started = true};
+    if (post.has_all_headers() && (code == CURLE_OK || post.is_body_truncated()))
+      return result_of_response(post.take_response());
+    return {.kind = outcome::retry,
+            .error = "broken response: " + (code == CURLE_OK ? "incomplete headers" : post.describe(code))};
+  }
+
+ private:
+  const std::string url_, queue_;
+};
+
+} // namespace
+
+result<std::unique_ptr<job_handler>> make_url_handler(const std::string& url, const std::string& queue) {
+  if (!initialize_curl()) return error{errc::config_invalid, "cannot initialize libcurl"};
+  if (!is_http_url(url))
+    return error{errc::config_invalid,
+                 fmt::format("--url must be an http:// or https:// URL, not \"{}\"", one_line(url, 80))};
+  return std::unique_ptr<job_handler>(std::make_unique<url_handler>(url, queue));
+}
+
+} // namespace burrow::work
