@@ -372,6 +372,19 @@ groups:
           summary: 'Webhook messages were dropped after their last attempt.'
           runbook_url: alerts.md#burrowwebhooksdropped
 
+      # A node counts the misses of an outage before its first scrape, which increase() cannot see.
+      - alert: BurrowScheduleMissed
+        expr: |
+          sum by (cluster) (
+            increase(burrow_schedule_missed_total[15m]) > 0
+            or (burrow_schedule_missed_total > 0 and time() - process_start_time_seconds < 900)
+            or increase(burrow_schedule_runs_total{result="unknown_time_zone"}[15m]) > 0
+          )
+        labels: {severity: warning}
+        annotations:
+          summary: 'A schedule has missed a run.'
+          runbook_url: alerts.md#burrowschedulemissed
+
       # A rate, not a share: counting all requests by account would add a shared lookup to each of them.
       - alert: BurrowAccountLimited
         expr: sum by (cluster, account, reason) (rate(burrow_account_refused_total{reason=~"rate|limit"}[5m])) > 0.1

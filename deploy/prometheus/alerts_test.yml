@@ -425,6 +425,19 @@ tests:
       - {expr: *firing, eval_time: 7m, exp_samples: [{labels: '{alertname="BurrowSubscriptionFailing"}', value: 1}]}
       - {expr: *firing, eval_time: 14m, exp_samples: [{labels: '{alertname="BurrowWebhookGone"}', value: 1}]}
 
+  - name: a schedule misses a run, and later as many during an outage
+    interval: 1m
+    input_series:
+      - {series: 'burrow_schedule_missed_total{instance="n1"}', values: '0x20 1x20 _x19 1x30'}
+      - {series: 'process_start_time_seconds{instance="n1"}', values: '0x41 _x19 3660x30'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 18m, exp_samples: []}
+      - {expr: *firing, eval_time: 23m, exp_samples: [{labels: '{alertname="BurrowScheduleMissed"}', value: 1}]}
+      - {expr: *firing, eval_time: 40m, exp_samples: []}
+      - {expr: *firing, eval_time: 63m, exp_samples: [{labels: '{alertname="BurrowScheduleMissed"}', value: 1}]}
+      - {expr: *firing, eval_time: 80m, exp_samples: []}
+
   - name: an account is over its rate
     interval: 1m
     input_series:
