@@ -114,7 +114,7 @@ burrow_test(sim_mutations_apply PART suites COMMAND python3 test/sim/mutations/r
 
 # Every test/node/NAME_test.py is a quick suite unless it is listed here.
 set(timing_suites fairness rates weights)
-set(other_suites horizon keystone package prometheus sqs_move unsaved_map upgrade upgrade_0_2 zone_leaders)
+set(other_suites horizon keystone package prometheus schedule_cluster sqs_move unsaved_map upgrade upgrade_0_2 zone_leaders)
 file(GLOB node_suites CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/node node/*_test.py)
 list(TRANSFORM node_suites REPLACE "_test\\.py$" "")
 list(REMOVE_ITEM node_suites ${timing_suites} ${other_suites})
@@ -191,6 +191,11 @@ foreach(suite backup_safety combinations restore tasks)
   burrow_test(${suite} PART scenarios COST 300 TIMEOUT 3000 ALONE COMMAND python3 test/node/${suite}_test.py --full)
 endforeach()
 burrow_test(webhooks PART scenarios COST 300 COMMAND python3 test/node/webhooks_test.py --full)
+burrow_test(schedules PART scenarios COST 60 COMMAND python3 test/node/schedules_test.py --full)
+burrow_test(schedule_cluster PART scenarios COST 90
+  COMMAND python3 test/node/schedule_cluster_test.py failover all_zones)
+burrow_test(schedules PART timing COST 200 ALONE COMMAND python3 test/node/schedule_cluster_test.py --timing midnight)
+burrow_test(cron_parser PART clients COST 30 COMMAND python3 test/node/schedule_cluster_test.py cron_parser)
 burrow_test(webhook_receivers PART scenarios COST 120 COMMAND python3 test/node/webhook_receivers_test.py --full)
 burrow_test(partitions PART scenarios COST 150 HEAVY COMMAND python3 test/node/partitions_test.py --full)
 burrow_test(account_limits_all_shards PART scenarios COST 90

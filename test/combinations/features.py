@@ -218,6 +218,9 @@ FEATURES = [
     Feature('webhook', enable=subscribe_url),
     Feature('subscription_target', set_up=feed_from_upstream),
 
+    Feature('schedules', set_up=operations.create_idle_schedule, step=operations.run_schedule,
+            finish=operations.check_idle_schedule),
+
     Feature('long_delays', shapes='delay', shape=delay_long),
     Feature('named_ids', shapes='name', shape=name_or_replace),
     Feature('due_times', needs=('delays',), options={'due_times': True}),
@@ -256,7 +259,7 @@ PARTITIONED, RESTARTS = 'partitions|partition_growth', 'rolling_restart|leader_d
 
 # Values of one setting, and features that get 503 until an upgrade is finalized.
 ALTERNATIVES = ['fifo_groups fair_groups', 'reject drop_oldest', 'roles worker_role',
-                'unfinalized_upgrade back_off|take_rate|outcomes|due_times|if_claimed|worker_role']
+                'unfinalized_upgrade back_off|take_rate|outcomes|due_times|if_claimed|worker_role|schedules']
 
 # Burrow refuses whichever of the two is enabled second. The test checks that.
 REFUSED = [f'{PARTITIONED} priorities|queue_subscription|webhook', 'fifo_groups|fair_groups priorities']

@@ -1,11 +1,12 @@
 """Steps that run a command or lower a limit under load, and check that a command did what it printed."""
+import datetime
 import json
 import os
 import re
 import time
 
 from .deployment import EXIT_DONE, SHARDS, Violation, attempts, eventually
-from .ledger import DEAD_LETTERS, QUEUE, SPARE, describe
+from .ledger import DEAD_LETTERS, QUEUE, SPARE, Message, describe
 
 OWN_QUEUES = (QUEUE, DEAD_LETTERS, SPARE)
 SETTLING_SECONDS = 20  # for results that are due when a command returns, apart from moves in progress
@@ -227,6 +228,41 @@ def delete_tenant(scenario):
     action = f'restore --tenant after tenant delete printed that it restored {json.loads(result.stdout)["messages"]}'
     time.sleep(RESTORE_WATCH_SECONDS)
     eventually(lambda: find_wrong_copy(scenario, account, OWN_QUEUES, expected, None, action), SETTLING_SECONDS)
+
+
+def call_schedule(scenario, method, name, body=None):
+    path = scenario.path(f'/~schedules{name}')
+    return scenario.deployment.call(method, path, body, scenario.keys['owner'].token).json()
+
+
+def run_schedule(scenario):
+    """Lets a schedule send under load. The audit then follows its message like any other."""
+    message = Message(len(scenario.ledger.messages), 'schedule', padding=10)
+    scenario.ledger.messages.append(message)
+    call_schedule(scenario, 'PUT', '/tick', {'every': 10, 'message': {'body': json.loads(message.body)}})
+    time.sleep(9.7)
+    scenario.run_load()
+    for _ in attempts():
+        if (last := call_schedule(scenario, 'GET', '/tick')['last']) and last['result'] == 'sent':
+            break
+        scenario.run_load(0, 1)  # the queue may be full
+    else:
+        raise Violation(f'NEVER SUCCEEDS: a schedule has sent nothing; its last run is {last}')
+    paused = call_schedule(scenario, 'PATCH', '/tick', {'paused': True})
+    due, created = map(datetime.datetime.fromisoformat, (paused['last']['due'], paused['created']))
+    message.unknown_attempts = (due - created) // datetime.timedelta(seconds=10) - paused['missed'] - 1
+    message.outcome = 'confirmed'
+    message.note(f'its schedule shows {paused["last"]}')
+
+
+def create_idle_schedule(scenario):
+    call_schedule(scenario, 'PUT', '/idle', {'every': 86400, 'message': {}})
+
+
+def check_idle_schedule(scenario):
+    is_kept = 'idle' in [item['name'] for item in call_schedule(scenario, 'GET', '')]
+    if is_kept == scenario.has('recreate'):
+        raise Violation('a schedule has outlived its queue' if is_kept else 'LOST: a schedule has disappeared')
 
 
 NEIGHBOUR_BODIES = [f'neighbour {number:02}' for number in range(30)]

@@ -21,6 +21,7 @@ from browser import Browser  # noqa: E402
 from cluster_pages import cluster  # noqa: E402
 from large_pages import TIMING, first_look, foreign, keyboard, large, many_messages, many_tabs  # noqa: E402
 from partition_pages import partitions  # noqa: E402
+from schedule_pages import schedules  # noqa: E402
 from stand_in import StandIn  # noqa: E402
 from subscription_pages import subscriptions  # noqa: E402
 from webhook_receiver import ALLOW_RECEIVER  # noqa: E402
@@ -414,6 +415,7 @@ def main():
             for way in (queues, messages, put_and_purge, settings, dead_letters, job_errors, search):
                 part(way, b, client)
             part(subscriptions, b, check, client)
+            part(schedules, b, check, client)
             part(partitions, b, check, client)
             three = stack.enter_context(Cluster(3, ['--shards', '4']))
             if not wanted or 'cluster' in wanted:

@@ -43,6 +43,7 @@ check 'the service has a user of its own' '[ "$(stat -c %U /var/lib/burrow)" = b
 check 'burrow status answers' serves
 check 'nobody else is operator' '! setpriv --reuid=nobody --clear-groups burrow status'
 check 'a message is put' 'burrow tenant create demo && burrow queue put demo/jobs first'
+check 'the service knows time zones' 'burrow schedule set demo/later s --cron @yearly --time-zone Asia/Tokyo x'
 check 'the man page is there' 'zcat /usr/share/man/man1/burrow.1.gz | grep "^.SH SYNOPSIS"'
 check 'the manual is there' '[ -f /usr/share/doc/burrow-queue/manual/README.md ]'
 check 'the alert rules are there' '[ -f /usr/share/burrow/prometheus/alerts.yml ]'

@@ -180,7 +180,7 @@ def image(checks, scratch):
     checks.check('in at most 85 MiB', size <= 85, f'{size:.1f} MiB')
     licensed = {name for name in os.listdir(scratch + '/root/usr/share/doc') if os.listdir(f'{scratch}/root/usr/share/doc/{name}')}
     checks.check('with licences', all(any(name.startswith(wanted) for name in licensed) for wanted in
-                                      ('burrow', 'libc6', 'librocksdb', 'libssl', 'libboost', 'ca-certificates')), licensed)
+                                      ('burrow', 'libc6', 'librocksdb', 'libssl', 'libboost', 'ca-certificates', 'libcctz', 'tzdata')), licensed)
     if os.geteuid() != 0:
         checks.skip('the image runs', 'needs root')
         return
@@ -210,6 +210,9 @@ def image(checks, scratch):
         words = yaml.safe_load(words) + ['--endpoint', f'http://127.0.0.1:{admin}']
         done = run(*words, **inside)
         trusts_its_bundle(checks, scratch + '/root', f'https://127.0.0.1:{http}', inside)
+        zoned = run('/usr/bin/burrow', 'tenant', 'create', 'shop', *words[-2:], **inside), run(
+            '/usr/bin/burrow', 'schedule', 'set', 'shop/q', 's', '--cron', '@daily', '--time-zone', 'Asia/Kolkata', 'x', *words[-2:], **inside)
+        checks.check('it knows time zones', 'T18:30:00' in zoned[1].stdout, zoned)
         checks.check('its health check is content', done.returncode == 0 and 'can lose' in done.stdout, done.stdout + done.stderr)
     finally:
         process.kill()

@@ -1,0 +1,31 @@
+"""The Schedules tab of a queue."""
+from urllib.parse import quote
+
+from scheduled import define, schedule_path
+from subscription_pages import MARKUP
+
+TABLE = 'table.schedules'
+
+
+def schedules(b, check, client):
+    name = f'news/digests/{quote(MARKUP)}'
+    b.open('#queue/news/digests/schedules')
+    check('a queue without schedules says so', b.shows('This queue has no schedules.'))
+    define(client, name, '30 2 29 2 *', time_zone='Europe/Berlin', overlap='skip')
+    b.again()
+    check('a schedule shows its name as text, its timing and its next run',
+          all(b.shows(text, TABLE) for text in (MARKUP, '30 2 29 2 * in Europe/Berlin · skips overlaps', '29 Feb, 01:30:00 UTC')))
+    check('schedules: every control has a name', not (nameless := b.nameless()), nameless)
+    b.picture('schedules')
+    b.size(360, 740)
+    check('schedules: the page fits a phone', not b.sticks_out(360))
+    b.picture('schedules-360')
+    b.size(1280)
+    b.click('Pause', TABLE)
+    check('it is paused', b.shows('paused', TABLE) and client.call('GET', schedule_path(name)).json()['paused'])
+    b.click('Resume', TABLE)
+    check('and resumed', b.shows('29 Feb', TABLE))
+    b.click('Delete', TABLE)
+    b.click('Delete schedule', 'dialog')
+    check('and deleted', b.shows('This queue has no schedules.') and client.call('GET', schedule_path(name)).status == 404)
+    check('schedules: the console is silent', not (said := b.complaints()), said)
