@@ -37,7 +37,7 @@ def allowed(method, path, of_account=False):
         return None
     if of_account:
         return OF_ACCOUNT[path.removeprefix('/admin/v1/').partition('?')[0]] - {'operator'}
-    if path in ('/', '/openapi.json', '/problems/{slug}', '/healthz/live', '/healthz/ready'):
+    if path in ('/', '/openapi.json', '/problems/{slug}') or path.startswith('/healthz/'):
         return None
     if path in ('/metrics', '/admin/v1/status'):
         return {'monitor', 'operator'}

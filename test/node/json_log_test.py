@@ -47,8 +47,8 @@ def main():
             checks.check('the banner keeps its text', any(node.data in one['message'] for one in lines), lines)
             checks.check('the last message is logged too', any(one['message'] == 'stopped' for one in lines))
             put = [one for one in lines if one.get('method') == 'PUT']
-            checks.check('an access line has fields', [(one['path'], one['bytes_in']) for one in put] ==
-                         [('/v1.0/shop/"q\\/m', 4)], put)
+            checks.check('an access line has fields', [(one['path'], one['status']) for one in put] ==
+                         [('/v1.0/shop/"q\\/m', 201)], put)
             checks.check('no secret or control character is logged', SECRET not in text and '\x1b' not in text)
             checks.check('standard output is exactly the audit log', read(output) == read(node.data + '/audit.log'), read(output))
     return checks.finish()

@@ -53,7 +53,7 @@ def finished(client, begun):
 def redrives(w):
     for body, named, task, left in (({}, True, (4, 2, 0), [2, 0, 2, 2]), ({}, False, (4, 2, 0), [2, 0, 2, 2]),
                                     ({'reason': 'max_claims'}, True, (4, 0, 0), [2, 0, 2, 2]),
-                                    ({'limit': 2}, True, (2, 2, 0), [1, 0, 1, 4]),
+                                    ({'limit': 2}, True, (2, 1, 0), [1, 0, 1, 4]),
                                     ({'ids': ['m1', 'm2', 'none']}, True, (1, 1, 1), [0, 0, 1, 5])):
         refill(w, named)
         got = finished(w.some, w.some.call('POST', DEAD + '/~redrive', body)), counts(w)

@@ -118,7 +118,7 @@ def mistakes(node, receiver, hook):
             (2, 'NAME: VALUE', 'create', 'shop/x', '--url', url, '--header', 'no colon'),
             (2, 'header', 'create', 'shop/x', '--url', url, '--header', 'A: b\r\nC: d'),
             (2, '--max-attempts must be 1 to 1000', 'create', 'shop/x', '--url', url, '--max-attempts', '0'),
-            (2, 'cannot read', 'create', 'shop/x', '--url', url, '--secret-file', node.scratch + '/missing'),
+            (2, 'cannot be read', 'create', 'shop/x', '--url', url, '--secret-file', node.scratch + '/missing'),
             (5, hook['id'], 'create', 'shop/orders', '--url', url),
             (5, 'exists; choose a new file', 'create', 'shop/x', '--url', url, '--out', node.scratch + '/hook.secret'),
             (2, 'without ACCOUNT/', 'create', 'shop/x', '--queue', 'shop/audit'),

@@ -399,7 +399,7 @@ std::vector<cli_command> backup_commands() {
        "shard. It needs no running node.",
        "  burrow backup verify /var/backups/burrow/monday\n  burrow backup verify /mnt/b --output json\n",
        backup_verify_flags, 1, 1, verify},
-      {"restore", "burrow restore --from TARGET (--data DIRECTORY | --tenant NAME | --queue ACCOUNT/QUEUE | --dry-run)",
+      {"restore", "burrow restore --from TARGET (--data DIR | --tenant NAME | --queue ACCOUNT/QUEUE | --dry-run)",
        "Restore a backup. With --data, this fills a data directory for the first node of a new cluster, and needs no "
        "running node. With --tenant, the running cluster restores one tenant's queues and messages. With --queue, it "
        "adds the messages that one queue lacks. Repeat either of these to continue after an interruption.",

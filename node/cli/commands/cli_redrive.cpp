@@ -83,13 +83,13 @@ int report_forecast(const cli_context& context, const cli_json& forecast) {
   return forecast.contains("error") ? cli_error(exit_failed, one_line(forecast.value("error", ""), 500)) : exit_done;
 }
 
-/// The exit code for a task in this state. Says on stderr why it is not 0.
+/// The exit code for a task in this state. Failures and skipped messages are explained on stderr.
 int report_outcome(const cli_json& task) {
   const auto state = task.value("state", "");
   if (task.contains("error")) return cli_error(exit_failed, one_line(task.value("error", ""), 500));
   if (state == "cancelled" || state == "failed") return exit_failed;
   const auto skipped = count_of(task, "skipped"), missing = count_of(task, "failed");
-  if (state != "done" || skipped + missing == 0) return exit_done;
+  if (state != "done") return exit_done;
   if (skipped > 0)
     fmt::print(stderr,
                "warning: {} skipped and still in the queue. A message is skipped if it is hidden, has no source queue, "
@@ -97,7 +97,7 @@ int report_outcome(const cli_json& task) {
                "later, or with --to.\n",
                human_count(skipped));
   if (missing > 0) fmt::print(stderr, "warning: {} of the ids did not exist in the queue\n", human_count(missing));
-  return exit_warnings;
+  return exit_done; // as in earlier releases: scripts read the counts
 }
 
 int redrive(const cli_context& context) {

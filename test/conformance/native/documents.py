@@ -14,7 +14,7 @@ from matrix import Client, Node
 # of info) is not used here; schemas became JSON Schema 2020-12, which they are checked against by themselves.
 ENVELOPE = '/usr/share/openapi-specification/schemas/v3.0/schema.yaml'
 NAMES = ('ttl hide limit marker match_hidden detail wait persistent order priority cursor on_empty receipt prefix '
-         'include_empty match_meta take purge').split()
+         'include_empty match_meta take purge copies keep_origin').split()
 
 
 def without_schemas(value):

@@ -16,7 +16,7 @@ struct task_shards {
   moves_fixture& home = shards[0];
 
   task_shards() {
-    for (std::uint16_t n = 0; n < shards.size(); ++n) reset(n);
+    for (std::size_t n = 0; n < shards.size(); ++n) reset(static_cast<std::uint16_t>(n));
   }
   void reset(std::uint16_t number) {
     shards.at(number) = {};
