@@ -90,11 +90,11 @@ std::string shown_text(std::string_view text, std::size_t columns) {
 }
 
 class access_writer {
-public:
+ public:
   access_writer()
-    : threads_(std::make_shared<spdlog::details::thread_pool>(access_lines_max, 1)),
-      to_(std::make_shared<spdlog::async_logger>("access", std::make_shared<spdlog::sinks::stderr_sink_mt>(), threads_,
-                                                 spdlog::async_overflow_policy::overrun_oldest)) {
+      : threads_(std::make_shared<spdlog::details::thread_pool>(access_lines_max, 1))
+      , to_(std::make_shared<spdlog::async_logger>("access", std::make_shared<spdlog::sinks::stderr_sink_mt>(),
+                                                   threads_, spdlog::async_overflow_policy::overrun_oldest)) {
     to_->set_formatter(line_formatter(true));
   }
   ~access_writer() {
@@ -117,7 +117,7 @@ public:
               shown_text(r.path, path_columns), r.status, r.seconds, r.bytes_in, r.bytes_out, r.request_id);
   }
 
-private:
+ private:
   // The logger holds its threads weakly, as it may be the last to go.
   std::shared_ptr<spdlog::details::thread_pool> threads_;
   std::shared_ptr<spdlog::async_logger> to_;

@@ -30,7 +30,8 @@ prometheus::Gauge& backup_failing_gauge(prometheus::Registry& registry) {
                 "not delete old backups.");
 }
 
-node_metrics::node_metrics(const std::shared_ptr<prometheus::Registry>& registry) : registry_(registry) {
+node_metrics::node_metrics(const std::shared_ptr<prometheus::Registry>& registry)
+    : registry_(registry) {
   auto& r = *registry_;
   mark_starting(r, false);
   foreign_nodes_gauge(r);

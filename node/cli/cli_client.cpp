@@ -18,13 +18,24 @@ namespace {
 
 int exit_of(int status) {
   switch (status) {
-    case 400: case 405: case 413: case 414: case 415: case 422: case 431: return exit_usage;
-    case 401: case 403: return exit_not_allowed;
-    case 404: return exit_not_found;
-    case 409: case 412: case 428: return exit_refused;
-    case 429: return exit_limited;
-    case 408: case 503: case 504: return exit_unreachable;
-    default: return exit_failed;
+  case 400:
+  case 405:
+  case 413:
+  case 414:
+  case 415:
+  case 422:
+  case 431: return exit_usage;
+  case 401:
+  case 403: return exit_not_allowed;
+  case 404: return exit_not_found;
+  case 409:
+  case 412:
+  case 428: return exit_refused;
+  case 429: return exit_limited;
+  case 408:
+  case 503:
+  case 504: return exit_unreachable;
+  default: return exit_failed;
   }
 }
 

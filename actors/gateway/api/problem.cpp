@@ -114,57 +114,57 @@ const problem_facts& facts_of(problem_type type) { return problem_table[static_c
 problem_type problem_of(errc code) {
   using enum problem_type;
   switch (code) {
-    case errc::queue_not_found: return queue_not_found;
-    case errc::message_not_found: return message_not_found;
-    case errc::account_not_found: return account_not_found;
-    case errc::receipt_stale: return receipt_stale;
-    case errc::receipt_required: return receipt_required;
-    case errc::etag_mismatch: return etag_mismatch;
-    case errc::already_exists: return already_exists;
-    case errc::body_too_large: return body_too_large;
-    case errc::too_large: return request_too_large;
-    case errc::batch_rejected: return batch_rejected;
-    case errc::idempotency_key_reused: return idempotency_key_reused;
-    case errc::idempotency_in_progress: return idempotency_in_progress;
-    case errc::dedupe_full: return dedupe_full;
-    case errc::quota_exceeded: return quota_exceeded;
-    case errc::queue_full: return queue_full;
-    case errc::queue_paused: return queue_paused;
-    case errc::ttl_too_long: return ttl_too_long;
-    case errc::durability_unavailable: return durability_unavailable;
-    case errc::dead_letter_loop: return dead_letter_loop;
-    case errc::task_running: return task_running;
-    case errc::task_not_found: return task_not_found;
-    case errc::subscription_not_found: return subscription_not_found;
-    case errc::subscription_exists: return subscription_exists;
-    case errc::too_many_subscriptions: return quota_exceeded;
-    case errc::too_many_copies: return batch_too_large;
-    case errc::invalid_settings: return invalid_settings;
-    case errc::partitioned:
-    case errc::invalid_parameter: return invalid_parameter;
-    case errc::invalid_name: return invalid_name;
-    case errc::invalid_cursor: return invalid_cursor;
-    case errc::malformed: return invalid_json;
-    case errc::not_leader:
-    case errc::transferring: return no_leader;
-    case errc::moved:
-    case errc::behind:
-    case errc::busy: return overloaded;
-    case errc::no_space: return no_space;
-    case errc::unavailable: return unavailable;
-    case errc::draining: return draining;
-    case errc::too_many_waiters: return too_many_waiters;
-    case errc::timed_out:
-    case errc::quota_contended: return overloaded;
-    case errc::session_lost:
-    case errc::unknown_outcome: return commit_unknown;
-    case errc::ok:
-    case errc::not_here:
-    case errc::corrupt:
-    case errc::io_failed:
-    case errc::lost_writes:
-    case errc::config_invalid:
-    case errc::sync_failed: return internal;
+  case errc::queue_not_found: return queue_not_found;
+  case errc::message_not_found: return message_not_found;
+  case errc::account_not_found: return account_not_found;
+  case errc::receipt_stale: return receipt_stale;
+  case errc::receipt_required: return receipt_required;
+  case errc::etag_mismatch: return etag_mismatch;
+  case errc::already_exists: return already_exists;
+  case errc::body_too_large: return body_too_large;
+  case errc::too_large: return request_too_large;
+  case errc::batch_rejected: return batch_rejected;
+  case errc::idempotency_key_reused: return idempotency_key_reused;
+  case errc::idempotency_in_progress: return idempotency_in_progress;
+  case errc::dedupe_full: return dedupe_full;
+  case errc::quota_exceeded: return quota_exceeded;
+  case errc::queue_full: return queue_full;
+  case errc::queue_paused: return queue_paused;
+  case errc::ttl_too_long: return ttl_too_long;
+  case errc::durability_unavailable: return durability_unavailable;
+  case errc::dead_letter_loop: return dead_letter_loop;
+  case errc::task_running: return task_running;
+  case errc::task_not_found: return task_not_found;
+  case errc::subscription_not_found: return subscription_not_found;
+  case errc::subscription_exists: return subscription_exists;
+  case errc::too_many_subscriptions: return quota_exceeded;
+  case errc::too_many_copies: return batch_too_large;
+  case errc::invalid_settings: return invalid_settings;
+  case errc::partitioned:
+  case errc::invalid_parameter: return invalid_parameter;
+  case errc::invalid_name: return invalid_name;
+  case errc::invalid_cursor: return invalid_cursor;
+  case errc::malformed: return invalid_json;
+  case errc::not_leader:
+  case errc::transferring: return no_leader;
+  case errc::moved:
+  case errc::behind:
+  case errc::busy: return overloaded;
+  case errc::no_space: return no_space;
+  case errc::unavailable: return unavailable;
+  case errc::draining: return draining;
+  case errc::too_many_waiters: return too_many_waiters;
+  case errc::timed_out:
+  case errc::quota_contended: return overloaded;
+  case errc::session_lost:
+  case errc::unknown_outcome: return commit_unknown;
+  case errc::ok:
+  case errc::not_here:
+  case errc::corrupt:
+  case errc::io_failed:
+  case errc::lost_writes:
+  case errc::config_invalid:
+  case errc::sync_failed: return internal;
   }
   return internal;
 }

@@ -33,8 +33,10 @@ void store_more(work& w, queue_state& q, const settings& next) {
   std::string bytes = encode_more(next);
   if (!w.ok() || stored.value_or(std::string()) == bytes) return;
   q.record.surcharge.settings = w.version() >= version_counts_copies ? surcharge_of_definition(bytes.size()) : 0;
-  if (bytes.empty()) w.state().erase(key, *stored);
-  else w.state().put(key, std::move(bytes), stored);
+  if (bytes.empty())
+    w.state().erase(key, *stored);
+  else
+    w.state().put(key, std::move(bytes), stored);
 }
 
 } // namespace

@@ -170,8 +170,10 @@ insert_reply put_all(work& w, queue_state& q, const insert& what) {
     failed = true;
   }
   if (!ids.empty()) note_ids_due(w, q, ids, what.bounds.window);
-  if (what.atomic && failed) reject(w, q, what, out);
-  else if (what.atomic) w.keep();
+  if (what.atomic && failed)
+    reject(w, q, what, out);
+  else if (what.atomic)
+    w.keep();
   return out;
 }
 
@@ -212,8 +214,8 @@ insert_reply run(work& w, queue_state& q, const insert& what) {
   auto key = recall(w, q, what.idempotency_key);
   if (!w.ok()) return out;
   if (key.is_repeat) {
-    const bool same = key.record->request == what.request_hash &&
-                      std::holds_alternative<remembered_insert>(key.record->answer);
+    const bool same =
+        key.record->request == what.request_hash && std::holds_alternative<remembered_insert>(key.record->answer);
     const bool as_long = same && what.items.size() == std::get<remembered_insert>(key.record->answer).size();
     // Keys outlive a partitioned queue. After its end, this shard gets other items of the batch than it remembers.
     if (!same || (!as_long && q.record.partition.has_layout())) {
@@ -231,8 +233,10 @@ insert_reply run(work& w, queue_state& q, const insert& what) {
   out = put_all(w, q, what);
   if (!w.ok()) return out;
   // What was refused may be sent again with the same key, and then be stored.
-  if (is_worth_remembering(out)) remember(w, q, key, what.request_hash, to_remember(out));
-  else release(w, q, key);
+  if (is_worth_remembering(out))
+    remember(w, q, key, what.request_hash, to_remember(out));
+  else
+    release(w, q, key);
   return out;
 }
 

@@ -59,12 +59,11 @@ move_route read_route(byte_reader& in) { return {{in.u16()}, in.varint(), read_i
 
 std::uint8_t flags_of(const leaving_message& x) {
   const moved_message& moved = x.moved;
-  return static_cast<std::uint8_t>((moved.keeps_ttl_start ? keeps_ttl_start : 0) |
-                                   (moved.needs_queue ? needs_queue : 0) |
-                                   (moved.delayed_until != no_instant ? is_delayed : 0) |
-                                   (x.surcharge > 0 ? has_surcharge : 0) |
-                                   (!moved.needs_queue && x.original.place != place{} ? has_original : 0) |
-                                   (moved.route.revision != 0 ? has_route : 0) | (x.weight > 0 ? has_weight : 0));
+  return static_cast<std::uint8_t>(
+      (moved.keeps_ttl_start ? keeps_ttl_start : 0) | (moved.needs_queue ? needs_queue : 0) |
+      (moved.delayed_until != no_instant ? is_delayed : 0) | (x.surcharge > 0 ? has_surcharge : 0) |
+      (!moved.needs_queue && x.original.place != place{} ? has_original : 0) |
+      (moved.route.revision != 0 ? has_route : 0) | (x.weight > 0 ? has_weight : 0));
 }
 
 void write_leaving_prefix(byte_writer& out, const leaving_message& x) {

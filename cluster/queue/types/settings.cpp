@@ -44,8 +44,8 @@ bool is_valid(const settings& x) {
     fine = fine && n >= low && n <= high;
   });
   for (const auto& [name, value] : x.labels)
-    fine = fine && !name.empty() && name.size() <= limits::label_name_bytes_max &&
-           value.size() <= limits::label_bytes_max;
+    fine =
+        fine && !name.empty() && name.size() <= limits::label_name_bytes_max && value.size() <= limits::label_bytes_max;
   return fine && x.labels.size() <= limits::labels_max && (!x.zone || x.zone->size() <= limits::name_bytes_max);
 }
 

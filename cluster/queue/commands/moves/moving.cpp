@@ -102,8 +102,10 @@ bool advance_line(work& w, queue_state& q, std::size_t floor) {
   place from{};
   for (bool complete = false; !complete;) {
     const queue_number number = q.record.number;
-    const auto page = w.state().scan({.from = key::line(number, from), .to = key::line(number, place_end),
-                                      .order = direction::ascending, .items_max = page_keys});
+    const auto page = w.state().scan({.from = key::line(number, from),
+                                      .to = key::line(number, place_end),
+                                      .order = direction::ascending,
+                                      .items_max = page_keys});
     if (!w.ok()) return false;
     for (const auto& [key, none] : page.items) {
       const auto& rule = q.record.rules.dead_letter;

@@ -70,10 +70,15 @@ verdict judge(work& w, const queue_state& q, const task_record& t, const message
 
 /// The messages of a task, one after the other, from where it stands up to `upto`.
 class task_walk {
-public:
+ public:
   task_walk(work& w, queue_state& q, const task_record& t, std::uint64_t upto)
-    : w_(w), q_(q), t_(t), end_(std::min(upto, t.until)), next_(t.next),
-      messages_(w, q, {.match_hidden = true, .from = {t.next}, .to = {t.has_ids ? t.next : end_}, .page = ids_a_page}) {
+      : w_(w)
+      , q_(q)
+      , t_(t)
+      , end_(std::min(upto, t.until))
+      , next_(t.next)
+      , messages_(w, q,
+                  {.match_hidden = true, .from = {t.next}, .to = {t.has_ids ? t.next : end_}, .page = ids_a_page}) {
     if (t.has_ids) ids_ = load_task_ids(w, q.ref, t.view.id);
   }
   struct found {
@@ -101,7 +106,7 @@ public:
   /// Everything below has been handed out, or is gone.
   [[nodiscard]] std::uint64_t passed() const { return next_; }
 
-private:
+ private:
   work& w_;
   queue_state& q_;
   const task_record& t_;
@@ -120,8 +125,7 @@ bool step_one(work& w, queue_state& q, task_record& t, const held& h, const std:
   bool skip = v.what == verdict::kind::skip || !is_next_of_group(w, q, m);
   const bool far = v.route.shard != w.shard();
   if (!skip && !m.name.empty())
-    skip = far ? std::find(taken.begin(), taken.end(), m.place) != taken.end()
-               : !is_free(w, w.open(v.to), m.name);
+    skip = far ? std::find(taken.begin(), taken.end(), m.place) != taken.end() : !is_free(w, w.open(v.to), m.name);
   if (!w.ok()) return false;
   if (skip) {
     ++t.view.skipped;
