@@ -84,6 +84,11 @@ def subscriptions(b, check, client):
         check('a failing webhook shows its status and backlog',
               all(b.shows(text, TABLE + ' tbody tr') for text in ('HTTP 503', 'failing', '1 message')))
         appearance(b, check)
+        b.click('Attempts', TABLE)
+        check('its recent attempts are listed', b.shows('HTTP 503', 'dialog table'))
+        b.click('Send a test request', 'dialog')
+        check('and a test shows its result', b.shows(': HTTP 503 after'))
+        closed(b)
 
         tab_to(b, 'Pause')
         press(b, Keys.ENTER)

@@ -11,6 +11,7 @@ import http.client
 import json
 import os
 import re
+import signal
 import socket
 import subprocess
 import sys
@@ -221,6 +222,10 @@ def settings(site):
     with site.node(f'--keystone-ca={site.cloud.directory}/other/http-ca.pem') as node:
         checks.check("Keystone's certificate is verified", site.put(node, site.alice()).status == 503)
         await_finding('and doctor says so', node, 'certificate problem')
+        with open(site.cloud.ca) as ca, open(f'{site.cloud.directory}/other/http-ca.pem', 'a') as bundle:
+            bundle.write(ca.read())
+        node.process.send_signal(signal.SIGHUP)
+        checks.check('a new CA is used after SIGHUP', wait(lambda: site.put(node, site.alice()).status < 300, 'the reload'))
     with site.node('--keystone-user=bob', '--keystone-project=beta',
                    f'--keystone-password-file={site.cloud.directory}/admin.password') as node:
         checks.check('a service user without the role cannot validate', site.put(node, site.alice()).status == 503)

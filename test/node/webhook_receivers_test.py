@@ -7,6 +7,7 @@ usage: webhook_receivers_test.py [--full | CASE...]
 import json
 import os
 import select
+import shutil
 import signal
 import socket
 import socketserver
@@ -19,7 +20,7 @@ from pathlib import Path
 
 from webhooks_test import Hook, call, checks, metric, refusal_of, stored
 from burrow_cluster import Cluster
-from burrow_node import BINARY, Client, Node, latency
+from burrow_node import BINARY, ROOT, Client, Node, latency
 from cli_run import cli
 from manual_pages import run
 from ports import free_ports
@@ -33,6 +34,10 @@ def subscription_command(hook, verb, *flags):
 
 def admin(node, path):
     return Client(node.admin).call('GET', '/admin/v1/' + path).json()
+
+
+def delivery_stats(hook):
+    return call(hook.node, 'GET', f'{hook.source.split("/")[0]}/{hook.show()["delivery_queue"]}/~stats')
 
 
 def seconds_for_good_message(hook, **fields):
@@ -77,7 +82,7 @@ def early_retries(node, receiver):
     for name, repair in repairs.items():
         hook = Hook(node, receiver, 'early-' + name, (503, {'Retry-After': '3000'}))
         hook.send()
-        wait(lambda: hook.show()['backlog']['delayed'] == 1, 'the back-off')
+        wait(lambda: delivery_stats(hook)['delayed'] == 1, 'the back-off')
         hook.reply(204)
         repair(hook)
         hook.wait_until_empty()
@@ -92,7 +97,7 @@ def backlog_limit(node, receiver):
         hook.send(50)
     subscription_command(dropped, 'set', '--max-backlog', '5')
     wait(lambda: stored(node, 'shop/overflow') == 45 and dropped.show()['backlog']['visible'] == 5, 'the limits')
-    counts = call(node, 'GET', f'shop/{dropped.show()["delivery_queue"]}/~stats')['discarded']
+    counts = delivery_stats(dropped)['discarded']
     checks.check('copies beyond the limit are reported', counts['dropped'] == 45, counts)
     call(node, 'PATCH', kept.resource, {'paused': False})
     checks.check('the newest stay', sorted(int(r.body) for r in kept.wait(5)) == list(range(45, 50)))
@@ -259,12 +264,83 @@ def hanging_messages():
     with Receiver() as receiver, Node(arguments=ALLOW_RECEIVER) as node:
         node.start()
         call(node, 'PATCH', 'shop/ordered/~settings', {'groups': 'fifo'})
-        for name, limit in ('unordered', 3), ('ordered', 30):
+        for name, limit in ('unordered', 3), ('ordered', 10):
             hook = Hook(node, receiver, name, lambda r: 204 if b'good' in r.body else receiver.hang(r), timeout=1)
             for n in range(20):
                 hook.send(group=str(n))
             seconds = seconds_for_good_message(hook, group='good')
             checks.check(f'{name}: a good message passes 20 that time out', seconds < latency(limit, 50), seconds)
+
+
+def retries_compete():
+    with Receiver() as receiver, Node(arguments=ALLOW_RECEIVER) as node:
+        node.start()
+        paced = Hook(node, receiver, 'paced', lambda r: 204 if b'good' in r.body else 400)
+        old = Hook(node, receiver, 'old', 400, timeout=1)
+        for hook in paced, old:
+            hook.send(500)
+            wait(lambda: len({r.id for r in hook.requests()}) == 500 and delivery_stats(hook)['claimed'] == 0, 'the first attempts')
+            call(node, 'PATCH', hook.resource, {'paused': True})
+        call(node, 'PATCH', paced.resource, {'paused': False, 'rate': 4})
+        paced.wait(len(paced.requests()) + 3)
+        seconds = seconds_for_good_message(paced)
+        checks.check('retries do not use up the rate', seconds < latency(2, 30), seconds)
+        call(node, 'DELETE', paced.resource)
+        node.kill()
+        node.start()
+        old.reply(lambda r: 204 if b'good' in r.body else receiver.hang(r))
+        before = len(old.requests())
+        call(node, 'PATCH', old.resource, {'paused': False})
+        for n in range(5):
+            call(node, 'POST', old.source + '/~messages', {'messages': [{'body': 'good'}] * 20})
+            wait(lambda: sum(b'good' in r.body for r in old.requests()) >= 20 * (n + 1), 'the good messages')
+        retried = len(old.requests()) - before - 100
+        checks.check('after kill -9, new messages pass 500 retries that time out', retried < 250, retried)
+
+
+def before_finalizing():
+    with Receiver() as receiver, Node(arguments=[*ALLOW_RECEIVER, '--upgrade-finalize', 'manual']) as node:
+        shutil.copytree(ROOT + '/test/golden/format-1-queue-v5', node.data)
+        node.start()
+        hook = Hook(node, receiver, 'early', (503, {'Retry-After': '3000'}), account='new', headers={'Authorization': 'x'})
+        hook.send()
+        hook.last_attempt()
+        checks.check('before finalizing, a retry extends the claim', hook.show()['backlog']['claimed'] == delivery_stats(hook)['claimed'] == 1)
+        changes = [{'concurrency': 9}, {'timeout': 5}, {'rate': 5}, {'max_backlog': 5}, {'copy_arrivals': True}, {'send_attributes': True}]
+
+        def use_features():
+            responses = [node.client().call('PATCH', '/v1.0/' + hook.resource, body) for body in changes]
+            return responses + [node.client().call('POST', f'/v1.0/{hook.resource}/~retry')]
+        refused = use_features()
+        checks.check('the new features get 503', all(r.status == 503 and r.json().get('upgrade_pending') for r in refused),
+                     [r.body for r in refused])
+        defaults = {'concurrency': 8, 'timeout': 15, 'rate': 0, 'rate_period': 1, 'max_backlog': 0, 'copy_arrivals': False}
+        checks.check('their defaults are accepted', call(node, 'PATCH', hook.resource, defaults)['concurrency'] == 8)
+        checks.check('a test works', call(node, 'POST', hook.resource + '/~test')['status'] == 503)
+        partly_broken(node, receiver)
+        call(node, 'PATCH', hook.source + '/~settings', {'groups': 'fifo'})
+        hook.reply(204)
+        cli(node, 'upgrade', 'finalize', '--yes').check_returncode()
+        statuses = [r.status for r in use_features()]
+        checks.check('afterwards they work', set(statuses) == {200}, statuses)
+        hook.wait_until_empty()
+        checks.check('and an older retry is sent at once', hook.requests()[-1].headers['authorization'] == 'x' and hook.show()['ordered'])
+
+
+def restored():
+    fields = {'concurrency': 3, 'timeout': 7, 'rate': 50, 'rate_period': 2, 'max_backlog': 5, 'copy_arrivals': True,
+              'send_attributes': True, 'headers': {'Authorization': 'x'}}
+    with tempfile.TemporaryDirectory() as scratch, Receiver() as receiver, Node(arguments=ALLOW_RECEIVER) as node:
+        node.start()
+        hook = Hook(node, receiver, 'saved', paused=True, **fields)
+        call(node, 'PUT', hook.source + '/first', b'x')
+        cli(node, 'backup', 'create', scratch + '/backup').check_returncode()
+        done = cli(node, 'restore', '--from', scratch + '/backup', '--tenant', 'shop', '--as', 'copy')
+        assert done.returncode == 0, done
+        shown, = call(node, 'GET', 'copy/saved/~subscriptions')
+        checks.check('a restored subscription has its fields', {name: shown[name] for name in fields} == fields, shown)
+        call(node, 'PATCH', 'copy/saved/~subscriptions/' + shown['id'], {'paused': False})
+        checks.check('and its copies name their original', hook.wait(1)[0].headers['webhook-original-id'] == 'first')
 
 
 def down_for_all():
@@ -302,7 +378,8 @@ def three_nodes():
 
 
 def main():
-    quick, full = [one_node, proxy_and_ca], [sealed_headers, hanging_messages, down_for_all, three_nodes]
+    quick = [one_node, proxy_and_ca]
+    full = [sealed_headers, hanging_messages, retries_compete, before_finalizing, restored, down_for_all, three_nodes]
     named = [case for case in quick + full if case.__name__ in sys.argv]
     for case in named or (full if '--full' in sys.argv else quick):
         case()

@@ -351,7 +351,7 @@ def timeouts():
         checks.check('the back-off starts at 5 s and doubles', second - first > 4.9 and third - second > 9.9)
         checks.check('a request times out', 'no response within' in hanging.last_attempt()['error'])
         wait(lambda: metric(node, 'burrow_webhook_requests_total{result="timeout"}') >= 9, 'a second timeout')
-        checks.check('and then one new message and one retry are sent at a time', metric(node, 'burrow_webhook_requests_in_flight') <= 2)
+        checks.check('and then four new messages and one retry are sent at a time', metric(node, 'burrow_webhook_requests_in_flight') <= 5)
 
 
 def throttling():

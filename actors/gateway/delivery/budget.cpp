@@ -15,7 +15,7 @@ bool fits_limit(std::size_t held, std::size_t amount, std::size_t limit) { retur
 budget_limits budget_limits_for(std::uint64_t memory_bytes) {
   const auto small = std::min<std::size_t>(memory_bytes / 16, 256 * limits::mib);
   budget_limits out;
-  out[resource::slots] = {.per_account = 384, .per_node = 1024};
+  out[resource::slots] = {.per_account = 384, .per_node = 1024, .per_account_when_busy = 64};
   out[resource::small_bodies] = {.per_account = small / 2, .per_node = small};
   out[resource::large_bodies] = {.per_account = small / 2, .per_node = small * 2};
   return out;
@@ -33,7 +33,7 @@ bool budget::acquire(account who, resource kind, std::size_t amount) {
     from.held -= std::exchange(own.reserved, 0);
     const auto next = from.next_waiting();
     const bool is_next = next == from.waiting.end() || *next == who || own.used < from.shares.at(*next).held();
-    if (!is_next || !fits_limit(own.used, amount, from.limit.per_account) ||
+    if (!is_next || !fits_limit(own.used, amount, from.account_limit()) ||
         !fits_limit(from.held, amount, from.limit.per_node)) {
       if (std::exchange(own.wanted, amount) == 0) from.waiting.push_back(who);
       reserve_for_waiting(from);
@@ -73,10 +73,14 @@ void budget::remove(account who) {
   }
 }
 
+std::size_t budget::pool::account_limit() const {
+  return limit.per_account_when_busy > 0 && held >= limit.per_node / 2 ? limit.per_account_when_busy : limit.per_account;
+}
+
 std::deque<budget::account>::iterator budget::pool::next_waiting() {
   const auto rank = [this](account who) {
     const auto& own = shares.at(who);
-    return std::pair{!fits_limit(own.held(), own.wanted, limit.per_account), own.held()};
+    return std::pair{!fits_limit(own.held(), own.wanted, account_limit()), own.held()};
   };
   const auto next = std::ranges::min_element(waiting, {}, rank);
   return next == waiting.end() || rank(*next).first ? waiting.end() : next;

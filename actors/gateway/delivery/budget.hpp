@@ -28,6 +28,8 @@ struct per_resource {
 /// An amount above a limit is granted while nothing else is held under that limit.
 struct resource_limit {
   std::size_t per_account = 0, per_node = 0;
+  /// If not 0, it replaces `per_account` while half of `per_node` is held, so that a few accounts cannot hold it all.
+  std::size_t per_account_when_busy = 0;
 };
 using budget_limits = per_resource<resource_limit>;
 
@@ -64,6 +66,7 @@ class budget {
     std::deque<account> waiting; ///< the one that was served longest ago is first
     std::size_t held = 0;
 
+    [[nodiscard]] std::size_t account_limit() const;
     /// Ignores accounts that wait because of their own limit.
     [[nodiscard]] std::deque<account>::iterator next_waiting();
   };

@@ -108,7 +108,8 @@ void consumer::notice(bool visible, duration now) {
 }
 
 bool consumer::begin_look(duration now) {
-  if (!is_active() || is_looking_ || has_visible() || look_at_ > now) return false;
+  // Retries that wait for a free request must not hide new messages whose delay, or wait for the rate, has ended.
+  if (!is_active() || is_looking_ || has_fresh_ || look_at_ > now) return false;
   look_at_ = duration::max();
   is_looking_ = true;
   return true;
@@ -145,10 +146,10 @@ std::optional<take_range> consumer::next_range(duration now) const {
   const bool wants_fresh = has_fresh_ && fits_fresh;
   const bool wants_retries =
       has_retries_ && now >= std::max(take_retries_at_, lanes_.not_before(lane::retries)) && room(lane::retries) > 0;
-  if (wants_retries && (!wants_fresh || !took_retries_)) return take_range::retries;
+  if (wants_retries && (!wants_fresh || !turn_.took_retries)) return take_range::retries;
   if (!wants_fresh) return std::nullopt;
   // The receiver may accept the newest message even though a long backlog before it fails.
-  return lanes_.is_slowed(lane::fresh) && !took_newest_ ? take_range::newest : take_range::fresh;
+  return lanes_.is_slowed(lane::fresh) && !turn_.took_newest ? take_range::newest : take_range::fresh;
 }
 
 bool consumer::can_take(duration now) const {
@@ -169,12 +170,12 @@ bool consumer::is_responsive(duration now) const {
 queue::take consumer::begin_take(duration now) {
   const auto reserved = take_memory();
   const take_range range = next_range(now).value_or(take_range::all);
-  took_retries_ = range == take_range::retries;
-  if (!took_retries_) took_newest_ = range == take_range::newest;
-  has_fresh_ = has_fresh_ && took_retries_;
-  has_retries_ = has_retries_ && !took_retries_ && range != take_range::all;
-  const auto limit = std::min(room(took_retries_ ? lane::retries : lane::fresh), reserved.bytes / message_bytes_);
-  take_ = open_take{now, reserved, range, limit, to_->view.revision};
+  const bool takes_retries = range == take_range::retries;
+  has_fresh_ = has_fresh_ && takes_retries;
+  has_retries_ = has_retries_ && !takes_retries && range != take_range::all;
+  const auto limit = std::min(room(takes_retries ? lane::retries : lane::fresh), reserved.bytes / message_bytes_);
+  take_ = open_take{now, reserved, range, limit, to_->view.revision, turn_};
+  turn_ = {takes_retries, takes_retries ? turn_.took_newest : range == take_range::newest};
   memory_[reserved.kind] += reserved.bytes;
   queue::take out;
   out.limit = static_cast<std::uint32_t>(limit);
@@ -203,9 +204,14 @@ void consumer::taken(queue::take_reply* reply, std::vector<shared_bytes> bodies,
     lane from = lanes_.classify(message, take.range, is_ordered);
     if (retried_groups.contains(group)) from = lane::retries;
     if (is_ordered && from == lane::retries && !group.empty()) retried_groups.insert(group);
+    // Retries from before a restart lie among the new messages. Passing over them would use up a rate.
+    const bool is_old_retry = take.range == take_range::fresh && message.claims > 1 && to_->view.rate == 0;
+    if (is_old_retry) from = lane::retries;
+    const bool is_passed_over = is_old_retry && room(lane::retries) == 0;
+    if (is_passed_over && !lanes_.is_slowed(lane::fresh)) prefetch_ = std::min(prefetch_ + 1, prefetch_max);
     message_bytes_ = std::max(message_bytes_, bytes);
     needed += bytes;
-    if (!is_usable || needed > reserved.bytes) {
+    if (!is_usable || is_passed_over || needed > reserved.bytes) {
       surplus.push_back({.message = std::move(message), .from = from});
       continue;
     }
@@ -231,7 +237,9 @@ void consumer::note_remainder(const open_take& take, const queue::take_reply& re
     has_fresh_ = has_fresh_ || (has_more && (reply.more || found_fresh));
     has_retries_ = has_retries_ || reply.visible_left;
   }
-  if (reply.rate_wait > duration{0}) look_at_ = now + std::max(reply.rate_wait, look_delay_min);
+  if (reply.rate_wait == duration{0}) return;
+  look_at_ = now + std::max(reply.rate_wait, look_delay_min);
+  if (reply.items.empty()) turn_ = take.before; // otherwise one lane would get each message that the rate allows
 }
 
 std::deque<claimed_message>::const_iterator consumer::next_to_send(duration now) const {
@@ -325,8 +333,8 @@ disposition consumer::settle_failure(const queue::message& message, const attemp
     return disposition::dropped;
   }
   if (is_last && can_be_dead_lettered(message)) {
-    settle(message, queue::job_outcome::retry, duration{0},
-           outcome.describe()); // the queue's dead-letter rule moves it
+    // The queue's dead-letter rule moves it.
+    settle(message, queue::job_outcome::retry, duration{0}, outcome.describe());
     return disposition::dead_lettered;
   }
   const auto random = hash_of(message.id.text26()).low;
@@ -420,7 +428,7 @@ void consumer::command_ended(const queue::command& command) {
 }
 
 duration consumer::next_wake(duration now) const {
-  auto first = is_active() && !is_looking_ && !has_visible() ? look_at_ : duration::max();
+  auto first = is_active() && !is_looking_ && !has_fresh_ ? look_at_ : duration::max();
   for (const duration at :
        {not_before_, take_retries_at_, lanes_.not_before(lane::fresh), lanes_.not_before(lane::retries)})
     if (at > now) first = std::min(first, at);

@@ -84,12 +84,17 @@ class consumer {
   [[nodiscard]] duration next_wake(duration now) const;
 
  private:
+  /// What the last take, and the last one for new messages, asked for.
+  struct turn {
+    bool took_retries = false, took_newest = false;
+  };
   struct open_take {
     duration sent{};
     reservation memory{};
     take_range range = take_range::all;
     std::size_t limit = 0;
     std::uint64_t revision = 0;
+    turn before{};
   };
 
   [[nodiscard]] bool is_active() const { return !is_retired_ && !to_->view.paused && to_->problem.empty(); }
@@ -130,8 +135,8 @@ class consumer {
   duration take_retries_at_{0};
   duration look_at_ = duration::max();
   std::optional<open_take> take_;
-  bool has_fresh_ = false, has_retries_ = false;    ///< the queue may have such messages to take
-  bool took_retries_ = false, took_newest_ = false; ///< whose turn it was last
+  turn turn_;
+  bool has_fresh_ = false, has_retries_ = false; ///< the queue may have such messages to take
   bool is_looking_ = false, is_removing_ = false, is_retired_ = false;
   bool has_controls_ = false;
 };

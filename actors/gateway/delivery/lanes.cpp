@@ -9,6 +9,8 @@ namespace {
 /// has recently accepted messages between failures gets a multiple of those failures on top.
 constexpr std::size_t slowed_after = 5, usual_failures_factor = 4, usual_failures_max = 250;
 constexpr duration slowed_pause{100};
+/// Failures that take this long slow a lane down by themselves. One at a time, each would also hold up all new messages.
+constexpr duration hanging_after{900};
 
 /// These statuses say that the receiver works, and that something is wrong with the message.
 bool blames_message(std::uint16_t status) {
@@ -23,7 +25,8 @@ bool lanes::is_slowed(lane which) const {
 }
 
 std::size_t lanes::limit(lane which, std::size_t concurrency) const {
-  if (is_slowed(which)) return 1;
+  if (is_slowed(which))
+    return which == lane::fresh && of(which).is_hanging ? std::max<std::size_t>(concurrency / 2, 1) : 1;
   return which == lane::retries && are_split_ ? std::max<std::size_t>(concurrency * 3 / 4, 1) : concurrency;
 }
 
@@ -35,6 +38,7 @@ void lanes::note_outcome(lane which, const queue::message& message, const attemp
     return;
   }
   are_split_ = true;
+  of(which).is_hanging = outcome.elapsed >= hanging_after;
   ++of(lane::retries).failures;
   if (which == lane::fresh && (message.claims > 1 || !blames_message(outcome.status))) ++of(lane::fresh).failures;
   if (is_slowed(which)) of(which).not_before = now + slowed_pause;

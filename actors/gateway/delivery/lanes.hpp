@@ -49,6 +49,7 @@ class lanes {
   struct state {
     std::size_t in_flight = 0;
     std::size_t failures = 0; ///< since the last delivery
+    bool is_hanging = false;  ///< the last failure took long
     duration not_before{0};
   };
   [[nodiscard]] state& of(lane which) { return states_.at(static_cast<std::size_t>(which)); }

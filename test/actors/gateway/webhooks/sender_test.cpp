@@ -196,6 +196,57 @@ TEST_CASE("webhook sender: after a failure, retries and new messages are taken i
   CHECK(b.pop<queue::take>().second.from.after == place{8});
 }
 
+TEST_CASE("webhook sender: a take that the rate leaves empty does not use up the turn of its lane") {
+  sender_bench b;
+  b.has_retries = true;
+  b.serve_take();
+  b.respond(400, 8);
+  b.run(100ms);
+  int new_messages = 0;
+  for (int allowance = 0; allowance < 10; ++allowance) {
+    for (bool is_first = true; b.has<queue::take>(); is_first = false) {
+      const auto [number, take] = b.pop<queue::take>();
+      queue::take_reply reply;
+      reply.rate_wait = 1s;
+      if (is_first) reply.items.emplace_back().place = {take.below ? 1 : ++b.last_place};
+      new_messages += is_first && !take.below ? 1 : 0;
+      b.core.replied({number, queue::reply{reply}, std::vector<shared_bytes>(reply.items.size())}, b.at);
+      b.run();
+    }
+    b.respond(400);
+    b.core.notice("orders@1", true, b.at.steady);
+    b.run(1s);
+  }
+  CHECK(new_messages == 5);
+}
+
+TEST_CASE("webhook sender: retries from before a restart are passed over, and leave requests for new messages") {
+  sender_bench b;
+  b.serve_take(2);
+  b.respond(500);
+  b.respond(204, 7);
+  b.serve_unclaims();
+  b.serve_take(1);
+  b.respond(400, b.requests.size());
+  b.serve_unclaims();
+  for (int round = 0; round < 5; ++round) {
+    b.serve_take(2);
+    CHECK(b.serve_unclaims() > 0);
+  }
+  CHECK(b.requests.size() <= 6);
+  const std::size_t retries = b.requests.size();
+  CHECK(b.serve_take(1) > 100);
+  CHECK(b.requests.size() > retries);
+}
+
+TEST_CASE("webhook lanes: new messages keep half of the requests while failures take long") {
+  lanes paced;
+  const attempt_outcome timeout{.kind = outcome_kind::timeout, .elapsed = 15s};
+  for (int n = 0; n < 8; ++n) paced.note_outcome(lane::fresh, {}, timeout, 0s);
+  CHECK(paced.limit(lane::fresh, 8) == 4);
+  CHECK(paced.limit(lane::retries, 8) == 1);
+}
+
 TEST_CASE("webhook lanes: a receiver that accepts some messages is not slowed down") {
   lanes paced;
   const attempt_outcome failure{.kind = outcome_kind::http_error, .status = 500};
@@ -369,6 +420,14 @@ TEST_CASE("webhook budget: an account cannot exceed its limit or the node's") {
   CHECK(shares.take_woken() == accounts{2});
   CHECK(acquire(2));
   CHECK_FALSE(acquire(2));
+}
+
+TEST_CASE("webhook budget: a few accounts with a high concurrency cannot hold all slots of the node") {
+  budget shares(budget_limits_for(512 * limits::mib));
+  for (budget::account who = 1; who <= 4; ++who)
+    for (int n = 0; n < 1024; ++n) static_cast<void>(shares.acquire(who, resource::slots, 1));
+  CHECK(shares.held(resource::slots) == 512 + 2 * 64);
+  CHECK(shares.acquire(5, resource::slots, 1));
 }
 
 TEST_CASE("webhook budget: a freed slot goes to the account with the fewest, and to equal ones in turn") {
