@@ -201,7 +201,7 @@ void worker_loop::on_take_error(const lane_state& sent, const request_status& st
   if (status.code >= 500) endpoint_ = (endpoint_ + 1) % options_.endpoints;
   pause_claims(now + next_back_off(take_failures_));
   auto& poll = state_of(lane::poll);
-  if (status.code != 504 || grace_ends_ || poll.open) return;
+  if (status.code < 500 || grace_ends_ || poll.open) return;
   // The claim may have happened. Its retry must not delay later outcomes, so it becomes the poll.
   poll = sent;
   poll.not_before = claims_paused_until_;
