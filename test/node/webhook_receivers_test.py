@@ -83,6 +83,7 @@ def early_retries(node, receiver):
         hook = Hook(node, receiver, 'early-' + name, (503, {'Retry-After': '3000'}))
         hook.send()
         wait(lambda: delivery_stats(hook)['delayed'] == 1, 'the back-off')
+        checks.check(f'{name}: a retry counts as claimed', hook.show()['backlog'] == {'visible': 0, 'delayed': 0, 'claimed': 1})
         hook.reply(204)
         repair(hook)
         hook.wait_until_empty()

@@ -139,6 +139,11 @@ std::uint64_t& counter_of(queue_record& record, const message& item) {
   return item.claimed ? record.claimed : record.delayed;
 }
 
+/// What the message adds to `queue_record::retrying`.
+std::uint64_t retrying_count(const message& item) {
+  return item.last_error && item.hidden_until != no_instant && !item.claimed ? 1 : 0;
+}
+
 /// Counts and indexes the message as visible or hidden.
 void index_state(work& txn, queue_state& queue, stored_message& stored) {
   const message& item = stored.item;
@@ -220,6 +225,7 @@ void count_message(queue_record& record, const stored_message& stored, int sign)
   const auto factor = static_cast<std::uint64_t>(sign); // modulo 2^64
   record.bytes += factor * stored.item.body.size;
   record.surcharge.messages += factor * stored.surcharge;
+  record.retrying += factor * retrying_count(stored.item);
   record.raised += stored.item.attributes.priority > 0 ? factor : 0;
   record.moves.lettered += stored.item.dead_letter ? factor : 0;
 }
@@ -371,8 +377,10 @@ void set_hide(work& txn, queue_state& queue, held& loaded, instant until, bool b
   unindex_state(txn, queue, loaded.now);
   const bool keeps_time = until == no_instant && txn.version() >= version_visible_since;
   loaded.now.visible_since = keeps_time ? std::min(item.hidden_until, txn.now()) : no_instant;
+  queue.record.retrying -= retrying_count(item);
   item.hidden_until = until;
   item.claimed = claimed;
+  queue.record.retrying += retrying_count(item);
   item.rejected = false;
   index_state(txn, queue, loaded.now);
   queue.changed = true;
@@ -457,6 +465,7 @@ void wait_to_move(work& txn, queue_state& queue, held& loaded) {
   message& item = stored.item;
   unindex_state(txn, queue, stored);
   unindex_group(txn, queue, stored);
+  queue.record.retrying -= retrying_count(item);
   if (item.is_gone(txn.now())) {
     unindex_expiry(txn, queue, loaded);
     unindex_name(txn, queue, stored);
@@ -470,6 +479,7 @@ void wait_to_move(work& txn, queue_state& queue, held& loaded) {
   }
   if (item.hidden_until == no_instant) item.hidden_until = txn.now();
   ++counter_of(queue.record, item);
+  queue.record.retrying += retrying_count(item);
   stored.hide_group = 0;
   stored.lined = true;
   index_waiting(txn, queue, item.place);

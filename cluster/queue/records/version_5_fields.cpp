@@ -9,7 +9,8 @@ namespace {
 
 /// A layout, discards, a rate and a part in subscriptions are optional. The last starts with a role, which is never a
 /// marker.
-constexpr std::uint8_t layout_marker = 0x80, discards_marker = 0x81, rate_marker = 0x82, schedules_marker = 0x83;
+constexpr std::uint8_t layout_marker = 0x80, discards_marker = 0x81, rate_marker = 0x82, schedules_marker = 0x83,
+                       retrying_marker = 0x84;
 
 void write_partition(byte_writer& out, const queue_partition& x) {
   const layout& all = x.layout;
@@ -90,6 +91,17 @@ bool read_schedule_counts(byte_reader& in, queue_schedules& counts) {
   return counts.count > 0 && counts.grouped <= counts.count;
 }
 
+void write_retrying(byte_writer& out, std::uint64_t count) {
+  out.u8(retrying_marker);
+  out.varint(count);
+}
+
+bool read_retrying(byte_reader& in, std::uint64_t& count) {
+  static_cast<void>(in.u8());
+  count = in.varint();
+  return count > 0;
+}
+
 /// Takes the reader by value, to look ahead.
 bool is_next(byte_reader in, std::uint8_t marker) { return in.ok() && in.left() > 0 && in.u8() == marker; }
 
@@ -142,6 +154,7 @@ void write_version_5_fields(byte_writer& out, const queue_record& x) {
   if (x.discards != queue_discards{}) write_discards(out, x.discards);
   if (x.rate.debt != 0) write_rate(out, x.rate);
   if (x.schedules.count > 0) write_schedule_counts(out, x.schedules);
+  if (x.retrying > 0) write_retrying(out, x.retrying);
   if (x.fanout.is_used()) write_fanout(out, x.fanout);
 }
 
@@ -153,6 +166,7 @@ bool read_version_5_fields(byte_reader& in, queue_record& x) {
   if (is_next(in, discards_marker) && !read_discards(in, x.discards)) return false;
   if (is_next(in, rate_marker) && !read_rate(in, x.rate)) return false;
   if (is_next(in, schedules_marker) && !read_schedule_counts(in, x.schedules)) return false;
+  if (is_next(in, retrying_marker) && !read_retrying(in, x.retrying)) return false;
   return !in.ok() || in.left() == 0 || read_fanout(in, x.fanout);
 }
 

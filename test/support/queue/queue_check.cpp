@@ -102,6 +102,7 @@ struct checker {
     expect(names.empty(), name + "names missing");
     for (const auto& [group, members] : places) expect(members.empty(), name + "places missing in a group");
     expect(r.visible == sum.visible && r.delayed == sum.delayed && r.claimed == sum.claimed, name + "counters");
+    expect(r.retrying == sum.retrying, name + "messages that wait for a retry");
     expect(r.bytes == sum.bytes + r.moves.moving_bytes, name + "bytes");
     expect(r.surcharge.messages == sum.surcharge.messages, name + "surcharge");
     expect(r.moves.lined == sum.moves.lined, name + "messages in line");
@@ -154,6 +155,7 @@ struct checker {
       expect(!m.claimed && x->hide_group == 0, name + "visible message has a hide");
     } else {
       ++(m.claimed ? sum.claimed : sum.delayed);
+      sum.retrying += m.last_error && !m.claimed ? 1 : 0;
       if (!x->lined) places[key::group(r.number, m.hidden_until, x->hide_group)].insert(at.value);
       expect(!x->lined || x->hide_group == 0, name + "in line with a deadline");
     }

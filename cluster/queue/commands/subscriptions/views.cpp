@@ -41,8 +41,8 @@ subscription_view view_of(work& w, const stored_subscription& x) {
           .paused = r.rules.pause_take.value_or(false),
           .ordered = r.rules.grouping() == group_mode::fifo,
           .visible = r.visible,
-          .delayed = r.delayed,
-          .claimed = r.claimed + r.moves.moving,
+          .delayed = r.delayed - r.retrying,
+          .claimed = r.claimed + r.retrying + r.moves.moving,
           .rate = r.rules.rate.value_or(0),
           .rate_period_s = r.rules.rate_period_s.value_or(1),
           .health = health_of(r)};

@@ -228,9 +228,8 @@ function row(source: Source, first: Subscription, deleted: () => void) {
     say(attempt, last ? resultOf(last) : "–");
     say(attemptTime, last ? when(last.time) : "");
     name(backlog, many(backlogOf(s), "message"));
-    const pending = s.backlog.claimed + s.backlog.delayed;
-    say(backlogParts, pending ? `${count(pending)} being sent or delayed` : "");
-    retrying.hidden = s.url === null || s.paused || !s.backlog.delayed;
+    say(backlogParts, s.backlog.claimed ? `${count(s.backlog.claimed)} being sent or retried` : "");
+    retrying.hidden = s.url === null || s.paused || !s.backlog.claimed;
     name(retrying, "Retry now");
     name(attempts, "Attempts…");
     name(toggle, s.paused ? "Resume" : "Pause");

@@ -36,6 +36,7 @@ struct controls_fixture : subscriptions_fixture {
       target.guard.receipt = item.claim;
       target.outcome = queue::job_outcome::retry;
       target.after = 1h;
+      target.error = "failed";
     }
     run_in<queue::targets_reply>(delivery(1), failures);
   }
@@ -74,7 +75,8 @@ TEST_CASE_FIXTURE(controls_fixture, "controls: a retry ends the delays of failur
   for (int n = 0; n < 4; ++n) put(items(100));
   put(items(1, {}, 600s));
   fail_all();
-  REQUIRE(subscriptions().at(0).delayed == 401);
+  REQUIRE(subscriptions().at(0).claimed == 400); // as in 0.2.0, where a retry extended the claim
+  REQUIRE(subscriptions().at(0).delayed == 1);
   queue::subscribe change{.action = queue::subscribe_action::change, .id = subscription_id(1)};
   SUBCASE("a retry") { change.retries = true; }
   SUBCASE("a resume") { change.paused = false; }

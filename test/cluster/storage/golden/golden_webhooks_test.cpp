@@ -45,6 +45,16 @@ void play_webhooks(store& target) {
   shard.run({source, {}, queue::subscribe{.action = change, .id = id, .retries = true}});
   shard.run(
       {source, {}, queue::subscribe{.action = change, .id = id, .secret = "new", .resealed_previous_secret = "old"}});
+  const queue_ref delivery{"acme", queue::delivery_queue_name("source", id)};
+  queue::take claim;
+  claim.limit = 1;
+  claim.hide = std::chrono::seconds(30);
+  const auto taken = shard.run({delivery, {}, claim});
+  const queue::message& copy = std::get<queue::take_reply>(taken).items.at(0);
+  queue::settle failure;
+  failure.targets.push_back({copy.shown_id(), {}, queue::job_outcome::retry, std::chrono::hours(1), "refused"});
+  failure.targets.front().guard.receipt = copy.claim;
+  shard.run({delivery, {}, failure});
   const queue::delivery_attempt attempt{{1'700'000'000'000}, 401, "refused", 12, 1, id};
   shard.run({source, {}, queue::subscribe{.action = change, .id = id, .attempt = attempt, .attempts = {attempt}}});
   shard.finish();
@@ -71,9 +81,10 @@ TEST_CASE("a golden shard still knows the controls and attempts of its webhook")
   CHECK(view.record.recent_attempts.at(0).duration_ms == 12);
   CHECK(view.health.status == 401);
   CHECK(view.rate == 5);
+  CHECK(view.claimed == 1);
   const queue_ref delivery{"acme", queue::delivery_queue_name("source", view.record.id)};
   const auto copies = shard.ask({delivery, queue::list_messages{}}).first;
-  CHECK(std::get<queue::messages_answer>(copies).items.at(0).attributes.original_id == "second");
+  CHECK(std::get<queue::messages_answer>(copies).items.at(0).attributes.original_id == "third");
 }
 
 } // namespace burrow::test
