@@ -21,6 +21,7 @@ from source_tree import root_of  # noqa: E402
 
 UNIT, IMAGE, COMPOSE = 'deploy/systemd/burrow.service', 'deploy/container/Dockerfile', 'deploy/container/compose.yaml'
 CONTROL, PACKAGE = 'deploy/debian/control', 'burrow-queue'
+WORKER_UNIT, WORKERS = 'deploy/systemd/burrow-worker@.service', 'deploy/kubernetes/worker.yaml'
 PROGRAM = '/usr/local/bin/burrow'
 EXPOSURE_MAX = 1.5  # of 10; the design asks for 2.5
 YAML_RULES = '{extends: default, rules: {line-length: {max: 120}, truthy: {check-keys: false}}}'
@@ -43,13 +44,14 @@ def unit_verified(path, root):
         # The lint runs before the build: whether the unit is right does not hang on there being a program yet.
         if not os.access(PROGRAM, os.X_OK):
             text = text.replace(f'ExecStart={PROGRAM} ', f'ExecStart={shutil.which("true")} ')
+        text = text.replace('ExecStart=burrow ', 'ExecStart=true ')
         copy = os.path.join(scratch, os.path.basename(path))
         with open(copy, 'w') as f:
             f.write(text)
         code, said = run('systemd-analyze', 'verify', '--man=no', copy)
         said = [line.replace(scratch + '/', '') for line in said.split('\n') if 'burrow' in line]
         if code != 0 or said:
-            yield f'{UNIT}:1: {"; ".join(said) or f"systemd-analyze verify: exit {code}"}'
+            yield f'{os.path.relpath(path, root)}:1: {"; ".join(said) or f"systemd-analyze verify: exit {code}"}'
 
 
 def unit_exposure(path, root):
@@ -152,6 +154,7 @@ def package_name(path, root):
 
 
 CHECKS = [(UNIT, 'systemd-analyze', unit_verified), (UNIT, 'systemd-analyze', unit_exposure),
+          (WORKER_UNIT, 'systemd-analyze', unit_verified), (WORKERS, 'yamllint', compose_style),
           (COMPOSE, 'yamllint', compose_style), (COMPOSE, 'docker-compose', compose_read),
           (IMAGE, 'true', dockerfile), ('deploy/systemd/install', 'shellcheck', scripts),
           (CONTROL, 'true', package_name)]

@@ -48,8 +48,8 @@ def session(node, checks, scratch, script, what):
 def first_message(node, checks, scratch):
     script = ''.join(blocks('README.md', 'sh')) + f"echo; python3 - <<'END'\n{blocks('README.md', 'python')[0]}END\n"
     printed = session(node, checks, scratch, script, 'the examples of README.md run').stdout
-    found = re.findall(r'"body": "hello"|^first message$|^HTTP/1.1 201|^can lose |^hello from boto3$', printed, re.M)
-    checks.check('and print their messages', len(found) == 5, printed[-800:])
+    found = re.findall(r'"body": "hello"|^first message$|^HTTP/1.1 201|^FIRST JOB|^can lose |^hello from boto3$', printed, re.M)
+    checks.check('and print their messages', len(found) == 6, printed[-800:])
 
 
 def tutorial(node, checks, scratch):
@@ -102,7 +102,8 @@ def api_worker(node, checks, scratch):
         client.call('POST', '/v1.0/shop/orders/~messages', {'messages': [{'id': name, 'body': name}]})
     script = ''.join(blocks(HTTP_API, 'python')).replace(SHOWN, f'127.0.0.1:{node.http}')
     with open(os.path.join(scratch, 'printed'), 'w+') as out:
-        worker = subprocess.Popen([sys.executable, '-u', '-c', script], stdout=out, stderr=subprocess.STDOUT)
+        worker = subprocess.Popen([sys.executable, '-Bu', '-c', script], stdout=out, stderr=subprocess.STDOUT,
+                                  cwd=ROOT + '/deploy/clients/python')
         try:
             empty = until(lambda: client.call('GET', '/v1.0/shop/orders?match_hidden=true').status == 404, 20)
             alive = worker.poll() is None
@@ -189,6 +190,7 @@ def commands_exist(checks):
     for page in [ROOT + '/README.md', *sorted(glob.glob(f'{ROOT}/{MANUAL}*.md'))]:
         code = ''.join(re.findall(r'^ *```\w*\n(.*?)^ *```', read(page), re.M | re.S))
         for line in re.findall(r'(?:^ *|&& )burrow ([a-z][^#&|;\n]*)', code, re.M):
+            line = line.partition(' -- ')[0]
             count += 1
             command = next((c for c in known if (line + ' ').startswith(c + ' ')), None)
             if not command or not set(re.findall(r'--[\w-]+', line)) <= set(re.findall(r'--[\w-]+', help_of(command))):

@@ -1,0 +1,117 @@
+// The timing rules of `burrow work`, which test/workers cannot reach without luck.
+#include "node/cli/worker/worker_loop.hpp"
+
+#include <doctest/doctest.h>
+
+namespace burrow::work {
+namespace {
+
+/// A response in which every entry has `status`, and which claims `ids` in one fifo group.
+response reply_to(const request& sent, const std::vector<std::string>& ids = {}, int status = 204) {
+  response reply;
+  reply.status.code = 200;
+  reply.is_fifo = true;
+  reply.results.resize(sent.entries.size(), {{status}, "", 0});
+  for (const auto& id : ids) reply.messages.push_back({id, "receipt", "", "", "group", "{}", "", 1});
+  return reply;
+}
+
+struct driven_loop {
+  static loop_options options() {
+    loop_options out;
+    out.concurrency = 3;
+    out.endpoints = 2;
+    return out;
+  }
+
+  actions at(std::int64_t ms) { return loop.advance(now = instant{ms}); }
+  request only_request(std::int64_t ms) {
+    const auto todo = at(ms);
+    REQUIRE(todo.requests.size() == 1);
+    return todo.requests.front();
+  }
+  actions respond(const request& sent, response reply, std::int64_t ms) {
+    loop.on_response(sent.via, std::move(reply), instant{ms});
+    return at(ms);
+  }
+  /// Claims with a poll that is sent at 1 s and answered at `ms`.
+  actions claim(const std::vector<std::string>& ids, std::int64_t ms) {
+    const auto poll = only_request(1000);
+    return respond(poll, reply_to(poll, ids), ms);
+  }
+
+  worker_loop loop{options()};
+  instant now;
+};
+
+} // namespace
+
+TEST_CASE_FIXTURE(driven_loop, "worker loop: a claim lasts from the sending of its last extension") {
+  REQUIRE(claim({"a", "b", "c"}, 2000).starts.size() == 1);
+  CHECK(loop.wake_at() == instant{11'000});
+  const auto extension = only_request(11'000);
+  CHECK(extension.entries.size() == 3);
+  CHECK(respond(extension, reply_to(extension), 20'000).requests.empty());
+  CHECK(at(40'999).cancels.empty());
+  const auto expired = at(41'000);
+  CHECK(expired.cancels == std::vector<std::uint64_t>{1});
+  REQUIRE(expired.requests.size() == 1);
+  CHECK(expired.requests[0].entries.size() == 2); // the rest of the group is released
+  loop.on_result(1, {}, now);
+  const auto ended = at(41'001);
+  REQUIRE(ended.reports.size() == 1);
+  CHECK(ended.reports[0].result == "lost");
+  CHECK(ended.requests.empty());
+}
+
+TEST_CASE_FIXTURE(driven_loop, "worker loop: an old claim is extended before its job starts") {
+  const auto late = claim({"a", "b", "c"}, 60'000);
+  CHECK(late.starts.empty());
+  REQUIRE(late.requests.size() == 1);
+  const auto& extension = late.requests[0];
+  SUBCASE("it is still valid") { CHECK(respond(extension, reply_to(extension), 60'001).starts.size() == 1); }
+  SUBCASE("it is stale") { CHECK(respond(extension, reply_to(extension, {}, 412), 60'001).starts.empty()); }
+}
+
+TEST_CASE_FIXTURE(driven_loop, "worker loop: a group continues only after the outcome is confirmed") {
+  REQUIRE(claim({"a", "b", "c"}, 1001).starts.size() == 1);
+  loop.on_result(1, {}, now);
+  const auto finished = at(1002);
+  CHECK(finished.starts.empty());
+  REQUIRE(finished.requests.size() == 1);
+  const auto& settlement = finished.requests[0];
+  CHECK(settlement.limit == 1);
+  SUBCASE("it is confirmed") { CHECK(respond(settlement, reply_to(settlement), 1003).starts.size() == 1); }
+  SUBCASE("its receipt is stale") { CHECK(respond(settlement, reply_to(settlement, {}, 412), 1003).starts.empty()); }
+}
+
+TEST_CASE_FIXTURE(driven_loop, "worker loop: a claim keeps its key until its outcome is known") {
+  const auto first = only_request(1000);
+  response failed;
+  SUBCASE("no response") {}
+  SUBCASE("the claim alone failed") {
+    failed = reply_to(first);
+    failed.take_error = request_status{504};
+  }
+  CHECK(respond(first, failed, 1001).requests.empty());
+  const auto second = only_request(loop.wake_at().ms);
+  CHECK(!first.key.empty());
+  CHECK(second.key == first.key);
+  CHECK(second.endpoint != first.endpoint);
+}
+
+TEST_CASE_FIXTURE(driven_loop, "worker loop: what a closed poll has claimed is released") {
+  const auto poll = only_request(1000);
+  loop.on_stop_signal(now);
+  CHECK(at(1001).close_poll);
+  CHECK(respond(poll, reply_to(poll, {"a"}), 1002).starts.empty());
+  const auto release = only_request(loop.wake_at().ms);
+  REQUIRE(release.entries.size() == 1);
+  CHECK(release.entries[0].result.kind == outcome::release);
+  CHECK(release.limit == 0);
+  CHECK(!loop.exit());
+  CHECK(respond(release, reply_to(release), 2000).reports.empty());
+  CHECK(loop.exit().value_or(loop_exit{1, ""}).code == 0);
+}
+
+} // namespace burrow::work

@@ -1,0 +1,54 @@
+#!/usr/bin/env python3
+"""`burrow work` and the Python and JavaScript clients; see test/workers/README.md.
+usage: workers_test.py [--full | --timing] [NAME...]"""
+import concurrent.futures
+import os
+import sys
+
+sys.dont_write_bytecode = True
+sys.path[:0] = [os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', name) for name in ('support', 'workers')]
+import client_cases  # noqa: E402
+import command_cases  # noqa: E402
+import manual_cases  # noqa: E402
+import matrix  # noqa: E402
+import shared_cases  # noqa: E402
+from burrow_node import TIMING, Checks, Node  # noqa: E402
+from harness import FRONT_ENDS, Case, Service  # noqa: E402
+
+SELECTED = [word for word in sys.argv[1:] if not word.startswith('--')]
+checks = Checks()
+
+
+def run(service, shared=(), command=(), clients=(), at_once=1):
+    plan = [(function, front_end) for functions, front_ends in ((shared, FRONT_ENDS), (command, FRONT_ENDS[:1]), (clients, FRONT_ENDS[1:]))
+            for function in functions for front_end in front_ends
+            if not SELECTED or any(word in f'{function.__name__}-{front_end}' for word in SELECTED)]
+    with concurrent.futures.ThreadPoolExecutor(at_once) as pool:
+        list(pool.map(lambda item: Case(service, checks, item[1], item[0].__name__).run(item[0]), plan))
+
+
+def on_one_node():
+    with Node(arguments=['--auth', 'keys', '--limits-requests', '0', '--limits-bytes', '0']) as node:
+        node.start()
+        service = Service([node], [f'http://127.0.0.1:{node.http}'])
+        if TIMING:
+            run(service, [shared_cases.throughput], [command_cases.overhead])
+        else:
+            run(service, shared_cases.QUICK, command_cases.QUICK, client_cases.QUICK, at_once=6)
+
+
+def on_three_nodes():
+    matrix.choose('tls,nginx,keys')
+    with matrix.Cluster(['--shards', '4']) as cluster:
+        cluster.form()
+        cluster.wait(cluster.settled, 120, 'the cluster')
+        service = Service(cluster.members, [f'https://127.0.0.1:{member.front}' for member in cluster.members],
+                          matrix.certificates() + '/http-ca.pem')
+        run(service, (*shared_cases.FULL, manual_cases.dead_letter_and_redrive), (*command_cases.FULL, manual_cases.shipped_files),
+            client_cases.FULL, at_once=3)
+        run(service, [shared_cases.leader_killed])
+
+
+if __name__ == '__main__':
+    (on_three_nodes if '--full' in sys.argv else on_one_node)()
+    sys.exit(checks.finish())

@@ -1,0 +1,153 @@
+"""The cases that concern only `burrow work`: its commands, its URLs and its flags."""
+import contextlib
+import http.server
+import json
+import os
+import subprocess
+import threading
+import time
+import urllib.parse
+
+from harness import TRACE, closed_url, is_alive
+from shared_cases import HIDE
+from stand_in import Server
+from waiting import wait
+
+
+def usage(case):
+    case.send('job')
+    plain = case.write('plain', 'text')
+    for text, words in (('no such command', ['--', 'no-such-command']), ('No such file', ['--', './missing']),
+                        ('Permission denied', ['--', plain]), ('Is a directory', ['--', case.directory]),
+                        ('command is missing', []), ('not both', ['--url', closed_url(), '--', 'true']),
+                        ('--url must be', ['--url', 'file:///dev/null']), ('1 to 100', ['--concurrency', '101', 'true']),
+                        ('--hide must be', ['--hide', '0', 'true']), ('--max-jobs must be', ['--max-jobs', '0', 'true'])):
+        worker = case.burrow_work(*words)
+        case.check(f'exit code 2: {text}', worker.exit_code() == 2 and text in worker.output())
+    case.check('and nothing was claimed', case.messages()['job']['claims_total'] == 0)
+
+
+def process_state(case):
+    case.send_all([case.entry(f'job-{index}', body=b'$(touch injected)') for index in range(3)])
+    script = 'echo "$# $(umask) $BURROW_QUEUE [$TRACEPARENT] $(cat) $(yes | head -1)"; ls /proc/$$/fd | wc -l >&2; exit 3'
+    with open(case.directory + '/out', 'w+') as out:
+        worker = case.burrow_work('--max-jobs', '2', '--output', 'jsonl', '--', 'sh', '-c', script, stdout=out, umask=0o027,
+                                  variables={'TRACEPARENT': TRACE})
+        code = worker.exit_code()
+        out.seek(0)
+        lines = out.read().splitlines()
+    reports = [json.loads(line) for line in lines if line.startswith('{')]
+    case.check('a command has its own arguments, the umask of the user, and the body only as input',
+               lines.count(f'0 0027 {case.queue} [] $(touch injected) y') == 2 and not os.path.exists(case.directory + '/injected'), lines)
+    case.check('it inherits no descriptors, and SIGPIPE ends it', set(worker.output().split()) <= {'3', '4', '5'})
+    case.check('--max-jobs ends the worker, with one JSON line per job', code == 0 and case.messages()['job-2']['claims_total'] == 0
+               and [(r['id'], r['outcome'], r['attempt'], r['state'], r['error'][:14]) for r in reports]
+               == [(f'job-{index}', 'retry', 1, 'delayed', 'exit status 3:') for index in range(2)], reports)
+
+
+def cannot_start(case):
+    case.keep_dead_letters(1)
+    case.send('job')
+    worker = case.burrow_work('--', case.write('program', '#!/no/such/interpreter\n', 0o700))
+    worker.wait_for_output('check its #! line')
+    wait(lambda: case.messages().get('job', {}).get('claims_total', 9) >= 2, 'a second try')
+    case.write('program', '#!/bin/sh\necho "attempt=$BURROW_ATTEMPT"\n', 0o700)
+    case.wait_until_empty()
+    case.check('a command that cannot be started uses no attempt', 'attempt=1' in worker.output() and not case.messages('-dead'))
+
+
+def job_timeout(case):
+    case.keep_dead_letters(1)
+    case.send('job', body=bytes(1 << 20))
+    script = 'trap "" TERM; sleep 600 & echo "$$ $!" > pids; wait'
+    code = case.burrow_work('--job-timeout', '1', '--max-jobs', '1', '--', 'sh', '-c', script).exit_code()
+    with open(case.directory + '/pids') as file:
+        survivors = list(filter(is_alive, file.read().split()))
+    dead = wait(lambda: case.messages('-dead'), 'the dead letter')['job']
+    case.check('--job-timeout kills a group that ignores SIGTERM and its input',
+               code == 0 and not survivors and dead['last_error']['text'] == 'timed out after 1 s', (code, survivors))
+
+
+def endless_output(case):
+    case.send('job')
+    for stream, reader in (('discarded', subprocess.DEVNULL), ('never read', subprocess.PIPE)):
+        worker = case.burrow_work(f'--hide={HIDE}', '--grace=0', '--', 'sh', '-c', 'yes & yes >&2', stdout=reader, stderr=reader)
+        wait(lambda: case.stats()['claimed'] == 1, 'the claim')
+        before = worker.memory()
+        time.sleep(2 * HIDE)
+        job, growth = case.messages()['job'], worker.memory() - before
+        worker.process.terminate()
+        wait(lambda: case.stats()['visible'] == 1, 'the release')
+        case.check(f'endless output that is {stream} stops neither the heartbeat nor a shutdown, and takes no memory',
+                   job['claims'] == 1 and job['hide'] > 0 and growth < 8 << 20 and case.messages()['job']['claims'] == 0, (job, growth))
+
+
+class Application(http.server.BaseHTTPRequestHandler):
+    """Responds as the metadata `do` says."""
+
+    def log_message(self, *_):
+        pass
+
+    def do_POST(self):
+        body = self.rfile.read(int(self.headers['Content-Length']))
+        self.server.seen[urllib.parse.unquote(self.headers['Burrow-Message-Id'])] = self.path, self.headers, body
+        action = json.loads(self.headers['Burrow-Meta'])['do']
+        if action == 'hang':
+            self.rfile.read(1)
+        if not action.isdigit():
+            return
+        self.send_response(int(action))
+        self.send_header('Retry-After', '500')
+        self.end_headers()
+        self.wfile.write(b'no price \xff' * 100000)
+
+
+@contextlib.contextmanager
+def serving(address, handler):
+    with Server(('127.0.0.1', int(address.rpartition(':')[2])), handler) as server:
+        server.seen = {}
+        threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True).start()
+        try:
+            yield server
+        finally:
+            server.shutdown()
+
+
+def url(case):
+    case.keep_dead_letters(1)
+    case.send('a b?ü%41', '200', bytes(range(256)), 'grün', content_type='image/png', group='acme', traceparent=TRACE)
+    case.send_all([case.entry(action, action) for action in ('422', '429', '500', '302', 'cut', 'hang')])
+    address = closed_url()
+    worker = case.burrow_work('--url', address + '/jobs?x=1', '--concurrency', '8', '--grace', '0')
+    worker.wait_for_output('cannot connect')
+    with serving(address, Application) as server:
+        wait(lambda: len(server.seen) == 7 and len(case.messages('-dead')) == 4 and worker.output().count('attempt') == 6, 'all jobs')
+        code = worker.stop()
+    path, headers, body = server.seen['a b?ü%41']
+    names = 'Content-Type', 'Burrow-Queue', 'Burrow-Attempt', 'Burrow-Group', 'traceparent'
+    case.check('a URL gets the job unchanged, and a refused connection used no attempt',
+               (path, body, json.loads(headers['Burrow-Meta'])['note'], headers['Authorization']) == ('/jobs?x=1', bytes(range(256)), 'grün', None)
+               and [headers[name] for name in names] == ['image/png', case.queue, '1', 'acme', TRACE], headers)
+    dead = {name: (m['dead_letter']['reason'], m['last_error']['text'][:15]) for name, m in case.messages('-dead').items()}
+    case.check('its status decides the outcome', dead == {
+        '422': ('rejected', 'status 422: no '), '500': ('max_claims', 'status 500: no '),
+        '302': ('max_claims', 'status 302: no '), 'cut': ('max_claims', 'broken response')}, dead)
+    left = {name: (m['claims'], m['hide'] > 300) for name, m in case.messages().items()}
+    case.check('429 and a shutdown release the job', code == 0 and left == {'429': (0, True), 'hang': (0, False)}, left)
+
+
+def overhead(case):
+    """One job at a time, so it includes the request that settles a job and claims the next."""
+    count = 2000
+    case.send_all([{'body': 'x'}] * count)
+    begin = time.monotonic()
+    for _ in range(count):
+        os.waitpid(os.posix_spawn('/bin/true', ['true'], os.environ), 0)
+    middle = time.monotonic()
+    code = case.burrow_work('--exit-when-empty', '--', '/bin/true').exit_code()
+    added = (time.monotonic() - middle - (middle - begin)) / count * 1000
+    case.check(f'it adds {added:.2f} ms to starting a command', code == 0 and added < 2 and not case.messages())
+
+
+QUICK = (usage, process_state, cannot_start, url)
+FULL = (*QUICK, job_timeout, endless_output)

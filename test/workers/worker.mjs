@@ -1,0 +1,35 @@
+// The worker of the suite for the JavaScript client. README.md lists the actions. usage: worker.mjs URLS OPTIONS
+import { createHash } from 'node:crypto';
+import { appendFileSync, existsSync, readFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Queue, Reject, Release } from '../../deploy/clients/javascript/burrow.js';
+
+const { EVENTS, BURROW_KEY_FILE, EMPTY_HANDLER } = process.env;
+
+async function handle(job) {
+  const log = (kind, detail = '') => appendFileSync(EVENTS, `${[kind, job.id, job.attempt, process.pid, detail].join('\t')}\n`);
+  const fail = (error) => { log('end'); throw error; };
+  const [action, number] = job.meta.do.split(' ');
+  log('start');
+  while (action === 'hold' && !existsSync(`${EVENTS}.go`)) {
+    if (job.signal.aborted) return log('cancelled');
+    await sleep(50);
+  }
+  if (action === 'show') {
+    const digest = createHash('sha256').update(job.body).digest('hex');
+    log('shown', [digest, job.contentType, job.group, job.meta.note, job.traceparent].join(' '));
+  }
+  if (action === 'flaky') {
+    await sleep(10);
+    if (job.attempt <= Number(number)) fail(new Error('no price for cocoa'));
+  }
+  if (['broken', 'reject'].includes(action) && !existsSync(`${EVENTS}.go`)) {
+    fail(new (action === 'reject' ? Reject : Error)('no price for cocoa \ud800'));
+  }
+  if (action === 'release') fail(new Release(10));
+  return log('end', 'ok');
+}
+
+const { exit_when_empty: exitWhenEmpty, ...options } = JSON.parse(process.argv[3]);
+const queue = new Queue(process.argv[2].split(','), { key: readFileSync(BURROW_KEY_FILE, 'utf8') });
+await queue.work(EMPTY_HANDLER ? () => {} : handle, { exitWhenEmpty, ...options });

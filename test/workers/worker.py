@@ -1,0 +1,42 @@
+"""The worker of the suite for the Python client. README.md lists the actions. usage: worker.py URLS OPTIONS"""
+import hashlib
+import json
+import os
+import sys
+import time
+
+from burrow import Queue, Reject, Release
+
+EVENTS = os.environ['EVENTS']
+events = os.open(EVENTS, os.O_WRONLY | os.O_APPEND)
+
+
+def handle(job):
+    def log(kind, detail=''):
+        os.write(events, f'{kind}\t{job.id}\t{job.attempt}\t{os.getpid()}\t{detail}\n'.encode())
+
+    def fail(error):
+        log('end')
+        raise error
+
+    action, _, number = job.meta['do'].partition(' ')
+    log('start')
+    while action == 'hold' and not os.path.exists(EVENTS + '.go'):
+        if job.cancelled.wait(0.05):
+            return log('cancelled')
+    if action == 'show':
+        log('shown', f'{hashlib.sha256(job.body).hexdigest()} {job.content_type} {job.group} {job.meta["note"]} {job.traceparent}')
+    if action == 'flaky':
+        time.sleep(0.01)
+        if job.attempt <= int(number):
+            fail(LookupError('no price for cocoa'))
+    if action in ('broken', 'reject') and not os.path.exists(EVENTS + '.go'):
+        fail((Reject if action == 'reject' else LookupError)('no price for cocoa \ud800'))
+    if action == 'release':
+        fail(Release(10))
+    log('end', 'ok')
+
+
+with open(os.environ['BURROW_KEY_FILE']) as file:
+    queue = Queue(sys.argv[1].split(','), key=file.read(), ca_file=os.environ.get('BURROW_TLS_CA'))
+queue.work((lambda job: None) if 'EMPTY_HANDLER' in os.environ else handle, **json.loads(sys.argv[2]))
