@@ -1,6 +1,6 @@
 ---
-# Workers for the queue shop/orders; see deploy/manual/worker-service.md. `burrow work` posts each job to the application
-# in the same pod. keda.yaml scales this deployment.
+# Workers for the queue shop/orders; see deploy/manual/worker-service.md. `burrow work` posts each job to the
+# application in the same pod. keda.yaml scales this deployment.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
