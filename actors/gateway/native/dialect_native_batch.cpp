@@ -42,7 +42,7 @@ void set_entry_delay(batch_message& entry, const parameters& given, instant now,
   if (entry.refused) return;
   const bool has_own = entry.at || entry.hide;
   item.due = has_own ? entry.at : given.at;
-  if (const auto hide = has_own ? entry.hide : given.hide) item.hide = seconds_of(*hide);
+  if (const auto hide = has_own ? entry.hide : given.hide) item.hide = std::chrono::seconds(*hide);
 }
 
 /// Nobody knows the id of some entries: it is left out then.
