@@ -28,7 +28,7 @@ def enlarge_volumes(release):
     kubelet, before = release.kubelet, dict(release.kubelet.pods)
     release.manual(OPERATE, '--cascade=orphan', 'the volumes are enlarged')
     release.shell(ROLLOUT, 'the new StatefulSet adopts the pods')
-    claims = kubelet.get('statefulsets/burrow')['spec']['volumeClaimTemplates'] + [
+    claims = release.stateful_set()['spec']['volumeClaimTemplates'] + [
         kubelet.get(f'persistentvolumeclaims/data-{name}') for name in before]
     sizes = [claim['spec']['resources']['requests']['storage'] for claim in claims]
     checks.check('present and future claims have the new size', sizes == ['50Gi'] * 4, sizes)

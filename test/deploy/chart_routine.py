@@ -4,6 +4,7 @@ import contextlib
 import http.client
 import json
 import threading
+import uuid
 
 import yaml
 
@@ -155,7 +156,7 @@ def logs_and_zaqar(release):
     log = [json.loads(line) for line in read(pod.directory + '/log').splitlines()]
     checks.check('standard error is JSON', log and all('level' in line for line in log), log)
     target, = (port['targetPort'] for port in release.kubelet.get('services/burrow')['spec']['ports'] if port['port'] == 8888)
-    response = release.call(pod.address, 'GET', '/v2/queues/orders/stats', port=pod.port(target))
+    response = release.call(pod.address, 'GET', '/v2/queues/orders/stats', port=pod.port(target), headers={'Client-ID': str(uuid.uuid4())})
     checks.check('the service has the Zaqar API', response.status == 200 and response.json()['messages']['total'], response.body)
     rules = release.api.call('GET', '/apis/networking.k8s.io/v1/namespaces/queues/networkpolicies/burrow')['spec']['ingress']
     checks.check('and the network policy admits it', pod.port(target) in [port['port'] for rule in rules for port in rule['ports']])

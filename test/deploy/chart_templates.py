@@ -9,13 +9,13 @@ import yaml
 from burrow_node import BINARY, ROOT
 from control_plane import ZONE
 from manual_pages import read, run
-from release import CHART, checks
+from release import CHART, checks, previous_chart
 
 IMAGE = ('--set', 'image.repository=registry.example.org/burrow')
 TAGS = {'labels': {'a': 'b'}, 'annotations': {'c': 'd'}}
 EVERY_OPTION = {
     'enabled': True, 'nameOverride': 'mq', 'namespaceOverride': 'default', 'commonLabels': {'team': 'x'},
-    'commonAnnotations': {'owner': 'y'}, 'replicas': 6, 'zone': {'source': 'none'}, 'secrets': {'tls': 'web', 'nodes': 'peers'},
+    'commonAnnotations': {'owner': 'shop'}, 'replicas': 6, 'zone': {'source': 'none'}, 'secrets': {'tls': 'web', 'nodes': 'peers'},
     'image': {'tag': '1', 'digest': 'sha256:' + '0' * 64, 'pullSecrets': [{'name': 'registry'}]},
     'certManager': {'issuerRef': {'name': 'ca'}, 'dnsNames': ['q.example.org'], 'nodeIssuerRef': {'name': 'nodes'}},
     'settings': {'limits.queues': 2000000, 'log.access': True, 'dashboard.name': 'a "b": $(POD_IP)'},
@@ -149,9 +149,26 @@ def scheduling(release):
                  len({zone for name, zone in placed().items() if name.startswith('two-')}) == 2, placed())
 
 
+def shared_zone(release):
+    """The chart of 0.2.0 allowed any of six pods to share a zone. Here the first three do."""
+    previous, base = previous_chart(release.scratch), '/api/v1/namespaces/old/pods'
+    zone = release.api.call('GET', '/api/v1/nodes')['items'][-1]['metadata']['labels'][ZONE]
+    old_values = ('-n', 'old', '--values', previous + '/values.yaml', *IMAGE)
+    helm(release, 'install', 'burrow', previous, '--create-namespace', *old_values, '--set', 'zone.source=none',
+         '--set-json', 'nodeSelector=' + json.dumps({ZONE: zone})).check_returncode()
+    release.api.wait(lambda: sum('nodeName' in pod['spec'] for pod in release.api.call('GET', base)['items']) == 3, 'three pods')
+    for source in ('lookup', 'label'):
+        done = helm(release, 'upgrade', 'burrow', CHART, *old_values, '--no-hooks', '--set', 'zone.source=' + source)
+        checks.check(f'an upgrade after which a pod would stay pending is refused, with zone.source={source}',
+                     done.returncode != 0 and 'set zone.minimum=1' in done.stderr, done.stderr)
+    done = helm(release, 'upgrade', 'burrow', CHART, *old_values, '--no-hooks', '--set', 'zone.minimum=1')
+    checks.check('with that advice it accepts the values file of 0.2.0', done.returncode == 0, done.stderr)
+
+
 def templates(release):
     rendered = variants(release)
     values(release, rendered)
     dry_runs(release, rendered)
+    shared_zone(release)
     install_as_subchart(release)
     scheduling(release)

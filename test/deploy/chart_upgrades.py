@@ -1,12 +1,11 @@
 """Updates that could cost the majority, starting from the chart and the program of 0.2.0."""
-import os
+import json
 import shutil
-import subprocess
 
 import releases
 from burrow_node import ROOT
 from manual_pages import read, run
-from release import NO_PAUSES, OPERATE, ROLLOUT, UPGRADE, checks
+from release import NO_PAUSES, OPERATE, ROLLOUT, UPGRADE, checks, previous_chart
 
 RESTART = UPGRADE + '--set-string podAnnotations.restart='
 
@@ -15,9 +14,7 @@ def install_previous(release):
     kubelet, directory = release.kubelet, release.scratch + '/previous'
     run(ROOT + '/deploy/container/image', releases.program('0.2.0', []), directory).check_returncode()
     kubelet.images['0.2.0'] = directory + '/root'
-    chart = subprocess.check_output(['git', '-C', ROOT, 'archive', releases.COMMITS['0.2.0'], 'deploy/kubernetes/burrow'])
-    subprocess.run(['tar', '-x', '-C', directory], input=chart, check=True)
-    return release.install(NO_PAUSES, directory + '/deploy/kubernetes/burrow')
+    return release.install(NO_PAUSES, previous_chart(directory))
 
 
 def break_pod(release, name):
@@ -31,10 +28,10 @@ def repair_pods(release):
 
 
 def check_refused(release, command, reason):
-    before = release.kubelet.get('statefulsets/burrow')['metadata']['generation']
+    before = release.stateful_set()['metadata']['generation']
     printed = release.shell(f'if {command}; then exit 1; fi; kubectl -n queues logs job/burrow-check', f'refused: {reason}')
     checks.check('the job says why, and nothing has changed', reason in printed and
-                 release.kubelet.get('statefulsets/burrow')['metadata']['generation'] == before, printed)
+                 release.stateful_set()['metadata']['generation'] == before, printed)
 
 
 def from_previous(release, sent):
@@ -73,30 +70,26 @@ def mistyped_setting(release):
     checks.check('the other pods kept running', all(pod is kubelet.pods[pod.name] for pod in others))
 
 
-def full_disk(release):
-    """The node stays ready, so only the nodes themselves know that the others are needed."""
-    kubelet, old = release.kubelet, release.kubelet.pods['burrow-0']
-    volume = old.volumes['data']
-    kubelet.on_removal = lambda _: subprocess.run(['mount', '-t', 'tmpfs', '-o', 'size=1500m', 'tmpfs', volume], check=True)
-    release.shell('kubectl -n queues delete pod burrow-0', 'the first pod gets a small disk')
-    kubelet.on_removal = None
-    try:
-        release.await_healthy()
-        subprocess.run(['mount', '-o', f'remount,size={shutil.disk_usage(volume).used + (100 << 20)}', volume], check=True)
-        kubelet.wait(lambda: 'STOPPED' in release.cli('status').stdout, 'it to be full')
-        check_refused(release, RESTART + 'full', 'no majority without burrow-2')
-        subprocess.run(['mount', '-o', 'remount,size=4g', volume], check=True)
-        release.await_healthy()
-    finally:
-        subprocess.run(['umount', '--lazy', volume], check=True)
-    shutil.rmtree(os.path.join(volume, 'data'))
+def unreported_failure(release):
+    """The pod of a lost machine stays ready for a while, so only the nodes know that the others are needed."""
+    pod = release.kubelet.pods['burrow-0']
+    pod.is_reported = False
+    release.kubelet.broken.add(pod.name)
+    release.kubelet.wait(lambda: not release.kubelet.pods['burrow-2'].responds(
+        {'path': '/healthz/safe-to-stop', 'port': 'https', 'scheme': 'HTTPS'}), 'the others to notice')
+    check_refused(release, RESTART + 'unreported', 'no majority without burrow-2')
+    pod.is_reported = True
 
 
 def one_pod_down(release, sent):
     kubelet = release.kubelet
     break_pod(release, 'burrow-0')
-    check_refused(release, 'helm rollback burrow 3 -n queues', 'burrow-0 is not ready')
     old = kubelet.pods['burrow-1']
+    release.shell(UPGRADE + '--set service.port=443', 'an upgrade that replaces no pod is allowed')
+    running = json.loads(release.shell('helm status burrow -n queues -o json', 'and is a revision'))['version']
+    check_refused(release, 'helm rollback burrow 3 -n queues', 'burrow-0 is not ready')
+    release.shell(f'helm rollback burrow {running} -n queues', 'a rollback to the running revision is allowed')
+    checks.check('no pod was stopped', not any(pod.deleted_at for pod in kubelet.pods.values()) and old not in kubelet.removed)
     release.shell(RESTART + 'forced --no-hooks', '--no-hooks overrides the check')
     kubelet.wait(lambda: old in kubelet.removed and (new := kubelet.pods.get('burrow-1')) and new.ready,
                  'restarted pods to become ready without the first')
@@ -111,5 +104,5 @@ def upgrades(release):
     from_previous(release, sent)
     catch_up(release, sent)
     mistyped_setting(release)
-    full_disk(release)
+    unreported_failure(release)
     one_pod_down(release, sent | {'while-mistyped'})

@@ -55,8 +55,9 @@ class ControlPlane:
 
     def request(self, method, path, body=None):
         client = Client(PORT, 60, HOST, ssl.create_default_context(cafile=self.ca), TOKEN)
+        headers = {'Content-Type': 'application/strategic-merge-patch+json'} if method == 'PATCH' else {}
         try:
-            return client.call(method, path, body, {'Content-Type': 'application/merge-patch+json'} if method == 'PATCH' else {})
+            return client.call(method, path, body, headers)
         finally:
             client.close()
 

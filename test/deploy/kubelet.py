@@ -59,7 +59,7 @@ class Pod:
         self.directory = tempfile.mkdtemp(prefix=self.name + '-', dir=kubelet.directory)
         self.volumes, self.contents = {}, {}
         self.process, self.restarts, self.ready, self.deleted_at, self.terminated = None, 0, None, None, False
-        self.started, self.next_start = False, 0
+        self.started, self.next_start, self.is_reported = False, 0, True
         for volume in self.spec['volumes']:
             self.create_volume(volume)
         self.update_volumes()
@@ -184,7 +184,7 @@ class Pod:
     def report(self):
         self.started = self.started or self.passes('startupProbe')
         ready = self.started and self.passes('readinessProbe')
-        if ready == self.ready:
+        if ready == self.ready or not self.is_reported:
             return
         self.ready = ready
         condition = {'type': 'Ready', 'status': str(ready), 'lastTransitionTime': time.strftime('%FT%TZ', time.gmtime())}

@@ -4,7 +4,9 @@ import os
 import re
 import socket
 import ssl
+import subprocess
 
+import releases
 from burrow_node import ROOT, Checks, Client
 from control_plane import ControlPlane
 from kubelet import Kubelet
@@ -27,6 +29,13 @@ KUBECTL = '''kubectl() {
 }
 '''
 checks = Checks()
+
+
+def previous_chart(directory):
+    """Unpacks the chart of 0.2.0 and returns its path."""
+    chart = subprocess.check_output(['git', '-C', ROOT, 'archive', releases.COMMITS['0.2.0'] + ':deploy/kubernetes', 'burrow'])
+    subprocess.run(['tar', '-x', '-C', directory], input=chart, check=True)
+    return directory + '/burrow'
 
 
 class Release:
@@ -73,12 +82,15 @@ class Release:
                 len(self.backends()) == size and re.search('can lose +1 zone', self.cli('status').stdout)
         self.kubelet.wait(healthy, f'{size} ready pods that can lose a zone')
 
+    def stateful_set(self):
+        return self.api.call('GET', '/apis/apps/v1/namespaces/queues/statefulsets/burrow')
+
     def backends(self):
         return [e['addresses'][0] for service, e in self.kubelet.ready_endpoints() if service == 'burrow']
 
-    def call(self, address, method, path, body=None, port=8443):
+    def call(self, address, method, path, body=None, port=8443, headers=None):
         with contextlib.closing(self.client(address, port)) as client:
-            return client.call(method, path, body)
+            return client.call(method, path, body, headers or {})
 
     def client(self, address, port=8443):
         """A connection to a pod, verified with the name of the service."""
@@ -108,7 +120,7 @@ def empty_cluster(tools, scratch, network, spaces, images, zones):
         api.add_storage_class()
         # Without the chart's constraint, the scheduler would prefer the zone with the most machines.
         for zone, machines in zip(zones, (4, 2, 2)):
-            api.add_zone(zone, machines, volumes=5)
+            api.add_zone(zone, machines, volumes=6)
         for kind in (('monitoring.coreos.com', 'v1', 'ServiceMonitor'), ('monitoring.coreos.com', 'v1', 'PrometheusRule'),
                      ('cert-manager.io', 'v1', 'Certificate'), ('cert-manager.io', 'v1', 'Issuer'),
                      ('keda.sh', 'v1alpha1', 'ScaledObject')):

@@ -2,7 +2,8 @@
 # Run by a job before an upgrade or rollback. Fails if the update would stop a pod that a majority depends on.
 #
 # Kubernetes replaces the pods from the highest number down. It waits for each new pod, but ignores the state of the
-# pods that it has not reached yet. An unready pod is therefore harmless only if no ready pod has a higher number.
+# pods that it has not reached yet. An unready pod is therefore harmless only if no ready pod with a higher number
+# is replaced.
 set -eu
 host=$KUBERNETES_SERVICE_HOST
 case $host in *:*) host="[$host]" ;; esac
@@ -19,6 +20,11 @@ is_ready() {
   printf '%s\n' "$1" | grep -q '"type":"Ready",[^}]*"status":"True"'
 }
 
+is_current() {
+  case $1 in *"\"checksum/pod\":\"$CHECKSUM\""*) return 0 ;; esac
+  return 1
+}
+
 # Only a 503 is an objection. Release 0.2.0 lacks the route, and its network policy may not admit this job. The request
 # carries no secret, and the certificate does not name the pod, so it is not verified.
 is_needed() {
@@ -30,7 +36,7 @@ is_needed() {
 
 # Sets $problem to the reason against the update, or to nothing.
 find_problem() {
-  problem='' ready='' unready='' removed=''
+  problem='' ready='' unready='' removed='' needed=''
   pods=$(list_pods "$SELECTOR") || exit 1
   numbers=$(printf '%s\n' "$pods" | tr ',{' '\n' | sed -n 's|^"apps\.kubernetes\.io/pod-index":"\([0-9]*\)".*|\1|p' | sort -n)
   # During maintenance at most one pod exists.
@@ -45,13 +51,15 @@ find_problem() {
       [ "$number" -ge "$REPLICAS" ] || unready=$name
     elif [ "$number" -ge "$REPLICAS" ] && [ -n "$removed" ]; then
       problem="$removed and $name would be removed at once; decommission and remove one node at a time"
-    elif [ -z "$unready" ] && is_needed "$pod"; then
-      problem="some shards would have no majority without $name; run burrow doctor"
-    else
+    elif [ "$number" -ge "$REPLICAS" ] || ! is_current "$pod"; then
       ready=$name
       [ "$number" -lt "$REPLICAS" ] || removed=$name
+      if [ -z "$unready$needed" ] && is_needed "$pod"; then
+        needed="some shards would have no majority without $name; run burrow doctor"
+      fi
     fi
   done
+  problem=${problem:-$needed}
 }
 
 deadline=$(($(date +%s) + 20))

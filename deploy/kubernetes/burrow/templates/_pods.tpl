@@ -18,6 +18,28 @@ zone is down, because that zone then has no pods to count.
 - {topologyKey: kubernetes.io/hostname, maxSkew: 1, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {{ $selector }}}}
 {{- end }}
 
+{{/* A volume keeps its pod in its zone, so a pod that breaks the rule above could not be scheduled again. */}}
+{{- define "burrow.checkZones" -}}
+{{- $source := include "burrow.zoneSource" . }}
+{{- if and (ne $source "none") (not .Values.topologySpreadConstraints) }}
+  {{- $owners := dict }}
+  {{- range $i := until (int .Values.zone.minimum) }}
+    {{- $name := printf "%s-%d" (include "burrow.fullname" $) $i }}
+    {{- $labelled := lookup "v1" "Pod" (include "burrow.namespace" $) $name }}
+    {{- $machine := dig "spec" "nodeName" "" $labelled }}
+    {{- if and $machine (eq $source "lookup") }}
+      {{- $labelled = lookup "v1" "Node" "" $machine }}
+    {{- end }}
+    {{- with dig "metadata" "labels" "topology.kubernetes.io/zone" "" $labelled }}
+      {{- if hasKey $owners . }}
+        {{- fail (printf "%s and %s share the zone %s and could not restart there; set zone.minimum=%d" (get $owners .) $name . $i) }}
+      {{- end }}
+      {{- $_ := set $owners . $name }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
 {{/*
 A pod is not ready until its startup probe has passed once, so updates and evictions wait until it has caught up.
 That may take any time, and a restart would not help. Images before 0.3.0 lack the route.
@@ -39,4 +61,135 @@ readiness:
   periodSeconds: 2
   timeoutSeconds: 2
   failureThreshold: 3
+{{- end }}
+
+{{/* Tells the check before an upgrade which pods already have the new template. */}}
+{{- define "burrow.podChecksum" -}}
+{{ list (include "burrow.nodeSpec" .) (include "burrow.labels" .) .Values.podLabels .Values.podAnnotations
+  (.Values.commonAnnotations | default dict) | toJson | sha256sum }}
+{{- end }}
+
+{{- define "burrow.nodeSpec" -}}
+{{- $name := include "burrow.fullname" . }}
+{{- $zone := include "burrow.zoneSource" . }}
+{{- $probes := .Values.probes | default dict -}}
+serviceAccountName: {{ include "burrow.serviceAccount" . | quote }}
+{{ include "burrow.podSpec" . }}
+# On SIGTERM a node takes up to 8 seconds to hand over its leaders, then drains, then closes its store.
+terminationGracePeriodSeconds: {{ add .Values.shutdown.delay .Values.shutdown.drain 45 }}
+{{- with .Values.affinity }}
+affinity: {{ toJson . }}
+{{- end }}
+topologySpreadConstraints:
+  {{- .Values.topologySpreadConstraints | default (include "burrow.spread" . | fromYamlArray) | toYaml | nindent 2 }}
+{{- if or (eq $zone "lookup") .Values.initContainers }}
+initContainers:
+  {{- range .Values.initContainers }}
+  - {{ toJson . }}
+  {{- end }}
+{{- end }}
+{{- if eq $zone "lookup" }}
+  - name: zone
+    {{- include "burrow.scriptContainer" (dict "root" . "script" "lookup-zone.sh") | nindent 4 }}
+    env:
+      - name: POD_NAME
+        valueFrom: {fieldRef: {fieldPath: metadata.name}}
+      - name: NODE_NAME
+        valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
+    volumeMounts:
+      - {name: config, mountPath: /etc/burrow/config, readOnly: true}
+      - {name: api-access, mountPath: /etc/burrow/api, readOnly: true}
+      - {name: run, mountPath: /run/burrow}
+{{- end }}
+containers:
+  - name: burrow
+    image: {{ include "burrow.image" . | quote }}
+    imagePullPolicy: {{ .Values.image.pullPolicy }}
+    args:
+      - serve
+      - --config={{ eq $zone "lookup" | ternary "/run/burrow/burrow.conf" "/etc/burrow/config/$(POD_NAME).conf" }}
+      {{- include "burrow.flags" . | trim | nindent 6 }}
+    env:
+      - name: POD_NAME
+        valueFrom: {fieldRef: {fieldPath: metadata.name}}
+      - name: POD_IP
+        valueFrom: {fieldRef: {fieldPath: status.podIP}}
+      {{- if eq $zone "label" }}
+      - name: BURROW_ZONE
+        valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
+      {{- end }}
+      {{- if dig "requests" "cpu" "" .Values.resources }}
+      # Without a CPU limit the node would start threads for every core of the machine.
+      - name: BURROW_RESOURCES_CORES
+        valueFrom: {resourceFieldRef: {resource: requests.cpu}}
+      {{- end }}
+      # A subdirectory, because the volume's root belongs to root and contains lost+found.
+      - name: BURROW_DATA
+        value: /var/lib/burrow/data
+      {{- range .Values.extraEnv }}
+      - {{ toJson . }}
+      {{- end }}
+    {{- with .Values.extraEnvFrom }}
+    envFrom: {{ toJson . }}
+    {{- end }}
+    ports:
+      - {name: https, containerPort: 8443}
+      - {name: admin, containerPort: 8444}
+      - {name: control, containerPort: 7700}
+      - {name: peer, containerPort: 7701}
+      {{- if (.Values.zaqar).enabled }}
+      - {name: zaqar, containerPort: 8888}
+      {{- end }}
+    {{- range $kind, $probe := include "burrow.probes" . | fromYaml }}
+    {{ $kind }}Probe: {{ include "burrow.overridden" (list $probe (get $probes $kind | default dict)) }}
+    {{- end }}
+    lifecycle:
+      preStop:
+        sleep: {seconds: {{ .Values.shutdown.delay }}}
+    terminationMessagePolicy: FallbackToLogsOnError
+    resources:
+      {{- toYaml .Values.resources | nindent 6 }}
+    securityContext: {{ include "burrow.containerSecurity" . }}
+    # No subPath: Kubernetes would not update those files when a certificate is renewed.
+    volumeMounts:
+      - {name: data, mountPath: /var/lib/burrow}
+      - {name: config, mountPath: /etc/burrow/config, readOnly: true}
+      - {name: tls, mountPath: /etc/burrow/tls, readOnly: true}
+      - {name: nodes, mountPath: /etc/burrow/nodes, readOnly: true}
+      - {name: run, mountPath: /run/burrow}
+      {{- if .Values.certManager.nodeIssuerRef }}
+      - {name: node-tls, mountPath: /etc/burrow/node-tls, readOnly: true}
+      {{- end }}
+      {{- range .Values.extraVolumeMounts }}
+      - {{ toJson . }}
+      {{- end }}
+  {{- range .Values.extraContainers }}
+  - {{ toJson . }}
+  {{- end }}
+volumes:
+  - name: config
+    configMap: {name: {{ $name }}}
+  - name: tls
+    secret:
+      secretName: {{ include "burrow.tlsSecret" . }}
+      defaultMode: 288 # 0440
+  - name: nodes
+    secret:
+      secretName: {{ .Values.secrets.nodes | default (printf "%s-nodes" $name) | quote }}
+      defaultMode: 288
+  {{- if .Values.certManager.nodeIssuerRef }}
+  - name: node-tls
+    secret:
+      secretName: {{ $name }}-node-tls
+      defaultMode: 288
+  {{- end }}
+  # Survives a restart of the container but not of the pod, as disk.failure_marker requires.
+  - name: run
+    emptyDir: {medium: Memory, sizeLimit: 1Mi}
+  {{- if eq $zone "lookup" }}
+  - {{- include "burrow.apiAccessVolume" . | nindent 4 }}
+  {{- end }}
+  {{- range .Values.extraVolumes }}
+  - {{ toJson . }}
+  {{- end }}
 {{- end }}

@@ -45,6 +45,7 @@ spec:
             - {name: NAMESPACE, value: {{ include "burrow.namespace" . | quote }}}
             - {name: STATEFULSET, value: {{ include "burrow.fullname" . | quote }}}
             - {name: REPLICAS, value: {{ quote .Values.replicas }}}
+            - {name: CHECKSUM, value: {{ include "burrow.podChecksum" . | quote }}}
             - name: SELECTOR
               value: app.kubernetes.io/name={{ include "burrow.name" . }},app.kubernetes.io/instance={{ .Release.Name }}
           volumeMounts:
