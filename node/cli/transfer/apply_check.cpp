@@ -89,9 +89,9 @@ class cluster_model {
   }
 
   void add_schedules(const std::map<std::string, step_json>& schedules) {
-    for (const auto& [name, definition] : schedules) {
+    for (const auto& [name, entry] : schedules) {
       ++accounts_[account_part(name)].schedules;
-      if (definition.at("message").contains("group")) grouped_schedules_.insert(name);
+      if (entry.at("message").contains("group")) grouped_schedules_.insert(name);
     }
   }
 

@@ -8,11 +8,11 @@
 namespace burrow {
 namespace {
 
-std::string schedule_step_path(const definitions::json& definition) {
-  const std::string queue = definition.at("queue");
+std::string schedule_step_path(const definitions::json& entry) {
+  const std::string queue = entry.at("queue");
   const auto slash = queue.find('/');
   return fmt::format("/v1.0/{}/{}/~schedules/{}", url_segment(queue.substr(0, slash)),
-                     url_segment(queue.substr(slash + 1)), url_segment(definition.at("name").get<std::string>()));
+                     url_segment(queue.substr(slash + 1)), url_segment(entry.at("name").get<std::string>()));
 }
 
 std::string schedule_timing_text(const queue::schedule_timing& timing) {
@@ -46,23 +46,23 @@ definitions::json schedule_definition(const definitions::json& schedule) {
   return out;
 }
 
-std::string schedule_name(const definitions::json& definition) {
-  return definition.at("queue").get<std::string>() + '/' + definition.at("name").get<std::string>();
+std::string schedule_name(const definitions::json& entry) {
+  return entry.at("queue").get<std::string>() + '/' + entry.at("name").get<std::string>();
 }
 
-definitions::json schedule_request_body(definitions::json definition) {
-  definition.erase("queue");
-  definition.erase("name");
-  return definition;
+definitions::json schedule_request_body(definitions::json entry) {
+  entry.erase("queue");
+  entry.erase("name");
+  return entry;
 }
 
 void plan_schedule_deletions(const definitions& current, const definitions& wanted, const apply_options& options,
                              apply_plan& plan) {
   if (!wanted.schedules || !current.schedules) return;
-  for (const auto& [name, definition] : *current.schedules) {
+  for (const auto& [name, entry] : *current.schedules) {
     if (wanted.schedules->contains(name)) continue;
     if (options.prune)
-      plan.steps.push_back({"delete", "schedule", name, "", "DELETE", schedule_step_path(definition), nullptr});
+      plan.steps.push_back({"delete", "schedule", name, "", "DELETE", schedule_step_path(entry), nullptr});
     else
       ++plan.not_in_file;
   }
@@ -70,20 +70,20 @@ void plan_schedule_deletions(const definitions& current, const definitions& want
 
 void plan_schedules(const definitions& current, const definitions& wanted, apply_plan& plan) {
   if (!wanted.schedules || !current.schedules) return;
-  for (auto [name, definition] : *wanted.schedules) {
-    const std::string queue = definition.at("queue");
+  for (auto [name, entry] : *wanted.schedules) {
+    const std::string queue = entry.at("queue");
     const auto found = current.schedules->find(name);
     const bool exists = found != current.schedules->end();
-    if (exists && found->second.at("paused") == true && definition.at("paused") == false) {
-      definition["paused"] = true;
+    if (exists && found->second.at("paused") == true && entry.at("paused") == false) {
+      entry["paused"] = true;
       plan.warnings.push_back(fmt::format("schedule {} is paused; to resume it, run burrow schedule resume {} {}", name,
-                                          queue, definition.at("name").get<std::string>()));
+                                          queue, entry.at("name").get<std::string>()));
     }
-    std::string detail = definition.at("paused") == true ? "paused" : "";
-    if (exists) detail = schedule_differences(found->second, definition);
+    std::string detail = entry.at("paused") == true ? "paused" : "";
+    if (exists) detail = schedule_differences(found->second, entry);
     if (exists && detail.empty()) continue;
     plan.steps.push_back({exists ? "change" : "create", "schedule", name, std::move(detail), "PUT",
-                          schedule_step_path(definition), schedule_request_body(definition), queue});
+                          schedule_step_path(entry), schedule_request_body(entry), queue});
   }
 }
 
