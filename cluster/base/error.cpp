@@ -33,6 +33,10 @@ std::string_view to_string(errc code) {
     case errc::subscription_not_found: return "subscription-not-found";
     case errc::schedule_not_found: return "schedule-not-found";
     case errc::group_required: return "group-required";
+    case errc::topic_changed: return "topic-changed";
+    case errc::is_topic: return "is-topic";
+    case errc::not_a_topic: return "not-a-topic";
+    case errc::queue_not_empty: return "queue-not-empty";
     case errc::subscription_exists: return "subscription-exists";
     case errc::too_many_subscriptions: return "too-many-subscriptions";
     case errc::too_many_copies: return "too-many-copies";

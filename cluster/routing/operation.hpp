@@ -62,6 +62,14 @@ struct shard_unclaim {
   queue::unclaim undo;
 };
 
+/// An attribute of a message as filters see it.
+struct filter_attribute {
+  enum class value_type : std::uint8_t { string, number, json_array, binary };
+  std::string name;
+  value_type type = value_type::string;
+  std::string value{}; ///< not needed if it is binary
+};
+
 using operation_body =
     std::variant<queue::insert, queue::take, queue::change, queue::remove, queue::purge, queue::unclaim,
                  queue::configure, queue::redrive, queue::cancel_task, queue::list_tasks, queue::get_task,
@@ -105,6 +113,12 @@ struct operation {
   /// Of a take or watch with a layout revision: the zone of the node that its client called. Set when it is forwarded,
   /// and empty at a queue actor of the same zone.
   zone_id from_zone{};
+
+  // Inserts into a topic. Never forwarded.
+  /// For each item. If this is empty, filters see the `meta` of an item as strings.
+  std::vector<std::vector<filter_attribute>> filter_attributes{};
+  /// If set, only this subscription gets the items, whatever its filter and even if it is not confirmed.
+  std::optional<message_id> only_subscription{};
 };
 
 struct operation_result {

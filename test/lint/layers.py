@@ -41,7 +41,8 @@ FOLDERS = {
 PLUGINS, LOOSE = '*', '.'
 SUBFOLDERS = {
     'cluster/queue': ['types', 'records', 'indexes', 'commands', LOOSE],
-    'actors/gateway': ['text', 'webhooks', 'api', 'access', PLUGINS, 'router', 'server', 'delivery', 'scheduler'],
+    'actors/gateway': ['text', 'filters', 'webhooks', 'api', 'access', PLUGINS, 'router', 'server', 'delivery',
+                       'scheduler'],
     'node/admin': ['common', 'doctor', 'tasks', 'legacy_tasks', 'backup', 'queues', 'metrics', 'identity', 'api'],
 }
 PLUGIN_LISTS = {'actors/gateway': 'node/server/dialects.cpp'}

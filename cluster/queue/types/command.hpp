@@ -76,6 +76,7 @@ struct insert_item {
   std::optional<dead_letter_origin> origin{}; ///< of an imported dead letter (version_imports)
   std::optional<instant> due{};               ///< the due time, instead of `hide` (version_long_delays)
   std::optional<job_error> last_error{};      ///< of an imported message (version_jobs)
+  std::uint64_t recipients = 0;               ///< a bit for each subscription in insert::audience
   bool operator==(const insert_item&) const = default;
 };
 
@@ -97,6 +98,9 @@ struct insert {
   /// Its only item is the message of this run, which advances the schedule (version_schedules). The item fails with
   /// etag_mismatch if the run is stale, and with already_exists if it has to be skipped.
   std::optional<schedule_run> scheduled{};
+  /// Set by the router for a topic (version_topics). The insert fails with topic_changed unless it has the topic's
+  /// revision, or is absent and the queue is no topic.
+  std::optional<topic_audience> audience{};
   bool operator==(const insert&) const = default;
 };
 

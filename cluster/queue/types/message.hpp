@@ -5,6 +5,7 @@
 #include "cluster/base/ids.hpp"
 #include "cluster/base/limits.hpp"
 #include "cluster/base/time.hpp"
+#include "cluster/queue/types/topic.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -69,8 +70,15 @@ struct message_attributes {
   std::uint32_t trailer_bytes = 0;
   std::uint8_t copy_hops = 0; ///< how often a subscription has copied it as an arrival (version_webhook_controls)
   std::string original_id{};  ///< of a webhook's copy: the shown id of the message in the source
+  std::optional<topic_origin> topic{}; ///< kept through moves (version_topics)
   bool operator==(const message_attributes&) const = default;
 };
+
+/// The name of the topic may still be empty.
+[[nodiscard]] inline bool is_valid(const topic_origin& origin) {
+  return (origin.topic.empty() || is_name(origin.topic)) && origin.subject.size() <= subject_bytes_max &&
+         origin.flags <= topic_flags_all;
+}
 
 /// What an ETag stands for: a message that was put again after it was deleted has another place, and must not pass for
 /// the one that was there. (Multiplied by 2^64 over the golden ratio, places that are d apart stay at least

@@ -154,6 +154,7 @@ struct queue_summary {
   delivery_health delivery{}; ///< of a delivery queue, unless a user has paused it
   instant rate_due{};         ///< when the queue's rate allows the next message; no_instant = now, or it has no rate
   std::uint32_t schedules = 0;
+  std::optional<topic_counts> topic{}; ///< set if it is a topic
 };
 struct stats_answer {
   queue_summary summary;

@@ -52,6 +52,7 @@ enum class setting : std::uint8_t {
   rate = 23,
   rate_period = 24,
   rate_burst = 25,
+  topic = 26,
 };
 [[nodiscard]] constexpr std::uint32_t bit_of(setting s) { return std::uint32_t{1} << static_cast<unsigned>(s); }
 
@@ -72,8 +73,10 @@ struct queue_rules {
   std::optional<dead_letter_rule> dead_letter; ///< has a shape of its own: each_rule() does not visit it
   std::optional<std::uint32_t> retry_delay_s, retry_delay_max_s; ///< back_off.hpp; a retry_delay_s of 0 = off
   std::optional<std::uint32_t> rate, rate_period_s, rate_burst;  ///< records/rate_limit.hpp; a rate of 0 = no limit
+  std::optional<bool> topic;                                     ///< topic.hpp; the machine stores false as unset
   bool operator==(const queue_rules&) const = default;
 
+  [[nodiscard]] bool is_topic() const { return topic.value_or(false); }
   [[nodiscard]] bool has_back_off() const { return retry_delay_s.value_or(0) > 0; }
   [[nodiscard]] bool has_rate() const { return rate.value_or(0) > 0; }
   /// `rate_burst`, or else the messages of a tenth of a second, rounded up.

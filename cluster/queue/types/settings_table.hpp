@@ -155,6 +155,10 @@ inline constexpr std::array setting_rows = {
                 .field = &queue_rules::max_group_claimed, .range = {0, 999'999'999}, .zero_means = "no limit",
                 .version = version_groups,
                 .description = "Maximum number of claimed messages per group."},
+    setting_row{.number = setting::topic, .name = "topic", .type = setting_type::boolean,
+                .field = &queue_rules::topic, .version = version_topics,
+                .description = "Store no messages, and only copy them to the subscriptions whose filters match. The "
+                               "queue must be empty and have one partition."},
     setting_row{.number = setting::zone, .name = "zone", .type = setting_type::zone,
                 .description = "Preferred zone of the leader. Busier queues of the same shard can outvote it."},
     setting_row{.name = "paused", .type = setting_type::flags,

@@ -23,6 +23,7 @@ inline constexpr std::uint64_t definition_bytes_free = 1024;
   std::uint64_t bytes = attributes.content_type.size() + attributes.group.size() + attributes.sender.size() +
                         attributes.producer.size() + attributes.traceparent.size() + attributes.tracestate.size();
   for (const auto& [name, value] : attributes.meta) bytes += name.size() + value.size();
+  if (attributes.topic) bytes += attributes.topic->topic.size() + attributes.topic->subject.size();
   return bytes;
 }
 
@@ -61,6 +62,7 @@ inline constexpr std::uint64_t definition_bytes_free = 1024;
 
 [[nodiscard]] inline std::uint64_t surcharge_of(const subscription_options& options) {
   std::uint64_t bytes = options.url.size() + options.dialect_options.size() + options.controls.sealed_headers.size();
+  bytes += options.topic.filter.size();
   if (options.post_data) bytes += options.post_data->size();
   for (const auto& [name, value] : options.headers) bytes += name.size() + value.size();
   return surcharge_of_definition(bytes);

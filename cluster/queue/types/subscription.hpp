@@ -38,13 +38,20 @@ inline constexpr std::size_t arrival_subscriptions_max = 4;
 inline constexpr std::uint8_t copy_hops_max = 16;
 
 /// Part of the disk format: never renumber.
-enum class delivery_format : std::uint8_t { raw = 0, zaqar = 1 };
+enum class delivery_format : std::uint8_t {
+  raw = 0,
+  zaqar = 1,
+  /// Only on a topic (version_topics). A URL gets nothing until it is confirmed, and a missing target queue is neither
+  /// created nor waited for.
+  sns = 2,
+};
 enum class backoff_function : std::uint8_t { linear = 0, arithmetic = 1, geometric = 2, exponential = 3 };
 
-/// Zaqar's `_retry_policy`. Only the sender interprets it.
+/// Zaqar's `_retry_policy`, or the `healthyRetryPolicy` of SNS. Only the sender interprets it.
 struct retry_policy {
   std::uint32_t no_delay_retries = 3, min_delay_retries = 3, min_delay_s = 5, max_delay_s = 30, max_delay_retries = 3;
   backoff_function backoff = backoff_function::linear;
+  std::optional<std::uint32_t> backoff_retries{}; ///< unset: derived from the delays. Only with delivery_format::sns
   bool operator==(const retry_policy&) const = default;
 };
 
@@ -63,8 +70,10 @@ struct delivery_controls {
 struct subscription_options {
   std::string url{};
   std::string queue{};       ///< of the same tenant; neither the source nor a delivery queue
-  std::string dead_letter{}; ///< only with `url`; empty = the sender drops a message after its last attempt
-  /// Of `queue` or `dead_letter`. The dispatcher sets it, because apply cannot look it up.
+  /// For a message after its last attempt at `url`, or whose `queue` is missing. The latter needs delivery_format::sns.
+  /// Empty = the message is discarded.
+  std::string dead_letter{};
+  /// Of `queue`, or else of `dead_letter`. The dispatcher sets it, because apply cannot look it up.
   shard_id shard{};
   std::uint16_t max_attempts = 30; ///< 1 to limits::dead_letter_claims_max
   delivery_format format = delivery_format::raw;
@@ -73,7 +82,10 @@ struct subscription_options {
   std::optional<retry_policy> retry{};
   std::string dialect_options{}; ///< text that the creating dialect shows again; nothing else interprets it
   delivery_controls controls{};
+  topic_options topic{};
   bool operator==(const subscription_options&) const = default;
+
+  [[nodiscard]] bool needs_topic() const { return format == delivery_format::sns || topic != topic_options{}; }
 };
 
 /// The outcome of a request to the URL.
@@ -96,7 +108,7 @@ struct subscription {
   instant created{};
   duration ttl{0};        ///< as it was last given; 0 = never
   instant expires{};      ///< no_instant = never
-  bool confirmed = false; ///< for Zaqar's clients; delivery does not depend on it
+  bool confirmed = false; ///< delivery depends on it only for a URL with delivery_format::sns
   std::string secret{}, previous_secret{};
   instant previous_secret_expires{}; ///< `previous_secret` signs before this time
   std::optional<delivery_attempt> last_attempt{};
@@ -151,7 +163,8 @@ struct subscribe {
 struct subscription_reply {
   /// subscription_not_found, subscription_exists, too_many_subscriptions (of the queue), quota_exceeded (the account's
   /// subscriptions or queues), etag_mismatch, invalid_name (the source's name is too long), already_exists (a queue has
-  /// the delivery queue's name), invalid_parameter (see subscription_options; the source is a delivery queue), busy.
+  /// the delivery queue's name), invalid_parameter (see subscription_options; the source is a delivery queue), busy,
+  /// not_a_topic (the options need one).
   errc problem = errc::ok;
   /// After a creation or change: as it is now. With subscription_exists: the one that has the target. When a retry is
   /// answered after the subscription was deleted, only its source and id are set.
@@ -171,6 +184,7 @@ struct subscriptions_answer {
   std::vector<subscription_view> items{}; ///< at most subscriptions_per_queue_max
   bool more = false;                      ///< of list_shard_subscriptions; `items` is then not empty
   instant now{};
+  std::uint64_t topic_revision = 0; ///< of list_subscriptions: that of the settings if the queue is a topic, or else 0
 };
 
 [[nodiscard]] inline std::string delivery_queue_name(std::string_view source, std::string_view id) {

@@ -67,6 +67,8 @@ inline constexpr std::uint16_t version_long_delays = 6;
 inline constexpr std::uint16_t version_webhook_controls = 6;
 /// A queue can have recurring schedules (commands/schedules/README.md).
 inline constexpr std::uint16_t version_schedules = 6;
+/// A queue can be a topic, and its subscriptions can have filters (commands/topics/README.md).
+inline constexpr std::uint16_t version_topics = 6;
 /// The version of 0.1.0. Shards switch up to this one as soon as all nodes support it. A later one waits until the
 /// upgrade is finalized, so that the nodes can go back to the previous release.
 inline constexpr std::uint16_t version_automatic = 4;
