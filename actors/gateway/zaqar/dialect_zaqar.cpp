@@ -9,13 +9,15 @@ namespace burrow::zaqar {
 namespace {
 
 /// A request and how far it has come.
-struct conversation final : dialect_context {
+struct conversation final : step_sequence {
   explicit conversation(request given)
       : asked(std::move(given)) {}
 
+  [[nodiscard]] http_response failure_response(const error& why, const http_request& /*http*/) const override {
+    return error_response(refusal_of(why));
+  }
+
   request asked;
-  std::function<step(const operation_result&)> then;
-  http_response response;
 };
 
 /// The server's limits with the defaults of this API.
@@ -56,19 +58,6 @@ step first_step(request& r, const route_match& match) {
   auto out = error_response({405, "405 Method Not Allowed", {}});
   out.fields.emplace_back("Allow", match.allowed);
   return out;
-}
-
-/// Puts the step's operation into the plan. False: the step was the response.
-bool take_step(step next, conversation& talk, plan& made) {
-  if (next.response) {
-    talk.response = std::move(*next.response);
-    return false;
-  }
-  made.what = std::move(next.what);
-  made.options.allow_cached_settings = next.allow_cached_settings;
-  if (next.need) made.needs = identity::demand{*next.need, talk.asked.account, talk.asked.queue};
-  talk.then = std::move(next.then);
-  return true;
 }
 
 class dialect_zaqar final : public dialect {
@@ -115,20 +104,17 @@ class dialect_zaqar final : public dialect {
     const auto match = match_route(http.method_text, http.path);
     out.route = match.row != nullptr ? match.row->metric : metric_routes[0];
     auto talk = std::make_unique<conversation>(request{tools_, http, query_string{http.query}});
-    if (take_step(first_step(talk->asked, match), *talk, out))
-      out.context = std::move(talk);
-    else
-      out.answer = std::move(talk->response);
+    auto first = first_step(talk->asked, match);
+    step_sequence::start(std::move(talk), std::move(first), http, out);
     return out;
   }
 
-  [[nodiscard]] bool goes_on(const http_request&, plan& made, operation_result& outcome) const override {
-    auto& talk = static_cast<conversation&>(*made.context);
-    return take_step(talk.then(outcome), talk, made);
+  [[nodiscard]] bool goes_on(const http_request& http, plan& made, operation_result& outcome) const override {
+    return step_sequence::resume(http, made, outcome);
   }
 
   [[nodiscard]] http_response finish(const http_request&, const plan& made, operation_result&) const override {
-    return std::move(static_cast<conversation&>(*made.context).response);
+    return step_sequence::finish(made);
   }
 
   [[nodiscard]] http_response refuse(const http_request&, const problem& why) const override {

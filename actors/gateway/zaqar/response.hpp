@@ -31,6 +31,10 @@ using checked = std::variant<Value, refusal>;
 [[nodiscard]] http_response json_response(int status, std::string body);
 [[nodiscard]] http_response empty_response(int status = 204);
 [[nodiscard]] http_response error_response(const refusal& why);
+/// Lets a refusal be a step.
+[[nodiscard]] inline http_response refusal_response(const refusal& why, const http_request& /*request*/) {
+  return error_response(why);
+}
 /// `req-` and a UUID, as oslo.middleware writes it. The same for the same id.
 [[nodiscard]] std::string openstack_request_id(std::string_view request_id);
 [[nodiscard]] http_response with_location(http_response response, std::string path);

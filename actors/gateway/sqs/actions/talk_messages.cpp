@@ -1,8 +1,8 @@
 // Sending and receiving (proto/api/sqs.md sections 5.1, 5.2 and 5.4).
+#include "actors/gateway/api/guarded_request.hpp"
 #include "actors/gateway/sqs/conversation.hpp"
 #include "actors/gateway/sqs/fifo.hpp"
 #include "actors/gateway/text/base64.hpp"
-#include "cluster/queue/types/settings_guard.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -46,10 +46,7 @@ class message_conversation : public queue_conversation {
   /// The log has refused the command for its guard().
   operation_ptr settings_differ() { return is_current_ ? refuse_missing_queue() : read_current(); }
 
-  /// A change of settings that were read during this request is concurrent with it: only a deletion matters then.
-  [[nodiscard]] hash128 guard() const {
-    return is_current_ ? queue::incarnation_guard(known.revision) : queue::settings_guard(known.revision);
-  }
+  [[nodiscard]] hash128 guard() const { return guard_for_settings(known.revision, !is_current_); }
   [[nodiscard]] bool is_current() const { return is_current_; }
 
  private:

@@ -43,7 +43,7 @@ step remove_by_ids(const request& r, const queue::remove& removal, Then then) {
 
 /// The removal depends on the version that was read, so a claim in between makes it read again.
 step delete_unclaimed(const request& r, const std::string& id, unsigned attempt) {
-  if (attempt > attempts_max) return refusal_of(error{errc::busy, "Other clients keep changing the message. Retry."});
+  if (attempt > step_attempts_max) return error{errc::busy, "Other clients keep changing the message. Retry."};
   return perform<queue::message_answer>(
       r.ref(), queue::get_message{id}, [&r, id, attempt](const queue::message_answer& found) -> step {
         if (!found.item) return empty_response();

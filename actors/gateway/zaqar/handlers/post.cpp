@@ -1,9 +1,8 @@
-// POST of messages (proto/api/zaqar.md section 4). It starts with this node's cached settings of the queue. The insert
-// is guarded by their revision, so the leader's settings are read only if they differ or if the request is refused.
+// POST of messages (proto/api/zaqar.md section 4).
+#include "actors/gateway/api/guarded_request.hpp"
 #include "actors/gateway/zaqar/document.hpp"
 #include "actors/gateway/zaqar/handlers/handlers.hpp"
 #include "actors/gateway/zaqar/metadata.hpp"
-#include "cluster/queue/types/settings_guard.hpp"
 
 #include <algorithm>
 
@@ -49,25 +48,14 @@ checked<std::vector<posted_message>> read_messages(std::string_view body) {
   return out;
 }
 
-class posting : public std::enable_shared_from_this<posting> {
+class posting final : public guarded_request {
  public:
   posting(const request& r, std::vector<posted_message> messages)
-      : r_(r)
+      : guarded_request(r.ref())
+      , r_(r)
       , messages_(std::move(messages)) {}
 
-  step read_settings() {
-    if (++attempts_ > attempts_max) return refusal_of(error{errc::busy, "The queue keeps being deleted. Retry."});
-    auto next = perform<queue::settings_answer>(r_.ref(), queue::get_settings{},
-                                                [self = shared_from_this()](const queue::settings_answer& found) {
-                                                  return self->insert(found.value, found.revision);
-                                                });
-    next.allow_cached_settings = may_be_cached();
-    return next;
-  }
-
  private:
-  [[nodiscard]] bool may_be_cached() const { return attempts_ == 1; }
-
   [[nodiscard]] checked<queue::insert> command_for(const queue::settings& settings) const {
     if (const auto most = post_bytes_limit(settings); r_.http.body.size() > most)
       return invalid_request("The request exceeds this queue's limit of " + std::to_string(most) + " bytes.");
@@ -95,26 +83,23 @@ class posting : public std::enable_shared_from_this<posting> {
     return out;
   }
 
-  step insert(const queue::settings& settings, std::uint64_t revision) {
+  step build(const queue::settings& settings, std::uint64_t revision) override {
     auto built = command_for(settings);
-    if (const auto* const why = std::get_if<refusal>(&built)) return may_be_cached() ? read_settings() : step{*why};
+    if (const auto* const why = std::get_if<refusal>(&built)) return *why;
     if (revision == 0) return create();
     auto& command = std::get<queue::insert>(built);
-    command.request_hash = may_be_cached() ? queue::settings_guard(revision) : queue::incarnation_guard(revision);
-    auto next = perform<queue::insert_reply>(
-        r_.ref(), std::move(command),
-        [self = shared_from_this()](const queue::insert_reply& reply) { return self->respond(reply); });
+    command.request_hash = guard(revision);
+    auto next = run<queue::insert_reply>(std::move(command),
+                                         [this](const queue::insert_reply& reply) { return respond(reply); });
     for (const auto& one : messages_) next.what->bodies.push_back(one.body);
     return next;
   }
 
   step create() {
-    return perform<queue::settings_reply>(
-        r_.ref(), creation(r_), [self = shared_from_this()](const queue::settings_reply& reply) -> step {
-          if (reply.problem != errc::ok && reply.problem != errc::already_exists)
-            return refusal_of(error{reply.problem});
-          return reply.revision == 0 ? self->read_settings() : self->insert(reply.value, reply.revision);
-        });
+    return run<queue::settings_reply>(creation(r_), [this](const queue::settings_reply& reply) -> step {
+      if (reply.problem != errc::ok && reply.problem != errc::already_exists) return error{reply.problem};
+      return reply.revision == 0 ? read_settings() : build(reply.value, reply.revision);
+    });
   }
 
   step respond(const queue::insert_reply& reply) {
@@ -137,7 +122,6 @@ class posting : public std::enable_shared_from_this<posting> {
 
   const request& r_;
   const std::vector<posted_message> messages_;
-  unsigned attempts_ = 0;
 };
 
 } // namespace

@@ -46,7 +46,7 @@ struct patch_attempt {
         r.ref(), std::move(merge), [*this](const queue::settings_reply& reply) -> step {
           if (reply.problem == errc::ok) return json_response(200, shown_metadata(metadata_of(reply.value)));
           if (reply.problem != errc::etag_mismatch) return refusal_of(error{reply.problem});
-          if (number == attempts_max)
+          if (number == step_attempts_max)
             return refusal_of(error{errc::busy, "Other clients keep changing the queue. Retry."});
           return patch_attempt{r, patch, number + 1}.read();
         });
@@ -86,7 +86,7 @@ step create_as_owner(const request& r, const queue::settings_change& values) {
         if (reply.problem != errc::ok && reply.problem != errc::already_exists) return refusal_of(error{reply.problem});
         return with_location(empty_response(reply.problem == errc::ok ? 201 : 204), r.queue_path());
       });
-  next.need = identity::right::manage;
+  next.needs = identity::demand{identity::right::manage, r.account, r.queue};
   return next;
 }
 

@@ -1,0 +1,33 @@
+#include "actors/gateway/api/step.hpp"
+
+namespace burrow {
+
+void step_sequence::start(std::unique_ptr<step_sequence> sequence, step first, const http_request& request, plan& out) {
+  if (sequence->advance(std::move(first), request, out))
+    out.context = std::move(sequence);
+  else
+    out.answer = std::move(sequence->response_);
+}
+
+bool step_sequence::resume(const http_request& request, plan& current, const operation_result& outcome) {
+  auto& sequence = static_cast<step_sequence&>(*current.context);
+  return sequence.advance(sequence.then_(outcome), request, current);
+}
+
+http_response step_sequence::finish(const plan& current) {
+  return std::move(static_cast<step_sequence&>(*current.context).response_);
+}
+
+bool step_sequence::advance(step next, const http_request& request, plan& out) {
+  if (next.response) response_ = std::move(*next.response);
+  if (next.failure) response_ = failure_response(*next.failure, request);
+  if (next.refuse) response_ = next.refuse(request);
+  if (!next.what) return false;
+  out.what = std::move(next.what);
+  out.options.allow_cached_settings = next.allow_cached_settings;
+  if (next.needs) out.needs = std::move(next.needs);
+  then_ = std::move(next.then);
+  return true;
+}
+
+} // namespace burrow
