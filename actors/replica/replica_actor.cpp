@@ -4,6 +4,9 @@
 #include "cluster/base/limits.hpp"
 #include "cluster/queue/types/operation_traits.hpp"
 
+#include <algorithm>
+#include <bit>
+
 namespace burrow {
 namespace {
 
@@ -182,7 +185,13 @@ result<queue::reply> refused_schedule(errc problem) {
 }
 
 /// Only a tenant that has subscriptions on this shard pays for reading the queue's record.
-std::uint8_t expected_copies(replica& core, const queue_ref& source, std::uint64_t of_tenant) {
+std::uint8_t expected_copies(replica& core, const queue_ref& source, const queue::insert& command,
+                             std::uint64_t of_tenant) {
+  if (command.audience) {
+    int recipients = 0;
+    for (const auto& item : command.items) recipients = std::max(recipients, std::popcount(item.recipients));
+    return static_cast<std::uint8_t>(recipients);
+  }
   if (of_tenant == 0) return 0;
   const auto most = std::min<std::size_t>(of_tenant, queue::subscriptions_per_queue_max);
   return static_cast<std::uint8_t>(core.count_subscriptions(source).value_or(most));
@@ -211,7 +220,7 @@ void replica_shell::propose(const clock_reading& at, const caf::actor& from,
   }
   auto* insert = std::get_if<queue::insert>(&what);
   if (insert != nullptr && account && !insert->skips_copies)
-    insert->copies = expected_copies(*core_, p.what.queue, account->subscriptions(o_.shard.shard));
+    insert->copies = expected_copies(*core_, p.what.queue, *insert, account->subscriptions(o_.shard.shard));
   auto maker = insert == nullptr ? as_insert(what) : std::nullopt;
   if (maker) insert = &*maker;
   // What was sent before may be stored: a refusal for want of room would be no answer to it.

@@ -40,6 +40,8 @@ void restored_queues::plan_subscription(const queue::stored_subscription& origin
                            .confirmed = record.confirmed,
                            .secret = record.secret};
   command.options->shard = shard_of(record.options.url.empty() ? record.options.queue : record.options.dead_letter);
+  if (record.options.url.empty() && !record.options.dead_letter.empty())
+    command.options->topic.dead_letter_shard = shard_of(record.options.dead_letter);
   command.fallback.ttl = std::chrono::seconds(original.fallback_ttl_s);
   subscriptions_[original.delivery_queue().queue] = {source.queue, std::move(command),
                                                      keeps_expiry && ttl <= duration{0}};
@@ -180,6 +182,11 @@ shard_id restored_queues::shard_for(const std::string& name, const queue::messag
 }
 
 void restored_queues::place_origin(queue::message& message) {
+  // The subscription may have got a new id, and an envelope shows it.
+  if (auto& copied = message.attributes.topic) {
+    const auto planned = subscriptions_.find(queue::delivery_queue_name(copied->topic, copied->subscription.text26()));
+    if (planned != subscriptions_.end()) copied->subscription = message_id::parse26(planned->second.command.id).value();
+  }
   auto& origin = message.dead_letter;
   if (!origin) return;
   rename_delivery_queue(origin->queue);

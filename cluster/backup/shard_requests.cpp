@@ -51,7 +51,8 @@ errc problem_in(const result<queue::reply>& reply) {
 
 error restore_refused(shard_id shard, errc problem) {
   if (problem == errc::partitioned || problem == errc::invalid_settings || problem == errc::group_required ||
-      problem == errc::body_too_large || problem == errc::ttl_too_long)
+      problem == errc::body_too_large || problem == errc::ttl_too_long || problem == errc::is_topic ||
+      problem == errc::not_a_topic || problem == errc::queue_not_empty)
     return {errc::unavailable, about(shard) +
                                    "an existing queue cannot take the backup's settings, subscriptions or schedules, "
                                    "for example because it has partitions; restore with --as into a new account"};

@@ -105,6 +105,8 @@ class running_restore {
     if (!has_settings && queue::looks_like_delivery_queue(name) && copy_.has_delivery_queue())
       return error{errc::config_invalid, "the subscription of this delivery queue does not exist; restore its "
                                          "messages into another queue with --as"};
+    if (current->value.rules.is_topic() && name != options_.queue)
+      return error{errc::config_invalid, "a topic stores no messages; restore them into an ordinary queue with --as"};
     if (current->layout.is_partitioned() && !options_.is_dry_run)
       if (auto sent = queues_.send_copies(name, current->value, current->layout); !sent) return sent;
     std::set<std::string> dead_letter_queues;

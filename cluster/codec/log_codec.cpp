@@ -64,6 +64,7 @@ void write(proto::insert_item& out, const queue::insert_item& in) {
   if (in.origin) codec::write(*out.mutable_origin(), *in.origin);
   if (in.due) out.set_due_ms(in.due->ms);
   if (in.last_error) codec::write(*out.mutable_last_error(), *in.last_error);
+  out.set_recipients(in.recipients);
 }
 
 void write(proto::command& out, const queue::insert& in) {
@@ -73,6 +74,7 @@ void write(proto::command& out, const queue::insert& in) {
   c.set_copies(in.copies);
   c.set_skips_copies(in.skips_copies);
   if (in.scheduled) write(*c.mutable_scheduled(), *in.scheduled);
+  if (in.audience) write(*c.mutable_audience(), *in.audience);
   c.set_waits_for_claim(in.waits_for_claim);
   if (!in.idempotency_key.empty()) c.set_idempotency_key(in.idempotency_key);
   if (in.request_hash != hash128{}) write(*c.mutable_request_hash(), in.request_hash);
@@ -296,6 +298,7 @@ void write(proto::attributes& out, const queue::message_attributes& in) {
   out.set_trailer_bytes(in.trailer_bytes);
   if (!in.original_id.empty()) out.set_original_id(in.original_id);
   out.set_copy_hops(in.copy_hops);
+  if (in.topic) write(*out.mutable_topic(), *in.topic);
 }
 
 void write(proto::position& out, const queue::position& in) {

@@ -71,6 +71,7 @@ queue::insert_item read(reader& r, const proto::insert_item& in) {
   if (in.has_origin()) out.origin = codec::read(r, in.origin());
   if (in.has_due_ms()) out.due = instant{in.due_ms()};
   if (in.has_last_error()) out.last_error = codec::read(in.last_error());
+  out.recipients = in.recipients();
   return out;
 }
 
@@ -82,6 +83,7 @@ queue::action read(reader& r, const proto::insert& in) {
   out.copies = r.narrow<std::uint8_t>(in.copies());
   out.skips_copies = in.skips_copies();
   if (in.has_scheduled()) out.scheduled = read(r, in.scheduled());
+  if (in.has_audience()) out.audience = read(r, in.audience());
   out.waits_for_claim = in.waits_for_claim();
   out.idempotency_key = in.idempotency_key();
   out.request_hash = read(in.request_hash());
@@ -290,6 +292,7 @@ queue::message_attributes read(reader& r, const proto::attributes& in) {
   out.trailer_bytes = in.trailer_bytes();
   out.original_id = in.original_id();
   out.copy_hops = r.narrow<std::uint8_t>(in.copy_hops());
+  if (in.has_topic()) out.topic = read(r, in.topic());
   return out;
 }
 

@@ -3,6 +3,9 @@
 #include "cluster/codec/commands.hpp"
 #include "cluster/codec/log_codec.hpp"
 
+#include <algorithm>
+#include <functional>
+
 namespace burrow::codec {
 namespace {
 
@@ -34,7 +37,7 @@ bool fits(const queue::message_attributes& a) {
          fits(a.content_type, limits::content_type_bytes_max) && fits(a.group, limits::name_bytes_max) &&
          fits(a.sender, limits::name_bytes_max) && fits(a.producer, limits::dedupe_id_bytes_max) &&
          fits(a.traceparent, limits::name_bytes_max) && fits(a.tracestate, limits::tracestate_bytes_max) &&
-         fits(a.original_id, limits::name_bytes_max);
+         fits(a.original_id, limits::name_bytes_max) && (!a.topic || queue::is_valid(*a.topic));
 }
 
 bool fits(const queue::dead_letter_origin& origin) {
@@ -48,7 +51,14 @@ bool fits(const std::optional<queue::job_error>& last) {
   return !last || (!last->text.empty() && fits(last->text, queue::job_error_bytes_max) && last->at.ms >= 0);
 }
 
+bool fits(const queue::topic_audience& audience) {
+  const auto& ids = audience.subscriptions;
+  return ids.size() <= queue::subscriptions_per_queue_max &&
+         std::ranges::adjacent_find(ids, std::greater_equal<>{}) == ids.end();
+}
+
 bool fits(const queue::insert& c) {
+  if (c.audience && !fits(*c.audience)) return false;
   if (c.scheduled && !fits(c.scheduled->name, limits::name_bytes_max)) return false;
   for (const auto& i : c.items) {
     if ((i.origin && !fits(*i.origin)) || !fits(i.due) || !fits(i.last_error)) return false;

@@ -34,7 +34,7 @@ bool is_unusual(const queue_record& r, const take& what) {
 bool surely_finds(const queue_record& r, const take& what, instant now) {
   if (counts_towards_rate(what) && rate_allowance(r, now) == 0) return false;
   const bool plain = !what.from.after && what.from.marker.empty() && !what.below && what.only.empty() && !what.ttl &&
-                     what.idempotency_key.empty() && !r.rules.pause_take.value_or(false);
+                     what.idempotency_key.empty() && !r.rules.refuses_takes();
   return plain && within_reach(r, what) > 0 &&
          (!is_claim(what) || (!is_unusual(r, what) && claims_left(r, what.fallback) > 0));
 }
@@ -42,7 +42,7 @@ bool surely_finds(const queue_record& r, const take& what, instant now) {
 // Nothing is visible, and nothing is about to be: no walk over what is hidden has to find that out.
 bool surely_misses(const queue_record& r, const take& what, instant now) {
   const bool plain = !what.match_hidden && what.idempotency_key.empty() && what.from == position{} && !what.ttl &&
-                     !r.rules.pause_take.value_or(false);
+                     !r.rules.refuses_takes();
   // What holds back others of its group may expire.
   const instant due = r.groups.behind > 0 ? earlier(r.group_due, r.ttl_due) : r.group_due;
   return plain && within_reach(r, what) == 0 && !is_unusual(r, what) && (due == no_instant || due > now);

@@ -146,6 +146,9 @@ problem_type problem_of(errc code) {
     case errc::schedule_not_found: return schedule_not_found;
     case errc::too_many_copies: return batch_too_large;
     case errc::invalid_settings: return invalid_settings;
+    case errc::is_topic:
+    case errc::not_a_topic:
+    case errc::queue_not_empty:
     case errc::group_required:
     case errc::partitioned:
     case errc::invalid_parameter: return invalid_parameter;
@@ -154,6 +157,7 @@ problem_type problem_of(errc code) {
     case errc::malformed: return invalid_json;
     case errc::not_leader:
     case errc::transferring: return no_leader;
+    case errc::topic_changed:
     case errc::moved: case errc::behind:
     case errc::busy: return overloaded;
     case errc::no_space: return no_space;
@@ -178,6 +182,7 @@ problem_type problem_of(errc code) {
 std::string insert_refusal_detail(errc code) {
   if (code == errc::subscription_not_found)
     return "This is the delivery queue of a subscription that was deleted or has expired. Use another queue.";
+  if (code == errc::is_topic) return "A topic stores no messages, so an insert into it cannot skip the copies.";
   if (code == errc::body_too_large) return "The body is larger than the queue's max_body or max_bytes.";
   if (code == errc::too_large) return "The atomic batch exceeds the queue's max_messages or max_bytes. Split it.";
   return code == errc::queue_full ? "The queue has reached max_messages or max_bytes." : "";

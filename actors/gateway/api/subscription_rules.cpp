@@ -1,5 +1,6 @@
 #include "actors/gateway/api/subscription_rules.hpp"
 
+#include "actors/gateway/filters/policy_text.hpp"
 #include "actors/gateway/text/json_write.hpp"
 #include "actors/gateway/webhooks/target.hpp"
 #include "cluster/queue/types/version.hpp"
@@ -27,8 +28,9 @@ std::optional<invalid_option> check_receiving_queue(std::string_view option, con
 std::optional<invalid_option> check_queue_target(std::string_view source, const queue::subscription_options& wanted) {
   if (!wanted.headers.empty()) return invalid_option{"headers", "Only a subscription to a URL can have headers."};
   if (wanted.post_data) return invalid_option{"post_data", "Only a subscription to a URL can have a body template."};
-  if (!wanted.dead_letter.empty())
+  if (!wanted.dead_letter.empty() && wanted.format != queue::delivery_format::sns)
     return invalid_option{"dead_letter", "Only a subscription to a URL can have a dead-letter queue."};
+  if (auto why = check_receiving_queue("dead_letter", "The dead-letter queue", wanted.dead_letter, source)) return why;
   const auto& controls = wanted.controls;
   if (controls.concurrency != queue::webhook_concurrency_default)
     return invalid_option{"concurrency", "Only a subscription to a URL can have a concurrency."};
@@ -37,6 +39,13 @@ std::optional<invalid_option> check_queue_target(std::string_view source, const 
   if (controls.sends_attributes)
     return invalid_option{"send_attributes", "A target queue always gets the attributes. This option is for a URL."};
   return check_receiving_queue("queue", "The target queue", wanted.queue, source);
+}
+
+std::optional<invalid_option> check_topic_options(const queue::subscription_options& wanted) {
+  if (wanted.needs_topic() && wanted.controls.copies_arrivals)
+    return invalid_option{"copy_arrivals", "A topic receives only inserts, so it has no arrivals to copy."};
+  if (wanted.topic.filter.empty()) return std::nullopt;
+  return invalid_option_in("filter", filters::check_policy(wanted.topic.filter, wanted.topic.scope));
 }
 
 std::string subscription_refusal_text(errc code, std::uint64_t per_account_max) {
@@ -55,6 +64,7 @@ std::string subscription_refusal_text(errc code, std::uint64_t per_account_max) 
     return "A queue with subscriptions needs a name of at most " + std::to_string(queue::subscribed_name_bytes_max) +
            " bytes.";
   case errc::invalid_parameter: return "The delivery queue of a subscription cannot have subscriptions.";
+  case errc::not_a_topic: return "Only a subscription of a topic can have a filter. Give the queue the setting topic.";
   case errc::partitioned: return "A queue with several partitions cannot have subscriptions.";
   case errc::etag_mismatch: return "Other clients keep changing the subscription. Retry.";
   case errc::already_exists: return "Another queue has the name that was chosen for the delivery queue. Retry.";
@@ -74,6 +84,7 @@ std::optional<invalid_option> subscription_rules::check(std::string_view source,
   if (stored != nullptr && stored->url.empty() != wanted.url.empty())
     return invalid_option{"url",
                           "A subscription cannot switch between a URL and a queue. Delete it and create another."};
+  if (auto why = check_topic_options(wanted)) return why;
   if (wanted.url.empty()) return check_queue_target(source, wanted);
   if (stored == nullptr || stored->url != wanted.url) {
     const bool is_mail = wanted.format == queue::delivery_format::zaqar && webhooks::is_mailto(wanted.url);

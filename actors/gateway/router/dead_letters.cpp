@@ -36,6 +36,8 @@ public:
     if (const auto* answer = std::get_if<queue::settings_answer>(&outcome->what)) {
       const auto& next = answer->value.rules.dead_letter;
       if (step_ == step::own) return complete(dispatcher, *answer);
+      if (step_ == step::chain && chain_.size() == 1 && answer->value.rules.is_topic())
+        return fail(dispatcher, topic_cannot_receive(chain_.front()));
       if (step_ == step::chain) return next ? follow(dispatcher, next->queue) : change(dispatcher);
     }
     const auto* reply = std::get_if<queue::settings_reply>(&outcome->what);
@@ -113,6 +115,9 @@ void place_subscription(const queue_ref& source, queue::subscribe& what, const p
   if (!what.options) return;
   auto& options = *what.options;
   options.shard = placement::shard_of({source.tenant, options.url.empty() ? options.queue : options.dead_letter}, how);
+  const bool has_two_queues = options.url.empty() && !options.dead_letter.empty();
+  options.topic.dead_letter_shard =
+      has_two_queues ? placement::shard_of({source.tenant, options.dead_letter}, how) : shard_id{};
   if (what.action != queue::subscribe_action::create) return;
   const auto us =
       std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch())

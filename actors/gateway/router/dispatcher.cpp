@@ -1,3 +1,4 @@
+#include "actors/gateway/filters/subscription_filters.hpp"
 #include "actors/gateway/router/copy_loops.hpp"
 #include "actors/gateway/router/dispatcher_state.hpp"
 #include "cluster/routing/operation_traits.hpp"
@@ -23,6 +24,7 @@ dispatching::options core_options(const dispatcher_options& options, const zone_
   out.router.zone = zone;
   out.router.partitions_max = options.partitions.partitions_max;
   out.router.seed = actor + out.self.value;
+  out.topics.compile = filters::compile_filters;
   out.patience = options.patience;
   out.leader_wait = options.forward.leader_wait;
   std::random_device entropy;
@@ -91,7 +93,14 @@ void dispatcher_state::begin(const call_ptr& what) {
     if (std::holds_alternative<read_limits>(body)) return start_read_limits(*this, what);
     if (queue::kind_of(body).scope == queue::operation_scope::on_account) return start_scatter_gather(*this, what);
     if (!what->made.options.match_meta.empty()) return start_take_by_meta(*this, what);
-    if (start_set_rule(*this, what) || start_arrival_subscription(*this, what)) return;
+    if (start_set_rule(*this, what) || start_topic_target_check(*this, what)) return;
+  }
+  begin_checked(what);
+}
+
+void dispatcher_state::begin_checked(const call_ptr& what) {
+  if (what->hops == 0) {
+    if (start_arrival_subscription(*this, what)) return;
     place_target(*what->made.what, options_.routing);
   }
   what->number = core_.start(what->made.what, {what, call_handle}, {what->hops, what->asked_by, what->patience});

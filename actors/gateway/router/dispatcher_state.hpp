@@ -48,6 +48,8 @@ class dispatcher_state final : private dispatching::environment {
   void ask(shard_id shard, decltype(queue::query::what) what, job_ptr job);
   void finish(const call_ptr& what, std::shared_ptr<operation_result> outcome);
   void begin(const call_ptr& what);
+  /// Continues a call whose targets are no topics.
+  void begin_checked(const call_ptr& what);
   [[nodiscard]] const placement::routing& routing() const { return options_.routing; }
 
  private:
@@ -146,6 +148,9 @@ void start_take_by_meta(dispatcher_state& dispatcher, call_ptr what);
 
 /// For a change of settings with a dead-letter rule; false if it is none (dead_letters.cpp).
 [[nodiscard]] bool start_set_rule(dispatcher_state& dispatcher, const call_ptr& what);
+/// For a subscription or a redrive that names a target; false if it is none (topic_targets.cpp).
+[[nodiscard]] bool start_topic_target_check(dispatcher_state& dispatcher, const call_ptr& call);
+[[nodiscard]] error topic_cannot_receive(const std::string& name);
 /// For a redrive or a subscription: on which shard its target lies. Gives a new subscription its id.
 void place_target(operation& what, const placement::routing& how);
 

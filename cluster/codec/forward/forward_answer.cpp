@@ -99,6 +99,12 @@ void write(proto::queue_summary& out, const queue::queue_summary& in) {
   out.set_rate_due_ms(in.rate_due.ms);
   if (in.delivery != queue::delivery_health{}) codec::write(*out.mutable_delivery(), in.delivery);
   write_discards(out, in);
+  if (in.topic) {
+    auto& counts = *out.mutable_topic();
+    counts.set_published(in.topic->published);
+    counts.set_filtered(in.topic->filtered);
+    counts.set_dropped(in.topic->dropped);
+  }
   if (in.layout_revision == 0) return;
   out.set_layout_revision(in.layout_revision);
   out.set_partition(in.partition);
@@ -123,6 +129,8 @@ queue::queue_summary read(reader& r, const proto::queue_summary& in) {
   out.schedules = in.schedules();
   if (in.has_delivery()) out.delivery = codec::read(r, in.delivery());
   read_discards(in, out);
+  if (in.has_topic())
+    out.topic = queue::topic_counts{in.topic().published(), in.topic().filtered(), in.topic().dropped()};
   if (in.layout_revision() == 0) return out;
   out.layout_revision = in.layout_revision();
   out.partition = r.narrow<std::uint8_t>(in.partition());
@@ -324,9 +332,10 @@ void write(proto::answer& out, const queue::subscriptions_answer& in) {
   for (const auto& item : in.items) write(*m.add_items(), item);
   m.set_more(in.more);
   m.set_now_ms(in.now.ms);
+  m.set_topic_revision(in.topic_revision);
 }
 queue::subscriptions_answer read(reader& r, const proto::subscriptions_answer& in) {
-  queue::subscriptions_answer out{{}, in.more(), {in.now_ms()}};
+  queue::subscriptions_answer out{{}, in.more(), {in.now_ms()}, in.topic_revision()};
   bounded(r, in.items_size(), queue::subscriptions_per_queue_max);
   for (const auto& item : in.items()) out.items.push_back(read(r, item));
   return out;

@@ -26,6 +26,10 @@ void write_options(proto::subscription_options& out, const queue::subscription_o
   out.set_copies_arrivals(controls.copies_arrivals);
   out.set_sends_attributes(controls.sends_attributes);
   out.set_sealed_headers(controls.sealed_headers);
+  if (!in.topic.filter.empty()) out.set_filter(in.topic.filter);
+  out.set_filter_scope(static_cast<std::uint32_t>(in.topic.scope));
+  out.set_enveloped(in.topic.enveloped);
+  out.set_dead_letter_shard(in.topic.dead_letter_shard.value);
   if (!in.retry) return;
   auto& retry = *out.mutable_retry();
   retry.set_no_delay_retries(in.retry->no_delay_retries);
@@ -34,6 +38,7 @@ void write_options(proto::subscription_options& out, const queue::subscription_o
   retry.set_max_delay_s(in.retry->max_delay_s);
   retry.set_max_delay_retries(in.retry->max_delay_retries);
   retry.set_backoff(static_cast<std::uint32_t>(in.retry->backoff));
+  if (in.retry->backoff_retries) retry.set_backoff_retries(*in.retry->backoff_retries);
 }
 
 queue::subscription_options read_options(reader& r, const proto::subscription_options& in) {
@@ -43,7 +48,7 @@ queue::subscription_options read_options(reader& r, const proto::subscription_op
   out.dead_letter = in.dead_letter();
   out.shard = {r.narrow<std::uint16_t>(in.shard())};
   out.max_attempts = r.narrow<std::uint16_t>(in.max_attempts());
-  out.format = r.one_of(in.format(), queue::delivery_format::zaqar);
+  out.format = r.one_of(in.format(), queue::delivery_format::sns);
   for (const auto& header : in.headers()) out.headers.emplace_back(header.name(), header.value());
   if (in.has_post_data()) out.post_data = in.post_data();
   out.dialect_options = in.dialect_options();
@@ -54,12 +59,17 @@ queue::subscription_options read_options(reader& r, const proto::subscription_op
   controls.copies_arrivals = in.copies_arrivals();
   controls.sends_attributes = in.sends_attributes();
   controls.sealed_headers = in.sealed_headers();
+  out.topic.filter = in.filter();
+  out.topic.scope = r.one_of(in.filter_scope(), queue::filter_scope::body);
+  out.topic.enveloped = in.enveloped();
+  out.topic.dead_letter_shard = {r.narrow<std::uint16_t>(in.dead_letter_shard())};
   if (!in.has_retry()) return out;
   const auto& retry = in.retry();
   out.retry =
       queue::retry_policy{retry.no_delay_retries(),  retry.min_delay_retries(),
                           retry.min_delay_s(),       retry.max_delay_s(),
                           retry.max_delay_retries(), r.one_of(retry.backoff(), queue::backoff_function::exponential)};
+  if (retry.has_backoff_retries()) out.retry->backoff_retries = retry.backoff_retries();
   return out;
 }
 
@@ -74,6 +84,11 @@ void write_attempt(proto::delivery_attempt& out, const queue::delivery_attempt& 
 
 queue::delivery_attempt read_attempt(reader& r, const proto::delivery_attempt& in) {
   return {{in.at_ms()}, r.narrow<std::uint16_t>(in.status()), in.error(), in.duration_ms(), in.number(), in.message()};
+}
+
+void write_topic_id(proto::hash& out, const message_id& id) {
+  out.set_high(id.high);
+  out.set_low(id.low);
 }
 
 } // namespace
@@ -92,6 +107,38 @@ queue::delivery_health read(reader& r, const proto::delivery_health& in) {
           r.narrow<std::uint8_t>(in.failures()),
           r.narrow<std::uint16_t>(in.status()),
           in.is_gone()};
+}
+
+void write(proto::topic_origin& out, const queue::topic_origin& in) {
+  if (!in.topic.empty()) out.set_topic(in.topic);
+  if (in.subscription != message_id{}) write_topic_id(*out.mutable_subscription(), in.subscription);
+  if (in.publish != message_id{}) write_topic_id(*out.mutable_publish(), in.publish);
+  if (!in.subject.empty()) out.set_subject(in.subject);
+  out.set_flags(in.flags);
+}
+
+queue::topic_origin read(reader& r, const proto::topic_origin& in) {
+  return {in.topic(),
+          {in.subscription().high(), in.subscription().low()},
+          {in.publish().high(), in.publish().low()},
+          in.subject(),
+          r.narrow<std::uint8_t>(in.flags())};
+}
+
+void write(proto::topic_audience& out, const queue::topic_audience& in) {
+  out.set_revision(in.revision);
+  for (const message_id& id : in.subscriptions) {
+    out.add_subscriptions(id.high);
+    out.add_subscriptions(id.low);
+  }
+}
+
+queue::topic_audience read(reader& r, const proto::topic_audience& in) {
+  queue::topic_audience out{.revision = in.revision()};
+  if (in.subscriptions_size() % 2 != 0) r.ok = false;
+  for (int i = 1; i < in.subscriptions_size(); i += 2)
+    out.subscriptions.push_back({in.subscriptions(i - 1), in.subscriptions(i)});
+  return out;
 }
 
 void write(proto::subscribe& out, const queue::subscribe& in) {

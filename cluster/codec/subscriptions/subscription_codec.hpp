@@ -16,4 +16,9 @@ void write(proto::delivery_health& out, const queue::delivery_health& in);
 void write(proto::subscription_view& out, const queue::subscription_view& in);
 [[nodiscard]] queue::subscription_view read(reader& r, const proto::subscription_view& in);
 
+void write(proto::topic_origin& out, const queue::topic_origin& in);
+[[nodiscard]] queue::topic_origin read(reader& r, const proto::topic_origin& in);
+void write(proto::topic_audience& out, const queue::topic_audience& in);
+[[nodiscard]] queue::topic_audience read(reader& r, const proto::topic_audience& in);
+
 } // namespace burrow::codec

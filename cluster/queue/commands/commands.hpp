@@ -59,7 +59,7 @@ struct place_range {
 };
 [[nodiscard]] place_range range_of(work& w, queue_state& q, const position& at, bool lifo);
 
-/// The order of a take, and whether the queue lets it begin. Errors: queue_paused, invalid_cursor.
+/// The order of a take, and whether the queue lets it begin. Errors: queue_paused, is_topic, invalid_cursor.
 struct taking_order {
   errc problem = errc::ok;
   bool lifo = false, by_priority = false;

@@ -11,6 +11,7 @@
 #include "cluster/queue/commands/schedules/schedules.hpp"
 #include "cluster/queue/commands/subscriptions/lifecycle.hpp"
 #include "cluster/queue/commands/subscriptions/upkeep.hpp"
+#include "cluster/queue/commands/topics/publish.hpp"
 #include "cluster/queue/indexes/backlog.hpp"
 #include "cluster/queue/records/deleted_queues.hpp"
 #include "cluster/queue/records/discards.hpp"
@@ -81,6 +82,7 @@ void store_settings(work& w, queue_state& q, const settings& next) {
   if (next.rules.dead_letter != r.rules.dead_letter && r.moves.lined > 0) w.edit_shard().line_moves = true;
   adapt_rate(r, next.rules, w.now());
   r.rules = next.rules;
+  if (!r.rules.is_topic()) r.topic = {};
   if (regroups) begin_regroup(w, q, was);
   if (other) {
     q.shown += r.takeable();
@@ -97,6 +99,7 @@ void delete_queue(work& w, queue_state& q) {
   erase_discards(q);
   q.record.rules = {};
   q.record.rate = {};
+  q.record.topic = {};
   q.record.settings_revision = q.record.incarnation.created = 0;
   q.changed = true;
 }
@@ -122,6 +125,7 @@ settings requested_settings(const settings& before, const configure& what) {
   next.rules.partitions = before.rules.partitions;
   next = after_change(std::move(next), what.to);
   if (next.rules.partitions == 1) next.rules.partitions.reset();
+  if (!next.rules.is_topic()) next.rules.topic.reset();
   return next;
 }
 
@@ -131,6 +135,7 @@ errc check_settings(work& w, const queue_state& q, const configure& what, const 
   const bool is_allowed = !r.fanout.is_delivery || fits_delivery_queue(what, w.version());
   if (!is_allowed || !is_valid(next)) return errc::invalid_settings;
   if (const errc problem = check_groups(w, r, next.rules); problem != errc::ok) return problem;
+  if (const errc problem = check_topic_change(w, q, what, next.rules); problem != errc::ok) return problem;
   if (!what.deletes_queue && !can_follow_source(w, q, next.rules)) return errc::busy;
   // Longer ways back are found by whoever reads the settings of each queue on the way.
   if (next.rules.dead_letter && next.rules.dead_letter->queue == q.ref.queue) return errc::dead_letter_loop;

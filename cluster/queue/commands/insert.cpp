@@ -5,9 +5,11 @@
 #include "cluster/queue/commands/retries/idempotency.hpp"
 #include "cluster/queue/commands/schedules/schedules.hpp"
 #include "cluster/queue/commands/size_limits.hpp"
+#include "cluster/queue/commands/topics/publish.hpp"
 #include "cluster/queue/types/retention.hpp"
 
 #include <algorithm>
+#include <bit>
 
 namespace burrow::queue {
 
@@ -140,6 +142,11 @@ void reject(work& w, queue_state& q, const insert& what, insert_reply& out) {
 }
 
 bool has_too_many_copies(const work& w, const queue_state& q, const insert& what) {
+  if (what.audience) {
+    std::size_t messages = 0;
+    for (const auto& item : what.items) messages += 1 + static_cast<std::size_t>(std::popcount(item.recipients));
+    return messages > atomic_messages_max;
+  }
   const auto live = static_cast<std::size_t>(std::ranges::count_if(
       q.record.fanout.subscribers, [&](const subscriber& one) { return !one.has_expired(w.now()); }));
   return live > 0 && !what.skips_copies && what.items.size() * (1 + live) > atomic_messages_max;
@@ -229,6 +236,11 @@ void not_stored(work& w, const insert_item& item) {
 }
 
 insert_reply run(work& w, queue_state& q, const insert& what) {
+  if (const errc problem = check_audience(q.record, what); problem != errc::ok) {
+    insert_reply refused;
+    refuse(w, what, problem, refused);
+    return refused;
+  }
   if (what.scheduled) return put_scheduled(w, q, what, *what.scheduled);
   if (what.idempotency_key.empty()) return put_all(w, q, what);
   insert_reply out;

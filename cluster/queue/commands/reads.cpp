@@ -146,6 +146,7 @@ queue_summary summary_of(const queue_state& q) {
   s.has_settings = q.record.has_settings();
   s.is_delivery_queue = q.record.fanout.is_delivery;
   if (s.is_delivery_queue) s.delivery = health_of(q.record);
+  if (q.record.rules.is_topic()) s.topic = q.record.topic;
   s.schedules = static_cast<std::uint32_t>(q.record.schedules.count);
   s.subscriptions = static_cast<std::uint32_t>(q.record.fanout.subscribers.size());
   const queue_partition& own = q.record.partition;
@@ -224,13 +225,13 @@ answer read_queue(work& w, queue_state& q, const look& what) {
   const bool hidden = r.claimed + r.delayed > 0;
   a.queue_exists = q.exists();
   a.remembered = is_remembered(w, q, what.idempotency_key);
-  // A paused queue has a refusal for whoever takes, not nothing.
-  a.maybe = r.takeable() > 0 || r.rules.pause_take.value_or(false) || (hidden && what.match_hidden) ||
+  // A paused queue or a topic has a refusal for whoever takes, not nothing.
+  a.maybe = r.takeable() > 0 || r.rules.refuses_takes() || (hidden && what.match_hidden) ||
             (hidden && r.group_due != no_instant && r.group_due <= w.now()) ||
             (r.groups.behind > 0 && next != no_instant && next <= w.now()) || a.remembered;
   if (!a.maybe && hidden) a.next_visible = next;
   // Not every take that matches hidden messages counts towards the rate.
-  if (a.maybe && r.rules.has_rate() && !what.match_hidden && !a.remembered && !r.rules.pause_take.value_or(false))
+  if (a.maybe && r.rules.has_rate() && !what.match_hidden && !a.remembered && !r.rules.refuses_takes())
     apply_rate(a, r, w.now());
   return a;
 }

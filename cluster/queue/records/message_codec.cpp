@@ -45,7 +45,7 @@ constexpr std::uint64_t visible_since_flag = std::uint64_t{1} << 32; // the firs
 constexpr std::uint64_t last_error_flag = std::uint64_t{1} << 33, rerun_flag = std::uint64_t{1} << 34;
 constexpr std::uint64_t rejected_flag = std::uint64_t{1} << 35; // no field follows
 constexpr std::uint64_t job_flags = last_error_flag | rerun_flag | rejected_flag;
-constexpr std::uint64_t copied_flag = std::uint64_t{1} << 40;
+constexpr std::uint64_t copied_flag = std::uint64_t{1} << 40, topic_flag_bit = std::uint64_t{1} << 41;
 
 std::int64_t made_ms(const message_id& id) { return static_cast<std::int64_t>(id.high >> 16); }
 
@@ -151,6 +151,25 @@ void read_job_fields(byte_reader& in, message& m, std::uint64_t flags) {
   m.rejected = (flags & rejected_flag) != 0;
 }
 
+void write_topic_origin(byte_writer& out, const topic_origin& origin) {
+  out.sized(origin.topic);
+  for (const message_id& id : {origin.subscription, origin.publish}) {
+    out.u64(id.high);
+    out.u64(id.low);
+  }
+  out.sized(origin.subject);
+  out.u8(origin.flags);
+}
+void read_topic_origin(byte_reader& in, topic_origin& origin) {
+  origin.topic = in.sized();
+  for (message_id* id : {&origin.subscription, &origin.publish}) {
+    id->high = in.u64();
+    id->low = in.u64();
+  }
+  origin.subject = in.sized();
+  origin.flags = in.u8();
+}
+
 } // namespace
 
 std::string encode(const stored_message& x) {
@@ -161,7 +180,7 @@ std::string encode(const stored_message& x) {
   byte_writer out(bytes);
   const bool is_copied = m.attributes.copy_hops > 0 || !m.attributes.original_id.empty();
   out.varint(flags | job_flags_of(m) | (is_copied ? copied_flag : 0) |
-             (x.visible_since == no_instant ? 0 : visible_since_flag));
+             (x.visible_since == no_instant ? 0 : visible_since_flag) | (m.attributes.topic ? topic_flag_bit : 0));
   out.u64(m.id.high);
   if (flags & own_number) out.u64(m.id.low);
   if (flags & named) out.sized(m.name);
@@ -193,6 +212,7 @@ std::string encode(const stored_message& x) {
     out.u8(m.attributes.copy_hops);
     out.sized(m.attributes.original_id);
   }
+  if (m.attributes.topic) write_topic_origin(out, *m.attributes.topic);
   return bytes;
 }
 
@@ -247,6 +267,7 @@ bool decode_message(place at, std::string_view bytes, stored_message& x) {
     m.attributes.copy_hops = in.u8();
     m.attributes.original_id = in.sized();
   }
+  if (all_flags & topic_flag_bit) read_topic_origin(in, m.attributes.topic.emplace());
   x.reprieved = (flags & reprieved) != 0;
   return in.done() && m.attributes.trailer_bytes <= m.body.size;
 }

@@ -44,7 +44,8 @@ enum leaving_flag : std::uint8_t {
   has_surcharge = 8,
   has_original = 16,
   has_route = 32,
-  has_weight = 64
+  has_weight = 64,
+  is_required_copy = 128 ///< a copy with `needs_queue`; other copies are recognized by their source
 };
 constexpr char redirection_marker = 'm';
 
@@ -63,7 +64,8 @@ std::uint8_t flags_of(const leaving_message& x) {
       (moved.keeps_ttl_start ? keeps_ttl_start : 0) | (moved.needs_queue ? needs_queue : 0) |
       (moved.delayed_until != no_instant ? is_delayed : 0) | (x.surcharge > 0 ? has_surcharge : 0) |
       (!moved.needs_queue && x.original.place != place{} ? has_original : 0) |
-      (moved.route.revision != 0 ? has_route : 0) | (x.weight > 0 ? has_weight : 0));
+      (moved.route.revision != 0 ? has_route : 0) | (x.weight > 0 ? has_weight : 0) |
+      (moved.is_copy && moved.needs_queue ? is_required_copy : 0));
 }
 
 void write_leaving_prefix(byte_writer& out, const leaving_message& x) {
@@ -84,6 +86,7 @@ bool read_leaving_prefix(byte_reader& in, leaving_message& x) {
   const auto flags = in.u8();
   x.moved.keeps_ttl_start = (flags & keeps_ttl_start) != 0;
   x.moved.needs_queue = (flags & needs_queue) != 0;
+  x.moved.is_copy = (flags & is_required_copy) != 0;
   if ((flags & has_surcharge) != 0) x.surcharge = static_cast<std::uint32_t>(in.varint());
   if ((flags & is_delayed) != 0) x.moved.delayed_until = read_instant(in);
   if ((flags & has_route) != 0) x.moved.route = read_route(in);
@@ -204,8 +207,8 @@ void pair_record::remove_weight(const tenant_id& tenant, std::uint64_t weight) {
 
 bool leaving_message::is_copy() const {
   const auto& origin = moved.what.dead_letter;
-  return task == 0 && !moved.needs_queue && looks_like_delivery_queue(from.queue) &&
-         (!origin || origin->queue != from.queue);
+  if (moved.needs_queue) return moved.is_copy;
+  return task == 0 && looks_like_delivery_queue(from.queue) && (!origin || origin->queue != from.queue);
 }
 
 message leaving_message::as_returned() const {

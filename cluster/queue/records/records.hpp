@@ -132,6 +132,10 @@ struct forward_target {
   instant missing_since{};          ///< it has refused copies since then, because SQS deleted it; no_instant = never
   instant last_refused{};
   instant retry_at{}; ///< no copy is sent before that, because it is missing or because of the rate
+  // Of a subscription with delivery_format::sns (commands/topics/missing_targets.hpp).
+  bool skips_missing = false;
+  std::string dead_letter{}; ///< empty = none
+  shard_id dead_letter_shard{};
   bool operator==(const forward_target&) const = default;
 };
 
@@ -150,6 +154,7 @@ struct queue_fanout {
   std::optional<forward_target> target; ///< of a delivery queue, unless it is for a URL
   delivery_upkeep upkeep{};
   delivery_health health{};
+  bool is_enveloped = false; ///< topic_options::enveloped of its subscription
   bool operator==(const queue_fanout&) const = default;
   [[nodiscard]] bool is_used() const { return is_delivery || !subscribers.empty(); }
 };
@@ -220,9 +225,12 @@ struct queue_record {
   queue_discards discards;
   queue_rate rate;
   queue_schedules schedules;
+  topic_counts topic;
   bool operator==(const queue_record&) const = default;
   [[nodiscard]] std::uint64_t messages() const { return visible + delayed + claimed; }
   [[nodiscard]] bool has_settings() const { return settings_revision != 0; }
+  /// Whether it accepts a message that must not create its queue.
+  [[nodiscard]] bool is_existing_queue() const { return has_settings() && !rules.is_topic(); }
   /// Whether messages may stand in line by their group.
   [[nodiscard]] bool has_groups() const { return rules.grouping() != group_mode::none || groups.was != 0; }
   /// Whether messages are indexed anew for the same mode: only a bound was raised.
@@ -260,6 +268,7 @@ struct queue_record {
     r.discards = discards;
     r.rate = rate;
     r.schedules = schedules;
+    r.topic = topic;
     r.bytes = moves.moving_bytes;
     r.moves = moves;
     r.surcharge = surcharge;

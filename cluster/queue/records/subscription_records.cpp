@@ -16,11 +16,15 @@ enum subscription_flag : std::uint8_t {
   has_retry_policy = 4,
   has_attempt = 8,
   has_controls = 16,
-  has_recent_attempts = 32
+  has_recent_attempts = 32,
+  has_topic_options = 64,
+  has_backoff_retries = 128
 };
 enum fanout_role : std::uint8_t { role_source = 0, role_webhook = 1, role_forwarder = 2, role_waiting = 3 };
 /// Added to the role if the fields of version_webhook_controls follow the others.
 constexpr std::uint8_t role_extended = 0x10;
+/// Likewise for those of an SNS subscription, which come last.
+constexpr std::uint8_t role_sns = 0x20;
 
 /// A value that does not fit is cut. decode_subscription() notices that when it encodes the result again.
 template <class Number>
@@ -80,6 +84,20 @@ void read_controls(byte_reader& in, delivery_controls& x) {
   x.copies_arrivals = in.u8() != 0;
   x.sends_attributes = in.u8() != 0;
   x.sealed_headers = in.sized();
+}
+
+void write_topic_options(byte_writer& out, const topic_options& x) {
+  out.sized(x.filter);
+  out.u8(static_cast<std::uint8_t>(x.scope));
+  out.u8(x.enveloped ? 1 : 0);
+  out.varint(x.dead_letter_shard.value);
+}
+
+void read_topic_options(byte_reader& in, topic_options& x) {
+  x.filter = in.sized();
+  x.scope = static_cast<filter_scope>(in.u8());
+  x.enveloped = in.u8() != 0;
+  read_number(in, x.dead_letter_shard.value);
 }
 
 void write_attempt(byte_writer& out, const delivery_attempt& x) {
@@ -142,6 +160,27 @@ bool read_extension(byte_reader& in, queue_fanout& x) {
   return is_extended(x);
 }
 
+bool has_sns_fields(const queue_fanout& x) { return x.is_enveloped || (x.target && x.target->skips_missing); }
+
+void write_sns_fields(byte_writer& out, const queue_fanout& x) {
+  out.u8(x.is_enveloped ? 1 : 0);
+  if (!x.target) return;
+  out.sized(x.target->dead_letter);
+  out.varint(x.target->dead_letter_shard.value);
+}
+
+bool read_sns_fields(byte_reader& in, queue_fanout& x) {
+  const auto enveloped = in.u8();
+  x.is_enveloped = enveloped == 1;
+  if (!x.target) return x.is_delivery && x.is_enveloped;
+  x.target->skips_missing = true;
+  x.target->dead_letter = in.sized();
+  const auto shard = in.varint();
+  x.target->dead_letter_shard = {static_cast<std::uint16_t>(shard)};
+  return enveloped <= 1 && shard <= std::numeric_limits<std::uint16_t>::max() &&
+         (x.target->dead_letter.empty() || is_name(x.target->dead_letter));
+}
+
 bool read_subscription_key(std::string_view key, stored_subscription& x) {
   const auto first = key.find('\0'), last = key.rfind('\0');
   if (!key.starts_with(key::subscription_family) || first == last) return false;
@@ -187,12 +226,16 @@ std::string subscription_key_in(std::string_view deadline_value) {
 std::string encode(const stored_subscription& x) {
   const subscription& r = x.record;
   const bool has_own_controls = r.options.controls != delivery_controls{};
+  const bool has_own_topic_options = r.options.topic != topic_options{};
+  const auto backoff_retries = r.options.retry ? r.options.retry->backoff_retries : std::nullopt;
   std::string bytes;
   byte_writer out(bytes);
   out.u8(static_cast<std::uint8_t>((r.confirmed ? is_confirmed : 0) | (r.options.post_data ? has_post_data : 0) |
                                    (r.options.retry ? has_retry_policy : 0) | (r.last_attempt ? has_attempt : 0) |
                                    (has_own_controls ? has_controls : 0) |
-                                   (r.recent_attempts.empty() ? 0 : has_recent_attempts)));
+                                   (r.recent_attempts.empty() ? 0 : has_recent_attempts) |
+                                   (has_own_topic_options ? has_topic_options : 0) |
+                                   (backoff_retries ? has_backoff_retries : 0)));
   for (const std::uint64_t n :
        {x.number, std::uint64_t{x.fallback_ttl_s}, ms(r.created), static_cast<std::uint64_t>(r.ttl.count()),
         ms(r.expires), ms(r.previous_secret_expires)})
@@ -203,6 +246,8 @@ std::string encode(const stored_subscription& x) {
   if (r.last_attempt) write_attempt(out, *r.last_attempt);
   if (has_own_controls) write_controls(out, r.options.controls);
   if (!r.recent_attempts.empty()) write_recent_attempts(out, r.recent_attempts);
+  if (has_own_topic_options) write_topic_options(out, r.options.topic);
+  if (backoff_retries) out.varint(*backoff_retries);
   return bytes;
 }
 
@@ -225,6 +270,9 @@ std::optional<stored_subscription> decode_subscription(std::string_view key, std
   if ((flags & has_attempt) != 0) r.last_attempt = read_attempt(in);
   if ((flags & has_controls) != 0) read_controls(in, r.options.controls);
   if ((flags & has_recent_attempts) != 0) read_recent_attempts(in, r.recent_attempts);
+  if ((flags & has_topic_options) != 0) read_topic_options(in, r.options.topic);
+  if ((flags & has_backoff_retries) != 0 && r.options.retry)
+    read_number(in, r.options.retry->backoff_retries.emplace());
   if (!in.done() || !is_valid(r.options) || x.fallback_ttl_s > limits::ttl_s_max || encode(x) != bytes)
     return std::nullopt;
   return x;
@@ -259,7 +307,7 @@ void write_fanout(byte_writer& out, const queue_fanout& x) {
                            : x.is_delivery ? role_webhook
                                            : role_source;
   const bool extended = is_extended(x);
-  out.u8(static_cast<std::uint8_t>(role | (extended ? role_extended : 0)));
+  out.u8(static_cast<std::uint8_t>(role | (extended ? role_extended : 0) | (has_sns_fields(x) ? role_sns : 0)));
   if (x.target) {
     out.sized(x.target->queue);
     out.varint(x.target->shard.value);
@@ -274,6 +322,7 @@ void write_fanout(byte_writer& out, const queue_fanout& x) {
     out.varint(ms(one.expires));
   }
   if (extended) write_extension(out, x);
+  if (has_sns_fields(x)) write_sns_fields(out, x);
 }
 
 namespace {
@@ -307,7 +356,8 @@ bool read_role(byte_reader& in, int role, queue_fanout& x) {
 
 bool read_fanout(byte_reader& in, queue_fanout& x) {
   const auto role = in.u8();
-  return read_role(in, role & ~role_extended, x) && ((role & role_extended) == 0 || read_extension(in, x));
+  return read_role(in, role & ~(role_extended | role_sns), x) &&
+         ((role & role_extended) == 0 || read_extension(in, x)) && ((role & role_sns) == 0 || read_sns_fields(in, x));
 }
 
 } // namespace burrow::queue

@@ -10,7 +10,7 @@ namespace {
 /// A layout, discards, a rate and a part in subscriptions are optional. The last starts with a role, which is never a
 /// marker.
 constexpr std::uint8_t layout_marker = 0x80, discards_marker = 0x81, rate_marker = 0x82, schedules_marker = 0x83,
-                       retrying_marker = 0x84;
+                       retrying_marker = 0x84, topic_marker = 0x85;
 
 void write_partition(byte_writer& out, const queue_partition& x) {
   const layout& all = x.layout;
@@ -102,6 +102,17 @@ bool read_retrying(byte_reader& in, std::uint64_t& count) {
   return count > 0;
 }
 
+void write_topic_counts(byte_writer& out, const topic_counts& counts) {
+  out.u8(topic_marker);
+  for (const std::uint64_t n : {counts.published, counts.filtered, counts.dropped}) out.varint(n);
+}
+
+bool read_topic_counts(byte_reader& in, topic_counts& counts) {
+  static_cast<void>(in.u8());
+  for (auto* n : {&counts.published, &counts.filtered, &counts.dropped}) *n = in.varint();
+  return counts != topic_counts{};
+}
+
 /// Takes the reader by value, to look ahead.
 bool is_next(byte_reader in, std::uint8_t marker) { return in.ok() && in.left() > 0 && in.u8() == marker; }
 
@@ -155,6 +166,7 @@ void write_version_5_fields(byte_writer& out, const queue_record& x) {
   if (x.rate.debt != 0) write_rate(out, x.rate);
   if (x.schedules.count > 0) write_schedule_counts(out, x.schedules);
   if (x.retrying > 0) write_retrying(out, x.retrying);
+  if (x.topic != topic_counts{}) write_topic_counts(out, x.topic);
   if (x.fanout.is_used()) write_fanout(out, x.fanout);
 }
 
@@ -167,6 +179,7 @@ bool read_version_5_fields(byte_reader& in, queue_record& x) {
   if (is_next(in, rate_marker) && !read_rate(in, x.rate)) return false;
   if (is_next(in, schedules_marker) && !read_schedule_counts(in, x.schedules)) return false;
   if (is_next(in, retrying_marker) && !read_retrying(in, x.retrying)) return false;
+  if (is_next(in, topic_marker) && !read_topic_counts(in, x.topic)) return false;
   return !in.ok() || in.left() == 0 || read_fanout(in, x.fanout);
 }
 

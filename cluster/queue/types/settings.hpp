@@ -77,6 +77,7 @@ struct queue_rules {
   bool operator==(const queue_rules&) const = default;
 
   [[nodiscard]] bool is_topic() const { return topic.value_or(false); }
+  [[nodiscard]] bool refuses_takes() const { return pause_take.value_or(false) || is_topic(); }
   [[nodiscard]] bool has_back_off() const { return retry_delay_s.value_or(0) > 0; }
   [[nodiscard]] bool has_rate() const { return rate.value_or(0) > 0; }
   /// `rate_burst`, or else the messages of a tenth of a second, rounded up.

@@ -21,6 +21,15 @@ bool are_valid(const delivery_controls& controls) {
          controls.sealed_headers.size() <= webhook_headers_bytes_max + seal_bytes_max;
 }
 
+bool has_valid_topic_options(const subscription_options& options) {
+  const topic_options& topic = options.topic;
+  const bool uses_sns_options = topic.enveloped || (options.retry && options.retry->backoff_retries);
+  // Apply cannot evaluate a filter for a message that arrives from another queue.
+  return topic.filter.size() <= filter_bytes_max && topic.scope <= filter_scope::body &&
+         (!uses_sns_options || options.format == delivery_format::sns) &&
+         !(options.needs_topic() && options.controls.copies_arrivals);
+}
+
 } // namespace
 
 queue_ref source_of(const queue_ref& delivery_queue) {
@@ -55,15 +64,17 @@ bool is_reserved_for_delivery(std::string_view name) {
 bool is_valid(const subscription_options& options) {
   std::size_t header_bytes = 0;
   for (const auto& [name, value] : options.headers) header_bytes += name.size() + value.size();
+  const bool is_sns = options.format == delivery_format::sns;
   const bool has_one_target =
-      options.url.empty() ? is_name(options.queue) && options.dead_letter.empty()
-                          : options.queue.empty() && (options.dead_letter.empty() || is_name(options.dead_letter));
+      options.url.empty() ? is_name(options.queue) && (options.dead_letter.empty() || is_sns) : options.queue.empty();
+  if (!options.dead_letter.empty() && !is_name(options.dead_letter)) return false;
   return has_one_target && options.url.size() <= webhook_url_bytes_max && options.max_attempts >= 1 &&
-         options.max_attempts <= limits::dead_letter_claims_max && options.format <= delivery_format::zaqar &&
+         options.max_attempts <= limits::dead_letter_claims_max && options.format <= delivery_format::sns &&
          options.headers.size() <= webhook_headers_max && header_bytes <= webhook_headers_bytes_max &&
          (!options.post_data || options.post_data->size() <= webhook_post_data_bytes_max) &&
          (!options.retry || options.retry->backoff <= backoff_function::exponential) &&
-         options.dialect_options.size() <= dialect_options_bytes_max && are_valid(options.controls);
+         options.dialect_options.size() <= dialect_options_bytes_max && are_valid(options.controls) &&
+         has_valid_topic_options(options);
 }
 
 bool has_valid_controls(const subscribe& command) {

@@ -11,6 +11,7 @@ namespace {
 std::uint16_t version_if(bool used, std::uint16_t version) { return used ? version : version_first; }
 
 std::uint16_t version_for(const message_attributes& attributes) {
+  if (attributes.topic) return version_topics;
   if (attributes.copy_hops > 0 || !attributes.original_id.empty()) return version_webhook_controls;
   return version_if(attributes.trailer_bytes > 0, version_trailers);
 }
@@ -45,6 +46,7 @@ std::uint16_t version_of(const insert& command) {
   std::uint16_t version = std::max({version_if(command.copies > 0, version_subscriptions),
                                     version_for(command.fallback), version_if(command.skips_copies, version_imports)});
   if (command.waits_for_claim) version = std::max(version, version_jobs);
+  if (command.audience) version = std::max(version, version_topics);
   if (command.scheduled) version = std::max(version, version_schedules);
   for (const auto& item : command.items) {
     if (item.last_error) version = std::max(version, version_jobs);
@@ -81,6 +83,7 @@ std::uint16_t version_of(const take& command) {
 }
 std::uint16_t version_of(const renew&) { return version_named_claims; }
 std::uint16_t version_of(const subscribe& command) {
+  if (command.options && command.options->needs_topic()) return version_topics;
   const bool has_controls = (command.options && command.options->controls != delivery_controls{}) ||
                             !command.attempts.empty() || command.rate || command.rate_period_s || command.retries ||
                             command.resealed_previous_secret;

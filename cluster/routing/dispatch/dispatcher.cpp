@@ -47,6 +47,7 @@ dispatcher::dispatcher(options settings, const partitioning::cluster_view& clust
     , cluster_(cluster)
     , node_(node)
     , router_(options_.router, cluster)
+    , publisher_(options_.topics)
     , retry_ids_(options_.seed) {}
 
 dispatcher::request* dispatcher::find(request_number number) {
@@ -58,17 +59,23 @@ dispatcher::request* dispatcher::find(request_number number) {
 
 request_number dispatcher::start(operation_ptr op, requester to, const origin& from) {
   const request_number number = ++last_number_;
+  if (from.hops == 0 && publisher_.wants(*op))
+    start_publish(number, std::move(op), std::move(to));
+  else
+    route(number, std::move(op), std::move(to), from);
+  return number;
+}
+
+void dispatcher::route(request_number number, operation_ptr op, requester to, const origin& from) {
   if (is_draining_) op->wait = duration{0};
   if (from.hops == 0 && router_.wants(*op)) {
     add_routed(number, op, std::move(to));
-    router_.start(number, std::move(op), now_);
-    return number;
+    return router_.start(number, std::move(op), now_);
   }
   request& r = add(number, std::move(op), recipient::client);
   r.client = std::move(to);
   r.from = from;
   launch(r);
-  return number;
 }
 
 dispatcher::request& dispatcher::add(request_number number, operation_ptr op, recipient result_for) {
@@ -186,8 +193,8 @@ void dispatcher::deliver(request& r, result_ptr outcome) {
   case recipient::none: return undo_claims(*r.op, *outcome);
   case recipient::client:
     BURROW_ASSERT(r.from.hops > 0 || !partitioning::is_moved(*outcome));
-    effects_.emplace_back(finish_request{r.number, std::move(r.client), std::move(outcome)});
-    return;
+    if (r.from.hops > 0) return respond({r.number, std::move(r.client), std::move(outcome)}, nullptr);
+    return respond({r.number, std::move(r.client), std::move(outcome)}, r.op);
   case recipient::router:
     parts_.erase(r.parent);
     if (has_peers()) node_.note_result(r.queue->shard);
@@ -206,6 +213,7 @@ void dispatcher::forget(request& r) {
 }
 
 void dispatcher::withdraw(request_number number, const void* handle) {
+  if (withdraw_publish(number, handle)) return;
   if (const auto routed = routed_.find(number); routed != routed_.end()) {
     routed_request& r = routed->second;
     if (r.client.handle.get() != handle || std::exchange(r.is_withdrawn, true)) return;
@@ -331,7 +339,8 @@ void dispatcher::repeat_with_bodies(request& r) {
 // ---- time -----------------------------------------------------------------------------------------------------------
 
 instant dispatcher::next_deadline() const {
-  return earliest(earliest(sweep_at_, resume_at_), has_routed_ ? router_.next_deadline() : no_instant);
+  const instant own = earliest(earliest(sweep_at_, resume_at_), publisher_.next_deadline());
+  return earliest(own, has_routed_ ? router_.next_deadline() : no_instant);
 }
 
 void dispatcher::tick() {
@@ -339,6 +348,7 @@ void dispatcher::tick() {
   if (is_due(resume_at_)) resume();
   if (is_due(sweep_at_)) sweep();
   if (is_due(router_.next_deadline())) router_.tick(now_);
+  if (is_due(publisher_.next_deadline())) publisher_.tick(now_);
 }
 
 void dispatcher::sweep_soon() {

@@ -3,12 +3,13 @@
 // drive it (README.md).
 //
 // dispatcher.cpp has the life of a request, resending.cpp the search for a leader, routed.cpp the requests that the
-// router splits, and queries.cpp the reads of a whole shard.
+// router splits, published.cpp the inserts into topics, and queries.cpp the reads of a whole shard.
 #pragma once
 
 #include "cluster/base/limits.hpp"
 #include "cluster/routing/dispatch/effects.hpp"
 #include "cluster/routing/dispatch/retry_ids.hpp"
+#include "cluster/routing/topics/publisher.hpp"
 
 #include <map>
 #include <optional>
@@ -23,6 +24,7 @@ struct options {
   duration patience{30'000};                      ///< how long a result may take beyond the request's `wait`
   duration leader_wait = limits::leader_wait_max; ///< how long a request waits while no leader is found
   std::uint64_t seed = 0;                         ///< as in retry_ids
+  publishing::publisher_options topics{};
 };
 
 /// Of a request that another node has forwarded.
@@ -99,7 +101,7 @@ class dispatcher {
   }
   [[nodiscard]] bool has_effects() const { return !effects_.empty(); }
   /// Whether run_router() has work. Parts that fail at once can cause more, so the caller decides when to go on.
-  [[nodiscard]] bool has_router_work() const { return has_routed_ && router_.has_effects(); }
+  [[nodiscard]] bool has_router_work() const { return (has_routed_ && router_.has_effects()) || publisher_.has_effects(); }
   void run_router();
   /// When to call tick(); no_instant = never.
   [[nodiscard]] instant next_deadline() const;
@@ -174,6 +176,7 @@ class dispatcher {
   [[nodiscard]] request* find(request_number number);
 
   // dispatcher.cpp
+  void route(request_number number, operation_ptr op, requester to, const origin& from);
   request& add(request_number number, operation_ptr op, recipient result_for);
   void launch(request& r);
   void give_retry_id(request& r);
@@ -218,6 +221,15 @@ class dispatcher {
   void carry_out(const partitioning::hold_request& held);
   void carry_out(const partitioning::finish_request& finished);
 
+  // published.cpp
+  void start_publish(request_number number, operation_ptr op, requester client);
+  /// Passes the result of a request on. If `adoptable`, its operation, turns out to need recipients, it starts again.
+  void respond(finish_request finished, const operation_ptr& adoptable);
+  /// False if the request is no publish.
+  [[nodiscard]] bool withdraw_publish(request_number number, const void* handle);
+  void carry_out(const publishing::send_step& step);
+  void carry_out(const publishing::finish_publish& finished);
+
   // queries.cpp
   void send_query(request_number number, shard_query& q);
   [[nodiscard]] bool forward_query_to(request_number number, shard_query& q, node_id to, bool is_relay);
@@ -231,6 +243,7 @@ class dispatcher {
   const partitioning::cluster_view& cluster_;
   environment& node_;
   partitioning::router router_;
+  publishing::publisher publisher_;
   retry_ids retry_ids_;
   instant now_, sweep_at_, resume_at_;
   request_number last_number_ = 0;
@@ -238,6 +251,8 @@ class dispatcher {
   std::set<request_number> paused_; ///< may also list requests that have ended
   std::unordered_map<request_number, routed_request> routed_;
   std::unordered_map<partitioning::part_number, request_number> parts_;
+  std::unordered_map<request_number, requester> publishes_;
+  std::unordered_map<request_number, publishing::step_number> publish_steps_;
   std::map<request_number, shard_query> queries_;
   std::map<shard_id, relay_route> relays_;
   std::map<shard_id, instant> woken_at_;

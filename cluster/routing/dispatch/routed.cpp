@@ -52,6 +52,7 @@ void dispatcher::reject_waiter(request_number number) {
 
 void dispatcher::run_router() {
   for (const auto& next : router_.take_effects()) std::visit([this](const auto& one) { carry_out(one); }, next);
+  for (const auto& next : publisher_.take_effects()) std::visit([this](const auto& one) { carry_out(one); }, next);
 }
 
 void dispatcher::carry_out(const partitioning::send_part& part) {
@@ -90,7 +91,7 @@ void dispatcher::carry_out(const partitioning::finish_request& finished) {
   result_ptr outcome = finished.outcome;
   if (r.is_withdrawn) undo_claims(*r.op, *outcome);
   if (r.is_rejected && !took_messages(*outcome)) outcome = partitioning::failure(errc::too_many_waiters);
-  effects_.emplace_back(finish_request{finished.request, std::move(r.client), std::move(outcome), std::move(r.op)});
+  respond({finished.request, std::move(r.client), std::move(outcome), r.op}, r.is_withdrawn ? nullptr : r.op);
 }
 
 } // namespace burrow::dispatching

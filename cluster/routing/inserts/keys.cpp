@@ -67,6 +67,7 @@ operation insert_part(const operation& whole, const item_list& items, shard_id s
                      .skips_copies = all.skips_copies,
                      .waits_for_claim = all.waits_for_claim};
   some.scheduled = all.scheduled;
+  some.audience = all.audience;
   some.items.reserve(items.size());
   for (const std::size_t n : items) {
     auto& item = some.items.emplace_back(all.items[n]);

@@ -51,7 +51,8 @@ bool awaits_settings(const work& txn, const queue_state& target, const move_rout
   return is_recent && !target.record.has_settings() && !target.exists();
 }
 
-bool refuse_if_deleted(work& txn, const queue_state& target, arrival_kind kind) {
+bool refuse_copy(work& txn, const queue_state& target, arrival_kind kind) {
+  if (kind == arrival_kind::copy && target.record.rules.is_topic()) return true;
   if (!applies(arrival_rule::sqs_deletion, kind) || target.record.has_settings() || txn.version() < version_arrivals ||
       !is_deletion_remembered(txn.state(), target.ref))
     return false;

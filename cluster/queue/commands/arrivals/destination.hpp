@@ -19,9 +19,9 @@ namespace burrow::queue {
 /// Whether the message should come again later, because this new partition does not have the queue's settings yet.
 [[nodiscard]] bool awaits_settings(const work& txn, const queue_state& target, const move_route& route);
 
-/// Returns true if the message must wait at its source because SQS has deleted the queue. That renews the record of the
-/// deletion. Check txn.ok().
-[[nodiscard]] bool refuse_if_deleted(work& txn, const queue_state& target, arrival_kind kind);
+/// Returns true if the message must wait at its source because the queue is a topic, or because SQS has deleted it.
+/// The latter renews the record of the deletion. Check txn.ok().
+[[nodiscard]] bool refuse_copy(work& txn, const queue_state& target, arrival_kind kind);
 
 /// Whether the name belonged to a subscription that was deleted or has expired. Check txn.ok().
 [[nodiscard]] bool is_former_delivery_queue(work& txn, const queue_state& queue);

@@ -7,6 +7,7 @@
 #include "cluster/queue/commands/subscriptions/copies.hpp"
 #include "cluster/queue/commands/subscriptions/upkeep.hpp"
 #include "cluster/queue/commands/takes/claims.hpp"
+#include "cluster/queue/commands/topics/publish.hpp"
 #include "cluster/queue/commands/walk.hpp"
 #include "cluster/queue/types/retention.hpp"
 #include "cluster/queue/types/stored_size.hpp"
@@ -29,10 +30,16 @@ class queue_entry {
   errc run() {
     if (const errc problem = in_.request != nullptr ? admit_request(*in_.request) : errc::ok; problem != errc::ok)
       return problem;
-    if (const errc problem = queue_.record.has_settings() ? make_room() : errc::ok; problem != errc::ok) return problem;
+    const bool has_limits = queue_.record.has_settings() && audience() == nullptr;
+    if (const errc problem = has_limits ? make_room() : errc::ok; problem != errc::ok) return problem;
     std::uint8_t& priority = in_.item.attributes.priority;
     if (obeys(arrival_rule::priorities)) priority = std::min(priority, rules().priority_max());
     apply_delay();
+    if (const topic_audience* const listed = audience()) {
+      publish(txn_, queue_, recipients_, listed->subscriptions.size(), in_.item);
+      out_.stored.emplace().item() = std::move(in_.item);
+      return errc::ok;
+    }
     apply_ttl();
     const bool was_shared = in_.item.body.shared;
     if (in_.request == nullptr && obeys(arrival_rule::arrival_subscriptions)) {
@@ -55,6 +62,12 @@ class queue_entry {
   [[nodiscard]] bool obeys(arrival_rule rule) const {
     return applies(rule, in_.kind) && (in_.kind == arrival_kind::insert || txn_.version() >= version_arrivals);
   }
+  /// Null unless this is an insert into a topic. check_audience() has accepted it.
+  [[nodiscard]] const topic_audience* audience() const {
+    if (in_.request == nullptr) return nullptr;
+    const auto& listed = in_.request->command.audience;
+    return listed ? &*listed : nullptr;
+  }
   /// The message that this one replaces, or null.
   [[nodiscard]] const held* previous() const { return out_.stored ? &*out_.stored : nullptr; }
   /// Whether it replaces a message that stays with its worker. One that waits to move has none.
@@ -71,13 +84,16 @@ class queue_entry {
     if (obeys(arrival_rule::message_limits) && body_max > 0 &&
         item.body_size - item.attributes.trailer_bytes > body_max)
       return errc::body_too_large;
-    if (!queue_.record.fanout.subscribers.empty() && obeys(arrival_rule::subscriptions) &&
-        !request.command.skips_copies) {
+    if (const topic_audience* const listed = audience()) {
+      recipients_ = open_recipients(txn_, queue_, *listed, item);
+    } else if (!queue_.record.fanout.subscribers.empty() && obeys(arrival_rule::subscriptions) &&
+               !request.command.skips_copies) {
       delivery_queues_ = open_delivery_queues(txn_, queue_);
       in_.item.body.shared = !delivery_queues_.empty();
     }
-    if (!txn_.spend(1 + delivery_queues_.size())) return errc::busy;
-    if (!item.name.empty() && obeys(arrival_rule::replacement)) out_.stored = find(txn_, queue_, item.name);
+    if (!txn_.spend(1 + delivery_queues_.size() + recipients_.size())) return errc::busy;
+    if (!item.name.empty() && obeys(arrival_rule::replacement) && audience() == nullptr)
+      out_.stored = find(txn_, queue_, item.name);
     if (!txn_.ok()) return errc::not_here;
     if (const errc problem = check(item.guard, out_.stored ? &out_.stored->item() : nullptr); problem != errc::ok)
       return problem;
@@ -93,6 +109,7 @@ class queue_entry {
     const std::uint64_t copies = delivery_queues_.size(), others = queue_.record.messages() - (out_.stored ? 1 : 0);
     std::uint64_t size = txn_.version() >= version_counts_copies ? counted_bytes(request.item, copies, others)
                                                                  : request.item.body_size * (1 + copies);
+    if (audience() != nullptr) size = published_bytes(queue_, request.item, recipients_.size());
     if (request.sequence != nullptr) {
       const errc problem = room_for(txn_, queue_, *request.sequence, request.command.bounds, size);
       if (problem != errc::ok) return problem;
@@ -172,6 +189,7 @@ class queue_entry {
   arrival& in_;
   arrival_outcome& out_;
   std::vector<queue_state*> delivery_queues_;
+  std::vector<topic_recipient> recipients_;
 };
 
 } // namespace

@@ -31,7 +31,7 @@ struct arrival {
 };
 
 struct arrival_outcome {
-  std::optional<held> stored{};
+  std::optional<held> stored{}; ///< a topic returns the message without having stored it
   bool replaced = false;
   std::uint64_t dropped = 0; ///< older messages that made room
 };

@@ -5,6 +5,7 @@
 #include "cluster/queue/commands/moves/moving.hpp"
 #include "cluster/queue/commands/moves/tasks.hpp"
 #include "cluster/queue/commands/subscriptions/copies.hpp"
+#include "cluster/queue/commands/topics/missing_targets.hpp"
 #include "cluster/queue/types/retention.hpp"
 
 #include <algorithm>
@@ -53,10 +54,10 @@ void end_move(work& txn, queue_state& source, const leaving_message& leaving, bo
   source.changed = true;
   if (const auto& target = record.fanout.target; target && target->queue == leaving.moved.to.queue && leaving.is_copy())
     note_delivery(txn, source, is_refused);
-  if (is_refused)
-    take_back(txn, source, leaving);
-  else
+  if (!is_refused)
     txn.body_gone(body);
+  else if (!divert_refused_move(txn, source, leaving))
+    take_back(txn, source, leaving);
   if (record.moves.moving == 0) record.incarnation.purged = {};
 }
 

@@ -30,7 +30,7 @@ bool has_sqs_rule(work& w, const queue_record& q) {
 bool lacks_target(work& w, const queue_state& q) {
   const auto& rule = q.record.rules.dead_letter;
   return has_sqs_rule(w, q.record) && rule->shard == w.shard() &&
-         !w.open({q.ref.tenant, rule->queue}).record.has_settings();
+         !w.open({q.ref.tenant, rule->queue}).record.is_existing_queue();
 }
 
 ttl_source source_under_rule(const queue_rules& rules, const dead_letter_rule& rule, const message& m) {

@@ -25,7 +25,7 @@ reception repeat_reception(std::string_view stored) {
 /// If the sender has a later layout than this shard, it has checked already that the queue exists.
 bool refuse_if_missing(work& txn, const queue_state& target, const moved_message& item, arrival_kind kind) {
   if (item.route.revision > target.record.partition.layout.revision) return false;
-  return (item.needs_queue && !target.record.has_settings()) || refuse_if_deleted(txn, target, kind);
+  return (item.needs_queue && !target.record.is_existing_queue()) || refuse_copy(txn, target, kind);
 }
 
 /// A refusal or redirection is remembered like an arrival, because a late repeat must not be stored after all.

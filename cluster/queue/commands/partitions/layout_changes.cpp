@@ -15,7 +15,8 @@ namespace {
 
 bool allows_partitions(const queue_state& q, const settings& x) {
   return x.rules.priority_max() == 0 && !x.rules.lifo.value_or(false) && !q.record.fanout.is_used() &&
-         q.record.schedules.grouped == 0 && deduplication_scope_of(q.ref.queue, x) != deduplication_scope::queue;
+         !x.rules.is_topic() && q.record.schedules.grouped == 0 &&
+         deduplication_scope_of(q.ref.queue, x) != deduplication_scope::queue;
 }
 
 /// Returns false if there are too few candidates, or the layout has more partitions already.

@@ -5,6 +5,7 @@
 #include "cluster/queue/commands/arrivals/entry.hpp"
 #include "cluster/queue/commands/moves/moving.hpp"
 #include "cluster/queue/commands/subscriptions/upkeep.hpp"
+#include "cluster/queue/commands/topics/missing_targets.hpp"
 #include "cluster/queue/commands/walk.hpp"
 #include "cluster/queue/records/discards.hpp"
 #include "cluster/queue/records/rate_limit.hpp"
@@ -59,7 +60,10 @@ void check_local_target(work& txn, queue_state& delivery) {
       delivery.record.rules.pause_take.value_or(false) || txn.version() < version_arrivals)
     return;
   const queue_state& queue = txn.open({delivery.ref.tenant, target->queue});
-  if (txn.ok()) note_delivery(txn, delivery, refuse_if_deleted(txn, queue, arrival_kind::copy));
+  if (!txn.ok()) return;
+  const bool is_missing =
+      target->skips_missing ? !queue.record.is_existing_queue() : refuse_copy(txn, queue, arrival_kind::copy);
+  note_delivery(txn, delivery, is_missing);
 }
 
 bool has_room_for_copy(work& txn, const queue_state& delivery, shard_id to) {
@@ -71,7 +75,7 @@ bool can_forward(work& txn, const queue_state& delivery) {
   const auto& target = record.fanout.target;
   if (!target || record.rules.pause_take.value_or(false) || target->retry_at != no_instant) return false;
   // A missing target is tried with one copy at a time.
-  if (target->missing_since != no_instant && record.moves.moving > 0) return false;
+  if (target->missing_since != no_instant && !target->skips_missing && record.moves.moving > 0) return false;
   return rate_allowance(record, txn.now()) > 0 && has_room_for_copy(txn, delivery, target->shard);
 }
 
@@ -122,7 +126,9 @@ void forward_copy(work& txn, queue_state& delivery, const held& copy, const move
   moved.delayed_until = moved.what.hidden_until;
   moved.keeps_ttl_start = moved.delayed_until != no_instant;
   restart_ttl(moved, std::chrono::seconds(target.fallback_ttl_s));
-  const bool needs_original = txn.version() >= version_arrivals && (!is_new || item.id.low != item.place.value);
+  moved.needs_queue = moved.is_copy = target.skips_missing;
+  const bool needs_original =
+      txn.version() >= version_arrivals && (!is_new || item.id.low != item.place.value || moved.needs_queue);
   static_cast<void>(depart(txn, delivery, std::move(moved), needs_original ? &item : nullptr, route, {}));
 }
 
@@ -132,11 +138,17 @@ bool local_target_copies_arrivals(work& txn, const queue_state& delivery) {
   return std::ranges::any_of(target.record.fanout.subscribers, &subscriber::copies_arrivals);
 }
 
+} // namespace
+
 void give_copy(work& txn, queue_state& delivery, const message& original) {
   std::optional<move_route> route;
   if (!delivery.exists()) { // it must not overtake a backlog
     check_local_target(txn, delivery);
     if (can_forward(txn, delivery)) route = route_of_copy(txn, delivery, original);
+  }
+  if (route && route->shard == txn.shard() && is_target_missing_here(txn, delivery) && txn.ok()) {
+    if (delivery.record.fanout.target.value().dead_letter.empty()) return drop_undeliverable(txn, delivery, original);
+    route.reset(); // the insert has not paid for a dead letter, so forward_backlog() creates it
   }
   if (route && route->shard == txn.shard() && local_target_copies_arrivals(txn, delivery)) route.reset();
   if (!txn.ok()) return;
@@ -149,8 +161,6 @@ void give_copy(work& txn, queue_state& delivery, const message& original) {
   if (route && copy) forward_copy(txn, delivery, *copy, *route, true);
   if (txn.ok()) trim_backlog(txn, delivery);
 }
-
-} // namespace
 
 std::vector<queue_state*> open_delivery_queues(work& w, const queue_state& source) {
   std::vector<queue_state*> open;
@@ -200,7 +210,10 @@ bool forward_backlog(work& txn, queue_state& delivery, std::size_t floor) {
     if (!copy) return txn.ok() && !oldest.stopped();
     const auto route = route_of_copy(txn, delivery, copy->item());
     if (!route) break;
-    forward_copy(txn, delivery, *copy, *route, false);
+    if (route->shard != txn.shard() || !is_target_missing_here(txn, delivery))
+      forward_copy(txn, delivery, *copy, *route, false);
+    else if (!divert_stored_copy(txn, delivery, *copy))
+      break;
     txn.edit_shard().turn = {number.value + 1}; // the other queues come first next time
     advance_first(delivery, copy->item().place);
   }
@@ -218,6 +231,7 @@ void note_delivery(const work& txn, queue_state& delivery, bool is_refused) {
   }
   if (target.missing_since == no_instant) target.missing_since = txn.now();
   target.last_refused = txn.now();
+  if (target.skips_missing) return;
   target.retry_at = txn.now() + std::clamp((txn.now() - target.missing_since) / 8, target_retry_min, target_retry_max);
 }
 

@@ -22,11 +22,14 @@ void copy_arrival(work& txn, const std::vector<queue_state*>& delivery_queues, c
 /// checked the work limit and the account's bytes.
 void make_copies(work& w, const std::vector<queue_state*>& delivery_queues, const message& original);
 
+/// Gives one of them a copy. The caller has counted it among the holders of the body.
+void give_copy(work& txn, queue_state& delivery, const message& original);
+
 /// Moves the backlog of a delivery queue to its target queue, oldest first, until the budget falls to `floor`. Returns
 /// false if it stopped for that reason.
 [[nodiscard]] bool forward_backlog(work& txn, queue_state& delivery, std::size_t floor);
 
-/// Records that the target queue has accepted a copy, or has refused it because SQS deleted that queue.
+/// Records that the target queue has accepted a copy, or has refused it because it is missing or a topic.
 void note_delivery(const work& txn, queue_state& delivery, bool is_refused);
 
 } // namespace burrow::queue

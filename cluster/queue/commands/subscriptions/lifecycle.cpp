@@ -7,6 +7,7 @@
 #include "cluster/queue/commands/subscriptions/upkeep.hpp"
 #include "cluster/queue/commands/subscriptions/views.hpp"
 #include "cluster/queue/commands/takes/claims.hpp"
+#include "cluster/queue/commands/topics/publish.hpp"
 #include "cluster/queue/records/deleted_queues.hpp"
 #include "cluster/queue/records/discards.hpp"
 #include "cluster/queue/types/stored_size.hpp"
@@ -26,6 +27,9 @@ void store_subscription(work& w, const stored_subscription& x, const stored_subs
   const std::string key = key::subscription(x.source, x.record.id);
   w.state().put(key, encode(x), before != nullptr ? std::optional(encode(*before)) : std::nullopt);
   const instant expires = x.record.expires;
+  if (before == nullptr || before->record.options != x.record.options || before->record.expires != expires ||
+      before->record.confirmed != x.record.confirmed)
+    raise_topic_revision(w, w.open(x.source));
   const bool copies_arrivals = x.record.options.controls.copies_arrivals;
   const bool keeps_expiry = before != nullptr && before->record.expires == expires;
   if (keeps_expiry && before->record.options.controls.copies_arrivals == copies_arrivals) return;
@@ -52,11 +56,19 @@ void configure_delivery(work& w, queue_state& q, const stored_subscription& x, s
   const queue_rules before = r.rules;
   r.fanout.is_delivery = true;
   if (w.version() >= version_counts_copies) r.surcharge.subscription = surcharge_of(options);
-  if (options.url.empty()) r.fanout.target = forward_target{options.queue, options.shard, x.fallback_ttl_s};
+  if (options.url.empty()) {
+    r.fanout.target = forward_target{.queue = options.queue,
+                                     .shard = options.shard,
+                                     .fallback_ttl_s = x.fallback_ttl_s,
+                                     .skips_missing = options.format == delivery_format::sns,
+                                     .dead_letter = options.dead_letter,
+                                     .dead_letter_shard = options.topic.dead_letter_shard};
+  }
+  r.fanout.is_enveloped = options.topic.enveloped;
   r.fanout.upkeep.max_backlog = options.controls.max_backlog;
   schedule_trim(w, q);
   r.rules.dead_letter.reset();
-  if (!options.dead_letter.empty()) {
+  if (!options.url.empty() && !options.dead_letter.empty()) {
     r.rules.dead_letter = dead_letter_rule{.queue = options.dead_letter,
                                            .shard = options.shard,
                                            .max_claims = options.max_attempts,
@@ -88,12 +100,14 @@ void erase_subscription(work& w, const stored_subscription& x) {
   q.record.surcharge.subscription = 0;
   std::erase_if(source.record.fanout.subscribers, [&](const subscriber& one) { return one.id == parsed_id(x); });
   source.changed = true;
+  raise_topic_revision(w, source);
   w.state().erase(key::subscription(x.source, x.record.id), encode(x));
   if (x.record.expires != no_instant) w.state().erase(key::due(x.record.expires, {x.number}), deadline_value(x));
 }
 
 bool has_backlog_to_keep(work& txn, const stored_subscription& stored) {
-  if (txn.version() < version_keeps_backlog || stored.record.options.dead_letter.empty()) return false;
+  const subscription_options& options = stored.record.options;
+  if (txn.version() < version_keeps_backlog || options.url.empty() || options.dead_letter.empty()) return false;
   return txn.open(stored.delivery_queue()).record.messages() > 0;
 }
 
@@ -222,6 +236,7 @@ subscription_reply create_subscription(work& w, queue_state& source, const subsc
   if (source.record.fanout.is_delivery || !message_id::parse26(what.id) || !what.options ||
       !is_allowed_target(source.ref, *what.options))
     return {errc::invalid_parameter};
+  if (what.options->needs_topic() && !source.record.rules.is_topic()) return {errc::not_a_topic};
   queue_state& q = w.open({source.ref.tenant, delivery_queue_name(source.ref.queue, what.id)});
   if (const auto same = find_same_target(w, source, what)) return {errc::subscription_exists, view_of(w, *same)};
   const errc problem = check_room(w, source, q, what);
@@ -252,6 +267,7 @@ subscription_reply change_subscription(work& w, queue_state& source, const subsc
     if (!is_allowed_target(source.ref, *what.options) ||
         what.options->url.empty() != before->record.options.url.empty())
       return {errc::invalid_parameter};
+    if (what.options->needs_topic() && !source.record.rules.is_topic()) return {errc::not_a_topic};
     if (const auto same = find_same_target(w, source, what)) return {errc::subscription_exists, view_of(w, *same)};
     if (has_too_many_arrival_subscriptions(source, what)) return {errc::too_many_subscriptions};
     const errc problem = admit_options(w, q, what, surcharge_of(before->record.options));
@@ -307,6 +323,11 @@ void expire_subscription(work& w, std::string_view deadline_value, std::size_t f
 }
 
 void restore_subscription(work& w, const stored_subscription& x) {
+  // If the source's record was lost, it must become a topic again, or the filter would be ignored.
+  if (queue_record& source = w.open(x.source).record; x.record.options.needs_topic() && !source.has_settings()) {
+    source.rules.topic = true;
+    source.settings_revision = source.incarnation.created = w.number();
+  }
   queue_state& q = w.open(x.delivery_queue());
   configure_delivery(w, q, x, q.record.has_settings() ? std::nullopt : std::optional(true));
   store_subscription(w, x, nullptr);

@@ -33,7 +33,9 @@ subscription_view view_of(work& w, const stored_subscription& x) {
   subscription shown = x.record;
   if (const auto& target = r.fanout.target; target && target->missing_since != no_instant) {
     shown.last_attempt = {target->last_refused, 0,
-                          "the target queue was deleted through SQS; create it with CreateQueue or give it settings"};
+                          target->skips_missing ? "the target queue does not exist, or is a topic"
+                                                : "the target queue was deleted through SQS, or is a topic; create it "
+                                                  "with CreateQueue or give it settings"};
   }
   return {.source = x.source,
           .record = std::move(shown),
@@ -50,6 +52,7 @@ subscription_view view_of(work& w, const stored_subscription& x) {
 
 subscriptions_answer list_of(work& w, const queue_state& source, const list_subscriptions& what) {
   subscriptions_answer out{.now = w.now()};
+  if (source.record.rules.is_topic()) out.topic_revision = source.record.settings_revision;
   for (const auto& one : read_subscriptions(w, source)) {
     if (has_expired(one, w.now()) || (!what.id.empty() && what.id != one.record.id)) continue;
     queue_state& q = w.open(one.delivery_queue());

@@ -1,0 +1,91 @@
+#include "cluster/queue/commands/topics/publish.hpp"
+
+#include "cluster/queue/commands/subscriptions/copies.hpp"
+#include "cluster/queue/commands/subscriptions/views.hpp"
+#include "cluster/queue/records/shared_bodies.hpp"
+#include "cluster/queue/types/stored_size.hpp"
+
+#include <algorithm>
+
+namespace burrow::queue {
+
+static_assert(subscriptions_per_queue_max <= 64, "insert_item::recipients has a bit for each");
+
+errc check_audience(const queue_record& queue, const insert& command) {
+  if (command.items.empty()) return errc::ok;
+  if (queue.rules.is_topic()) {
+    if (command.skips_copies) return errc::is_topic;
+    return command.audience && command.audience->revision == queue.settings_revision ? errc::ok : errc::topic_changed;
+  }
+  if (command.audience) return errc::topic_changed;
+  // The record of an imported copy is complete.
+  const auto is_publish = [](const insert_item& item) {
+    return item.attributes.topic && item.attributes.topic->topic.empty();
+  };
+  return std::ranges::any_of(command.items, is_publish) ? errc::not_a_topic : errc::ok;
+}
+
+std::vector<topic_recipient> open_recipients(work& txn, const queue_state& topic, const topic_audience& audience,
+                                             const insert_item& item) {
+  std::vector<topic_recipient> recipients;
+  const auto& listed = audience.subscriptions;
+  for (const subscriber& one : topic.record.fanout.subscribers) {
+    const auto at = std::ranges::lower_bound(listed, one.id);
+    if (at == listed.end() || *at != one.id || one.has_expired(txn.now())) continue;
+    if ((item.recipients >> static_cast<unsigned>(at - listed.begin()) & 1U) == 0) continue;
+    queue_state& delivery = txn.open({topic.ref.tenant, delivery_queue_name(topic.ref.queue, one.id.text26())});
+    recipients.push_back({one.id, &delivery});
+  }
+  return recipients;
+}
+
+std::uint64_t published_bytes(const queue_state& topic, const insert_item& item, std::size_t copies) {
+  const std::uint64_t origin = item.origin ? item.origin->queue.size() + item.origin->id.size() : 0;
+  const std::uint64_t attributes = attribute_bytes(item.attributes) + topic.ref.queue.size() + origin;
+  return copies * (counted_bytes(item.body_size, attributes, small_messages_free) + error_bytes(item.last_error));
+}
+
+void publish(work& txn, queue_state& topic, const std::vector<topic_recipient>& recipients, std::size_t audience,
+             message& item) {
+  item.place = {txn.number()};
+  item.id = message_id::make(txn.now().ms, txn.shard(), item.place.value);
+  item.expires = no_instant; // each copy gets the ttl of its queue
+  ++topic.did.inserted;
+  ++topic.record.topic.published;
+  topic.record.topic.filtered += audience - recipients.size();
+  topic.changed = true;
+  if (recipients.empty()) return txn.body_gone(item.body);
+
+  item.body.shared = recipients.size() > 1;
+  if (item.body.shared) share_body(txn.state(), item.body, recipients.size());
+  topic_origin& origin = item.attributes.topic ? *item.attributes.topic : item.attributes.topic.emplace();
+  origin.topic = topic.ref.queue;
+  origin.publish = item.id;
+  const bool may_wrap = origin.has(topic_flag::enveloped), must_wrap = origin.has(topic_flag::confirmation);
+  for (const auto& [subscription, delivery] : recipients) {
+    origin.subscription = subscription;
+    origin.set(topic_flag::enveloped, must_wrap || (may_wrap && delivery->record.fanout.is_enveloped));
+    give_copy(txn, *delivery, item);
+  }
+}
+
+errc check_topic_change(work& txn, const queue_state& queue, const configure& command, const queue_rules& next) {
+  const queue_record& record = queue.record;
+  if (next.is_topic()) {
+    if (next.partitions) return errc::is_topic;
+    // A message that is moving comes back if its target refuses it.
+    const bool is_empty = !queue.exists() && record.moves.moving == 0;
+    return is_empty || record.rules.is_topic() ? errc::ok : errc::queue_not_empty;
+  }
+  if (!record.rules.is_topic() || command.deletes_queue) return errc::ok;
+  const auto needs_topic = [](const stored_subscription& one) { return one.record.options.needs_topic(); };
+  return std::ranges::any_of(read_subscriptions(txn, queue), needs_topic) ? errc::not_a_topic : errc::ok;
+}
+
+void raise_topic_revision(work& txn, queue_state& source) {
+  if (!source.record.rules.is_topic()) return;
+  source.record.settings_revision = txn.number();
+  source.changed = true;
+}
+
+} // namespace burrow::queue
