@@ -4,6 +4,7 @@
 #include "actors/gateway/native/dialect_native.hpp"
 #include "actors/gateway/native/export/dialect_data.hpp"
 #include "actors/gateway/native/export/import_options.hpp"
+#include "actors/gateway/native/export/topic_json.hpp"
 #include "actors/gateway/native/schedules/schedule_json.hpp"
 #include "actors/gateway/native/settings_json.hpp"
 #include "actors/gateway/sqs/dialect_sqs.hpp"
@@ -86,6 +87,11 @@ bool is_dead_letter_origin(std::string_view json) {
 bool is_last_error(std::string_view json) {
   queue::insert_item item;
   return !read_last_error(json, item);
+}
+
+bool is_topic_origin(std::string_view json) {
+  queue::message_attributes attributes;
+  return !read_topic_origin(json, attributes);
 }
 
 result<std::string> encode_sqs_attributes(std::string_view request_json, queue::message_attributes& attributes) {

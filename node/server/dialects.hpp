@@ -39,6 +39,8 @@ attributes_for_webhook(const queue::message_attributes& attributes, std::string_
 [[nodiscard]] bool is_dead_letter_origin(std::string_view json);
 /// Likewise for the field `last_error`.
 [[nodiscard]] bool is_last_error(std::string_view json);
+/// Likewise for the field `topic`.
+[[nodiscard]] bool is_topic_origin(std::string_view json);
 
 /// Adds the MessageAttributes and MessageSystemAttributes of a SendMessage request to `attributes`, as the SQS API
 /// does. Returns the trailer for the body. Error: invalid_parameter.

@@ -206,7 +206,10 @@ bool reveals_bodies(const operation& what) {
 
 bool uses_import_options(const operation& requested) {
   const auto* const insert = std::get_if<queue::insert>(&requested.what);
-  const auto has_history = [](const queue::insert_item& item) { return item.origin || item.last_error; };
+  const auto has_history = [](const queue::insert_item& item) {
+    // A publish leaves the name of its topic to the machine.
+    return item.origin || item.last_error || (item.attributes.topic && !item.attributes.topic->topic.empty());
+  };
   return insert != nullptr && (insert->skips_copies || std::ranges::any_of(insert->items, has_history));
 }
 

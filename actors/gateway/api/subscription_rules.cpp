@@ -44,6 +44,8 @@ std::optional<invalid_option> check_queue_target(std::string_view source, const 
 std::optional<invalid_option> check_topic_options(const queue::subscription_options& wanted) {
   if (wanted.needs_topic() && wanted.controls.copies_arrivals)
     return invalid_option{"copy_arrivals", "A topic receives only inserts, so it has no arrivals to copy."};
+  if (wanted.topic.enveloped && wanted.format != queue::delivery_format::sns)
+    return invalid_option{"envelope", "Only a subscription of the SNS API can have an envelope."};
   if (wanted.topic.filter.empty()) return std::nullopt;
   return invalid_option_in("filter", filters::check_policy(wanted.topic.filter, wanted.topic.scope));
 }

@@ -12,7 +12,8 @@ using tree_node = json_tree::node;
 result<long double> read_policy_number(const json_tree& policy, tree_node at) {
   const std::string_view text = policy.leaf(at).text;
   const long double value = rounded_number(text);
-  if (!std::isfinite(value)) return invalid_policy("The number " + policy_excerpt(text) + " is out of range");
+  // Clients read a policy with doubles.
+  if (std::fabs(value) > 1e300L) return invalid_policy("The number " + policy_excerpt(text) + " is out of range");
   return value;
 }
 

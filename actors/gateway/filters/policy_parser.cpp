@@ -10,6 +10,8 @@ namespace burrow::filters {
 namespace {
 
 constexpr std::size_t top_level_keys_max = 5, policy_complexity_max = 150, policy_path_bytes_max = 1024;
+/// Responses and exported files add a few levels around a policy, and must still be readable.
+constexpr std::size_t policy_levels_max = json_levels_max - 8;
 
 /// Each function adds to a clause, and returns the complexity of what it has added.
 class clause_reader {
@@ -101,8 +103,8 @@ class clause_reader {
 
 result<policy> policy::compile(std::string_view text, queue::filter_scope scope) {
   if (text.size() > queue::filter_bytes_max) return invalid_policy("Filter policy can not be larger than 32 KiB");
-  if (find_json_excess(text, {}) != json_excess::none)
-    return invalid_policy("Filter policy can not be nested more than " + std::to_string(json_levels_max) + " levels");
+  if (find_json_excess(text, {.levels = policy_levels_max}) != json_excess::none)
+    return invalid_policy("Filter policy can not be nested more than " + std::to_string(policy_levels_max) + " levels");
   work_budget unlimited{std::numeric_limits<std::uint64_t>::max()};
   const auto tree = json_tree::parse(text, unlimited);
   if (!tree) return invalid_policy("failed to parse JSON.");

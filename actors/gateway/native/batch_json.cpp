@@ -82,9 +82,9 @@ constexpr std::array<std::string_view, 2> receipt_envelope = {"messages", "hide"
 /// Members that messages are shown with. Whoever sends back what a list has given him means them as they are, so they
 /// are ignored; but not `body_encoding` of a message to be stored, since its body would be kept as Base64.
 bool is_shown(std::string_view name) {
-  constexpr std::array<std::string_view, 12> shown = {"created", "expires",     "claims", "claims_total",
-                                                      "receipt", "cursor",      "sender", "trace",
-                                                      "etag",    "dead_letter", "due",    "last_error"};
+  constexpr std::array<std::string_view, 13> shown = {"created", "expires",    "claims", "claims_total", "receipt",
+                                                      "cursor",  "sender",     "trace",  "etag",         "dead_letter",
+                                                      "due",     "last_error", "topic"};
   return std::ranges::find(shown, name) != shown.end();
 }
 
@@ -102,7 +102,7 @@ std::string unknown_member(std::string_view name, std::span<const std::string_vi
 struct raw_message {
   std::string_view id, body, body_base64, content_type, ttl, hide, meta, priority, group, persistent, traceparent,
       tracestate, producer, sequence, dialect_data, at;
-  std::string_view dead_letter, last_error; ///< used only with keep_origin
+  std::string_view dead_letter, last_error, topic; ///< used only with keep_origin
 
   std::string unknown; ///< what is said of the first member that is none of these
 
@@ -122,6 +122,7 @@ bool read_raw(field_scan& scan, raw_message& out) {
     if (!value) return false;
     if (name == "dead_letter") out.dead_letter = *value;
     if (name == "last_error") out.last_error = *value;
+    if (name == "topic") out.topic = *value;
     if (auto* member = out.member(name)) *member = *value == "null" && name != "body" ? std::string_view{} : *value;
     else if (out.unknown.empty() && !is_shown(name))
       out.unknown = unknown_member(name, message_members);
@@ -306,6 +307,7 @@ std::variant<message_batch, problem> read_message_batch(std::string_view text, u
       entry.refused = interpret(raw, entry);
       entry.dead_letter = raw.dead_letter;
       entry.last_error = raw.last_error;
+      entry.topic = raw.topic;
       if (strict && !entry.refused && !raw.unknown.empty()) {
         entry.refused = problem_type::invalid_parameter;
         entry.why = std::move(raw.unknown);

@@ -130,6 +130,7 @@ void queue_json(std::string& out, const queue::queue_summary& q, detail_level de
     append_number(out, age_s(q.oldest_created, now));
     out += q.has_settings ? ", \"has_settings\": true" : ", \"has_settings\": false";
     if (q.schedules > 0) append_number(out.append(", \"schedules\": "), q.schedules);
+    if (q.topic) out += ", \"topic\": true";
   }
   out += "}";
 }
@@ -249,6 +250,9 @@ http_response native_dialect::listed(const http_request& request, const plan& ma
   list.partitions = outcome.cursor;
   if (list.problem == errc::invalid_parameter)
     return problem_response(request, {problem_type::invalid_parameter, order_of_groups_detail, {}});
+  if (list.problem == errc::is_topic)
+    return problem_response(
+        request, {problem_type::invalid_parameter, "A topic stores no messages. Take from a subscribed queue.", {}});
   if (list.problem != errc::ok) return problem_response(request, {problem_of(list.problem), {}, {}});
   const bool meta =
       !made.options.match_meta.empty() || (std::holds_alternative<queue::list_messages>(made.what->what) &&

@@ -4,6 +4,7 @@
 #include "actors/gateway/native/dialect_native_json.hpp"
 #include "actors/gateway/native/dialect_native_path.hpp"
 #include "actors/gateway/native/export/import_options.hpp"
+#include "actors/gateway/native/export/topic_json.hpp"
 #include "actors/gateway/native/idempotency.hpp"
 #include "actors/gateway/native/outcomes/settle_json.hpp"
 #include "cluster/queue/types/retention.hpp"
@@ -28,6 +29,7 @@ unknown_members unknown_of(const native_options& options) {
 void keep_entry_origin(batch_message& entry, const queue_ref& target, queue::insert_item& item) {
   auto invalid = entry.refused ? std::nullopt : read_dead_letter_origin(entry.dead_letter, target.queue, item);
   if (!invalid && !entry.refused) invalid = read_last_error(entry.last_error, item);
+  if (!invalid && !entry.refused) invalid = read_topic_origin(entry.topic, entry.attributes);
   if (!invalid) return;
   entry.refused = invalid->type;
   entry.why = std::move(invalid->detail);

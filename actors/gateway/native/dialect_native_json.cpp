@@ -1,5 +1,6 @@
 #include "actors/gateway/native/dialect_native_json.hpp"
 
+#include "actors/gateway/native/export/topic_json.hpp"
 #include "actors/gateway/text/base64.hpp"
 #include "actors/gateway/text/json_scan.hpp"
 #include "actors/gateway/text/json_write.hpp"
@@ -133,6 +134,7 @@ void full_members(std::string& out, const message_view& how, const queue::messag
   json_string(out, etag_of(what.version()));
   dead_letter_member(out, what);
   retry_members(out, what, how.now);
+  if (attributes.topic) append_topic_origin(out.append(", \"topic\": "), *attributes.topic);
 }
 
 } // namespace

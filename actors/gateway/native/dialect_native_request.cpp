@@ -3,6 +3,7 @@
 #include "actors/gateway/native/dialect_native_path.hpp"
 #include "actors/gateway/native/etags.hpp"
 #include "actors/gateway/native/export/import_options.hpp"
+#include "actors/gateway/native/export/topic_json.hpp"
 #include "actors/gateway/native/idempotency.hpp"
 #include "actors/gateway/api/trace_context.hpp"
 
@@ -258,6 +259,7 @@ plan native_dialect::put(http_request& request, const queue_ref& queue, std::str
     if (auto p = read_dead_letter_origin(request.field("burrow-dead-letter"), queue.queue, item))
       return at_once(request, *p);
     if (auto p = read_last_error(request.field("burrow-last-error"), item)) return at_once(request, *p);
+    if (auto p = read_topic_origin(request.field("burrow-topic"), item.attributes)) return at_once(request, *p);
   }
   queue::insert insert;
   insert.skips_copies = !given.copies;

@@ -62,6 +62,19 @@ std::string partition_conflict(std::string_view name, const queue::configure& ch
   return {};
 }
 
+/// Why the queue refused a change, if the setting `topic` is the reason.
+std::optional<problem> topic_conflict(errc code) {
+  if (code != errc::is_topic && code != errc::not_a_topic && code != errc::queue_not_empty) return std::nullopt;
+  const std::string conflict =
+      code == errc::is_topic      ? "A topic cannot have partitions."
+      : code == errc::not_a_topic ? "The queue must remain a topic while it has subscriptions with a filter or from "
+                                    "SNS. Delete them first, or keep topic = true."
+                                  : "Only an empty queue can become a topic. Take or purge its messages first.";
+  auto out = conflicting_setting("/topic", conflict);
+  out.detail = conflict;
+  return out;
+}
+
 /// Only the queue knows all that is set together.
 problem invalid_together(const plan& made, const queue::settings& before) {
   const auto* const change = made.what ? std::get_if<queue::configure>(&made.what->what) : nullptr;
@@ -162,6 +175,7 @@ http_response native_dialect::settings_shown(const http_request& request, const 
   if (const auto* reply = std::get_if<queue::settings_reply>(&outcome.what)) {
     if (reply->problem == errc::invalid_settings)
       return problem_response(request, invalid_together(made, reply->value));
+    if (const auto conflict = topic_conflict(reply->problem)) return problem_response(request, *conflict);
     if (reply->problem != errc::ok)
       return problem_response(request, {problem_of(reply->problem), why(reply->problem), {}});
     value = &reply->value;

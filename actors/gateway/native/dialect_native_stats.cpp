@@ -62,6 +62,14 @@ void append_stat_discards(std::string& out, const queue::queue_summary& summary,
     append_rate(out, static_cast<double>(summary.next_expiry.used_per_mille(now)) / 1000);
 }
 
+void append_topic_stats(std::string& out, const queue::topic_counts& counts) {
+  out += ", \"topic\": {";
+  append_stat(out, "published", counts.published);
+  append_stat(out, "filtered", counts.filtered);
+  append_stat(out, "dropped", counts.dropped);
+  out += '}';
+}
+
 void append_partition_stats(std::string& out, const operation_result& outcome, instant now,
                             const std::string& own_zone) {
   append_stat(out, "keyed_partitions", outcome.keyed_partitions);
@@ -93,6 +101,7 @@ http_response stats_response(const operation_result& outcome, const std::string&
     json_time(body, answer.summary.rate_due);
   }
   append_stat_discards(body, answer.summary, answer.now);
+  if (answer.summary.topic) append_topic_stats(body, *answer.summary.topic);
   body += ", \"leader_zone\": ";
   json_string(body, home_zone);
   append_stat(body, "partitions", std::max<std::size_t>(outcome.partitions.size(), 1));

@@ -54,9 +54,9 @@ std::optional<problem> read_part(const raw_redrive& raw, std::shared_ptr<partial
   if (raw.reason != "null" && raw.reason.front() != '"') return other_shape();
   const auto reason = raw.reason == "null" ? std::string{} : json_unquoted(raw.reason);
   if (raw.reason != "null" && reason != "max_claims" && reason != "expired" && reason != "rejected" &&
-      reason != "max_backlog" && reason != "none")
+      reason != "max_backlog" && reason != "queue_missing" && reason != "none")
     return refused_member(problem_type::invalid_parameter, "reason",
-                          "must be max_claims, expired, rejected, max_backlog or none.");
+                          "must be max_claims, expired, rejected, max_backlog, queue_missing or none.");
   if (raw.dry_run != "true" && raw.dry_run != "false") return other_shape();
   if (!from && reason.empty() && raw.dry_run == "false") return std::nullopt;
   if (raw.ids != "null" && (from || !reason.empty()))

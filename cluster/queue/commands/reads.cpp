@@ -290,6 +290,7 @@ bool is_listed(work& w, const queue_record& r, const list_queues& what) {
   // Before that version the leader adds its own counts to the result, and needs to know what kind of queue each is.
   if (what.include_discards && (!r.discards.counts.empty() || (r.has_settings() && w.version() < version_discards)))
     return true;
+  if (what.include_discards && r.topic != topic_counts{}) return true;
   return r.messages() > 0 ||
          (what.include_empty && (r.has_settings() || r.fanout.is_used() || r.schedules.count > 0)) ||
          (what.include_tombstones && r.partition.has_layout());

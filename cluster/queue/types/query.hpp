@@ -56,7 +56,7 @@ struct list_queues {
   bool include_empty = false; ///< also queues that have only settings or subscriptions
   bool skips_delivery_queues = false;
   bool include_tombstones = false; ///< also tombstones, and queues that are ending
-  bool include_discards = false;   ///< also queues of which only counts of discarded messages are left
+  bool include_discards = false;   ///< also queues that have only counts of discarded or published messages
 };
 /// GET on /v1.0: tenants with messages on this shard, in byte order.
 struct list_tenants {

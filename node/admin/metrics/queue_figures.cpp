@@ -62,6 +62,14 @@ void add_discard_series(metric_page& page, const discard_figures& figures, insta
              {account, name, partition});
 }
 
+void add_topic_series(metric_page& page, const discard_figures& figures) {
+  if (figures.topic == queue::topic_counts{}) return;
+  const std::string_view account = figures.name.tenant, name = figures.name.queue;
+  page.add("burrow_topic_published_messages_total", figures.topic.published, {account, name});
+  page.add("burrow_topic_filtered_copies_total", figures.topic.filtered, {account, name});
+  page.add("burrow_topic_dropped_copies_total", figures.topic.dropped, {account, name});
+}
+
 void add_account_series(metric_page& page, std::string_view account, const stored_counts& counts) {
   page.add("burrow_account_messages", counts.visible, {account, "visible"});
   page.add("burrow_account_messages", counts.delayed, {account, "delayed"});
@@ -107,7 +115,7 @@ void select_queues(std::vector<queue_figures*>& queues, std::size_t most) {
 
 bool has_discard_series(const queue::queue_summary& summary, instant listed_until) {
   return !summary.discards.empty() || reports_ttl(summary.next_expiry, listed_until) ||
-         summary.delivery.since != no_instant;
+         summary.delivery.since != no_instant || (summary.topic && *summary.topic != queue::topic_counts{});
 }
 
 void select_discards(std::vector<discard_figures>& queues, std::size_t most, instant now) {
@@ -158,6 +166,7 @@ void add_queue_metrics(metric_page& page, const queue_sample& sample, const std:
       shown_queues += one.counts.queues + one.counts.partitions;
     }
     for (const auto& one : figures.discards) add_discard_series(page, one, now);
+    for (const auto& one : figures.discards) add_topic_series(page, one);
     for (const auto& [account, counts] : figures.accounts) {
       accounts[account] += counts;
       all_queues += counts.queues + counts.partitions;

@@ -35,9 +35,8 @@ struct queue_figures {
   instant rate_due{};
 };
 
-/// A queue that has discarded messages, or may do so, or whose subscription fails.
-/// These are selected apart from `queue_figures`, because depth says
-/// nothing about them.
+/// A queue that has discarded messages, or may do so, or whose subscription fails, or a topic that is in use.
+/// These are selected apart from `queue_figures`, because depth says nothing about them.
 struct discard_figures {
   queue_ref name;
   shard_id shard{};
@@ -47,6 +46,7 @@ struct discard_figures {
   queue::expiry_forecast next_expiry{};
   queue::delivery_health delivery{};
   std::uint64_t backlog = 0;
+  queue::topic_counts topic{};
 };
 
 struct shard_figures {

@@ -48,9 +48,10 @@ void reuse_details(queue_figures& figures, const std::vector<queue_figures>& bef
 }
 
 shard_question accounts_page(shard_id shard, const tenant_id& after) {
-  return {
-      shard,
-      {{}, queue::list_tenants{.after = after, .prefix = {}, .limit = sampled_page_items, .include_discards = true}}};
+  // An account whose queues are all empty may still have topics.
+  const queue::list_tenants list{
+      .after = after, .prefix = {}, .limit = sampled_page_items, .include_empty = true, .include_discards = true};
+  return {shard, {{}, list}};
 }
 
 shard_question queues_page(shard_id shard, const tenant_id& account, const std::string& after) {
@@ -75,7 +76,8 @@ void take_listed_page(const shard_question& asked, const queue::answer& page, sh
     const std::string partition = summary.partitions > 1 ? std::to_string(summary.partition) : "";
     if (has_discard_series(summary, queues->now + shard_listing_age_max))
       into.discards.push_back({name, asked.shard, partition, summary.is_delivery_queue, summary.discards,
-                               summary.next_expiry, summary.delivery, stored_counts::of(summary).messages()});
+                               summary.next_expiry, summary.delivery, stored_counts::of(summary).messages(),
+                               summary.topic.value_or(queue::topic_counts{})});
     const auto counts = stored_counts::of(summary);
     if (counts.messages() == 0) continue;
     into.queues.push_back({.name = name, .shard = asked.shard, .partition = partition, .counts = counts});

@@ -37,6 +37,7 @@ std::uint64_t dead_letters_of(const survey& all, const surveyed_queue& q) {
 }
 
 double rise_of(const surveyed_queue& q) {
+  if (q.is_topic) return 0;
   const auto out = q.minute.deleted + q.minute.expired + q.minute.dead;
   return static_cast<double>(q.minute.inserted) - static_cast<double>(out);
 }
@@ -74,6 +75,7 @@ json queue_json(const survey& all, const surveyed_queue& q) {
            {"idle", is_in("idle", all, q)},
            {"dead_letter_queue", q.dead_letters.empty() ? json() : json(q.dead_letters)},
            {"dead", q.dead_letters.empty() ? json() : json(dead_letters_of(all, q))}};
+  if (q.is_topic) row["topic"] = true;
   put_discards(row, q.discards, q.next_expiry, all.at);
   if (is_failing(q, all.at)) row["notes"].push_back("The subscription " + failure_text(q) + '.');
   return row;

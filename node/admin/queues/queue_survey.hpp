@@ -33,7 +33,7 @@ struct surveyed_queue {
   bool looked_into = false;                              ///< its rates and settings were asked for
   bool keeps_dead_letters = false;                       ///< of another queue: then nobody is missed who takes from it
   std::uint8_t partition = 0, partitions = 1, keyed = 1; ///< as in queue::queue_summary
-  bool is_delivery_queue = false;
+  bool is_delivery_queue = false, is_topic = false;
   bool is_gone = false; ///< only its counts of discarded messages are left, so it does not count as a queue
   queue::discard_counts discards;
   queue::expiry_forecast next_expiry;

@@ -37,6 +37,11 @@ constexpr scraped_metric scraped_metric_rows[] = {
     {"burrow_subscription_failing_seconds", "account, source, subscription, state",
      "Time since the first failure of a subscription that has failed at least three times in a row (failing), or that "
      "a 410 has paused (gone). Other subscriptions have no series."},
+    {"burrow_topic_published_messages_total", "account, topic",
+     "Messages that a topic has accepted, without duplicates. The three series of a topic start with its first one."},
+    {"burrow_topic_filtered_copies_total", "account, topic", "Copies that the filters of a topic have withheld."},
+    {"burrow_topic_dropped_copies_total", "account, topic",
+     "Copies for SNS subscriptions that were discarded because the target queue did not exist."},
     {"burrow_queues_omitted", "", "Queues and partitions that have messages but no series, because of metrics.queues."},
     {"burrow_queue_sample_age_seconds", "", "Age of the queue and account figures in this scrape."},
     {"burrow_account_messages", "account, state",

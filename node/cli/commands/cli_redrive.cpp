@@ -179,7 +179,8 @@ constexpr cli_flag redrive_flags[] = {
     {"to", "QUEUE", "Destination queue. Default: the queue that each message was dead-lettered from."},
     {"from", "QUEUE", "Move only dead letters from this queue. Default: any source."},
     {"reason", "REASON",
-     "Move only dead letters with this reason: max_claims, expired, rejected or max_backlog. Default: any reason."},
+     "Move only dead letters with this reason: max_claims, expired, rejected, max_backlog or queue_missing. "
+     "Default: any reason."},
     {"limit", "N", "Maximum number of messages to move. Default: 0, which means no limit."},
     {"rate", "N", "Maximum messages per second. Default: 100."},
     {"id", "ID", "Move only this message. Repeat for several. Default: all messages."},

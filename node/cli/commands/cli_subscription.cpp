@@ -1,5 +1,6 @@
 // `burrow subscription`: copies of a queue's messages for other queues and for webhooks.
 #include "actors/common/text_file.hpp"
+#include "actors/gateway/text/json_scan.hpp"
 #include "cluster/base/limits.hpp"
 #include "cluster/queue/types/subscription.hpp"
 #include "node/base/text.hpp"
@@ -111,6 +112,25 @@ bool add_subscription_controls(const cli_context& context, cli_json& body) {
   return true;
 }
 
+/// The policy is sent as text, so that the node reads its numbers and reports its errors.
+bool add_subscription_filter(const cli_context& context, cli_json& body) {
+  if (context.has("filter-scope")) body["filter_scope"] = context.option("filter-scope");
+  if (!context.has("filter")) return true;
+  const std::string given = context.option("filter");
+  const auto policy = given.starts_with('@') ? read_text_input(given.substr(1)) : result<std::string>(given);
+  if (!policy || !utf8_is_valid(*policy)) {
+    cli_error(exit_usage, "--filter: " + (policy ? "the policy must be UTF-8" : policy.error().context));
+    return false;
+  }
+  // Only an explicit '' may remove a filter, and not a file that is empty by mistake.
+  if (policy->empty() && !given.empty()) {
+    cli_error(exit_usage, "--filter: the file is empty; to have no filter, write {}");
+    return false;
+  }
+  body["filter"] = *policy;
+  return true;
+}
+
 /// The fields that the flags of `create` and `set` name. The node checks their values.
 std::optional<cli_json> subscription_fields(const cli_context& context) {
   for (const char* flag : {"queue", "dead-letter"}) {
@@ -129,7 +149,7 @@ std::optional<cli_json> subscription_fields(const cli_context& context) {
     body["ttl"] = ttl == 0 ? cli_json() : cli_json(ttl);
   if (context.has("paused")) body["paused"] = true;
   if (!add_subscription_controls(context, body) || !add_subscription_headers(context, body) ||
-      !add_subscription_secret(context, body))
+      !add_subscription_secret(context, body) || !add_subscription_filter(context, body))
     return std::nullopt;
   return body;
 }
@@ -302,6 +322,8 @@ constexpr cli_flag subscription_create_flags[] = {
     {"max-backlog", "N", "Beyond N waiting copies, dead-letter or discard the oldest. Default: no limit."},
     {"copy-arrivals", "", "Also copy dead letters, redriven messages and copies that enter the queue."},
     {"send-attributes", "", "Send the group, metadata and SQS attributes of each message as headers."},
+    {"filter", "POLICY", "On a topic, copy only messages that match this JSON policy, or that in @FILE. Default: all."},
+    {"filter-scope", "SCOPE", "What the filter looks at: attributes or body. Default: attributes."},
     {"ttl", "DURATION", "Delete the subscription after this time, such as 12h. Default: never."},
     {"paused", "", "Collect messages, but deliver none until the subscription is resumed."},
     subscription_secret_flag,
@@ -323,6 +345,8 @@ constexpr cli_flag subscription_set_flags[] = {
     {"no-copy-arrivals", "", "Copy only messages that clients send."},
     {"send-attributes", "", "Send the group, metadata and SQS attributes of each message as headers."},
     {"no-send-attributes", "", "Stop sending them."},
+    {"filter", "POLICY", "New JSON policy, or @FILE; '' removes the filter. Default: unchanged."},
+    {"filter-scope", "SCOPE", "What the filter looks at: attributes or body. Default: unchanged."},
     {"ttl", "DURATION", "Time from now until the subscription is deleted; 0 means never. Default: unchanged."},
 };
 constexpr cli_flag subscription_rotate_flags[] = {subscription_secret_flag, subscription_out_flag};
@@ -365,12 +389,11 @@ std::vector<cli_command> subscription_commands() {
   std::vector<cli_command> all{
       {"subscription create",
        "burrow subscription create ACCOUNT/QUEUE --queue QUEUE [--rate N] [--rate-period DURATION] [--max-backlog N] "
-       "[--copy-arrivals] [--ttl DURATION] "
-       "[--paused]\n"
+       "[--copy-arrivals] [--filter POLICY] [--filter-scope SCOPE] [--ttl DURATION] [--paused]\n"
        "burrow subscription create ACCOUNT/QUEUE --url URL [--header HEADER]... [--dead-letter QUEUE] "
        "[--max-attempts N] [--concurrency N] [--request-timeout DURATION] [--rate N] [--rate-period DURATION] "
-       "[--max-backlog N] [--copy-arrivals] [--send-attributes] [--ttl DURATION] [--paused] [--secret-file FILE] "
-       "[--out FILE]",
+       "[--max-backlog N] [--copy-arrivals] [--send-attributes] [--filter POLICY] [--filter-scope SCOPE] "
+       "[--ttl DURATION] [--paused] [--secret-file FILE] [--out FILE]",
        "Deliver a copy of each new message to a queue or a URL. The secret that signs the requests to a URL is shown "
        "only once.",
        "  burrow subscription create shop/orders --queue audit\n"
@@ -397,8 +420,8 @@ std::vector<cli_command> subscription_commands() {
        "burrow subscription set ACCOUNT/QUEUE ID [--url URL | --queue QUEUE] [--header HEADER]... [--dead-letter "
        "QUEUE] "
        "[--max-attempts N] [--concurrency N] [--request-timeout DURATION] [--rate N] [--rate-period DURATION] "
-       "[--max-backlog N] [--copy-arrivals | --no-copy-arrivals] [--send-attributes | --no-send-attributes] [--ttl "
-       "DURATION]",
+       "[--max-backlog N] [--copy-arrivals | --no-copy-arrivals] [--send-attributes | --no-send-attributes] "
+       "[--filter POLICY] [--filter-scope SCOPE] [--ttl DURATION]",
        "Change a subscription. It keeps its backlog and its secret.", subscription_example("set", " --max-attempts 10"),
        subscription_set_flags, 2, 2, set_subscription},
       {"subscription pause",

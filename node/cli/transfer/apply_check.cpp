@@ -35,6 +35,14 @@ queue::subscription_options changed_options(queue::subscription_options options,
   for (const auto& [field, text] :
        {std::pair{"url", &options.url}, {"queue", &options.queue}, {"dead_letter", &options.dead_letter}})
     if (changes.contains(field)) *text = step_text(changes, field);
+  if (changes.contains("filter"))
+    options.topic.filter = changes.at("filter").is_null() ? std::string{} : changes.at("filter").dump();
+  if (changes.contains("filter_scope"))
+    options.topic.scope =
+        changes.at("filter_scope") == "body" ? queue::filter_scope::body : queue::filter_scope::attributes;
+  if (changes.contains("envelope")) options.topic.enveloped = changes.at("envelope") == true;
+  if (changes.contains("copy_arrivals")) options.controls.copies_arrivals = changes.at("copy_arrivals") == true;
+  if (!step_text(changes, "dialect_data").empty()) options.format = queue::delivery_format::sns;
   if (!changes.contains("headers")) return options;
   options.headers.clear();
   for (const auto& header : changes.at("headers").items())
@@ -56,6 +64,7 @@ class cluster_model {
     for (const auto& entry : current.subscriptions.value()) {
       const auto source = step_text(entry.second, "source");
       ++subscriptions_[source];
+      if (changed_options({}, entry.second).needs_topic()) needing_topic_.emplace(entry.first, source);
       ++accounts_[account_part(source)].subscriptions;
       delivery_queues_.insert(source + '@' + step_text(entry.second, "id"));
     }
@@ -76,7 +85,9 @@ class cluster_model {
     if (step.kind == "queue") return step.action == "delete" ? delete_settings(step.name) : put_settings(step);
     if (step.kind == "schedule") return change_schedule(step);
     // Subscriptions are deleted after all others are created, so that frees no room.
-    return step.action == "delete" ? std::nullopt : put_subscription(step);
+    if (step.action != "delete") return put_subscription(step);
+    needing_topic_.erase(step.name);
+    return std::nullopt;
   }
 
  private:
@@ -116,6 +127,7 @@ class cluster_model {
 
   /// The queue goes away if it is empty. Assuming so refuses nothing that the cluster would accept.
   step_verdict delete_settings(const std::string& name) {
+    if (auto refusal = check_topic(name, {})) return refusal;
     rules_.erase(name);
     accounts_[account_part(name)].queues -= queues_.erase(name);
     return std::nullopt;
@@ -127,12 +139,39 @@ class cluster_model {
     const auto change = parse_queue_settings(step.body.dump());
     if (!change) return refuse_step(exit_usage, change.error().context);
     if (auto refusal = check_version(queue::version_needed(*change))) return refusal;
+    if (auto refusal = check_topic(step.name, change->values.rules)) return refusal;
     if (auto refusal = check_partitions(step.name, change->values)) return refusal;
     rules_[step.name] = change->values.rules;
     if (auto refusal = check_dead_letter_chain(step.name)) return refusal;
     if (queues_.contains(step.name)) return std::nullopt;
     add_queue(step.name);
     return check_queue_count(step.name);
+  }
+
+  step_verdict check_topic(const std::string& name, const queue::queue_rules& wanted) {
+    if (wanted.is_topic() && wanted.partitions.value_or(1) > 1)
+      return refuse_step(exit_usage, "a topic cannot have partitions");
+    if (!wanted.is_topic() && rules_[name].is_topic()) {
+      for (const auto& [subscription, source] : needing_topic_)
+        if (source == name) return refuse_step(exit_usage, "it must remain a topic for subscription " + subscription);
+    }
+    return wanted.dead_letter ? check_receiver(name, wanted.dead_letter->queue) : std::nullopt;
+  }
+
+  [[nodiscard]] step_verdict check_receiver(const std::string& source, const std::string& receiver) const {
+    const auto found = rules_.find(account_part(source) + '/' + receiver);
+    if (found == rules_.end() || !found->second.is_topic()) return std::nullopt;
+    return refuse_step(exit_usage, receiver + " is a topic, which accepts no messages from another queue");
+  }
+
+  step_verdict check_topic_subscription(const apply_step& step, const queue::subscription_options& options) {
+    for (const auto* const receiver : {&options.queue, &options.dead_letter})
+      if (auto refusal = check_receiver(step.source, *receiver)) return refusal;
+    needing_topic_.erase(step.name);
+    if (!options.needs_topic()) return std::nullopt;
+    needing_topic_.emplace(step.name, step.source);
+    if (rules_[step.source].is_topic()) return std::nullopt;
+    return refuse_step(exit_usage, subscription_rules_.refusal({errc::not_a_topic}).detail);
   }
 
   step_verdict check_partitions(const std::string& name, const queue::settings& wanted) {
@@ -171,9 +210,10 @@ class cluster_model {
     const auto found = existing.find(step.name);
     const bool is_new = found == existing.end();
     const auto stored = is_new ? queue::subscription_options{} : changed_options({}, found->second);
-    if (const auto invalid = subscription_rules_.check(queue_part(step.source), changed_options(stored, step.body),
-                                                       is_new ? nullptr : &stored))
+    const auto options = changed_options(stored, step.body);
+    if (const auto invalid = subscription_rules_.check(queue_part(step.source), options, is_new ? nullptr : &stored))
       return refuse_step(exit_usage, invalid->explanation);
+    if (auto refusal = check_topic_subscription(step, options)) return refusal;
     if (step.body.value("ttl", std::int64_t{0}) > limits::ttl_s_max)
       return refuse_step(exit_usage, "expires must be within ten years");
     const auto controls = subscription_control_defaults();
@@ -247,6 +287,7 @@ class cluster_model {
   std::set<std::string> tenants_, certificates_, queues_, delivery_queues_, grouped_schedules_;
   std::map<std::string, queue::queue_rules> rules_;  ///< by ACCOUNT/QUEUE
   std::map<std::string, std::size_t> subscriptions_; ///< by source
+  std::map<std::string, std::string> needing_topic_; ///< the source of each subscription that needs a topic
   std::map<std::string, account_use> accounts_;
 };
 

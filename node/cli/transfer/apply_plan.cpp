@@ -28,7 +28,9 @@ value_by_path set_values(const apply_json& object) {
   for (const auto& leaf : flat.items()) {
     // The flags within `paused` and `dead_letter` default to false, and one partition is stored as none.
     const bool is_unset_flag = leaf.value() == false && std::ranges::count(leaf.key(), '/') == 2;
-    if (leaf.value().is_null() || is_unset_flag || (leaf.key() == "/partitions" && leaf.value() == 1)) continue;
+    const bool is_stored_as_none =
+        (leaf.key() == "/partitions" && leaf.value() == 1) || (leaf.key() == "/topic" && leaf.value() == false);
+    if (leaf.value().is_null() || is_unset_flag || is_stored_as_none) continue;
     auto path = leaf.key().substr(1);
     std::ranges::replace(path, '/', '.');
     out.emplace(std::move(path), leaf.value().dump());
@@ -303,7 +305,12 @@ result<apply_json> resolve_headers(const apply_json& current, apply_json wanted)
 
 /// The error says why the subscription cannot be created.
 result<apply_json> new_subscription_body(const apply_json& wanted, const apply_options& options) {
-  if (wanted.at("url").is_null()) return apply_json{{"queue", wanted.at("queue")}};
+  if (wanted.at("url").is_null()) {
+    apply_json body{{"queue", wanted.at("queue")}};
+    if (wanted.at("dead_letter").is_string()) body["dead_letter"] = wanted.at("dead_letter");
+    return body;
+  }
+  if (wanted.at("format") == "sns") return error{errc::invalid_parameter, "subscribe and confirm it through SNS"};
   if (wanted.at("format") != "raw") return error{errc::invalid_parameter, "create it through the Zaqar API"};
   const auto headers = resolve_headers(apply_json::object(), wanted.at("headers"));
   if (!headers) return headers.error();
@@ -358,8 +365,9 @@ void plan_existing_subscription(const apply_json& current, const apply_json& wan
                                 apply_plan& plan) {
   const auto name = subscription_name(current);
   auto before = apply_json::object(), patch = apply_json::object();
-  for (const auto* const field : {"dead_letter", "max_attempts", "paused", "concurrency", "timeout", "rate",
-                                  "rate_period", "max_backlog", "copy_arrivals", "send_attributes"}) {
+  for (const auto* const field :
+       {"dead_letter", "max_attempts", "paused", "concurrency", "timeout", "rate", "rate_period", "max_backlog",
+        "copy_arrivals", "send_attributes", "filter", "filter_scope", "envelope"}) {
     if (current.at(field) == wanted.at(field)) continue;
     before[field] = current.at(field);
     patch[field] = wanted.at(field);
@@ -404,6 +412,7 @@ void plan_subscriptions(const definitions& current, const definitions& wanted, c
   for (const auto& [name, subscription] : *current.subscriptions) {
     // OpenStack services create their subscriptions at run time, and apply could not bring them back.
     if (wanted.subscriptions->contains(name) || subscription.at("format") == "zaqar") continue;
+    if (subscription.at("format") == "sns" && subscription.at("url").is_string()) continue; // nor could it confirm one
     if (!options.prune)
       ++plan.not_in_file;
     else if (incomplete_sources.contains(subscription.at("source").get<std::string>()))
@@ -415,6 +424,18 @@ void plan_subscriptions(const definitions& current, const definitions& wanted, c
   }
 }
 
+/// A queue can cease to be a topic only after its filters are gone, so those steps move behind all planned so far.
+void postpone_ends_of_topics(const definitions& current, apply_plan& plan) {
+  const auto is_topic = [](const apply_json& settings) {
+    return settings.is_object() && settings.value("topic", apply_json()) == true;
+  };
+  const auto keeps_its_place = [&](const apply_step& step) {
+    return step.kind != "queue" || step.action == "create" || is_topic(step.body) ||
+           !is_topic(current.queues.value().at(step.name));
+  };
+  std::stable_partition(plan.steps.begin(), plan.steps.end(), keeps_its_place);
+}
+
 } // namespace
 
 apply_plan plan_apply(const definitions& current, const definitions& wanted, const apply_options& options) {
@@ -423,6 +444,7 @@ apply_plan plan_apply(const definitions& current, const definitions& wanted, con
   plan_schedule_deletions(current, wanted, options, plan);
   plan_queues(current, wanted, options, plan);
   plan_subscriptions(current, wanted, options, plan); // after the queues, because it inherits their `groups`
+  postpone_ends_of_topics(current, plan);
   plan_schedules(current, wanted, plan);
   plan_keys(current, wanted, options, plan);
   return plan;

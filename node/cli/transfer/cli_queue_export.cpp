@@ -70,7 +70,7 @@ std::string message_line(cli_json message) {
   if (message.contains("trace") && !message.at("trace").is_null()) out.update(message.at("trace"));
   // An import ignores created, claims, sender and cursor.
   for (const auto* const name : {"group", "persistent", "meta", "dialect_data", "created", "claims", "sender",
-                                 "dead_letter", "last_error", "cursor"})
+                                 "dead_letter", "last_error", "topic", "cursor"})
     if (message.contains(name) && !message.at(name).empty()) out[name] = std::move(message.at(name));
   return out.dump();
 }

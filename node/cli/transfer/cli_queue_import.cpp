@@ -244,6 +244,9 @@ int import_messages(const cli_context& context) {
   if (totals.lost_errors > 0)
     fmt::print(stderr, "warning: the last error of {} was not kept, because {}\n",
                human_count(totals.lost_errors, "message"), totals.origin_obstacle);
+  if (totals.lost_topics > 0)
+    fmt::print(stderr, "warning: the topic of {} was not kept, because {}; SQS clients get no SNS envelope\n",
+               human_count(totals.lost_topics, "message"), totals.origin_obstacle);
   if (code == exit_done) return print_import(context, totals, id, target->messages);
   advise_after_failed_import(totals, *target, id, client->code());
   return code;

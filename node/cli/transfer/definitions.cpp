@@ -1,6 +1,8 @@
 #include "node/cli/transfer/definitions.hpp"
 
 #include "actors/gateway/api/names.hpp"
+#include "actors/gateway/filters/policy_text.hpp"
+#include "actors/gateway/text/json_document.hpp"
 #include "actors/gateway/text/json_scan.hpp"
 #include "actors/gateway/text/timestamp.hpp"
 #include "cluster/identity/credential.hpp"
@@ -123,6 +125,7 @@ std::string field_mistake(definition& item, const definition& defaults) {
     if (name == "expires" && value.is_string() && !parse_timestamp(value.get<std::string>()))
       return "expires must be a time like 2031-04-02T09:00:00Z";
     if (value.type() == like.type() || (like.is_null() && value.is_string())) continue;
+    if (name == "filter" && value.is_object()) continue;
     return fmt::format("{} must be of type {}", name,
                        like.is_null()     ? "string"
                        : like.is_number() ? "non-negative integer"
@@ -180,18 +183,38 @@ std::string add_queue(definitions& to, definition item) {
   return to.queues->emplace(name, std::move(item.at("settings"))).second ? "" : name + " is listed twice";
 }
 
+/// Turns the filter into an object, or into null if it is empty.
+std::string filter_mistake(definition& item) {
+  const std::string scope = item.at("filter_scope");
+  if (scope != "attributes" && scope != "body") return "filter_scope must be attributes or body";
+  auto& filter = item.at("filter");
+  const std::string text = filter.is_string() ? filter.get<std::string>() : filter.is_null() ? "" : filter.dump();
+  const auto checked =
+      filters::check_policy(text, scope == "body" ? queue::filter_scope::body : queue::filter_scope::attributes);
+  if (!checked) return "filter: " + one_line(checked.error().context, 200);
+  filter = filters::is_empty_policy(text) ? definition() : parse_json(text);
+  return {};
+}
+
 std::string add_subscription(definitions& to, definition item) {
   if (!is_full_queue_name(item.at("source").get<std::string>())) return "source must be a valid ACCOUNT/QUEUE";
   if (item.at("url").is_null() == item.at("queue").is_null()) return "specify either url or queue";
   const auto defaults = subscription_defaults();
-  for (const auto* const field : webhook_only_fields)
-    if (item.at("url").is_null() && item.at(field) != defaults.at(field)) return fmt::format("{} needs url", field);
+  const bool is_sns = item.at("dialect_data").is_string();
+  for (const std::string field : webhook_only_fields) {
+    if (item.at("url").is_string() || (is_sns && (field == "dead_letter" || field == "format"))) continue;
+    if (item.at(field) != defaults.at(field)) return field + " needs url";
+  }
+  if (auto why = filter_mistake(item); !why.empty()) return why;
   for (const auto* const field : {"queue", "dead_letter"})
     if (item.at(field).is_string() && !is_definition_name(item.at(field).get<std::string>()))
       return fmt::format("{} must be a valid queue name, without the account", field);
   for (const auto& value : item.at("headers"))
     if (!value.is_string() && !value.is_null()) return "the value of a header must be a string or null";
-  if (item.at("format") != "raw" && item.at("format") != "zaqar") return "format must be raw or zaqar";
+  if (is_sns)
+    item["format"] = "sns";
+  else if (item.at("format") != "raw" && item.at("format") != "zaqar")
+    return "format must be raw or zaqar";
   using range = std::tuple<const char*, std::uint64_t, std::uint64_t>;
   for (const auto& [field, least, most] :
        {range{"max_attempts", 1, limits::dead_letter_claims_max},
@@ -224,6 +247,12 @@ std::string add_yaml_schedule(definitions& to, definition item) {
   return add_schedule(to, std::move(item));
 }
 
+/// Likewise for the numbers within a filter.
+std::string add_yaml_subscription(definitions& to, definition item) {
+  if (item.at("filter").is_structured()) return "in YAML, write the filter as JSON within a quoted string";
+  return add_subscription(to, std::move(item));
+}
+
 /// Headers often carry credentials, so the file has only their names.
 definition exported_subscription(definition item) {
   for (auto& value : item.at("headers")) value = nullptr;
@@ -231,10 +260,12 @@ definition exported_subscription(definition item) {
   const auto controls = subscription_control_defaults();
   for (const auto& field : controls.items())
     if (item.at(field.key()) == field.value()) item.erase(field.key());
-  if (item.at("url").is_string())
+  if (item.at("url").is_string()) {
     item.erase("queue");
-  else
-    for (const auto* const field : webhook_only_fields) item.erase(field);
+    return item;
+  }
+  for (const std::string field : webhook_only_fields)
+    if (field != "dead_letter" || item.at(field).is_null()) item.erase(field);
   return item;
 }
 
@@ -266,7 +297,11 @@ definition subscription_control_defaults() {
           {"rate_period", 1U},
           {"max_backlog", 0U},
           {"copy_arrivals", false},
-          {"send_attributes", false}};
+          {"send_attributes", false},
+          {"filter", nullptr},
+          {"filter_scope", "attributes"},
+          {"envelope", false},
+          {"dialect_data", nullptr}};
 }
 
 definition subscription_definition(const definition& subscription) {
@@ -334,8 +369,10 @@ result<definitions> parse_definitions(std::string_view text) {
   if (why.empty()) why = section_mistake(*parsed, "tenants", tenant_defaults(), add_tenant, out);
   if (why.empty()) why = section_mistake(*parsed, "keys", key_defaults(), add_key, out);
   if (why.empty()) why = section_mistake(*parsed, "queues", queue_defaults(), add_queue, out);
-  if (why.empty()) why = section_mistake(*parsed, "subscriptions", subscription_defaults(), add_subscription, out);
   const bool is_json = text.find('{') < text.find("burrow_definitions") && json_is_valid(text.substr(text.find('{')));
+  if (why.empty())
+    why = section_mistake(*parsed, "subscriptions", subscription_defaults(),
+                          is_json ? add_subscription : add_yaml_subscription, out);
   if (why.empty())
     why = section_mistake(*parsed, "schedules", schedule_defaults(), is_json ? add_schedule : add_yaml_schedule, out);
   if (!why.empty()) return error{errc::invalid_parameter, std::move(why)};

@@ -27,9 +27,10 @@ constexpr std::size_t ignored_names_max = 100, message_fields_max = 4096;
 constexpr std::array native_entry_fields = {"id"sv,          "body"sv,       "body_base64"sv, "content_type"sv,
                                             "ttl"sv,         "hide"sv,       "meta"sv,        "group"sv,
                                             "persistent"sv,  "priority"sv,   "traceparent"sv, "dialect_data"sv,
-                                            "dead_letter"sv, "tracestate"sv, "at"sv,          "last_error"sv};
+                                            "dead_letter"sv, "tracestate"sv, "at"sv,          "last_error"sv,
+                                            "topic"sv};
 /// The last ones. A name that resembles them is no error, because files that 0.2.0 imported may have it.
-constexpr std::ptrdiff_t fields_since_0_3 = 2;
+constexpr std::ptrdiff_t fields_since_0_3 = 3;
 constexpr std::array<std::pair<std::string_view, std::string_view>, 6> entry_field_aliases = {
     {{"delay", "hide"},
      {"DelaySeconds", "hide"},
@@ -227,6 +228,7 @@ class entry_converter {
     if (entry_.has("at") && entry_.has("hide")) fail("at cannot be combined with hide or delay");
     ignore_unless("dead_letter", is_dead_letter_origin);
     ignore_unless("last_error", is_last_error);
+    ignore_unless("topic", is_topic_origin);
     if (!entry_.has("meta")) return;
     const auto meta = fields_of(entry_.fields.at("meta"), "meta");
     if (!meta) return fail(meta.error().context);
@@ -251,12 +253,13 @@ http_client::fields raw_headers(const import_entry& entry) {
                                      {"tracestate", "tracestate"},
                                      {"dead_letter", "Burrow-Dead-Letter"}})
     if (entry.has(name)) headers.emplace_back(header, entry.text(name));
-  if (entry.has("last_error")) {
-    auto json = entry.text("last_error");
+  for (const auto& [name, header] : {std::pair{"last_error", "Burrow-Last-Error"}, {"topic", "Burrow-Topic"}}) {
+    if (!entry.has(name)) continue;
+    auto json = entry.text(name);
     // JSON allows DEL in a string, but a header field does not.
     for (auto at = json.find('\x7F'); at != std::string::npos; at = json.find('\x7F', at))
       json.replace(at, 1, "\\u007f");
-    headers.emplace_back("Burrow-Last-Error", std::move(json));
+    headers.emplace_back(header, std::move(json));
   }
   if (!entry.has("meta")) return headers;
   const auto meta = fields_of(entry.fields.at("meta"), "meta");

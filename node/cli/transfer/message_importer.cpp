@@ -143,6 +143,7 @@ void message_importer::count(bool is_duplicate, bool has_replaced, history past)
   if (is_duplicate || totals_.origin_obstacle.empty()) return;
   if (past.has_origin) ++totals_.lost_origins;
   if (past.has_error) ++totals_.lost_errors;
+  if (past.has_topic) ++totals_.lost_topics;
 }
 
 int message_importer::stop_if_dropped(const http_reply& reply) {

@@ -24,6 +24,7 @@ struct import_totals {
   std::uint64_t replaced = 0;     ///< of the imported messages
   std::uint64_t lost_origins = 0; ///< dead letters that were imported as ordinary messages
   std::uint64_t lost_errors = 0;  ///< messages that were imported without their last error
+  std::uint64_t lost_topics = 0;  ///< copies that were imported without the record of their publish
   std::string origin_obstacle;    ///< why; empty while origins and errors are kept
   /// If so, the same id cannot resume the import: the queue would skip the messages that it has dropped.
   bool has_dropped = false;
@@ -42,10 +43,12 @@ class message_importer {
  private:
   /// Which fields of a message need keep_origin.
   struct history {
-    bool has_origin = false, has_error = false;
+    bool has_origin = false, has_error = false, has_topic = false;
 
-    static history of(const import_entry& entry) { return {entry.has("dead_letter"), entry.has("last_error")}; }
-    [[nodiscard]] bool any() const { return has_origin || has_error; }
+    static history of(const import_entry& entry) {
+      return {entry.has("dead_letter"), entry.has("last_error"), entry.has("topic")};
+    }
+    [[nodiscard]] bool any() const { return has_origin || has_error || has_topic; }
   };
   struct pending_entry {
     std::string json;

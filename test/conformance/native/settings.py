@@ -9,7 +9,7 @@ SHIPPED = {
     'default_ttl': 345600, 'default_hide': 0, 'max_ttl': 0, 'max_body': 1048576, 'max_messages': 0, 'max_bytes': 0,
     'max_claimed': 120000, 'overflow': 'reject', 'durability': 'quorum', 'order': 'fifo', 'priorities': 1, 'partitions': 1,
     'require_receipt': False, 'dead_letter': None, 'dedupe_window': 600, 'zone': None,
-    'groups': 'none', 'max_group_claimed': 0,
+    'groups': 'none', 'max_group_claimed': 0, 'topic': False,
     'retry_delay': 0, 'retry_delay_max': 3600, 'rate': 0, 'rate_period': 1, 'rate_burst': None,
     'paused': {'insert': False, 'take': False}, 'labels': {}}
 OTHER = {
@@ -83,7 +83,7 @@ def bad_values(t):
     bad = {
         'default_ttl': [-1, 315360001, 1.5, '60', True, [], {}], 'default_hide': [1209601],
         'retry_delay': [-1, 86401], 'retry_delay_max': [0, 1209601], 'rate': [1000001, 0.5], 'rate_period': [0, 86401],
-        'rate_burst': [0, 1000001], 'max_ttl': [315360001],
+        'rate_burst': [0, 1000001], 'topic': ['true', 1], 'max_ttl': [315360001],
         'max_body': [0, 16777217], 'max_messages': [-1, '1'], 'max_bytes': [10**18], 'max_claimed': [-5],
         'overflow': ['drop', '', 0, True], 'durability': ['disk', 2], 'order': ['LIFO', 1], 'priorities': [0, 11],
         'partitions': [0, 65, 'one'], 'require_receipt': ['true', 0], 'dedupe_window': [86401],

@@ -15,7 +15,7 @@ constexpr const char* setting_names[] = {
     "max_claimed",   "overflow",          "durability", "lifo",        "priorities",      "require_receipt",
     "dedupe_window", "pause_insert",      "pause_take", "zone",        "labels",          "dead_letter",
     "groups",        "max_group_claimed", "partitions", "retry_delay", "retry_delay_max", "rate",
-    "rate_period",   "rate_burst"};
+    "rate_period",   "rate_burst",        "topic"};
 constexpr const char* settled_state_names[] = {"", " deleted", " delayed", " visible", " dead"};
 
 std::string left(instant deadline, instant now) {

@@ -24,7 +24,8 @@ bool read_origin_field(std::string_view name, std::string_view json, queue::dead
 }
 
 bool is_dead_letter_reason(std::string_view reason) {
-  return reason == "max_claims" || reason == "expired" || reason == "rejected" || reason == "max_backlog";
+  return reason == "max_claims" || reason == "expired" || reason == "rejected" || reason == "max_backlog" ||
+         reason == "queue_missing";
 }
 
 } // namespace

@@ -48,7 +48,7 @@ constexpr named_bit parameter_rows[] = {
      "Delete the whole queue: its messages, subscriptions, schedules and partitions too"},
     {with_copies, "copies", R"({"type": "boolean"})", "false makes no copies for subscribers; needs the role owner"},
     {with_keep_origin, "keep_origin", R"({"type": "boolean"})",
-     "Store the `dead_letter` and `last_error` of each message; needs the role owner"},
+     "Store the `dead_letter`, `last_error` and `topic` of each message; needs the role owner"},
     {with_match_meta, "match_meta", R"({"type": "array", "items": {"type": "string", "pattern": "^[^:]+:"}})",
      "`name:value`, repeatable: match only messages whose meta has all of these pairs"},
 };
@@ -75,6 +75,7 @@ constexpr named_bit field_rows[] = {
     {in_trace, "tracestate", text_schema, "Stored if traceparent is valid; at most 512 bytes"},
     {in_origin, "Burrow-Dead-Letter", text_schema, "With `keep_origin`: the `dead_letter` of the message, as JSON"},
     {in_origin, "Burrow-Last-Error", text_schema, "With `keep_origin`: the `last_error` of the message, as JSON"},
+    {in_origin, "Burrow-Topic", text_schema, "With `keep_origin`: the `topic` of the message, as JSON"},
     {in_last_event, "Last-Event-ID", text_schema, "Resume a stream after the event with this id"},
     {in_key, "Idempotency-Key", R"({"type": "string", "minLength": 1, "maxLength": 255})",
      "A retry with the same key returns the original response and has no effect"},

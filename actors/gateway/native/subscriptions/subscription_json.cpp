@@ -1,10 +1,12 @@
 #include "actors/gateway/native/subscriptions/subscription_json.hpp"
 
 #include "actors/gateway/api/names.hpp"
+#include "actors/gateway/filters/policy_text.hpp"
 #include "actors/gateway/text/json_members.hpp"
 #include "actors/gateway/text/json_write.hpp"
 
 #include <algorithm>
+#include <array>
 
 namespace burrow {
 namespace {
@@ -20,7 +22,8 @@ problem unknown_subscription_field(std::string_view name) {
   const auto shown = name.size() <= quoted_bytes_max ? "The field `" + std::string{name} + "`" : "A field";
   return {problem_type::invalid_json,
           shown + " is unknown. The fields are url, queue, headers, dead_letter, max_attempts, concurrency, timeout, "
-                  "rate, rate_period, max_backlog, copy_arrivals, send_attributes, ttl, paused and secret.",
+                  "rate, rate_period, max_backlog, copy_arrivals, send_attributes, filter, filter_scope, envelope, "
+                  "dialect_data, ttl, paused and secret.",
           {}};
 }
 
@@ -79,6 +82,31 @@ field_problem read_ttl_field(std::string_view json, subscription_fields& out) {
   return std::nullopt;
 }
 
+/// The policy can also be given as a string that contains it.
+field_problem read_filter_field(std::string_view json, subscription_fields& out) {
+  if (json != "null" && !json.starts_with('{') && !json.starts_with('"'))
+    return field_must_be("filter", "an object");
+  const std::string text = json == "null" ? "" : json.starts_with('"') ? json_unquoted(json) : json_compact(json);
+  out.filter = filters::is_empty_policy(text) ? std::string{} : text;
+  return std::nullopt;
+}
+
+field_problem read_filter_scope_field(std::string_view json, subscription_fields& out) {
+  const std::string name = json == "null" ? "attributes" : json.starts_with('"') ? json_unquoted(json) : "";
+  if (name != "attributes" && name != "body") return field_must_be("filter_scope", "attributes or body");
+  out.filter_scope = name == "body" ? queue::filter_scope::body : queue::filter_scope::attributes;
+  return std::nullopt;
+}
+
+field_problem read_sns_data_field(std::string_view json, subscription_fields& out) {
+  if (json == "null") return std::nullopt;
+  const std::string text = json.starts_with('"') ? json_unquoted(json) : "";
+  if (!text.starts_with('{') || !json_is_valid(text) || text.size() > queue::dialect_options_bytes_max)
+    return field_must_be("dialect_data", "as a subscription of SNS has returned it");
+  out.dialect_data = text;
+  return std::nullopt;
+}
+
 field_problem read_subscription_field(std::string_view name, std::string_view json, subscription_fields& out) {
   if (name == "url") return read_text_field(name, json, out.url);
   if (name == "queue") return read_queue_field(name, json, out.queue);
@@ -100,6 +128,10 @@ field_problem read_subscription_field(std::string_view name, std::string_view js
     return read_number_field(name, json, {0, queue::subscription_backlog_max, 0}, out.max_backlog);
   if (name == "copy_arrivals") return read_flag_field(name, json, out.copy_arrivals);
   if (name == "send_attributes") return read_flag_field(name, json, out.send_attributes);
+  if (name == "filter") return read_filter_field(json, out);
+  if (name == "filter_scope") return read_filter_scope_field(json, out);
+  if (name == "envelope") return read_flag_field(name, json, out.envelope);
+  if (name == "dialect_data") return read_sns_data_field(json, out);
   if (name == "ttl") return read_ttl_field(json, out);
   if (name == "secret") return read_text_field(name, json, out.secret);
   if (name == "paused") return read_flag_field(name, json, out.paused);
@@ -125,7 +157,17 @@ void append_target_fields(std::string& out, const queue::subscription_options& o
   out += '}';
   json_string_or_null(next_field(out, "dead_letter"), options.dead_letter);
   next_field(out, "max_attempts") += options.url.empty() ? "null" : std::to_string(options.max_attempts);
-  json_string(next_field(out, "format"), options.format == queue::delivery_format::zaqar ? "zaqar" : "raw");
+  constexpr std::array<std::string_view, 3> formats{"raw", "zaqar", "sns"};
+  json_string(next_field(out, "format"), formats.at(static_cast<std::size_t>(options.format)));
+}
+
+void append_topic_fields(std::string& out, const queue::subscription_options& options) {
+  const queue::topic_options& topic = options.topic;
+  next_field(out, "filter") += json_is_valid(topic.filter) ? json_compact(topic.filter) : "null";
+  json_string(next_field(out, "filter_scope"), topic.scope == queue::filter_scope::body ? "body" : "attributes");
+  if (options.format != queue::delivery_format::sns) return;
+  next_field(out, "envelope") += topic.enveloped ? "true" : "false";
+  json_string(next_field(out, "dialect_data"), json_is_valid(options.dialect_options) ? options.dialect_options : "{}");
 }
 
 void append_control_fields(std::string& out, const queue::subscription_view& view) {
@@ -191,6 +233,13 @@ void subscription_fields::apply_to(burrow::queue::subscription_options& options)
   if (copy_arrivals) controls.copies_arrivals = *copy_arrivals;
   if (send_attributes) controls.sends_attributes = *send_attributes;
   if (max_attempts) options.max_attempts = *max_attempts;
+  if (filter) options.topic.filter = *filter;
+  if (filter_scope) options.topic.scope = *filter_scope;
+  if (envelope) options.topic.enveloped = *envelope;
+  if (dialect_data) {
+    options.format = burrow::queue::delivery_format::sns;
+    options.dialect_options = *dialect_data;
+  }
 }
 
 problem invalid_subscription_field(std::string_view field, std::string detail) {
@@ -220,6 +269,7 @@ void append_subscription(std::string& out, const queue::subscription_view& view,
   json_string(next_field(out, "source"), view.source.queue);
   append_target_fields(out, record.options);
   append_control_fields(out, view);
+  append_topic_fields(out, record.options);
   next_field(out, "paused") += view.paused ? "true" : "false";
   json_time(next_field(out, "created"), record.created);
   json_time(next_field(out, "expires"), record.expires);

@@ -25,10 +25,14 @@ struct subscription_fields {
   std::optional<std::uint64_t> max_backlog;
   std::optional<bool> copy_arrivals, send_attributes;
   std::optional<std::uint32_t> rate, rate_period_s;
+  std::optional<std::string> filter; ///< empty = none
+  std::optional<burrow::queue::filter_scope> filter_scope;
+  std::optional<bool> envelope;
+  std::optional<std::string> dialect_data; ///< what the SNS API has stored; it makes this an SNS subscription
 
   [[nodiscard]] bool sets_options() const {
     return url || queue || dead_letter || headers || max_attempts || concurrency || timeout_s || max_backlog ||
-           copy_arrivals || send_attributes;
+           copy_arrivals || send_attributes || filter || filter_scope || envelope || dialect_data;
   }
   void apply_to(burrow::queue::subscription_options& options) const;
 };

@@ -48,6 +48,8 @@ std::optional<problem> read_subscription_body(const http_request& request, subsc
 std::optional<problem> apply_checked(const subscription_rules& rules, const subscription_context& context,
                                      queue::subscription_options& options, const queue::subscription_options* stored) {
   context.fields.apply_to(options);
+  if (context.fields.dialect_data && (stored != nullptr || !options.url.empty()))
+    return invalid_subscription_field("dialect_data", "Only a new subscription to a queue can have `dialect_data`.");
   if (auto why = rules.check(context.source.queue, options, stored))
     return invalid_subscription_field(why->name, std::move(why->explanation));
   if (options.url.empty() && options.max_attempts != queue::subscription_options{}.max_attempts)

@@ -37,6 +37,12 @@ void print_subscription_controls(const cli_json& subscription) {
        subscription.value("copy_arrivals", false)
            ? "every message that enters the source"
            : "messages that clients send; not dead letters, redriven messages or copies (see --copy-arrivals)");
+  if (const auto filter = subscription.value("filter", cli_json()); filter.is_object())
+    line("filter", fmt::format("{} on the {}", filter.dump(), text_of(subscription, "filter_scope")));
+  if (subscription.contains("envelope"))
+    line("SNS delivery", subscription.at("envelope") == true ? "in an envelope" : "raw");
+  if (subscription.at("url").is_null() && subscription.at("dead_letter").is_string())
+    line("dead letters", "move to " + text_of(subscription, "dead_letter") + " while the target does not exist");
   if (const auto limit = count_in(subscription, "max_backlog"); limit > 0)
     line("max backlog", human_count(limit, "message"));
   if (count_in(subscription, "rate") > 0)

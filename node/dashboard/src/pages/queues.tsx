@@ -30,6 +30,7 @@ export const split = (text: string) => ({
 export function state(q: api.Queue): [string, string] {
   if (q.paused.take) return [q.paused.insert ? "paused" : "takes paused", "warn"];
   if (q.paused.insert) return ["inserts paused", "warn"];
+  if (q.topic) return ["topic", ""];
   return q.idle ? ["no workers", "bad"] : ["", ""];
 }
 

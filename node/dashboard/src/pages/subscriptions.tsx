@@ -11,6 +11,7 @@ interface Source {
   account: string;
   name: string; // ACCOUNT/QUEUE
   path: string; // of its list of subscriptions
+  statsPath: string;
 }
 
 const pathOf = (source: Source, s: Subscription) => `${source.path}/${encodeURIComponent(s.id)}`;
@@ -35,7 +36,19 @@ async function create(source: Source) {
     (<input type="text" placeholder={placeholder} spellcheck={false} />) as HTMLInputElement;
   const url = field("https://"),
     queue = field(""),
-    dead = field("empty to drop them");
+    dead = field("empty to drop them"),
+    filter = field('{"colour": ["red"]}');
+  const scope = (
+    <select>
+      <option value="attributes">Attributes</option>
+      <option value="body">JSON body</option>
+    </select>
+  ) as HTMLSelectElement;
+  const isTopic = await ask<native.Stats>(source.statsPath).then(
+    stats => !!stats.topic,
+    () => false,
+  );
+  const forTopic = isTopic && [<label>Filter policy (optional){filter}</label>, <label>The filter reads{scope}</label>];
   const forUrl = (
       <div>
         <label>URL{url}</label>
@@ -65,6 +78,7 @@ async function create(source: Source) {
         <label>Deliver to{kind}</label>
         {forUrl}
         {forQueue}
+        {forTopic}
       </div>
     ),
     line: () =>
@@ -74,11 +88,13 @@ async function create(source: Source) {
         source.name,
         ...(toUrl() ? ["--url", url.value.trim() || "URL"] : ["--queue", queue.value || "QUEUE"]),
         ...(toUrl() && dead.value ? ["--dead-letter", dead.value] : []),
+        ...(filter.value ? ["--filter", filter.value, "--filter-scope", scope.value] : []),
       ),
     order: async () => {
-      const body = toUrl()
+      const target = toUrl()
         ? { url: url.value.trim() || null, dead_letter: dead.value || null }
         : { queue: queue.value || null };
+      const body = filter.value ? { ...target, filter: filter.value, filter_scope: scope.value } : target;
       const created = await ask<Subscription>(source.path, { method: "POST", body });
       secret = created.secret;
       again();
@@ -162,6 +178,9 @@ const notesOf = (s: Subscription) =>
   [
     s.url !== null &&
       `${many(s.max_attempts ?? 0, "attempt")}, then ${s.dead_letter ? `moved to queue ${s.dead_letter}` : "dropped"}`,
+    s.url === null && s.dead_letter && `moved to queue ${s.dead_letter} if the target is missing`,
+    s.filter && `filter on the ${s.filter_scope}: ${JSON.stringify(s.filter)}`,
+    s.format === "sns" && (s.envelope ? "SNS envelope" : "SNS, raw delivery"),
     s.ordered && "each group in order",
     s.rate && `at most ${count(s.rate)} per ${s.rate_period} s`,
     s.max_backlog && `backlog of at most ${count(s.max_backlog)}`,
@@ -240,7 +259,8 @@ function row(source: Source, first: Subscription, deleted: () => void) {
 }
 
 export function subscriptions(at: Place, account: string, queue: string) {
-  const source = { account, name: `${account}/${queue}`, path: `${queuePath(account, queue)}/~subscriptions` };
+  const base = queuePath(account, queue);
+  const source = { account, name: `${account}/${queue}`, path: `${base}/~subscriptions`, statsPath: `${base}/~stats` };
   const add = (
     <button type="button" onClick={() => create(source)}>
       New subscription…

@@ -1,0 +1,63 @@
+#include "actors/gateway/native/export/topic_json.hpp"
+
+#include "actors/gateway/api/names.hpp"
+#include "actors/gateway/text/json_members.hpp"
+#include "actors/gateway/text/json_write.hpp"
+
+#include <array>
+#include <utility>
+
+namespace burrow {
+namespace {
+
+constexpr std::array<std::pair<std::string_view, queue::topic_flag>, 5> topic_flag_names{
+    {{"envelope", queue::topic_flag::enveloped},
+     {"structured", queue::topic_flag::structured},
+     {"fifo", queue::topic_flag::sequenced},
+     {"confirmation", queue::topic_flag::confirmation},
+     {"sha256", queue::topic_flag::sha256}}};
+
+/// Unknown fields are ignored, because a later release may export more.
+bool read_topic_origin_field(std::string_view name, std::string_view json, queue::topic_origin& origin) {
+  for (const auto& [flag_name, flag] : topic_flag_names) {
+    if (name != flag_name) continue;
+    origin.set(flag, json == "true");
+    return json == "true" || json == "false";
+  }
+  const auto text = json.starts_with('"') ? json_unquoted(json) : std::string{};
+  if (name == "name") origin.topic = text;
+  if (name == "subject") origin.subject = text;
+  if (name == "subscription") origin.subscription = message_id::parse26(text).value_or(message_id{});
+  if (name == "id") origin.publish = message_id::parse26(text).value_or(message_id{});
+  return true;
+}
+
+} // namespace
+
+void append_topic_origin(std::string& out, const queue::topic_origin& origin) {
+  json_string(out.append("{\"name\": "), origin.topic);
+  json_string(out.append(", \"subscription\": "), origin.subscription.text26());
+  json_string(out.append(", \"id\": "), origin.publish.text26());
+  json_string_or_null(out.append(", \"subject\": "), origin.subject);
+  for (const auto& [name, flag] : topic_flag_names)
+    out.append(", \"").append(name).append(origin.has(flag) ? "\": true" : "\": false");
+  out += '}';
+}
+
+std::optional<problem> read_topic_origin(std::string_view json, queue::message_attributes& attributes) {
+  if (json.empty() || json == "null") return std::nullopt;
+  queue::topic_origin origin;
+  json_scan scan{json};
+  const auto read_field = [&](std::string_view name, std::string_view value) {
+    return read_topic_origin_field(name, value, origin);
+  };
+  if (!json_is_valid(json) || !json_object(scan, read_field) || !name_problem(origin.topic).empty() ||
+      origin.subscription == message_id{} || origin.publish == message_id{} || !queue::is_valid(origin))
+    return problem{problem_type::invalid_parameter,
+                   "Field topic must have name, subscription and id, as detail=full returns them.",
+                   {}};
+  attributes.topic = std::move(origin);
+  return std::nullopt;
+}
+
+} // namespace burrow
