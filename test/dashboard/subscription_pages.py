@@ -75,6 +75,20 @@ def appearance(b, check):
     b.size(1280)
 
 
+def topic(b, check, client):
+    client.call('PATCH', '/v1.0/news/events/~settings', {'topic': True})
+    b.open('#queue/news/events/subscriptions')
+    check('a topic says what it is', b.shows('This queue is a topic.'))
+    b.click('New subscription')
+    b.shows('Filter policy', 'dialog')
+    press(b, Keys.ARROW_DOWN, Keys.TAB, 'red', Keys.TAB, '{"colour": ["red"]}', Keys.ENTER)
+    closed(b)
+    check('a filter is created and shown', b.shows('filter on the attributes: {"colour":["red"]}', TABLE))
+    client.call('POST', '/v1.0/news/events/~raw', b'x')
+    check('and what it withholds is counted', b.shows('Copies withheld by filters: 1.'))
+    client.call('DELETE', '/v1.0/news/events/~settings?purge=true')
+
+
 def subscriptions(b, check, client):
     with Receiver() as receiver:
         receiver.replies['/hook'] = 503
@@ -108,6 +122,7 @@ def subscriptions(b, check, client):
         b.until(lambda: '/hook' not in b.text(TABLE), 'the row to disappear')
         left = client.call('GET', LIST).json()
         check('and leaves the focus on the page', [one['queue'] for one in left] == [MARKUP] and focused(b) == 'New subscription…', left)
+    topic(b, check, client)
     check('the console is silent', not (said := b.complaints()), said)
     client.call('DELETE', f'{LIST}/{left[0]["id"]}')
     client.call('DELETE', '/v1.0/news?match_hidden=true')

@@ -171,7 +171,7 @@ body_rule native_dialect::body_limit(const http_request& head) const {
     return {limits::settings_bytes_max + dialect_data, problem_type::request_too_large};
   }
   if (head.method != http_method::put && head.path.find("/~subscriptions") != std::string_view::npos)
-    return {limits::settings_bytes_max + 2 * queue::filter_bytes_max, problem_type::request_too_large};
+    return {limits::settings_bytes_max, problem_type::request_too_large};
   const bool raw = head.path.ends_with("/~messages") ? !is_json(head.field("content-type"))
                                                      : head.method == http_method::put || head.path.ends_with("/~raw");
   if (!raw) return {limits::http_json_bytes_max, problem_type::request_too_large};

@@ -57,7 +57,7 @@ def life(t):
                'delivery_queue': 'q@' + first['id'], 'backlog': NO_BACKLOG, 'last_attempt': None,
                'previous_secret_expires': None, 'concurrency': None, 'timeout': None, 'rate': 0, 'rate_period': 1,
                'send_attributes': None, 'ordered': None, 'max_backlog': 0, 'copy_arrivals': False,
-               'failing_since': None, 'recent_attempts': []})
+               'failing_since': None, 'recent_attempts': [], 'filter': None, 'filter_scope': 'attributes'})
     eq(want(t.get(path), 200).json(), first)
     eq(want(t.post(t.q + '/~subscriptions', {'queue': 'audit'}), 409, 'subscription-exists').json()['id'], first['id'])
     later = [subscribe(t, queue=f'copy{n}')[0] for n in range(8)]

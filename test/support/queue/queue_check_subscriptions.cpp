@@ -56,8 +56,15 @@ subscriptions_check check_subscriptions(const map_view& state) {
     queue_fanout& delivery = wanted[x->delivery_queue()];
     delivery.is_delivery = true;
     delivery.upkeep.max_backlog = record.options.controls.max_backlog;
-    if (record.options.url.empty())
-      delivery.target = forward_target{record.options.queue, record.options.shard, x->fallback_ttl_s};
+    delivery.is_enveloped = record.options.topic.enveloped;
+    if (const subscription_options& options = record.options; options.url.empty()) {
+      delivery.target = forward_target{.queue = options.queue,
+                                       .shard = options.shard,
+                                       .fallback_ttl_s = x->fallback_ttl_s,
+                                       .skips_missing = options.format == delivery_format::sns,
+                                       .dead_letter = options.dead_letter,
+                                       .dead_letter_shard = options.topic.dead_letter_shard};
+    }
     if (record.expires != no_instant) out.deadlines[key::due(record.expires, {x->number})] = deadline_value(*x);
   }
   if (stored != wanted) out.wrong += "queues and subscriptions disagree\n";

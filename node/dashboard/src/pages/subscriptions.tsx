@@ -44,11 +44,17 @@ async function create(source: Source) {
       <option value="body">JSON body</option>
     </select>
   ) as HTMLSelectElement;
-  const isTopic = await ask<native.Stats>(source.statsPath).then(
-    stats => !!stats.topic,
-    () => false,
+  const forTopic = (
+    <div hidden={true}>
+      <label>Filter policy (optional){filter}</label>
+      <label>The filter reads{scope}</label>
+    </div>
   );
-  const forTopic = isTopic && [<label>Filter policy (optional){filter}</label>, <label>The filter reads{scope}</label>];
+  // The dialog opens at once, so that no key press is lost. If this fails, the page's own read shows the error.
+  ask<native.Stats>(source.statsPath).then(
+    stats => (forTopic.hidden = !stats.topic),
+    () => {},
+  );
   const forUrl = (
       <div>
         <label>URL{url}</label>

@@ -1,0 +1,190 @@
+#!/usr/bin/env python3
+"""Topics in the manual, the CLI, definitions, exports, backups and metrics. The HTTP API is in conformance/native.
+usage: topics_test.py [--full] [--timing]. --full adds three nodes and crashes; --timing adds expensive filters"""
+import concurrent.futures
+import json
+import os
+import shutil
+import sys
+import tempfile
+import threading
+import time
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
+from burrow_cluster import Cluster  # noqa: E402
+from burrow_node import ROOT, Checks, Client, Node  # noqa: E402
+from cli_run import cli  # noqa: E402
+from manual_pages import blocks, pasted  # noqa: E402
+from waiting import wait  # noqa: E402
+
+SHARDS = ['--shards', '4']
+checks = Checks()
+check = checks.check
+
+
+def call(node, method, path, body=None, headers=None):
+    response = node.client().call(method, '/v1.0/' + path, body, headers)
+    assert response.status < 300, (method, path, response.body)
+    return response.json() if response.body else None
+
+
+def run(node, *words, **more):
+    done = cli(node, *words, **more)
+    assert done.returncode == 0, (words, done.stderr)
+    return done.stdout
+
+
+def messages(node, queue):
+    return call(node, 'GET', f'{queue}?detail=full&on_empty=200&limit=1000')
+
+
+def filters(node, topic):
+    fields = ('filter', 'filter_scope', 'format', 'dead_letter', 'envelope')
+    return {one['queue']: [one.get(field) for field in fields] for one in call(node, 'GET', topic + '/~subscriptions')}
+
+
+def manual(node, scratch):
+    pasted(checks, ''.join(blocks('deploy/manual/topics.md', 'sh')), scratch, 'the commands of the manual run',
+           BURROW_ENDPOINT=f'http://127.0.0.1:{node.admin}', BURROW_DATA=node.data)
+    wait(lambda: len(messages(node, 'shop/audit')) == 2, 'the unfiltered copies')
+    check('queue show has the totals', 'published' in run(node, 'queue', 'show', 'shop/events'))
+    red = run(node, 'subscription', 'create', 'shop/events', '--queue', 'red', '--filter', '@-', stdin='{"c": ["red"]}')
+    check('subscription create shows the filter', '{"c":["red"]} on the attributes' in red, red)
+    wrong = cli(node, 'subscription', 'create', 'shop/events', '--queue', 'x', '--filter', '{"c": []}')
+    check('and explains a wrong one', wrong.returncode == 2 and 'Empty arrays' in wrong.stderr, wrong)
+
+
+def missing_targets(node):
+    """`dialect_data` creates a subscription as the SNS API does."""
+    call(node, 'PATCH', 'shop/dead/~settings', {'max_ttl': 0})
+    for n in range(4):  # some are on the topic's shard, and some are not
+        call(node, 'POST', 'shop/events/~subscriptions', {'queue': f'gone{n}', 'dialect_data': '{}'})
+        call(node, 'POST', 'shop/events/~subscriptions',
+             {'queue': f'kept{n}', 'dialect_data': '{}', 'envelope': True, 'dead_letter': 'dead'})
+    call(node, 'POST', 'shop/events/~raw', b'lost')
+    letters = wait(lambda: len(found := messages(node, 'shop/dead')) == 4 and found, 'the dead letters')
+    check('copies for a missing queue become dead letters',
+          {one['dead_letter']['reason'] for one in letters} == {'queue_missing'}, letters)
+    wanted = [f'burrow_topic_{name}_total{{account="shop",topic="events"}} {count}'
+              for name, count in (('published_messages', 3), ('filtered_copies', 5), ('dropped_copies', 4))]
+    wait(lambda: set(wanted) <= set(Client(node.admin).call('GET', '/metrics').body.decode().splitlines()), 'the metrics')
+    check('and create no queue', not any(messages(node, f'shop/gone{n}') for n in range(4)))
+    call(node, 'PATCH', 'shop/kept0/~settings', {'max_ttl': 0})
+    run(node, 'queue', 'redrive', 'shop/dead', '--reason', 'queue_missing', '--wait')
+    redriven = wait(lambda: messages(node, 'shop/kept0'), 'the redriven copy')
+    check('a redrive delivers one, with its origin', redriven[0]['topic']['id'] == letters[0]['topic']['id'], redriven)
+    wait(lambda: len(messages(node, 'shop/dead')) == 3, 'the others to return')
+
+
+def transfers(node, scratch):
+    before, origins = filters(node, 'shop/events'), [one['topic'] for one in messages(node, 'shop/dead')]
+    run(node, 'queue', 'import', 'moved/dead', '-', stdin=run(node, 'queue', 'export', 'shop/dead'))
+    check('export and import keep the origin', [one['topic'] for one in messages(node, 'moved/dead')] == origins)
+    run(node, 'backup', 'create', scratch + '/backups')
+    run(node, 'restore', '--from', scratch + '/backups', '--tenant', 'shop', '--as', 'copy', '--yes')
+    check('a restored tenant has the topic', filters(node, 'copy/events') == before, filters(node, 'copy/events'))
+    check('and the origins', [one['topic']['id'] for one in messages(node, 'copy/dead')] == [one['id'] for one in origins])
+
+    exported = run(node, 'export')
+    call(node, 'DELETE', 'shop/events/~settings?purge=true')
+    run(node, 'apply', '-f', '-', '--yes', stdin=exported)
+    check('export and apply keep filters and SNS subscriptions', filters(node, 'shop/events') == before, exported)
+    check('and then change nothing', run(node, 'export') == exported)
+    plain = json.loads(exported)
+    plain['queues'] = [one for one in plain['queues'] if one['queue'] != 'shop/events']
+    refused = cli(node, 'apply', '-f', '-', '--yes', '--prune', stdin=json.dumps(plain))
+    check('apply refuses filters without a topic', refused.returncode == 2 and 'remain a topic' in refused.stderr, refused)
+    plain['subscriptions'] = [one for one in plain['subscriptions'] if one['source'] != 'shop/events']
+    run(node, 'apply', '-f', '-', '--yes', '--prune', stdin=json.dumps(plain))
+    check('and removes both in the right order', not call(node, 'GET', 'shop/events/~settings')['topic'])
+    yaml = 'burrow_definitions: 1\nsubscriptions:\n- source: copy/events\n  queue: q\n  filter: {n: [1]}\n'
+    check('a filter in YAML must be quoted', 'quoted string' in cli(node, 'apply', '-f', '-', '--yes', stdin=yaml).stderr)
+
+    node.kill()
+    node.start()
+    call(node, 'POST', 'copy/events/~raw', b'{"total": 100}')
+    backlogs = {one['queue']: one['backlog']['visible'] for one in call(node, 'GET', 'copy/events/~subscriptions')}
+    check('filters apply after a crash', (backlogs['large'], backlogs['refunds']) == (1, 0), backlogs)
+
+
+def before_finalizing():
+    with Node(arguments=['--upgrade-finalize', 'manual']) as node:
+        shutil.copytree(ROOT + '/test/golden/format-1-queue-v5', node.data)
+        node.start()
+        for method, path, body in (('PATCH', '~settings', {'topic': True}),
+                                   ('POST', '~subscriptions', {'queue': 'a', 'filter': {'a': [1]}})):
+            response = node.client().call(method, '/v1.0/new/q/' + path, body)
+            check(f'{path} waits for the upgrade', response.status == 503 and response.json().get('upgrade_pending'),
+                  response.body)
+        call(node, 'PATCH', 'new/q/~settings', {'topic': False})
+        call(node, 'POST', 'new/q/~subscriptions', {'queue': 'a', 'filter': None, 'filter_scope': 'attributes'})
+
+
+def three_nodes():
+    with Cluster(arguments=SHARDS) as cluster:
+        cluster.form()
+        cluster.wait(cluster.settled, 180, 'three voters')
+        nodes = cluster.members
+        call(nodes[0], 'PATCH', 'a/t/~settings', {'topic': True})
+        ids = [call(nodes[0], 'POST', 'a/t/~subscriptions', {'queue': f'q{n}'})['id'] for n in range(4)]
+        wanted = [[] for _ in ids]
+        for turn in range(12):
+            for n, subscription in enumerate(ids):
+                call(nodes[turn % 3], 'PATCH', f'a/t/~subscriptions/{subscription}', {'filter': {'to': [str((n + turn) % 4)]}})
+            for sender, node in enumerate(nodes):
+                call(node, 'POST', 'a/t/~raw', f'{turn}.{sender}'.encode(), {'Burrow-Meta-To': str(sender), 'Burrow-Group': 'g'})
+                wanted[(sender - turn) % 4].append(f'{turn}.{sender}')
+            if turn % 4 == 3:
+                nodes[turn // 4].kill()
+                nodes[turn // 4].start()
+                cluster.wait(cluster.settled, 180, 'the restart')
+        for n, expected in enumerate(wanted):
+            found = wait(lambda: len(listed := messages(nodes[0], f'a/q{n}')) >= len(expected) and listed, 'the copies')
+            check(f'q{n}: a filter applies at once through every node', [one['body'] for one in found] == expected, found)
+
+
+def expensive_filters(node):
+    def seconds_for_inserts():
+        client, start = node.client(), time.monotonic()
+        for _ in range(300):
+            assert client.call('POST', '/v1.0/quiet/q/~raw', b'x').status == 201
+        return time.monotonic() - start
+
+    def flood():
+        client, statuses = node.client(), set()
+        while not done.is_set():
+            statuses.add(client.call('POST', '/v1.0/noisy/t/~raw', b'{"a": [' + b'[["y"]],' * 32000 + b'1]}').status)
+        return statuses
+
+    call(node, 'PATCH', 'noisy/t/~settings', {'topic': True})
+    for n in range(64):
+        call(node, 'POST', 'noisy/t/~subscriptions',
+             {'queue': f'q{n}', 'filter_scope': 'body', 'filter': {'a': [str(m) for m in range(150)]}})
+    alone, done = seconds_for_inserts(), threading.Event()
+    with concurrent.futures.ThreadPoolExecutor(16) as pool:
+        floods = [pool.submit(flood) for _ in range(16)]
+        try:
+            shared = seconds_for_inserts()
+        finally:
+            done.set()
+    check('expensive filters are refused', set().union(*(one.result() for one in floods)) == {400})
+    check('and another account keeps its pace', shared < 3 * alone + 0.2, (alone, shared))
+
+
+def main():
+    with Node(arguments=SHARDS) as node, tempfile.TemporaryDirectory() as scratch:
+        node.start()
+        manual(node, scratch)
+        missing_targets(node)
+        transfers(node, scratch)
+        if '--timing' in sys.argv:
+            expensive_filters(node)
+    before_finalizing()
+    if '--full' in sys.argv:
+        three_nodes()
+    return checks.finish()
+
+
+if __name__ == '__main__':
+    sys.exit(main())
