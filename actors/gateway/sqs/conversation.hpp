@@ -5,6 +5,7 @@
 #include "actors/common/operation.hpp"
 #include "actors/gateway/api/dialect.hpp"
 #include "actors/gateway/api/seal.hpp"
+#include "actors/gateway/api/subscription_rules.hpp"
 #include "actors/gateway/sqs/message_attributes.hpp"
 #include "actors/gateway/sqs/queue_attributes.hpp"
 #include "actors/gateway/sqs/reply.hpp"
@@ -21,6 +22,8 @@ struct tools {
   sealer seals;
   digester digests;
   std::int64_t max_delay_s = 0; ///< of a send
+  subscription_rules subscriptions{};
+  std::function<std::uint16_t()> machine_version{}; ///< as in dialect_environment
 };
 
 /// What is known of a request beside its parameters.

@@ -1,7 +1,9 @@
 #include "actors/gateway/sqs/dialect_sqs.hpp"
 
+#include "actors/gateway/api/step.hpp"
 #include "actors/gateway/sqs/body_hasher.hpp"
 #include "actors/gateway/sqs/sigv4_canonical.hpp"
+#include "actors/gateway/sqs/sns/services.hpp"
 #include "cluster/base/assert.hpp"
 
 #include <algorithm>
@@ -31,9 +33,24 @@ bool is_json(const http_request& request) {
          (!request.field("x-amz-target").empty() && !is_form(request));
 }
 
+sns::service likely_service(const http_request& request) {
+  return is_json(request) ? sns::service::sqs : sns::guess_service(request);
+}
+
+/// For a request that has not been read.
+http_response refused_in_any_service(const refusal& why, const http_request& request) {
+  const auto service = likely_service(request);
+  if (service != sns::service::sqs) return sns::common_refusal(service, why, request);
+  return refused(why, !is_json(request), request.request_id);
+}
+
+/// Whether it is the plan of an SNS request.
+bool has_steps(const plan& made) { return dynamic_cast<const step_sequence*>(made.context.get()) != nullptr; }
+
 /// Of a refused request, whose form is not worth parsing and may not have been read.
 bool may_be_receive(const http_request& request) {
   if (is_json(request)) return request.field("x-amz-target").ends_with(".ReceiveMessage");
+  if (likely_service(request) != sns::service::sqs) return false;
   const auto says = [&](std::string_view text) {
     return request.query.find(text) != text.npos || request.body.find(text) != text.npos;
   };
@@ -83,7 +100,7 @@ class sigv4_signature final : public request_signature {
     why = because;
   }
   [[nodiscard]] http_response answer(const http_request& request) const override {
-    return refused(refusal_, !is_json(request), request.request_id);
+    return refused_in_any_service(refusal_, request);
   }
 
  private:
@@ -108,17 +125,22 @@ std::shared_ptr<const dialect_description> describe(const options& own) {
   out->create = [own](const dialect_environment& node) {
     auto with = own;
     with.partial_redrives = node.partial_redrives;
-    return std::make_unique<dialect_sqs>(std::move(with), node.seal_keys, node.defaults, node.account_life);
+    return std::make_unique<dialect_sqs>(std::move(with), node);
   };
   out->routes = {"sqs", "sqs_send", "sqs_receive", "sqs_delete", "sqs_change"};
+  out->routes.insert(out->routes.end(), sns::metric_routes.begin(), sns::metric_routes.end());
   out->rename_queues = rename_allowed_sources;
   return out;
 }
 
-dialect_sqs::dialect_sqs(options with, const std::vector<seal_key>& keys, const queue::defaults& server,
-                         sealer::life_of lives)
+dialect_sqs::dialect_sqs(options with, const dialect_environment& node)
     : options_(std::move(with))
-    , tools_{defaults_of(server), sealer{keys, std::move(lives)}, {}, options_.max_delay_s} {}
+    , tools_{defaults_of(node.defaults),
+             sealer{node.seal_keys, node.account_life},
+             {},
+             options_.max_delay_s,
+             {node.webhooks, defaults_of(node.defaults), node.subscriptions_max},
+             node.machine_version} {}
 
 bool dialect_sqs::recognizes(const http_request& head) const {
   const bool asks = head.query.starts_with("Action=") || head.query.find("&Action=") != head.query.npos;
@@ -152,13 +174,20 @@ caller dialect_sqs::caller_of(const http_request& request) const {
 }
 
 plan dialect_sqs::begin(http_request& request) const {
+  if (is_json(request)) return begin_action(request, read_json(request.field("x-amz-target"), request.body));
+  auto decoded = decode_form(request.query, is_form(request) ? std::string_view{request.body} : std::string_view{});
+  if (auto* const why = std::get_if<refusal>(&decoded)) return begin_action(request, std::move(*why));
+  auto& form = std::get<pairs>(decoded);
+  const auto service = sns::service_of(form);
+  if (service == sns::service::sqs) return begin_action(request, read_form(std::move(form)));
+  return sns::begin_request(service, tools_, request, caller_of(request), std::move(form));
+}
+
+plan dialect_sqs::begin_action(const http_request& request, std::variant<input, refusal> read) const {
   plan out;
   out.route = "sqs";
-  const bool json = is_json(request);
-  auto read = json ? read_json(request.field("x-amz-target"), request.body)
-                   : read_form(request.query, is_form(request) ? std::string_view{request.body} : std::string_view{});
   if (const auto* why = std::get_if<refusal>(&read)) {
-    out.answer = refused(*why, !json, request.request_id);
+    out.answer = refused_in_any_service(*why, request);
     return out;
   }
   auto& given = std::get<input>(read);
@@ -176,12 +205,13 @@ plan dialect_sqs::begin(http_request& request) const {
     out.part = std::make_shared<partial_redrive>();
   out.options.allow_cached_settings = given_what == action::send_message || given_what == action::send_message_batch ||
                                       given_what == action::receive_message;
-  if (talk->refused) out.answer = refused(*talk->refused, !json, request.request_id);
+  if (talk->refused) out.answer = refused(*talk->refused, !is_json(request), request.request_id);
   out.context = std::move(talk);
   return out;
 }
 
-bool dialect_sqs::goes_on(const http_request&, plan& made, operation_result& outcome) const {
+bool dialect_sqs::goes_on(const http_request& request, plan& made, operation_result& outcome) const {
+  if (has_steps(made)) return step_sequence::resume(request, made, outcome);
   auto& talk = static_cast<conversation&>(*made.context);
   if (const auto* why = outcome.failed()) {
     if (talk.needs_outcome()) talk.refused = refusal_of(*why);
@@ -197,6 +227,7 @@ bool dialect_sqs::goes_on(const http_request&, plan& made, operation_result& out
 }
 
 http_response dialect_sqs::finish(const http_request& request, const plan& made, operation_result& outcome) const {
+  if (has_steps(made)) return step_sequence::finish(made);
   auto& talk = static_cast<conversation&>(*made.context);
   if (talk.refused) return refused(*talk.refused, talk.asked().xml, request.request_id);
   reply out{talk.asked()};
@@ -208,7 +239,7 @@ http_response dialect_sqs::refuse(const http_request& request, const problem& wh
   auto told = refusal_of(why);
   // A 403 to a receive ends a Celery worker (proto/api/sqs.md section 5.5).
   if (told.why == fault::throttled && may_be_receive(request)) told.why = fault::unavailable;
-  return refused(told, !is_json(request), request.request_id);
+  return refused_in_any_service(told, request);
 }
 
 std::unique_ptr<request_signature> dialect_sqs::signature_of(const http_request& head) const {

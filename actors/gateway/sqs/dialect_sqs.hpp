@@ -1,5 +1,6 @@
 // The SQS dialect (proto/api/sqs.md): two protocols on one port, told apart by the request. What a request takes from
-// its first operation to its answer is a conversation (conversation.hpp).
+// its first operation to its answer is a conversation (conversation.hpp). Requests to SNS and STS are passed on
+// to sns/services.hpp.
 #pragma once
 
 #include "actors/gateway/api/dialect_description.hpp"
@@ -20,9 +21,7 @@ inline constexpr std::string_view nobodys_number = "000000000000";
 
 class dialect_sqs final : public dialect {
  public:
-  /// `lives`: as of sealer.
-  dialect_sqs(options with, const std::vector<seal_key>& keys, const queue::defaults& server,
-              sealer::life_of lives = nullptr);
+  dialect_sqs(options with, const dialect_environment& node);
 
   [[nodiscard]] bool recognizes(const http_request& head) const override;
   [[nodiscard]] std::string_view account_of(const http_request&) const override { return options_.account; }
@@ -39,6 +38,7 @@ class dialect_sqs final : public dialect {
 
  private:
   [[nodiscard]] caller caller_of(const http_request& request) const;
+  [[nodiscard]] plan begin_action(const http_request& request, std::variant<input, refusal> read) const;
 
   const options options_;
   const tools tools_;

@@ -56,6 +56,9 @@ refusal refusal_of(const error& why) {
   case errc::ttl_too_long: return {fault::invalid_parameter, text_of(why, "A parameter has an invalid value.")};
   case errc::partitioned:
     return {fault::invalid_parameter, text_of(why, "A queue with several partitions does not support this.")};
+  case errc::is_topic:
+    return {fault::invalid_parameter,
+            text_of(why, "The queue is a topic, which stores no messages. Use a queue that is subscribed to it.")};
   case errc::task_running: return {fault::invalid_parameter, "There is already a task running for this queue."};
   case errc::task_not_found: return {fault::not_found, "The resource that you specified for the task does not exist."};
   case errc::queue_paused: return {fault::unavailable, "The queue is paused.", 409};

@@ -33,16 +33,6 @@ refusal wrong_value(std::string_view name, std::string_view why) {
           "Invalid value for the parameter " + std::string{name} + ". Reason: " + std::string{why}};
 }
 
-/// Lower-case hexadecimal digits of its SHA-256.
-std::string content_id(std::string_view body) {
-  std::array<unsigned char, EVP_MAX_MD_SIZE> sum{};
-  unsigned size = 0;
-  BURROW_ASSERT(EVP_Digest(body.data(), body.size(), sum.data(), &size, EVP_sha256(), nullptr) == 1);
-  std::string out;
-  append_hex(out, std::span{sum.data(), size});
-  return out;
-}
-
 bool goes_by_content(const queue::settings& of) { return flag_in(of, "ContentBasedDeduplication") == "true"; }
 
 refusal not_allowed(std::string_view name) {
@@ -126,9 +116,13 @@ void set_attempt(std::string_view id, queue::take& to) {
   to.bounds = {remembered_for, attempts_max, 0};
 }
 
-std::string sequence_number(place at) {
-  auto digits = std::to_string(at.value);
-  return std::string(20 - std::min<std::size_t>(digits.size(), 20), '0') + digits;
+std::string content_id(std::string_view body) {
+  std::array<unsigned char, EVP_MAX_MD_SIZE> sum{};
+  unsigned size = 0;
+  BURROW_ASSERT(EVP_Digest(body.data(), body.size(), sum.data(), &size, EVP_sha256(), nullptr) == 1);
+  std::string out;
+  append_hex(out, std::span{sum.data(), size});
+  return out;
 }
 
 } // namespace burrow::sqs

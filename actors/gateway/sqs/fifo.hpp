@@ -39,7 +39,7 @@ inline constexpr duration remembered_for = std::chrono::minutes(5);
 /// An attempt to receive that may come again.
 void set_attempt(std::string_view id, queue::take& to);
 
-/// 20 digits, as the original has them.
-[[nodiscard]] std::string sequence_number(place at);
+/// The deduplication id that ContentBasedDeduplication gives a body: its SHA-256 in lower-case hexadecimal digits.
+[[nodiscard]] std::string content_id(std::string_view body);
 
 } // namespace burrow::sqs

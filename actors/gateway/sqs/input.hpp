@@ -2,6 +2,7 @@
 // forms of requests, not what their values may be.
 #pragma once
 
+#include "actors/gateway/api/aws/attributes.hpp"
 #include "actors/gateway/sqs/fault.hpp"
 #include "cluster/identity/credential.hpp"
 
@@ -49,14 +50,7 @@ struct action_facts {
 [[nodiscard]] const action_facts& facts_of(action what);
 [[nodiscard]] std::optional<action> action_named(std::string_view name);
 
-/// A message attribute.
-struct typed_value {
-  std::string name;
-  std::string type;                         ///< whole, with its label
-  std::string value;                        ///< text, or bytes
-  bool has_text = false, has_bytes = false; ///< which of the two the request gave
-  bool operator==(const typed_value&) const = default;
-};
+using aws::typed_value;
 
 /// One entry of a batch, or what stands in its place in the action for one.
 struct entry {
@@ -82,7 +76,10 @@ struct input {
 
 /// `target` is what X-Amz-Target says.
 [[nodiscard]] std::variant<input, refusal> read_json(std::string_view target, std::string_view body);
-/// Query string and form body together.
+/// The decoded parameters of the query string and the form body, in order.
+[[nodiscard]] std::variant<pairs, refusal> decode_form(std::string_view query, std::string_view body);
+[[nodiscard]] std::variant<input, refusal> read_form(pairs parameters);
+/// Both steps.
 [[nodiscard]] std::variant<input, refusal> read_form(std::string_view query, std::string_view body);
 
 // For both readers: where a member's value goes; null: there is no such member.

@@ -1,4 +1,6 @@
 // AddPermission and RemovePermission edit the statements of the attribute Policy (proto/api/sqs.md section 4.3).
+#include "actors/gateway/sqs/permissions.hpp"
+
 #include "actors/gateway/sqs/queue_attributes.hpp"
 #include "actors/gateway/text/json_document.hpp"
 
@@ -46,39 +48,54 @@ policy_json policy_list(const std::vector<std::string>& values, const std::strin
   return list.size() == 1 ? list.front() : list;
 }
 
-policy_json statement_for(const input& request, const std::string& queue_arn) {
-  return {{"Sid", request.label},
-          {"Effect", "Allow"},
-          {"Principal", {{"AWS", policy_list(request.account_ids, "arn:aws:iam::", ":root")}}},
-          {"Action", policy_list(request.actions, "SQS:", "")},
-          {"Resource", queue_arn}};
+/// The index of the statement with this label, or else the number of statements.
+std::size_t index_of_label(const policy_json& statements, const std::string& label) {
+  const auto found = std::find_if(statements.begin(), statements.end(), [&](const policy_json& statement) {
+    return statement.contains("Sid") && statement["Sid"] == label;
+  });
+  return static_cast<std::size_t>(found - statements.begin());
 }
 
 } // namespace
 
-std::variant<std::string, refusal> policy_after(const input& request, std::string_view current,
-                                                const std::string& queue_arn) {
-  if (auto why = check_permission(request)) return *why;
-  auto policy = current.empty() ? policy_json{{"Version", "2008-10-17"}, {"Id", queue_arn + "/SQSDefaultPolicy"}}
-                                : parse_json(current);
-  if (!policy.is_object())
-    return refusal{fault::invalid_parameter,
-                   "The queue's Policy cannot be edited. Replace it with SetQueueAttributes."};
+edited_policy edit_policy(std::string_view current, const permission& statement) {
+  auto policy = parse_json(current);
+  if (!policy.is_object()) return {policy_problem::not_editable};
   auto& statements = policy["Statement"];
   if (!statements.is_array())
     statements = statements.is_null() ? policy_json::array() : policy_json::array({statements});
-  const auto labelled = std::find_if(statements.begin(), statements.end(), [&](const policy_json& statement) {
-    return statement.contains("Sid") && statement["Sid"] == request.label;
-  });
-  if (request.what == action::add_permission) {
-    if (labelled != statements.end()) return invalid_permission("Label", request.label, "Already exists.");
-    statements.push_back(statement_for(request, queue_arn));
+  const auto index = index_of_label(statements, statement.label);
+  if (statement.actions.empty()) {
+    if (index == statements.size()) return {policy_problem::label_missing};
+    statements.erase(index);
   } else {
-    if (labelled == statements.end())
-      return invalid_permission("Label", request.label, "can't find label on existing policy.");
-    statements.erase(labelled);
+    if (index != statements.size()) return {policy_problem::label_exists};
+    statements.push_back({{"Sid", statement.label},
+                          {"Effect", "Allow"},
+                          {"Principal", {{"AWS", policy_list(statement.account_ids, "arn:aws:iam::", ":root")}}},
+                          {"Action", policy_list(statement.actions, statement.action_prefix, "")},
+                          {"Resource", statement.resource}});
   }
-  return statements.empty() ? std::string{} : policy.dump();
+  return {policy_problem::none, policy.dump(), statements.size()};
+}
+
+std::variant<std::string, refusal> policy_after(const input& request, std::string_view current,
+                                                const std::string& queue_arn) {
+  if (auto why = check_permission(request)) return *why;
+  permission statement{request.label, request.account_ids, request.actions, "SQS:", queue_arn};
+  if (request.what == action::remove_permission) statement.actions.clear();
+  const auto initial = policy_json{{"Version", "2008-10-17"}, {"Id", queue_arn + "/SQSDefaultPolicy"}}.dump();
+  auto edited = edit_policy(current.empty() ? std::string_view{initial} : current, statement);
+  switch (edited.problem) {
+  case policy_problem::not_editable:
+    return refusal{fault::invalid_parameter,
+                   "The queue's Policy cannot be edited. Replace it with SetQueueAttributes."};
+  case policy_problem::label_exists: return invalid_permission("Label", request.label, "Already exists.");
+  case policy_problem::label_missing:
+    return invalid_permission("Label", request.label, "can't find label on existing policy.");
+  case policy_problem::none: break;
+  }
+  return edited.statements == 0 ? std::string{} : std::move(edited.text);
 }
 
 } // namespace burrow::sqs

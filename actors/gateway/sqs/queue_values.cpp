@@ -11,15 +11,11 @@ namespace {
 constexpr std::string_view attribute_prefix = "sqs.";
 /// Precedes the key of a tag that would otherwise look like an attribute.
 constexpr std::string_view escaped_tag_prefix = "sqs.tag.";
-constexpr std::size_t tags_max = 50, tag_key_characters_max = 128, tag_value_characters_max = 256;
+constexpr std::size_t tag_key_characters_max = 128, tag_value_characters_max = 256;
 /// A longer attribute is not split into labels, because it would use too many of them.
 constexpr std::size_t split_bytes_max = 2048;
 
 bool continues_character(char c) { return (static_cast<unsigned char>(c) & 0xC0U) == 0x80U; }
-
-std::size_t characters_in(std::string_view utf8) {
-  return utf8.size() - static_cast<std::size_t>(std::ranges::count_if(utf8, continues_character));
-}
 
 bool names_attribute(std::string_view name) {
   return name.starts_with(attribute_prefix) && !name.starts_with(escaped_tag_prefix);
@@ -56,6 +52,10 @@ bool may_be_labels(const std::string& name, const std::string& value) {
 }
 
 } // namespace
+
+std::size_t characters_in(std::string_view utf8) {
+  return utf8.size() - static_cast<std::size_t>(std::ranges::count_if(utf8, continues_character));
+}
 
 std::string stored_name(std::string_view attribute) { return std::string{attribute_prefix}.append(attribute); }
 

@@ -16,6 +16,10 @@
 
 namespace burrow::sqs {
 
+inline constexpr std::size_t tags_max = 50;
+
+[[nodiscard]] std::size_t characters_in(std::string_view utf8);
+
 /// The name under which an attribute is stored.
 [[nodiscard]] std::string stored_name(std::string_view attribute);
 /// Empty if the attribute is not set.

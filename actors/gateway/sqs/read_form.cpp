@@ -11,7 +11,8 @@
 namespace burrow::sqs {
 namespace {
 
-constexpr std::size_t parameters_max = 2000; ///< ten messages with all their attributes have 500
+constexpr std::size_t parameters_max = 2000;      ///< of SQS: ten messages with all their attributes have 500
+constexpr std::size_t form_parameters_max = 4000; ///< a batch of SNS can have 3100
 
 /// By the number in their names, which may have gaps.
 template <class T>
@@ -54,21 +55,9 @@ class form_reader {
       : in_(into) {}
 
   /// False at the first offence, which is in `wrong`.
-  bool read(std::string_view form) {
-    while (!form.empty()) {
-      const auto end = std::min(form.find('&'), form.size());
-      const auto one = form.substr(0, end);
-      form.remove_prefix(std::min(end + 1, form.size()));
-      if (one.empty()) continue;
-      // (g++ 12 takes find() for one that reads beyond all memory.)
-      const auto equals = static_cast<std::size_t>(std::ranges::find(one, '=') - one.begin());
-      const auto name = percent_decoded(one.substr(0, equals), true);
-      auto value = percent_decoded(one.substr(std::min(equals + 1, one.size())), true);
-      if (!name || !value || !utf8_is_valid(*name) || !utf8_is_valid(*value))
-        return refuse(fault::malformed, "The parameters must be percent-encoded UTF-8.");
-      if (++count_ > parameters_max) return refuse(fault::malformed, "The request has more than 2000 parameters.");
-      if (!parameter(*name, std::move(*value))) return false;
-    }
+  bool read(pairs& parameters) {
+    for (auto& [name, value] : parameters)
+      if (!parameter(name, std::move(value))) return false;
     return true;
   }
 
@@ -154,16 +143,49 @@ class form_reader {
   numbered<std::pair<std::string, std::string>> attributes_, tags_;
   numbered<entry_parts> entries_;
   entry_parts one_;
-  std::size_t count_ = 0;
 };
+
+std::optional<refusal> append_decoded(pairs& out, std::string_view form) {
+  while (!form.empty()) {
+    const auto end = std::min(form.find('&'), form.size());
+    const auto one = form.substr(0, end);
+    form.remove_prefix(std::min(end + 1, form.size()));
+    if (one.empty()) continue;
+    // (g++ 12 takes find() for one that reads beyond all memory.)
+    const auto equals = static_cast<std::size_t>(std::ranges::find(one, '=') - one.begin());
+    auto name = percent_decoded(one.substr(0, equals), true);
+    auto value = percent_decoded(one.substr(std::min(equals + 1, one.size())), true);
+    if (!name || !value || !utf8_is_valid(*name) || !utf8_is_valid(*value))
+      return refusal{fault::malformed, "The parameters must be percent-encoded UTF-8."};
+    if (out.size() == form_parameters_max) return refusal{fault::malformed, "The request has too many parameters."};
+    out.emplace_back(std::move(*name), std::move(*value));
+  }
+  return std::nullopt;
+}
 
 } // namespace
 
+std::variant<pairs, refusal> decode_form(std::string_view query, std::string_view body) {
+  pairs out;
+  out.reserve(8);
+  for (const auto form : {query, body})
+    if (auto why = append_decoded(out, form)) return std::move(*why);
+  return out;
+}
+
 std::variant<input, refusal> read_form(std::string_view query, std::string_view body) {
+  auto decoded = decode_form(query, body);
+  if (auto* const why = std::get_if<refusal>(&decoded)) return std::move(*why);
+  return read_form(std::move(std::get<pairs>(decoded)));
+}
+
+std::variant<input, refusal> read_form(pairs parameters) {
+  if (parameters.size() > parameters_max)
+    return refusal{fault::malformed, "The request has more than 2000 parameters."};
   input out;
   out.xml = true;
   form_reader reader{out};
-  if (!reader.read(query) || !reader.read(body)) return reader.wrong;
+  if (!reader.read(parameters)) return reader.wrong;
   if (reader.action.empty()) return refusal{fault::missing_action, "The request must contain the parameter Action."};
   const auto what = action_named(reader.action);
   if (!what) return refusal{fault::unknown_action, "The parameter Action does not name an SQS action."};

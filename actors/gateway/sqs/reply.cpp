@@ -1,12 +1,13 @@
 #include "actors/gateway/sqs/reply.hpp"
 
-#include "actors/gateway/text/hex.hpp"
 #include "actors/gateway/text/json_write.hpp"
+
+#include <algorithm>
 
 namespace burrow::sqs {
 namespace {
 
-constexpr std::string_view xml_namespace = "http://queue.amazonaws.com/doc/2012-11-05/";
+constexpr std::string_view sqs_namespace = "http://queue.amazonaws.com/doc/2012-11-05/";
 /// SDKs ask again within a fraction of a second unless they are told when.
 constexpr std::string_view retry_after_ms = "1000", retry_after_s = "1";
 
@@ -37,20 +38,25 @@ http_response response(int status, bool xml, std::string body, std::string reque
   return out;
 }
 
-} // namespace
+void add_retry_headers(http_response& out, int refusal_status) {
+  if (out.status != 503) return;
+  out.refusal_status = refusal_status;
+  out.fields.emplace_back("Retry-After", retry_after_s);
+  out.fields.emplace_back("x-amz-retry-after", retry_after_ms);
+}
 
-std::string uuid_of(std::uint64_t high, std::uint64_t low) {
-  std::string out;
-  out.reserve(36);
-  append_hex(out, high >> 32, 8);
-  for (const auto part : {high >> 16, high, low >> 48}) {
-    out += '-';
-    append_hex(out, part, 4);
-  }
-  out += '-';
-  append_hex(out, low, 12);
+std::string_view side_of(int status) { return status >= 500 ? "Receiver" : "Sender"; }
+
+/// A message may quote a part of the request, which can have characters that XML does not allow.
+std::string printable_message(std::string_view text) {
+  std::string out{text};
+  if (!aws::is_text(text))
+    std::ranges::replace_if(
+        out, [](unsigned char c) { return c < 0x20 || c >= 0x80; }, '?');
   return out;
 }
+
+} // namespace
 
 std::string uuid_of(std::string_view request_id) {
   const auto hash = hash_of(request_id);
@@ -60,13 +66,22 @@ std::string uuid_of(std::string_view request_id) {
 reply::reply(const input& to)
     : xml_(to.xml)
     , action_(facts_of(to.what).name) {
-  if (xml_) {
-    out_ = "<" + action_ + "Response xmlns=\"";
-    out_ += xml_namespace;
-    out_ += "\"><" + action_ + "Result>";
-  } else {
+  if (xml_)
+    begin_document(sqs_namespace);
+  else
     out_ = "{";
-  }
+}
+
+reply::reply(std::string_view action, std::string_view xml_namespace, bool has_result)
+    : xml_(true)
+    , action_(action)
+    , has_result_(has_result) {
+  begin_document(xml_namespace);
+}
+
+void reply::begin_document(std::string_view xml_namespace) {
+  out_.append("<").append(action_).append("Response xmlns=\"").append(xml_namespace).append("\">");
+  if (has_result_) open(action_ + "Result");
 }
 
 void reply::name(std::string_view text) {
@@ -166,40 +181,35 @@ http_response reply::done(std::string_view request_id) {
     out_ += '}';
     return response(200, false, std::move(out_), std::move(id));
   }
-  out_ += "</" + action_ + "Result>"; // also where nothing is in it: clients look for it
+  if (has_result_) close(action_ + "Result");
   out_ += "<ResponseMetadata><RequestId>" + id + "</RequestId></ResponseMetadata></" + action_ + "Response>";
   return response(200, true, std::move(out_), std::move(id));
 }
 
+http_response error_document(const query_error& why, std::string_view request_id) {
+  auto id = uuid_of(request_id);
+  std::string body = "<ErrorResponse xmlns=\"";
+  body.append(why.xml_namespace).append("\"><Error><Type>").append(side_of(why.status));
+  body.append("</Type><Code>").append(why.code).append("</Code><Message>");
+  xml_text(body, printable_message(why.message));
+  body.append(why.xml_namespace == sqs_namespace ? "</Message><Detail/>" : "</Message>");
+  body.append("</Error><RequestId>").append(id).append("</RequestId></ErrorResponse>");
+  auto out = response(why.status, true, std::move(body), std::move(id));
+  add_retry_headers(out, why.refusal_status);
+  return out;
+}
+
 http_response refused(const refusal& why, bool xml, std::string_view request_id) {
   const auto& names = names_of(why.why);
-  const std::string_view side = names.status >= 500 ? "Receiver" : "Sender";
-  auto id = uuid_of(request_id);
-  std::string body;
-  if (xml) {
-    body = "<ErrorResponse xmlns=\"";
-    body += xml_namespace;
-    body += "\"><Error><Type>";
-    body += side;
-    body += "</Type><Code>";
-    body += names.code;
-    body += "</Code><Message>";
-    xml_text(body, why.text);
-    body += "</Message><Detail/></Error><RequestId>" + id + "</RequestId></ErrorResponse>";
-  } else {
-    body = "{\"__type\":\"";
-    body += names.type;
-    body += "\",\"message\":";
-    json_string(body, why.text);
-    body += "}";
-  }
-  auto out = response(names.status, xml, std::move(body), std::move(id));
-  if (!xml) out.fields.emplace_back("x-amzn-query-error", std::string{names.code} + ";" + std::string{side});
-  if (names.status == 503) {
-    out.refusal_status = why.refusal_status;
-    out.fields.emplace_back("Retry-After", retry_after_s);
-    out.fields.emplace_back("x-amz-retry-after", retry_after_ms);
-  }
+  if (xml) return error_document({sqs_namespace, names.code, names.status, why.text, why.refusal_status}, request_id);
+  std::string body = "{\"__type\":\"";
+  body += names.type;
+  body += "\",\"message\":";
+  json_string(body, why.text);
+  body += "}";
+  auto out = response(names.status, false, std::move(body), uuid_of(request_id));
+  out.fields.emplace_back("x-amzn-query-error", std::string{names.code}.append(";").append(side_of(names.status)));
+  add_retry_headers(out, why.refusal_status);
   return out;
 }
 

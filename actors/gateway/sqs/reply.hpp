@@ -1,6 +1,7 @@
 // Writes an answer in the protocol of its request: JSON, or XML whose lists have no element of their own.
 #pragma once
 
+#include "actors/gateway/api/aws/identifiers.hpp"
 #include "actors/gateway/api/http.hpp"
 #include "actors/gateway/sqs/input.hpp"
 
@@ -12,7 +13,10 @@ namespace burrow::sqs {
 
 class reply {
  public:
+  /// In XML it has a result element even if that stays empty, because clients look for it.
   explicit reply(const input& to);
+  /// XML for another service.
+  reply(std::string_view action, std::string_view xml_namespace, bool has_result);
 
   void text(std::string_view name, std::string_view value);
   void number(std::string_view name, std::int64_t value);
@@ -35,19 +39,30 @@ class reply {
   [[nodiscard]] http_response done(std::string_view request_id);
 
  private:
+  void begin_document(std::string_view xml_namespace);
   void name(std::string_view text);
   void open(std::string_view element);
   void close(std::string_view element);
 
   const bool xml_;
   const std::string action_;
+  const bool has_result_ = true;
   std::string out_;
 };
+
+/// An error of the Query protocol.
+struct query_error {
+  std::string_view xml_namespace, code;
+  int status = 400;
+  std::string_view message;
+  int refusal_status = 0; ///< as in http_response
+};
+[[nodiscard]] http_response error_document(const query_error& why, std::string_view request_id);
 
 /// The refusal of a whole request.
 [[nodiscard]] http_response refused(const refusal& why, bool xml, std::string_view request_id);
 /// A request id as clients of this API know them: a UUID, the same for the same id.
 [[nodiscard]] std::string uuid_of(std::string_view request_id);
-[[nodiscard]] std::string uuid_of(std::uint64_t high, std::uint64_t low);
+using aws::uuid_of;
 
 } // namespace burrow::sqs

@@ -1,8 +1,10 @@
 // Sending and receiving (proto/api/sqs.md sections 5.1, 5.2 and 5.4).
+#include "actors/gateway/api/aws/envelope.hpp"
 #include "actors/gateway/api/guarded_request.hpp"
 #include "actors/gateway/sqs/conversation.hpp"
 #include "actors/gateway/sqs/fifo.hpp"
 #include "actors/gateway/text/base64.hpp"
+#include "actors/gateway/text/json_scan.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -94,6 +96,7 @@ class send_messages final : public message_conversation {
       made.body_hash = hash_of(one.body);
       sent_.push_back({i, std::move(digest), out->bodies.emplace_back(std::move(one.body)), body_size});
       insert.items.push_back(std::move(made));
+      if (known.value.rules.is_topic()) out->filter_attributes.push_back(aws::for_filters(one.attributes));
     }
     if (insert.items.empty()) return nullptr;
     out->what = std::move(insert);
@@ -176,7 +179,7 @@ class send_messages final : public message_conversation {
     to.text("MD5OfMessageBody", sent_[n].digest);
     if (!from.attributes.empty()) to.text("MD5OfMessageAttributes", with_.digests.of(from.attributes));
     if (!from.system.empty()) to.text("MD5OfMessageSystemAttributes", with_.digests.of(from.system));
-    if (is_fifo(queue_)) to.text("SequenceNumber", sequence_number(came_.items[n].place));
+    if (is_fifo(queue_)) to.text("SequenceNumber", aws::sequence_number(came_.items[n].place));
   }
 
   const bool batch_;
@@ -250,8 +253,10 @@ class receive_messages final : public message_conversation {
   void answer_one(reply& to, const queue::message& m, shard_id shard, std::string_view stored, instant now) const {
     auto kept = attributes_of(m.attributes, stored);
     auto body = m.client_body(stored);
-    std::string coded;
-    if (!is_text(body)) { // sent natively
+    std::string published, coded;
+    if (const auto& origin = m.attributes.topic; origin && render_copy(*origin, body, kept.sent, published))
+      body = published;
+    if (!is_text(body)) { // sent natively, or published with raw delivery
       base64_append(coded, body);
       body = coded;
       if (std::ranges::find(kept.sent, "body-encoding", &typed_value::name) == kept.sent.end()) {
@@ -271,6 +276,22 @@ class receive_messages final : public message_conversation {
     if (!to.is_xml()) to.begin_object("MessageAttributes");
     for (const auto& x : kept.sent) answer_attribute(to, x);
     if (!to.is_xml()) to.end_object("MessageAttributes");
+  }
+
+  /// Writes the body that a copy from an SNS topic has in a queue. An envelope takes over the attributes. False: the
+  /// body is the stored one.
+  bool render_copy(const queue::topic_origin& origin, std::string_view body, std::vector<typed_value>& attributes,
+                   std::string& out) const {
+    auto chosen = origin.has(queue::topic_flag::structured) ? aws::structured_text(body, "sqs") : std::nullopt;
+    // An import can give any body the record of a topic.
+    if (origin.has(queue::topic_flag::enveloped) && utf8_is_valid(body)) {
+      const auto fields = aws::notification_of(origin, chosen ? std::string_view{*chosen} : body,
+                                               {by_.names.region, by_.names.account}, by_.base_url);
+      out = aws::render_envelope(fields, std::exchange(attributes, {}));
+      return true;
+    }
+    if (chosen) out = std::move(*chosen);
+    return chosen.has_value();
   }
 
   static void answer_attribute(reply& to, const typed_value& x) {
@@ -302,10 +323,11 @@ class receive_messages final : public message_conversation {
     add("ApproximateReceiveCount", std::to_string(m.dead_letter ? m.claims_total : m.claims));
     add("ApproximateFirstReceiveTimestamp", std::to_string((m.first_claimed == no_instant ? now : m.first_claimed).ms));
     add("AWSTraceHeader", trace);
-    add("MessageGroupId", m.attributes.group);
+    const bool is_from_fifo_topic = m.attributes.topic && m.attributes.topic->has(queue::topic_flag::sequenced);
+    if (is_fifo(queue_) || !is_from_fifo_topic) add("MessageGroupId", m.attributes.group);
     if (is_fifo(queue_)) {
       add("MessageDeduplicationId", m.attributes.producer);
-      add("SequenceNumber", sequence_number(m.place));
+      add("SequenceNumber", aws::sequence_number(m.place));
     }
     if (m.dead_letter) add("DeadLetterQueueSourceArn", by_.names.arn_of(m.dead_letter->queue));
     return out;

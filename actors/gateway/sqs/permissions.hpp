@@ -1,0 +1,29 @@
+// Edits the statements of an access policy, for AddPermission and RemovePermission of SQS and SNS.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace burrow::sqs {
+
+struct permission {
+  std::string label;
+  std::vector<std::string> account_ids;
+  std::vector<std::string> actions; ///< empty: the statement with this label is to be removed
+  std::string action_prefix;        ///< the service and a colon
+  std::string resource;
+};
+
+enum class policy_problem : std::uint8_t { none, not_editable, label_exists, label_missing };
+
+struct edited_policy {
+  policy_problem problem = policy_problem::none;
+  std::string text{};
+  std::size_t statements = 0;
+};
+
+[[nodiscard]] edited_policy edit_policy(std::string_view current, const permission& statement);
+
+} // namespace burrow::sqs

@@ -1,0 +1,119 @@
+#include "actors/gateway/sqs/sns/request.hpp"
+
+#include "actors/gateway/sqs/sigv4.hpp"
+#include "actors/gateway/sqs/sigv4_canonical.hpp"
+#include "actors/gateway/text/json_scan.hpp"
+
+#include <algorithm>
+
+namespace burrow::sns {
+namespace {
+
+/// arn:PARTITION:SERVICE:REGION:ACCOUNT:RESOURCE. Any partition and region will do, as for SQS.
+struct arn_parts {
+  explicit arn_parts(std::string_view text)
+      : elements(std::ranges::count(text, ':') + 1) {
+    const bool is_arn = sqs::take_until(text, ':') == "arn";
+    sqs::take_until(text, ':');
+    service = sqs::take_until(text, ':');
+    if (!is_arn) service = {};
+    sqs::take_until(text, ':');
+    account = sqs::take_until(text, ':');
+    resource = text;
+  }
+
+  std::ptrdiff_t elements;
+  std::string_view service, account, resource;
+};
+
+checked<arn_parts> sns_arn_in(const request& r, std::string_view parameter) {
+  const auto text = r.form.find(parameter);
+  if (!text) return missing_parameter(parameter);
+  const arn_parts arn{*text};
+  if (arn.elements < 6)
+    return invalid_parameter(parameter, "An ARN must have at least 6 elements, not " + std::to_string(arn.elements));
+  if (arn.service != "sns") return invalid_parameter(parameter);
+  return arn;
+}
+
+} // namespace
+
+std::string request::user_id() const {
+  if (by.names.is_anonymous) return "anonymous";
+  auto read = sqs::read_signature(http);
+  auto* const verified = std::get_if<sqs::signature>(&read);
+  return verified != nullptr ? std::move(verified->id) : by.sender;
+}
+
+std::string request::user_arn() const { return "arn:aws:iam::" + by.names.account + ":user/" + user_id(); }
+
+http_response request::no_result() const {
+  return sqs::reply{form.text("Action"), sns_namespace, false}.done(http.request_id);
+}
+
+http_response request::text_result(std::string_view name, std::string_view value) const {
+  auto out = result();
+  out.text(name, value);
+  return out.done(http.request_id);
+}
+
+http_response request::attributes_result(const sqs::pairs& attributes) const {
+  auto out = result();
+  out.begin_object("Attributes");
+  for (const auto& [name, value] : attributes) {
+    out.begin_item("entry");
+    out.text("key", name);
+    out.text("value", value);
+    out.end_item("entry");
+  }
+  out.end_object("Attributes");
+  return out.done(http.request_id);
+}
+
+checked<std::string> topic_in(const request& r, std::string_view parameter) {
+  auto read = sns_arn_in(r, parameter);
+  if (auto* const why = std::get_if<refusal>(&read)) return std::move(*why);
+  const auto& arn = std::get<arn_parts>(read);
+  if (arn.resource.starts_with("endpoint/") || arn.resource.starts_with("app/"))
+    return not_offered(parameter, "mobile push notifications");
+  if (!aws::is_topic_name(arn.resource)) return invalid_parameter(parameter);
+  if (!r.by.names.is_own(arn.account)) return topic_not_found();
+  return std::string{arn.resource};
+}
+
+checked<subscription_name> subscription_in(const request& r) {
+  auto read = sns_arn_in(r, "SubscriptionArn");
+  if (auto* const why = std::get_if<refusal>(&read)) return std::move(*why);
+  auto& arn = std::get<arn_parts>(read);
+  if (arn.elements == 6) return invalid_parameter("SubscriptionId");
+  const auto topic = sqs::take_until(arn.resource, ':');
+  if (!aws::is_topic_name(topic)) return invalid_parameter("SubscriptionArn");
+  if (!r.by.names.is_own(arn.account)) return subscription_not_found();
+  const auto id = aws::parse_uuid(arn.resource);
+  return subscription_name{std::string{topic}, id ? id->text26() : std::string{}};
+}
+
+bool is_foreign_queue(const request& r, std::string_view arn) {
+  const arn_parts parts{arn};
+  return parts.service == "sqs" && sqs::is_queue_name(parts.resource) && sqs::is_account_number(parts.account) &&
+         !r.by.names.is_own(parts.account);
+}
+
+step read_topic(const request& r, std::string_view topic, std::function<step(const queue::settings_answer&)> then,
+                refusal missing) {
+  return perform<queue::settings_answer>(
+      r.queue_of(topic), queue::get_settings{},
+      [next = std::move(then), why = std::move(missing)](const queue::settings_answer& found) {
+        return found.value.rules.is_topic() ? next(found) : step{why};
+      });
+}
+
+bool is_json_object(std::string_view text) { return json_scan{text}.take('{') && json_is_valid(text); }
+
+bool is_same_value(std::string_view a, std::string_view b) {
+  return a == b || (is_json_object(a) && is_json_object(b) && json_compact(a) == json_compact(b));
+}
+
+bool is_no_policy(std::string_view value) { return value.empty() || is_same_value(value, "{}"); }
+
+} // namespace burrow::sns
