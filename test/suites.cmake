@@ -58,7 +58,7 @@ if(BURROW_SANITIZE)
   set(sanitizers ASAN_OPTIONS=detect_leaks=1:strict_string_checks=1:check_initialization_order=1
     UBSAN_OPTIONS=print_stacktrace=1)
   burrow_cpp_tests(asan 3 ${sanitizers} BURROW_SEED_PERCENT=10)
-  foreach(dialect native sqs zaqar)
+  foreach(dialect native sqs sns zaqar)
     burrow_test(conformance_${dialect} PART asan COST 200 ALONE
       ENVIRONMENT ${sanitizers} BURROW_BINARY=${PROJECT_BINARY_DIR}/burrow
       COMMAND test/support/no_sanitizer_report.sh test/conformance/${dialect}/run)
@@ -147,6 +147,7 @@ foreach(corner ${corners})
     burrow_test(${dialect}:${corner} PART ${conformance_part} COST 120 HEAVY
       COMMAND test/conformance/${dialect}/run --matrix ${corner})
   endforeach()
+  burrow_test(sns:${corner} PART ${conformance_part} COST 10 COMMAND test/conformance/sns/run --matrix ${corner})
   burrow_test(zaqar:${corner} PART ${conformance_part} COST 20 COMMAND test/conformance/zaqar/run --matrix ${corner})
   # scenarios/all runs every scenario in the plain corner.
   if(NOT corner STREQUAL "plain")
@@ -219,6 +220,8 @@ burrow_test(job_clients PART clients COST 90 COMMAND python3 test/node/job_clien
 burrow_test(job_clients PART timing COST 240 ALONE COMMAND python3 test/node/job_clients_test.py --timing)
 burrow_test(workers PART clients COST 200 ALONE COMMAND python3 test/node/workers_test.py --full)
 burrow_test(workers PART timing COST 90 ALONE COMMAND python3 test/node/workers_test.py --timing)
+burrow_test(sns_full PART clients COST 90 COMMAND test/conformance/sns/run --full)
+burrow_test(sns_full_keys PART clients COST 90 COMMAND test/conformance/sns/run --full --matrix keys)
 burrow_test(javascript PART clients COST 30 COMMAND test/conformance/sqs/run --only javascript)
 burrow_test(install PART package COST 900 ALONE COMMAND python3 test/node/package_test.py)
 burrow_test(chart PART kubernetes COST 900 ALONE COMMAND python3 test/deploy/kubernetes_test.py)

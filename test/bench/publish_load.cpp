@@ -4,7 +4,8 @@
 // usage: bench_publish_load KIND TARGET PORT[,PORT...] CONNECTIONS WINDOW SECONDS SIZE [NAME=NUMBER...]
 //   KIND and TARGET: http or http-batch and /v1.0/ACCOUNT/QUEUE; amqp, sqs or sqs-batch and a queue; nats and a
 //   subject; redis and a stream. http-take and sqs-take take ten and acknowledge them in turn, from a queue that has
-//   enough. CONNECTIONS are spread over the ports of 127.0.0.1, WINDOW requests in flight on each (take: 1).
+//   enough. sns publishes to the ARN of a topic.
+//   CONNECTIONS are spread over the ports of 127.0.0.1, WINDOW requests in flight on each (take: 1).
 //   messages=N     ends after so many
 //   rate=N         sends so many a second, evenly
 //   queues=N       spreads them over so many queues (http)
@@ -65,6 +66,7 @@ std::unique_ptr<dialect> make_dialect(const options& o, std::size_t who) {
   if (o.kind == "amqp") return std::make_unique<amqp_dialect>(o.target, o.size);
   if (o.kind == "nats") return std::make_unique<nats_dialect>(o.target, o.size, who);
   if (o.kind == "sqs") return std::make_unique<sqs_sender>(o.target, o.size, who);
+  if (o.kind == "sns") return std::make_unique<sns_publisher>(o.target, o.size, who);
   if (o.kind == "http-take" || o.kind == "sqs-take")
     return std::make_unique<taker>(o.target, who, o.kind.starts_with("sqs"));
   if (o.kind == "http-batch" || o.kind == "sqs-batch")

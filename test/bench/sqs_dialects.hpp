@@ -39,6 +39,19 @@ class sqs_sender final : public http_dialect {
   }
 };
 
+/// Publishes to the topic with this ARN.
+class sns_publisher final : public http_dialect {
+ public:
+  using http_dialect::http_dialect;
+  void ask(std::string& out, std::uint64_t) override {
+    const auto form = "Action=Publish&Version=2010-03-31&TopicArn=" + path() + "&Message=" + body();
+    out += "POST / HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/x-www-form-urlencoded\r\n"
+           "X-Amz-Date: 20261222T000000Z\r\nAuthorization: AWS4-HMAC-SHA256 Credential=any/20261222/us-east-1/sns/"
+           "aws4_request, SignedHeaders=content-type;host;x-amz-date, Signature=0\r\nContent-Length: " +
+           std::to_string(form.size()) + "\r\n\r\n" + form;
+  }
+};
+
 /// Ten messages a request.
 class batch_sender final : public http_dialect {
  public:

@@ -54,12 +54,19 @@ def imports_without_version_6(member, account):
                  all(done.stdout == 'imported 1 message\n' and 'was not kept' in done.stderr for done in plain), plain)
 
 
+def sns_call(member, action):
+    return member.client().call('GET', f'/?Action={action}&Name=events')
+
+
 def upgrade(c, name):
     replace(c, c[0], BINARY)
     refused = cli(c[0], 'upgrade', 'finalize', '--yes')
     checks.check('finalize names a node of 0.2.0', refused.returncode == 5 and 'n2 runs 0.2.0' in refused.stderr, refused)
     use_version_5(c, name + '-mixed')
     imports_without_version_6(c[0], name + '-imported')
+    refusal = sns_call(c[0], 'CreateTopic')
+    checks.check('SNS waits for the upgrade', refusal.status == 503 and b'upgrade finalize' in refusal.body, refusal.body)
+    checks.check('STS does not', sns_call(c[0], 'GetCallerIdentity').status == 200)
     replace(c, c[1], BINARY)
     replace(c, c[2], BINARY)
     use_version_5(c, name + '-pending')
@@ -91,6 +98,7 @@ def main(old_program):
         checks.check('every shard has switched', all(OLD_VERSION not in machines(m) and NEW_VERSION in machines(m)
                                                      for m in c.members))
         use_version_5(c, 'new')
+        c.wait(lambda: sns_call(c[0], 'CreateTopic').status == 200, 60, 'a topic')
         for name in ('old', 'first-mixed', 'first-pending', 'back'):
             for queue in ('wide', 'source', 'copies'):
                 taken = c[2].client().call('DELETE', f'/v1.0/{name}/{queue}?detail=body&limit=10')

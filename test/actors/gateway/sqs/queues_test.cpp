@@ -90,9 +90,9 @@ TEST_CASE("attributes of a queue are read, counters only if they are wanted") {
   CHECK(shows(client.ask(client.json("GetQueueAttributes", unknown), {settings_of_queue()}), "InvalidAttributeName"));
 }
 
-operation_result page_of(const std::vector<std::string>& names, bool more) {
+operation_result page_of(const std::vector<std::string>& queue_names, bool more) {
   queue::queues_answer out;
-  for (const auto& name : names) {
+  for (const auto& name : queue_names) {
     queue::queue_summary q;
     q.name = name;
     q.has_settings = !name.starts_with("native");
