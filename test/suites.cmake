@@ -174,6 +174,7 @@ foreach(suite backup bad_input cli cluster floods identity isolation metrics zon
   burrow_test(${suite} PART timing COST 150 ALONE ENVIRONMENT ${environment_${suite}}
     COMMAND python3 test/node/${suite}_test.py --timing)
 endforeach()
+burrow_test(topics PART timing COST 30 ALONE COMMAND python3 test/node/topics_test.py --timing)
 burrow_test(partitions PART timing COST 60 ALONE COMMAND python3 test/node/partitions_test.py --full --timing)
 burrow_test(conformance PART timing COST 60 ALONE COMMAND test/conformance/native/run --timing
   --only waiting: --only classic: --only expiry: --only bounds: --only streams: --only restart:)
@@ -185,7 +186,7 @@ foreach(suite account_limits addresses import partition_tools pinned_leader prod
   burrow_test(${suite} PART scenarios COST 90 COMMAND python3 test/node/${suite}_test.py --full)
 endforeach()
 foreach(suite arrivals backup_damage backup_s3 discards empty_pages explanations foreign_cluster inserts layout_repair
-    partition_limits)
+    partition_limits topics)
   burrow_test(${suite} PART scenarios COST 90 COMMAND python3 test/node/${suite}_test.py --full)
 endforeach()
 # The first run of these builds 0.2.0 from git.

@@ -2,6 +2,24 @@
 
 namespace burrow {
 
+namespace {
+
+std::string_view store_error_name(errc code) {
+  switch (code) {
+  case errc::not_here: return "not-here";
+  case errc::corrupt: return "corrupt";
+  case errc::too_large: return "too-large";
+  case errc::malformed: return "malformed";
+  case errc::io_failed: return "io-failed";
+  case errc::lost_writes: return "lost-writes";
+  case errc::config_invalid: return "config-invalid";
+  case errc::sync_failed: return "sync-failed";
+  default: return "unnamed";
+  }
+}
+
+} // namespace
+
 std::string_view to_string(errc code) {
   switch (code) {
     case errc::ok: return "ok";
@@ -55,16 +73,12 @@ std::string_view to_string(errc code) {
     case errc::too_many_waiters: return "too-many-waiters";
     case errc::timed_out: return "timed-out";
     case errc::quota_contended: return "quota-contended";
-    case errc::not_here: return "not-here";
-    case errc::corrupt: return "corrupt";
-    case errc::too_large: return "too-large";
-    case errc::malformed: return "malformed";
-    case errc::io_failed: return "io-failed";
-    case errc::lost_writes: return "lost-writes";
-    case errc::config_invalid: return "config-invalid";
-    case errc::sync_failed: return "sync-failed";
+    // clang-format off
+    case errc::not_here: case errc::corrupt: case errc::too_large: case errc::malformed: case errc::io_failed:
+    case errc::lost_writes: case errc::config_invalid: case errc::sync_failed: break;
+      // clang-format on
   }
-  return "unnamed";
+  return store_error_name(code);
 }
 
 } // namespace burrow

@@ -146,18 +146,12 @@ problem_type problem_of(errc code) {
     case errc::schedule_not_found: return schedule_not_found;
     case errc::too_many_copies: return batch_too_large;
     case errc::invalid_settings: return invalid_settings;
-    case errc::is_topic:
-    case errc::not_a_topic:
-    case errc::queue_not_empty:
-    case errc::group_required:
-    case errc::partitioned:
     case errc::invalid_parameter: return invalid_parameter;
     case errc::invalid_name: return invalid_name;
     case errc::invalid_cursor: return invalid_cursor;
     case errc::malformed: return invalid_json;
     case errc::not_leader:
     case errc::transferring: return no_leader;
-    case errc::topic_changed:
     case errc::moved: case errc::behind:
     case errc::busy: return overloaded;
     case errc::no_space: return no_space;
@@ -168,13 +162,13 @@ problem_type problem_of(errc code) {
     case errc::quota_contended: return overloaded;
     case errc::session_lost:
     case errc::unknown_outcome: return commit_unknown;
-    case errc::ok:
-    case errc::not_here:
-    case errc::corrupt:
-    case errc::io_failed:
-    case errc::lost_writes:
-    case errc::config_invalid:
-    case errc::sync_failed: return internal;
+    // clang-format off
+    case errc::topic_changed: return overloaded;
+    case errc::group_required: case errc::partitioned: case errc::is_topic: case errc::not_a_topic:
+    case errc::queue_not_empty: return invalid_parameter;
+    case errc::ok: case errc::not_here: case errc::corrupt: case errc::io_failed: case errc::lost_writes:
+    case errc::config_invalid: case errc::sync_failed: return internal;
+      // clang-format on
   }
   return internal;
 }

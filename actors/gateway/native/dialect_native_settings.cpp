@@ -65,11 +65,11 @@ std::string partition_conflict(std::string_view name, const queue::configure& ch
 /// Why the queue refused a change, if the setting `topic` is the reason.
 std::optional<problem> topic_conflict(errc code) {
   if (code != errc::is_topic && code != errc::not_a_topic && code != errc::queue_not_empty) return std::nullopt;
-  const std::string conflict =
-      code == errc::is_topic      ? "A topic cannot have partitions."
-      : code == errc::not_a_topic ? "The queue must remain a topic while it has subscriptions with a filter or from "
-                                    "SNS. Delete them first, or keep topic = true."
-                                  : "Only an empty queue can become a topic. Take or purge its messages first.";
+  const std::string conflict = code == errc::is_topic ? "A topic cannot have partitions."
+                               : code == errc::not_a_topic
+                                   ? "The queue must remain a topic while it has subscriptions with a filter or from "
+                                     "SNS. Delete them first, or keep topic = true."
+                                   : "Only an empty queue can become a topic. Take or purge its messages first.";
   auto out = conflicting_setting("/topic", conflict);
   out.detail = conflict;
   return out;

@@ -47,7 +47,8 @@ class topic_target_check final : public dispatcher_job {
 } // namespace
 
 error topic_cannot_receive(const std::string& name) {
-  return {errc::is_topic, "The queue " + name + " is a topic. It accepts only inserts, and no messages that come from " +
+  return {errc::is_topic, "The queue " + name +
+                              " is a topic. It accepts only inserts, and no messages that come from " +
                               "another queue. Choose an ordinary queue."};
 }
 

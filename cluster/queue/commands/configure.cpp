@@ -82,7 +82,7 @@ void store_settings(work& w, queue_state& q, const settings& next) {
   if (next.rules.dead_letter != r.rules.dead_letter && r.moves.lined > 0) w.edit_shard().line_moves = true;
   adapt_rate(r, next.rules, w.now());
   r.rules = next.rules;
-  if (!r.rules.is_topic()) r.topic = {};
+  if (!r.rules.is_topic()) r.incarnation.topic = {};
   if (regroups) begin_regroup(w, q, was);
   if (other) {
     q.shown += r.takeable();
@@ -99,7 +99,7 @@ void delete_queue(work& w, queue_state& q) {
   erase_discards(q);
   q.record.rules = {};
   q.record.rate = {};
-  q.record.topic = {};
+  q.record.incarnation.topic = {};
   q.record.settings_revision = q.record.incarnation.created = 0;
   q.changed = true;
 }

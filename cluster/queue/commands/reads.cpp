@@ -146,7 +146,7 @@ queue_summary summary_of(const queue_state& q) {
   s.has_settings = q.record.has_settings();
   s.is_delivery_queue = q.record.fanout.is_delivery;
   if (s.is_delivery_queue) s.delivery = health_of(q.record);
-  if (q.record.rules.is_topic()) s.topic = q.record.topic;
+  if (q.record.rules.is_topic()) s.topic = q.record.incarnation.topic;
   s.schedules = static_cast<std::uint32_t>(q.record.schedules.count);
   s.subscriptions = static_cast<std::uint32_t>(q.record.fanout.subscribers.size());
   const queue_partition& own = q.record.partition;
@@ -290,7 +290,7 @@ bool is_listed(work& w, const queue_record& r, const list_queues& what) {
   // Before that version the leader adds its own counts to the result, and needs to know what kind of queue each is.
   if (what.include_discards && (!r.discards.counts.empty() || (r.has_settings() && w.version() < version_discards)))
     return true;
-  if (what.include_discards && r.topic != topic_counts{}) return true;
+  if (what.include_discards && r.incarnation.topic != topic_counts{}) return true;
   return r.messages() > 0 ||
          (what.include_empty && (r.has_settings() || r.fanout.is_used() || r.schedules.count > 0)) ||
          (what.include_tombstones && r.partition.has_layout());

@@ -106,6 +106,7 @@ struct retention_change {
 struct queue_incarnation {
   std::uint64_t created = 0; ///< first revision of the settings; 0 = none, or older than version_existence
   place purged;              ///< while messages are moving: those below this place were purged, and must not return
+  topic_counts topic{};      ///< empty unless the queue is a topic
   bool operator==(const queue_incarnation&) const = default;
 };
 
@@ -225,7 +226,6 @@ struct queue_record {
   queue_discards discards;
   queue_rate rate;
   queue_schedules schedules;
-  topic_counts topic;
   bool operator==(const queue_record&) const = default;
   [[nodiscard]] std::uint64_t messages() const { return visible + delayed + claimed; }
   [[nodiscard]] bool has_settings() const { return settings_revision != 0; }
@@ -268,7 +268,6 @@ struct queue_record {
     r.discards = discards;
     r.rate = rate;
     r.schedules = schedules;
-    r.topic = topic;
     r.bytes = moves.moving_bytes;
     r.moves = moves;
     r.surcharge = surcharge;

@@ -230,12 +230,11 @@ std::string encode(const stored_subscription& x) {
   const auto backoff_retries = r.options.retry ? r.options.retry->backoff_retries : std::nullopt;
   std::string bytes;
   byte_writer out(bytes);
-  out.u8(static_cast<std::uint8_t>((r.confirmed ? is_confirmed : 0) | (r.options.post_data ? has_post_data : 0) |
-                                   (r.options.retry ? has_retry_policy : 0) | (r.last_attempt ? has_attempt : 0) |
-                                   (has_own_controls ? has_controls : 0) |
-                                   (r.recent_attempts.empty() ? 0 : has_recent_attempts) |
-                                   (has_own_topic_options ? has_topic_options : 0) |
-                                   (backoff_retries ? has_backoff_retries : 0)));
+  out.u8(static_cast<std::uint8_t>(
+      (r.confirmed ? is_confirmed : 0) | (r.options.post_data ? has_post_data : 0) |
+      (r.options.retry ? has_retry_policy : 0) | (r.last_attempt ? has_attempt : 0) |
+      (has_own_controls ? has_controls : 0) | (r.recent_attempts.empty() ? 0 : has_recent_attempts) |
+      (has_own_topic_options ? has_topic_options : 0) | (backoff_retries ? has_backoff_retries : 0)));
   for (const std::uint64_t n :
        {x.number, std::uint64_t{x.fallback_ttl_s}, ms(r.created), static_cast<std::uint64_t>(r.ttl.count()),
         ms(r.expires), ms(r.previous_secret_expires)})

@@ -166,7 +166,7 @@ void write_version_5_fields(byte_writer& out, const queue_record& x) {
   if (x.rate.debt != 0) write_rate(out, x.rate);
   if (x.schedules.count > 0) write_schedule_counts(out, x.schedules);
   if (x.retrying > 0) write_retrying(out, x.retrying);
-  if (x.topic != topic_counts{}) write_topic_counts(out, x.topic);
+  if (x.incarnation.topic != topic_counts{}) write_topic_counts(out, x.incarnation.topic);
   if (x.fanout.is_used()) write_fanout(out, x.fanout);
 }
 
@@ -179,7 +179,7 @@ bool read_version_5_fields(byte_reader& in, queue_record& x) {
   if (is_next(in, rate_marker) && !read_rate(in, x.rate)) return false;
   if (is_next(in, schedules_marker) && !read_schedule_counts(in, x.schedules)) return false;
   if (is_next(in, retrying_marker) && !read_retrying(in, x.retrying)) return false;
-  if (is_next(in, topic_marker) && !read_topic_counts(in, x.topic)) return false;
+  if (is_next(in, topic_marker) && !read_topic_counts(in, x.incarnation.topic)) return false;
   return !in.ok() || in.left() == 0 || read_fanout(in, x.fanout);
 }
 

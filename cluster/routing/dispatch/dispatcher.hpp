@@ -101,7 +101,9 @@ class dispatcher {
   }
   [[nodiscard]] bool has_effects() const { return !effects_.empty(); }
   /// Whether run_router() has work. Parts that fail at once can cause more, so the caller decides when to go on.
-  [[nodiscard]] bool has_router_work() const { return (has_routed_ && router_.has_effects()) || publisher_.has_effects(); }
+  [[nodiscard]] bool has_router_work() const {
+    return (has_routed_ && router_.has_effects()) || publisher_.has_effects();
+  }
   void run_router();
   /// When to call tick(); no_instant = never.
   [[nodiscard]] instant next_deadline() const;

@@ -84,8 +84,7 @@ field_problem read_ttl_field(std::string_view json, subscription_fields& out) {
 
 /// The policy can also be given as a string that contains it.
 field_problem read_filter_field(std::string_view json, subscription_fields& out) {
-  if (json != "null" && !json.starts_with('{') && !json.starts_with('"'))
-    return field_must_be("filter", "an object");
+  if (json != "null" && !json.starts_with('{') && !json.starts_with('"')) return field_must_be("filter", "an object");
   const std::string text = json == "null" ? "" : json.starts_with('"') ? json_unquoted(json) : json_compact(json);
   out.filter = filters::is_empty_policy(text) ? std::string{} : text;
   return std::nullopt;

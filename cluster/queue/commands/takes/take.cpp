@@ -155,7 +155,8 @@ taking_order order_of(const queue_record& q, take_action what, take_order asked,
   out.by_priority = q.by_priority();
   // A change of attributes is no taking, so a pause lets it pass.
   if (what != take_action::change && q.rules.pause_take.value_or(false)) out.problem = errc::queue_paused;
-  else if (what != take_action::change && q.rules.is_topic()) out.problem = errc::is_topic;
+  else if (what != take_action::change && q.rules.is_topic())
+    out.problem = errc::is_topic;
   else if (from.after && from.lifo && (*from.lifo != out.lifo || from.priority.has_value() != out.by_priority))
     out.problem = errc::invalid_cursor;
   return out;

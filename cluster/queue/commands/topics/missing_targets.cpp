@@ -58,7 +58,7 @@ void drop_undeliverable(work& txn, queue_state& delivery, const message& copy) {
   finish_removal(txn, delivery, copy, removal_reason::given_up);
   queue_state& topic = txn.open(source_of(delivery.ref));
   if (!topic.record.rules.is_topic()) return;
-  ++topic.record.topic.dropped;
+  ++topic.record.incarnation.topic.dropped;
   topic.changed = true;
 }
 

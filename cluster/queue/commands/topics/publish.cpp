@@ -51,8 +51,8 @@ void publish(work& txn, queue_state& topic, const std::vector<topic_recipient>& 
   item.id = message_id::make(txn.now().ms, txn.shard(), item.place.value);
   item.expires = no_instant; // each copy gets the ttl of its queue
   ++topic.did.inserted;
-  ++topic.record.topic.published;
-  topic.record.topic.filtered += audience - recipients.size();
+  ++topic.record.incarnation.topic.published;
+  topic.record.incarnation.topic.filtered += audience - recipients.size();
   topic.changed = true;
   if (recipients.empty()) return txn.body_gone(item.body);
 

@@ -112,7 +112,8 @@ void flatten_leaves(const reference_json& value, const std::string& path, leaves
 bool reference_wildcard(std::string_view pattern, std::string_view text) {
   if (pattern.empty()) return text.empty();
   if (pattern[0] == '*')
-    return reference_wildcard(pattern.substr(1), text) || (!text.empty() && reference_wildcard(pattern, text.substr(1)));
+    return reference_wildcard(pattern.substr(1), text) ||
+           (!text.empty() && reference_wildcard(pattern, text.substr(1)));
   return text.starts_with(pattern[0]) && reference_wildcard(pattern.substr(1), text.substr(1));
 }
 
@@ -151,8 +152,8 @@ class json_generator {
       if (levels > 0 && chance_.chance(200))
         out["$or"] = reference_json::array({policy(levels - 1), policy(levels - 1)});
       else
-        out[key()] = levels > 0 && chance_.chance(300) ? policy(levels - 1)
-                                                       : reference_json::array({condition(), condition()});
+        out[key()] =
+            levels > 0 && chance_.chance(300) ? policy(levels - 1) : reference_json::array({condition(), condition()});
     }
     return out;
   }
@@ -169,7 +170,9 @@ class json_generator {
     for (auto n = chance_.below(5); n > 0; --n) out += letters[chance_.below(letters.size())];
     return out;
   }
-  reference_json scalar() { return chance_.chance(500) ? reference_json(text("xy")) : reference_json(chance_.below(4)); }
+  reference_json scalar() {
+    return chance_.chance(500) ? reference_json(text("xy")) : reference_json(chance_.below(4));
+  }
   reference_json value(int levels) {
     if (levels == 0 || chance_.chance(500)) return chance_.chance(100) ? reference_json() : scalar();
     if (chance_.chance(500)) return body(levels - 1);

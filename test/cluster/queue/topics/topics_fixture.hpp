@@ -31,7 +31,8 @@ struct topics_fixture : subscriptions_fixture {
   topics_fixture() {
     shard = topic_shard;
     other.shard = other_shard;
-    for (const shard_id id : {topic_shard, other_shard}) on(id).run({{{}, {}, queue::set_version{queue::version_topics}}});
+    for (const shard_id id : {topic_shard, other_shard})
+      on(id).run({{{}, {}, queue::set_version{queue::version_topics}}});
     REQUIRE(run_one<queue::settings_reply>(topic_setting(true)).problem == errc::ok);
   }
 
@@ -52,7 +53,8 @@ struct topics_fixture : subscriptions_fixture {
 
   /// Runs one batch of the open moves to the other shard. False if there were none.
   bool move_batch() {
-    auto open = std::get<queue::leaving_answer>(queue::ask(shard, now, {{}, queue::list_leaving{other_shard, {}}}, state).result);
+    auto open = std::get<queue::leaving_answer>(
+        queue::ask(shard, now, {{}, queue::list_leaving{other_shard, {}}}, state).result);
     if (open.items.empty()) return false;
     for (std::uint32_t n = 0; n < open.items.size(); ++n) open.items[n].what.body.n = n;
     other.now = now;

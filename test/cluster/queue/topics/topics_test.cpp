@@ -43,7 +43,7 @@ TEST_CASE_FIXTURE(topics_fixture, "topics: every change of a subscription invali
   CHECK(bodies.empty());
 }
 
-TEST_CASE_FIXTURE(topics_fixture, "topics: an insert without recipients is refused, but a reported attempt is no change") {
+TEST_CASE_FIXTURE(topics_fixture, "topics: recipients are required, and a reported attempt is no change") {
   add(url_subscription(1));
   CHECK(put(items(1)).problem == errc::topic_changed);
   auto command = addressed(items(1), 1);

@@ -1,5 +1,5 @@
-// A filter language for tests of the pure core, which cannot link the gateway's: a filter lists the letters with which a
-// body may start. Each of its bytes costs a million units.
+// A filter language for tests of the pure core, which cannot link the gateway's: a filter lists the letters with which
+// a body may start. Each of its bytes costs a million units.
 #pragma once
 
 #include "cluster/routing/topics/filter_set.hpp"

@@ -110,10 +110,10 @@ class topic_world : topics_fixture {
   void change_subscription() {
     const std::uint64_t slot = chance_.below(topic_slots);
     filter_state next = history_.back();
-    auto command = slot < native_slots  ? queue_subscription(slot, slot_target(slot), slot_shard(slot))
-                   : slot == lossy_slot ? sns_subscription(slot, slot_target(slot), slot_shard(slot))
-                                        : sns_subscription(slot, slot_target(slot), slot_shard(slot), "dead",
-                                                           slot_shard(slot / 2));
+    auto command = slot < native_slots ? queue_subscription(slot, slot_target(slot), slot_shard(slot))
+                   : slot == lossy_slot
+                       ? sns_subscription(slot, slot_target(slot), slot_shard(slot))
+                       : sns_subscription(slot, slot_target(slot), slot_shard(slot), "dead", slot_shard(slot / 2));
     if (next.contains(slot)) command.action = queue::subscribe_action::change;
     next[slot] = command.options->topic.filter = std::array{"", "a", "b", "c"}.at(chance_.below(4));
     // Deleting a subscription deletes its backlog.
@@ -199,7 +199,8 @@ class topic_world : topics_fixture {
       ++copies_consumed_;
       if (name == "dead") continue;
       REQUIRE(name == slot_target(slot));
-      REQUIRE(std::exchange(last_in_group_[name + '/' + copy.attributes.group], origin.publish.low) < origin.publish.low);
+      REQUIRE(std::exchange(last_in_group_[name + '/' + copy.attributes.group], origin.publish.low) <
+              origin.publish.low);
     }
     on(where).remove_all(name);
   }
