@@ -7,6 +7,7 @@
 #include "actors/gateway/native/idempotency.hpp"
 #include "actors/gateway/native/outcomes/settle_json.hpp"
 #include "cluster/queue/types/retention.hpp"
+#include "cluster/queue/types/version.hpp"
 #include "cluster/queue/types/version_needed.hpp"
 
 #include <algorithm>
