@@ -1,23 +1,25 @@
 #!/usr/bin/env python3
-"""Back-off, rates and long delays as unchanged SQS clients see them.
+"""Back-off, rates and long delays as unchanged SQS and Zaqar clients see them.
 usage: job_clients_test.py [--full | --timing]
   --full    adds sqs-consumer from npm, and Celery on three nodes
   --timing  measures the share of its rate that a queue reaches, and the cost of a million delayed messages"""
 import concurrent.futures
 import contextlib
 import itertools
+import json
 import os
 import statistics
 import subprocess
 import sys
 import time
+import uuid
 
 import boto3
 import botocore.exceptions
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import ROOT, Checks, Node  # noqa: E402
+from burrow_node import ROOT, Checks, Client, Node  # noqa: E402
 from partitioned import EvenCluster, configure, stats_of  # noqa: E402
 from ports import free_ports  # noqa: E402
 from resource_usage import process_figure, series  # noqa: E402
@@ -51,6 +53,35 @@ def boto3_backs_off(node, sqs):
         times.append(time.time())
         sqs.change_message_visibility(QueueUrl=url, ReceiptHandle=received['ReceiptHandle'], VisibilityTimeout=0)
     check_gaps('boto3', times)
+
+
+def redrive_policy(node, sqs):
+    def settle(outcome):
+        claimed, = node.client().call('POST', '/v1.0/default/work?hide=60&limit=1&detail=full').json()
+        entry = {'id': claimed['id'], 'receipt': claimed['receipt'], 'outcome': outcome}
+        return node.client().call('POST', '/v1.0/default/work/~settle', {'messages': [entry]}).json()['results'][0]
+
+    dead = sqs.create_queue(QueueName='work-dead')['QueueUrl']
+    policy = {'deadLetterTargetArn': 'arn:aws:sqs:us-east-1:000000000000:work-dead', 'maxReceiveCount': 1}
+    url = sqs.create_queue(QueueName='work', Attributes={'RedrivePolicy': json.dumps(policy)})['QueueUrl']
+    for outcome in ('retry', 'reject', 'no target'):
+        sqs.send_message(QueueUrl=url, MessageBody=outcome)
+    for outcome in ('retry', 'reject'):
+        state = settle(outcome).get('state')
+        moved = sqs.receive_message(QueueUrl=dead, WaitTimeSeconds=20, VisibilityTimeout=600).get('Messages', [])
+        check(f'under a RedrivePolicy, {outcome} moves a job at once', (state, [m['Body'] for m in moved]) == ('dead', [outcome]))
+    sqs.delete_queue(QueueUrl=dead)
+    check('but only if the target exists', settle('reject')['status'] == 409)
+
+
+def zaqar_rate(node, zaqar):
+    def call(path, body):
+        return zaqar.call('POST', '/v2/queues/paced/' + path, body, {'Client-ID': str(uuid.uuid4()), 'X-Project-Id': 'cloud'})
+
+    node.client().call('PATCH', '/v1.0/cloud/paced/~settings', {'rate': 1, 'rate_period': 3600, 'rate_burst': 2})
+    call('messages', {'messages': [{'body': n} for n in range(5)]})
+    first, second = (call('claims', {'ttl': 60, 'grace': 60}) for _ in range(2))
+    check('a Zaqar client gets only what the rate allows', (len(first.json()['messages']), second.status) == (2, 204))
 
 
 def long_delay(node, sqs):
@@ -179,11 +210,13 @@ def million_delayed(node):
 
 
 def main():
-    port, = free_ports(1)
-    with Node(arguments=['--sqs', f'127.0.0.1:{port}', '--sqs-max-delay', '30d']) as node:
+    port, zaqar_port = free_ports(2)
+    with Node(arguments=['--sqs', f'127.0.0.1:{port}', '--zaqar', f'127.0.0.1:{zaqar_port}', '--sqs-max-delay', '30d']) as node:
         node.start()
         sqs = boto3.client('sqs', endpoint_url=f'http://127.0.0.1:{port}')
         long_delay(node, sqs)
+        redrive_policy(node, sqs)
+        zaqar_rate(node, Client(zaqar_port))
         boto3_backs_off(node, sqs)
         if '--full' in sys.argv:
             sqs_consumer_backs_off(node, sqs)

@@ -42,6 +42,13 @@ def fail_jobs(client, queue, outcome, errors):
     assert client.call('POST', f'/v1.0/{queue}/~settle', {'messages': entries}).json()['failed'] == 0
 
 
+def dead_groups(node, total):
+    def complete():
+        groups = output(node, 'queue', 'dead', 'shop')
+        return sum(group['count'] for group in groups) == total and groups
+    return wait(complete, 'the dead letters')
+
+
 def putting(node):
     flags = ['--group', 'acme', '--priority', '2', '--meta', 'Kind=a=b', '--meta', 'empty=', '--persistent', 'true',
              '--traceparent', TRACE, '--tracestate', 'a=1', '--hide', '30d']
@@ -100,8 +107,7 @@ def rates(node):
 
 def dead_letters(node):
     fail_jobs(node.client(), 'shop/mail', 'reject', [ESCAPES] * 3 + [f'no customer {n}' for n in range(30)])
-    groups = wait(lambda: sum(g['count'] for g in (found := output(node, 'queue', 'dead', 'shop'))) == 33 and found,
-                  'the dead letters')
+    groups = dead_groups(node, 33)
     check('queue dead groups by error, and merges the rare ones',
           [(g['count'], g.get('error'), g.get('other_errors')) for g in (groups[0], groups[-1])]
           == [(3, ESCAPES, None), (12, None, True)] and len(groups) == 20, groups)
@@ -172,7 +178,7 @@ def access():
             ('PATCH', 'next/~settings', {}), ('POST', 'next/~subscriptions', {'queue': 'q'}),
             ('POST', 'next/~messages?keep_origin=true', forged))]
         check('a worker can send and take, but not manage', statuses == [201, 200, 403, 403, 403], statuses)
-        groups = wait(lambda: sum(g['count'] for g in (found := output(node, 'queue', 'dead'))) == 2 and found, 'dead letters')
+        groups = dead_groups(node, 2)
         seen = [groups, output(node, 'queue', 'messages', 'shop/dead'), output(node, 'queue', 'why', 'shop/dead', '0'),
                 Client(node.admin, token=operator_token(node.data)).call('GET', '/v1.0/shop/dead/0?detail=full').body]
         check('dashboard.bodies = false hides errors from operators', 'secret' not in repr(seen) and len(groups) == 1, seen)

@@ -54,12 +54,26 @@ def imports_without_version_6(member, account):
                  all(done.stdout == 'imported 1 message\n' and 'was not kept' in done.stderr for done in plain), plain)
 
 
+def jobs_without_version_6(c, account):
+    """The first node runs the new program. No other node may ignore what it does not know."""
+    due, client = '2020-01-01T00:00:00Z', c[0].client()
+    responses = [client.call(method, f'/v1.0/{account}/q{n}/{path}', body) for n in range(8) for method, path, body in (
+        ('PUT', f'a?at={due}', b''), ('PUT', f'a?hide={15 * DAY}', b''), ('PUT', 'a?if_claimed=wait', b''),
+        ('POST', f'a?at={due}', b''), ('POST', '~settle?take=true&hide=5', {'messages': []}),
+        ('PATCH', '~settings', {'rate': 5}), ('PATCH', '~settings', {'retry_delay': 5}))]
+    accepted = [(r.status, r.body) for r in responses if r.status != 503 or not r.json().get('upgrade_pending')]
+    checks.check(f'{account}: outcomes, rates and due times are refused with the reason', not accepted, accepted)
+    imported = cli(c[1], 'queue', 'import', f'{account}/q0', '-', stdin=json.dumps({'body': 'x', 'at': due}))
+    checks.check('a node of 0.2.0 refuses an import with due times', imported.returncode == 2, imported)
+
+
 def upgrade(c, name):
     replace(c, c[0], BINARY)
     refused = cli(c[0], 'upgrade', 'finalize', '--yes')
     checks.check('finalize names a node of 0.2.0', refused.returncode == 5 and 'n2 runs 0.2.0' in refused.stderr, refused)
     use_version_5(c, name + '-mixed')
     imports_without_version_6(c[0], name + '-imported')
+    jobs_without_version_6(c, name + '-jobs')
     replace(c, c[1], BINARY)
     replace(c, c[2], BINARY)
     use_version_5(c, name + '-pending')
