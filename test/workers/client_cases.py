@@ -10,6 +10,7 @@ from shared_cases import LossyProxy
 
 
 def sending(case):
+    case.configure(priorities=5)
     proxy = LossyProxy(case.service.nodes[0].http, b'"results"')
     urls = [f'{url}/v1.0/{case.queue}' for url in (case.service.urls[0], proxy.url, closed_url())]
     variables = {'SSL_CERT_FILE': case.service.ca} if case.service.ca else {}
@@ -32,8 +33,9 @@ def sending(case):
                (printed['settings'], printed['schedule'], printed['delayed']) == (7, 'every-day', 1), printed)
     invalid, full, unreachable = printed['invalid'], printed['full'], printed['unreachable']
     case.check('an error carries the problem', (invalid['status'], invalid['type']) == (400, '/problems/invalid-settings')
-               and invalid['detail'] and invalid['request_id'], invalid)
-    case.check('and says which messages are stored', (full['type'], full['sent']) == ('/problems/queue-full', ['a', None]), full)
+               and invalid['detail'] and invalid['request_id'] and 'retry_dely' in invalid['text'], invalid)
+    case.check('and says which messages are stored', (full['type'], full['sent']) == ('/problems/queue-full', ['a', None])
+               and full['request_id'], full)
     case.check('or which node is unreachable', unreachable['status'] == 0 and urls[2].split('/')[2] in unreachable['detail'], unreachable)
     case.check('wrong arguments are refused', printed['misuse'] == ['refused'] * 6, printed['misuse'])
 

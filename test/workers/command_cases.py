@@ -29,7 +29,7 @@ def usage(case):
 
 def process_state(case):
     case.send_all([case.entry(f'job-{index}', body=b'$(touch injected)') for index in range(3)])
-    script = 'echo "$# $(umask) $BURROW_QUEUE [$TRACEPARENT] $(cat) $(yes | head -1)"; ls /proc/$$/fd | wc -l >&2; exit 3'
+    script = 'echo "$# $(umask) $BURROW_QUEUE [$TRACEPARENT] $(cat) $(yes | head -1)"; ls /proc/self/fd >&2; exit 3'
     with open(case.directory + '/out', 'w+') as out:
         worker = case.burrow_work('--max-jobs', '2', '--output', 'jsonl', '--', 'sh', '-c', script, stdout=out, umask=0o027,
                                   variables={'TRACEPARENT': TRACE})
@@ -39,7 +39,7 @@ def process_state(case):
     reports = [json.loads(line) for line in lines if line.startswith('{')]
     case.check('a command has its own arguments, the umask of the user, and the body only as input',
                lines.count(f'0 0027 {case.queue} [] $(touch injected) y') == 2 and not os.path.exists(case.directory + '/injected'), lines)
-    case.check('it inherits no descriptors, and SIGPIPE ends it', set(worker.output().split()) <= {'3', '4', '5'})
+    case.check('it inherits no descriptors, and SIGPIPE ends it', set(worker.output().split()) == set('0123'))
     case.check('--max-jobs ends the worker, with one JSON line per job', code == 0 and case.messages()['job-2']['claims_total'] == 0
                and [(r['id'], r['outcome'], r['attempt'], r['state'], r['error'][:14]) for r in reports]
                == [(f'job-{index}', 'retry', 1, 'delayed', 'exit status 3:') for index in range(2)], reports)

@@ -8,7 +8,7 @@ async function failure(call) {
     return null;
   } catch (error) {
     if (error instanceof TypeError) return 'refused';
-    if (error instanceof BurrowError) return { ...error };
+    if (error instanceof BurrowError) return { ...error, text: error.message };
     throw error;
   }
 }

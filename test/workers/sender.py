@@ -11,7 +11,7 @@ def failure(call):
     try:
         call()
     except BurrowError as error:
-        return {name: getattr(error, name) for name in ('status', 'type', 'detail', 'request_id', 'sent')}
+        return {**vars(error), 'text': str(error)}
     except (TypeError, ValueError):
         return 'refused'
 

@@ -27,7 +27,8 @@ export class BurrowError extends Error {
   /** @param {number} status @param {Record<string, any>} problem */
   constructor(status, problem, retryAfter = 0) {
     const detail = String(problem.detail ?? problem.title ?? 'unexpected response');
-    super(status ? `${detail} (${status} ${problem.type ?? 'from a proxy'})` : detail);
+    const fields = (problem.errors ?? []).map((/** @type {any} */ one) => `; ${one.pointer}: ${one.detail}`).join('');
+    super(status ? `${detail}${fields} (${status} ${problem.type ?? 'from a proxy'})` : detail);
     this.name = 'BurrowError';
     this.status = status;
     this.detail = detail;
@@ -101,7 +102,8 @@ export class Job {
 const now = () => performance.now() / 1000;
 const sleep = (/** @type {number} */ seconds) => new Promise((resolve) => setTimeout(resolve, seconds * 1000));
 const backOff = (/** @type {number} */ failures) => Math.min(0.1 * 2 ** failures, 10) * (0.5 + Math.random() / 2);
-const problemOf = (/** @type {Record<string, any>} */ result) => new BurrowError(result.status, result.problem ?? {});
+const problemOf = (/** @type {any} */ result, /** @type {Headers} */ headers) =>
+  new BurrowError(result.status, { request_id: headers.get('X-Request-Id'), ...result.problem });
 
 /** @param {object} options @param {string[]} known */
 function checkOptions(options, known) {
@@ -248,20 +250,19 @@ export class Queue {
     }
   }
 
-  /** @param {string[]} entries @param {(string | null)[]} sent */
-  #sendBatch(entries, sent) {
+  #sendBatch(/** @type {string[]} */ entries, /** @type {(string | null)[]} */ sent) {
     const request = { path: '/~messages', body: `{"messages":[${entries.join(',')}]}`, key: randomUUID() };
     const start = sent.push(...entries.map(() => null)) - entries.length;
     return this.#retry(async (timeout) => { // with the same key, a node tries only the entries that it has refused
-      const results = /** @type {any[]} */ ((await this.#nodes.send(request, timeout)).reply.results);
+      const { reply, headers } = await this.#nodes.send(request, timeout);
+      const results = /** @type {any[]} */ (reply.results);
       results.forEach((result, index) => { sent[start + index] = result.status < 300 ? result.id : null; });
-      const errors = results.filter((result) => result.status >= 300).map(problemOf);
+      const errors = results.filter((result) => result.status >= 300).map((result) => problemOf(result, headers));
       if (errors.length) throw errors.find((error) => !error.retryable) ?? errors[0];
     });
   }
 
-  /** @param {string} method @param {string} path @param {unknown} document */
-  #call(method, path, document) {
+  #call(/** @type {string} */ method, /** @type {string} */ path, /** @type {unknown} */ document) {
     const request = { method, path, body: JSON.stringify(document) };
     return this.#retry(async (timeout) => (await this.#nodes.send(request, timeout)).reply);
   }
@@ -472,7 +473,7 @@ class Worker {
         this.hasReached = true;
         if (finished.length) this.busy.settling = false;
         finished.splice(0).forEach((claim, index) => this.confirm(claim, reply.results[index]));
-        if (reply.take_error) throw problemOf(reply.take_error);
+        if (reply.take_error) throw problemOf(reply.take_error, headers);
         this.warning = '';
         for (const message of reply.messages ?? []) this.claims.add(new Claim(message, isFifo, sent));
         if (this.exitWhenEmpty && limit && wasIdle && !this.claims.size) this.stop(0);

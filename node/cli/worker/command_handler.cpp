@@ -33,6 +33,8 @@ constexpr std::chrono::seconds kill_delay{3};
 constexpr int check_interval_ms = 10;
 /// Leaves room for the exit status in what a node keeps.
 constexpr std::size_t error_tail_bytes = error_bytes_max - 64;
+/// More than a worker with 100 slots opens.
+constexpr int descriptors_max = 1024;
 constexpr std::size_t pipe_bytes = 65'536;
 constexpr std::array<std::string_view, 7> job_variables{
     "BURROW_MESSAGE_ID=",   "BURROW_QUEUE=", "BURROW_ATTEMPT=", "BURROW_GROUP=",
@@ -84,6 +86,9 @@ struct child_setup {
   if (::setpgid(0, 0) == 0 && ::prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && ::getppid() == setup.parent &&
       ::dup2(setup.input, STDIN_FILENO) >= 0 && ::dup2(setup.errors, STDERR_FILENO) >= 0) {
     setup.group->store(::getpid());
+    // libcurl's sockets lack FD_CLOEXEC. A command that inherited the poll's would keep it open.
+    if (::syscall(SYS_close_range, STDERR_FILENO + 1, ~0U, 0) != 0)
+      for (int number = STDERR_FILENO + 1; number < descriptors_max; ++number) ::close(number);
     for (const int number : {SIGPIPE, SIGTERM}) ::signal(number, SIG_DFL);
     ::sigprocmask(SIG_SETMASK, &none, nullptr);
     ::execve(setup.program, setup.arguments, setup.environment);

@@ -45,7 +45,8 @@ class BurrowError(Exception):
         self.sent: list[str | None] = []
 
     def __str__(self) -> str:
-        return f'{self.detail} ({self.status} {self.type or "from a proxy"})' if self.status else self.detail
+        fields = ''.join(f'; {one.get("pointer")}: {one.get("detail")}' for one in self.args[1].get('errors', ()))
+        return self.detail + fields + (f' ({self.status} {self.type or "from a proxy"})' if self.status else '')
 
 
 class _Outcome(Exception):
@@ -149,8 +150,8 @@ def _back_off() -> Iterator[float]:
         delay = min(2 * delay, 10)
 
 
-def _problem_of(result: Mapping[str, Any]) -> BurrowError:
-    return BurrowError(result['status'], result.get('problem', {}))
+def _problem_of(result: Mapping[str, Any], request_id: str | None = None) -> BurrowError:
+    return BurrowError(result['status'], {'request_id': request_id, **result.get('problem', {})})
 
 
 class Queue:
@@ -239,9 +240,9 @@ class Queue:
         sent += [None] * len(entries)
 
         def attempt(timeout: float) -> None:  # with the same key, a node tries only the entries that it has refused
-            results = self._request('POST', '/~messages', body, key, timeout)[0]['results']
-            sent[start:] = [result['id'] if result['status'] < 300 else None for result in results]
-            if errors := [_problem_of(result) for result in results if result['status'] >= 300]:
+            reply, headers = self._request('POST', '/~messages', body, key, timeout)
+            sent[start:] = [one['id'] if one['status'] < 300 else None for one in reply['results']]
+            if errors := [_problem_of(r, headers['X-Request-Id']) for r in reply['results'] if r['status'] >= 300]:
                 raise min(errors, key=lambda error: error.retryable)
         self._retry(attempt)
 
