@@ -2,12 +2,11 @@
 """Webhooks to receivers that are slow, limited or partly broken. Every URL is on a server that this test has started.
 
 usage: webhook_receivers_test.py [--full | CASE...]
-  --full  the cases that wait for timeouts, restart a node, or need three nodes
+  --full  the cases that wait for timeouts, restart a node, or need three nodes or release 0.2.0
 """
 import json
 import os
 import select
-import shutil
 import signal
 import socket
 import socketserver
@@ -19,8 +18,10 @@ import urllib.parse
 from pathlib import Path
 
 from webhooks_test import Hook, call, checks, metric, refusal_of, stored
+from upgrade_test import replace
+import releases
 from burrow_cluster import Cluster
-from burrow_node import BINARY, ROOT, Client, Node, latency
+from burrow_node import BINARY, Client, Node, latency
 from cli_run import cli
 from manual_pages import run
 from ports import free_ports
@@ -158,7 +159,7 @@ def definitions(node, receiver):
     checks.check('an export has the fields that are set', (item['concurrency'], item['rate'], 'timeout' in item) == (3, 7, False), item)
     del item['rate']
     wanted = {'burrow_definitions': 1, 'subscriptions': [{**item, 'timeout': '1m'}]}
-    done, shown = cli(node, 'apply', '-', '--yes', stdin=json.dumps(wanted)), hook.show()
+    done, shown = cli(node, 'apply', '-f', '-', '--yes', stdin=json.dumps(wanted)), hook.show()
     checks.check('apply changes them', (shown['rate'], shown['timeout'], shown['headers']) == (0, 60, {'Authorization': 'x'}), done)
 
 
@@ -300,43 +301,62 @@ def retries_compete():
 
 
 def before_finalizing():
-    with Receiver() as receiver, Node(arguments=[*ALLOW_RECEIVER, '--upgrade-finalize', 'manual']) as node:
-        shutil.copytree(ROOT + '/test/golden/format-1-queue-v5', node.data)
-        node.start()
-        hook = Hook(node, receiver, 'early', (503, {'Retry-After': '3000'}), account='new', headers={'Authorization': 'x'})
-        hook.send()
-        hook.last_attempt()
-        checks.check('before finalizing, a retry extends the claim', hook.show()['backlog']['claimed'] == delivery_stats(hook)['claimed'] == 1)
-        changes = [{'concurrency': 9}, {'timeout': 5}, {'rate': 5}, {'max_backlog': 5}, {'copy_arrivals': True}, {'send_attributes': True}]
+    old_program = releases.program('0.2.0', [])
+    with Receiver() as receiver, Cluster(3, [*ALLOW_RECEIVER, '--shards', '4']) as cluster:
+        for member in cluster.members:
+            member.program = old_program
+        cluster.form()
+        cluster.wait(cluster.settled, 120, 'the cluster')
+        node = cluster[0]
+        wait(lambda: node.client().call('POST', '/v1.0/shop/probe/~subscriptions', {'queue': 'b'}).status == 201, 'version 5')
 
-        def use_features():
+        def failed_hook(name):
+            hook = Hook(node, receiver, name, (503, {'Retry-After': '3000'}), headers={'Authorization': 'x'})
+            hook.send()
+            hook.last_attempt()
+            return hook
+
+        def use_features(hook):
+            changes = [{'concurrency': 9}, {'timeout': 5}, {'rate': 5}, {'max_backlog': 5}, {'copy_arrivals': True}, {'send_attributes': True}]
             responses = [node.client().call('PATCH', '/v1.0/' + hook.resource, body) for body in changes]
             return responses + [node.client().call('POST', f'/v1.0/{hook.resource}/~retry')]
-        refused = use_features()
-        checks.check('the new features get 503', all(r.status == 503 and r.json().get('upgrade_pending') for r in refused),
-                     [r.body for r in refused])
+        hooks = [failed_hook('released')]
+        for member in cluster.members:
+            replace(cluster, member, BINARY)
+            added = [failed_hook(f'{member.name}-{n}') for n in range(6)]  # so that both programs lead some
+            hooks += added
+            wrong = [r.body for hook in added for r in use_features(hook) if r.status != 503 or not r.json().get('upgrade_pending')]
+            checks.check(f'{member.name} is upgraded: the new features get 503', not wrong, wrong)
+            checks.check('a retry extends the claim', all(hook.show()['backlog']['claimed'] == delivery_stats(hook)['claimed'] == 1 for hook in added))
+            checks.check('a test works', all(call(node, 'POST', hook.resource + '/~test')['status'] == 503 for hook in added))
         defaults = {'concurrency': 8, 'timeout': 15, 'rate': 0, 'rate_period': 1, 'max_backlog': 0, 'copy_arrivals': False}
-        checks.check('their defaults are accepted', call(node, 'PATCH', hook.resource, defaults)['concurrency'] == 8)
-        checks.check('a test works', call(node, 'POST', hook.resource + '/~test')['status'] == 503)
+        checks.check('the defaults are accepted', call(node, 'PATCH', hooks[0].resource, defaults)['concurrency'] == 8)
         partly_broken(node, receiver)
-        call(node, 'PATCH', hook.source + '/~settings', {'groups': 'fifo'})
-        hook.reply(204)
+        call(node, 'PATCH', hooks[0].source + '/~settings', {'groups': 'fifo'})
+        replace(cluster, cluster[1], old_program)
+        checks.check('0.2.0 can still read them', all(call(cluster[1], 'GET', hook.resource)['headers'] == {'Authorization': 'x'} for hook in hooks))
+        replace(cluster, cluster[1], BINARY)
         cli(node, 'upgrade', 'finalize', '--yes').check_returncode()
-        statuses = [r.status for r in use_features()]
-        checks.check('afterwards they work', set(statuses) == {200}, statuses)
-        hook.wait_until_empty()
-        checks.check('and an older retry is sent at once', hook.requests()[-1].headers['authorization'] == 'x' and hook.show()['ordered'])
+        resealed = cli(node, 'key', 'reseal')
+        checks.check('reseal encrypts the older headers', resealed.stdout.split()[0] == str(len(hooks)), resealed)
+        for hook in hooks:
+            hook.reply(204)
+        statuses = {r.status for hook in hooks for r in use_features(hook)}
+        checks.check('after finalizing, the new features work', statuses == {200}, statuses)
+        for hook in hooks:
+            hook.wait_until_empty()
+        checks.check('and older retries are sent at once', all(hook.requests()[-1].headers['authorization'] == 'x' for hook in hooks))
+        checks.check('a subscription follows an earlier change of its source', hooks[0].show()['ordered'])
 
 
-def restored():
+def restored(node, receiver):
     fields = {'concurrency': 3, 'timeout': 7, 'rate': 50, 'rate_period': 2, 'max_backlog': 5, 'copy_arrivals': True,
               'send_attributes': True, 'headers': {'Authorization': 'x'}}
-    with tempfile.TemporaryDirectory() as scratch, Receiver() as receiver, Node(arguments=ALLOW_RECEIVER) as node:
-        node.start()
-        hook = Hook(node, receiver, 'saved', paused=True, **fields)
+    with tempfile.TemporaryDirectory() as scratch:
+        hook = Hook(node, receiver, 'saved', account='saved', paused=True, **fields)
         call(node, 'PUT', hook.source + '/first', b'x')
         cli(node, 'backup', 'create', scratch + '/backup').check_returncode()
-        done = cli(node, 'restore', '--from', scratch + '/backup', '--tenant', 'shop', '--as', 'copy')
+        done = cli(node, 'restore', '--from', scratch + '/backup', '--tenant', 'saved', '--as', 'copy')
         assert done.returncode == 0, done
         shown, = call(node, 'GET', 'copy/saved/~subscriptions')
         checks.check('a restored subscription has its fields', {name: shown[name] for name in fields} == fields, shown)
@@ -364,7 +384,7 @@ def three_nodes():
         cluster.wait(cluster.settled, 120, 'the cluster')
         wait(lambda: cluster[0].client().call('POST', '/v1.0/shop/probe/~subscriptions', {'queue': 'b', 'max_backlog': 1}).status == 201,
              'version 6')
-        for case in early_retries, backlog_limit, dead_letter_hook:
+        for case in early_retries, backlog_limit, dead_letter_hook, follows_settings, limits, restored:
             case(cluster[0], receiver)
         hook = Hook(cluster[0], receiver, 'shared', 401, headers={'Authorization': 'x'})
         hook.send(3)
@@ -375,12 +395,12 @@ def three_nodes():
             wait(lambda: member.client().call('GET', '/v1.0/' + hook.resource).status == 200, 'a leader')
             checks.check(f'{member.name} has the attempts after kill -9', len(hook.show()['recent_attempts']) >= 3)
             checks.check('and can test', call(member, 'POST', hook.resource + '/~test')['status'] == 401)
-            wait(lambda: admin(member, 'queues?where=failing')['total'] == 1, 'the failing subscription')
+            wait(lambda: admin(member, 'queues?where=failing&text=shared')['total'] == 1, 'the failing subscription')
 
 
 def main():
     quick = [one_node, proxy_and_ca]
-    full = [sealed_headers, hanging_messages, retries_compete, before_finalizing, restored, down_for_all, three_nodes]
+    full = [sealed_headers, hanging_messages, retries_compete, before_finalizing, down_for_all, three_nodes]
     named = [case for case in quick + full if case.__name__ in sys.argv]
     for case in named or (full if '--full' in sys.argv else quick):
         case()
