@@ -1,5 +1,6 @@
 #include "cluster/backup/create.hpp"
 
+#include "cluster/backup/retention.hpp"
 #include "cluster/base/assert.hpp"
 
 #include <algorithm>
@@ -36,7 +37,8 @@ result<std::optional<manifest>> previous_backup(target& in, const listing& exist
   return std::optional(std::move(*latest));
 }
 
-/// Removes the damaged objects from `intact`. A missing one is always found, because that needs no reading.
+/// Removes the damaged objects from `intact`, and marks the corrupt ones there and in the target. A missing or marked
+/// one is always found, because that needs no reading.
 result<void> check_shared(cluster_access& cluster, target& in, const copy_options& copying, listing& intact,
                           job_progress& progress, shared_check& check) {
   constexpr std::uint64_t parts = 8;
@@ -46,6 +48,7 @@ result<void> check_shared(cluster_access& cluster, target& in, const copy_option
     for (const auto& object : copy.bodies) {
       if (object.content.size < copying.object_bytes / small_object_divisor) continue;
       auto name = body_name(previous.cluster, copy.shard, object);
+      if (intact.contains(corruption_marker(name))) intact.erase(name);
       if (const auto listed = intact.find(name); listed == intact.end() || listed->second != object.content.size)
         check.damaged.push_back(std::move(name));
       else
@@ -61,11 +64,22 @@ result<void> check_shared(cluster_access& cluster, target& in, const copy_option
     if (!read) {
       check.damaged.push_back(next->first);
       intact.erase(next->first);
+      const auto marker = corruption_marker(next->first);
+      const auto text = read.error().context + '\n';
+      if (auto marked = in.put(marker, text); !marked) return marked;
+      intact.emplace(marker, text.size());
     }
     check.after = next->first;
     progress.checked += next->second.size;
     if (auto reported = cluster.report(progress); !reported) return reported;
   }
+  return {};
+}
+
+/// A marked object is never shared, so the new backup has written it again.
+result<void> unmark_repaired(target& in, const manifest& created, const listing& existing) {
+  for (const auto& name : marked_corrupt(created, existing))
+    if (auto removed = in.remove(corruption_marker(name)); !removed) return removed;
   return {};
 }
 
@@ -136,6 +150,8 @@ result<manifest> create_backup(cluster_access& cluster, target& to, const create
   BURROW_ASSERT(out.shards.size() + out.missing.size() == options.shards.size());
   BURROW_ASSERT(out.missing.empty() || (options.partial && out.missing.front().value != 0));
   if (auto present = check_present(to, out, copying.previous); !present) return present.error();
+  // A target that denies deletes must still get its backup. Pruning then reports the marker that stayed.
+  if (check != nullptr) static_cast<void>(unmark_repaired(to, out, *existing));
   if (auto noted = options.before_seal(out.id); !noted) return noted.error();
   if (auto held = cluster.confirm_lease(); !held) return held.error();
   if (auto sealed = to.put(manifest_name(out.id), encode(out)); !sealed) return sealed.error();

@@ -30,10 +30,12 @@ result<void> write_replica(store& into, const shard_copy& copy, const new_identi
   return into.write(batch);
 }
 
-result<void> rebuild_shard(store& data, const new_identity& identity, damage_report& damage) {
+result<void> rebuild_shard(store& data, const shard_copy& copy, const new_identity& identity, damage_report& damage) {
   const auto repaired = repair_shard(data, identity);
   if (!repaired) return repaired.error();
-  damage.lost_messages += repaired->state.lost_messages;
+  // Only the manifest knows of the messages whose queue was lost together with them.
+  const auto absent = copy.messages - std::min(copy.messages, repaired->state.messages);
+  damage.lost_messages += std::max(repaired->state.lost_messages, absent);
   damage.lost.insert(damage.lost.end(), repaired->state.lost.begin(), repaired->state.lost.end());
   return {};
 }
@@ -62,8 +64,8 @@ result<void> restore_store(target& from, const manifest& backup, store& into, no
     if (auto loaded = load_shard(from, backup, copy, into, everything, observer, damage); !loaded) return loaded;
     if (auto written = write_replica(into, copy, identity); !written) return written;
     const bool has_loss = damage != nullptr && damage->shards.contains(copy.shard);
-    if (auto renewed = has_loss ? rebuild_shard(into, identity, *damage) : reidentify_replica(into, identity); !renewed)
-      return renewed;
+    auto renewed = has_loss ? rebuild_shard(into, copy, identity, *damage) : reidentify_replica(into, identity);
+    if (!renewed) return renewed;
     if (auto paused = pause_subscriptions(into, copy.shard, self); !paused) return paused;
     if (auto paused = pause_schedules(into, copy.shard, self); !paused) return paused;
     newest = std::max(newest, copy.applied.index);

@@ -15,6 +15,21 @@ error cannot_continue(const std::string& reason) {
   return {errc::config_invalid, reason + "; --start-over restores everything again"};
 }
 
+result<void> read_journal(restore_access& cluster, restore_record& latest,
+                          std::map<std::string, unfinished_restore>& entries) {
+  for (const auto prefix : {std::string_view(restore_key), journal_prefix}) {
+    const auto found = read_from<queue::registry_answer>(cluster, {0}, {{}, queue::registry_get{std::string(prefix)}});
+    if (!found) return found.error();
+    for (const auto& [key, value] : found->items) {
+      if (key == restore_key)
+        latest = decode_restore_record(value);
+      else if (auto entry = decode_unfinished_restore(value))
+        entries.emplace(key, std::move(*entry));
+    }
+  }
+  return {};
+}
+
 } // namespace
 
 std::string encode(const unfinished_restore& value) {
@@ -65,6 +80,16 @@ std::optional<unfinished_restore> decode_unfinished_restore(std::string_view byt
   return in.ok() ? std::optional(std::move(value)) : std::nullopt;
 }
 
+result<std::set<std::string>> backups_in_use(restore_access& cluster) {
+  restore_record latest;
+  std::map<std::string, unfinished_restore> entries;
+  if (auto read = read_journal(cluster, latest, entries); !read) return read.error();
+  std::set<std::string> ids;
+  for (const auto& [key, entry] : entries)
+    if (!latest.finished || entry.life != latest.life) ids.insert(entry.backup_id);
+  return ids;
+}
+
 std::string restore_journal::own_key() const {
   const auto& names = options_;
   return std::string(journal_prefix) +
@@ -76,16 +101,7 @@ result<void> restore_journal::put(const std::string& key, std::string value) {
 }
 
 result<void> restore_journal::open(std::uint64_t tenant_number, bool starts_over) {
-  for (const auto prefix : {std::string_view(restore_key), journal_prefix}) {
-    const auto found = read_from<queue::registry_answer>(cluster_, {0}, {{}, queue::registry_get{std::string(prefix)}});
-    if (!found) return found.error();
-    for (const auto& [key, value] : found->items) {
-      if (key == restore_key)
-        latest_ = decode_restore_record(value);
-      else if (auto entry = decode_unfinished_restore(value))
-        stored_.emplace(key, std::move(*entry));
-    }
-  }
+  if (auto read = read_journal(cluster_, latest_, stored_); !read) return read;
   if (auto settled = settle_latest(); !settled) return settled;
   own_.tenant_number = tenant_number;
   starts_over_ = starts_over;

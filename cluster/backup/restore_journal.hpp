@@ -29,6 +29,9 @@ struct unfinished_restore {
 [[nodiscard]] std::string encode(const unfinished_restore& value);
 [[nodiscard]] std::optional<unfinished_restore> decode_unfinished_restore(std::string_view bytes);
 
+/// The ids of the backups that interrupted restores need in order to continue. Errors: unavailable, stopped.
+[[nodiscard]] result<std::set<std::string>> backups_in_use(restore_access& cluster);
+
 /// Serves one restore. Call open(), choose_backup(), prepare() and, after restore_tenant() has succeeded, finish().
 /// Errors of all functions: unavailable, stopped.
 class restore_journal {

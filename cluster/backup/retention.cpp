@@ -34,7 +34,10 @@ result<listing> list_series(target& in, const std::function<bool(std::string_vie
 
 void spare(const manifest& kept, listing& unused) {
   unused.erase(manifest_name(kept.id));
-  for (const auto& [name, size] : kept.objects()) unused.erase(name);
+  for (const auto& [name, size] : kept.objects()) {
+    unused.erase(name);
+    unused.erase(corruption_marker(name));
+  }
 }
 
 result<void> remove_manifests_first(target& in, const std::vector<std::string>& ids, listing unused) {
@@ -49,6 +52,15 @@ result<void> remove_manifests_first(target& in, const std::vector<std::string>& 
 
 } // namespace
 
+std::string corruption_marker(const std::string& name) { return name + ".corrupt"; }
+
+std::vector<std::string> marked_corrupt(const manifest& backup, const listing& present) {
+  std::vector<std::string> names;
+  for (const auto& [name, size] : backup.objects())
+    if (present.contains(corruption_marker(name))) names.push_back(name);
+  return names;
+}
+
 result<prune_report> prune(target& in, const prune_options& options) {
   const auto objects = list_series(in, [&](std::string_view name) { return belongs_to(options.series, name); });
   if (!objects) return objects.error();
@@ -60,13 +72,14 @@ result<prune_report> prune(target& in, const prune_options& options) {
     const bool is_own = options.is_own(*id);
     const bool has_expired = complete > 0 && *id < make_id(options.expired_before, options.series);
     if (is_own && (has_expired || (options.keep > 0 && complete >= options.keep))) {
-      report.removed.push_back(*id);
-      continue;
+      const bool is_in_use = options.in_use.contains(*id);
+      (is_in_use ? report.overdue : report.removed).push_back(*id);
+      if (!is_in_use) continue;
     }
     const auto kept = load_manifest(in, *id);
     if (!kept) return kept.error();
     spare(*kept, unused);
-    if (!kept->absent_from(*objects).empty())
+    if (!kept->absent_from(*objects).empty() || !marked_corrupt(*kept, *objects).empty())
       report.damaged.push_back(*id);
     else if (is_own && kept->missing.empty())
       ++complete;

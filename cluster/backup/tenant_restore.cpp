@@ -110,7 +110,10 @@ class running_restore {
     std::set<std::string> dead_letter_queues;
     if (const auto& rule = current->value.rules.dead_letter) dead_letter_queues.insert(rule->queue);
     auto done = copy_.for_each_settings([&](const queue_ref&, queue::settings values) {
-      if (const auto& rule = values.rules.dead_letter) dead_letter_queues.insert(rule->queue);
+      if (const auto& rule = values.rules.dead_letter) {
+        dead_letter_queues.insert(rule->queue);
+        counts_.drops_dead_letter_rule = !has_settings && rule->queue == name;
+      }
       return has_settings || options_.is_dry_run ? result<void>{}
                                                  : queues_.configure(name, std::move(values), original);
     });

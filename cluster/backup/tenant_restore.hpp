@@ -50,6 +50,7 @@ struct tenant_restore_counts {
   std::uint64_t restored_earlier = 0;     ///< of `messages`, those that the interrupted restore had sent
   std::uint64_t expired = 0, present = 0; ///< left out, and not counted in `messages`
   damage_report damage{};
+  bool drops_dead_letter_rule = false; ///< the queue is restored under the name of its dead-letter queue
 };
 
 /// `scratch` is an empty store with room for the messages. Nothing is sent before all of them have been read and

@@ -10,6 +10,7 @@
 #include "cluster/storage/rocks/apply_marker.hpp"
 #include "cluster/storage/format.hpp"
 #include "cluster/storage/keys.hpp"
+#include "cluster/storage/rocks/rocks_marker.hpp"
 #include "cluster/storage/rocks/rocks_store.hpp"
 #include "node/base/files/audit.hpp"
 #include "node/base/files/cluster_files.hpp"
@@ -56,6 +57,24 @@ result<void> copy_files(const std::string& from, const std::string& to, const ba
 }
 
 } // namespace
+
+result<int> begin_restore(const std::string& data, const std::string& source) {
+  if (auto usable = check_restore_directory(data); !usable) return usable.error();
+  if (auto created = make_private_directory(data); !created) return created.error();
+  auto lock = lock_directory(data);
+  if (!lock) return lock;
+  auto done = check_restore_directory(data); // another restore may have finished before the lock was free
+  for (const char* name : {"rocks", synced_marker::file_name, apply_marker::file_name, accepted_loss::file_name,
+                           restored_file, audit_file}) {
+    std::error_code cause;
+    if (done) fs::remove_all(fs::path(data) / name, cause);
+    if (cause) done = error{errc::io_failed, fmt::format("cannot remove {}/{}: {}", data, name, cause.message())};
+  }
+  if (done) done = replace_file(data, restoring_file, source + '\n');
+  if (done) return lock;
+  ::close(*lock);
+  return done.error();
+}
 
 result<std::size_t> turn_keys_off(store& data, node_id self) {
   offline_replica metadata(data, {0}, self);
@@ -167,10 +186,7 @@ result<restored_backup> restore_backup(const std::string& directory, const std::
                              manifest->identity.format, keys::format_latest)};
   restored_backup out;
   out.manifest = std::move(*manifest);
-  if (auto usable = check_restore_directory(data); !usable) return usable.error();
-  if (auto created = make_private_directory(data); !created) return created.error();
-  if (auto begun = replace_file(data, restoring_file, directory + '\n'); !begun) return begun.error();
-  const auto lock = lock_directory(data);
+  const auto lock = begin_restore(data, directory);
   if (!lock) return lock.error();
   if (auto done = copy_files(directory, data, out.manifest, step); !done) return done.error();
   if (auto done = note_unchecked(data, out.manifest); !done) return done.error();

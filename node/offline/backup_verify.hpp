@@ -34,6 +34,9 @@ struct restore_choices {
   bool restarts_ttl = false; ///< each message and subscription gets its whole ttl again
   bool accepts_loss = false; ///< restore the rest of a damaged cluster backup
 };
+/// Locks `data`, removes what an unfinished restore has left there, and marks it so that no node starts on it. Returns
+/// the lock's file descriptor. Errors: config_invalid (`data` is in use), io_failed.
+[[nodiscard]] result<int> begin_restore(const std::string& data, const std::string& source);
 /// Marks every key in the registry of a restored shard 0. Returns how many were enabled before.
 [[nodiscard]] result<std::size_t> turn_keys_off(store& data, node_id self);
 /// Makes `data` a node's directory with what the backup holds, under new node, cluster and replica ids. Errors:

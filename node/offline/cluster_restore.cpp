@@ -91,13 +91,10 @@ result<restored_cluster> restore_cluster(backup::target& from, const backup::man
   auto sealing = sealing_keys_in(from, manifest, choices.accepts_loss);
   if (!sealing) return sealing.error();
   out.sealing_keys = std::move(*sealing);
-  if (auto usable = check_restore_directory(data); !usable) return usable.error();
-  if (auto created = make_private_directory(data); !created) return created.error();
-  if (auto fits = check_free_space(data, manifest.bytes()); !fits) return fits.error();
-  if (auto begun = replace_file(data, restoring_file, source + '\n'); !begun) return begun.error();
-  const auto lock = lock_directory(data);
+  const auto lock = begin_restore(data, source);
   if (!lock) return lock.error();
-  auto done = fill_store(from, manifest, data, choices, observer, out);
+  auto done = check_free_space(data, manifest.bytes());
+  if (done) done = fill_store(from, manifest, data, choices, observer, out);
   if (done)
     done = audit(data, {"restore",
                         audit_user(),
@@ -111,7 +108,7 @@ result<restored_cluster> restore_cluster(backup::target& from, const backup::man
   if (done) done = replace_file(data, restored_file, source + '\n');
   if (done) done = remove_file(data, restoring_file);
   ::close(*lock);
-  if (!done) return error{done.code(), done.error().context + "; empty " + data + " before you restore again"};
+  if (!done) return done.error();
   return out;
 }
 
@@ -122,7 +119,12 @@ nlohmann::ordered_json loss_json(const backup::damage_report& damage, std::size_
     const auto& one = damage.lost[n];
     listed.push_back({{"account", one.queue.tenant}, {"queue", one.queue.queue}, {"id", one.id}, {"why", one.why}});
   }
-  return {{"objects", std::move(objects)}, {"messages", damage.lost_messages}, {"listed", std::move(listed)}};
+  auto shards = nlohmann::ordered_json::array();
+  for (const auto shard : damage.shards) shards.push_back(shard.value);
+  return {{"objects", std::move(objects)},
+          {"shards", std::move(shards)},
+          {"messages", damage.lost_messages},
+          {"listed", std::move(listed)}};
 }
 
 } // namespace burrow

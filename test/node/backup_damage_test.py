@@ -12,7 +12,7 @@ import sys
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'support'))
-from backup_drills import as_json, backup_ids, burrow, contents, fails, fill, metric, run_drills  # noqa: E402
+from backup_drills import as_json, backup_ids, burrow, call, contents, fails, fill, metric, run_drills  # noqa: E402
 from burrow_cluster import Cluster  # noqa: E402
 from burrow_node import Checks  # noqa: E402
 from manual_pages import block_with, pasted, replaced  # noqa: E402
@@ -63,6 +63,11 @@ def flipped_bit():
         fails(checks, '--accept-loss lists the lost message of a tenant',
               burrow(node, 'restore', '--tenant', 'shop', '--as', 'shop2', '--accept-loss'), 8, 'shop/orders m40:')
         checks.check('and restores the rest', contents(node, 'shop2', 'orders') == rest)
+        fails(checks, 'a dry run for the queue finds it', burrow(node, 'restore', '--queue', 'shop/orders', '--as', 'z', '--dry-run'), 5, 'corrupt')
+        again = ('restore', '--from', target, '--data', c.directory + '/again')
+        fails(checks, 'a restore of the cluster fails', burrow(None, *again), 5, '--accept-loss')
+        fails(checks, 'and can be repeated in its directory', burrow(None, *again, '--accept-loss'), 8, 'at least 1 message, in shard 1')
+        fails(checks, 'but not after it has succeeded', burrow(None, *again, '--accept-loss'), 5, 'files of a node')
         with restored(target, '--accept-loss') as (new, done):
             loss = json.loads(done.stdout)['loss']
             checks.check('the same for a cluster', done.returncode == 8 and [one['id'] for one in loss['listed']] == ['m40']
@@ -72,6 +77,26 @@ def flipped_bit():
         checks.check('the next backup finds the damage', second.get('damaged_objects') == 1, second)
         checks.check('and repairs both backups',
                      all(burrow(None, 'backup', 'verify', target, '--id', one).returncode == 0 for one in (first, second['id'])))
+        checks.check('which are not listed as damaged', burrow(None, 'backup', 'list', target).returncode == 0)
+
+
+def damage_without_repair():
+    with filled_node('--backup-keep', '3') as (c, node, target):
+        first = as_json(node, 'backup', 'create')['id']
+        flip_bit(target, contents(node, 'shop', 'orders')[40][1])
+        call(node, 'DELETE', 'shop/orders/m0')
+        for _ in range(2):
+            as_json(node, 'backup', 'create')
+        checks.check('damage that stays is still a problem one backup later', metric(node, 'burrow_backup_failing') == 1)
+        fails(checks, 'status shows it', burrow(node, 'status'), 0, 'PROBLEM   backup: objects are missing or corrupt')
+        checks.check('as a warning', as_json(node, 'status')['state'] == 'warn')
+        listed = burrow(None, 'backup', 'list', target)
+        states = [line.split()[-1] for line in listed.stdout.splitlines()[-3:]]
+        checks.check('list names that backup', listed.returncode == 8 and states == ['damaged', 'complete', 'complete'], listed)
+        fails(checks, 'and so does a dry run', burrow(None, 'restore', '--from', target, '--id', first, '--dry-run'), 5, 'corrupt   bodies/')
+        as_json(node, 'backup', 'create')
+        checks.check('all of it ends with that backup', first not in backup_ids(target) and as_json(node, 'status')['state'] == 'ok'
+                     and not glob.glob(target + '/bodies/*.corrupt'), glob.glob(target + '/*/*'))
 
 
 def missing_objects():
@@ -98,6 +123,8 @@ def missing_objects():
             fill(new, 'shop/orders', 1)
             checks.check('a shard without its state starts empty', done.returncode == 8 and 'state-1-0' in done.stdout
                          and len(contents(new, 'shop', 'orders')) == 1, done.stdout)
+            loss = json.loads(done.stdout)['loss']
+            checks.check('and its messages count as lost', (loss['messages'], loss.get('shards')) == (100, [1]), loss)
 
 
 def encryption():
@@ -121,7 +148,7 @@ def encryption():
               3, 'wrong key')
         flip_bit(target)
         checks.check('damage is found', as_json(node, 'backup', 'create').get('damaged_objects') == 1)
-        as_json(None, 'cert', 'secrets', '--out', c.directory + '/keys')
+        fails(checks, 'a new key says how backups use it', burrow(None, 'cert', 'secrets', '--out', c.directory + '/keys'), 0, 'backup.key_file')
         as_json(node, 'backup', 'create')
         as_json(node, 'restore', '--tenant', 'shop', '--as', 'shop2')
         checks.check('a tenant is restored after a change of the key', contents(node, 'shop2', 'orders') == orders)
@@ -139,21 +166,28 @@ def retention_by_age():
         checks.check('an expired backup is deleted, and others stay', backup_ids(target))
 
 
-def missing_mount():
-    with Cluster(3) as c:
+def missing_mount(size=3):
+    with Cluster(size) as c:
         target = c.directory + '/backups'
         for member in c.members:
             member.arguments += ['--shards', '2', '--backup-to', target, '--backup-every', '2s']
-        c.form()
-        c.wait(lambda: c.settled() and metric(c[0], 'burrow_backup_last_success_timestamp_seconds') > 0, 90, 'a backup')
+        start = c.grow if size == 1 else c.form
+        start()
+        c.wait(lambda: c.settled(size) and metric(c[0], 'burrow_backup_last_success_timestamp_seconds') > 0, 90, 'a backup')
         for member in c.members:
             member.kill()
         shutil.rmtree(target)
-        c.form()
+        start()
         c.wait(lambda: 'mount it' in (c[0].ask('/admin/v1/backup') or {}).get('problem', ''), 120, 'the schedule to fail')
         checks.check('the schedule does not write to an empty mount point', not backup_ids(target))
+        fails(checks, 'status shows the failure', burrow(c[0], 'status'), 0, 'mount it')
         c.wait(lambda: burrow(c[0], 'backup', 'create').returncode == 0, 60, 'a manual backup between two attempts')
 
 
+def missing_mount_of_single_node():
+    missing_mount(1)
+
+
 if __name__ == '__main__':
-    sys.exit(run_drills(checks, [flipped_bit, missing_objects, encryption], [retention_by_age, missing_mount]))
+    sys.exit(run_drills(checks, [flipped_bit, damage_without_repair, missing_objects, encryption],
+                        [retention_by_age, missing_mount, missing_mount_of_single_node]))

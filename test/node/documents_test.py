@@ -198,9 +198,16 @@ def commands_exist(checks):
     checks.check('the commands and flags in all code blocks exist', count > 50 and not wrong, wrong)
 
 
+def no_sections(checks):
+    """A section would capture the settings that are pasted after it."""
+    pages = [os.path.basename(page) for page in glob.glob(f'{ROOT}/{MANUAL}*.md') if re.search(r'^\[\w+\]$', read(page), re.M)]
+    checks.check('no example opens a section of burrow.conf', not pages, pages)
+
+
 def main():
     checks = Checks()
     commands_exist(checks)
+    no_sections(checks)
     arguments = ['--sqs', f'127.0.0.1:{free_ports(1)[0]}', *ALLOW_RECEIVER]
     with tempfile.TemporaryDirectory() as scratch, Node(arguments=arguments) as node:
         node.start()

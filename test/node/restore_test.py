@@ -10,8 +10,8 @@ import sys
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'support'))
 import releases  # noqa: E402
-from backup_drills import (RESTORE_PAGE, as_json, burrow, call, contents, fails, fill, follow_manual,  # noqa: E402
-                           job_after_running, metric, run_drills)
+from backup_drills import (RESTORE_PAGE, as_json, backup_ids, burrow, call, contents, fails, fill,  # noqa: E402
+                           follow_manual, job_after_running, metric, run_drills)
 from burrow_cluster import Cluster  # noqa: E402
 from burrow_node import BINARY, Checks  # noqa: E402
 from cluster_load import names_stored, stored  # noqa: E402
@@ -76,6 +76,15 @@ def undo_a_purge(size=1):
         c.wait(lambda: contents(node, 'shop', 'billing')[-1][1] == '"last"', 30, 'a later copy')
         checks.check('the subscriber got no restored message', len(contents(node, 'shop', 'billing')) == 303)
         checks.check('other queues are untouched', len(names_stored(node.endpoint, 'shop', 'other')) == 5)
+
+        call(node, 'PUT', 'shop/other/~settings', {'dead_letter': {'queue': 'dead', 'max_claims': 1}})
+        as_json(node, 'backup', 'create')
+        fails(checks, 'a dead-letter rule that cannot stay is named', burrow(node, 'restore', '--queue', 'shop/other', '--as', 'mall/dead'),
+              0, 'dead_letter is left out')
+        if size == 1:
+            as_json(node, 'backup', 'create', c.directory + '/copy')
+            fails(checks, 'a copy of a store is explained', burrow(node, 'restore', '--from', c.directory + '/copy', '--queue', 'shop/other'),
+                  2, 'cannot restore one queue')
 
         for words, code, text in ((['--queue', 'orders'], 2, 'ACCOUNT/QUEUE'),
                                   (['--queue', 'shop/orders', '--tenant', 'shop'], 2, '--tenant'),
@@ -176,6 +185,24 @@ def interrupted(size=1):
         checks.check('--start-over restores everything', names_stored(last.endpoint, 'shop3', 'orders') == names(0, 1200))
 
 
+def retention_after_interruption():
+    with cluster_with_target(1, *SLOW, '--backup-keep', '1') as c:
+        node, target, words = c[0], c.directory + '/backups', ('--queue', 'shop/orders')
+        fill(node, 'shop/orders', 1200, size=4000)
+        needed = as_json(node, 'backup', 'create')['id']
+        as_json(node, 'queue', 'purge', 'shop/orders', '--yes')
+        interrupt(c, node, 'shop', *words)
+        restored = len(consume(node, 'shop', 'orders'))
+        later = [as_json(node, 'backup', 'create') for _ in range(2)][-1]
+        checks.check('retention keeps the backup of an interrupted restore, and says so',
+                     backup_ids(target) == {needed, later['id']} and needed in later.get('warning', ''), later)
+        fails(checks, 'a dry run counts what is left', burrow(node, 'restore', *words, '--dry-run'), 0, f'would restore {1200 - restored:,} messages')
+        as_json(node, 'restore', *words)
+        checks.check('the restore continues', names_stored(node.endpoint, 'shop', 'orders') == names(restored, 1200))
+        latest = as_json(node, 'backup', 'create')
+        checks.check('and its backup is then deleted', backup_ids(target) == {latest['id']} and 'warning' not in latest, latest)
+
+
 def interrupted_in_cluster():
     interrupted(3)
 
@@ -230,4 +257,5 @@ def new_volume_and_new_ttl():
 
 if __name__ == '__main__':
     sys.exit(run_drills(checks, [undo_a_purge], [new_volume_and_new_ttl, undo_a_purge_in_cluster, partitions_and_dead_letters,
-                                                 interrupted, interrupted_in_cluster, interrupted_by_previous_release]))
+                                                 interrupted, retention_after_interruption, interrupted_in_cluster,
+                                                 interrupted_by_previous_release]))

@@ -22,6 +22,8 @@ namespace {
 
 constexpr int registry_tries_max = 20;
 constexpr duration registry_pause{500};
+/// The value of `backup.to` when the last backup to it succeeded.
+constexpr const char* scheduled_target_key = "backup/scheduled-target";
 
 /// Repeats a write to the registry while shard 0 elects a leader.
 result<void> write_patiently(leased_job& work, const backup_registry& registry, const char* key,
@@ -39,6 +41,23 @@ instant time_of_last_backup(backup_registry::values& values) {
   return last.is_object() ? instant{(last.value("unix", std::int64_t{0}) + 1) * 1000} : no_instant;
 }
 
+/// Where the last backup to `backup.to` went. 0.2.0 recorded only the last backup to any target.
+std::string last_scheduled_target(backup_registry::values& values) {
+  if (const auto& target = values[scheduled_target_key]; !target.empty()) return target;
+  const auto last = parse_json(values[backup::last_key]);
+  return last.is_object() ? last.value("directory", "") : "";
+}
+
+result<backup::prune_report> prune_unused(leased_job& work, backup::target& in, backup::prune_options options) {
+  if (!work.keep_lease()) return backup::prune_report{};
+  if (options.keep > 0 || options.expired_before != no_instant) {
+    auto in_use = backup::backups_in_use(work);
+    if (!in_use) return in_use.error();
+    options.in_use = std::move(*in_use);
+  }
+  return backup::prune(in, options);
+}
+
 /// What the operator must look into after a backup that succeeded. Empty if there is nothing.
 std::string backup_warning(const backup::shared_check& check, const backup::manifest& created,
                            const result<backup::prune_report>& pruned) {
@@ -53,9 +72,26 @@ std::string backup_warning(const backup::shared_check& check, const backup::mani
   if (!pruned)
     warnings.push_back("cannot remove old backups: " + pruned.error().context);
   else if (!pruned->damaged.empty())
-    warnings.push_back(fmt::format("objects are missing from {}; see burrow backup list and burrow backup delete",
-                                   human_count(pruned->damaged.size(), "earlier backup")));
+    warnings.push_back(fmt::format("objects are missing or corrupt in {}; see burrow backup list and burrow backup "
+                                   "delete",
+                                   human_count(pruned->damaged.size(), "backup")));
+  if (pruned && !pruned->overdue.empty())
+    warnings.push_back(fmt::format("an interrupted restore needs {}, which retention would have deleted; repeat that "
+                                   "restore, or give it up with burrow backup delete",
+                                   fmt::join(pruned->overdue, ", ")));
   for (const auto& warning : warnings) spdlog::warn("{}", warning);
+  return fmt::format("{}", fmt::join(warnings, "; "));
+}
+
+/// The same for a restore.
+std::string restore_warning(const backup::tenant_restore_options& options,
+                            const backup::tenant_restore_counts& counts) {
+  std::vector<std::string> warnings;
+  if (options.earlier_plan.is_truncated)
+    warnings.emplace_back("the interrupted restore could not record all messages that the queue still had, so those "
+                          "that workers have acknowledged since may have been restored");
+  if (counts.drops_dead_letter_rule)
+    warnings.push_back("the setting dead_letter is left out, because it names " + options.as_queue + " itself");
   return fmt::format("{}", fmt::join(warnings, "; "));
 }
 
@@ -84,10 +120,9 @@ result<hash128> cluster_backups::begin_series(leased_job& work, backup::target& 
   if (!objects) return objects.error();
   const hash128 unused_id{random_number(), random_number()};
   const auto record = backup::choose_series(evidence, *objects, unused_id);
-  // The others' backups would be on another disk than this one.
-  const auto last = parse_json(values[backup::last_key]);
-  if (request.is_scheduled && !is_s3(request.target) && evidence.directories.size() > 1 && objects->empty() &&
-      last.is_object() && is_configured_target(last.value("directory", "")))
+  // Without its mount, the backup would go to another disk than the earlier ones.
+  if (request.is_scheduled && !is_s3(request.target) && objects->empty() &&
+      is_configured_target(last_scheduled_target(values)))
     return error{errc::config_invalid,
                  fmt::format("{} lacks the previous backup on node {}; mount it on every node, or run burrow backup "
                              "create if it was emptied on purpose",
@@ -137,7 +172,7 @@ result<nlohmann::ordered_json> cluster_backups::run_backup(leased_job& work, bac
     const duration max_age = std::chrono::seconds(o_.values.backup_max_age);
     if (max_age > duration{0}) pruning.expired_before = {work.now().ms - max_age.count()};
   }
-  const auto pruned = work.keep_lease() ? backup::prune(to, pruning) : backup::prune_report{};
+  const auto pruned = prune_unused(work, to, std::move(pruning));
   if (!created) return created.error();
   static_cast<void>(registry_.write(check_key, check.after)); // or else the next backup checks the same part
 
@@ -159,6 +194,8 @@ void cluster_backups::record_success(leased_job& work, const json& last, bool is
       write_patiently(work, registry_, backup::last_key, last.dump(-1, ' ', false, json::error_handler_t::replace));
   if (written && is_scheduled_target)
     written = write_patiently(work, registry_, backup::scheduled_key, std::to_string(work.began().ms));
+  if (written && is_scheduled_target)
+    written = write_patiently(work, registry_, scheduled_target_key, o_.values.backup_to);
   if (!written) spdlog::warn("cannot record the backup in the cluster: {}", written.error().context);
   static_cast<void>(others_.ask_all(codec::simple_query::backup_finished));
 }
@@ -249,9 +286,7 @@ result<nlohmann::ordered_json> cluster_backups::run_restore(leased_job& work, ba
               {"expired", counts->expired}};
   if (!request.queue.empty()) fields["present"] = counts->present;
   if (*continues) fields["continued"] = true;
-  if (options.earlier_plan.is_truncated)
-    fields["warning"] = "the interrupted restore could not record all messages that the queue still had, so those that "
-                        "workers have acknowledged since may have been restored";
+  if (auto warning = restore_warning(options, *counts); !warning.empty()) fields["warning"] = std::move(warning);
   if (counts->restored_earlier > 0) fields["restored_earlier"] = counts->restored_earlier;
   if (!request.is_dry_run) o_.metrics->messages_restored(counts->messages);
   if (counts->damage.shards.empty()) return fields;

@@ -12,6 +12,7 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <filesystem>
 
 namespace burrow {
 namespace {
@@ -19,6 +20,18 @@ namespace {
 constexpr duration busy_watch_interval{1'000}, schedule_watch_interval{60'000};
 /// For a node that has missed `backup_finished`.
 constexpr duration idle_watch_interval{600'000};
+
+/// Explains the directories that are backups, but contain no cluster backup.
+result<void> check_restore_source(const std::string& directory) {
+  std::error_code ignored;
+  if (std::filesystem::exists(directory + '/' + backup_manifest::file_name, ignored))
+    return error{errc::config_invalid, "this is a copy of a single node's store, which cannot restore one queue or "
+                                       "tenant; restore it with --data, start a node on it, and use queue export"};
+  if (std::filesystem::exists(directory + "/manifest.json", ignored))
+    return error{errc::config_invalid,
+                 "this folder is only a part of a cluster backup; pass its parent, and the folder's name as --id"};
+  return {};
+}
 
 std::set<shard_id> shards_led(const std::optional<node_status>& status) {
   std::set<shard_id> led;
@@ -113,6 +126,7 @@ result<void> cluster_backups::check_target(const std::string& target, bool write
                    "the target must be an absolute path on the node's host, or s3://BUCKET/PREFIX"};
     if (lies_in(target, o_.values.data))
       return error{errc::config_invalid, "the directory must be outside the node's data directory"};
+    if (auto usable = writes ? result<void>{} : check_restore_source(target); !usable) return usable;
     if (auto prepared = writes ? prepare_directory_target(target) : result<void>{}; !prepared) return prepared;
   }
   const auto opened = open_target(target_at(target));
@@ -186,6 +200,7 @@ void cluster_backups::conclude(leased_job& work, audit_event event, const result
   event.outcome = outcome ? "done" : cancelled ? "cancelled" : "failed";
   auto fields = outcome ? *outcome : json{{"why", outcome.error().context}};
   fields["state"] = event.outcome;
+  if (outcome.code() == errc::corrupt && work.status()["kind"] == "restore") fields["backup_damaged"] = true;
   if (outcome) {
     event.facts.emplace_back("id", fields.value("id", ""));
     spdlog::info("{} done: backup {} in {}", event.event, event.facts.back().second, event.facts.front().second);

@@ -52,12 +52,14 @@ void print_restore_state(const cli_json& s) {
                       human_size(count_in(s, "bytes_done")), human_size(count_in(s, "bytes")),
                       is_dry_run ? "with" : "into", into);
   const auto queues = is_one_queue ? "" : " in " + human_count(count_in(s, "queues"), "queue");
+  const auto messages = count_in(s, "messages") - (is_dry_run ? count_in(s, "restored_earlier") : 0);
   fmt::print("{} {}{} into {}, as of {}\n", is_dry_run ? "dry run   would restore" : "restored ",
-             human_count(count_in(s, "messages"), "message"), queues, into, s.value("created", "?"));
+             human_count(messages, "message"), queues, into, s.value("created", "?"));
   if (const auto present = count_in(s, "present"); present > 0)
     fmt::print("present   {} left out, because they are not missing\n", human_count(present, "message"));
   if (s.value("continued", false))
-    fmt::print("continued an interrupted restore; what it had restored{} is not sent again\n",
+    fmt::print("{} an interrupted restore; what it had restored{} is not sent again\n",
+               is_dry_run ? "it would continue" : "continued",
                s.contains("restored_earlier") ? " (" + human_count(count_in(s, "restored_earlier"), "message") + ')'
                                               : "");
   if (const auto expired = count_in(s, "expired"); expired > 0)
@@ -74,10 +76,11 @@ int print_state(const cli_context& context, const cli_json& s) {
   const auto failed = [&] { return state == "failed" || state == "cancelled"; };
   const bool partly = !s.value("not_whole", cli_json::array()).empty();
   const bool has_warning = (partly && state == "done") || s.contains("loss");
-  const int code = failed() ? exit_failed : has_warning ? exit_warnings : exit_done;
+  const int failure = s.value("dry_run", false) && s.value("backup_damaged", false) ? exit_refused : exit_failed;
+  const int code = failed() ? failure : has_warning ? exit_warnings : exit_done;
   if (print_json_list(context, s)) return code;
   const std::string kind = s.value("kind", "backup");
-  if (failed()) return cli_error(exit_failed, fmt::format("{} {}: {}", kind, state, s.value("why", "")));
+  if (failed()) return cli_error(failure, fmt::format("{} {}: {}", kind, state, s.value("why", "")));
   if (kind == "restore") {
     print_restore_state(s);
     return code;

@@ -165,9 +165,9 @@ int secrets(const cli_context& context) {
     return exit_done;
   fmt::print("{}  (a secret)\n", path);
   if (!context.quiet)
-    fmt::print(
-        stderr,
-        "next: install this file on each node as secret_key_file, restart each node, then run burrow key reseal\n");
+    fmt::print(stderr, "next: copy this file to each node, and keep a copy elsewhere\n"
+                       "  to encrypt secrets, set secret_key_file, restart each node, then run burrow key reseal\n"
+                       "  to encrypt backups, set backup.key_file and restart each node\n");
   return exit_done;
 }
 

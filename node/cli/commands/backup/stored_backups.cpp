@@ -127,11 +127,18 @@ int list_cluster_backups(const cli_context& context) {
                  absent.front());
       code = exit_warnings;
     }
+    const auto corrupt = backup::marked_corrupt(*manifest, *objects);
+    if (!corrupt.empty()) {
+      fmt::print(stderr, "warning: backup {} has {}, such as {}\n", id, human_count(corrupt.size(), "corrupt object"),
+                 corrupt.front());
+      code = exit_warnings;
+    }
+    const bool is_damaged = !absent.empty() || !corrupt.empty();
     list.push_back(manifest_facts(*manifest));
-    list.back()["missing_objects"] = absent;
+    list.back().update({{"missing_objects", absent}, {"corrupt_objects", corrupt}});
     rows.push_back({id, time_text(manifest->created.ms / 1000), human_count(manifest->messages()),
                     human_size(manifest->bytes()),
-                    !absent.empty()             ? "damaged"
+                    is_damaged                  ? "damaged"
                     : manifest->missing.empty() ? "complete"
                                                 : "partial"});
   }
@@ -164,7 +171,10 @@ void print_loss(const cli_json& loss) {
                one_line(one.value("queue", ""), 300), one_line(one.value("id", ""), 300),
                one_line(one.value("why", ""), 300));
   const auto messages = count_in(loss, "messages");
-  fmt::print("loss      at least {}{}\n", human_count(messages, "message"),
+  const auto shards = loss.value("shards", std::vector<std::uint64_t>{});
+  fmt::print("loss      {}, in shard{} {}{}\n",
+             messages > 0 ? "at least " + human_count(messages, "message") : "an unknown amount of data",
+             shards.size() == 1 ? "" : "s", fmt::join(shards, ", "),
              messages > listed.size() ? "; not all of them are listed" : "");
 }
 
@@ -192,6 +202,7 @@ int preview_cluster_restore(const cli_context& context) {
   const auto objects = opened->target->list();
   if (!objects) return backup_error(objects.error());
   const auto absent = opened->manifest.absent_from(*objects);
+  const auto corrupt = backup::marked_corrupt(opened->manifest, *objects);
   auto tenants = count_messages(context, *opened);
   if (!tenants) return backup_error(tenants.error());
   if (context.has("tenant")) {
@@ -200,6 +211,7 @@ int preview_cluster_restore(const cli_context& context) {
   }
   auto out = manifest_facts(opened->manifest);
   out.update({{"expired", total_of(*tenants).expired}, {"missing_objects", absent}, {"tenants", cli_json::array()}});
+  out["corrupt_objects"] = corrupt;
   std::vector<std::vector<std::string>> rows;
   for (const auto& [name, census] : *tenants) {
     out["tenants"].push_back({{"tenant", name},
@@ -214,12 +226,14 @@ int preview_cluster_restore(const cli_context& context) {
     print_backup_heading(opened->manifest);
     fmt::print("{}", table_text({"TENANT", "QUEUES", "MESSAGES", "SIZE", "EXPIRED"}, rows, context.heads));
     for (const auto& name : absent) fmt::print("missing   {}\n", name);
+    for (const auto& name : corrupt) fmt::print("corrupt   {}\n", name);
   }
-  if (absent.empty()) return exit_code_of(opened->manifest);
+  if (absent.empty() && corrupt.empty()) return exit_code_of(opened->manifest);
   if (context.has("accept-loss")) return exit_warnings;
-  return cli_error(exit_refused, fmt::format("the backup lacks {}; choose another one with --id, or restore the rest "
-                                             "with --accept-loss",
-                                             human_count(absent.size(), "object")));
+  const auto damage = absent.empty() ? "has " + human_count(corrupt.size(), "corrupt object")
+                                     : "lacks " + human_count(absent.size(), "object");
+  return cli_error(exit_refused,
+                   "the backup " + damage + "; choose another one with --id, or restore the rest with --accept-loss");
 }
 
 int restore_cluster_backup(const cli_context& context, const restore_choices& choices) {
