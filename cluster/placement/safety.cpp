@@ -140,6 +140,8 @@ loss can_lose(const cluster_view& view) {
 std::vector<std::string> why_not_caught_up(const cluster_view& view, node_id node) {
   const view_index seen(view);
   if (view.map.shards.empty() || seen.entry(node) == nullptr) return {"this node is not in the shard map yet"};
+  if (seen.entry(node)->state == node_state::gone)
+    return {"this node was replaced or decommissioned, so its data directory is no longer used"};
   // The planner gives nothing to a suspected node, so its share would look empty.
   if (!seen.alive(node)) return {"other nodes suspect this node"};
   const auto targets = target_of(seen);

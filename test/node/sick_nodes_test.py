@@ -152,6 +152,29 @@ def wiped_member(c):
     c[1].start()
 
 
+def replaced_member_on_old_disk():
+    with Cluster(3, ['--shards', '2']) as c:
+        c.form()
+        await_health(c)
+        node, old = c[2], c[2].data
+        node.kill()
+        node.data += '-new'
+        node.start('--join', c[0].address)
+        c.wait(lambda: node.ready() and health(node, 'caught-up')[0] == 200, PATIENCE, 'the replacement to catch up')
+        node.kill()
+        node.data = old
+        node.start()
+        c.wait(lambda: status_of(node).get('shards', {}).get('count') == 0, PATIENCE, 'the old node to drop its replicas')
+        found = health(node, 'caught-up')
+        checks.check('a replaced node has not caught up, and says why', found[0] == 503 and 'replaced' in found[1], found)
+        status = status_of(node)
+        checks.check('its status is failing', status['state'] == 'failing' and 'replaced' in status['problems'][0], status)
+        for asked in node, c[0]:
+            checks.check(f'the doctor of {asked.name} names the cause', c.wait(lambda: any(
+                'before it was replaced' in f['evidence'] for f in (asked.ask('/admin/v1/doctor', 30) or {'findings': ()})['findings']),
+                30, 'the finding'))
+
+
 def low_member(c, low, asked):
     await_health(c)
     low.kill(signal.SIGTERM)
@@ -163,6 +186,8 @@ def low_member(c, low, asked):
     while time.monotonic() < until:
         succeeded = succeeded and all_inserts_succeed(asked)
     checks.check('no leader moves to a low disk', succeeded and row_of(asked, low)['leads'] == 0)
+    advice = [f['advice'] for f in low.ask('/admin/v1/doctor', 30)['findings'] if (f['check'], f['node']) == ('disk', low.name)]
+    checks.check('the doctor does not say that they fail', 'where a majority' in advice[0], advice)
 
 
 def leader_zone_under_load(member, queue):
@@ -248,7 +273,7 @@ def mixed_cluster():
 
 def main():
     for case in (single_node, busy_node, scheduled_message,
-                 *((cluster, frozen_file_system, mixed_cluster) if '--full' in sys.argv else ())):
+                 *((cluster, replaced_member_on_old_disk, frozen_file_system, mixed_cluster) if '--full' in sys.argv else ())):
         case()
     return checks.finish()
 

@@ -75,6 +75,11 @@ std::int64_t seconds_since(std::chrono::steady_clock::time_point then) {
   return std::chrono::duration_cast<std::chrono::seconds>(std::chrono::steady_clock::now() - then).count();
 }
 
+void add_problem(json& out, const char* state, std::string text) {
+  if (out["state"] != "failing") out["state"] = state;
+  out["problems"].push_back(std::move(text));
+}
+
 /// What may be lost, and who is there. Of a lone node: nothing, and nobody.
 void describe_cluster(const admin_context& admin, json& out) {
   const auto seen = admin.cluster();
@@ -87,6 +92,9 @@ void describe_cluster(const admin_context& admin, json& out) {
     out["can_lose_text"] = "no node may fail: this is the only node";
     return;
   }
+  const auto* const own = placement::find(seen->view.nodes, admin.facts.identity.node);
+  if (own != nullptr && own->state == placement::node_state::gone)
+    add_problem(out, "failing", "this node was replaced or decommissioned, and stores nothing; see burrow doctor");
   const auto loss = placement::can_lose(seen->view);
   out["can_lose"] = seen->whole ? loss.text : "unknown: the metadata shard has no leader";
   out["can_lose_text"] = seen->whole ? json(loss.said) : out["can_lose"];
@@ -158,6 +166,7 @@ http_response serve_status(admin_context& admin, const admin_request& request) {
   out["disk"]["hung"] = known->disk_hung;
   out["disk"]["used"] = read_disk_usage(s.data).used;
   out["last_backup"] = admin.backup->last();
+  if (const auto problem = admin.backups->problem(); !problem.empty()) add_problem(out, "warn", "backup: " + problem);
   return json_response(200, out);
 }
 

@@ -31,6 +31,7 @@ public:
   std::vector<finding> run() {
     metadata();
     members();
+    former_members();
     links();
     shards();
     safety();
@@ -90,6 +91,20 @@ private:
     return fmt::format("replace it by a node with the same name and an empty data directory: burrow serve --node {} "
                        "--zone {} --join {}",
                        node.name, node.zone, join_address());
+  }
+
+  /// A decommissioned node runs for a moment longer, so only a replaced one is reported by the others.
+  void former_members() {
+    for (const auto& node : f.view.nodes) {
+      if (node.state != node_state::gone) continue;
+      const bool is_replaced = std::ranges::count(nodes_, node.name, &node_entry::name) > 0;
+      if (node.node != f.asked && !(is_replaced && state_of(node.node) == member_state::alive)) continue;
+      say(severity::bad, "members", node.name,
+          fmt::format("the node runs on a data directory from before it was {}, and stores nothing for the cluster",
+                      is_replaced ? "replaced" : "decommissioned"),
+          is_replaced ? "stop it, then start it with its newer data directory, or else with an empty one"
+                      : "stop it; to add it again, start it with an empty data directory");
+    }
   }
 
   void members() {

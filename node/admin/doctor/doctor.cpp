@@ -68,7 +68,10 @@ private:
                     used_per_cent(f.disk_used, f.disk_free), human_size(low), human_size(s.disk_stop));
     if (f.disk_free < s.disk_stop)
       return say(severity::bad, "disk", s.data, seen, "free disk space: all writes are rejected");
-    if (f.disk_free < low) return say(severity::bad, "disk", s.data, seen, "free disk space: inserts are rejected");
+    if (f.disk_free < low)
+      return say(severity::bad, "disk", s.data, seen,
+                 f.member ? "free disk space: inserts are rejected where a majority of a shard's disks is low"
+                          : "free disk space: inserts are rejected");
     if (f.disk_free < 2 * low) return say(severity::warn, "disk", s.data, seen, "free disk space before inserts stop");
     say(severity::ok, "disk", s.data, seen);
   }

@@ -48,10 +48,13 @@ void print_status(const cli_json& s) {
              human_count(number(s, "backlog", "messages"), "message"),
              human_count(number(s, "backlog", "queues"), "queue"), human_size(number(s, "backlog", "bytes")));
   const auto used = s.at("disk").value("used", total - free); // 0.1.0 does not report it
+  const auto* const low = number(s, "cluster", "nodes") > 1
+                              ? "   LOW: inserts are refused where a majority of a shard's disks is low"
+                              : "   LOW: inserts are refused";
   fmt::print("disk      {} free, {} used ({} %){}\n", human_size(free), human_size(used), used_per_cent(used, free),
              s.at("disk").value("hung", false)   ? "   HUNG: writes do not complete"
              : s.at("disk").value("stop", false) ? "   STOPPED: all writes are refused"
-             : s.at("disk").value("low", false)  ? "   LOW: inserts are refused"
+             : s.at("disk").value("low", false)  ? low
                                                  : "");
   if (const auto last = s.find("last_backup"); last != s.end() && last->is_object())
     fmt::print("backup    {} as of {} in {}\n", human_size(last->value("bytes", std::uint64_t{0})),
@@ -61,6 +64,8 @@ void print_status(const cli_json& s) {
   const auto loss = s.value("can_lose_text", s.value("can_lose", "?")), hint = s.value("hint", "");
   const bool is_explained = s.value("can_lose", "") == "nothing" && s.contains("can_lose_text");
   fmt::print("can lose  {}{}\n", loss, hint.empty() || is_explained ? "" : "   (" + hint + ")");
+  for (const auto& problem : s.value("problems", std::vector<std::string>{}))
+    fmt::print("PROBLEM   {}\n", one_line(problem, 1000));
   if (s.value("insecure_cluster", false))
     fmt::print(
         "INSECURE  the cluster ports use a non-loopback address without certificates: anyone can impersonate a node\n");
