@@ -73,6 +73,9 @@ def expiry(node):
     checks.check('and reported for a key', done.returncode == 8 and f'-> {later}' in done.stderr and len(now['keys']) == 1, done)
     apply(node, definitions('null'))
     checks.check('it can be removed', exported(node)['subscriptions'][0]['expires'] is None)
+    done = apply(node, HEAD + 'keys: [{tenant: shop, label: past, expires: 2020-04-02}]\n'
+                 'subscriptions: [{source: shop/news, queue: past, expires: 2020-04-02}]')
+    checks.check('what has expired is skipped with a note', done.returncode == 0 and done.stderr.count('because it has expired') == 2, done)
 
 
 def dry_runs(node):

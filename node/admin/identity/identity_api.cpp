@@ -161,7 +161,11 @@ identity_api::answer identity_api::revoke_urls(const std::string& tenant, const 
   tenant_order wanted;
   wanted.action = "revoke-urls";
   wanted.tenant = tenant;
-  return change_tenant(std::move(wanted), what);
+  auto outcome = change_tenant(std::move(wanted), what);
+  if (auto* const failure = std::get_if<problem>(&outcome); failure && failure->type == problem_type::tenant_not_found)
+    failure->detail = "No such tenant, so no URL was revoked. A revocation is stored with the account's tenant: "
+                      "create it with burrow tenant create, then repeat this request.";
+  return outcome;
 }
 
 identity_api::answer identity_api::create_project_tenant(const std::string& id, const std::string& name,

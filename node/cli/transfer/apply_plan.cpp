@@ -123,12 +123,13 @@ std::string expiry_change(const apply_json& before, const apply_json& after) {
 }
 
 void plan_new_key(const apply_json& key, const apply_options& options, apply_plan& plan) {
-  if (key.at("disabled") == true) return;
+  if (const bool has_expired = expiry_of(key) <= options.now_unix; has_expired || key.at("disabled") == true)
+    return plan.notes.push_back(fmt::format("key for {} is skipped, because it {}", key_name(key),
+                                            has_expired ? "has expired" : "is disabled"));
   apply_json body{{"action", "create"}};
   const auto rights = key_rights(key);
   for (const auto& field : rights.items())
     if (!field.value().is_null()) body[field.key()] = field.value();
-  if (expiry_of(key) <= options.now_unix) return;
   if (expiry_of(key) != never_expires)
     body["expires_s"] = static_cast<std::uint64_t>(expiry_of(key) - options.now_unix);
   // This includes keys for certificates: one that was deleted to revoke it would work again at once.
@@ -323,7 +324,10 @@ bool plan_new_subscription(const apply_json& wanted, const apply_options& option
     return false;
   };
   const auto expires = expiry_of(wanted);
-  if (expires <= options.now_unix) return true;
+  if (expires <= options.now_unix) {
+    plan.notes.push_back(fmt::format("subscription {} is skipped, because it has expired", one_line(name, 200)));
+    return true;
+  }
   auto body = new_subscription_body(wanted, options);
   if (!body) return warn(body.error().context);
   if (expires != never_expires) (*body)["ttl"] = expires - options.now_unix;

@@ -184,6 +184,8 @@ void print_apply_plan(const cli_context& context, const apply_plan& plan) {
     fmt::print("{}",
                rows.empty() ? "no changes\n" : table_text({"ACTION", "KIND", "NAME", "DETAIL"}, rows, context.heads));
   for (const auto& warning : plan.warnings) fmt::print(stderr, "warning: {}\n", one_line(warning, 400));
+  for (const auto& note : plan.notes)
+    if (!context.quiet) fmt::print(stderr, "note: {}\n", one_line(note, 400));
   if (plan.not_in_file > 0 && !context.quiet)
     fmt::print(stderr,
                "keys, queues, subscriptions and schedules not in the file: {}; they are kept unless you pass --prune\n",

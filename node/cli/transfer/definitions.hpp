@@ -54,6 +54,7 @@ struct apply_plan {
   std::vector<apply_step> steps;     ///< in the order in which they must run
   std::vector<std::string> warnings; ///< differences that the steps leave
   std::size_t not_in_file = 0;       ///< keys, queue settings, subscriptions and schedules that --prune would delete
+  std::vector<std::string> notes{};  ///< what the file has, but is not meant to be created
 };
 
 struct apply_options {
