@@ -145,7 +145,7 @@ def transfers(node, scratch):
     output(node, 'queue', 'import', 'copy/q', '-', stdin=json.dumps(large))
     stored = message(node, 'copy/q/large')
     check('also for a message that is too large for a batch', (stored['due'], stored['last_error']) == (large['at'], before[0]))
-    output(node, 'backup', 'create', scratch + '/backups')
+    output(node, 'backup', 'create', scratch + '/backups', '--incremental')
     output(node, 'restore', '--from', scratch + '/backups', '--tenant', 'shop', '--as', 'restored', '--yes')
     check('so does a backup', summary('restored')[:5] == before[:5], summary('restored'))
     node.kill()
