@@ -148,15 +148,18 @@ def all_zones():
 
 
 def random_field(chance, low, high, names):
+    """cron-parser refuses items that overlap. It also adds Sunday to any range of weekdays that ends at 7, even if the
+    step passes over it, as in 4-7/2 and 5/4. Neither is drawn."""
     def value(number):
         return chance.choice((str.lower, str.upper))(names[number - low]) if number - low < len(names) and chance.random() < 0.4 else number
 
     def item(first, last):
-        return chance.choice((f'{value(first)}', f'{value(first)}-{value(last)}', f'{first}-{last}/{chance.randint(1, 5)}'))
+        step = 1 if last == high == 7 else chance.randint(1, 5)
+        return chance.choice((f'{value(first)}', f'{value(first)}-{value(last)}', f'{first}-{last}/{step}'))
 
     if chance.random() < 0.5:
-        return chance.choice(('*', '*', f'*/{chance.randint(2, high)}', f'{chance.randint(low, high - 1)}/{chance.randint(2, high)}'))
-    # cron-parser refuses items that overlap, and Sunday as both 0 and 7.
+        start = 0 if high == 7 else chance.randint(low, high - 1)
+        return chance.choice(('*', '*', f'*/{chance.randint(2, high)}', f'{start}/{chance.randint(2, high)}'))
     numbers = range(low, high + 1) if high != 7 else chance.choice((range(7), range(1, 8)))
     limits = sorted(chance.sample(numbers, 2 * chance.randint(1, 3)))
     return ','.join(item(*limits[n:n + 2]) for n in range(0, len(limits), 2))

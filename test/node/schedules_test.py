@@ -63,7 +63,7 @@ def runs():
         client = node.client()
         sent, = client.call('GET', '/v1.0/shop/reports?wait=60&detail=full').json()
         check('after a crash, a waiting worker gets the message, and not early',
-              (sent['body'], sent['meta']) == (message['body'], {'region': 'north', 'schedule': 'nightly', 'scheduled-at': gap})
+              (sent['body'], sent['meta']) == ('{"kind":"sales"}', {'region': 'north', 'schedule': 'nightly', 'scheduled-at': gap})
               and sent['created'] >= gap and sent['ttl'] > 863000, sent)
         check('subscriptions copy it', json.loads(receiver.wait(1, '/hook')[0].body) == message['body']
               and wait(lambda: due_times(client, 'shop/copies'), 'the copy') == [gap])

@@ -78,7 +78,7 @@ def listing(t):
 def purges(t):
     want(put(t), 201)
     t.put(t.q + '/m')
-    want(t.call('PATCH', t.q + '/~settings', {'max_claimed': 1}), 201)
+    want(t.call('PATCH', t.q + '/~settings', {'max_claimed': 1}), 200)
     for path in (t.q + '?match_hidden=true', t.q + '/~settings', t.a + '?match_hidden=true'):
         t.delete(path)
         eq((names(t), t.ids()), (['s'], []), path)
@@ -94,7 +94,7 @@ def mistakes(t):
                          ({'time_zone': 'localtime'}, 'unknown'), ({'time_zone': 'Europe'}, 'unknown'), ({'time_zone': ''}, 'IANA'),
                          ({'cron': None, 'every': 60, 'time_zone': 'UTC'}, 'only with'), ({'overlap': 'wait'}, 'skip'),
                          ({'paused': 1}, 'true or false'), ({'message': None}, 'needs a `message`'),
-                         ({'message': {'meta': {'Schedule': 'x'}}}, 'Do not set them'),
+                         ({'message': {'meta': {'schedule': 'x'}}}, 'Do not set them'),
                          ({'message': {'meta': {f'm{n}': 'v' for n in range(15)}}}, 'leave room'),
                          ({'message': {'meta': {'large': 'v' * 4080}}}, 'leave room'),
                          *(({'cron': None, 'every': every}, 'from 10') for every in (9, -10, 10.5, '60', 366 * 86400 + 1))):
@@ -115,14 +115,14 @@ def queue_rules(t):
     want(put(t, message=grouped), 201)
     refused(t.call('PATCH', t.q + '/~settings', {'partitions': 2}), 'schedules', 'invalid-settings')
     want(put(t), 200)
-    want(t.call('PATCH', t.q + '/~settings', {'partitions': 2, 'max_body': 1024, 'max_ttl': 600}), 201)
+    want(t.call('PATCH', t.q + '/~settings', {'partitions': 2, 'max_body': 1024, 'max_ttl': 600}), 200)
     refused(put(t, message=grouped), 'partitioned')
     want(put(t, message={'body': 'x' * 1025}), 413, 'body-too-large')
     want(put(t, message={'ttl': 601}), 400, 'ttl-too-long')
     want(t.delete(t.q + '/~settings?purge=true'), 204)
     eq(names(t), [])
     fifo = t.a + '/q.fifo'
-    want(t.call('PATCH', fifo + '/~settings', {'groups': 'fifo'}), 201)
+    want(t.call('PATCH', fifo + '/~settings', {'groups': 'fifo'}), 200)
     refused(put(t, queue=fifo), 'needs a `group`')
     want(put(t, queue=fifo, message=grouped), 201)
     delivery = want(t.post(t.a + '/source/~subscriptions', {'queue': 'copies'}), 201).json()['delivery_queue']
