@@ -14,7 +14,7 @@ from matrix import Client, Node
 # of info) is not used here; schemas became JSON Schema 2020-12, which they are checked against by themselves.
 ENVELOPE = '/usr/share/openapi-specification/schemas/v3.0/schema.yaml'
 NAMES = ('ttl hide limit marker match_hidden detail wait persistent order priority cursor on_empty receipt prefix '
-         'include_empty match_meta take purge copies keep_origin').split()
+         'include_empty match_meta take purge copies keep_origin at if_claimed').split()
 
 
 def without_schemas(value):
@@ -114,7 +114,9 @@ def both_ways(t):
             answer = t.call(method.upper(), f'{path_in(t, template)}?{enabling}{name}=%zz', b'')
             said = answer.status == 400 and (method == 'head' or answer.json().get('parameter') == name)
             # A DELETE of many messages also reads the selections that it cannot apply, in order to refuse them.
+            # So does every POST with `at`.
             refuses = method == 'delete' and '{message}' not in template and name in ('receipt', 'prefix', 'match_meta')
+            refuses = refuses or (method, name) == ('post', 'at')
             eq(said, name in names or refuses, f'{method} {template} reads {name}')
 
 
@@ -123,7 +125,7 @@ def fields(t):
     doc = t.get('/openapi.json').json()
     known = {'Prefer', 'If-Match', 'If-None-Match', 'Burrow-Receipt', 'Burrow-Group', 'Burrow-Meta-*', 'traceparent',
              'tracestate', 'Last-Event-ID', 'X-Request-Id', 'Idempotency-Key', 'Burrow-Producer', 'Burrow-Sequence',
-             'Burrow-Dead-Letter'}
+             'Burrow-Dead-Letter', 'Burrow-Last-Error'}
     for template, method, operation in operations(doc):
         eq({p['name'] for p in operation['parameters'] if p['in'] == 'header'} - known, set(), f'{method} {template}')
 
