@@ -15,7 +15,7 @@ from waiting import wait
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 FRONT_ENDS = ('command', 'python', 'javascript')
-PYTHON, NODE = '/usr/bin/python3', '/usr/bin/node'
+PYTHON, NODE = os.environ.get('WORKER_PYTHON', '/usr/bin/python3'), os.environ.get('WORKER_NODE', '/usr/bin/node')
 TRACE = '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01'
 Event = collections.namedtuple('Event', 'kind id attempt worker detail')
 
@@ -100,6 +100,7 @@ class Case:
 
     def launch(self, command, token=None, variables=None, **options):
         environment = {**self.environment(token or self.service.tokens['consumer']), **(variables or {})}
+        environment = {name: value for name, value in environment.items() if value is not None}
         self.workers.append(Worker(command, environment, self.directory, **options))
         return self.workers[-1]
 

@@ -5,7 +5,8 @@ import random
 import signal
 import time
 
-from harness import TRACE, closed_url, is_alive
+from burrow_node import Node
+from harness import TRACE, Service, closed_url, is_alive
 from stand_in import StandIn
 from waiting import wait
 
@@ -119,6 +120,22 @@ def waits_for_service(case):
     case.configure(paused={'take': False})
     case.wait_until_empty()
     case.check('a worker outlasts a dead endpoint and a paused queue', case.attempts() == [1] and worker.stop() == 0)
+
+
+def misconfigured(case):
+    worker = case.start(variables={'BURROW_TLS_CA': None, 'NODE_EXTRA_CA_CERTS': None})
+    case.check('a certificate that is not trusted is a clear error', worker.exit_code() > 0 and 'certificate' in worker.output())
+    case.queue = 'shop/~reserved'
+    case.check('and so is an invalid queue name', case.start().exit_code() > 0)
+
+
+def full_of_keys(case):
+    with Node(arguments=['--auth', 'keys', '--limits-idempotency-keys', '2']) as node:
+        node.start()
+        case.service = Service([node], [f'http://127.0.0.1:{node.http}'])
+        case.send_all([case.entry(f'job-{index}') for index in range(6)])
+        code = case.start(exit_when_empty=True).exit_code()
+    case.check('a queue without room for idempotency keys is still worked off', code == 0 and case.attempts() == [1] * 6)
 
 
 def long_job(case):
@@ -255,5 +272,5 @@ def throughput(case):
 
 
 QUICK = (outcomes, bodies, stopping, second_signal, refusals, no_dead_letter)
-FULL = (*QUICK, lost_response, waits_for_service, long_job, killed_worker, restarts, frozen_worker, replaced_job,
-        group_order, partitioned)
+FULL = (*QUICK, lost_response, waits_for_service, misconfigured, full_of_keys, long_job, killed_worker, restarts,
+        frozen_worker, replaced_job, group_order, partitioned)

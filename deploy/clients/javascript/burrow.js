@@ -135,7 +135,7 @@ class Nodes {
   /** @param {string[]} urls @param {string | undefined} key */
   constructor(urls, key) {
     this.urls = urls.map((url) => String(url).replace(/\/+$/, ''));
-    const pattern = /^https?:\/\/[^/?#@]+(\/[^?#]*)?\/v1\.0\/[^/?#]+\/[^/?#]+$/;
+    const pattern = /^https?:\/\/[^/?#@]+(\/[^?#]*)?\/v1\.0\/[^/?#]+\/(?!~)[^/?#]+$/;
     if (!urls.length || !this.urls.every((url) => pattern.test(url) && new URL(url))) {
       throw new TypeError('the URL of a queue must be http[s]://HOST[:PORT]/v1.0/ACCOUNT/QUEUE');
     }

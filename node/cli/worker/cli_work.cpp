@@ -52,6 +52,9 @@ result<void> add_work_clients(const cli_context& context, const std::string& end
 int work_command(const cli_context& context) {
   const auto path = queue_path(context.words[0]);
   if (!path) return exit_usage;
+  // A node would respond with 404, which a worker takes for a node that is not upgraded yet.
+  if (context.words[0].find("/~") != std::string::npos)
+    return cli_error(exit_usage, "queue names that begin with ~ are reserved");
   const std::vector<std::string> command(context.words.begin() + 1, context.words.end());
   if (command.empty() && !context.has("url"))
     return cli_error(exit_usage, "the command is missing; add -- COMMAND [ARGUMENT...] or --url URL");

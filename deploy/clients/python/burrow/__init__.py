@@ -161,7 +161,7 @@ class Queue:
     def __init__(self, url: str | Sequence[str], key: str | None = None, *, deadline: float = 60,
                  ca_file: str | None = None, context: ssl.SSLContext | None = None) -> None:
         self._urls = [urllib.parse.urlsplit(one.rstrip('/')) for one in ([url] if isinstance(url, str) else url)]
-        pattern = r'https?://[^/?#@]+(/[^?#]*)?/v1\.0/[^/?#]+/[^/?#]+'
+        pattern = r'https?://[^/?#@]+(/[^?#]*)?/v1\.0/[^/?#]+/(?!~)[^/?#]+'
         if not self._urls or not all(re.fullmatch(pattern, one.geturl()) and one.port != 0 for one in self._urls):
             raise ValueError('the URL of a queue must be http[s]://HOST[:PORT]/v1.0/ACCOUNT/QUEUE')
         token = re.search(r'^ *(?:token *= *)?([\w.=-]+)\s*$', key or '', re.MULTILINE | re.ASCII)
