@@ -87,7 +87,7 @@ def subscriptions(b, check, client):
         b.click('Attempts', TABLE)
         check('its recent attempts are listed', b.shows('HTTP 503', 'dialog table'))
         b.click('Send a test request', 'dialog')
-        check('and a test shows its result', b.shows(': HTTP 503 after'))
+        check('and a test shows its result', b.shows(': HTTP 503 after', 'body'))
         closed(b)
 
         tab_to(b, 'Pause')
