@@ -22,8 +22,9 @@ READ, TAKE = {'reader', 'consumer', 'worker', 'owner', 'operator'}, {'consumer',
 INSERT, MANAGE = {'producer', 'worker', 'owner', 'operator'}, {'owner', 'operator'}
 MARK = 'zqxwv'  # stands in every name and text of the other account, and in the name of the node
 OF_ACCOUNT = {'accounts': READ, 'queues': READ, 'history': READ, 'messages': READ, 'why': READ, 'takers': READ,
-              'dead': READ, 'purge': TAKE, 'session': set(ROLES[:4]), 'signed-urls/revoke': MANAGE}
+              'dead': READ, 'purge': TAKE, 'session': READ | INSERT, 'signed-urls/revoke': MANAGE}
 VIEWED = '?account={account}&queue={queue}&id={message}'  # what views are about stands in their query
+SCHEDULES = '/~schedules', '/~schedules/{schedule}'
 draw = random.Random(1)
 
 
@@ -50,7 +51,7 @@ def allowed(method, path, of_account=False):
         return TAKE
     if method in ('post', 'delete') and path.endswith(('{queue}', '{message}')):
         return TAKE
-    if rest in ('/~stats', '/~limits') or (method == 'get' and rest in ('', '/{message}')):
+    if rest in ('/~stats', '/~limits') or (method == 'get' and rest in ('', '/{message}', *SCHEDULES)):
         return READ
     return MANAGE
 
@@ -110,7 +111,7 @@ def roles(w):
         may = allowed(method, path, bool(of_account))
         body = '' if method in ('put', 'post', 'patch') else None
         said = of_account['x-burrow-account-roles'] if of_account else operation['x-burrow-roles']
-        said = said.replace('any role', ', '.join(ROLES[:4]))
+        said = said.replace('any role', ', '.join(ROLES[:5]))
         if (set(re.findall('|'.join(ROLES), said)) or None) != may:
             wrong.append((method, path, 'is described for', said))
         answer = w.call(method, filled(path), None, client, body)
@@ -128,7 +129,7 @@ def roles(w):
               for got in [w.call(m, p, r, w.public, '' if m != 'get' else None).status] if got != 404]
     checks.check('the public listener has nothing else of administration', not served and len(w.unserved()) > 20,
                  repr(served[:5]))
-    inside = [(m, p, r) for c, m, p, o in w.operations() if p.startswith('/v1.0/{account}') for r in ROLES[:4]
+    inside = [(m, p, r) for c, m, p, o in w.operations() if p.startswith('/v1.0/{account}') for r in ROLES[:5]
               if w.call(m, filled(p), r, w.admin, '' if m != 'get' else None).status != 403]
     checks.check('the listener of operators serves no account\'s own keys', not inside, repr(inside[:5]))
 
@@ -266,7 +267,7 @@ def nothing_shows(w, receipt, cursor):
     """All that shop's keys are answered has no mark of the other account."""
     found, asked = [], 0
     for client, method, path, _ in w.operations():
-        for who in ROLES[:4] + ('some',):
+        for who in ROLES[:5] + ('some',):
             for query in ('', '?detail=full&limit=100', '?include_empty=true', '?marker=a'):
                 body = '' if method in ('put', 'post', 'patch') else None
                 answer = w.call(method, filled(path) + (query.replace('?', '&') if '?' in path else query), who, client, body)
