@@ -67,6 +67,16 @@ def jobs_without_version_6(c, account):
     checks.check('a node of 0.2.0 refuses an import with due times', imported.returncode == 2, imported)
 
 
+def schedules_without_version_6(c, account):
+    paths, client = [f'/v1.0/{account}/q{n}/~schedules' for n in range(8)], c[0].client()
+    responses = [client.call(method, path + '/s', body) for path in paths
+                 for method, body in (('PUT', {'every': 10, 'message': {}}), ('DELETE', None))]
+    accepted = [(r.status, r.body) for r in responses if r.status != 503 or not r.json().get('upgrade_pending')]
+    checks.check(f'{account}: schedules are refused with the reason', not accepted, accepted)
+    listed = [client.call('GET', path).body for path in paths]
+    checks.check('and no queue has any', set(listed) == {b'[]'}, listed)
+
+
 def upgrade(c, name):
     replace(c, c[0], BINARY)
     refused = cli(c[0], 'upgrade', 'finalize', '--yes')
@@ -74,6 +84,7 @@ def upgrade(c, name):
     use_version_5(c, name + '-mixed')
     imports_without_version_6(c[0], name + '-imported')
     jobs_without_version_6(c, name + '-jobs')
+    schedules_without_version_6(c, name + '-schedules')
     replace(c, c[1], BINARY)
     replace(c, c[2], BINARY)
     use_version_5(c, name + '-pending')
