@@ -35,7 +35,7 @@ const remove = (owner: Owner, s: Schedule) =>
 
 function row(owner: Owner, first: Schedule, deleted: () => void) {
   let s = first;
-  const [timing, later, lastTime] = [0, 1, 2].map(() => <small />);
+  const [timing, wait, lastTime] = [0, 1, 2].map(() => <small />);
   const next = <span />,
     result = <span />,
     missed = <td />;
@@ -55,7 +55,7 @@ function row(owner: Owner, first: Schedule, deleted: () => void) {
       </td>
       <td class="text">
         {next}
-        {later}
+        {wait}
       </td>
       <td class="text">
         {result}
@@ -70,7 +70,7 @@ function row(owner: Owner, first: Schedule, deleted: () => void) {
     say(timing, timingOf(s));
     say(next, s.paused ? "paused" : full(s.next[0] ?? null));
     tone(next, s.paused ? "warn" : "");
-    say(later, s.next.length > 1 ? `then ${when(s.next[1])}` : "");
+    say(wait, s.next.length ? `in ${age((Date.parse(s.next[0]) - Date.now()) / 1000)}` : "");
     say(result, s.last?.result ?? "–");
     tone(result, isRefused(s) ? "bad" : "");
     say(lastTime, s.last ? when(s.last.at) : "");
