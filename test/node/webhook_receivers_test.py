@@ -236,15 +236,51 @@ def proxy_and_ca():
     checks.check('a wrong webhooks.proxy is named', done.returncode != 0 and 'webhooks.proxy' in done.stderr, done.stderr)
 
 
+def plain_proxy():
+    """A receiver stands in for the proxy, which gets the whole URL as the path of the request."""
+    with Receiver() as receiver, Receiver() as proxy, Node(arguments=[*ALLOW_RECEIVER, '--webhooks-proxy', proxy.url('')]) as node:
+        node.start()
+        hook = Hook(node, receiver, 'plain')
+        hook.send()
+        checks.check('http:// goes to the proxy', proxy.wait(1, receiver.url('/plain'))[0].is_signed_by(hook.secret) and not hook.requests())
+
+
+def account_owner():
+    with Receiver() as receiver, Node(arguments=[*ALLOW_RECEIVER, '--auth', 'keys', '--http-dashboard', 'true']) as node:
+        node.start()
+        cli(node, 'tenant', 'create', 'shop').check_returncode()
+        owner, consumer = (Client(node.http, token=json.loads(cli(node, 'key', 'create', 'shop', '--role', role, '--output', 'json').stdout)['token'])
+                           for role in ('owner', 'consumer'))
+        receiver.replies['/locked'] = 401
+        created = owner.call('POST', '/v1.0/shop/locked/~subscriptions', {'url': receiver.url('/locked')}).json()
+        resource = '/v1.0/shop/locked/~subscriptions/' + created['id']
+        owner.call('POST', '/v1.0/shop/locked/~messages', {'messages': [{'body': 1}] * 3})
+        failing = wait(lambda: owner.call('GET', '/admin/v1/queues?where=failing').json()['queues'], 'the failing subscription')
+        checks.check('the operator gets an event', 'has been failing' in cli(node, 'events').stdout)
+        checks.check('the owner sees the failing subscription', 'status 401' in failing[0]['notes'][0], failing)
+        checks.check('a consumer can neither test nor retry', {consumer.call('POST', f'{resource}/~{verb}').status for verb in ('test', 'retry')} == {403})
+        cli(node, 'tenant', 'set', 'shop', '--requests', '1').check_returncode()
+        checks.check("tests obey the account's rate", wait(lambda: owner.call('POST', resource + '/~test').status == 429, 'the limit'))
+    with Receiver() as receiver, Node() as node:
+        node.start()
+        hook = Hook(node, receiver, 'guarded', host='localhost')
+        checks.check('and the address guard', 'webhooks.allow' in call(node, 'POST', hook.resource + '/~test')['error'] and not hook.requests())
+
+
 def sealed_headers():
-    token = 'Bearer ' + os.urandom(16).hex()
+    token, (port,) = 'Bearer ' + os.urandom(16).hex(), free_ports(1)
     with tempfile.TemporaryDirectory() as scratch, Receiver() as receiver:
         keys = Path(scratch, 'secret-keys')
         run(BINARY, 'cert', 'secrets', '--out', scratch, check=True)
-        with Node(arguments=[*ALLOW_RECEIVER, '--secret-key-file', str(keys)]) as node:
+        with Node(arguments=[*ALLOW_RECEIVER, '--secret-key-file', str(keys), '--zaqar', f'127.0.0.1:{port}']) as node:
             node.start()
             hook = Hook(node, receiver, 'sealed', headers={'Authorization': token})
             rotated = call(node, 'POST', hook.resource + '/~rotate')['secret']
+            zaqar = {'X-Project-ID': 'shop', 'Client-ID': '3381af92-2b9e-11e3-b191-71861300734c'}
+            options = {'post_headers': {'Authorization': token}}
+            Client(port).call('POST', '/v2/queues/fish/subscriptions', {'subscriber': receiver.url('/fish'), 'options': options}, zaqar)
+            shown, = Client(port).call('GET', '/v2/queues/fish/subscriptions', None, zaqar).json()['subscriptions']
+            checks.check('Zaqar shows its headers', shown['options'] == options, shown)
             checks.check('a backup is created', cli(node, 'backup', 'create', scratch + '/backup').returncode == 0)
             node.kill()
             files = [path for folder in (node.data, scratch) for path in Path(folder).rglob('*') if path.is_file()]
@@ -252,7 +288,7 @@ def sealed_headers():
             run(BINARY, 'cert', 'secrets', '--out', scratch, check=True)
             node.start()
             counts = [cli(node, 'key', 'reseal').stdout.split()[0] for _ in range(2)]
-            checks.check('reseal covers both secrets and the headers, once', counts == ['3', '0'], counts)
+            checks.check('reseal covers all secrets and headers, once', counts == ['5', '0'], counts)
             node.kill()
             keys.write_text(keys.read_text().splitlines()[-1] + '\n')
             node.start()
@@ -400,7 +436,7 @@ def three_nodes():
 
 def main():
     quick = [one_node, proxy_and_ca]
-    full = [sealed_headers, hanging_messages, retries_compete, before_finalizing, down_for_all, three_nodes]
+    full = [plain_proxy, account_owner, sealed_headers, hanging_messages, retries_compete, before_finalizing, down_for_all, three_nodes]
     named = [case for case in quick + full if case.__name__ in sys.argv]
     for case in named or (full if '--full' in sys.argv else quick):
         case()
