@@ -57,6 +57,8 @@ def imports_without_version_6(member, account):
 def jobs_without_version_6(c, account):
     """The first node runs the new program. No other node may ignore what it does not know."""
     due, client = '2020-01-01T00:00:00Z', c[0].client()
+    for n in range(8):
+        client.call('PUT', f'/v1.0/{account}/q{n}/a', b'x')
     responses = [client.call(method, f'/v1.0/{account}/q{n}/{path}', body) for n in range(8) for method, path, body in (
         ('PUT', f'a?at={due}', b''), ('PUT', f'a?hide={15 * DAY}', b''), ('PUT', 'a?if_claimed=wait', b''),
         ('POST', f'a?at={due}', b''), ('POST', '~settle?take=true&hide=5', {'messages': []}),
@@ -118,8 +120,10 @@ def main(old_program):
         use_version_5(c, 'new')
         for name in ('old', 'first-mixed', 'first-pending', 'back'):
             for queue in ('wide', 'source', 'copies'):
-                taken = c[2].client().call('DELETE', f'/v1.0/{name}/{queue}?detail=body&limit=10')
-                checks.check(f'{name}/{queue} still has its messages', sorted(taken.json()) == ['n1', 'n2', 'n3'], taken.body)
+                # One take gets the messages of only one partition.
+                path = f'/v1.0/{name}/{queue}?detail=body&limit=10&on_empty=200'
+                taken = [body for _ in range(3) for body in c[2].client().call('DELETE', path).json()]
+                checks.check(f'{name}/{queue} still has its messages', sorted(taken) == ['n1', 'n2', 'n3'], taken)
         writers.stop()
         checks.check(f'none of {writers.count()} requests failed', not writers.failures, writers.failures[:5])
         checks.check('no acknowledged message is lost', not lost(c, writers))

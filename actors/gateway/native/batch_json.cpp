@@ -82,9 +82,9 @@ constexpr std::array<std::string_view, 2> receipt_envelope = {"messages", "hide"
 /// Members that messages are shown with. Whoever sends back what a list has given him means them as they are, so they
 /// are ignored; but not `body_encoding` of a message to be stored, since its body would be kept as Base64.
 bool is_shown(std::string_view name) {
-  constexpr std::array<std::string_view, 12> shown = {"created", "expires",     "claims", "claims_total",
-                                                      "receipt", "cursor",      "sender", "trace",
-                                                      "etag",    "dead_letter", "due",    "last_error"};
+  constexpr std::array<std::string_view, 13> shown = {
+      "created", "expires", "claims",      "claims_total", "receipt",    "cursor",          "sender",
+      "trace",   "etag",    "dead_letter", "due",          "last_error", "replacement_hide"};
   return std::ranges::find(shown, name) != shown.end();
 }
 

@@ -56,13 +56,17 @@ std::optional<problem> ignored_selection(const http_request& request, std::uint3
   return problem{problem_type::invalid_parameter, detail, {}};
 }
 
-/// A POST that ignored `at` would report success for messages that it has not rescheduled.
-std::optional<problem> ignored_due_time(const http_request& request, std::uint32_t known) {
-  const bool may_have_it = request.query.find("at=") != std::string_view::npos;
-  if (request.method != http_method::post || (known & with_at) != 0 || !may_have_it) return std::nullopt;
-  parameters ignored;
-  if (!read_parameters(request.query, {with_at}, ignored) && !ignored.at) return std::nullopt;
-  return bad_parameter("at", "applies only to an insert, and to a POST on one message.");
+/// A change that ignored `at` or `if_claimed` would take or delete at once what the client meant for later.
+std::optional<problem> ignored_timing(const http_request& request, std::uint32_t known) {
+  const auto is_ignored = [&](std::uint32_t bit, std::string_view text) {
+    if ((known & bit) != 0 || request.query.find(text) == std::string_view::npos) return false;
+    parameters ignored;
+    return read_parameters(request.query, {bit}, ignored).has_value() || ignored.at || ignored.waits_if_claimed;
+  };
+  if (is_ignored(with_at, "at="))
+    return bad_parameter("at", "applies only to an insert, and to a POST on one message.");
+  if (is_ignored(with_if_claimed, "if_claimed=")) return bad_parameter("if_claimed", "applies only to an insert.");
+  return std::nullopt;
 }
 
 } // namespace
@@ -308,7 +312,8 @@ std::optional<problem> native_dialect::read_query(const http_request& request, p
   rule.strict = is_strict(request) || !(is_safe(request.method) || options_.unknown_parameters);
   if (rule.strict && request.method == http_method::delete_ && kind != place_kind::message)
     if (auto ignored = ignored_selection(request, rule.known)) return ignored;
-  if (auto ignored = ignored_due_time(request, parameters_at(kind, request.method))) return ignored;
+  if (rule.strict && !is_safe(request.method))
+    if (auto ignored = ignored_timing(request, rule.known)) return ignored;
   if (auto invalid = read_parameters(request.query, rule, out)) return invalid;
   if (out.at && queue::is_too_far_ahead(*out.at, request.received)) return bad_parameter("at", due_time_rule);
   return std::nullopt;

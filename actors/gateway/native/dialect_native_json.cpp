@@ -89,6 +89,10 @@ void retry_members(std::string& out, const queue::message& item, instant now) {
     out += ", \"due\": ";
     json_time(out, item.hidden_until);
   }
+  if (item.rerun_at != no_instant) {
+    out += ", \"replacement_hide\": ";
+    append_number(out, seconds_left(item.rerun_at, now));
+  }
   if (!item.last_error) return;
   out += ", \"last_error\": {\"text\": ";
   json_string(out, item.last_error->text);

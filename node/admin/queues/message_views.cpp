@@ -301,7 +301,8 @@ result<json> message_views::why(const message_question& what) const {
   if (state == "delayed" && m.claims == 0) reasons.push_back(reason_json("delayed", time_or_null(m.hidden_until)));
   if (state == "delayed" && m.claims > 0)
     reasons.push_back(reason_json("backoff", time_or_null(m.hidden_until), m.claims));
-  instant due = state == "visible" ? no_instant : m.hidden_until;
+  if (m.rerun_at > found->now) reasons.push_back(reason_json("delayed", at_text(m.rerun_at)));
+  instant due = state == "visible" ? no_instant : std::max(m.hidden_until, m.rerun_at);
   if (rules.pause_take.value_or(false)) reasons.push_back(reason_json("taking_paused"));
   const auto most = rules.max_claimed.value_or(what.claimed_max);
   if (most > 0 && found->claimed >= most) reasons.push_back(reason_json("claimed_max", {}, most));

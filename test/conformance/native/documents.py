@@ -114,9 +114,9 @@ def both_ways(t):
             answer = t.call(method.upper(), f'{path_in(t, template)}?{enabling}{name}=%zz', b'')
             said = answer.status == 400 and (method == 'head' or answer.json().get('parameter') == name)
             # A DELETE of many messages also reads the selections that it cannot apply, in order to refuse them.
-            # So does every POST with `at`.
+            # So does every change with `at` and `if_claimed`.
             refuses = method == 'delete' and '{message}' not in template and name in ('receipt', 'prefix', 'match_meta')
-            refuses = refuses or (method, name) == ('post', 'at')
+            refuses = refuses or (method not in ('get', 'head', 'options') and name in ('at', 'if_claimed'))
             eq(said, name in names or refuses, f'{method} {template} reads {name}')
 
 

@@ -62,8 +62,10 @@ def invalid(t):
         for method in ('PUT', 'POST'):
             eq(want(t.call(method, f'{t.q}/a?{at(text)}', b''), 400, 'invalid-parameter').json()['parameter'], 'at')
         eq(t.batch([{'id': 'a', 'body': '', 'at': text}]).json()['results'][0]['status'], 400)
-    for method, rest in (('PUT', '/a?hide=0&'), ('POST', '/a?hide=5&'), ('POST', '?'), ('POST', '?hide=5&')):
+    for method, rest in (('PUT', '/a?hide=0&'), ('POST', '/a?hide=5&'), ('POST', '?'), ('POST', '?hide=5&'),
+                         ('DELETE', '?'), ('DELETE', '/a?')):
         want(t.call(method, t.q + rest + at(ahead(60)), b''), 400, 'invalid-parameter')
+    want(t.delete(t.q + '/a?if_claimed=wait'), 400, 'invalid-parameter')
     eq(t.batch([{'id': 'a', 'at': ahead(60), 'hide': 1}, {'id': 'a', 'at': 5}]).json()['failed'], 2)
     eq(t.get(t.q).json(), [{'id': 'a', 'ttl': 0, 'hide': 0, 'body': 'a'}])
 

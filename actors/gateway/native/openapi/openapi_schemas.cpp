@@ -65,6 +65,7 @@ constexpr openapi_schema schemas[] = {
       "sender": {"type": ["string", "null"]}, "producer": {"type": ["string", "null"]},
       "trace": {"anyOf": [{"$ref": "#/components/schemas/Trace"}, {"type": "null"}]}, "etag": {"type": "string"},
       "due": {"$ref": "#/components/schemas/Time"}, "last_error": {"$ref": "#/components/schemas/LastError"},
+      "replacement_hide": {"$ref": "#/components/schemas/Seconds"},
       "dead_letter": {"anyOf": [{"$ref": "#/components/schemas/DeadLetter"}, {"type": "null"}]}}})"},
     {"Message", R"({"anyOf": [{"$ref": "#/components/schemas/MessageAttributes"},
     {"$ref": "#/components/schemas/MessageAll"}, {"$ref": "#/components/schemas/MessageFull"}]})"},
