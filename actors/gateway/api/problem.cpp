@@ -114,6 +114,7 @@ std::string problem_json(const http_request& request, const problem& what, const
 
 const problem_facts& facts_of(problem_type type) { return problem_table[static_cast<std::size_t>(type)]; }
 
+// clang-format off
 problem_type problem_of(errc code) {
   using enum problem_type;
   switch (code) {
@@ -174,6 +175,7 @@ problem_type problem_of(errc code) {
   }
   return internal;
 }
+// clang-format on
 
 std::string insert_refusal_detail(errc code) {
   if (code == errc::subscription_not_found)
