@@ -104,6 +104,7 @@ def mistakes(t):
         refused(put(t, message={'body': 'x', field: 1}), f'`{field}`', 'invalid-json')
     want(t.call('PUT', t.q + '/~schedules/s', []), 400, 'invalid-json')
     want(t.call('PUT', t.q + '/~schedules/s', b'{}', {'Content-Type': 'text/xml'}), 415)
+    refused(t.call('PUT', t.q + '/~schedules/s', YEARLY, {'If-None-Match': '*'}), 'conditional')
     want(put(t, '~s'), 400, 'invalid-name')
     eq(names(t), [])
     want(put(t, cron=' 30\t2  * Jan-MAR 0,7\r\n'), 201)

@@ -68,6 +68,9 @@ plan begin_schedule_request(const native_options& options, const http_request& r
     context_of(out).detail = detail;
     return out;
   }
+  if (!request.field("if-match").empty() || !request.field("if-none-match").empty())
+    return at_once(request,
+                   {problem_type::invalid_parameter, "A schedule has no ETag, so a change cannot be conditional.", {}});
   if (request.method == http_method::delete_)
     return schedule_plan(queue, queue::change_schedule{.action = queue::schedule_action::erase, .run = {.name = name}});
   const bool is_patch = request.method == http_method::patch;
