@@ -2,6 +2,7 @@
 
 #include "cluster/base/limits.hpp"
 #include "cluster/queue/types/shares.hpp"
+#include "cluster/queue/types/stored_size.hpp"
 
 #include <algorithm>
 
@@ -31,6 +32,10 @@ std::size_t size_of(const proposal& p) {
   if (const auto* const subscribe = std::get_if<queue::subscribe>(&p.what.what)) total += text_bytes_of(*subscribe);
   if (const auto* const change = std::get_if<queue::change_schedule>(&p.what.what))
     total += queue::counted_bytes(change->message) + change->timing.cron.size();
+  if (const auto* const outcomes = std::get_if<queue::settle>(&p.what.what))
+    for (const auto& one : outcomes->targets) total += one.error.size();
+  if (const auto* const batch = std::get_if<queue::insert>(&p.what.what))
+    for (const auto& item : batch->items) total += queue::error_bytes(item.last_error);
   return total;
 }
 

@@ -78,6 +78,17 @@ TEST_CASE("an entry ends at its count, its bytes and its work") {
   CHECK(take(a) == numbers{7});
 }
 
+TEST_CASE("the errors of jobs count towards the bytes of an entry") {
+  admission a(small);
+  queue::settle_target failure;
+  failure.error.assign(1000, 'x');
+  for (std::uint64_t n = 1; n <= 2; ++n) {
+    proposal report{correlation_id{n}, {{"t", "q"}, {}, queue::settle{{failure, failure}}}, {}, false};
+    REQUIRE(a.add(report).ok());
+  }
+  CHECK(take(a) == numbers{1});
+}
+
 TEST_CASE("a command larger than an entry's bounds goes alone") {
   admission a(small);
   add(a, "t", 1);
