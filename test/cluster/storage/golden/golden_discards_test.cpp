@@ -1,4 +1,5 @@
 // test/golden/format-N-queue-v6-discards: what version 6 logs and stores for discarded messages.
+// format-N-queue-v6-discards-2 is what the same commands leave since a webhook's copy names its original.
 // BURROW_GOLDEN_DISCARDS_WRITE=DIR writes the present form there instead.
 #include "cluster/codec/log_codec.hpp"
 #include "cluster/storage/keys.hpp"
@@ -64,7 +65,7 @@ void play_discards(store& s) {
 } // namespace
 
 TEST_CASE("the commands of the golden directory for discards leave the same bytes today") {
-  check_golden("BURROW_GOLDEN_DISCARDS_WRITE", golden_discards(), play_discards);
+  check_golden("BURROW_GOLDEN_DISCARDS_WRITE", golden_discards() + "-2", play_discards);
 }
 
 TEST_CASE("a golden shard still has its counts of discarded messages") {
