@@ -174,20 +174,21 @@ def reaches_its_rate(node):
 
 
 def million_delayed(node):
-    path, client = '/v1.0/month/q', node.client()
+    path = '/v1.0/month/q'
 
-    def take_seconds():
+    def take_seconds(client):
         client.call('PUT', path + '/now', b'x')
         begin = time.monotonic()
         assert client.call('DELETE', path + '?limit=1&detail=id').json() == ['now']
         return time.monotonic() - begin
 
     def measure():
-        """After a restart, because the caches that the inserts have filled are no cost of waiting."""
-        node.kill(15)
-        node.start()
-        client.close()
-        seconds = statistics.median(take_seconds() for _ in range(500))
+        """Caches and write buffers are no cost of waiting. The first restart fills them again, from the log."""
+        for _ in range(2):
+            node.kill(15)
+            node.start()
+        client = node.client()
+        seconds = statistics.median(take_seconds(client) for _ in range(500))
         return seconds, process_figure(node, 'status', 'RssAnon') / 1024
 
     def fill(batches):
