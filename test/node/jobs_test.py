@@ -42,6 +42,13 @@ def fail_jobs(client, queue, outcome, errors):
     assert client.call('POST', f'/v1.0/{queue}/~settle', {'messages': entries}).json()['failed'] == 0
 
 
+def dead_groups(node, total):
+    def complete():
+        groups = output(node, 'queue', 'dead', 'shop')
+        return sum(group['count'] for group in groups) == total and groups
+    return wait(complete, 'the dead letters')
+
+
 def putting(node):
     flags = ['--group', 'acme', '--priority', '2', '--meta', 'Kind=a=b', '--meta', 'empty=', '--persistent', 'true',
              '--traceparent', TRACE, '--tracestate', 'a=1', '--hide', '30d']
@@ -100,8 +107,7 @@ def rates(node):
 
 def dead_letters(node):
     fail_jobs(node.client(), 'shop/mail', 'reject', [ESCAPES] * 3 + [f'no customer {n}' for n in range(30)])
-    groups = wait(lambda: sum(g['count'] for g in (found := output(node, 'queue', 'dead', 'shop'))) == 33 and found,
-                  'the dead letters')
+    groups = dead_groups(node, 33)
     check('queue dead groups by error, and merges the rare ones',
           [(g['count'], g.get('error'), g.get('other_errors')) for g in (groups[0], groups[-1])]
           == [(3, ESCAPES, None), (12, None, True)] and len(groups) == 20, groups)
@@ -130,16 +136,19 @@ def transfers(node, scratch):
           (before, summary('copy')))
     for account in ('bounded', 'bounded-copy'):
         output(node, 'queue', 'settings', f'{account}/q', 'max_ttl=600')
-    output(node, 'queue', 'put', 'bounded/q', 'x', '--id', 'a', '--hide', '2d')
+    output(node, 'queue', 'put', 'bounded/q', 'x', '--id', 'a')
+    output(node, 'queue', 'take', 'bounded/q')
+    output(node, 'queue', 'put', 'bounded/q', 'x', '--id', 'a', '--hide', '2d', '--if-claimed', 'wait')
+    check('queue why shows the delay of a replacement', 'delayed until' in cli(node, 'queue', 'why', 'bounded/q', 'a').stdout)
     output(node, 'queue', 'import', 'bounded-copy/q', '-', stdin=cli(node, 'queue', 'export', 'bounded/q').stdout)
     stored = message(node, 'bounded-copy/q/a')
-    check('even if the delay is longer than max_ttl', stored['hide'] > DAY and stored['ttl'] - stored['hide'] == 600, stored)
+    check('an export keeps that delay, although it is longer than max_ttl', stored['hide'] > DAY and stored['ttl'] - stored['hide'] == 600, stored)
     large = {'id': 'large', 'body': 'x' * (9 << 20), 'at': message(node, 'shop/q/far')['due'], 'last_error': before[0]}
     output(node, 'queue', 'settings', 'copy/q', f'max_body={10 << 20}')
     output(node, 'queue', 'import', 'copy/q', '-', stdin=json.dumps(large))
     stored = message(node, 'copy/q/large')
-    check('also for a message that is too large for a batch', (stored['due'], stored['last_error']) == (large['at'], before[0]))
-    output(node, 'backup', 'create', scratch + '/backups')
+    check('and all this for a message that is too large for a batch', (stored['due'], stored['last_error']) == (large['at'], before[0]))
+    output(node, 'backup', 'create', scratch + '/backups', '--incremental')
     output(node, 'restore', '--from', scratch + '/backups', '--tenant', 'shop', '--as', 'restored', '--yes')
     check('so does a backup', summary('restored')[:5] == before[:5], summary('restored'))
     node.kill()
@@ -172,7 +181,7 @@ def access():
             ('PATCH', 'next/~settings', {}), ('POST', 'next/~subscriptions', {'queue': 'q'}),
             ('POST', 'next/~messages?keep_origin=true', forged))]
         check('a worker can send and take, but not manage', statuses == [201, 200, 403, 403, 403], statuses)
-        groups = wait(lambda: sum(g['count'] for g in (found := output(node, 'queue', 'dead'))) == 2 and found, 'dead letters')
+        groups = dead_groups(node, 2)
         seen = [groups, output(node, 'queue', 'messages', 'shop/dead'), output(node, 'queue', 'why', 'shop/dead', '0'),
                 Client(node.admin, token=operator_token(node.data)).call('GET', '/v1.0/shop/dead/0?detail=full').body]
         check('dashboard.bodies = false hides errors from operators', 'secret' not in repr(seen) and len(groups) == 1, seen)

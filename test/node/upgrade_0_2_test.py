@@ -54,6 +54,31 @@ def imports_without_version_6(member, account):
                  all(done.stdout == 'imported 1 message\n' and 'was not kept' in done.stderr for done in plain), plain)
 
 
+def jobs_without_version_6(c, account):
+    """The first node runs the new program. No other node may ignore what it does not know."""
+    due, client = '2020-01-01T00:00:00Z', c[0].client()
+    for n in range(8):
+        client.call('PUT', f'/v1.0/{account}/q{n}/a', b'x')
+    responses = [client.call(method, f'/v1.0/{account}/q{n}/{path}', body) for n in range(8) for method, path, body in (
+        ('PUT', f'a?at={due}', b''), ('PUT', f'a?hide={15 * DAY}', b''), ('PUT', 'a?if_claimed=wait', b''),
+        ('POST', f'a?at={due}', b''), ('POST', '~settle?take=true&hide=5', {'messages': []}),
+        ('PATCH', '~settings', {'rate': 5}), ('PATCH', '~settings', {'retry_delay': 5}))]
+    accepted = [(r.status, r.body) for r in responses if r.status != 503 or not r.json().get('upgrade_pending')]
+    checks.check(f'{account}: outcomes, rates and due times are refused with the reason', not accepted, accepted)
+    imported = cli(c[1], 'queue', 'import', f'{account}/q0', '-', stdin=json.dumps({'body': 'x', 'at': due}))
+    checks.check('a node of 0.2.0 refuses an import with due times', imported.returncode == 2, imported)
+
+
+def schedules_without_version_6(c, account):
+    paths, client = [f'/v1.0/{account}/q{n}/~schedules' for n in range(8)], c[0].client()
+    responses = [client.call(method, path + '/s', body) for path in paths
+                 for method, body in (('PUT', {'every': 10, 'message': {}}), ('DELETE', None))]
+    accepted = [(r.status, r.body) for r in responses if r.status != 503 or not r.json().get('upgrade_pending')]
+    checks.check(f'{account}: schedules are refused with the reason', not accepted, accepted)
+    listed = [client.call('GET', path).body for path in paths]
+    checks.check('and no queue has any', set(listed) == {b'[]'}, listed)
+
+
 def sns_call(member, action):
     return member.client().call('GET', f'/?Action={action}&Name=events')
 
@@ -64,6 +89,8 @@ def upgrade(c, name):
     checks.check('finalize names a node of 0.2.0', refused.returncode == 5 and 'n2 runs 0.2.0' in refused.stderr, refused)
     use_version_5(c, name + '-mixed')
     imports_without_version_6(c[0], name + '-imported')
+    jobs_without_version_6(c, name + '-jobs')
+    schedules_without_version_6(c, name + '-schedules')
     refusal = sns_call(c[0], 'CreateTopic')
     checks.check('SNS waits for the upgrade', refusal.status == 503 and b'upgrade finalize' in refusal.body, refusal.body)
     checks.check('STS does not', sns_call(c[0], 'GetCallerIdentity').status == 200)
@@ -101,8 +128,10 @@ def main(old_program):
         c.wait(lambda: sns_call(c[0], 'CreateTopic').status == 200, 60, 'a topic')
         for name in ('old', 'first-mixed', 'first-pending', 'back'):
             for queue in ('wide', 'source', 'copies'):
-                taken = c[2].client().call('DELETE', f'/v1.0/{name}/{queue}?detail=body&limit=10')
-                checks.check(f'{name}/{queue} still has its messages', sorted(taken.json()) == ['n1', 'n2', 'n3'], taken.body)
+                # One take gets the messages of only one partition.
+                path = f'/v1.0/{name}/{queue}?detail=body&limit=10&on_empty=200'
+                taken = [body for _ in range(3) for body in c[2].client().call('DELETE', path).json()]
+                checks.check(f'{name}/{queue} still has its messages', sorted(taken) == ['n1', 'n2', 'n3'], taken)
         writers.stop()
         checks.check(f'none of {writers.count()} requests failed', not writers.failures, writers.failures[:5])
         checks.check('no acknowledged message is lost', not lost(c, writers))
