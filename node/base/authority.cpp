@@ -9,6 +9,7 @@
 #include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
+#include <openssl/rsa.h>
 #include <openssl/x509v3.h>
 
 #include <arpa/inet.h>
@@ -144,6 +145,14 @@ result<certificate_pair> make_authority(const std::string& name, validity when) 
                     extend(c, c, NID_key_usage, "critical,keyCertSign,cRLSign") &&
                     extend(c, c, NID_subject_key_identifier, "hash");
   return good ? signed_by(c, key.get(), key.get()) : wrong("OpenSSL could not add the certificate's extensions");
+}
+
+result<certificate_pair> make_signing_certificate(const std::string& name, validity when) {
+  const key_ptr key{EVP_RSA_gen(2048)};
+  const auto certificate = key ? begin(key.get(), name, when) : nullptr;
+  if (!certificate || X509_set_issuer_name(certificate.get(), X509_get_subject_name(certificate.get())) != 1)
+    return wrong("OpenSSL could not generate a key and a certificate");
+  return signed_by(certificate.get(), key.get(), key.get());
 }
 
 result<certificate_pair> issue_for_node(const certificate_pair& ca, const std::string& node, validity when) {

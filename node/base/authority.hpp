@@ -22,6 +22,8 @@ struct validity {
 
 /// A CA with an EC key on P-256, that signs certificates of nodes and no further CA. Errors: config_invalid.
 [[nodiscard]] result<certificate_pair> make_authority(const std::string& name, validity when);
+/// A self-signed certificate with a 2048-bit RSA key, for signing messages. Errors: config_invalid.
+[[nodiscard]] result<certificate_pair> make_signing_certificate(const std::string& name, validity when);
 /// A certificate of a node, good for both sides of a connection; its names are NAME and the URI burrow:node:NAME.
 /// Errors: config_invalid, if `ca` is no CA, its key another's, or it expires before.
 [[nodiscard]] result<certificate_pair> issue_for_node(const certificate_pair& ca, const std::string& node,

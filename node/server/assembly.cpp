@@ -264,7 +264,6 @@ result<void> running_node::start_gateway(std::vector<seal_key> keys, std::shared
   set_account_limits(s, options);
   options.partitions = {static_cast<std::uint16_t>(s.partitions), std::move(budgets), metrics_};
   options.partitions.version = version_;
-  services_.webhooks.emplace(*system_, s, identities_->keys(), cluster_ ? cluster_->listeners() : nullptr, version_);
   options.test_webhook = services_.webhooks->tester();
   options.webhooks = services_.webhooks->rules();
   options.public_metrics = s.http_metrics;
@@ -369,6 +368,8 @@ result<void> running_node::start(std::unique_ptr<startup_server> startup) {
                                                    rates_,
                                                    keystone_ ? keystone_->authenticator() : nullptr,
                                                    cluster_ ? cluster_->join_findings() : nullptr});
+  services_.webhooks.emplace(*system_, with_.values, identities_, metadata, cluster_ ? cluster_->listeners() : nullptr,
+                             version_);
   if (auto serving = start_gateway(std::move(*keys), budgets); !serving) return serving;
   serve_health();
   facts_.new_cluster = data_.fresh && !(cluster_ && cluster_->joined());

@@ -44,6 +44,8 @@ std::vector<configured_dialect> configured_dialects(const settings& s) {
   };
 }
 
+std::string_view anonymous_account_number() { return sqs::nobodys_number; }
+
 std::vector<webhooks::message_attribute> attributes_for_webhook(const queue::message_attributes& attributes,
                                                                 std::string_view stored_body) {
   auto kept = sqs::attributes_of(attributes, stored_body);

@@ -20,6 +20,9 @@ struct configured_dialect {
 /// All dialects, including those that are turned off. The first is the default, which is always on.
 [[nodiscard]] std::vector<configured_dialect> configured_dialects(const settings& s);
 
+/// The account number in ARNs with auth = none.
+[[nodiscard]] std::string_view anonymous_account_number();
+
 /// The metadata and the SQS attributes of a message, as the SQS API shows them. It is a webhooks::attribute_reader.
 [[nodiscard]] std::vector<webhooks::message_attribute>
 attributes_for_webhook(const queue::message_attributes& attributes, std::string_view stored_body);

@@ -42,6 +42,8 @@ struct plan {
   bool streams = false;            ///< the answer goes on: after finish(), events() of one outcome after the other
   /// If set, the node sends a sample to this webhook instead of running `what`.
   std::shared_ptr<const queue::subscription_view> tested{};
+  /// If set, the node calls this instead of running `what`. It calls its argument exactly once, on any thread.
+  std::function<void(std::function<void(operation_result)>)> node_work{};
 };
 
 /// Does that. `done` is called exactly once, on any thread, with an error or with a subscription_reply whose item has
@@ -93,7 +95,7 @@ class dialect {
   /// charged to it. It is not authenticated, and must stay valid as long as the request.
   [[nodiscard]] virtual std::string_view account_of(const http_request& head) const = 0;
   /// Whether a GET may change something: what is to be done stands in the query.
-  [[nodiscard]] virtual bool acts_on_get() const { return false; }
+  [[nodiscard]] virtual bool acts_on_get(const http_request&) const { return false; }
   /// How the request authenticates. False: with a token, cookie or certificate, which is checked against demand_of().
   /// True: with a signature. The sender is then known only after the body, and each plan says what it needs.
   [[nodiscard]] virtual bool is_signed(const http_request&) const { return false; }

@@ -89,6 +89,9 @@ std::optional<invalid_option> subscription_rules::check(std::string_view source,
   if (auto why = check_topic_options(wanted)) return why;
   if (wanted.url.empty()) return check_queue_target(source, wanted);
   if (stored == nullptr || stored->url != wanted.url) {
+    if (stored != nullptr && stored->format == queue::delivery_format::sns)
+      return invalid_option{"url", "The URL of an SNS subscription cannot change, because its receiver has to confirm "
+                                   "it. Subscribe the new URL through the SNS API."};
     const bool is_mail = wanted.format == queue::delivery_format::zaqar && webhooks::is_mailto(wanted.url);
     if (auto why = invalid_option_in("url", is_mail ? policy->check_mailto(wanted.url) : policy->check_url(wanted.url)))
       return why;

@@ -328,7 +328,9 @@ void consumer::throttle(duration pause, duration now) {
 disposition consumer::settle_failure(const queue::message& message, const attempt_outcome& outcome) {
   const auto& options = to_->view.record.options;
   const bool is_last = message.claims >= options.max_attempts;
-  if (is_last && options.dead_letter.empty()) {
+  const auto& origin = message.attributes.topic;
+  const bool is_confirmation = origin && origin->has(queue::topic_flag::confirmation); // of no use to a queue
+  if (is_last && (options.dead_letter.empty() || is_confirmation)) {
     commands_.push_back({to_->delivery_queue, {}, queue::remove{{receipt_of(message)}, true}});
     return disposition::dropped;
   }

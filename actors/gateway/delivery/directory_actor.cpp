@@ -1,6 +1,7 @@
 #include "actors/gateway/delivery/directory_actor.hpp"
 
 #include "actors/gateway/delivery/sender_actor.hpp"
+#include "actors/gateway/delivery/sns_request.hpp"
 #include "actors/replica/replica_handles.hpp"
 
 #include <caf/all.hpp>
@@ -55,6 +56,7 @@ class directory {
     std::vector<destination_ptr> partial; ///< of the last source of the previous page
     std::set<queue_ref> changed;          ///< read when there is no page left
     std::optional<queue_ref> reading;     ///< which of those is being read
+    std::set<queue_ref> awaiting_signer;  ///< read again once the key of SNS is loaded
     std::uint64_t read_number = 0;        ///< 0 = no read is in flight
     duration read_until{0};
   };
@@ -122,13 +124,25 @@ class directory {
       state.next_page.reset();
     for (auto& item : page->items) {
       if (item.record.options.url.empty()) continue;
+      const bool is_sns = is_sns_url(item.record.options);
+      auto signer = is_sns ? request_signer() : std::nullopt;
+      if (is_sns && !signer) { // its backlog waits, and uses up no attempts
+        state.awaiting_signer.insert(item.source);
+        tick_soon();
+        continue;
+      }
       if (!state.partial.empty() && state.partial.front()->view.source != item.source) assign_partial(state);
-      state.partial.push_back(destination_of(std::move(item), found->first, *o_.rules));
+      state.partial.push_back(destination_of(std::move(item), found->first, *o_.rules, std::move(signer)));
     }
     if (state.reading && state.partial.empty()) assign(*state.reading, {});
     if (!state.next_page && !state.partial.empty()) assign_partial(state);
     state.reading.reset();
     read_next(found->first, state);
+  }
+
+  [[nodiscard]] std::optional<sns_signer> request_signer() const {
+    const auto& keys = o_.rules->sns().keys;
+    return keys ? keys->request_signer() : std::nullopt;
   }
 
   void assign_partial(led_shard& state) {
@@ -185,7 +199,9 @@ class directory {
     if (is_stopping_) return;
     for (auto& [shard, state] : shards_) {
       if (state.read_number != 0 && state.read_until <= now()) abandon_read(state);
-      if (state.read_number != 0) tick_soon();
+      if (!state.awaiting_signer.empty() && request_signer())
+        state.changed.merge(std::exchange(state.awaiting_signer, {}));
+      if (state.read_number != 0 || !state.awaiting_signer.empty()) tick_soon();
       read_next(shard, state);
     }
     for (auto& [tenant, known] : accounts_) {

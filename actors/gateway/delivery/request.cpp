@@ -1,6 +1,7 @@
 #include "actors/gateway/delivery/request.hpp"
 
 #include "actors/gateway/delivery/message_headers.hpp"
+#include "actors/gateway/delivery/sns_request.hpp"
 #include "actors/gateway/text/json_write.hpp"
 #include "actors/gateway/webhooks/retry.hpp"
 #include "actors/gateway/webhooks/signature.hpp"
@@ -116,8 +117,10 @@ void add_signature(outbound_request& request, const destination& to, const std::
 
 } // namespace
 
-destination_ptr destination_of(queue::subscription_view view, shard_id shard, const policy& rules) {
+destination_ptr destination_of(queue::subscription_view view, shard_id shard, const policy& rules,
+                               std::optional<sns_signer> signer) {
   auto out = std::make_shared<destination>();
+  if (is_sns_url(view.record.options)) out->sns = sns_target_of(view, rules, std::move(signer));
   out->view = std::move(view);
   out->view.record.options.dialect_options = std::string{}; // large, and of no use here
   out->view.record.recent_attempts = {};
@@ -136,6 +139,7 @@ std::size_t memory_of(const destination& to, const queue::message& message) {
   std::size_t bytes = sizeof message + message.attributes.tracestate.size() + message.body.size;
   for (const auto& [name, value] : message.attributes.meta) bytes += map_node_bytes + name.size() + value.size();
   if (to.controls().sends_attributes) bytes += attribute_headers_bytes_max;
+  if (to.sns) bytes += envelope_bytes(message);
   return bytes + (is_notification(to) ? notification_bytes(to, message.body.size) : 0);
 }
 
@@ -166,6 +170,9 @@ result<outbound_request> request_of(const destination& to, const queue::message&
       out.body = with_message(*options.post_data, out.body);
     }
     add_default_header(out, "content-type", media_json);
+  } else if (to.sns) {
+    if (const auto added = add_sns_message(out, *to.sns, message, stored_body); !added) return added.error();
+    add_default_header(out, "content-type", to.sns->content_type);
   } else {
     out.body = body;
     add_default_header(out, "content-type", message.attributes.content_type);

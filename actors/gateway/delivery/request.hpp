@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/gateway/webhooks/policy.hpp"
+#include "actors/gateway/webhooks/sns_signer.hpp"
 #include "actors/gateway/webhooks/target.hpp"
 #include "actors/transport/outbound/http_pool.hpp"
 #include "cluster/queue/types/subscription.hpp"
@@ -16,6 +17,15 @@ namespace burrow::webhooks {
 /// Escaping and `post_data` can make a Zaqar notification many times larger than its message.
 inline constexpr std::size_t notification_bytes_max = std::size_t{4} << 20U;
 
+/// What the messages to a subscription of SNS have in common.
+struct sns_target {
+  const policy* rules = nullptr; ///< outlives the destination
+  std::optional<sns_signer> signer{};
+  std::string region{}, base_url{}, account{}, content_type{}, protocol{};
+  std::string topic{}; ///< the name of its queue
+  message_id subscription{};
+};
+
 /// A subscription to a URL, with its secrets and headers opened.
 struct destination {
   queue::subscription_view view{};
@@ -28,18 +38,21 @@ struct destination {
   /// Why this node cannot deliver at all. The backlog then waits, and uses up no attempts.
   std::string problem{};
   attribute_reader attributes_of = nullptr;
+  std::optional<sns_target> sns{};
 
   [[nodiscard]] const queue::delivery_controls& controls() const { return view.record.options.controls; }
   [[nodiscard]] duration timeout() const { return std::chrono::seconds(controls().timeout_s); }
 };
 using destination_ptr = std::shared_ptr<const destination>;
 
-[[nodiscard]] destination_ptr destination_of(queue::subscription_view view, shard_id shard, const policy& rules);
+/// Only the envelopes of SNS need `signer`.
+[[nodiscard]] destination_ptr destination_of(queue::subscription_view view, shard_id shard, const policy& rules,
+                                             std::optional<sns_signer> signer = std::nullopt);
 
 /// An upper bound of the memory that a message occupies from its claim to the end of its request. It needs no body.
 [[nodiscard]] std::size_t memory_of(const destination& to, const queue::message& message);
 
-/// Error: too_large.
+/// Errors: too_large; unavailable, if an envelope of SNS cannot be signed.
 [[nodiscard]] result<outbound_request> request_of(const destination& to, const queue::message& message,
                                                   std::string_view stored_body, instant now);
 

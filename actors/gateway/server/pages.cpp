@@ -33,7 +33,9 @@ bool is_listed(std::string_view list, std::string_view word) {
 }
 
 bool wants_page(const http_request& r) {
-  return r.path == "/" && is_read(r) && is_listed(r.field("accept"), "text/html");
+  // Browsers and Java's HTTP client accept HTML when they follow the SubscribeURL of SNS.
+  return r.path == "/" && is_read(r) && r.query.find("Action=") == std::string_view::npos &&
+         is_listed(r.field("accept"), "text/html");
 }
 
 http_response to_front() {

@@ -24,6 +24,7 @@ struct tools {
   std::int64_t max_delay_s = 0; ///< of a send
   subscription_rules subscriptions{};
   std::function<std::uint16_t()> machine_version{}; ///< as in dialect_environment
+  bool authenticates = false;
 };
 
 /// What is known of a request beside its parameters.

@@ -3,6 +3,7 @@
 #include "actors/gateway/api/step.hpp"
 #include "actors/gateway/sqs/body_hasher.hpp"
 #include "actors/gateway/sqs/sigv4_canonical.hpp"
+#include "actors/gateway/sqs/sns/confirmation.hpp"
 #include "actors/gateway/sqs/sns/services.hpp"
 #include "cluster/base/assert.hpp"
 
@@ -140,17 +141,38 @@ dialect_sqs::dialect_sqs(options with, const dialect_environment& node)
              {},
              options_.max_delay_s,
              {node.webhooks, defaults_of(node.defaults), node.subscriptions_max},
-             node.machine_version} {}
+             node.machine_version,
+             node.keys} {}
 
 bool dialect_sqs::recognizes(const http_request& head) const {
   const bool asks = head.query.starts_with("Action=") || head.query.find("&Action=") != head.query.npos;
-  return asks || !head.field("x-amz-target").empty() || (head.method == http_method::post && is_form(head));
+  return asks || !head.field("x-amz-target").empty() || (head.method == http_method::post && is_form(head)) ||
+         sns::asks_for_certificate(head);
 }
 
-identity::demand dialect_sqs::demand_of(const http_request&) const { return {}; }
+std::string_view dialect_sqs::account_of(const http_request& head) const {
+  // A stranger must not use up the buffers of an account.
+  return tools_.authenticates && !is_signed(head) ? head.client : std::string_view{options_.account};
+}
 
-body_rule dialect_sqs::body_limit(const http_request&) const {
-  return {limits::http_json_bytes_max, problem_type::request_too_large};
+bool dialect_sqs::is_signed(const http_request& head) const {
+  return !sns::asks_for_certificate(head) && !sns::unsigned_confirmation(head);
+}
+
+/// A confirmation with a bad token demands a key, so that it is counted and paced like any refused credential.
+identity::demand dialect_sqs::demand_of(const http_request& head) const {
+  identity::demand out;
+  if (sns::asks_for_certificate(head)) {
+    out.need = identity::right::open;
+  } else if (auto form = sns::unsigned_confirmation(head)) {
+    out.account = sns::confirming_tenant(tools_.seals, std::move(*form));
+    if (!out.account.empty()) out.need = identity::right::open;
+  }
+  return out;
+}
+
+body_rule dialect_sqs::body_limit(const http_request& head) const {
+  return {is_signed(head) ? limits::http_json_bytes_max : limits::kib, problem_type::request_too_large};
 }
 
 caller dialect_sqs::caller_of(const http_request& request) const {
@@ -174,6 +196,10 @@ caller dialect_sqs::caller_of(const http_request& request) const {
 }
 
 plan dialect_sqs::begin(http_request& request) const {
+  // Nothing else in a request without a signature may select another action.
+  if (sns::asks_for_certificate(request)) return sns::begin_certificate_request(*tools_.subscriptions.policy, request);
+  if (auto confirmation = sns::unsigned_confirmation(request))
+    return sns::begin_request(sns::service::sns, tools_, request, caller_of(request), std::move(*confirmation));
   if (is_json(request)) return begin_action(request, read_json(request.field("x-amz-target"), request.body));
   auto decoded = decode_form(request.query, is_form(request) ? std::string_view{request.body} : std::string_view{});
   if (auto* const why = std::get_if<refusal>(&decoded)) return begin_action(request, std::move(*why));
@@ -236,6 +262,8 @@ http_response dialect_sqs::finish(const http_request& request, const plan& made,
 }
 
 http_response dialect_sqs::refuse(const http_request& request, const problem& why) const {
+  if (why.type == problem_type::unauthorized && sns::unsigned_confirmation(request))
+    return sns::refusal_response(sns::invalid_token(), request);
   auto told = refusal_of(why);
   // A 403 to a receive ends a Celery worker (proto/api/sqs.md section 5.5).
   if (told.why == fault::throttled && may_be_receive(request)) told.why = fault::unavailable;

@@ -24,9 +24,10 @@ class dialect_sqs final : public dialect {
   dialect_sqs(options with, const dialect_environment& node);
 
   [[nodiscard]] bool recognizes(const http_request& head) const override;
-  [[nodiscard]] std::string_view account_of(const http_request&) const override { return options_.account; }
-  [[nodiscard]] bool acts_on_get() const override { return true; }
-  [[nodiscard]] bool is_signed(const http_request&) const override { return true; }
+  [[nodiscard]] std::string_view account_of(const http_request& head) const override;
+  /// A link that confirms a subscription may be followed from any page.
+  [[nodiscard]] bool acts_on_get(const http_request& head) const override { return is_signed(head); }
+  [[nodiscard]] bool is_signed(const http_request& head) const override;
   [[nodiscard]] std::unique_ptr<request_signature> signature_of(const http_request& head) const override;
   [[nodiscard]] identity::demand demand_of(const http_request& head) const override;
   [[nodiscard]] body_rule body_limit(const http_request& head) const override;

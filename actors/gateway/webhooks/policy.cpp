@@ -1,5 +1,6 @@
 #include "actors/gateway/webhooks/policy.hpp"
 
+#include "actors/gateway/text/base64.hpp"
 #include "actors/gateway/webhooks/signature.hpp"
 #include "actors/gateway/webhooks/target.hpp"
 #include "actors/identity/secret_keys.hpp"
@@ -21,6 +22,7 @@ std::string secure_random(std::size_t size) {
 /// It does not name the tenant, so that a tenant that is restored under another name keeps its secrets.
 constexpr std::string_view secret_binding = "burrow webhook secret";
 constexpr std::string_view headers_binding = "burrow webhook headers";
+constexpr std::string_view token_binding = "burrow sns token";
 
 /// A sealed value starts with the number of its key.
 bool has_older_key(const secret_keys& keys, std::string_view sealed) {
@@ -83,6 +85,16 @@ result<new_secret> policy::import_secret(std::string_view text) const {
 
 std::optional<std::string> policy::open_secret(const std::string& sealed) const {
   return options_.keys->open_bound(secret_binding, sealed);
+}
+
+std::string policy::seal_token(std::string_view token) const {
+  std::string text;
+  base64url_append(text, options_.keys->seal_bound(token_binding, token, secure_random(secret_nonce_bytes)));
+  return text;
+}
+
+std::optional<std::string> policy::open_token(std::string_view sealed) const {
+  return options_.keys->open_bound(token_binding, base64url_decoded(sealed).value_or(""));
 }
 
 void policy::seal_headers(queue::subscription_options& options) const {

@@ -31,6 +31,17 @@ struct message_attribute {
 /// Takes the stored body with its trailer.
 using attribute_reader = std::vector<message_attribute> (*)(const queue::message_attributes&, std::string_view);
 
+class sns_keyring;
+
+/// What a message of SNS says about its sender.
+struct sns_site {
+  std::string region = "us-east-1";
+  std::string base_url{}; ///< empty: the address through which the URL was subscribed
+  /// The number of a tenant's account; empty if it is unknown. Thread-safe; may be null.
+  std::function<std::string(std::string_view tenant)> account_of{};
+  std::shared_ptr<sns_keyring> keys{}; ///< null: nothing can be signed
+};
+
 struct policy_options {
   address_guard guard = address_guard::parse("public").value();
   std::string mail_url{};                    ///< empty: mailto is refused
@@ -41,6 +52,7 @@ struct policy_options {
   std::function<bool()> has_controls{};
   bool uses_proxy = false;
   attribute_reader attributes_of = nullptr; ///< null: only the metadata is known
+  sns_site sns{};
 };
 
 /// Errors are invalid_parameter, with an explanation for the client.
@@ -58,11 +70,15 @@ class policy {
   [[nodiscard]] const std::string& mail_url() const { return options_.mail_url; }
   [[nodiscard]] bool has_controls() const { return options_.has_controls && options_.has_controls(); }
   [[nodiscard]] attribute_reader attributes_of() const { return options_.attributes_of; }
+  [[nodiscard]] const sns_site& sns() const { return options_.sns; }
 
   [[nodiscard]] new_secret create_secret() const;
   [[nodiscard]] result<new_secret> import_secret(std::string_view text) const;
   /// The signing key. Nothing if it was sealed with a key that this node lacks.
   [[nodiscard]] std::optional<std::string> open_secret(const std::string& sealed) const;
+  /// Encrypts the token of an SNS confirmation, as text.
+  [[nodiscard]] std::string seal_token(std::string_view token) const;
+  [[nodiscard]] std::optional<std::string> open_token(std::string_view sealed) const;
   /// Encrypts the values of the headers, unless they are encrypted already or has_controls() is false.
   void seal_headers(queue::subscription_options& options) const;
   /// The reverse. False if the node lacks the key; then nothing has changed.

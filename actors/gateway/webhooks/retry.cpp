@@ -17,6 +17,7 @@ constexpr std::uint64_t linear_step_s = 5;
 
 /// Retries between the minimum and the maximum delay.
 std::uint64_t backoff_steps(const queue::retry_policy& policy) {
+  if (policy.backoff_retries) return *policy.backoff_retries;
   const std::uint64_t span = policy.max_delay_s - std::min(policy.min_delay_s, policy.max_delay_s);
   const bool is_linear = policy.backoff == queue::backoff_function::linear;
   return (span + (is_linear ? linear_step_s - 1 : 0)) / linear_step_s;
@@ -27,7 +28,8 @@ double backoff_seconds(const queue::retry_policy& policy, std::uint64_t step) {
   const double low = policy.min_delay_s, high = policy.max_delay_s;
   const auto n = static_cast<double>(step), last = static_cast<double>(backoff_steps(policy) - 1);
   if (step == 0) return low;
-  if (policy.backoff == queue::backoff_function::linear) return low + n * linear_step_s;
+  if (policy.backoff == queue::backoff_function::linear)
+    return low + n * (policy.backoff_retries ? (high - low) / last : linear_step_s);
   if (policy.backoff == queue::backoff_function::arithmetic)
     return low + (high - low) * n * (n + 1) / (last * (last + 1));
   const double base = std::max(low, 1.0); // geometric and exponential are the same curve

@@ -12,7 +12,7 @@ namespace burrow::webhooks {
 inline constexpr std::uint32_t attempts_default = 30;
 inline constexpr duration retry_after_min{1'000};
 
-/// The first attempt and all retries of a Zaqar policy, at most limits::dead_letter_claims_max.
+/// The first attempt and all retries of a policy, at most limits::dead_letter_claims_max.
 [[nodiscard]] std::uint32_t attempts_of(const queue::retry_policy& policy);
 
 /// The delay after attempt number `attempt`, counted from 1. Without a policy it doubles from 5 s to 1 h, and `random`

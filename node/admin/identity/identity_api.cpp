@@ -7,6 +7,7 @@
 #include "node/admin/common/cluster_names.hpp"
 #include "node/admin/identity/identity_audit.hpp"
 #include "node/admin/identity/key_secrets.hpp"
+#include "node/admin/identity/sns_keys.hpp"
 #include "node/admin/identity/webhook_secrets.hpp"
 #include "node/base/node_process.hpp"
 
@@ -143,7 +144,9 @@ identity_api::answer identity_api::order_all_keys(order_reader& reader, const or
   const webhooks::policy keys({.keys = known_->keys(), .has_controls = [has_controls] { return has_controls; }});
   const auto resealed = reseal_webhooks(system_, shards_, keys);
   if (!resealed) return problem_from(resealed.error());
-  out["changed"] = done->changed + resealed->changed;
+  const auto signing_keys = reseal_sns_keys(system_, metadata(), *known_->keys());
+  if (!signing_keys) return problem_from(signing_keys.error());
+  out["changed"] = done->changed + resealed->changed + *signing_keys;
   out["locked"] = count_locked_secrets(*known_) + resealed->locked;
   if (resealed->has_more) out["next"] = identity::pages_count - 1;
   return out;

@@ -9,15 +9,30 @@
 #include <caf/all.hpp>
 
 namespace burrow {
+namespace {
+
+webhooks::sns_site sns_site_of(const settings& with, std::shared_ptr<identity_store> identities,
+                               std::shared_ptr<webhooks::sns_keyring> keys) {
+  auto account_of = [known = std::move(identities), is_anonymous = with.auth == "none"](std::string_view tenant) {
+    if (is_anonymous) return std::string{anonymous_account_number()};
+    const auto owner = known->read([&](const auto& all) { return all.named(tenant); });
+    return owner ? std::to_string(owner->number) : std::string{};
+  };
+  return {with.sqs_region, with.sqs_url, std::move(account_of), std::move(keys)};
+}
+
+} // namespace
 
 webhook_service::webhook_service(caf::actor_system& system, const settings& with,
-                                 std::shared_ptr<const secret_keys> keys, std::shared_ptr<listener_table> listeners,
+                                 const std::shared_ptr<identity_store>& identities, metadata_reach metadata,
+                                 std::shared_ptr<listener_table> listeners,
                                  std::shared_ptr<const cluster_version> version)
     : system_(system)
     , ca_file_(with.webhooks_ca)
     , proxy_(with.webhooks_proxy)
     , memory_bytes_(with.memory)
     , listeners_(listeners ? std::move(listeners) : std::make_shared<listener_table>())
+    , sns_keys_(std::make_shared<sns_key_loader>(system, std::move(metadata), identities->keys()))
     , running_client_(std::make_shared<std::atomic<std::shared_ptr<webhooks::client>>>()) {
   const auto is_listener = [table = listeners_](const ip_address& address, std::uint16_t port) {
     return table->contains(address, port);
@@ -25,9 +40,9 @@ webhook_service::webhook_service(caf::actor_system& system, const settings& with
   const auto has_controls = [cluster = std::move(version)] {
     return cluster->in_force() >= queue::version_webhook_controls;
   };
-  rules_ = std::make_shared<const webhooks::policy>(
-      webhooks::policy_options{webhooks::address_guard::parse(with.webhooks_allow).value(), with.webhooks_mail_url,
-                               std::move(keys), is_listener, has_controls, !proxy_.empty(), attributes_for_webhook});
+  rules_ = std::make_shared<const webhooks::policy>(webhooks::policy_options{
+      webhooks::address_guard::parse(with.webhooks_allow).value(), with.webhooks_mail_url, identities->keys(),
+      is_listener, has_controls, !proxy_.empty(), attributes_for_webhook, sns_site_of(with, identities, sns_keys_)});
 }
 
 webhook_tester webhook_service::tester() const {
@@ -65,6 +80,7 @@ result<void> webhook_service::start(const caf::actor& supervisor, const std::vec
 
 webhook_service::~webhook_service() {
   running_client_->store(nullptr);
+  sns_keys_->stop();
   if (!directory_) return;
   caf::scoped_actor self{system_};
   self->monitor(directory_);

@@ -6,6 +6,7 @@
 #include "actors/gateway/webhooks/policy.hpp"
 #include "node/base/settings/settings.hpp"
 #include "node/server/setup/listener_table.hpp"
+#include "node/server/setup/sns_key_loader.hpp"
 
 #include <caf/actor.hpp>
 #include <caf/fwd.hpp>
@@ -27,8 +28,9 @@ class client;
 class webhook_service {
  public:
   /// `listeners` is null on a node without a cluster.
-  webhook_service(caf::actor_system& system, const settings& with, std::shared_ptr<const secret_keys> keys,
-                  std::shared_ptr<listener_table> listeners, std::shared_ptr<const cluster_version> version);
+  webhook_service(caf::actor_system& system, const settings& with, const std::shared_ptr<identity_store>& identities,
+                  metadata_reach metadata, std::shared_ptr<listener_table> listeners,
+                  std::shared_ptr<const cluster_version> version);
   /// Gives requests in flight a few seconds to finish. The replicas must still be running.
   ~webhook_service();
   webhook_service(const webhook_service&) = delete;
@@ -46,6 +48,7 @@ class webhook_service {
   const std::string ca_file_, proxy_;
   const std::uint64_t memory_bytes_;
   const std::shared_ptr<listener_table> listeners_;
+  const std::shared_ptr<sns_key_loader> sns_keys_;
   std::shared_ptr<const webhooks::policy> rules_;
   std::shared_ptr<webhooks::client> client_;
   const std::shared_ptr<std::atomic<std::shared_ptr<webhooks::client>>> running_client_;

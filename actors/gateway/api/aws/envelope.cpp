@@ -9,7 +9,8 @@ namespace {
 
 /// "unsigned" in Base64. Some clients check the shape of an envelope, so the fields must exist.
 constexpr std::string_view placeholder_signature = "dW5zaWduZWQ=";
-constexpr std::string_view placeholder_certificate = "/SimpleNotificationService-00000000000000000000000000000000.pem";
+constexpr std::string_view placeholder_certificate = "00000000000000000000000000000000";
+constexpr std::string_view certificate_path_prefix = "/SimpleNotificationService-", certificate_path_suffix = ".pem";
 
 void append_envelope_field(std::string& out, std::string_view name, std::string_view value) {
   out.append(",\"").append(name).append("\":");
@@ -79,25 +80,55 @@ notification notification_of(const queue::topic_origin& origin, std::string_view
   }
   out.signature_version = origin.has(queue::topic_flag::sha256) ? "2" : "1";
   out.signature = placeholder_signature;
-  out.certificate_url.append(base_url).append(placeholder_certificate);
+  out.certificate_url.append(base_url).append(certificate_path(placeholder_certificate));
   return out;
 }
 
+std::string text_to_sign(const notification& fields) {
+  std::string out;
+  out.reserve(fields.message.size() + limits::kib);
+  const auto add = [&out](std::string_view name, std::string_view value) {
+    out.append(name).append(1, '\n').append(value).append(1, '\n');
+  };
+  add("Message", fields.message);
+  add("MessageId", fields.message_id);
+  if (!fields.subject.empty()) add("Subject", fields.subject);
+  if (!fields.token.empty()) add("SubscribeURL", fields.subscribe_url);
+  add("Timestamp", fields.timestamp);
+  if (!fields.token.empty()) add("Token", fields.token);
+  add("TopicArn", fields.topic_arn);
+  add("Type", fields.type());
+  return out;
+}
+
+std::string certificate_path(std::string_view id) {
+  return std::string{certificate_path_prefix}.append(id).append(certificate_path_suffix);
+}
+
+std::string_view certificate_id_in(std::string_view path) {
+  if (!path.starts_with(certificate_path_prefix) || !path.ends_with(certificate_path_suffix)) return {};
+  path.remove_prefix(certificate_path_prefix.size());
+  path.remove_suffix(certificate_path_suffix.size());
+  return path;
+}
+
 std::string render_envelope(const notification& fields, const std::vector<typed_value>& attributes) {
-  std::string out = R"({"Type":"Notification")";
+  std::string out = std::string{R"({"Type":")"}.append(fields.type()).append(1, '"');
   out.reserve(fields.message.size() + limits::kib);
   append_envelope_field(out, "MessageId", fields.message_id);
   if (!fields.sequence_number.empty()) append_envelope_field(out, "SequenceNumber", fields.sequence_number);
+  if (!fields.token.empty()) append_envelope_field(out, "Token", fields.token);
   append_envelope_field(out, "TopicArn", fields.topic_arn);
   if (!fields.subject.empty()) append_envelope_field(out, "Subject", fields.subject);
   append_envelope_field(out, "Message", fields.message);
+  if (!fields.token.empty()) append_envelope_field(out, "SubscribeURL", fields.subscribe_url);
   append_envelope_field(out, "Timestamp", fields.timestamp);
   if (!fields.signature.empty()) {
     append_envelope_field(out, "SignatureVersion", fields.signature_version);
     append_envelope_field(out, "Signature", fields.signature);
     append_envelope_field(out, "SigningCertURL", fields.certificate_url);
   }
-  append_envelope_field(out, "UnsubscribeURL", fields.unsubscribe_url);
+  if (fields.token.empty()) append_envelope_field(out, "UnsubscribeURL", fields.unsubscribe_url);
   if (!attributes.empty()) append_envelope_attributes(out, attributes);
   out += '}';
   return escape_noncharacters(std::move(out));

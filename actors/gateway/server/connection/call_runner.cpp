@@ -54,6 +54,7 @@ void submit_to_node(io_thread& home, const std::shared_ptr<connection>& owner, c
     });
   };
   const auto& options = home.shared().options;
+  if (waiting->made.node_work) return waiting->made.node_work(done);
   if (!waiting->made.tested) return options.redrive_part(waiting->made.what, waiting->made.part, done);
   if (options.test_webhook) return options.test_webhook(*waiting->made.tested, done);
   operation_result refusal;
@@ -121,7 +122,8 @@ io_task<bool> call_runner::carry_out() {
   if (!submitted || is_waiting()) {
     co_await suspend([this, submitted](std::unique_ptr<resumer> resume) {
       call_->resume = std::move(resume);
-      if (call_->made.part || call_->made.tested) return submit_to_node(home_, connection_.shared_from_this(), call_);
+      if (call_->made.part || call_->made.tested || call_->made.node_work)
+        return submit_to_node(home_, connection_.shared_from_this(), call_);
       if (call_->made.what->wait.count() > 0) connection_.watch_client(call_);
       if (!submitted) home_.submit(call_);
     });

@@ -43,7 +43,7 @@ void parse_input(http_parser& parser, input_buffer& input) {
 /// Why the request is refused as one from a foreign web page, if it is.
 std::optional<problem> foreign_page_problem(const http_request& request, const dialect& spoken,
                                             const gateway_options& options) {
-  return refused_page(request, !is_safe(request.method) || spoken.acts_on_get(), options.names);
+  return refused_page(request, !is_safe(request.method) || spoken.acts_on_get(request), options.names);
 }
 
 /// False for the pages and paths that the node serves itself.

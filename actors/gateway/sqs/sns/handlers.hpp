@@ -22,6 +22,9 @@ namespace burrow::sns {
 [[nodiscard]] step get_subscription_attributes(const request& r);
 [[nodiscard]] step set_subscription_attributes(const request& r);
 
+// confirmation.cpp
+[[nodiscard]] step confirm_subscription(const request& r);
+
 // lists.cpp
 [[nodiscard]] step list_topics(const request& r);
 [[nodiscard]] step list_subscriptions(const request& r);

@@ -108,6 +108,29 @@ step read_topic(const request& r, std::string_view topic, std::function<step(con
       });
 }
 
+step read_subscription(const request& r, const subscription_name& name,
+                       std::function<step(const queue::subscription_view&)> then, refusal missing) {
+  if (name.id.empty()) return missing;
+  return perform<queue::subscriptions_answer>(
+      r.queue_of(name.topic), queue::list_subscriptions{name.id},
+      [next = std::move(then), why = std::move(missing)](const queue::subscriptions_answer& found) {
+        return found.topic_revision != 0 && !found.items.empty() ? next(found.items.front()) : step{why};
+      });
+}
+
+refusal refusal_of_subscribe(const request& r, const queue::subscription_reply& reply) {
+  auto text = r.with.subscriptions.refusal(reply).detail;
+  if (reply.problem == errc::too_many_subscriptions)
+    text = "A topic can have at most " + std::to_string(queue::subscriptions_per_queue_max) + " subscriptions.";
+  if (reply.problem == errc::too_many_subscriptions || reply.problem == errc::quota_exceeded)
+    return {"SubscriptionLimitExceeded", 403, std::move(text)};
+  return refusal_of(error{reply.problem, std::move(text)});
+}
+
+bool has_signature(const http_request& head) {
+  return !head.field("authorization").empty() || head.query.find("X-Amz-Signature=") != std::string_view::npos;
+}
+
 bool is_json_object(std::string_view text) { return json_scan{text}.take('{') && json_is_valid(text); }
 
 bool is_same_value(std::string_view a, std::string_view b) {

@@ -54,6 +54,16 @@ struct subscription_name {
                               std::function<step(const queue::settings_answer&)> then,
                               refusal missing = topic_not_found());
 
+/// The same for a subscription.
+[[nodiscard]] step read_subscription(const request& r, const subscription_name& name,
+                                     std::function<step(const queue::subscription_view&)> then,
+                                     refusal missing = subscription_not_found());
+/// For a reply whose problem is not errc::ok.
+[[nodiscard]] refusal refusal_of_subscribe(const request& r, const queue::subscription_reply& reply);
+
+/// Whether the request claims to be signed. The signature may be wrong.
+[[nodiscard]] bool has_signature(const http_request& head);
+
 /// Whether two values of an attribute are the same, apart from the white space of JSON.
 [[nodiscard]] bool is_same_value(std::string_view a, std::string_view b);
 /// Whether a value removes a policy, or leaves it unset.

@@ -28,6 +28,7 @@ constexpr std::array action_rows = {
     action_row{"Publish", identity::right::insert, publish, metric_routes[1]},
     action_row{"PublishBatch", identity::right::insert, publish_batch, metric_routes[1]},
     action_row{"AddPermission", identity::right::manage, add_permission},
+    action_row{"ConfirmSubscription", identity::right::known, confirm_subscription},
     action_row{"CreateTopic", identity::right::known, create_topic},
     action_row{"DeleteTopic", identity::right::manage, delete_topic},
     action_row{"GetSubscriptionAttributes", identity::right::manage, get_subscription_attributes},
@@ -107,7 +108,9 @@ step first_step_of(const request& r, const action_row* row) {
   if (r.with.machine_version && r.with.machine_version() < queue::version_topics)
     return queue::upgrade_required(queue::version_topics);
   auto first = row->handle(r);
-  if (first.what) first.needs = identity::demand{row->need, r.by.names.tenant, first.what->queue.queue};
+  // The token of a confirmation takes the place of a key.
+  const bool needs_key = row->handle != confirm_subscription || has_signature(r.http);
+  if (first.what && needs_key) first.needs = identity::demand{row->need, r.by.names.tenant, first.what->queue.queue};
   return first;
 }
 

@@ -2,6 +2,7 @@
 
 #include "actors/gateway/filters/policy_text.hpp"
 #include "actors/gateway/sqs/fifo.hpp"
+#include "actors/gateway/sqs/sns/delivery_policy.hpp"
 #include "actors/gateway/text/json_document.hpp"
 
 #include <algorithm>
@@ -38,8 +39,8 @@ std::string set_filter_scope(const request& /*r*/, std::string_view value, queue
 
 std::string set_delivery_policy(const request& /*r*/, std::string_view value, queue::subscription_options& options) {
   if (value.size() > delivery_policy_bytes_max) return "Must have at most 8192 bytes.";
-  if (!value.empty() && !is_json_object(value)) return "failed to parse JSON.";
-  set_dialect_option(options, "DeliveryPolicy", value);
+  if (auto why = delivery_policy_mistake(value, policy_owner::subscription); !why.empty()) return why;
+  aws::set_dialect_option(options, "DeliveryPolicy", value);
   return {};
 }
 
@@ -76,43 +77,30 @@ bool is_pending(const queue::subscription& record) {
   return record.options.format == queue::delivery_format::sns && !record.options.url.empty() && !record.confirmed;
 }
 
-std::string dialect_option(const queue::subscription_options& options, std::string_view name) {
-  if (options.format != queue::delivery_format::sns) return {};
-  const auto all = parse_json(options.dialect_options);
-  const auto found = all.find(std::string{name});
-  return found != all.end() && found->is_string() ? found->get<std::string>() : std::string{};
-}
-
-void set_dialect_option(queue::subscription_options& options, std::string_view name, std::string_view value) {
-  auto all = parse_json(options.dialect_options);
-  if (!all.is_object()) all = nlohmann::ordered_json::object();
-  if (value.empty())
-    all.erase(std::string{name});
-  else
-    all[std::string{name}] = std::string{value};
-  options.dialect_options = all.dump();
-}
-
 std::string subscription_arn(const request& r, std::string_view topic, const queue::subscription& record) {
   return r.scope().subscription_arn(topic, message_id::parse26(record.id).value_or(message_id{}));
 }
 
 sqs::pairs subscription_summary(const request& r, std::string_view topic, const queue::subscription& record) {
   const auto& url = record.options.url;
-  return {{"SubscriptionArn", subscription_arn(r, topic, record)},
+  return {{"SubscriptionArn", is_pending(record) ? "PendingConfirmation" : subscription_arn(r, topic, record)},
           {"Owner", r.by.names.account},
           {"Protocol", url.empty() ? "sqs" : url.substr(0, url.find(':'))},
           {"Endpoint", url.empty() ? r.by.names.arn_of(record.options.queue) : url},
           {"TopicArn", r.scope().topic_arn(topic)}};
 }
 
-sqs::pairs subscription_attributes(const request& r, std::string_view topic, const queue::subscription& record) {
+sqs::pairs subscription_attributes(const request& r, std::string_view topic, const queue::subscription_view& view) {
+  const queue::subscription& record = view.record;
   auto out = subscription_summary(r, topic, record);
-  auto principal = dialect_option(record.options, "SubscriptionPrincipal");
+  out.front().second = subscription_arn(r, topic, record); // even while it is pending
+  auto principal = aws::dialect_option(record.options, "SubscriptionPrincipal");
   if (principal.empty()) principal = "arn:aws:iam::" + r.by.names.account + ":root"; // created through another API
   out.emplace_back("SubscriptionPrincipal", std::move(principal));
   out.emplace_back("PendingConfirmation", is_pending(record) ? "true" : "false");
-  out.emplace_back("ConfirmationWasAuthenticated", is_pending(record) ? "false" : "true");
+  const bool was_unsigned = aws::dialect_option(record.options, "ConfirmationWasAuthenticated") == "false";
+  out.emplace_back("ConfirmationWasAuthenticated", is_pending(record) || was_unsigned ? "false" : "true");
+  if (!record.options.url.empty()) out.emplace_back("EffectiveDeliveryPolicy", effective_policy_of_url(view));
   for (const auto& option : settable_options) {
     if (option.name == "FilterPolicyScope" && record.options.topic.filter.empty()) continue;
     auto value = subscription_value(r, record.options, option.name);
@@ -127,7 +115,7 @@ std::string subscription_value(const request& r, const queue::subscription_optio
   if (attribute == "FilterPolicy") return options.topic.filter;
   if (attribute == "FilterPolicyScope")
     return options.topic.scope == queue::filter_scope::body ? "MessageBody" : "MessageAttributes";
-  if (attribute != "RedrivePolicy") return dialect_option(options, attribute);
+  if (attribute != "RedrivePolicy") return aws::dialect_option(options, attribute);
   if (options.dead_letter.empty()) return {};
   return nlohmann::ordered_json{{"deadLetterTargetArn", r.by.names.arn_of(options.dead_letter)}}.dump();
 }

@@ -2,6 +2,7 @@
 // own are strings in the JSON object `dialect_options`. That object names no queue, so a key's patterns hide them all.
 #pragma once
 
+#include "actors/gateway/api/aws/url_subscription.hpp"
 #include "actors/gateway/sqs/sns/request.hpp"
 
 #include <optional>
@@ -13,18 +14,13 @@ namespace burrow::sns {
 /// Whether it is a URL that gets nothing until it is confirmed.
 [[nodiscard]] bool is_pending(const queue::subscription& record);
 
-/// A string in `dialect_options`; empty if it is absent.
-[[nodiscard]] std::string dialect_option(const queue::subscription_options& options, std::string_view name);
-/// An empty value removes it.
-void set_dialect_option(queue::subscription_options& options, std::string_view name, std::string_view value);
-
 [[nodiscard]] std::string subscription_arn(const request& r, std::string_view topic, const queue::subscription& record);
 /// What a list shows of a subscription, in the order of its elements.
 [[nodiscard]] sqs::pairs subscription_summary(const request& r, std::string_view topic,
                                               const queue::subscription& record);
 /// What GetSubscriptionAttributes returns.
 [[nodiscard]] sqs::pairs subscription_attributes(const request& r, std::string_view topic,
-                                                 const queue::subscription& record);
+                                                 const queue::subscription_view& view);
 /// The value of an attribute that can be set, or else its default.
 [[nodiscard]] std::string subscription_value(const request& r, const queue::subscription_options& options,
                                              std::string_view attribute);

@@ -1,6 +1,7 @@
 #include "actors/gateway/sqs/sns/topic_attributes.hpp"
 
 #include "actors/gateway/sqs/fifo.hpp"
+#include "actors/gateway/sqs/sns/delivery_policy.hpp"
 #include "actors/gateway/text/json_document.hpp"
 #include "actors/gateway/text/json_scan.hpp"
 
@@ -63,6 +64,9 @@ std::optional<refusal> check_topic_value(const topic_attribute& row, std::string
     return invalid_topic_value(row.name, "Must have at most 100 characters");
   if (row.kind == value_kind::json_object && !parse_json(value).is_object())
     return invalid_topic_value(row.name, "failed to parse JSON.");
+  if (row.name == "DeliveryPolicy")
+    if (const auto why = delivery_policy_mistake(value, policy_owner::topic); !why.empty())
+      return invalid_topic_value(row.name, why);
   if (row.kind == value_kind::percentage && json_natural(value).value_or(101) > 100)
     return invalid_topic_value(row.name, "Must be an integer between 0 and 100");
   if (row.kind == value_kind::choice && value != row.choices[0] && value != row.choices[1])
@@ -91,17 +95,6 @@ std::string default_topic_policy(const std::string& arn, const std::string& acco
          R"("}}}]})";
 }
 
-/// Amazon's defaults, with the values of the topic's DeliveryPolicy in their place.
-std::string effective_topic_policy(std::string_view stored) {
-  auto policy =
-      parse_json(R"({"http":{"defaultHealthyRetryPolicy":{"minDelayTarget":20,"maxDelayTarget":20,"numRetries":3,)"
-                 R"("numMaxDelayRetries":0,"numNoDelayRetries":0,"numMinDelayRetries":0,"backoffFunction":"linear"},)"
-                 R"("disableSubscriptionOverrides":false,)"
-                 R"("defaultRequestPolicy":{"headerContentType":"text/plain; charset=UTF-8"}}})");
-  if (const auto own = parse_json(stored); own.is_object()) policy.merge_patch(own);
-  return policy.dump(-1, ' ', true);
-}
-
 } // namespace
 
 std::string topic_view::value_of(std::string_view attribute) const {
@@ -119,7 +112,7 @@ std::size_t topic_view::message_bytes_max() const {
 sqs::pairs topic_view::attributes() const {
   sqs::pairs out = {{"TopicArn", r.scope().topic_arn(name)},
                     {"Owner", r.by.names.account},
-                    {"EffectiveDeliveryPolicy", effective_topic_policy(value_of("DeliveryPolicy"))}};
+                    {"EffectiveDeliveryPolicy", effective_policy_of_topic(value_of("DeliveryPolicy"))}};
   if (sqs::is_fifo(name)) out.emplace_back("FifoTopic", "true");
   if (settings.rules.max_body) out.emplace_back("MaximumMessageSize", value_of("MaximumMessageSize"));
   for (const auto& row : stored_topic_attributes()) {

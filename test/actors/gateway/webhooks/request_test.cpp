@@ -43,6 +43,15 @@ TEST_CASE("webhook signature: a known vector") {
     CHECK_FALSE(parse_secret(wrong).has_value());
 }
 
+TEST_CASE("webhook retries: a policy of SNS has a given number of back-off retries") {
+  queue::retry_policy rules{1, 1, 10, 40, 2, queue::backoff_function::linear, 4};
+  CHECK(delays_in_seconds(rules, attempts_of(rules)) == std::vector<std::int64_t>{0, 10, 10, 20, 30, 40, 40, 40});
+  rules.backoff_retries = 1;
+  CHECK(delays_in_seconds(rules, attempts_of(rules)) == std::vector<std::int64_t>{0, 10, 10, 40, 40});
+  rules = {0, 0, 20, 20, 0, queue::backoff_function::geometric, 0};
+  CHECK(attempts_of(rules) == 1);
+}
+
 TEST_CASE("webhook signature: a sealed secret opens only with the key that sealed it") {
   const policy rules{{}}, other{{}};
   const auto secret = rules.create_secret();

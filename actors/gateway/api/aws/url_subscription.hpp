@@ -1,0 +1,23 @@
+// What the SNS API stores with a subscription, and the sender of webhooks reads.
+#pragma once
+
+#include "cluster/queue/types/subscription.hpp"
+
+#include <string>
+#include <string_view>
+
+namespace burrow::aws {
+
+// Names in `dialect_options`. The first two are as they were for the request that subscribed.
+inline constexpr std::string_view base_url_option = "BaseUrl", account_option = "Account",
+                                  content_type_option = "ContentType";
+inline constexpr std::string_view content_type_default = "text/plain; charset=UTF-8";
+/// The name in `meta` under which a confirmation has its encrypted token.
+inline constexpr std::string_view sealed_token_name = "sns-token";
+
+/// A string in `dialect_options`; empty if it is absent.
+[[nodiscard]] std::string dialect_option(const queue::subscription_options& options, std::string_view name);
+/// An empty value removes it. The value must be UTF-8.
+void set_dialect_option(queue::subscription_options& options, std::string_view name, std::string_view value);
+
+} // namespace burrow::aws
