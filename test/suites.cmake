@@ -223,6 +223,8 @@ burrow_test(workers PART clients COST 200 ALONE COMMAND python3 test/node/worker
 burrow_test(workers PART timing COST 90 ALONE COMMAND python3 test/node/workers_test.py --timing)
 burrow_test(sns_full PART clients COST 90 COMMAND test/conformance/sns/run --full)
 burrow_test(sns_full_keys PART clients COST 90 COMMAND test/conformance/sns/run --full --matrix keys)
+burrow_test(sns_clients PART clients COST 200 COMMAND test/conformance/sns/run --only real_clients --matrix keys)
+burrow_test(sns_validator PART clients COST 20 COMMAND test/conformance/sns/run --only real_clients --matrix tls,keys)
 burrow_test(javascript PART clients COST 30 COMMAND test/conformance/sqs/run --only javascript)
 burrow_test(install PART package COST 900 ALONE COMMAND python3 test/node/package_test.py)
 burrow_test(chart PART kubernetes COST 900 ALONE COMMAND python3 test/deploy/kubernetes_test.py)

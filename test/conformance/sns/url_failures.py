@@ -1,0 +1,103 @@
+"""Subscriptions to URLs through crashes, elections, restores and changes of the secret key."""
+import json
+import os
+import tempfile
+
+from burrow_node import Client as PlainClient
+from cli_run import cli
+from matrix import Node, certificates, corner
+from sns_client import Sns
+from sqs_client import Refused, eq, that
+from urls import Endpoint, endpoint_of, is_authentic
+from webhook_receiver import ALLOW_RECEIVER, Receiver
+
+
+def certificate_of(envelope):
+    return envelope['SigningCertURL'].rpartition('/')[2]
+
+
+def notification(hook):
+    """Publishes a message and returns its envelope. Earlier requests may be repeated after a crash."""
+    published = hook.sns.publish(hook.topic)['MessageId']
+    while (envelope := json.loads(hook.next().body))['MessageId'] != published:
+        pass
+    return envelope
+
+
+def restart(node, hook, *arguments):
+    node.kill()
+    node.arguments += arguments
+    node.start()
+    hook.sns = Sns([node.sqs])
+
+
+def the_default_guard_refuses_a_url_on_loopback(_):
+    with Receiver() as receiver, Node(sqs=True) as node:
+        node.start()
+        sns = Sns([node.sqs])
+        sns.invalid('Subscribe', 'webhooks.allow', TopicArn=sns.topic(), Protocol='http', Endpoint=receiver.url('/'))
+
+
+def the_token_and_the_signing_key_survive_a_crash_and_a_new_secret_key(_):
+    with Receiver() as receiver, Node([*ALLOW_RECEIVER, '--log-access'], sqs=True) as node:
+        node.start()
+        sns = Sns([node.sqs])
+        hook = Endpoint(sns, receiver, sns.topic())
+        restart(node, hook, '--secret-key-file', certificates() + '/secret-keys')
+        that(is_authentic(hook.sns, hook.confirmation, node.sqs), 'a restarted node serves the certificate')
+        hook.confirm(node.sqs)
+        resealed = cli(node, 'key', 'reseal')
+        eq(resealed.returncode, 0, resealed.stderr)
+        that(corner.keys or resealed.stdout.startswith('2 secrets'), resealed)  # the other is that of the subscription
+        that(hook.confirmation['Token'] not in node.log_tail(10**7), 'the log has the token')
+        restart(node, hook)
+        envelope = notification(hook)
+        that(certificate_of(envelope) == certificate_of(hook.confirmation) and is_authentic(hook.sns, envelope, node.sqs), envelope)
+
+
+def a_restored_url_stays_confirmed_and_names_its_new_account(_):
+    with Receiver() as receiver, Node(ALLOW_RECEIVER, sqs=True) as node, tempfile.TemporaryDirectory() as scratch:
+        node.start()
+        sns = Sns([node.sqs])
+        hook = Endpoint(sns, receiver, sns.topic()).confirm()
+        path = f'{sns.name}:topic/~subscriptions/{hook.native()["id"]}'
+        eq(sns.native('PATCH', path, {'paused': True}).status, 200)
+        published = sns.publish(hook.topic)
+        backup = os.path.join(scratch, 'backup')
+        for words in ('backup', 'create', backup), ('restore', '--from', backup, '--tenant', 'default', '--as', 'copy', '--yes'):
+            done = cli(node, *words)
+            eq(done.returncode, 0, done.stderr)
+        operator = PlainClient(node.admin, token=node.keys and node.keys.token(''))
+        eq(operator.call('PATCH', '/v1.0/copy/' + path, {'paused': False}).status, 200)
+        envelope = json.loads(hook.next().body)
+        that(envelope['MessageId'] == published['MessageId'] and is_authentic(sns, envelope), envelope)
+        eq(envelope['TopicArn'] != hook.topic, corner.keys, envelope['TopicArn'])
+        eq(operator.call('POST', f'/v1.0/copy/{sns.name}:topic/~raw', b'native').status // 100, 2)
+        eq(hook.next().body, b'native')
+
+
+def a_url_is_confirmed_after_its_leader_has_died(cluster):
+    """Restarts the member afterwards."""
+    sns = Sns([m.front for m in cluster.members])
+    topic = sns.topic()
+    zone = sns.native('GET', f'{sns.name}:topic/~settings').headers['burrow-zone']
+    leader = next(m for m in cluster.members if m.zone == zone)
+    ports = [m.front for m in cluster.members if m is not leader]
+    with endpoint_of(Sns(ports), topic) as hook:
+        leader.kill()
+
+        def is_available():
+            try:
+                return hook.confirm(ports[0])
+            except Refused as why:
+                return eq(why.name, 'ServiceUnavailable')
+        hook.sns.until(is_available, 60, 'the confirmation')
+        envelope = notification(hook)
+        that(certificate_of(envelope) == certificate_of(hook.confirmation), 'the new leader has another key')
+        leader.start()
+        cluster.wait(cluster.settled, 120, 'the restarted member')
+        that(all(is_authentic(sns, envelope, m.front) for m in cluster.members), envelope)
+
+
+ON_THEIR_OWN_NODES = (the_default_guard_refuses_a_url_on_loopback, a_restored_url_stays_confirmed_and_names_its_new_account,
+                      the_token_and_the_signing_key_survive_a_crash_and_a_new_secret_key)
