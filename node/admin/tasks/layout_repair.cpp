@@ -175,8 +175,8 @@ class layout_check {
         return unrepaired.push_back({name, std::string(describe(plan.fault)), "empty the queue and delete it"});
       const errc problem = carry_out(name, plan);
       if (problem == errc::invalid_settings)
-        unrepaired.push_back({name, "its home has subscriptions, so it cannot get back the partitions that it lost",
-                              "delete the subscriptions of this queue"});
+        unrepaired.push_back({name, "its home has subscriptions or schedules, so it cannot get back its partitions",
+                              "delete the subscriptions of this queue, and its schedules that have a group"});
       if (problem != errc::ok) break;
       if (plan.fault == layout_fault::none || plan.fault == layout_fault::interrupted) continue;
       options_.metrics->layout_repaired();
