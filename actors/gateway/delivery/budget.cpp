@@ -74,7 +74,8 @@ void budget::remove(account who) {
 }
 
 std::size_t budget::pool::account_limit() const {
-  return limit.per_account_when_busy > 0 && held >= limit.per_node / 2 ? limit.per_account_when_busy : limit.per_account;
+  return limit.per_account_when_busy > 0 && held >= limit.per_node / 2 ? limit.per_account_when_busy
+                                                                       : limit.per_account;
 }
 
 std::deque<budget::account>::iterator budget::pool::next_waiting() {

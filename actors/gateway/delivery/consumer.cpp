@@ -417,7 +417,8 @@ std::vector<queue::command> consumer::take_commands(duration now) {
     commands_.push_back({to_->delivery_queue, {}, queue::remove{std::vector<queue::target>(to_remove_.begin(), end)}});
     to_remove_.erase(to_remove_.begin(), end);
   }
-  if (reports_.due() <= now) reports_.take(add_report(), now);
+  // A retired consumer does not wait, or a subscription that has just recovered would remain reported as failing.
+  if (reports_.due() <= now || (is_retired_ && reports_.due() != duration::max())) reports_.take(add_report(), now);
   return std::exchange(commands_, {});
 }
 

@@ -9,7 +9,8 @@ namespace {
 /// has recently accepted messages between failures gets a multiple of those failures on top.
 constexpr std::size_t slowed_after = 5, usual_failures_factor = 4, usual_failures_max = 250;
 constexpr duration slowed_pause{100};
-/// Failures that take this long slow a lane down by themselves. One at a time, each would also hold up all new messages.
+/// Failures that take this long slow a lane down by themselves. One at a time, each would also hold up all new
+/// messages.
 constexpr duration hanging_after{900};
 
 /// These statuses say that the receiver works, and that something is wrong with the message.

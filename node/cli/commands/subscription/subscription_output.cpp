@@ -66,9 +66,9 @@ void print_subscription(const cli_json& subscription) {
   line("state", subscription_state(subscription));
   if (subscription.value("failing_since", cli_json()).is_string())
     line("failing since", text_of(subscription, "failing_since"));
-  line("backlog", fmt::format("{} waiting, {} delayed, {} being sent or retried",
-                              human_count(count_in(backlog, "visible")), human_count(count_in(backlog, "delayed")),
-                              human_count(count_in(backlog, "claimed"))));
+  line("backlog",
+       fmt::format("{} waiting, {} delayed, {} being sent or retried", human_count(count_in(backlog, "visible")),
+                   human_count(count_in(backlog, "delayed")), human_count(count_in(backlog, "claimed"))));
   if (const auto& attempt = subscription.at("last_attempt"); attempt.is_object())
     line("last attempt", fmt::format("{}: {}", text_of(attempt, "time"), last_attempt_result(subscription)));
   if (subscription.at("url").is_string()) {

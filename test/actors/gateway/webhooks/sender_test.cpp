@@ -21,6 +21,10 @@ budget_limits limits_with_slots(std::size_t per_account = 64, std::size_t per_no
   return out;
 }
 
+std::string delivery_queue_of(const std::string& source) {
+  return queue::delivery_queue_name(source, message_id{1, 1}.text26());
+}
+
 /// A sender that starts with one subscription. Its delivery queues always have messages.
 struct sender_bench {
   budget shares;
@@ -41,11 +45,11 @@ struct sender_bench {
   }
 
   void subscribe(const std::string& source, bool ordered = false) {
-    destination to{.delivery_queue = {"shop", source + "@1"}, .key = "key"};
+    destination to{.delivery_queue = {"shop", delivery_queue_of(source)}, .key = "key"};
     to.view.source = {"shop", source};
     to.view.ordered = ordered;
     core.assign(source, {std::make_shared<destination>(to)}, at.steady);
-    core.notice(source + "@1", true, at.steady);
+    core.notice(delivery_queue_of(source), true, at.steady);
     run();
   }
 
@@ -214,7 +218,7 @@ TEST_CASE("webhook sender: a take that the rate leaves empty does not use up the
       b.run();
     }
     b.respond(400);
-    b.core.notice("orders@1", true, b.at.steady);
+    b.core.notice(delivery_queue_of("orders"), true, b.at.steady);
     b.run(1s);
   }
   CHECK(new_messages == 5);
@@ -222,21 +226,15 @@ TEST_CASE("webhook sender: a take that the rate leaves empty does not use up the
 
 TEST_CASE("webhook sender: retries from before a restart are passed over, and leave requests for new messages") {
   sender_bench b;
-  b.serve_take(2);
-  b.respond(500);
-  b.respond(204, 7);
-  b.serve_unclaims();
-  b.serve_take(1);
-  b.respond(400, b.requests.size());
-  b.serve_unclaims();
+  b.serve_take();
+  b.respond(400, 8);
   for (int round = 0; round < 5; ++round) {
     b.serve_take(2);
     CHECK(b.serve_unclaims() > 0);
   }
-  CHECK(b.requests.size() <= 6);
-  const std::size_t retries = b.requests.size();
-  CHECK(b.serve_take(1) > 100);
-  CHECK(b.requests.size() > retries);
+  CHECK(b.requests.size() == 1);
+  CHECK(b.serve_take() > 100);
+  CHECK(b.requests.size() == 8);
 }
 
 TEST_CASE("webhook lanes: new messages keep half of the requests while failures take long") {
@@ -309,6 +307,19 @@ TEST_CASE("webhook sender: after the leader changes it finishes what it began, a
   CHECK_FALSE(b.core.is_stopped());
   b.run(claim_time); // no reply came, and the claims have expired
   CHECK(b.core.is_stopped());
+}
+
+TEST_CASE("webhook sender: it reports its last attempts before it stops") {
+  sender_bench b;
+  b.core.enable_controls();
+  b.serve_take();
+  b.respond(500);
+  b.pop<queue::subscribe>();
+  b.respond(204);
+  CHECK_FALSE(b.has<queue::subscribe>());
+  b.core.stop();
+  b.run();
+  CHECK(b.pop<queue::subscribe>().second.attempts.at(0).status == 204);
 }
 
 TEST_CASE("webhook sender: a take without a reply gives its slot back") {
