@@ -315,7 +315,7 @@ def turned_on():
         checks.check('but for making keys', order.status == 401)
         refused = burrow(node, 'tenant', 'revoke-urls', 'shop', '--yes')
         checks.check('revoking the URLs of an account without a tenant says what to do',
-                     refused.returncode == 3 and 'burrow tenant create' in refused.stderr, refused.stderr)
+                     refused.returncode == 3 and 'then repeat this request' in refused.stderr, refused.stderr)
         checks.check('tenant create takes over an account with its messages',
                      burrow(node, 'tenant', 'create', 'shop').returncode == 0)
         key = made(node, 'create', 'shop')

@@ -163,8 +163,8 @@ identity_api::answer identity_api::revoke_urls(const std::string& tenant, const 
   wanted.tenant = tenant;
   auto outcome = change_tenant(std::move(wanted), what);
   if (auto* const failure = std::get_if<problem>(&outcome); failure && failure->type == problem_type::tenant_not_found)
-    failure->detail = "No such tenant, so no URL was revoked. A revocation is stored with the account's tenant: "
-                      "create it with burrow tenant create, then repeat this request.";
+    failure->detail = "No URL was revoked, because a revocation is stored with the account's tenant. Create it with "
+                      "burrow tenant create, then repeat this request.";
   return outcome;
 }
 
