@@ -20,7 +20,7 @@ struct rule_world {
   caf::actor_system system{settings};
   caf::scheduler::test_coordinator& turns{dynamic_cast<caf::scheduler::test_coordinator&>(system.scheduler())};
   std::map<std::string, queue::settings_answer> stored; ///< of each queue of tenant `acme`
-  std::vector<std::string> looked;                      ///< whose settings were read
+  std::vector<std::string> looked;                      ///< whose settings were read, once each
   std::vector<queue::configure> changed;
   std::vector<queue::redrive> redriven;
   std::vector<call_ptr> given;
@@ -56,8 +56,10 @@ struct rule_world {
     operation_result out;
     if (what.queue.queue == dead) return out.what = error{errc::not_leader}, out;
     if (std::holds_alternative<queue::get_settings>(what.what)) {
-      looked.push_back(what.queue.queue);
+      if (std::ranges::count(looked, what.queue.queue) == 0) looked.push_back(what.queue.queue);
       out.what = own;
+    } else if (std::holds_alternative<queue::list_subscriptions>(what.what)) {
+      out.what = queue::subscriptions_answer{};
     } else if (const auto* change = std::get_if<queue::configure>(&what.what)) {
       changed.push_back(*change);
       if (overtaken > 0) --overtaken, ++own.revision;
