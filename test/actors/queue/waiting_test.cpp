@@ -38,6 +38,15 @@ void check_served(const actor_world& w, const std::vector<std::uint64_t>& takes,
   for (std::size_t i = 0; i < takes.size(); ++i) CHECK((w.result_of(takes[i]) != nullptr) == (i < served));
 }
 
+void limit_rate(actor_world& world, std::uint32_t per_second) {
+  queue::configure command;
+  command.to.named = queue::bit_of(queue::setting::rate);
+  command.to.values.rules.rate = per_second;
+  const auto number = world.send(jobs, command);
+  world.run(100ms);
+  REQUIRE(world.answer<queue::settings_reply>(number));
+}
+
 std::uint64_t list(actor_world& w, duration wait) { return w.send(jobs, queue::list_messages{}, wait); }
 
 } // namespace
@@ -181,6 +190,53 @@ TEST_CASE("a hide that runs out wakes a waiter within a second") {
   REQUIRE(count_of(w, wait) == 1);
   CHECK(*w.answered_at(wait) >= hidden_at + 3s);
   CHECK(*w.answered_at(wait) <= hidden_at + 4s);
+}
+
+TEST_CASE("a rate serves waiters in their order, and many of them cost no more writes than few") {
+  const auto writes_with = [](int waiters) {
+    actor_world world;
+    limit_rate(world, 5);
+    world.put(jobs, "x", 50);
+    world.settle();
+    world.take(jobs);
+    world.settle();
+    const auto before = world.disk().sequence();
+    std::vector<std::uint64_t> takes;
+    for (int n = 0; n < waiters; ++n) {
+      takes.push_back(world.take(jobs, 1, 60s));
+      world.settle();
+    }
+    world.run(2100ms);
+    check_served(world, takes, 10);
+    return world.disk().sequence() - before;
+  };
+  CHECK(writes_with(1000) == writes_with(10));
+}
+
+TEST_CASE("a waiter is served at once when the rate is removed") {
+  actor_world world;
+  limit_rate(world, 1);
+  world.put(jobs, "x", 2);
+  const auto takes = takers_in_turn(world, 2);
+  check_served(world, takes, 1);
+  limit_rate(world, 0);
+  check_served(world, takes, 2);
+}
+
+TEST_CASE("a reader sees the end of a claim while the rate is used up") {
+  actor_world world;
+  limit_rate(world, 1);
+  world.put(jobs, "x");
+  world.settle();
+  queue::take claim;
+  claim.hide = 100ms;
+  const auto first = world.send(jobs, claim);
+  world.settle();
+  REQUIRE(count_of(world, first) == 1);
+  const auto take = world.take(jobs, 1, 60s), reader = list(world, 60s);
+  world.run(500ms);
+  CHECK(world.result_of(reader));
+  CHECK_FALSE(world.result_of(take));
 }
 
 TEST_CASE("a release wakes a waiter at once") {
