@@ -107,7 +107,8 @@ burrow_test(fanout_world PART suites COMMAND burrow_sim --world replicas --from 
 # Seeds from 8000000000 on run jobs with outcomes, back-off and rates.
 burrow_test(jobs_world PART suites COMMAND burrow_sim --world replicas --from 8000000000 --count 15)
 # Seeds from 9000000000 on have schedules.
-burrow_test(schedules_world PART suites COMMAND burrow_sim --world replicas --from 9000000000 --count 10)
+burrow_test(schedules_world PART suites
+  COMMAND burrow_sim --world replicas --from 9000000000 --count 6 --needs schedule_runs)
 burrow_test(partition_world PART suites
   COMMAND burrow_sim --world partitions --from 11000000000 --count 60 --each-case 2)
 burrow_test(mutations_apply PART suites COMMAND python3 test/mutations/run.py --dry-run)

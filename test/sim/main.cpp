@@ -7,6 +7,7 @@
 //   --world raft|replicas|partitions    the cores alone (as if not given), whole replicas with their clients, or
 //                                       partitioned queues (partitions/world.hpp)
 //   --each-case 10                      fails unless the seeds of partitions met each of its cases so often
+//   --needs schedule_runs               fails unless that counter is at least the number of seeds
 //   burrow_sim --sampled FILE             1 % of the ranges that FILE (last_run.json) names, drawn anew each time
 //   --json FILE                         writes what --steps met, a world a time
 #include "cluster/sim/replicas/replica_world.hpp"
@@ -68,7 +69,7 @@ void on_abort(int) {
 struct arguments {
   std::optional<std::uint64_t> seed;
   std::uint64_t from = 1, count = 0, seconds = 0, steps = 0, each_case = 0;
-  std::string kept, sampled, json;
+  std::string kept, sampled, json, needs;
 };
 
 arguments parse(int argc, char** argv) {
@@ -88,6 +89,8 @@ arguments parse(int argc, char** argv) {
       out.steps = number;
     else if (name == "--each-case")
       out.each_case = number;
+    else if (name == "--needs")
+      out.needs = value;
     else if (name == "--kept")
       out.kept = value;
     else if (name == "--sampled")
@@ -199,6 +202,13 @@ std::uint64_t count_rare_cases(const totals& sum, std::uint64_t least) {
   return rare;
 }
 
+bool lacks_coverage(const totals& sum, const std::string& needed) {
+  bool is_met = needed.empty();
+  sum.met.each([&](const char* name, std::uint64_t count) { is_met |= name == needed && count >= sum.seeds; });
+  if (!is_met) std::cout << "FAILED coverage: " << needed << " occurred less than once per seed\n";
+  return !is_met;
+}
+
 void write_json(std::ostream& out, const totals& sum) {
   out << "  {\n    \"world\": \"" << running_world << "\",\n    \"commit\": \"" << commit()
       << "\",\n    \"first_seed\": " << sum.first << ",\n    \"last_seed\": " << sum.last
@@ -261,7 +271,7 @@ int main(int argc, char** argv) {
   const bool good = run_all(a, sum);
   print(sum, std::chrono::duration<double>(std::chrono::steady_clock::now() - begin).count());
   if (!good) print_replay(running_seed); // behind the counters, where whoever reads only the end finds it
-  const auto rare = good ? count_rare_cases(sum, a.each_case) : 0;
+  const auto rare = good ? count_rare_cases(sum, a.each_case) + (lacks_coverage(sum, a.needs) ? 1 : 0) : 0;
   std::cout << sum.seeds - sum.failed << " passed, " << sum.failed + rare << " failed\n";
   return good && rare == 0 && sum.seeds > 0 ? 0 : 1;
 }

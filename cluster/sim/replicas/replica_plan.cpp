@@ -34,6 +34,18 @@ void add_backups(replica_plan& p) {
   p.base.steps = 25'000;
 }
 
+/// The shortest interval is 10 s, so the world must last for minutes: more steps, and fewer of them in each second.
+void add_schedules(replica_plan& p, std::uint64_t share) {
+  p.schedules = share;
+  p.finalize_at = 0;
+  p.shards = std::min<std::size_t>(p.shards, 2);
+  p.clients = std::max<std::size_t>(p.clients, 3);
+  p.think = 300 * ms;
+  p.base.steps = 100'000;
+  for (auto* const every : {&p.base.change_every, &p.base.transfer_every, &p.base.fault_every})
+    if (*every > 0) *every = std::max(*every, 2000 * ms);
+}
+
 } // namespace
 
 replica_plan draw_replica_plan(std::uint64_t seed) {
@@ -89,11 +101,8 @@ replica_plan draw_replica_plan(std::uint64_t seed) {
     p.finalize_at = 0;
   }
   if (seed >= first_schedule_seed && (seed < first_schedule_seed + schedule_only_seeds || seed % 8 == 3) &&
-      !p.backups) {
-    p.schedules = random(seed ^ 0x5C4ED).between(400, 900);
-    p.think = std::max(p.think, 100 * ms); // so that many due times pass
-    p.finalize_at = 0;
-  }
+      !p.backups)
+    add_schedules(p, random(seed ^ 0x5C4ED).between(600, 900));
   return p;
 }
 
