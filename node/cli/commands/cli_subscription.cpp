@@ -365,8 +365,7 @@ std::vector<cli_command> subscription_commands() {
   std::vector<cli_command> all{
       {"subscription create",
        "burrow subscription create ACCOUNT/QUEUE --queue QUEUE [--rate N] [--rate-period DURATION] [--max-backlog N] "
-       "[--copy-arrivals] [--ttl DURATION] "
-       "[--paused]\n"
+       "[--copy-arrivals] [--ttl DURATION] [--paused]\n"
        "burrow subscription create ACCOUNT/QUEUE --url URL [--header HEADER]... [--dead-letter QUEUE] "
        "[--max-attempts N] [--concurrency N] [--request-timeout DURATION] [--rate N] [--rate-period DURATION] "
        "[--max-backlog N] [--copy-arrivals] [--send-attributes] [--ttl DURATION] [--paused] [--secret-file FILE] "
@@ -394,11 +393,10 @@ std::vector<cli_command> subscription_commands() {
        2,
        show_subscription},
       {"subscription set",
-       "burrow subscription set ACCOUNT/QUEUE ID [--url URL | --queue QUEUE] [--header HEADER]... [--dead-letter "
-       "QUEUE] "
-       "[--max-attempts N] [--concurrency N] [--request-timeout DURATION] [--rate N] [--rate-period DURATION] "
-       "[--max-backlog N] [--copy-arrivals | --no-copy-arrivals] [--send-attributes | --no-send-attributes] [--ttl "
-       "DURATION]",
+       "burrow subscription set ACCOUNT/QUEUE ID [--url URL | --queue QUEUE] [--header HEADER]... "
+       "[--dead-letter QUEUE] [--max-attempts N] [--concurrency N] [--request-timeout DURATION] [--rate N] "
+       "[--rate-period DURATION] [--max-backlog N] [--copy-arrivals | --no-copy-arrivals] "
+       "[--send-attributes | --no-send-attributes] [--ttl DURATION]",
        "Change a subscription. It keeps its backlog and its secret.", subscription_example("set", " --max-attempts 10"),
        subscription_set_flags, 2, 2, set_subscription},
       {"subscription pause",
