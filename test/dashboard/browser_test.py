@@ -234,6 +234,10 @@ def job_errors(b, client):
     check('and a redrive moves only that group', client.call('GET', '/v1.0/failing/dead?detail=id').json() == ['b'])
     b.open('#queue/failing/jobs/messages?open=a')
     check('a message shows its error as text', b.shows(errors['a'], '.detail') and b.shows(errors['a'], 'table'))
+    client.call('PATCH', queue + '/~settings', {'rate': 1, 'rate_period': 3600})
+    client.call('DELETE', queue + '?limit=1')
+    b.open('#queue/failing/jobs')
+    check('a queue explains that its rate is used up', b.shows('rate limits its workers'))
 
 
 def search(b, client):
