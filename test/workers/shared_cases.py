@@ -267,7 +267,8 @@ def throughput(case):
         samples.append((time.monotonic(), visible, worker.memory()))
     rate = (samples[0][1] - samples[2][1]) / (samples[2][0] - samples[0][0])
     memory = [sample[2] >> 20 for sample in samples]
-    case.check(f'{rate:.0f} jobs per second with an empty handler', rate >= (500 if case.front_end == 'command' else 2000))
+    if case.front_end != 'command':  # command_cases.overhead has its target
+        case.check(f'{rate:.0f} jobs per second with an empty handler', rate >= 2000)
     case.check(f'memory does not grow with the jobs: {memory} MiB', memory[2] <= memory[1] * 1.2 + 2)
 
 
