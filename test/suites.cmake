@@ -105,7 +105,8 @@ burrow_test(upgrade_world PART suites COMMAND burrow_sim --world replicas --from
 # Seeds from 7000000000 on also use subscriptions.
 burrow_test(fanout_world PART suites COMMAND burrow_sim --world replicas --from 7000000000 --count 30)
 # Seeds from 8000000000 on run jobs with outcomes, back-off and rates.
-burrow_test(jobs_world PART suites COMMAND burrow_sim --world replicas --from 8000000000 --count 15)
+burrow_test(jobs_world PART suites
+  COMMAND burrow_sim --world replicas --from 8000000000 --count 12 --needs jobs_settled)
 # Seeds from 9000000000 on have schedules.
 burrow_test(schedules_world PART suites
   COMMAND burrow_sim --world replicas --from 9000000000 --count 6 --needs schedule_runs)

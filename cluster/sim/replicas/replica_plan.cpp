@@ -34,6 +34,22 @@ void add_backups(replica_plan& p) {
   p.base.steps = 25'000;
 }
 
+void space_out_faults(replica_plan& p, micros at_least) {
+  for (auto* const every : {&p.base.change_every, &p.base.transfer_every, &p.base.fault_every})
+    if (*every > 0) *every = std::max(*every, at_least);
+}
+
+/// A job needs a leader for an insert, a take and an outcome, and its back-off lasts seconds.
+void add_jobs(replica_plan& p, std::uint64_t share) {
+  p.jobs = share;
+  p.finalize_at = 0;
+  p.shards = std::min<std::size_t>(p.shards, 2);
+  p.clients = std::max<std::size_t>(p.clients, 4);
+  p.think = 50 * ms;
+  p.base.steps = 30'000;
+  space_out_faults(p, 1000 * ms);
+}
+
 /// The shortest interval is 10 s, so the world must last for minutes: more steps, and fewer of them in each second.
 void add_schedules(replica_plan& p, std::uint64_t share) {
   p.schedules = share;
@@ -42,8 +58,7 @@ void add_schedules(replica_plan& p, std::uint64_t share) {
   p.clients = std::max<std::size_t>(p.clients, 3);
   p.think = 300 * ms;
   p.base.steps = 100'000;
-  for (auto* const every : {&p.base.change_every, &p.base.transfer_every, &p.base.fault_every})
-    if (*every > 0) *every = std::max(*every, 2000 * ms);
+  space_out_faults(p, 2000 * ms);
 }
 
 } // namespace
@@ -96,10 +111,8 @@ replica_plan draw_replica_plan(std::uint64_t seed) {
     p.fanout = random(seed ^ 0xFA2007).between(300, 900);
     p.shards = std::max<std::size_t>(p.shards, 2);
   }
-  if (seed >= first_jobs_seed && (seed < first_jobs_seed + jobs_only_seeds || seed % 8 == 5) && !p.backups) {
-    p.jobs = random(seed ^ 0x70B5).between(400, 900);
-    p.finalize_at = 0;
-  }
+  if (seed >= first_jobs_seed && (seed < first_jobs_seed + jobs_only_seeds || seed % 8 == 5) && !p.backups)
+    add_jobs(p, random(seed ^ 0x70B5).between(600, 900));
   if (seed >= first_schedule_seed && (seed < first_schedule_seed + schedule_only_seeds || seed % 8 == 3) &&
       !p.backups)
     add_schedules(p, random(seed ^ 0x5C4ED).between(600, 900));
