@@ -113,8 +113,7 @@ replica_plan draw_replica_plan(std::uint64_t seed) {
   }
   if (seed >= first_jobs_seed && (seed < first_jobs_seed + jobs_only_seeds || seed % 8 == 5) && !p.backups)
     add_jobs(p, random(seed ^ 0x70B5).between(600, 900));
-  if (seed >= first_schedule_seed && (seed < first_schedule_seed + schedule_only_seeds || seed % 8 == 3) &&
-      !p.backups)
+  if (seed >= first_schedule_seed && (seed < first_schedule_seed + schedule_only_seeds || seed % 8 == 3) && !p.backups)
     add_schedules(p, random(seed ^ 0x5C4ED).between(600, 900));
   return p;
 }
