@@ -141,7 +141,7 @@ result<void> renew(const std::string& data, const restore_choices& choices, rest
     // What was under way at the moment of the copy is no suspicion; an entry that ended a process twice stays shut out.
     const bool shut = marker->found(shard).times >= 2;
     if (!shut) marker->forget(shard);
-    const auto renewed = reidentify_replica(**store, {shard, out.identity.node, {random_number() | 1U}, !shut});
+    auto renewed = reidentify_replica(**store, {shard, out.identity.node, {random_number() | 1U}, !shut});
     if (!renewed && renewed.code() != errc::corrupt) return renewed;
     if (!renewed) out.damaged.push_back(fmt::format("shard {}: {}", n, renewed.error().context));
     if (auto paused = pause_or_report(**store, shard, renewed && !shut, out); !paused) return paused;
@@ -191,8 +191,12 @@ result<restored_backup> restore_backup(const std::string& directory, const std::
   if (auto done = copy_files(directory, data, out.manifest, step); !done) return done.error();
   if (auto done = note_unchecked(data, out.manifest); !done) return done.error();
   if (auto done = renew(data, choices, out); !done) return done.error();
-  const auto noted = audit(data, {"restore", audit_user(), "done", {},
-                                  {{"from", directory}, {"created", out.manifest.created},
+  const auto noted = audit(data, {"restore",
+                                  audit_user(),
+                                  "done",
+                                  {},
+                                  {{"from", directory},
+                                   {"created", out.manifest.created},
                                    {"node_id_before", fmt::format("{:016x}", out.manifest.identity.node.value)},
                                    {"node_id", fmt::format("{:016x}", out.identity.node.value)}}});
   if (!noted) return noted.error();

@@ -49,25 +49,28 @@ using steady = std::chrono::steady_clock;
 constexpr auto ready_time = 120s, ready_time_checking = 86'400s; ///< a check reads all that a shard holds
 
 class running_node final : public node {
-public:
+ public:
   running_node(steady::time_point started, loaded_settings with, data_directory data,
                std::shared_ptr<prometheus::Registry> registry, std::unique_ptr<cluster_services> cluster)
-    : started_(started), with_(std::move(with)), data_(std::move(data)),
-      config_(with_.values.actor_threads, cluster ? cluster->network() : std::nullopt),
-      system_(std::make_unique<caf::actor_system>(config_)), registry_(std::move(registry)),
-      cluster_(std::move(cluster)), metrics_(std::make_shared<actor_metrics>(registry_)),
-      audit_(std::make_shared<audit_log>(with_.values.data)), idle_memory_(data_.store),
-      damaged_(std::make_shared<damaged_replicas>(data_.store)) {}
+      : started_(started)
+      , with_(std::move(with))
+      , data_(std::move(data))
+      , config_(with_.values.actor_threads, cluster ? cluster->network() : std::nullopt)
+      , system_(std::make_unique<caf::actor_system>(config_))
+      , registry_(std::move(registry))
+      , cluster_(std::move(cluster))
+      , metrics_(std::make_shared<actor_metrics>(registry_))
+      , audit_(std::make_shared<audit_log>(with_.values.data))
+      , idle_memory_(data_.store)
+      , damaged_(std::make_shared<damaged_replicas>(data_.store)) {}
   ~running_node() override { stop(); }
 
   result<void> start(std::unique_ptr<startup_server> startup);
   [[nodiscard]] const facts& about() const override { return facts_; }
   void stop() override;
 
-private:
-  [[nodiscard]] placement::routing routing() const {
-    return {data_.identity.shards, data_.identity.shards_per_tenant};
-  }
+ private:
+  [[nodiscard]] placement::routing routing() const { return {data_.identity.shards, data_.identity.shards_per_tenant}; }
   void spawn_tree(std::shared_ptr<apply_crash_marker> witness, std::shared_ptr<tenant_budgets> budgets);
   void restart_replica(shard_id shard);
   void tell_ready(const node_status& now);
@@ -171,9 +174,8 @@ void running_node::tell_ready(const node_status& now) {
                                     : join_finding_text(found[0]));
   }
   if (now.disk_stop) reasons.push_back("the disk is full");
-  const auto without = std::ranges::count_if(now.shards, [&](const shard_status& s) {
-    return !s.settled(data_.identity.node);
-  });
+  const auto without =
+      std::ranges::count_if(now.shards, [&](const shard_status& s) { return !s.settled(data_.identity.node); });
   if (without > 0) reasons.push_back(fmt::format("{} shards on this node have no known leader", without));
   health_.set_not_ready(std::move(reasons));
 }
@@ -421,10 +423,7 @@ result<std::unique_ptr<node>> node::open(const loaded_settings& with) {
   if (cluster)
     if (auto fine = cluster->know(*data); !fine) return fine.error();
   auto made = std::make_unique<running_node>(begin, with, std::move(*data), std::move(registry), std::move(cluster));
-  if (auto started = made->start(std::move(*startup)); !started) {
-    const error why = started.error();
-    return why;
-  }
+  if (auto started = made->start(std::move(*startup)); !started) return started.error();
   return std::unique_ptr<node>(std::move(made));
 }
 

@@ -278,7 +278,8 @@ plan native_dialect::by_receipts(const http_request& request, const queue_ref& q
   out.what->queue = queue;
   if (extends)
     out.what->what = queue::change{std::move(targets), {}, seconds_of(*batch.hide)};
-  else out.what->what = queue::remove{std::move(targets)};
+  else
+    out.what->what = queue::remove{std::move(targets)};
   return out;
 }
 

@@ -36,9 +36,9 @@ using effect = std::variant<became_visible, subscriptions_changed, messages_disc
 struct activity {
   std::uint64_t inserted = 0; ///< replaced ones too
   std::uint64_t claimed = 0;
-  std::uint64_t deleted = 0;  ///< by id, take or purge
+  std::uint64_t deleted = 0; ///< by id, take or purge
   std::uint64_t expired = 0;
-  std::uint64_t dead = 0;     ///< moved to a dead-letter queue
+  std::uint64_t dead = 0;                  ///< moved to a dead-letter queue
   std::uint64_t retried = 0, rejected = 0; ///< outcomes that workers reported
   bool operator==(const activity&) const = default;
   activity& operator+=(const activity& more) {

@@ -69,7 +69,7 @@ struct queue_rules {
   std::optional<group_mode> groups;
   std::optional<std::uint32_t> max_group_claimed; ///< 0: no bound
   std::optional<std::uint8_t> partitions;         ///< the machine stores 1 as unset
-  std::optional<dead_letter_rule> dead_letter; ///< has a shape of its own: each_rule() does not visit it
+  std::optional<dead_letter_rule> dead_letter;    ///< has a shape of its own: each_rule() does not visit it
   std::optional<std::uint32_t> retry_delay_s, retry_delay_max_s; ///< back_off.hpp; a retry_delay_s of 0 = off
   std::optional<std::uint32_t> rate, rate_period_s, rate_burst;  ///< records/rate_limit.hpp; a rate of 0 = no limit
   bool operator==(const queue_rules&) const = default;

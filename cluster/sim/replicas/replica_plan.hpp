@@ -28,7 +28,7 @@ struct replica_plan {
   std::uint64_t fanout = 0;   ///< per mille of the operations: on queues with subscriptions
   std::uint64_t jobs = 0;     ///< likewise: on queues with outcomes, a back-off and a rate
   std::uint64_t schedules = 0; ///< likewise: on a queue with schedules
-  bool named_claims = false;  ///< some claims on those queues are named, and are renewed and released by name
+  bool named_claims = false;   ///< some claims on those queues are named, and are renewed and released by name
   std::uint64_t disk_low = 0; ///< per mille: a fault is a disk that runs low, or has room again
   std::uint64_t rot = 0;      ///< per mille: a crash, and a bit of the disk that flips
   std::uint64_t forget = 0;   ///< per mille: a crash, and a disk that has lost what was synced

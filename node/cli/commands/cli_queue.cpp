@@ -311,8 +311,8 @@ int peek(const cli_context& context) {
   auto client = cli_client::make(context, code);
   if (!client) return code;
   client->allow_404();
-  const auto reply = client->call("GET", fmt::format("{}?limit={}&detail=full{}", *path, limit,
-                                                     context.has("hidden") ? "&match_hidden=true" : ""));
+  const auto reply = client->call(
+      "GET", fmt::format("{}?limit={}&detail=full{}", *path, limit, context.has("hidden") ? "&match_hidden=true" : ""));
   if (!reply) return client->code();
   std::optional<cli_json> list;
   return print_taken(context, *reply, list);
@@ -361,9 +361,12 @@ int show(const cli_context& context) {
     std::string text = value.is_string() ? value.get<std::string>() : value.dump();
     if (value.is_number_unsigned()) {
       const auto n = value.get<std::uint64_t>();
-      if (key == "bytes") text = human_size(n);
-      else if (key.find("age") != std::string::npos) text = human_time(static_cast<double>(n));
-      else text = human_count(n);
+      if (key == "bytes")
+        text = human_size(n);
+      else if (key.find("age") != std::string::npos)
+        text = human_time(static_cast<double>(n));
+      else
+        text = human_count(n);
     }
     rows.push_back({key, text});
   }
