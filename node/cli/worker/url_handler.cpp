@@ -15,7 +15,7 @@ constexpr long connect_timeout_s = 10;
 /// Of the headers and the body together.
 constexpr std::size_t response_bytes_max = std::size_t{256} << 10;
 
-bool is_http_url(const std::string& url) {
+bool is_web_url(const std::string& url) {
   const std::unique_ptr<CURLU, decltype(&::curl_url_cleanup)> parsed(curl_url(), ::curl_url_cleanup);
   return (url.starts_with("http://") || url.starts_with("https://")) && parsed &&
          curl_url_set(parsed.get(), CURLUPART_URL, url.c_str(), 0) == CURLUE_OK;
@@ -123,7 +123,7 @@ class url_handler final : public job_handler {
 
 result<std::unique_ptr<job_handler>> make_url_handler(const std::string& url, const std::string& queue) {
   if (!initialize_curl()) return error{errc::config_invalid, "cannot initialize libcurl"};
-  if (!is_http_url(url))
+  if (!is_web_url(url))
     return error{errc::config_invalid,
                  fmt::format("--url must be an http:// or https:// URL, not \"{}\"", one_line(url, 80))};
   return std::unique_ptr<job_handler>(std::make_unique<url_handler>(url, queue));

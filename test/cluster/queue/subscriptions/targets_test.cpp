@@ -11,8 +11,8 @@ namespace burrow::test {
 namespace {
 
 /// One shard, which also stands in for `far`.
-struct targets_fixture : subscriptions_fixture {
-  targets_fixture() { run({{{}, {}, queue::set_version{queue::version_arrivals}}}); }
+struct subscribed_fixture : subscriptions_fixture {
+  subscribed_fixture() { run({{{}, {}, queue::set_version{queue::version_arrivals}}}); }
 
   void configure_target(const queue::configure& change) {
     REQUIRE(run_in<queue::settings_reply>("target", change).problem == errc::ok);
@@ -75,7 +75,7 @@ TEST_CASE("the manual shows the table of arrival rules") {
   CHECK(std::ranges::equal(shown, queue::arrival_table));
 }
 
-TEST_CASE_FIXTURE(targets_fixture, "a copy gets the longer of its own delay and its target's") {
+TEST_CASE_FIXTURE(subscribed_fixture, "a copy gets the longer of its own delay and its target's") {
   subscribe_target();
   configure_target(rule_change(queue::setting::default_hide, &queue::queue_rules::default_hide_s, 60));
   configure_target(rule_change(queue::setting::default_ttl, &queue::queue_rules::default_ttl_s, 60));
@@ -91,7 +91,7 @@ TEST_CASE_FIXTURE(targets_fixture, "a copy gets the longer of its own delay and 
   CHECK(numbers_in_target() == std::vector<std::uint64_t>{3});
 }
 
-TEST_CASE_FIXTURE(targets_fixture, "a copy makes room under drop_oldest, and other arrivals do not") {
+TEST_CASE_FIXTURE(subscribed_fixture, "a copy makes room under drop_oldest, and other arrivals do not") {
   subscribe_target();
   limit_target(3);
   for (std::uint64_t number = 1; number <= 10; ++number) put_numbered(number);
@@ -104,7 +104,7 @@ TEST_CASE_FIXTURE(targets_fixture, "a copy makes room under drop_oldest, and oth
   CHECK(stats_of("target").visible == 13);
 }
 
-TEST_CASE_FIXTURE(targets_fixture, "a copy that can never fit does not empty its target") {
+TEST_CASE_FIXTURE(subscribed_fixture, "a copy that can never fit does not empty its target") {
   subscribe_target();
   limit_target(100);
   configure_target(rule_change(queue::setting::max_bytes, &queue::queue_rules::max_bytes, 100));
@@ -119,7 +119,7 @@ TEST_CASE_FIXTURE(targets_fixture, "a copy that can never fit does not empty its
   CHECK(stats_of("target").visible == 1);
 }
 
-TEST_CASE_FIXTURE(targets_fixture, "a target that is far above its limit does not make an atomic batch fail") {
+TEST_CASE_FIXTURE(subscribed_fixture, "a target that is far above its limit does not make an atomic batch fail") {
   subscribe_target();
   put_many(2500);
   deliver();
@@ -133,7 +133,7 @@ TEST_CASE_FIXTURE(targets_fixture, "a target that is far above its limit does no
   CHECK(stats_of("target").visible == 10);
 }
 
-TEST_CASE_FIXTURE(targets_fixture, "copies wait for a target that SQS has deleted") {
+TEST_CASE_FIXTURE(subscribed_fixture, "copies wait for a target that SQS has deleted") {
   subscribe_target();
   delete_through_sqs("target");
   put_numbered(1);
@@ -159,7 +159,7 @@ TEST_CASE_FIXTURE(targets_fixture, "copies wait for a target that SQS has delete
   CHECK(!subscriptions().at(0).record.last_attempt);
 }
 
-TEST_CASE_FIXTURE(targets_fixture, "a copy creates a target that was deleted through another API") {
+TEST_CASE_FIXTURE(subscribed_fixture, "a copy creates a target that was deleted through another API") {
   subscribe_target();
   delete_through_sqs("target");
   configure_target({});
@@ -169,7 +169,7 @@ TEST_CASE_FIXTURE(targets_fixture, "a copy creates a target that was deleted thr
   CHECK(stats_of("target").visible == 1);
 }
 
-TEST_CASE_FIXTURE(targets_fixture, "a deleted target is remembered while copies wait for it") {
+TEST_CASE_FIXTURE(subscribed_fixture, "a deleted target is remembered while copies wait for it") {
   subscribe_target();
   delete_through_sqs("target");
   put_numbered(1);
@@ -183,7 +183,7 @@ TEST_CASE_FIXTURE(targets_fixture, "a deleted target is remembered while copies 
   CHECK(state.pairs.at(queue::key::deleted_family + ref.tenant).size() == 8 * queue::deleted_names_max);
 }
 
-TEST_CASE_FIXTURE(targets_fixture, "a refused copy does not outlive its subscription") {
+TEST_CASE_FIXTURE(subscribed_fixture, "a refused copy does not outlive its subscription") {
   add(queue_subscription(1, "target", far));
   delete_through_sqs("target");
   put_numbered(1);
@@ -192,7 +192,7 @@ TEST_CASE_FIXTURE(targets_fixture, "a refused copy does not outlive its subscrip
   CHECK(stats_of(delivery(1)).visible + stats_of("target").visible == 0);
 }
 
-TEST_CASE_FIXTURE(targets_fixture, "one tenant's large copies do not delay those of another") {
+TEST_CASE_FIXTURE(subscribed_fixture, "one tenant's large copies do not delay those of another") {
   for (std::uint64_t n = 0; n < 8; ++n) add(queue_subscription(n, "target " + std::to_string(n), far));
   auto large = items(8);
   for (auto& item : large.items) item.body_size = 4 * limits::mib;
@@ -211,7 +211,7 @@ TEST_CASE_FIXTURE(targets_fixture, "one tenant's large copies do not delay those
   for (int n = 0; n < 8; ++n) CHECK(stats_of("target " + std::to_string(n)).visible == 8);
 }
 
-TEST_CASE_FIXTURE(targets_fixture, "the delivery queue of a former subscription refuses inserts and settings") {
+TEST_CASE_FIXTURE(subscribed_fixture, "the delivery queue of a former subscription refuses inserts and settings") {
   auto hook = url_subscription(1);
   SUBCASE("an id of 0.2.0") {}
   SUBCASE("an id with a checksum") {
