@@ -19,7 +19,9 @@ bool adds_bodies(const queue::action& command) {
 } // namespace
 
 replica_shell::replica_shell(shell<replica_shell>* self, replica_actor_options options)
-  : self_(self), o_(std::move(options)), accounts_(o_.shard.shard) {
+    : self_(self)
+    , o_(std::move(options))
+    , accounts_(o_.shard.shard) {
   BURROW_ASSERT(o_.data != nullptr && o_.clock && !o_.helpers.readers.empty());
   self_->set_down_handler([this](const caf::down_msg& m) { down(m); });
   self_->send(o_.helpers.log_writer, fence{o_.shard.shard, o_.start, me()});
@@ -102,8 +104,10 @@ void replica_shell::begin(recovered& m) {
     // Bytes that cannot be ours do not mend by another start; anything else may.
     const auto why = m.stored.code();
     const bool stays = why == errc::corrupt || why == errc::lost_writes || why == errc::unavailable;
-    if (stays) out_of_service(m.stored.error());
-    else self_->quit(caf::make_error(caf::sec::runtime_error, std::string{to_string(m.stored.code())}));
+    if (stays)
+      out_of_service(m.stored.error());
+    else
+      self_->quit(caf::make_error(caf::sec::runtime_error, std::string{to_string(m.stored.code())}));
     return;
   }
   core_ = std::make_unique<replica>(o_.shard, *o_.data, std::move(m.stored).value(), now());
@@ -122,8 +126,10 @@ void replica_shell::work(shard_work& m) {
   for (auto& q : m.questions) ask(at, m.from, q);
   for (auto& read : m.body_reads) read_bodies(at, m.from, read);
   inputs_ += m.proposals.size() + m.questions.size() + m.body_reads.size();
-  if (inputs_ >= limits::drain_inputs_max) flush();
-  else flush_later();
+  if (inputs_ >= limits::drain_inputs_max)
+    flush();
+  else
+    flush_later();
 }
 
 errc replica_shell::refused() const {

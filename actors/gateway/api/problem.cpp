@@ -169,7 +169,7 @@ problem_type problem_of(errc code) {
     case errc::queue_not_empty: return invalid_parameter;
     case errc::ok: case errc::not_here: case errc::corrupt: case errc::io_failed: case errc::lost_writes:
     case errc::config_invalid: case errc::sync_failed: return internal;
-      // clang-format on
+    // clang-format on
   }
   return internal;
 }

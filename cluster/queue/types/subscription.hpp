@@ -69,7 +69,7 @@ struct delivery_controls {
 /// Where and how messages are delivered. Exactly one of `url` and `queue` is set.
 struct subscription_options {
   std::string url{};
-  std::string queue{};       ///< of the same tenant; neither the source nor a delivery queue
+  std::string queue{}; ///< of the same tenant; neither the source nor a delivery queue
   /// For a message after its last attempt at `url`, or whose `queue` is missing. The latter needs delivery_format::sns.
   /// Empty = the message is discarded.
   std::string dead_letter{};
