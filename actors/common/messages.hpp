@@ -131,6 +131,11 @@ struct schedules_notice {
   shard_id shard;
 };
 
+/// replica actor → scheduler: queue::overflow_possible.
+struct overflow_notice {
+  queue_ref queue;
+};
+
 // ---- replica actor <-> log writer, readers, ticker ----------------------------------------------------------------
 
 struct persist {
@@ -343,4 +348,5 @@ BURROW_MESSAGE_TYPES(BURROW_UNSAFE)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::use_webhooks)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::use_scheduler)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::schedules_notice)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::overflow_notice)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::subscriptions_notice)

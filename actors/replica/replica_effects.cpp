@@ -102,6 +102,10 @@ void replica_shell::carry_out(notify_effect& e) {
     if (o_.helpers.scheduler) self_->send(o_.helpers.scheduler, schedules_notice{o_.shard.shard});
     return;
   }
+  if (auto* const overflow = std::get_if<queue::overflow_possible>(&e.what)) {
+    if (o_.helpers.scheduler) self_->send(o_.helpers.scheduler, overflow_notice{std::move(overflow->queue)});
+    return;
+  }
   const auto& directory = o_.helpers.webhooks.directory;
   if (auto* const changed = std::get_if<queue::subscriptions_changed>(&e.what)) {
     if (directory) self_->send(directory, subscriptions_notice{o_.shard.shard, std::move(changed->source)});

@@ -38,7 +38,8 @@ struct queue_state {
   std::uint64_t shown = 0; ///< messages that became visible in this entry
   bool altered = false;    ///< some came in hidden or are others now: who asks for just that may match
   bool diverted = false;   ///< a claim dead-lettered a message in this entry
-  activity did;            ///< by this entry
+  bool may_overflow = false;                   ///< this entry emits overflow_possible
+  activity did;                                ///< by this entry
   discard_counts discarded;                    ///< by this entry
   bool discards_erased = false;                ///< this entry deleted the queue
   std::uint64_t line_from = ~std::uint64_t{0}; ///< the first number at which a group got in line, for takes

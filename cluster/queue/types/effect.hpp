@@ -30,7 +30,13 @@ struct messages_discarded {
   discard_counts counts;
 };
 
-using effect = std::variant<became_visible, subscriptions_changed, messages_discarded, schedules_due>;
+/// Copies entered a partition of a queue with `drop_oldest`. A router must check the limit of the whole queue.
+struct overflow_possible {
+  queue_ref queue;
+};
+
+using effect =
+    std::variant<became_visible, subscriptions_changed, messages_discarded, schedules_due, overflow_possible>;
 
 /// What one entry did to the messages of a queue, counted where it happens: for rates, no part of the state.
 struct activity {
