@@ -57,8 +57,8 @@ bool is_pattern_operator(std::string_view name) { return name == "prefix" || nam
 /// `at` is the operand of an operator that takes a string.
 result<value_test> read_text_operator(const json_tree& policy, tree_node at) {
   const std::string_view name = policy.key(at);
-  if (policy.kind(at) != json_kind::string)
-    return invalid_policy(std::string(name) + " match pattern must be a string");
+  if (policy.kind(at) != json_kind::string) // Amazon calls a CIDR block a prefix here
+    return invalid_policy(std::string(name == "cidr" ? "prefix" : name) + " match pattern must be a string");
   std::string text(policy.leaf(at).text);
   if (name == "prefix") return value_test{text_pattern{{text, std::string()}}};
   if (name == "suffix") return value_test{text_pattern{{std::string(), text}}};

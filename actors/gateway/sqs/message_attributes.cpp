@@ -68,7 +68,7 @@ std::string digester::of(const std::vector<typed_value>& attributes) const {
 
 std::string put_in_order(std::vector<typed_value>& attributes) {
   if (attributes.size() > attributes_max) return "Number of message attributes exceeds the allowed maximum [10].";
-  return aws::check_and_sort(attributes);
+  return aws::check_and_sort(attributes, aws::attribute_rules::sqs);
 }
 
 std::string check_system(const std::vector<typed_value>& attributes) {

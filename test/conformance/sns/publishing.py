@@ -63,11 +63,12 @@ def raw_delivery_keeps_the_body_and_a_hundred_attributes(sns):
 def a_structured_message_has_a_text_for_each_protocol(sns):
     topic = sns.topic()
     raw, wrapped = sns.raw_subscriber(topic), sns.subscriber(topic, '-wrapped')
-    for texts, expected in (({'default': 'd', 'sqs': 'q "é"', 'http': 'h'}, 'q "é"'), ({'default': 'd', 'sqs': 1}, 'd')):
-        sns.publish(topic, json.dumps(texts), MessageStructure='json')
+    for message, expected in ((json.dumps({'default': 'd', 'sqs': 'q "é"', 'http': 'h'}), 'q "é"'),
+                              ('{"default": "d", "sqs": 1}', 'd'), ('{"default": "a", "default": "b"}', 'b')):
+        sns.publish(topic, message, MessageStructure='json')
         eq((sns.bodies(raw, 1), sns.envelope(wrapped)['Message']), ([expected], expected))
     for message, reason in (('text', 'failed to parse'), ('["default"]', 'failed to parse'), ('{"default": 1}', 'No default'),
-                            ('{"default": "a", "default": "b"}', 'failed to parse'), ('{"default": "a"} 1', 'failed to parse')):
+                            ('{"default": "a"} 1', 'failed to parse')):
         sns.invalid('Publish', reason, TopicArn=topic, Message=message, MessageStructure='json')
 
 
@@ -98,11 +99,27 @@ def bad_messages_are_refused_and_store_nothing(sns):
     for name, value, reason in (
             ('.a', text('v'), "starting with character '.'"), ('a b', text('v'), "'#x20'"), ('a..b', text('v'), 'successive'),
             ('AWS.a', text('v'), 'not allowed'), ('a', text(''), 'non-empty'), ('a', text('v', 'Text'), 'invalid message'),
-            ('a', text('v', 'Binary'), "must use field 'Binary'"), ('a', text('one', 'Number'), 'decimal number'),
+            ('a', text('v', 'Binary'), "must use field 'Binary'"), ('a', text('one', 'Number'), 'Could not cast'),
+            ('a', text('v', 'String.'), 'invalid message'),
             ('a', {'DataType': 'Binary', 'BinaryValue': '*'}, 'Base64'), ('é' * 200, text('v'), '256 bytes')):
         sns.fails('Publish', 400, 'ParameterValueInvalid', reason, TopicArn=topic, Message='x', MessageAttributes={name: value})
-    sns.publish(topic, 'good')
-    eq(sns.bodies(queue, 1), ['good'])
+    untyped = {'Message': 'x', 'MessageAttributes': {'a': {'StringValue': 'v'}}}
+    sns.fails('Publish', 400, 'ValidationError', "at 'messageAttributes.a.member.dataType'", TopicArn=topic, **untyped)
+    sns.fails('PublishBatch', 400, 'ValidationError', "at 'publishBatchRequestEntries.2.member.messageAttributes.a.",
+              TopicArn=topic, PublishBatchRequestEntries=entries('x', untyped))
+    not_in_sqs = {'AWS.SNS.SMS.SMSType': text('Promotional'), 'a': text('v', 'String. b.')}
+    sns.publish(topic, 'good', MessageAttributes=not_in_sqs)
+    eq([(one['Body'], one['MessageAttributes']) for one in sns.take(queue)], [('good', not_in_sqs)])
+
+
+@rule
+def filters_that_need_too_much_work_are_named_by_arn(sns):
+    topic, queue = sns.topic(), sns.new_queue()
+    policy = json.dumps({'a': [{'wildcard': f'*b{n}*'} for n in range(150)]})
+    subscription = sns.subscribe(topic, queue, FilterPolicy=policy, FilterPolicyScope='MessageBody', RawMessageDelivery='true')
+    sns.invalid('Publish', f'subscription {subscription}.', TopicArn=topic, Message=json.dumps({'a': 'b' * 200_000}))
+    sns.publish(topic, '{"a": "b1"}')
+    eq(sns.bodies(queue, 1), ['{"a": "b1"}'])
 
 
 @rule

@@ -63,6 +63,7 @@ def bad_subscription_attributes_store_nothing(sns):
     for name, value, reason in (
             ('RawMessageDelivery', 'yes', 'Invalid value [yes]. Must be true or false.'),
             ('FilterPolicyScope', 'Body', 'Invalid value [Body].'), ('FilterPolicy', '{', 'failed to parse JSON.'),
+            ('FilterPolicy', '{"a": {"suffix": "b"}}', '"suffix" must be an object or an array'),
             ('FilterPolicy', '{"a": []}', 'Empty arrays are not allowed'),
             ('FilterPolicy', '{"a": [{"\\u0001": 1}]}', 'Unrecognized match type'),
             ('FilterPolicy', json.dumps(dict.fromkeys('abcdef', [1])), 'Filter policy can not have more than 5 keys'),
@@ -110,13 +111,13 @@ def unsubscribe_can_be_repeated(sns):
     subscription = sns.subscribe(topic, sns.name)
     for arn in (subscription, subscription, subscription.replace(sns.name, 'no-such-topic')):
         eq(sns.call('Unsubscribe', SubscriptionArn=arn), None)
-    for arn in (subscription, topic + ':made-up'):
-        sns.fails('GetSubscriptionAttributes', 404, 'NotFound', 'Subscription does not exist', SubscriptionArn=arn)
-        sns.fails('SetSubscriptionAttributes', 404, 'NotFound', 'Subscription does not exist', SubscriptionArn=arn,
-                  AttributeName='RawMessageDelivery', AttributeValue='true')
+    sns.fails('GetSubscriptionAttributes', 404, 'NotFound', 'Subscription does not exist', SubscriptionArn=subscription)
+    sns.fails('SetSubscriptionAttributes', 404, 'NotFound', 'Subscription does not exist', SubscriptionArn=subscription,
+              AttributeName='RawMessageDelivery', AttributeValue='true')
     sns.invalid('Unsubscribe', 'SubscriptionArn Reason: An ARN must have at least 6 elements, not 1', SubscriptionArn='a')
     for arn in (topic, topic + ':made-up'):
-        sns.invalid('Unsubscribe', 'SubscriptionId', SubscriptionArn=arn)
+        for action in ('Unsubscribe', 'GetSubscriptionAttributes', 'SetSubscriptionAttributes'):
+            sns.invalid(action, 'SubscriptionId', SubscriptionArn=arn)
 
 
 @rule

@@ -125,12 +125,13 @@ def create_topic_can_be_repeated(sns):
     topic = sns.call('CreateTopic', **first)['TopicArn']
     defaults = {'FifoTopic': 'false', 'SignatureVersion': '1', 'MaximumMessageSize': '262144',
                 'Policy': attributes_of(sns, topic)['Policy'], 'DeliveryPolicy': '{ "http": {} }'}
-    for repeat in (first, {'Name': sns.name}, {'Name': sns.name, 'Attributes': defaults, 'Tags': tags(b='', a='1')}):
+    for repeat in (first, {'Name': sns.name}, {'Name': sns.name, 'Tags': tags(a='1')},
+                   {'Name': sns.name, 'Attributes': defaults, 'Tags': tags(b='', a='1')}):
         eq(sns.call('CreateTopic', **repeat)['TopicArn'], topic)
     for other in ({'DisplayName': 'e'}, {'DisplayName': ''}, {'SignatureVersion': '2'}):
         sns.invalid('CreateTopic', 'Attributes Reason: Topic already exists with different attributes', Name=sns.name,
                     Attributes=other)
-    for other in (tags(a='1'), tags(a='2', b='')):
+    for other in (tags(a='1', c=''), tags(a='2', b='')):
         sns.invalid('CreateTopic', 'Tags Reason: Topic already exists with different tags', Name=sns.name, Tags=other)
 
 

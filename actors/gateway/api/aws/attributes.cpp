@@ -19,11 +19,12 @@ constexpr std::string_view trace_name = "AWS.TraceHeader";
 bool is_numeral(char c) { return c >= '0' && c <= '9'; }
 bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
 
-bool is_name(std::string_view name) {
+bool is_name(std::string_view name, attribute_rules rules) {
   const auto allowed = [](char c) { return is_letter(c) || is_numeral(c) || c == '_' || c == '-' || c == '.'; };
+  const bool is_reserved = (begins_ignoring_case(name, "aws.") || begins_ignoring_case(name, "amazon.")) &&
+                           (rules != attribute_rules::sns || !name.starts_with("AWS.SNS."));
   return !name.empty() && name.size() <= name_bytes_max && std::ranges::all_of(name, allowed) &&
-         !name.starts_with('.') && !name.ends_with('.') && name.find("..") == name.npos &&
-         !begins_ignoring_case(name, "aws.") && !begins_ignoring_case(name, "amazon.");
+         !name.starts_with('.') && !name.ends_with('.') && name.find("..") == name.npos && !is_reserved;
 }
 
 /// A decimal number, which may have a sign, a fraction and an exponent.
@@ -57,20 +58,21 @@ bool is_number(std::string_view text) {
 /// The type without its label.
 std::string_view kind_of(std::string_view type) { return type.substr(0, type.find('.')); }
 
-std::string fault_of(const typed_value& x) {
-  if (!is_name(x.name)) return "Message attribute name '" + x.name.substr(0, name_bytes_max) + "' is not allowed.";
+std::string fault_of(const typed_value& x, attribute_rules rules) {
+  if (!is_name(x.name, rules))
+    return "Message attribute name '" + x.name.substr(0, name_bytes_max) + "' is not allowed.";
   const auto kind = kind_of(x.type);
   const auto said = "The message attribute '" + x.name + "' ";
   if ((kind != "String" && kind != "Number" && kind != "Binary") || x.type.size() > name_bytes_max ||
-      x.type.ends_with('.'))
+      x.type.size() == kind.size() + 1 || (rules == attribute_rules::sqs && x.type.ends_with('.')))
     return said + "has an invalid message attribute type, the set of supported type prefixes is Binary, Number, and "
                   "String.";
   if (x.has_text == x.has_bytes || x.has_bytes != (kind == "Binary") || x.value.empty())
     return said + "must have a non-empty value that matches its data type.";
   if (x.has_text && !is_text(x.value)) return said + "contains characters that are not allowed.";
-  if (kind == "Number" && !is_number(x.value))
-    return said + "must be a decimal number with at most 38 significant digits.";
-  return {};
+  if (kind != "Number" || is_number(x.value)) return {};
+  if (rules == attribute_rules::sns) return "Could not cast message attribute '" + x.name + "' value to number.";
+  return said + "must be a decimal number with at most 38 significant digits.";
 }
 
 /// Whether it may stand by itself among the `meta` of a message (native.md section 5.4).
@@ -117,7 +119,7 @@ void read_others(std::string_view json, kept_attributes& out) {
         made.has_bytes = true;
         made.has_text = false;
       }
-      if (fault_of(made).empty()) out.sent.push_back(std::move(made));
+      if (fault_of(made, attribute_rules::sns).empty()) out.sent.push_back(std::move(made));
     }
     return true;
   }));
@@ -183,9 +185,9 @@ bool is_text(std::string_view body) {
          body.find("\xEF\xBF\xBF") == body.npos && utf8_is_valid(body);
 }
 
-std::string check_and_sort(std::vector<typed_value>& attributes) {
+std::string check_and_sort(std::vector<typed_value>& attributes, attribute_rules rules) {
   for (const auto& x : attributes)
-    if (auto why = fault_of(x); !why.empty()) return why;
+    if (auto why = fault_of(x, rules); !why.empty()) return why;
   std::ranges::sort(attributes, {}, &typed_value::name);
   const auto twice = std::ranges::adjacent_find(attributes, {}, &typed_value::name);
   return twice == attributes.end() ? std::string{} : "Message attribute '" + twice->name + "' occurs more than once.";

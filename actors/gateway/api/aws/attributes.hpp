@@ -28,8 +28,11 @@ struct typed_value {
 /// Whether it consists of characters that XML, and therefore an SQS body, may have.
 [[nodiscard]] bool is_text(std::string_view body);
 
+/// SNS also allows its own names, which begin with `AWS.SNS.`, and the label of a type may end in a dot.
+enum class attribute_rules : std::uint8_t { sqs, sns };
+
 /// Sorts the attributes by name. Returns what is wrong with one of them, or an empty text.
-[[nodiscard]] std::string check_and_sort(std::vector<typed_value>& attributes);
+[[nodiscard]] std::string check_and_sort(std::vector<typed_value>& attributes, attribute_rules rules);
 /// What they add to the size of a message.
 [[nodiscard]] std::size_t size_of(const std::vector<typed_value>& attributes);
 

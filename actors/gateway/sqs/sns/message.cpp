@@ -10,8 +10,6 @@ namespace burrow::sns {
 namespace {
 
 constexpr std::size_t subject_characters_max = 100, attribute_name_bytes_max = 256;
-/// Amazon has about 20 protocols.
-constexpr std::size_t structure_keys_max = 1000;
 
 refusal invalid_attribute(std::string text) { return {"ParameterValueInvalid", 400, std::move(text)}; }
 
@@ -41,11 +39,20 @@ std::string attribute_value_mistake(const aws::typed_value& given) {
   return start + "must contain non-empty message attribute value for message attribute type '" + given.type + "'.";
 }
 
-checked<std::vector<aws::typed_value>> read_attributes(const parameters& fields) {
+refusal missing_data_type(std::string_view name, std::size_t position) {
+  std::string path = position == 0 ? "" : "publishBatchRequestEntries." + std::to_string(position) + ".member.";
+  path.append("messageAttributes.").append(name.substr(0, attribute_name_bytes_max)).append(".member.dataType");
+  return {"ValidationError", 400,
+          "1 validation error detected: Value null at '" + path +
+              "' failed to satisfy constraint: Member must not be null"};
+}
+
+checked<std::vector<aws::typed_value>> read_attributes(const parameters& fields, std::size_t position) {
   std::vector<aws::typed_value> out;
   for (const auto& entry : fields.members("MessageAttributes.entry")) {
     if (out.size() == aws::stored_attributes_max)
       return invalid_attribute("Number of message attributes exceeds the allowed maximum [100].");
+    if (!entry.find("Value.DataType")) return missing_data_type(entry.text("Name"), position);
     const auto text = entry.find("Value.StringValue");
     const auto encoded = entry.find("Value.BinaryValue");
     auto value = encoded ? base64_decoded(*encoded) : std::optional{std::string{text.value_or("")}};
@@ -53,7 +60,7 @@ checked<std::vector<aws::typed_value>> read_attributes(const parameters& fields)
     out.push_back({std::string{entry.text("Name")}, std::string{entry.text("Value.DataType")}, std::move(*value),
                    text.has_value(), encoded.has_value()});
   }
-  auto general = aws::check_and_sort(out);
+  auto general = aws::check_and_sort(out, aws::attribute_rules::sns);
   if (general.empty()) return out;
   for (const auto& given : out) {
     if (auto why = attribute_name_mistake(given.name); !why.empty()) return invalid_attribute(std::move(why));
@@ -62,18 +69,15 @@ checked<std::vector<aws::typed_value>> read_attributes(const parameters& fields)
   return invalid_attribute(std::move(general));
 }
 
+/// Amazon accepts duplicate keys, although its documentation forbids them.
 std::optional<refusal> check_structure(std::string_view text) {
-  std::vector<std::string> keys;
   bool has_default = false;
   json_scan scan{text};
   const bool is_object = json_object(scan, [&](std::string_view key, std::string_view value) {
     has_default = has_default || (key == "default" && value.starts_with('"'));
-    keys.emplace_back(key);
-    return keys.size() <= structure_keys_max;
+    return true;
   });
-  std::ranges::sort(keys);
-  if (!is_object || !scan.done() || std::ranges::adjacent_find(keys) != keys.end())
-    return invalid_parameter("Message Structure - JSON message body failed to parse");
+  if (!is_object || !scan.done()) return invalid_parameter("Message Structure - JSON message body failed to parse");
   if (!has_default) return invalid_parameter("Message Structure - No default entry in JSON message body");
   return std::nullopt;
 }
@@ -103,7 +107,7 @@ std::optional<refusal> entry_failure(const parameters& fields, bool is_fifo) {
 
 } // namespace
 
-checked<published_message> read_published(const parameters& fields, bool is_fifo) {
+checked<published_message> read_published(const parameters& fields, bool is_fifo, std::size_t position) {
   published_message out;
   out.id = fields.text("Id");
   out.text = fields.text("Message");
@@ -112,7 +116,7 @@ checked<published_message> read_published(const parameters& fields, bool is_fifo
   out.deduplication = fields.text("MessageDeduplicationId");
   out.is_structured = fields.text("MessageStructure") == "json";
   out.failure = entry_failure(fields, is_fifo);
-  auto attributes = read_attributes(fields);
+  auto attributes = read_attributes(fields, position);
   if (auto* const why = std::get_if<refusal>(&attributes)) return std::move(*why);
   out.attributes = std::move(std::get<std::vector<aws::typed_value>>(attributes));
   if (is_fifo && out.group.empty())

@@ -21,7 +21,7 @@ struct published_message {
   [[nodiscard]] std::size_t size() const { return text.size() + aws::size_of(attributes); }
 };
 
-/// A refusal is one of the whole request.
-[[nodiscard]] checked<published_message> read_published(const parameters& fields, bool is_fifo);
+/// A refusal is one of the whole request. `position` counts the entries of a batch from 1, and is 0 for Publish.
+[[nodiscard]] checked<published_message> read_published(const parameters& fields, bool is_fifo, std::size_t position);
 
 } // namespace burrow::sns

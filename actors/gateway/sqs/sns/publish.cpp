@@ -12,7 +12,7 @@
 namespace burrow::sns {
 namespace {
 
-constexpr std::size_t publish_entries_max = 10;
+constexpr std::size_t publish_entries_max = 10, entry_id_bytes_max = 80, quoted_id_bytes_max = 1024;
 
 /// Nothing if the header is absent or cannot be stored. Tracing must not fail a publish.
 std::optional<aws::typed_value> trace_header_of(const http_request& http) {
@@ -52,7 +52,22 @@ class publication final : public guarded_request {
                                          [this](const queue::insert_reply& reply) { return respond(reply); });
     next.what->bodies = std::move(bodies);
     next.what->filter_attributes = std::move(attributes);
+    next.then = [this, then = std::move(next.then)](const operation_result& outcome) {
+      auto last = then(outcome);
+      if (last.failure && *last.failure == errc::invalid_parameter) replace_id_with_arn(last.failure->context);
+      return last;
+    };
     return next;
+  }
+
+  /// The dispatcher names the subscription whose filter needed too much work by its native id.
+  void replace_id_with_arn(std::string& text) const {
+    constexpr std::string_view label = "subscription ";
+    const auto found = text.find(label);
+    if (found == std::string::npos) return;
+    const auto start = found + label.size();
+    if (const auto id = message_id::parse26(std::string_view{text}.substr(start, queue::subscription_id_bytes)))
+      text.replace(start, queue::subscription_id_bytes, r_.scope().subscription_arn(topic_, *id));
   }
 
   [[nodiscard]] std::optional<refusal> check_against(const topic_view& topic) const {
@@ -152,15 +167,22 @@ class publication final : public guarded_request {
   const bool is_batch_, is_fifo_;
 };
 
+refusal invalid_entry_id(std::string_view id) {
+  std::string text = "The Id of a batch entry in the batch request ";
+  if (id.empty())
+    text += "is empty.";
+  else
+    text += id.size() > entry_id_bytes_max ? "is too long: " : "contains an impermissible character: ";
+  return {"InvalidBatchEntryId", 400, text.append(id.substr(0, quoted_id_bytes_max))};
+}
+
 std::optional<refusal> check_publish_entries(const std::vector<parameters>& entries) {
   if (entries.empty()) return refusal{"EmptyBatchRequest", 400, "The batch request doesn't contain any entries."};
   if (entries.size() > publish_entries_max)
     return refusal{"TooManyEntriesInBatchRequest", 400, "The batch request contains more entries than permissible."};
   std::set<std::string_view> ids;
   for (const auto& entry : entries) {
-    if (!sqs::is_plain_name(entry.text("Id")))
-      return refusal{"InvalidBatchEntryId", 400,
-                     "The Id of a batch entry must have 1 to 80 letters, digits, hyphens or underscores."};
+    if (!sqs::is_plain_name(entry.text("Id"))) return invalid_entry_id(entry.text("Id"));
     if (!ids.insert(entry.text("Id")).second)
       return refusal{"BatchEntryIdsNotDistinct", 400, "Two or more batch entries in the request have the same Id."};
   }
@@ -175,7 +197,7 @@ step publish_entries(const request& r, std::string_view parameter, const std::ve
   std::vector<published_message> messages;
   messages.reserve(entries.size());
   for (const auto& entry : entries) {
-    auto read = read_published(entry, sqs::is_fifo(name));
+    auto read = read_published(entry, sqs::is_fifo(name), is_batch ? messages.size() + 1 : 0);
     if (auto* const why = std::get_if<refusal>(&read)) return std::move(*why);
     auto& message = std::get<published_message>(read);
     if (message.failure && !is_batch) return std::move(*message.failure);

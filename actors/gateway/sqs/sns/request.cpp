@@ -88,9 +88,10 @@ checked<subscription_name> subscription_in(const request& r) {
   if (arn.elements == 6) return invalid_parameter("SubscriptionId");
   const auto topic = sqs::take_until(arn.resource, ':');
   if (!aws::is_topic_name(topic)) return invalid_parameter("SubscriptionArn");
-  if (!r.by.names.is_own(arn.account)) return subscription_not_found();
   const auto id = aws::parse_uuid(arn.resource);
-  return subscription_name{std::string{topic}, id ? id->text26() : std::string{}};
+  if (!id) return invalid_parameter("SubscriptionId");
+  if (!r.by.names.is_own(arn.account)) return subscription_not_found();
+  return subscription_name{std::string{topic}, id->text26()};
 }
 
 bool is_foreign_queue(const request& r, std::string_view arn) {
@@ -110,7 +111,6 @@ step read_topic(const request& r, std::string_view topic, std::function<step(con
 
 step read_subscription(const request& r, const subscription_name& name,
                        std::function<step(const queue::subscription_view&)> then, refusal missing) {
-  if (name.id.empty()) return missing;
   return perform<queue::subscriptions_answer>(
       r.queue_of(name.topic), queue::list_subscriptions{name.id},
       [next = std::move(then), why = std::move(missing)](const queue::subscriptions_answer& found) {

@@ -39,7 +39,7 @@ struct request {
 
 struct subscription_name {
   std::string topic;
-  std::string id; ///< as the queue machine has it; empty if the ARN does not end in a UUID
+  std::string id; ///< as the queue machine has it
 };
 
 /// The name of the topic in this parameter. Another account's topic does not exist.

@@ -138,10 +138,10 @@ std::optional<refusal> apply_subscription_attributes(const request& r, const sqs
   if (options.topic.filter.empty()) return std::nullopt;
   const auto checked_policy = filters::check_policy(options.topic.filter, options.topic.scope);
   if (checked_policy) return std::nullopt;
-  // Amazon does not name the attribute if only the scope is wrong.
-  if (filters::check_policy(options.topic.filter, queue::filter_scope::body))
-    return invalid_parameter(std::string{prefix}.append(checked_policy.error().context));
-  return invalid("FilterPolicy", checked_policy.error().context);
+  // Amazon reports a wrong scope last, and then does not name the attribute.
+  const auto in_any_scope = filters::check_policy(options.topic.filter, queue::filter_scope::body);
+  if (in_any_scope) return invalid_parameter(std::string{prefix}.append(checked_policy.error().context));
+  return invalid("FilterPolicy", in_any_scope.error().context);
 }
 
 } // namespace burrow::sns

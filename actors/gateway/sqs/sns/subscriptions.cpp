@@ -50,8 +50,12 @@ checked<queue::subscription_options> endpoint_options(const request& r, std::str
     if (sqs::is_fifo(topic)) return invalid_parameter(std::string{"Invalid protocol type: "}.append(protocol));
     return url_options(r, protocol);
   }
-  if (std::ranges::find(protocols_not_offered, protocol) != protocols_not_offered.end())
-    return not_offered("Protocol", std::string{"the protocol "}.append(protocol));
+  if (std::ranges::find(protocols_not_offered, protocol) != protocols_not_offered.end()) {
+    // A request that Amazon refuses too gets Amazon's error.
+    auto unused = options_of_sns();
+    return apply_subscription_attributes(r, r.form.attributes(), "Attributes Reason: ", unused)
+        .value_or(not_offered("Protocol", std::string{"the protocol "}.append(protocol)));
+  }
   if (protocol != "sqs")
     return invalid_parameter(
         std::string{"Amazon SNS does not support this protocol string: "}.append(protocol.substr(0, 100)));
@@ -189,7 +193,6 @@ step unsubscribe(const request& r) {
   const auto arn = subscription_in(r);
   if (const auto* const why = std::get_if<refusal>(&arn)) return *why;
   const auto& name = std::get<subscription_name>(arn);
-  if (name.id.empty()) return invalid_parameter("SubscriptionId");
   return perform<queue::subscription_reply>(
       r.queue_of(name.topic), subscription_deletion(name.id), [&r](const queue::subscription_reply& reply) -> step {
         if (reply.problem == errc::ok || reply.problem == errc::subscription_not_found) return r.no_result();

@@ -122,8 +122,10 @@ struct topic_creation {
     for (const auto& given : attributes)
       if (!is_same_value(stored.value_of(given.first), wanted.value_of(given.first)))
         return invalid_parameter("Attributes", "Topic already exists with different attributes");
-    if (!tags.empty() && !std::ranges::is_permutation(tags, sqs::tags_of(stored.settings)))
-      return invalid_parameter("Tags", "Topic already exists with different tags");
+    const auto stored_tags = sqs::tags_of(stored.settings);
+    for (const auto& given : tags)
+      if (std::ranges::find(stored_tags, given) == stored_tags.end())
+        return invalid_parameter("Tags", "Topic already exists with different tags");
     return success();
   }
 
