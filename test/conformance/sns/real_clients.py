@@ -1,24 +1,41 @@
-"""Unmodified clients. Each gets credentials and the node's address for every service, so it contacts nothing else."""
+"""Unmodified clients. Each gets credentials and the node's address for every service. They run in a network namespace
+that has only a loopback interface, so that none can reach Amazon or a metadata service."""
 import json
 import os
 import re
 import subprocess
+import sys
 import tempfile
 
 from burrow_node import ROOT, Client
 from conda_tools import conda_tools
-from frameworks import client_environment
 from matrix import corner
 from ports import free_ports
 from sqs_client import eq, that
 from urls import NON_ASCII, endpoint_of
 
 HERE = os.path.dirname(os.path.abspath(__file__))
+ISOLATED = 'BURROW_TEST_CLIENTS_ISOLATED'
+JAVASCRIPT_SDK, VALIDATOR = ('@aws-sdk/client-sns', '3.1183.0'), ('sns-validator', '0.3.5')
+OPENTOFU = 'opentofu=1.11.5', 'terraform-provider-aws=6.46.0'
+
+
+def enter_isolated_network():
+    """Installs the clients, and then starts this program again in its own network namespace."""
+    if os.environ.get(ISOLATED):
+        links = json.loads(subprocess.run(['ip', '-json', 'link', 'show', 'up'], capture_output=True, check=True).stdout)
+        eq([link['ifname'] for link in links if link], [], 'interfaces in the namespace')
+        subprocess.run(['ip', 'link', 'set', 'lo', 'up'], check=True)
+        return
+    npm_package(*(VALIDATOR if corner.tls else JAVASCRIPT_SDK))
+    if not corner.tls:
+        conda_tools(*OPENTOFU)
+    os.execvpe('unshare', ['unshare', '--map-root-user', '--net', sys.executable, *sys.argv], {**os.environ, ISOLATED: '1'})
 
 
 def run(sns, *command, directory=None, seconds=120, **environment):
     """Returns the standard output."""
-    inherited = {name: value for name, value in os.environ.items() if not name.lower().endswith('_proxy')}
+    inherited = {name: value for name, value in os.environ.items() if not re.search('^(AWS|TF)_|_PROXY$', name.upper())}
     done = subprocess.run(command, cwd=directory, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=seconds,
                           env={**inherited, **credentials(), 'AWS_ENDPOINT_URL': sns.endpoint, **environment})
     that(done.returncode == 0, f'{command[:3]} exited with {done.returncode}: {done.stdout[-2000:]}{done.stderr[-2000:]}')
@@ -26,7 +43,9 @@ def run(sns, *command, directory=None, seconds=120, **environment):
 
 
 def credentials():
-    return {name: value for name, value in client_environment().items() if name.startswith(('AWS_', 'NODE_'))}
+    """The import reads the corner, which is not chosen yet when this module is loaded."""
+    import clients
+    return clients.SIGNED
 
 
 def npm_package(name, version):
@@ -69,7 +88,7 @@ def async_aws_for_php_publishes_through_a_filter(sns):
 
 
 def the_sdk_for_javascript_publishes_through_a_filter(sns):
-    check_filtered_batch(sns, 'node', HERE + '/javascript.mjs', npm_package('@aws-sdk/client-sns', '3.1183.0'))
+    check_filtered_batch(sns, 'node', HERE + '/javascript.mjs', npm_package(*JAVASCRIPT_SDK))
 
 
 def alertmanager_publishes_an_alert(sns):
@@ -100,7 +119,7 @@ def alertmanager_publishes_an_alert(sns):
 
 
 def opentofu_applies_plans_no_change_and_destroys(sns):
-    tools = conda_tools('opentofu=1.11.5', 'terraform-provider-aws=6.46.0')
+    tools = conda_tools(*OPENTOFU)
     with tempfile.TemporaryDirectory() as scratch:
         os.symlink(HERE + '/topic.tf', scratch + '/topic.tf')
 
@@ -121,7 +140,7 @@ def opentofu_applies_plans_no_change_and_destroys(sns):
 def sns_validator_accepts_both_signature_versions(sns):
     """Runs the example of the manual."""
     code = manual_example('js').replace(r'queues\.example\.org', rf'127\.0\.0\.1:{sns.port}')
-    folder = npm_package('sns-validator', '0.3.5')
+    folder = npm_package(*VALIDATOR)
 
     def verdict(topic, body):
         call = 'verify(process.argv[1], process.argv[2]).then((m) => console.log(m.Type), (e) => console.log(e.message));'
