@@ -173,6 +173,7 @@ result<outbound_request> request_of(const destination& to, const queue::message&
   } else if (to.sns) {
     if (const auto added = add_sns_message(out, *to.sns, message, stored_body); !added) return added.error();
     add_default_header(out, "content-type", to.sns->content_type);
+    add_default_header(out, "user-agent", "Amazon Simple Notification Service Agent"); // some receivers require it
   } else {
     out.body = body;
     add_default_header(out, "content-type", message.attributes.content_type);

@@ -1,5 +1,6 @@
 // What `burrow apply` has to do. An old file must not undo a decision about security or delete messages, so it never
 // enables a key, resumes a tenant, a subscription or a schedule, or deletes a tenant.
+#include "actors/gateway/text/json_document.hpp"
 #include "actors/gateway/text/timestamp.hpp"
 #include "cluster/base/limits.hpp"
 #include "node/base/text.hpp"
@@ -311,8 +312,8 @@ result<apply_json> new_subscription_body(const apply_json& wanted, const apply_o
     if (wanted.at("dead_letter").is_string()) body["dead_letter"] = wanted.at("dead_letter");
     return body;
   }
-  if (wanted.at("format") == "sns") return error{errc::invalid_parameter, "subscribe and confirm it through SNS"};
-  if (wanted.at("format") != "raw") return error{errc::invalid_parameter, "create it through the Zaqar API"};
+  if (const auto reason = reason_not_to_create(wanted); !reason.empty())
+    return error{errc::invalid_parameter, std::string{reason}};
   const auto headers = resolve_headers(apply_json::object(), wanted.at("headers"));
   if (!headers) return headers.error();
   // This also keeps a test cluster from calling the real receivers by accident.
@@ -365,6 +366,22 @@ bool plan_subscription_expiry(const apply_json& current, const apply_json& wante
   return false;
 }
 
+/// The part of `dialect_data` that decides how SNS delivers. The rest records who subscribed, and through which node.
+apply_json sns_delivery_policy(const apply_json& subscription) {
+  const auto data = parse_json(subscription.at("dialect_data").get<std::string>());
+  return data.contains("DeliveryPolicy") ? data.at("DeliveryPolicy") : apply_json();
+}
+
+void report_sns_differences(const apply_json& current, const apply_json& wanted, apply_plan& plan) {
+  const auto name = one_line(subscription_name(current), 200);
+  if (!current.value("confirmed", true))
+    plan.notes.push_back(fmt::format("subscription {} gets no messages until its receiver confirms it", name));
+  if (!current.at("dialect_data").is_string() || !wanted.at("dialect_data").is_string()) return;
+  if (sns_delivery_policy(current) != sns_delivery_policy(wanted))
+    plan.warnings.push_back(fmt::format(
+        "subscription {} keeps its DeliveryPolicy; change it with SetSubscriptionAttributes of the SNS API", name));
+}
+
 void plan_existing_subscription(const apply_json& current, const apply_json& wanted, std::int64_t now_unix,
                                 apply_plan& plan) {
   const auto name = subscription_name(current);
@@ -385,6 +402,7 @@ void plan_existing_subscription(const apply_json& current, const apply_json& wan
   }
   if (current.at("format") != wanted.at("format"))
     plan.warnings.push_back(fmt::format("the format of subscription {} cannot be changed", one_line(name, 200)));
+  report_sns_differences(current, wanted, plan);
   auto detail = differences(before, patch);
   if (plan_subscription_expiry(current, wanted, now_unix, patch, plan))
     detail += (detail.empty() ? "" : ", ") + expiry_change(current, wanted);
@@ -414,9 +432,15 @@ void plan_subscriptions(const definitions& current, const definitions& wanted, c
       incomplete_sources.insert(subscription.at("source").get<std::string>());
   }
   for (const auto& [name, subscription] : *current.subscriptions) {
-    // OpenStack services create their subscriptions at run time, and apply could not bring them back.
-    if (wanted.subscriptions->contains(name) || subscription.at("format") == "zaqar") continue;
-    if (subscription.at("format") == "sns" && subscription.at("url").is_string()) continue; // nor could it confirm one
+    if (wanted.subscriptions->contains(name)) continue;
+    // Applications create these at run time.
+    if (!reason_not_to_create(subscription).empty()) {
+      if (options.prune)
+        plan.notes.push_back(fmt::format("subscription {} is kept, because apply could not create it again; to delete "
+                                         "it, use burrow subscription delete",
+                                         one_line(name, 200)));
+      continue;
+    }
     if (!options.prune)
       ++plan.not_in_file;
     else if (incomplete_sources.contains(subscription.at("source").get<std::string>()))

@@ -146,6 +146,13 @@ class definitions_reader {
   int code_ = exit_done;
 };
 
+void note_subscriptions_of_other_apis(const definitions& all) {
+  for (const auto& [name, subscription] : all.subscriptions.value())
+    if (const auto reason = reason_not_to_create(subscription); !reason.empty())
+      fmt::print(stderr, "note: subscription {} is exported, but apply cannot create it; {}\n", one_line(name, 200),
+                 reason);
+}
+
 int export_definitions(const cli_context& context) {
   int code = exit_done;
   auto client = cli_client::make(context, code);
@@ -155,6 +162,7 @@ int export_definitions(const cli_context& context) {
   if (!all) return code;
   // Until the upgrade is finalized, 0.2.0 can still read the file.
   if (reader.version() < queue::version_schedules && all->schedules.value().empty()) all->schedules.reset();
+  if (!context.quiet) note_subscriptions_of_other_apis(*all);
   const auto text = definitions_text(*all);
   if (!context.has("out")) {
     keep_piped_output_exact();

@@ -257,6 +257,7 @@ std::string add_yaml_subscription(definitions& to, definition item) {
 definition exported_subscription(definition item) {
   for (auto& value : item.at("headers")) value = nullptr;
   item.erase("id");
+  item.erase("confirmed");
   const auto controls = subscription_control_defaults();
   for (const auto& field : controls.items())
     if (item.at(field.key()) == field.value()) item.erase(field.key());
@@ -311,7 +312,18 @@ definition subscription_definition(const definition& subscription) {
   for (const auto* const field : webhook_only_fields)
     if (out.at(field).is_null()) out[field] = defaults.at(field);
   out["id"] = subscription.at("id");
+  if (!subscription.value("confirmed", true)) {
+    out["confirmed"] = false;
+    // This is the deadline for the confirmation. In a file it would later make the confirmed subscription expire.
+    out["expires"] = nullptr;
+  }
   return out;
+}
+
+std::string_view reason_not_to_create(const definition& subscription) {
+  if (subscription.at("format") == "zaqar") return "create it through the Zaqar API";
+  if (subscription.at("format") != "sns" || subscription.at("url").is_null()) return {};
+  return "its receiver has to confirm it, so call Subscribe of the SNS API";
 }
 
 std::string subscription_name(const definition& subscription) {

@@ -30,6 +30,8 @@ struct definitions {
 [[nodiscard]] definitions::json key_definition(const definitions::json& key);
 /// The same for a subscription of cluster_reader. It keeps the id and the values of headers, which the file omits.
 [[nodiscard]] definitions::json subscription_definition(const definitions::json& subscription);
+/// Why `apply` cannot create this subscription, and what to do instead. Empty if it can.
+[[nodiscard]] std::string_view reason_not_to_create(const definitions::json& subscription);
 /// The fields that a subscription has from queue::version_webhook_controls on, with their defaults. The file has only
 /// those that differ, so that earlier releases can read it.
 [[nodiscard]] definitions::json subscription_control_defaults();

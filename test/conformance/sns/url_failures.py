@@ -1,4 +1,4 @@
-"""Subscriptions to URLs through crashes, elections, restores and changes of the secret key."""
+"""Subscriptions to URLs through crashes, elections, restores, exports and changes of the secret key."""
 import json
 import os
 import tempfile
@@ -76,6 +76,36 @@ def a_restored_url_stays_confirmed_and_names_its_new_account(_):
         eq(hook.next().body, b'native')
 
 
+def export_and_apply_name_each_url_that_they_leave_alone(_):
+    with Receiver() as receiver, Node(ALLOW_RECEIVER, sqs=True) as node:
+        node.start()
+        sns = Sns([node.sqs])
+        hook = Endpoint(sns, receiver, sns.topic(), FilterPolicy='{"n": ["1"]}')
+
+        def expect(code, reason, *words, file=''):
+            done = cli(node, *words, stdin=file)
+            that(done.returncode == code and (not reason or reason in done.stderr and receiver.url(hook.path) in done.stderr), done)
+            return done.stdout
+
+        def apply(code, reason, file, *more):
+            return expect(code, reason, 'apply', '-f', '-', '--yes', *more, file=file)
+        that('unconfirmed' in expect(0, '', 'subscription', 'list', f'default/{sns.name}:topic'), 'the state in a list')
+        exported = expect(0, 'apply cannot create it; its receiver has to confirm it', 'export')
+        eq(apply(0, 'until its receiver confirms it', exported), 'no changes\n')
+        that(hook.native()['expires'], 'apply has removed the deadline of the confirmation')
+        hook.confirm()
+        eq((apply(0, '', exported), hook.native()['expires']), ('no changes\n', None))
+        apply(0, 'is kept', json.dumps({**json.loads(exported), 'subscriptions': []}), '--prune')
+        sns.call('SetSubscriptionAttributes', SubscriptionArn=hook.arn, AttributeName='DeliveryPolicy',
+                 AttributeValue='{"requestPolicy": {"headerContentType": "application/json"}}')
+        apply(8, 'keeps its DeliveryPolicy', exported)
+        sns.call('DeleteTopic', TopicArn=hook.topic)
+        apply(8, 'does not exist; its receiver has to confirm it', exported)
+        again = Endpoint(sns, receiver, hook.topic).confirm()
+        apply(0, '', exported)
+        eq(json.loads(again.attributes()['FilterPolicy']), {'n': ['1']})
+
+
 def a_url_is_confirmed_after_its_leader_has_died(cluster):
     """Restarts the member afterwards."""
     sns = Sns([m.front for m in cluster.members])
@@ -100,4 +130,5 @@ def a_url_is_confirmed_after_its_leader_has_died(cluster):
 
 
 ON_THEIR_OWN_NODES = (the_default_guard_refuses_a_url_on_loopback, a_restored_url_stays_confirmed_and_names_its_new_account,
-                      the_token_and_the_signing_key_survive_a_crash_and_a_new_secret_key)
+                      the_token_and_the_signing_key_survive_a_crash_and_a_new_secret_key,
+                      export_and_apply_name_each_url_that_they_leave_alone)

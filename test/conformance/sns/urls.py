@@ -50,7 +50,8 @@ class Endpoint:
     """A path of a receiver. The constructor subscribes it and waits for the request to confirm."""
 
     def __init__(self, sns, receiver, topic, path='/hook', **attributes):
-        self.sns, self.receiver, self.topic, self.path, self.seen = sns, receiver, topic, path, 0
+        self.sns, self.receiver, self.topic, self.path = sns, receiver, topic, path
+        self.seen = len(receiver.requests(path))
         self.arn = self.subscribe(ReturnSubscriptionArn='true', Attributes=attributes)
         self.first = self.next()
         self.confirmation = json.loads(self.first.body)
@@ -106,13 +107,14 @@ def a_url_gets_only_what_is_published_after_its_confirmation(sns):
         sns.publish(topic, 'early', MessageAttributes=wanted)
         eq(hook.subscribe(), 'pending confirmation')
         eq(json.loads(hook.next().body)['Type'], 'SubscriptionConfirmation')
-        that(hook.native()['expires'], 'an unconfirmed subscription expires')
+        that(hook.native()['expires'] and hook.native()['confirmed'] is False, 'an unconfirmed subscription expires')
         hook.confirm(headers={'Accept': 'text/html', 'Sec-Fetch-Site': 'cross-site'}).confirm()
-        eq((hook.subscribe(), hook.native()['expires']), (hook.arn, None))
+        eq((hook.subscribe(), hook.native()['expires'], hook.native()['confirmed']), (hook.arn, None, True))
         eq([hook.attributes()[name] for name in ('PendingConfirmation', 'ConfirmationWasAuthenticated')], ['false', 'false'])
         published = sns.publish(topic, NON_ASCII, MessageAttributes=wanted)
         request = hook.next()
         eq((request.body.decode(), request.headers['content-type']), (NON_ASCII, 'text/plain; charset=UTF-8'))
+        eq(request.headers['user-agent'], 'Amazon Simple Notification Service Agent')
         eq(sns_headers(request), {'message-type': 'Notification', 'message-id': published['MessageId'], 'topic-arn': topic,
                                   'subscription-arn': hook.arn, 'rawdelivery': 'true'})
 
@@ -139,6 +141,7 @@ def a_token_confirms_one_subscription_and_allows_nothing_else(sns):
         for bad in url.replace(hook.topic, other), url[:-1], url.replace(token, '0' * 26 + token[26:]), url.replace(token, 'x'):
             that(is_bad_token(fetch(sns, bad)), bad)
         sns.invalid('ConfirmSubscription', 'Token', TopicArn=other, Token=token)
+        eq(sns.fails('ConfirmSubscription', 400, 'InvalidParameter', TopicArn='x', Token=token), 'Invalid parameter: Topic')
         eq(hook.attributes()['PendingConfirmation'], 'true')
         response = fetch(sns, url, method='POST', body='Action=DeleteTopic', headers=FORM)
         eq(result_of(response, 'ConfirmSubscription'), {'SubscriptionArn': hook.arn})

@@ -253,6 +253,7 @@ constexpr openapi_schema schemas[] = {
       "format": {"enum": ["raw", "zaqar", "sns"]}, "paused": {"type": "boolean"},
       "filter": {"type": ["object", "null"]}, "filter_scope": {"enum": ["attributes", "body"]},
       "envelope": {"type": "boolean"}, "dialect_data": {"type": "string"},
+      "confirmed": {"type": "boolean", "description": "Only for a subscription of SNS to a URL"},
       "created": {"$ref": "#/components/schemas/Time"},
       "expires": {"anyOf": [{"$ref": "#/components/schemas/Time"}, {"type": "null"}]},
       "delivery_queue": {"$ref": "#/components/schemas/Id"},

@@ -269,6 +269,8 @@ void append_subscription(std::string& out, const queue::subscription_view& view,
   append_target_fields(out, record.options);
   append_control_fields(out, view);
   append_topic_fields(out, record.options);
+  if (record.options.format == queue::delivery_format::sns && !record.options.url.empty())
+    next_field(out, "confirmed") += record.confirmed ? "true" : "false";
   next_field(out, "paused") += view.paused ? "true" : "false";
   json_time(next_field(out, "created"), record.created);
   json_time(next_field(out, "expires"), record.expires);

@@ -125,7 +125,7 @@ step confirm_subscription(const request& r) {
   auto token = open_confirmation_token(r.with.seals, r.form);
   const auto topic = topic_in(r, "TopicArn");
   const auto* const why = std::get_if<refusal>(&topic);
-  if (why != nullptr && why->status != 404) return *why;
+  if (why != nullptr && why->status != 404) return r.form.find("TopicArn") ? invalid_parameter("Topic") : *why;
   if (why != nullptr || !token || token->tenant != r.by.names.tenant) return invalid_token();
   // The token became valid only after the headers were checked, so the tenant's state and limits were not.
   if (r.with.authenticates && r.http.tenant.empty()) return invalid_token();

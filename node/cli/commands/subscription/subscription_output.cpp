@@ -15,6 +15,7 @@ std::string subscription_source(const cli_json& subscription) {
 
 const char* subscription_state(const cli_json& subscription) {
   if (subscription.at("paused") == true) return "paused";
+  if (!subscription.value("confirmed", true)) return "unconfirmed";
   const auto& attempt = subscription.at("last_attempt");
   return attempt.is_object() && count_in(attempt, "status") / 100 != 2 ? "failing" : "active";
 }

@@ -248,8 +248,9 @@ function row(source: Source, first: Subscription, deleted: () => void) {
     const last = s.last_attempt;
     say(target, targetOf(s));
     say(notes, notesOf(s));
-    say(state, s.paused ? "paused" : isFailing(s) ? "failing" : "active");
-    tone(state, s.paused ? "warn" : isFailing(s) ? "bad" : "ok");
+    const waiting = s.paused ? "paused" : s.confirmed === false ? "unconfirmed" : "";
+    say(state, waiting || (isFailing(s) ? "failing" : "active"));
+    tone(state, waiting ? "warn" : isFailing(s) ? "bad" : "ok");
     say(attempt, last ? resultOf(last) : "–");
     say(attemptTime, last ? when(last.time) : "");
     name(backlog, many(backlogOf(s), "message"));
