@@ -254,15 +254,20 @@ def many_purges(client, admin):
     def tasks():
         return admin.call('GET', '/admin/v1/purge').json()['tasks']
 
-    started = []
+    started = {}
     for batch in range(3):
         queues = [f'many{batch}-{i}' for i in range(20)]
         for queue in queues:
             put(client, f'purged/{queue}', 2, 'm')
-        started += [admin.call('POST', '/admin/v1/purge', {'account': 'purged', 'queue': queue}).json()['task']['task']
-                    for queue in queues]
+        for queue in queues:
+            task = admin.call('POST', '/admin/v1/purge', {'account': 'purged', 'queue': queue}).json()['task']
+            started[task['task']] = task['started']
         until(lambda: all(t['state'] != 'running' for t in tasks()), 'the purges to finish')
-    check('the node lists its last 50 purges', [t['task'] for t in tasks()] == started[::-1][:50], repr(tasks()))
+    # Purges that start on different shards within one millisecond can be listed in either order.
+    listed = {t['task']: started.get(t['task']) for t in tasks()}
+    check('the node lists its last 50 purges',
+          len(started) == 60 and list(listed.values()) == sorted(started.values(), reverse=True)[:50],
+          f'{listed} of {started}')
     check('each purge emptied its queue', {(t['state'], t['removed']) for t in tasks()} == {('done', 2)}, repr(tasks()))
 
 
