@@ -9,6 +9,7 @@
 #include "cluster/queue/commands/takes/outcomes.hpp"
 #include "cluster/queue/commands/walk.hpp"
 #include "cluster/queue/records/rate_limit.hpp"
+#include "cluster/queue/types/retention.hpp"
 
 namespace burrow::queue {
 
@@ -58,14 +59,21 @@ targets_reply each(work& w, queue_state& q, const std::vector<Target>& targets, 
   return out;
 }
 
+/// A worker chooses its ttl for the body that it claimed, so it must not shorten the life of a waiting replacement.
+bool would_shorten_replacement(const message& item, const target& one, const ttl_choice& ttl, instant now) {
+  if (!is_replaced(item) || !one.guard.receipt || !ttl || ttl->count() == 0) return false;
+  return item.expires == no_instant || item.expires > now + bounded_ttl(ttl, {});
+}
+
 } // namespace
 
 targets_reply run(work& w, queue_state& q, const change& what) {
   const bool too_long = what.ttl && q.record.rules.too_long(*what.ttl);
   return each(w, q, what.targets, too_long ? errc::ttl_too_long : errc::ok,
-              [&](held& h, const target&, targets_reply& out) {
+              [&](held& h, const target& one, targets_reply& out) {
                 if (what.due) return reschedule(w, q, h, *what.due, what.ttl);
-                if (const auto move = change_attributes(w, q, h, what.ttl, what.hide)) out.moves.push_back(*move);
+                const auto ttl = would_shorten_replacement(h.item(), one, what.ttl, w.now()) ? ttl_choice{} : what.ttl;
+                if (const auto move = change_attributes(w, q, h, ttl, what.hide)) out.moves.push_back(*move);
                 return errc::ok;
               });
 }

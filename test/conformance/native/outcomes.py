@@ -170,6 +170,18 @@ def replace_running(t):
     near(full(t, 'q/a')['hide'], 60)
 
 
+@check("a worker's ttl can lengthen the life of a waiting replacement, but not shorten it")
+def replacement_keeps_its_ttl(t):
+    t.put_all('abcd')
+    receipts = {message['id']: message['receipt'] for message in t.claim()}
+    for name, query in (('a', 'hide=2592000&ttl=2600000'), ('b', 'ttl=0'), ('c', 'ttl=600'), ('d', 'ttl=9000')):
+        t.put(f'{t.q}/{name}?if_claimed=wait&{query}', b'new', 204)
+    for name, hide in (('a', 60), ('b', 0), ('c', 60)):
+        want(t.post(f'{t.q}/{name}?hide={hide}&ttl=3000&receipt={receipts[name]}'), 204)
+    want(t.post(t.q + '/d?ttl=3000'), 204)
+    eq([round(full(t, 'q/' + name)['ttl'] / 1000) for name in 'abcd'], [2600, 0, 3, 3])
+
+
 @check('pipelined inserts keep their own if_claimed', direct=True)
 def pipelined_replacements(t):
     t.put_all('abcd')

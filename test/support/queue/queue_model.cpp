@@ -291,7 +291,10 @@ reply queue_model::targets(turn& t, const std::vector<target>& list, const queue
     if (result.problem != errc::ok) continue;
     const bool reruns = !what && x.guard.receipt && at->m.rerun_at != no_instant;
     if (reruns) job_rules{*this}.rerun(t.ref, *at, t.now());
-    const bool goes = what ? change(t, *at, what->ttl, what->hide) : !reruns;
+    ttl_choice ttl = what ? what->ttl : ttl_choice{};
+    if (ttl && ttl->count() > 0 && x.guard.receipt && at->m.rerun_at != no_instant && !at->m.is_gone(t.now() + *ttl))
+      ttl.reset();
+    const bool goes = what ? change(t, *at, ttl, what->hide) : !reruns;
     result.item = at->m;
     if (goes) t.list.erase(at);
   }
