@@ -94,7 +94,18 @@ class cron_field_parser {
     return digits.empty() ? -1 : number;
   }
 
-  [[nodiscard]] error failure(std::size_t at, const std::string& reason) const {
+  /// Whether the field has `?`, `#`, or an `L` or `W` that is not part of a name.
+  [[nodiscard]] bool has_quartz_syntax() const {
+    if (field_.bits != &cron_expression::days && field_.bits != &cron_expression::weekdays) return false;
+    const std::string& text = word_.text;
+    return text.find_first_of("?#") != std::string::npos ||
+           (text.find_first_of("lw") != std::string::npos &&
+            text.find_first_not_of("0123456789,-lw") == std::string::npos);
+  }
+
+  [[nodiscard]] error failure(std::size_t at, std::string reason) const {
+    if (has_quartz_syntax())
+      reason += ". Quartz's ?, L, W and # are not supported; write * for ?, and note that Sunday is 0 or 7";
     return {errc::invalid_parameter, "The cron expression is invalid at position " +
                                          std::to_string(word_.offset + at + 1) + ", in the " +
                                          std::string(field_.title) + ": " + reason + "."};
@@ -161,7 +172,8 @@ result<cron_expression> expand_cron_macro(const std::vector<cron_word>& words) {
     if (words.size() == 1 && name == words.front().text) return parse_cron(expansion);
   return error{errc::invalid_parameter, "The cron expression is invalid at position " +
                                             std::to_string(words.front().offset + 1) +
-                                            ": expected only @hourly, @daily, @weekly, @monthly or @yearly."};
+                                            ": expected only @hourly, @daily, @weekly, @monthly or @yearly. For an "
+                                            "interval, use `every` instead of `cron`."};
 }
 
 /// Each date falls on each weekday in some year.
@@ -216,7 +228,15 @@ std::optional<instant> next_repeated_time(const cron_expression& cron, const cct
 } // namespace
 
 result<cron_expression> parse_cron(std::string_view text) {
+  const auto non_ascii = std::ranges::find_if(text, [](char c) { return static_cast<unsigned char>(c) >= 0x80U; });
+  if (non_ascii != text.end())
+    return error{errc::invalid_parameter, "The cron expression is invalid at position " +
+                                              std::to_string(non_ascii - text.begin() + 1) +
+                                              ": the character is not ASCII. Text from a web page can have no-break "
+                                              "spaces or long dashes; type it again."};
   const auto words = split_cron(text);
+  if (!words.empty() && (words.front().text.starts_with("cron_tz=") || words.front().text.starts_with("tz=")))
+    return error{errc::invalid_parameter, "A cron expression cannot name a time zone. Give it as `time_zone`."};
   if (!words.empty() && words.front().text.starts_with('@')) return expand_cron_macro(words);
   if (words.size() != cron_fields.size()) return wrong_field_count(words.size());
   cron_expression cron;

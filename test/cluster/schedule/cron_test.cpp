@@ -65,6 +65,14 @@ TEST_CASE("a cron error gives the position or the reason") {
                                        {"* * *", "3 fields"},
                                        {"", "0 fields"},
                                        {"@reboot", "@hourly"},
+                                       {"@every 5m", "use `every`"},
+                                       {"0\u00a00 * * *", "position 2: the character is not ASCII"},
+                                       {"0 9\u201317 * * *", "position 4: the character is not ASCII"},
+                                       {"CRON_TZ=UTC 0 0 * * *", "`time_zone`"},
+                                       {"0 0 ? * mon", "Quartz"},
+                                       {"0 0 15W * *", "Quartz"},
+                                       {"0 0 * * fri#2", "Quartz"},
+                                       {"0 0 * * wedn-x", "such as mon."},
                                        {"0 0 30 2 *", "never matches"},
                                        {"0 0 31 4,6 *", "never matches"}}) {
     const auto cron = parse_cron(text);
@@ -77,6 +85,8 @@ TEST_CASE("a cron error gives the position or the reason") {
 TEST_CASE("cron matches either day field if both are restricted, and finds leap days") {
   CHECK(times_after("0 0 13 * fri", "UTC", "2027-01-07 00:00+00:00", 3) ==
         local_times{"2027-01-08 00:00+00:00", "2027-01-13 00:00+00:00", "2027-01-15 00:00+00:00"});
+  CHECK(times_after("0 0 */10 * fri", "UTC", "2027-01-07 00:00+00:00", 2) ==
+        local_times{"2027-01-08 00:00+00:00", "2027-01-11 00:00+00:00"});
   CHECK(times_after("0 0 29 2 *", "UTC", "2096-02-29 00:00+00:00", 1) == local_times{"2104-02-29 00:00+00:00"});
 }
 
