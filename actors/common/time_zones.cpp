@@ -6,22 +6,46 @@
 #include <chrono>
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
+#include <map>
 #include <memory>
 #include <mutex>
+#include <sstream>
 #include <vector>
 
 namespace burrow {
 namespace {
 
-using zone_names = std::vector<std::string>;
+struct zone_list {
+  std::vector<std::string> names;           ///< sorted
+  std::map<std::string, std::string> links; ///< the names that have no file, and the file to read instead
+};
 
-/// Sorted. Other files there, such as `localtime`, `posix` and the tables, start with a small letter.
-zone_names list_zone_files() {
+/// Debian 13 has files for older names, such as Asia/Calcutta and US/Eastern, only in the package tzdata-legacy. The
+/// index that tzdata installs still lists them, in lines of the form `L TARGET NAME`.
+void add_zone_links(zone_list& zones, const std::filesystem::path& index) {
+  constexpr std::size_t lines_max = 100'000;
+  std::ifstream file(index);
+  std::string line;
+  for (std::size_t n = 0; n < lines_max && std::getline(file, line); ++n) {
+    if (!line.starts_with("L ")) continue;
+    std::istringstream fields(line.substr(2));
+    std::string target, name;
+    if (fields >> target >> name && std::ranges::binary_search(zones.names, target) &&
+        !std::ranges::binary_search(zones.names, name))
+      zones.links.emplace(std::move(name), std::move(target));
+  }
+  for (const auto& link : zones.links) zones.names.push_back(link.first);
+  std::ranges::sort(zones.names);
+}
+
+/// Other files in the directory, such as `localtime`, `posix` and the tables, start with a small letter.
+zone_list list_zone_files() {
   namespace fs = std::filesystem;
   constexpr std::size_t files_max = 10'000;
   const char* const configured = std::getenv("TZDIR"); // NOLINT(concurrency-mt-unsafe): nothing sets it
   const fs::path root = configured != nullptr && *configured != '\0' ? configured : "/usr/share/zoneinfo";
-  zone_names names{"UTC"};
+  std::vector<std::string> names{"UTC"};
   std::error_code failure, ignored;
   for (fs::recursive_directory_iterator at(root, failure), end; !failure && at != end && names.size() < files_max;
        at.increment(failure)) {
@@ -32,22 +56,24 @@ zone_names list_zone_files() {
       names.push_back(std::move(name));
   }
   std::ranges::sort(names);
-  return names;
+  zone_list zones{std::move(names), {}};
+  add_zone_links(zones, root / "tzdata.zi");
+  return zones;
 }
 
 /// Lists the directory again if it lacked `wanted`, so that installing tzdata needs no restart.
-std::shared_ptr<const zone_names> known_zones(const std::string& wanted) {
+std::shared_ptr<const zone_list> known_zones(const std::string& wanted) {
   using steady = std::chrono::steady_clock;
   constexpr std::chrono::seconds listing_interval{5};
   static std::mutex guard;
-  static std::shared_ptr<const zone_names> names;
+  static std::shared_ptr<const zone_list> zones;
   static steady::time_point listed_at;
   const std::lock_guard lock(guard);
-  if (!names || (!std::ranges::binary_search(*names, wanted) && steady::now() - listed_at > listing_interval)) {
-    names = std::make_shared<const zone_names>(list_zone_files());
+  if (!zones || (!std::ranges::binary_search(zones->names, wanted) && steady::now() - listed_at > listing_interval)) {
+    zones = std::make_shared<const zone_list>(list_zone_files());
     listed_at = steady::now();
   }
-  return names;
+  return zones;
 }
 
 std::string folded_zone_name(std::string name) {
@@ -60,16 +86,21 @@ std::string folded_zone_name(std::string name) {
 std::optional<cctz::time_zone> find_time_zone(const std::string& name) {
   cctz::time_zone zone = cctz::utc_time_zone();
   if (name == "UTC") return zone;
-  if (std::ranges::binary_search(*known_zones(name), name) && cctz::load_time_zone(name, &zone)) return zone;
+  const auto zones = known_zones(name);
+  if (!std::ranges::binary_search(zones->names, name)) return std::nullopt;
+  const auto link = zones->links.find(name);
+  if (cctz::load_time_zone(link == zones->links.end() ? name : link->second, &zone)) return zone;
   return std::nullopt;
 }
 
 std::optional<std::string> similar_time_zone(const std::string& name) {
-  const auto names = known_zones(name);
-  const std::string suffix = '/' + folded_zone_name(name);
-  for (const auto& candidate : *names)
-    if (candidate != name && ('/' + folded_zone_name(candidate)).ends_with(suffix)) return candidate;
-  return nearest(name, *names);
+  const auto zones = known_zones(name);
+  const std::string folded = folded_zone_name(name), suffix = '/' + folded;
+  for (const auto& candidate : zones->names)
+    if (candidate != name && folded_zone_name(candidate) == folded) return candidate;
+  for (const auto& candidate : zones->names)
+    if (folded_zone_name(candidate).ends_with(suffix)) return candidate;
+  return nearest(name, zones->names);
 }
 
 } // namespace burrow
