@@ -76,8 +76,10 @@ def settling(node):
     receipt = output(node, 'queue', 'take', 'cli/q')[0]['receipt']
     refused = [settle('finish'), settle('done', '--after', '5'), settle('reject')]
     check('queue settle explains a refusal', [r.returncode for r in refused] == [2, 2, 5]
-          and 'dead letter' in refused[2].stderr, [r.stderr for r in refused])
+          and 'no dead_letter rule' in refused[2].stderr, [r.stderr for r in refused])
     output(node, 'queue', 'put', 'cli/q', 'new', '--id', 'a', '--if-claimed', 'wait')
+    why = cli(node, 'queue', 'why', 'cli/q', 'a').stdout
+    check('queue why explains a waiting replacement', 'taken 1 time\n' in why and 'was replaced' in why, why)
     check('it finishes a claim that a replacement has kept', settle('done').stdout == 'visible\n')
     receipt = output(node, 'queue', 'take', 'cli/q')[0]['receipt']
     done = settle('retry', '--after', '15m', '--error', ESCAPES)
@@ -86,6 +88,18 @@ def settling(node):
     why = cli(node, 'queue', 'why', 'cli/q', 'a').stdout
     check('queue why explains the back-off', 'in back-off until' in why and 'after 1 attempt' in why, why)
     check('and prints the error as text', 'input' in why and why.replace('\n', '').isprintable(), repr(why))
+
+
+def settings_with_units(node):
+    done = cli(node, 'queue', 'settings', 'units/q', 'retry_delay=2h', 'default_ttl=7d', 'max_bytes=2GiB', 'zone=5m')
+    stored = node.client().call('GET', '/v1.0/units/q/~settings').json()
+    check('queue settings reads units only in durations and sizes',
+          [stored[name] for name in ('retry_delay', 'default_ttl', 'max_bytes', 'zone')] == [7200, 7 * DAY, 2 << 30, '5m'], done)
+    check('it warns if retry_delay_max cuts the first delay', 'limits every back-off to 3600 s' in done.stderr, done)
+    done = cli(node, 'queue', 'settings', 'units/q', 'retry_delay_max=2h')
+    check('and not otherwise', (done.returncode, done.stderr) == (0, ''), done)
+    codes = [cli(node, 'queue', 'settings', 'units/q', word).returncode for word in ('rate=5m', 'retry_delay=2d', 'max_body=1h')]
+    check('a wrong unit or range is a usage error', codes == [2, 2, 2], codes)
 
 
 def rates(node):
@@ -218,7 +232,7 @@ def before_finalizing():
 def main():
     with Node() as node, tempfile.TemporaryDirectory() as scratch:
         node.start()
-        for test in (putting, settling, rates, dead_letters):
+        for test in (putting, settling, settings_with_units, rates, dead_letters):
             test(node)
         recipes(node, scratch)
         transfers(node, scratch)

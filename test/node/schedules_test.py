@@ -95,6 +95,8 @@ def commands():
         script = replaced(''.join(blocks('deploy/manual/schedules.md', 'sh')), {'127.0.0.1:8080': f'127.0.0.1:{node.http}'})
         done = pasted(checks, script, scratch, 'the examples of the manual run', BURROW_ENDPOINT=f'http://127.0.0.1:{node.admin}')
         check('and list their schedules', '30 2 * * * (Europe/Berlin)' in done.stdout and 'every 300 s' in done.stdout, done.stdout)
+        item = output(node, 'schedule', 'set', 'cli/q', 'a b', '--every', '2h', '--type', 'text/csv', 'a,b')
+        check('--type is as for queue put', item['message']['content_type'] == 'text/csv', item)
         item = output(node, 'schedule', 'set', 'cli/q', 'a b', '--every', '2h', '--ttl', '1d', '--group', 'g', '--meta', 'k=v=w',
                       '--file', '-', stdin='{"n": 1.10}')
         check('set stores every field, and the exact body', (item['every'], item['message']) == (7200, {
@@ -102,6 +104,7 @@ def commands():
         for words, code, text in ((['set', 'cli/q', 's', 'x'], 2, '--cron'), (['set', 'cli/q', 's', '--every', '9', 'x'], 2, '--every'),
                                   (['set', 'cli/q', 's', '--cron', '* * * * * *', 'x'], 2, 'seconds'),
                                   (['set', 'cli/q', 's', '--cron', '@daily', '--time-zone', 'berlin', 'x'], 2, 'Europe/Berlin'),
+                                  (['set', 'cli/q', 's', '--cron', '@daily', '--time-zone', 'utc', 'x'], 2, '`UTC`'),
                                   (['show', 'cli/q', 's'], 3, 'schedule'), (['pause', 'cli/q'], 2, '--all')):
             fails(checks, f'schedule {" ".join(words)} is refused', burrow(node, 'schedule', *words), code, text)
         output(node, 'schedule', 'pause', 'cli', '--all', '--yes')
@@ -139,7 +142,8 @@ def backups():
         restart_at(node, '2031-01-01T12:00:00Z')
         original = define(node.client(), 'shop/q/s', '@daily', message={'body': 'job', 'meta': {'a': 'b'}, 'ttl': 0})
         as_json(node, 'backup', 'create', scratch + '/cluster', '--incremental')
-        as_json(node, 'restore', '--from', scratch + '/cluster', '--tenant', 'shop', '--as', 'copy', '--yes')
+        done = cli(node, 'restore', '--from', scratch + '/cluster', '--tenant', 'shop', '--as', 'copy', '--yes')
+        check('a restore says how to resume schedules', 'burrow schedule resume copy --all' in done.stderr, done)
         copy = shown(node, 'copy/q/s')
         check('the restore of a tenant brings its schedules, paused',
               copy['paused'] and all(copy[field] == original[field] for field in ('cron', 'time_zone', 'message')), copy)
@@ -148,6 +152,7 @@ def backups():
         for kind in ('cluster', 'local'):
             with Node() as restored:
                 done = burrow(None, 'restore', '--from', f'{scratch}/{kind}', '--data', restored.data, '--yes')
+                check(f'also that of a {kind} backup', 'burrow schedule resume --all' in done.stderr, done)
                 restart_at(restored, '2031-01-03T12:00:00Z')
                 check(f'so does the restore of a {kind} backup', shown(restored, 'shop/q/s') == {**original, 'paused': True, 'next': []}, done)
                 output(restored, 'schedule', 'resume', '--all', '--yes')
@@ -171,11 +176,10 @@ def rights_and_limits():
             statuses = [key.call(*request).status for request in (
                 ('GET', path), ('GET', path[:-2]), ('PUT', path, body), ('PATCH', path, {'paused': True}), ('DELETE', path))]
             check(f'the rights of {role} {flags}', statuses == [reads, reads, 403, 403, 403], statuses)
-        seen = [cli(node, 'schedule', *words) for words in (['list'], ['resume', 'shop/q0', 's'])]
+        seen = [cli(node, 'schedule', *words) for words in (['list'], ['resume', 'shop/q0', 's'], ['show', 'shop/q0', 's'])]
         check('dashboard.bodies = false hides only the message from operators',
               all(done.returncode == 0 and '@yearly' in done.stdout and 'secret' not in done.stdout for done in seen), seen)
-        for words in (['schedule', 'show', 'shop/q0', 's'], ['export']):
-            fails(checks, f'and refuses {words}', cli(node, *words), 4, 'bodies')
+        fails(checks, 'and refuses an export', cli(node, 'export'), 4, 'bodies')
         output(node, 'tenant', 'delete', 'shop', '--yes')
         check('deleting a tenant deletes its schedules', wait(lambda: output(node, 'schedule', 'list', 'shop/q1') == [], 'the deletion'))
 
@@ -227,6 +231,20 @@ def without_time_zones():
         check('and the log has no error', ' error ' not in read(node.log_path), node.log_tail())
 
 
+def older_zone_names():
+    """Without tzdata-legacy, Debian 13 has these names only in the index."""
+    with Node() as node, tempfile.TemporaryDirectory() as zones:
+        os.mkdir(zones + '/Asia')
+        for name in ('Asia/Kolkata', 'tzdata.zi'):
+            shutil.copy('/usr/share/zoneinfo/' + name, f'{zones}/{name}')
+        node.environment['TZDIR'] = zones
+        node.start()
+        item = define(node.client(), 'shop/q/s', '@daily', time_zone='Asia/Calcutta')
+        check('an older name of a zone needs no file', item['next'][0].endswith('T18:30:00.000Z'), item)
+        refused = node.client().call('PUT', schedule_path('shop/q/s'), {'cron': '@daily', 'time_zone': 'US/Eastern', 'message': {}})
+        check('but its target does', refused.status == 400, refused.body)
+
+
 def before_finalizing():
     with Node(arguments=['--upgrade-finalize', 'manual']) as node:
         shutil.copytree(ROOT + '/test/golden/format-1-queue-v5', node.data)
@@ -240,4 +258,4 @@ def before_finalizing():
 
 
 if __name__ == '__main__':
-    sys.exit(run_drills(checks, [runs, commands, rights_and_limits, before_finalizing], [backups, refusals, without_time_zones]))
+    sys.exit(run_drills(checks, [runs, commands, rights_and_limits, older_zone_names, before_finalizing], [backups, refusals, without_time_zones]))

@@ -334,6 +334,9 @@ result<json> message_views::why(const message_question& what) const {
                    {"taken_per_second", static_cast<double>(found->minute.claimed) / 60}};
   put_last_error(explanation, m, what.shows_errors);
   put_discards(explanation, found->whole_queue.discards, found->whole_queue.next_expiry, found->now);
+  if (m.rerun_at != no_instant)
+    explanation["notes"].push_back("The message was replaced with if_claimed=wait. The worker has the previous body, "
+                                   "and the new one is delivered after that claim has ended.");
   for (const auto& note : found->subscription_notes) explanation["notes"].push_back(note);
   return explanation;
 }

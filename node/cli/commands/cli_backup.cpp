@@ -68,6 +68,7 @@ void print_restore_state(const cli_json& s) {
   if (s.contains("warning")) fmt::print(stderr, "warning: {}\n", s.value("warning", ""));
   if (is_one_queue) return;
   fmt::print(stderr, "any subscriptions are paused; resume them with: burrow subscription resume {} --all\n", account);
+  fmt::print(stderr, "any schedules are paused; resume them with: burrow schedule resume {} --all\n", account);
 }
 
 /// What a task says of itself, to people; the exit code.

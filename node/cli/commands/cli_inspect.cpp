@@ -86,7 +86,9 @@ int messages(const cli_context& context) {
 std::string reason_text(const cli_json& r, const cli_json& page) {
   const auto reason = text_of(r, "reason"), until = text_of(r, "until").substr(0, 19),
              count = human_count(count_in(r, "count"));
-  if (reason == "claimed") return fmt::format("a worker has claimed it until {}; it was taken {} times", until, count);
+  if (reason == "claimed")
+    return fmt::format("a worker has claimed it until {}; it was taken {}", until,
+                       human_count(count_in(r, "count"), "time"));
   if (reason == "delayed") return fmt::format("it is delayed until {}", until);
   if (reason == "backoff")
     return fmt::format("it is in back-off until {}, after {}", until, human_count(count_in(r, "count"), "attempt"));
@@ -97,14 +99,17 @@ std::string reason_text(const cli_json& r, const cli_json& page) {
   if (reason == "taking_paused")
     return "taking is paused; resume it with: burrow queue settings QUEUE paused.take=false";
   if (reason == "claimed_max")
-    return fmt::format("workers hold {} messages, which is the queue's limit (max_claimed)", count);
+    return fmt::format("workers hold {}, which is the queue's limit (max_claimed)",
+                       human_count(count_in(r, "count"), "message"));
   if (reason == "nobody_takes") return "no worker has taken from this queue in the last minute";
   if (reason == "group_claimed" || reason == "group_delayed")
     return fmt::format("it waits for {} of its group, which is {} until {}", text_of(r, "message"),
                        reason.substr(reason.find('_') + 1), until);
-  if (reason == "group_turns") return fmt::format("its group takes turns with {} others", count);
-  return fmt::format("{}{} messages are ahead of it; workers take {:.1f} per second",
-                     page.value("exact", true) ? "" : "at least ", count, page.value("taken_per_second", 0.0));
+  if (reason == "group_turns")
+    return fmt::format("its group takes turns with {}", human_count(count_in(r, "count"), "other"));
+  return fmt::format("{}{} {} ahead of it; workers take {:.1f} per second",
+                     page.value("exact", true) ? "" : "at least ", count, count == "1" ? "message is" : "messages are",
+                     page.value("taken_per_second", 0.0));
 }
 
 void print_notes(const cli_json& page) {

@@ -295,7 +295,11 @@ int settle(const cli_context& context) {
     http_reply refusal;
     refusal.status = static_cast<int>(status);
     refusal.body = result.at("problem").dump();
-    return cli_error(exit_code_for_status(refusal.status), explain(refusal));
+    std::string text = explain(refusal);
+    if (text_of(result.at("problem"), "type") == "/problems/no-dead-letter")
+      text += ": the queue has no dead_letter rule, its target does not exist, or the message has moved too often. The "
+              "claim continues; set a rule, or use retry or done.";
+    return cli_error(exit_code_for_status(refusal.status), text);
   }
   if (print_json_list(context, result)) return exit_done;
   const auto hide = count_in(result, "hide");

@@ -1,6 +1,7 @@
 // `burrow queue settings, pause, resume`: what a queue's owner may set, shown with where each value comes from, and
 // changed by name.
 #include "actors/gateway/text/json_document.hpp"
+#include "cluster/queue/types/settings_table.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
 #include "node/cli/partitions.hpp"
@@ -20,6 +21,18 @@ cli_json value_of(const std::string& text) {
   return scalar ? parsed : cli_json(text);
 }
 
+/// A duration or a size can have a unit, as in the file of `burrow apply`. The node reports any other text.
+cli_json setting_value_of(std::string_view name, const std::string& text) {
+  for (const auto& row : queue::setting_rows) {
+    if (row.name != name) continue;
+    const auto number = row.type == queue::setting_type::seconds ? parse_seconds(text)
+                        : row.type == queue::setting_type::bytes ? parse_size(text)
+                                                                 : std::nullopt;
+    if (number) return *number;
+  }
+  return value_of(text);
+}
+
 /// NAME=VALUE; `paused.take` and `labels.team` reach into an object. False (after an error) if it is no such thing.
 bool add_change(cli_json& patch, const std::string& word) {
   const auto equals = word.find('=');
@@ -31,7 +44,7 @@ bool add_change(cli_json& patch, const std::string& word) {
   const auto text = word.substr(equals + 1);
   const auto dot = name.find('.');
   if (dot == std::string::npos) {
-    patch[name] = value_of(text);
+    patch[name] = setting_value_of(name, text);
     return true;
   }
   const auto outer = name.substr(0, dot), inner = name.substr(dot + 1);
@@ -68,9 +81,19 @@ int show_settings(const cli_context& context, cli_client& client, const std::str
   return exit_done;
 }
 
+void warn_of_capped_back_off(const cli_json& settings) {
+  const auto delay = count_in(settings, "retry_delay"), delay_max = count_in(settings, "retry_delay_max");
+  if (delay > delay_max)
+    fmt::print(stderr,
+               "warning: retry_delay is {} s, but retry_delay_max limits every back-off to {} s; raise it too\n", delay,
+               delay_max);
+}
+
 int change(const cli_context& context, cli_client& client, const std::string& path, const cli_json& patch) {
   const auto done = client.send_json("PATCH", path + "/~settings", patch, patch_fields);
   if (!done) return client.code();
+  if (patch.contains("retry_delay") || patch.contains("retry_delay_max"))
+    warn_of_capped_back_off(parse_json(done->body));
   if (context.quiet) return exit_done;
   const int code = show_settings(context, client, path);
   if (code != exit_done || count_in(patch, "partitions") < 2) return code;
@@ -135,7 +158,7 @@ std::vector<cli_command> queue_settings_commands() {
   return {
       {"queue settings", "burrow queue settings ACCOUNT/QUEUE [NAME=VALUE ...] [--defaults]",
        "Show or change a queue's settings. The output includes the source of each value. NAME= without a value resets "
-       "that setting.",
+       "that setting. A duration or a size can have a unit, such as 15m or 2GiB.",
        "  burrow queue settings demo/jobs\n  burrow queue settings demo/jobs max_messages=1000 overflow=drop_oldest "
        "labels.team=blue\n  burrow queue settings demo/jobs dead_letter.queue=jobs-dead dead_letter.max_claims=5\n"
        "  burrow queue settings demo/jobs partitions=6\n",

@@ -105,6 +105,7 @@ void print_steps_after_restore(const cli_context& context) {
   if (context.quiet) return;
   fmt::print(stderr, "start the node with: burrow serve --data {}\n", context.option("data"));
   fmt::print(stderr, "any subscriptions are paused; resume them with: burrow subscription resume --all\n");
+  fmt::print(stderr, "any schedules are paused; resume them with: burrow schedule resume --all\n");
 }
 
 int list_cluster_backups(const cli_context& context) {

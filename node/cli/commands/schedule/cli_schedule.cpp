@@ -69,6 +69,23 @@ std::optional<std::string> schedule_path(const std::string& queue_name, const st
   return *queue + "/~schedules/" + url_segment(name);
 }
 
+/// An operator who may not read bodies gets the rest of the schedule.
+int show_schedule(const cli_context& context) {
+  const auto path = schedule_path(context.words[0], context.words[1]);
+  if (!path) return exit_usage;
+  int code = exit_done;
+  auto client = cli_client::make(context, code);
+  if (!client) return code;
+  client->allow([](const http_reply& reply) { return reply.status == 403; });
+  auto reply = client->call("GET", *path);
+  if (reply && reply->status == 403) {
+    client->allow(nullptr);
+    reply = client->call("GET", *path + "?detail=attributes");
+    if (reply && !context.quiet) fmt::print(stderr, "its message is hidden from operators (dashboard.bodies)\n");
+  }
+  return reply ? print_schedule(context, *reply) : client->code();
+}
+
 /// Sends one request, and prints the schedule that it returns. `body` is null if there is none.
 int request_schedule(const cli_context& context, std::string_view method, const cli_json& body) {
   const auto path = schedule_path(context.words[0], context.words[1]);
@@ -110,7 +127,7 @@ std::optional<cli_json> scheduled_message(const cli_context& context) {
   base64_append(message["body_base64"].get_ref<std::string&>(), *body);
   const bool is_json = (body->starts_with('{') || body->starts_with('[')) && json_is_valid(*body);
   const char* const text_type = utf8_is_valid(*body) ? "text/plain; charset=utf-8" : "application/octet-stream";
-  message["content_type"] = context.option("content-type", is_json ? "application/json" : text_type);
+  message["content_type"] = context.option("type", is_json ? "application/json" : text_type);
   if (context.has("ttl")) message["ttl"] = context.seconds("ttl", 0, 0, limits::ttl_s_max);
   if (context.has("priority")) message["priority"] = context.number("priority", 0, 0, limits::priorities_max - 1);
   if (context.has("group")) message["group"] = context.option("group");
@@ -219,7 +236,7 @@ constexpr cli_flag schedule_set_flags[] = {
     {"overlap", "MODE", "With skip, nothing is sent while the previous message is in the queue. Default: allow."},
     {"paused", "", "Send nothing until burrow schedule resume."},
     {"file", "FILE", "Read the body from a file; - is standard input. Default: BODY."},
-    {"content-type", "TYPE", "Media type of the body. Default: JSON, text or binary, according to the body."},
+    {"type", "TYPE", "Media type of the body. Default: JSON, text or binary, according to the body."},
     {"ttl", "DURATION", "Time to live of each message; 0 never expires. Default: the queue's setting."},
     {"group", "NAME", "Group of each message. Default: none."},
     {"priority", "N", "Priority from 0 to 9; 9 is taken first. Default: 0."},
@@ -234,7 +251,7 @@ std::vector<cli_command> schedule_commands() {
   return {
       {"schedule set",
        "burrow schedule set ACCOUNT/QUEUE NAME (--cron EXPRESSION [--time-zone ZONE] | --every DURATION) "
-       "[--overlap MODE] [--paused] [--content-type TYPE] [--ttl DURATION] [--group NAME] [--priority N] "
+       "[--overlap MODE] [--paused] [--type TYPE] [--ttl DURATION] [--group NAME] [--priority N] "
        "[--meta NAME=VALUE]... (BODY | --file FILE)",
        "Create or replace a schedule. If its timing is unchanged, it keeps its next due time.",
        "  burrow schedule set shop/reports nightly --cron '30 2 * * *' --time-zone Europe/Berlin sales\n"
@@ -255,7 +272,7 @@ std::vector<cli_command> schedule_commands() {
        {},
        2,
        2,
-       [](const cli_context& context) { return request_schedule(context, "GET", nullptr); }},
+       show_schedule},
       {"schedule pause",
        "burrow schedule pause ACCOUNT/QUEUE NAME\nburrow schedule pause [ACCOUNT | ACCOUNT/QUEUE] --all",
        "Stop sending messages. Due times during the pause do not count as missed.",
