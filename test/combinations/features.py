@@ -135,11 +135,27 @@ def subscribe_url(scenario):
     ledger.subscriptions['webhook'] = route
 
 
-def feed_from_upstream(scenario):
-    scenario.ledger.main.passing.append(subscribe(scenario, 'jobs-upstream', queue=QUEUE))
-    client = Native(scenario, scenario.keys['producer'], 'jobs-upstream')
-    client.name, client.attributes = 'upstream', ('group', 'delay', 'meta')
+def feed_from_upstream(scenario, source='upstream', **fields):
+    scenario.ledger.main.passing.append(subscribe(scenario, f'jobs-{source}', queue=QUEUE, **fields))
+    client = Native(scenario, scenario.keys['producer'], f'jobs-{source}')
+    client.name, client.attributes = source, ('group', 'delay', 'meta')
     scenario.senders.append(Sender(client, 0.3, is_upstream=True))
+
+
+def feed_from_topic(scenario):
+    scenario.deployment.call('PATCH', scenario.path('/~settings', 'jobs-topic'), {'topic': True},
+                             scenario.keys['owner'].token)
+    feed_from_upstream(scenario, 'topic', filter={'n': [{'exists': True}]}, filter_scope='body')
+
+
+def filter_topic(scenario):
+    """A new subscription invalidates the recipients of the sends that are on their way."""
+    first = len(scenario.ledger.messages)
+    delivery = subscribe(scenario, 'jobs-topic', queue='jobs-filtered', filter_scope='body',
+                         filter={'padding': [{'prefix': 'x' * 450}]})
+    scenario.ledger.subscriptions['topic'] = Route(
+        'the filtered subscription', [delivery], ['jobs-filtered'],
+        lambda message: message.sender == 'topic' and message.padding >= 450 and message.number >= first)
 
 
 def add_clients(dialect):
@@ -217,6 +233,7 @@ FEATURES = [
     Feature('queue_subscription', enable=subscribe_queue),
     Feature('webhook', enable=subscribe_url),
     Feature('subscription_target', set_up=feed_from_upstream),
+    Feature('topic', set_up=feed_from_topic, enable=filter_topic),
 
     Feature('schedules', set_up=operations.create_idle_schedule, step=operations.run_schedule,
             finish=operations.check_idle_schedule),
@@ -259,7 +276,7 @@ PARTITIONED, RESTARTS = 'partitions|partition_growth', 'rolling_restart|leader_d
 
 # Values of one setting, and features that get 503 until an upgrade is finalized.
 ALTERNATIVES = ['fifo_groups fair_groups', 'reject drop_oldest', 'roles worker_role',
-                'unfinalized_upgrade back_off|take_rate|outcomes|due_times|if_claimed|worker_role|schedules']
+                'unfinalized_upgrade back_off|take_rate|outcomes|due_times|if_claimed|worker_role|schedules|topic']
 
 # Burrow refuses whichever of the two is enabled second. The test checks that.
 REFUSED = [f'{PARTITIONED} priorities|queue_subscription|webhook', 'fifo_groups|fair_groups priorities']

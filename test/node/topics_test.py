@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Topics in the manual, the CLI, definitions, exports, backups and metrics. The HTTP API is in conformance/native.
-usage: topics_test.py [--full] [--timing]. --full adds three nodes and crashes; --timing adds expensive filters"""
+usage: topics_test.py [--full] [--timing]. --full adds three nodes, crashes and a schedule; --timing adds expensive filters"""
 import concurrent.futures
 import json
 import os
@@ -77,6 +77,45 @@ def missing_targets(node):
     wait(lambda: len(messages(node, 'shop/dead')) == 3, 'the others to return')
 
 
+def late_topics(node):
+    """Queues become topics after they were chosen as the origin or the target of dead letters."""
+    def dead_letter(source):
+        call(node, 'POST', f'late/{source}/~raw', b'x')
+        receipt = call(node, 'POST', f'late/{source}?hide=60')[0]
+        call(node, 'POST', f'late/{source}/~settle', {'messages': [{'id': receipt['id'], 'receipt': receipt['receipt'],
+                                                                  'outcome': 'reject'}]})
+
+    origins = [f'origin{n}' for n in range(4)]  # on several shards
+    for origin in origins:
+        call(node, 'PATCH', f'late/{origin}/~settings', {'dead_letter': {'queue': 'dead', 'max_claims': 1}})
+        dead_letter(origin)
+        call(node, 'PUT', f'late/{origin}/~settings', {'topic': True})
+    for flag in ('--dry-run', '--wait'):
+        done = cli(node, 'queue', 'redrive', 'late/dead', flag)
+        check(f'redrive {flag} fails if the origin is a topic', done.returncode == 1 and 'a topic' in done.stderr, done)
+    check('and the dead letters stay', [one['dead_letter']['queue'] for one in messages(node, 'late/dead')] == origins)
+
+    call(node, 'PATCH', 'late/source/~settings', {'dead_letter': {'queue': 'target', 'max_claims': 1}})
+    call(node, 'PATCH', 'late/target/~settings', {'topic': True})
+    dead_letter('source')
+    wait(lambda: 'no subscription gets' in run(node, 'queue', 'show', 'late/target'), 'the warning of queue show')
+    check('doctor reports dead letters in a topic', 'redrive late/target' in cli(node, 'doctor').stdout)
+    run(node, 'queue', 'redrive', 'late/target', '--wait')
+    check('and they can be redriven', len(messages(node, 'late/source')) == 1)
+
+
+def begin_schedule(node):
+    call(node, 'PATCH', 'timer/t/~settings', {'topic': True})
+    for name in ('tick', 'tock'):
+        call(node, 'POST', 'timer/t/~subscriptions', {'queue': name, 'filter': {'schedule': [name]}})
+    call(node, 'PUT', 'timer/t/~schedules/tick', {'every': 10, 'message': {'body': 'now'}})
+
+
+def check_schedule(node):
+    copy = wait(lambda: messages(node, 'timer/tick'), 'the scheduled message')[0]
+    check('a schedule publishes through the filters', copy['body'] == 'now' and not messages(node, 'timer/tock'), copy)
+
+
 def transfers(node, scratch):
     before, origins = filters(node, 'shop/events'), [one['topic'] for one in messages(node, 'shop/dead')]
     run(node, 'queue', 'import', 'moved/dead', '-', stdin=run(node, 'queue', 'export', 'shop/dead'))
@@ -126,6 +165,7 @@ def three_nodes():
         cluster.form()
         cluster.wait(cluster.settled, 180, 'three voters')
         nodes = cluster.members
+        begin_schedule(nodes[0])
         call(nodes[0], 'PATCH', 'a/t/~settings', {'topic': True})
         ids = [call(nodes[0], 'POST', 'a/t/~subscriptions', {'queue': f'q{n}'})['id'] for n in range(4)]
         wanted = [[] for _ in ids]
@@ -142,6 +182,7 @@ def three_nodes():
         for n, expected in enumerate(wanted):
             found = wait(lambda: len(listed := messages(nodes[0], f'a/q{n}')) >= len(expected) and listed, 'the copies')
             check(f'q{n}: a filter applies at once through every node', [one['body'] for one in found] == expected, found)
+        check_schedule(nodes[0])
 
 
 def expensive_filters(node):
@@ -177,6 +218,7 @@ def main():
         node.start()
         manual(node, scratch)
         missing_targets(node)
+        late_topics(node)
         transfers(node, scratch)
         if '--timing' in sys.argv:
             expensive_filters(node)

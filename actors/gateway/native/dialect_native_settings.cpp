@@ -62,10 +62,25 @@ std::string partition_conflict(std::string_view name, const queue::configure& ch
   return {};
 }
 
+/// What a topic with these rules cannot have.
+std::string unfit_for_topic(const queue::queue_rules& rules) {
+  if (rules.has_rate()) return "A topic cannot have a rate. Give one to a subscription or to its target queue.";
+  if (rules.has_back_off()) return "A topic cannot have a retry_delay. Give one to the subscribed queues.";
+  if (rules.dead_letter) return "A topic cannot have a dead-letter rule. Give one to the subscribed queues.";
+  if (rules.partitions.value_or(1) > 1) return "A topic cannot have partitions.";
+  return "A topic keeps no previous message, so its schedules cannot have overlap = skip. Change them first.";
+}
+
 /// Why the queue refused a change, if the setting `topic` is the reason.
-std::optional<problem> topic_conflict(errc code) {
+std::optional<problem> topic_conflict(const plan& made, const queue::settings_reply& reply) {
+  const errc code = reply.problem;
   if (code != errc::is_topic && code != errc::not_a_topic && code != errc::queue_not_empty) return std::nullopt;
-  const std::string conflict = code == errc::is_topic ? "A topic cannot have partitions."
+  const auto* const change = made.what ? std::get_if<queue::configure>(&made.what->what) : nullptr;
+  if (change == nullptr) return std::nullopt;
+  queue::settings before;
+  before.rules.partitions = reply.value.rules.partitions;
+  if (change->action == queue::configure_action::merge) before = reply.value;
+  const std::string conflict = code == errc::is_topic ? unfit_for_topic(after_change(before, change->to).rules)
                                : code == errc::not_a_topic
                                    ? "The queue must remain a topic while it has subscriptions with a filter or from "
                                      "SNS. Delete them first, or keep topic = true."
@@ -175,7 +190,7 @@ http_response native_dialect::settings_shown(const http_request& request, const 
   if (const auto* reply = std::get_if<queue::settings_reply>(&outcome.what)) {
     if (reply->problem == errc::invalid_settings)
       return problem_response(request, invalid_together(made, reply->value));
-    if (const auto conflict = topic_conflict(reply->problem)) return problem_response(request, *conflict);
+    if (const auto conflict = topic_conflict(made, *reply)) return problem_response(request, *conflict);
     if (reply->problem != errc::ok)
       return problem_response(request, {problem_of(reply->problem), why(reply->problem), {}});
     value = &reply->value;

@@ -19,7 +19,25 @@ std::string subscription_arguments(const queue_ref& delivery_queue) {
   return fmt::format("{}/{} {}", delivery_queue.tenant, source, delivery_queue.queue.substr(source.size() + 1));
 }
 
+void add_stranded_findings(const survey& all, std::vector<finding>& findings) {
+  std::size_t found = 0;
+  for (const auto& queue : *all.queues) {
+    if (!queue.is_topic || queue.messages() == 0 || ++found > delivery_findings_max) continue;
+    const std::string name = queue.account + '/' + queue.queue;
+    findings.push_back(
+        {severity::warn, "subscriptions", name,
+         fmt::format("is a topic, but holds {} dead letters that no subscription gets", queue.messages()),
+         fmt::format("change the rule that sends them, then run burrow queue redrive {} --to QUEUE", name)});
+  }
+}
+
 } // namespace
+
+std::string stranded_note(const surveyed_queue& queue) {
+  if (!queue.is_topic || queue.messages() == 0) return {};
+  return "This topic holds dead letters of other queues, and no subscription gets them. Change the rule that sends "
+         "them, and redrive them to an ordinary queue.";
+}
 
 bool is_failing(const surveyed_queue& queue, instant now) {
   return queue.is_delivery_queue && queue.delivery.needs_attention(queue.messages(), now);
@@ -54,6 +72,7 @@ std::vector<finding> diagnose_deliveries(const survey& all) {
                             ? "fix the receiver or the URL, then run burrow subscription resume " + arguments
                             : "burrow subscription show " + arguments});
   }
+  add_stranded_findings(all, findings);
   return findings;
 }
 

@@ -1,4 +1,4 @@
-// How failing subscriptions appear in the admin API, in `doctor` and among the events.
+// How failing subscriptions and stranded messages appear in the admin API, in `doctor` and among the events.
 #pragma once
 
 #include "actors/membership/placement_actor.hpp"
@@ -19,6 +19,8 @@ struct surveyed_queue;
 [[nodiscard]] bool is_failing(const surveyed_queue& queue, instant now);
 /// As in "has been failing since ..., most recently with status 401".
 [[nodiscard]] std::string failure_text(const surveyed_queue& queue);
+/// For a topic that holds messages; otherwise empty.
+[[nodiscard]] std::string stranded_note(const surveyed_queue& queue);
 [[nodiscard]] std::vector<finding> diagnose_deliveries(const survey& all);
 
 /// Derives events from successive surveys, so every node has them, whichever one sends the requests. Thread-safe.

@@ -2,6 +2,7 @@
 
 #include "actors/gateway/access/gate.hpp"
 #include "node/admin/common/admin_json.hpp"
+#include "node/admin/queues/delivery_views.hpp"
 #include "node/admin/queues/discard_views.hpp"
 #include "node/admin/queues/queue_lists.hpp"
 #include "node/base/text.hpp"
@@ -159,8 +160,10 @@ queue_api::answer queue_api::history(std::string_view query, const viewer& of) {
   const auto seen = survey_.latest(); // somebody watches: the next points are to come soon
   json page = json_of(survey_.history().page(which, span, o_.clock().wall));
   // The series may have started after the last discard.
-  if (const auto* const q = seen && which ? seen->find(*which) : nullptr)
+  if (const auto* const q = seen && which ? seen->find(*which) : nullptr) {
     page["notes"] = discard_notes(q->discards, q->next_expiry, seen->at);
+    if (const auto note = stranded_note(*q); !note.empty()) page["notes"].push_back(note);
+  }
   return page;
 }
 

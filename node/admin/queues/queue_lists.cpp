@@ -78,6 +78,7 @@ json queue_json(const survey& all, const surveyed_queue& q) {
   if (q.is_topic) row["topic"] = true;
   put_discards(row, q.discards, q.next_expiry, all.at);
   if (is_failing(q, all.at)) row["notes"].push_back("The subscription " + failure_text(q) + '.');
+  if (const auto note = stranded_note(q); !note.empty()) row["notes"].push_back(note);
   return row;
 }
 

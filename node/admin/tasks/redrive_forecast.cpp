@@ -54,15 +54,23 @@ class forecaster {
       const auto to = destination_of(message, page.now);
       if (!to) continue;
       if (!message.name.empty()) names[*to].push_back(message.name);
-      const auto is_checked = request_.to ? queue::may_be_delivery_queue : queue::looks_like_delivery_queue;
-      if (!is_checked(to->first) || delivery_queues_.contains(to->first)) continue;
-      const auto exists = has_settings(source_.system, source_.shards, ref_of(*to), to->second);
-      if (!exists) return false;
-      delivery_queues_.emplace(to->first, *exists);
+      if (!obstacles_.contains(to->first) && !read_obstacle(*to)) return false;
     }
     for (const auto& [to, all] : names)
       for (std::size_t first = 0; first < all.size(); first += limits::move_batch_messages_max)
         if (!read_names(to, std::span(all).subspan(first))) return false;
+    return true;
+  }
+
+  bool read_obstacle(const destination& to) {
+    const auto settings = ask_one<queue::settings_answer>(source_.system, source_.shards,
+                                                          {to.second, {ref_of(to), queue::get_settings{}}});
+    if (!settings) return false;
+    const auto is_delivery_queue = request_.to ? queue::may_be_delivery_queue : queue::looks_like_delivery_queue;
+    std::string& obstacle = obstacles_[to.first];
+    if (settings->value.rules.is_topic()) obstacle = fmt::format("The queue {} is a topic", to.first);
+    if (is_delivery_queue(to.first) && settings->revision == 0)
+      obstacle = fmt::format("The subscription of the delivery queue {} was deleted", to.first);
     return true;
   }
 
@@ -91,11 +99,9 @@ class forecaster {
       ++result_.skipped;
       return false;
     }
-    if (const auto known = delivery_queues_.find(to->first); known != delivery_queues_.end() && !known->second) {
+    if (const std::string& obstacle = obstacles_.at(to->first); !obstacle.empty()) {
       ++result_.failed;
-      result_.error = fmt::format("The subscription of the delivery queue {} was deleted, so messages cannot return "
-                                  "to it. Redrive them to another queue.",
-                                  to->first);
+      result_.error = obstacle + ", so messages cannot return to it. Redrive them to another queue.";
       return false;
     }
     if (!message.name.empty()) taken_names_.emplace(to->first, message.name);
@@ -109,7 +115,7 @@ class forecaster {
   const bool is_fifo_;
   redrive_forecast result_;
   std::set<std::string> blocked_groups_;                      ///< one of their messages stays, so the later ones do too
-  std::map<std::string, bool> delivery_queues_;               ///< whether each exists
+  std::map<std::string, std::string> obstacles_;              ///< why a destination refuses; empty = it does not
   std::set<std::pair<std::string, std::string>> taken_names_; ///< queue and name
 };
 

@@ -103,6 +103,7 @@ class cluster_model {
     for (const auto& [name, entry] : schedules) {
       ++accounts_[account_part(name)].schedules;
       if (entry.at("message").contains("group")) grouped_schedules_.insert(name);
+      if (step_text(entry, "overlap") == "skip") skipping_schedules_.insert(name);
     }
   }
 
@@ -149,8 +150,12 @@ class cluster_model {
   }
 
   step_verdict check_topic(const std::string& name, const queue::queue_rules& wanted) {
-    if (wanted.is_topic() && wanted.partitions.value_or(1) > 1)
-      return refuse_step(exit_usage, "a topic cannot have partitions");
+    if (wanted.is_topic() &&
+        (wanted.partitions.value_or(1) > 1 || wanted.has_rate() || wanted.has_back_off() || wanted.dead_letter))
+      return refuse_step(exit_usage, "a topic cannot have partitions, a rate, a retry_delay or a dead-letter rule");
+    if (const auto skipping = skipping_schedules_.lower_bound(name + '/');
+        wanted.is_topic() && skipping != skipping_schedules_.end() && skipping->starts_with(name + '/'))
+      return refuse_step(exit_usage, "first change the schedule " + *skipping + ": a topic cannot skip overlaps");
     if (!wanted.is_topic() && rules_[name].is_topic()) {
       for (const auto& [subscription, source] : needing_topic_)
         if (source == name) return refuse_step(exit_usage, "it must remain a topic for subscription " + subscription);
@@ -229,6 +234,7 @@ class cluster_model {
     if (step.action == "delete") {
       --count;
       grouped_schedules_.erase(step.name);
+      skipping_schedules_.erase(step.name);
       return std::nullopt;
     }
     if (auto refusal = check_version(queue::version_schedules)) return refusal;
@@ -249,6 +255,8 @@ class cluster_model {
     const queue::schedule_message& message = parsed->message;
     queue::settings values;
     const queue::queue_rules& rules = values.rules = rules_[step.source];
+    if (parsed->skips_overlap && rules.is_topic())
+      return refuse_step(exit_usage, "a topic keeps no previous message, so overlap must be allow");
     const bool has_group = !message.attributes.group.empty();
     if (has_group && rules.partitions.value_or(1) > 1)
       return refuse_step(exit_usage, "a schedule of a partitioned queue cannot have a group");
@@ -284,7 +292,7 @@ class cluster_model {
   const definitions& current_;
   const apply_facts& facts_;
   subscription_rules subscription_rules_;
-  std::set<std::string> tenants_, certificates_, queues_, delivery_queues_, grouped_schedules_;
+  std::set<std::string> tenants_, certificates_, queues_, delivery_queues_, grouped_schedules_, skipping_schedules_;
   std::map<std::string, queue::queue_rules> rules_;  ///< by ACCOUNT/QUEUE
   std::map<std::string, std::size_t> subscriptions_; ///< by source
   std::map<std::string, std::string> needing_topic_; ///< the source of each subscription that needs a topic

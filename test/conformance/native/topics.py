@@ -41,6 +41,19 @@ def routing(t):
     eq(totals(t), {'published': 5, 'filtered': 4, 'dropped': 0})
 
 
+@check('a copy keeps its priority, and a delay that is longer than any ttl')
+def attributes(t):
+    make_topic(t)
+    targets = [f'target{n}' for n in range(4)]  # on several shards
+    for target in targets:
+        subscribe(t, queue=target)
+    publish(t, {'body': 'late', 'hide': 30 * 86400}, {'body': 'urgent', 'priority': 2})
+    for target in targets:
+        late, urgent = arrived(t, target, 2)
+        eq(urgent['priority'], 2)
+        that(late['ttl'] > late['hide'] > 29 * 86400, late)
+
+
 @check('a changed filter applies to the next insert')
 def changes(t):
     make_topic(t)
@@ -77,7 +90,12 @@ def refusals(t):
     want(t.call('PATCH', settings, {'topic': True}), 400, 'invalid-settings')
     want(t.delete(t.q + '/m'), 204)
     make_topic(t)
-    want(t.call('PATCH', settings, {'partitions': 2}), 400, 'invalid-settings')
+    for name, value, word in (('partitions', 2, 'partitions'), ('rate', 5, 'rate'), ('retry_delay', 5, 'retry_delay'),
+                              ('dead_letter', {'queue': 'dead', 'max_claims': 1}, 'dead-letter')):
+        answer = want(t.call('PATCH', settings, {name: value}), 400, 'invalid-settings')
+        that(word in answer.json()['detail'], answer.body)
+    skipping = {'every': 3600, 'overlap': 'skip', 'message': {'body': 'x'}}
+    want(t.call('PUT', t.q + '/~schedules/s', skipping), 400, 'invalid-parameter')
     for query in ('hide=30', 'hide=30&wait=20'):
         want(t.post(f'{t.q}?{query}'), 400, 'invalid-parameter')
     want(t.post(t.q + '/~raw?copies=false', b'x'), 400, 'invalid-parameter')

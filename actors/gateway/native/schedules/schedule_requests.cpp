@@ -24,6 +24,8 @@ problem schedule_refusal(errc code) {
   switch (code) {
   case errc::partitioned:
     return {problem_type::invalid_parameter, "A schedule of a partitioned queue cannot have a `group`.", {}};
+  case errc::is_topic:
+    return {problem_type::invalid_parameter, "A topic keeps no previous message, so `overlap` must be allow.", {}};
   case errc::group_required:
     return {problem_type::invalid_parameter, "This is a FIFO queue, so the message needs a `group`.", {}};
   case errc::invalid_parameter:

@@ -33,7 +33,7 @@ class queue_entry {
     const bool has_limits = queue_.record.has_settings() && audience() == nullptr;
     if (const errc problem = has_limits ? make_room() : errc::ok; problem != errc::ok) return problem;
     std::uint8_t& priority = in_.item.attributes.priority;
-    if (obeys(arrival_rule::priorities)) priority = std::min(priority, rules().priority_max());
+    if (obeys(arrival_rule::priorities) && audience() == nullptr) priority = std::min(priority, rules().priority_max());
     apply_delay();
     if (const topic_audience* const listed = audience()) {
       publish(txn_, queue_, recipients_, listed->subscriptions.size(), in_.item);

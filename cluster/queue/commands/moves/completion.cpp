@@ -19,8 +19,10 @@ namespace {
 void take_back(work& txn, queue_state& source, const leaving_message& refused) {
   message item = refused.as_returned();
   const bool is_copy = refused.is_copy();
-  // A redriven message that left a delivery queue before version_arrivals has no place on this shard.
-  if (refused.original.place == place{} && item.id.shard() != txn.shard() && is_copy) item.place = {txn.number()};
+  // A redriven message that left a delivery queue before version_arrivals has no place on this shard. Nor has one that
+  // a task moved before version_topics.
+  if (refused.original.place == place{} && (refused.task != 0 || (item.id.shard() != txn.shard() && is_copy)))
+    item.place = {txn.number()};
   if (item.place < source.record.incarnation.purged) return txn.body_gone(item.body);
   const instant due = is_copy && !item.claimed ? item.hidden_until : no_instant;
   item.hidden_until = item.rerun_at = no_instant;
@@ -107,7 +109,7 @@ done_reply run(work& txn, const left& command) {
     }
     queue_state& source = txn.open(leaving->from);
     if (!txn.ok()) return out;
-    const bool is_refused = (leaving->moved.needs_queue || leaving->is_copy()) &&
+    const bool is_refused = (leaving->moved.needs_queue || leaving->is_copy() || leaving->task != 0) &&
                             std::ranges::find(command.refused, number) != command.refused.end();
     end_move(txn, source, *leaving, is_refused);
     if (leaving->task == 0) continue;

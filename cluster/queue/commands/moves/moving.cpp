@@ -161,7 +161,8 @@ std::optional<move_key> move_on(work& txn, queue_state& source, const held& load
                                 const move_route& route, task_id task) {
   if (route.shard != txn.shard()) {
     remove_message(txn, source, loaded, removal_reason::moved);
-    const message* const original = moved.needs_queue ? &loaded.item() : nullptr;
+    const bool may_return = moved.needs_queue || (task.value != 0 && txn.version() >= version_topics);
+    const message* const original = may_return ? &loaded.item() : nullptr;
     return depart(txn, source, std::move(moved), original, route, task);
   }
   queue_state& target = txn.open(moved.to);

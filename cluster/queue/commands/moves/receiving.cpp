@@ -25,6 +25,7 @@ reception repeat_reception(std::string_view stored) {
 /// If the sender has a later layout than this shard, it has checked already that the queue exists.
 bool refuse_if_missing(work& txn, const queue_state& target, const moved_message& item, arrival_kind kind) {
   if (item.route.revision > target.record.partition.layout.revision) return false;
+  if (kind == arrival_kind::redrive && target.record.rules.is_topic()) return true;
   return (item.needs_queue && !target.record.is_existing_queue()) || refuse_copy(txn, target, kind);
 }
 

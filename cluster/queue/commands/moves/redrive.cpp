@@ -136,7 +136,7 @@ bool step_one(work& w, queue_state& q, task_record& t, const held& h, const std:
                                      ? w.version() >= version_checks_named_target && may_be_delivery_queue(v.to.queue)
                                      : w.version() >= version_subscriptions && looks_like_delivery_queue(v.to.queue);
   const bool needs_queue = t.needs_queue || is_delivery_queue;
-  if (needs_queue && !far && !w.open(v.to).record.is_existing_queue()) {
+  if (!far && (needs_queue ? !w.open(v.to).record.is_existing_queue() : w.open(v.to).record.rules.is_topic())) {
     ++t.view.failed;
     t.lacks_queue = true;
     return w.ok();

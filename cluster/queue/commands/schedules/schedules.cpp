@@ -120,6 +120,7 @@ errc check_schedule_message(work& txn, const queue_state& queue, const change_sc
   if (record.partition.layout.ending) return errc::busy;
   if (record.fanout.is_delivery || record.partition.index != 0) return errc::invalid_parameter;
   if (!record.has_settings() && is_former_delivery_queue(txn, queue)) return errc::invalid_parameter;
+  if (command.skips_overlap && record.rules.is_topic()) return errc::is_topic;
   const bool has_group = !message.attributes.group.empty();
   if (has_group && record.partition.layout.is_partitioned()) return errc::partitioned;
   if (!has_group && requires_scheduled_group(queue)) return errc::group_required;

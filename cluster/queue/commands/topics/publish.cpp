@@ -1,5 +1,6 @@
 #include "cluster/queue/commands/topics/publish.hpp"
 
+#include "cluster/queue/commands/schedules/schedules.hpp"
 #include "cluster/queue/commands/subscriptions/copies.hpp"
 #include "cluster/queue/commands/subscriptions/views.hpp"
 #include "cluster/queue/records/shared_bodies.hpp"
@@ -10,6 +11,16 @@
 namespace burrow::queue {
 
 static_assert(subscriptions_per_queue_max <= 64, "insert_item::recipients has a bit for each");
+
+namespace {
+
+/// Such a schedule looks for its previous message in the queue. Check txn.ok().
+bool has_skipping_schedule(work& txn, const queue_state& queue) {
+  static_assert(schedules_per_queue_max <= schedules_page_max);
+  return std::ranges::any_of(read_schedules(txn, queue, {}).items, &schedule::skips_overlap);
+}
+
+} // namespace
 
 errc check_audience(const queue_record& queue, const insert& command) {
   if (command.items.empty()) return errc::ok;
@@ -72,10 +83,12 @@ void publish(work& txn, queue_state& topic, const std::vector<topic_recipient>& 
 errc check_topic_change(work& txn, const queue_state& queue, const configure& command, const queue_rules& next) {
   const queue_record& record = queue.record;
   if (next.is_topic()) {
-    if (next.partitions) return errc::is_topic;
+    // The last three act on takes, but a user would expect them to act on deliveries.
+    if (next.partitions || next.has_rate() || next.has_back_off() || next.dead_letter) return errc::is_topic;
+    if (record.rules.is_topic()) return errc::ok;
     // A message that is moving comes back if its target refuses it.
-    const bool is_empty = !queue.exists() && record.moves.moving == 0;
-    return is_empty || record.rules.is_topic() ? errc::ok : errc::queue_not_empty;
+    if (queue.exists() || record.moves.moving > 0) return errc::queue_not_empty;
+    return has_skipping_schedule(txn, queue) ? errc::is_topic : errc::ok;
   }
   if (!record.rules.is_topic() || command.deletes_queue) return errc::ok;
   const auto needs_topic = [](const stored_subscription& one) { return one.record.options.needs_topic(); };

@@ -156,6 +156,37 @@ TEST_CASE_FIXTURE(topics_fixture, "topics: copies wait while their target is a t
   CHECK(on(where).list_of("target").size() == 1);
 }
 
+TEST_CASE_FIXTURE(topics_fixture, "topics: a redrive into a topic fails, and keeps its messages") {
+  shard_id where = topic_shard;
+  SUBCASE("on the same shard") {}
+  SUBCASE("on another shard") { where = other_shard; }
+  run_one<queue::settings_reply>(topic_setting(false));
+  put(items(1));
+  const queue::message before = list_of(ref.queue).at(0);
+  const auto task = redrive_to("target", where).task.id;
+  on(where).run_in<queue::settings_reply>("target", topic_setting(true));
+  pass(1s);
+  run_one<queue::task_reply>(queue::redrive_step{task, ~std::uint64_t{0}, {}});
+  deliver();
+  CHECK(on(where).list_of("target").empty());
+  CHECK(list_of(ref.queue) == std::vector{before});
+  const auto ended = run_one<queue::task_reply>(queue::cancel_task{task}).task;
+  CHECK(ended.state == queue::task_state::failed);
+  CHECK(ended.moved == 0);
+}
+
+TEST_CASE_FIXTURE(topics_fixture, "topics: a schedule cannot skip overlaps, whichever comes first") {
+  queue::change_schedule skipping{.run = {.name = "tick"}, .timing = {.every_s = 10}, .message = {.body = "body"}};
+  skipping.skips_overlap = true;
+  CHECK(run_one<queue::done_reply>(skipping).problem == errc::is_topic);
+  run_one<queue::settings_reply>(topic_setting(false));
+  CHECK(run_one<queue::done_reply>(skipping).problem == errc::ok);
+  CHECK(run_one<queue::settings_reply>(topic_setting(true)).problem == errc::is_topic);
+  skipping.skips_overlap = false;
+  CHECK(run_one<queue::done_reply>(skipping).problem == errc::ok);
+  CHECK(run_one<queue::settings_reply>(topic_setting(true)).problem == errc::ok);
+}
+
 TEST_CASE_FIXTURE(topics_fixture, "topics: what a topic or an ordinary queue refuses") {
   CHECK(claim(1, 30s).problem == errc::is_topic);
   CHECK(take_away(1).problem == errc::is_topic);
