@@ -133,6 +133,9 @@ def definitions(source):
         done = apply(target, page)
         check('the YAML of the manual is applied', done.returncode == 0 and shown(target, 'shop/reports/weekly')['next'], done)
         fails(checks, 'a wrong expression is refused', apply(target, page.replace('0 6', '0 66')), 2, 'position 3')
+        never_runs = {'burrow_definitions': 1, 'queues': [{'queue': 'new/q', 'settings': {'durability': 'memory'}}],
+                      'schedules': [{'queue': 'new/q', 'name': 's', 'every': 60, 'message': {'persistent': True}}]}
+        fails(checks, 'so is a message that the queue would refuse', apply(target, never_runs, '--dry-run'), 5, 'persistent')
         done = apply(target, empty, '--prune')
         check('--prune deletes them', done.returncode == 0 and output(target, 'schedule', 'list') == [], done)
 

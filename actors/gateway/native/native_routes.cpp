@@ -196,8 +196,9 @@ constexpr problem_type for_subscription_change[] = {
     invalid_name,        invalid_parameter, invalid_json, unsupported_media_type, subscription_not_found,
     subscription_exists, quota_exceeded,    no_space,     dead_letter_loop};
 constexpr problem_type for_schedule[] = {invalid_name, invalid_parameter, schedule_not_found};
-constexpr problem_type for_schedule_set[] = {invalid_name,   invalid_parameter,      invalid_json,   ttl_too_long,
-                                             body_too_large, unsupported_media_type, quota_exceeded, no_space};
+constexpr problem_type for_schedule_set[] = {invalid_name,   invalid_parameter, invalid_json,
+                                             ttl_too_long,   body_too_large,    unsupported_media_type,
+                                             quota_exceeded, no_space,          durability_unavailable};
 constexpr problem_type for_schedule_pause[] = {invalid_name, invalid_parameter, invalid_json, unsupported_media_type,
                                                schedule_not_found};
 constexpr problem_type for_document[] = {invalid_parameter};

@@ -266,6 +266,8 @@ class cluster_model {
     if ((rules.max_body && message.body.size() - message.attributes.trailer_bytes > *rules.max_body) ||
         (message.ttl_s && rules.too_long(std::chrono::seconds(*message.ttl_s))))
       return refuse_step(exit_usage, "the message exceeds the queue's max_body or max_ttl");
+    if (rules.durability == queue::durability_level::memory && message.attributes.persistent.value_or(false))
+      return refuse_step(exit_refused, "the queue has the durability memory, so the message cannot be persistent");
     return std::nullopt;
   }
 

@@ -118,8 +118,12 @@ def queue_rules(t):
     want(put(t), 200)
     want(t.call('PATCH', t.q + '/~settings', {'partitions': 2, 'max_body': 1024, 'max_ttl': 600}), 200)
     refused(put(t, message=grouped), 'partitioned')
-    want(put(t, message={'body': 'x' * 1025}), 413, 'body-too-large')
-    want(put(t, message={'ttl': 601}), 400, 'ttl-too-long')
+    want(t.call('PATCH', t.q + '/~settings', {'durability': 'memory'}), 200)
+    for message, status, slug, setting in (({'body': 'x' * 1025}, 413, 'body-too-large', 'max_body'),
+                                           ({'ttl': 601}, 400, 'ttl-too-long', 'max_ttl'),
+                                           ({'persistent': True}, 409, 'durability-unavailable', 'memory')):
+        detail = want(put(t, message=message), status, slug).json()['detail']
+        that(setting in detail, detail)
     want(t.delete(t.q + '/~settings?purge=true'), 204)
     eq(names(t), [])
     fifo = t.a + '/q.fifo'

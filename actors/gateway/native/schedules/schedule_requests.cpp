@@ -30,6 +30,13 @@ problem schedule_refusal(errc code) {
     return {problem_type::invalid_parameter, "This is a FIFO queue, so the message needs a `group`.", {}};
   case errc::invalid_parameter:
     return {problem_type::invalid_parameter, "A delivery queue cannot have schedules. Use its source queue.", {}};
+  case errc::body_too_large:
+    return {problem_type::body_too_large, "The message's body is larger than the queue's max_body.", {}};
+  case errc::ttl_too_long: return {problem_type::ttl_too_long, "The message's `ttl` exceeds the queue's max_ttl.", {}};
+  case errc::durability_unavailable:
+    return {problem_type::durability_unavailable,
+            "The queue has the durability memory, so the message cannot be `persistent`.",
+            {}};
   case errc::quota_exceeded:
     return {problem_type::quota_exceeded,
             "The account has reached its limit of schedules, queues or stored bytes (see ~limits), or the queue has "

@@ -124,6 +124,8 @@ errc check_schedule_message(work& txn, const queue_state& queue, const change_sc
   const bool has_group = !message.attributes.group.empty();
   if (has_group && record.partition.layout.is_partitioned()) return errc::partitioned;
   if (!has_group && requires_scheduled_group(queue)) return errc::group_required;
+  if (record.rules.durability == durability_level::memory && message.attributes.persistent.value_or(false))
+    return errc::durability_unavailable;
   const std::uint32_t body_max = record.rules.max_body.value_or(command.fallback.body_bytes_max);
   if (body_max > 0 && message.body.size() - message.attributes.trailer_bytes > body_max) return errc::body_too_large;
   return message.ttl_s && record.rules.too_long(std::chrono::seconds(*message.ttl_s)) ? errc::ttl_too_long : errc::ok;
