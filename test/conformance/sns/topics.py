@@ -164,7 +164,7 @@ def a_native_queue_with_the_name_of_a_topic_is_left_alone(sns):
         sns.call('DeleteTopic', TopicArn=topic)
         that({'TopicArn': topic} not in sum(sns.pages('ListTopics', 'Topics'), []), 'it is not listed')
         that(sns.native('PUT', path + '/~settings', {'max_messages': 5}).status < 300, 'settings')
-    eq(sns.native('GET', path + '/m').body, b'mine')
+    eq(sns.native('GET', path + '/m').json()['body'], 'mine')
 
 
 @rule
