@@ -35,6 +35,7 @@ def enter_isolated_network():
 
 def run(sns, *command, directory=None, seconds=120, **environment):
     """Returns the standard output."""
+    sns.client.close()  # the node would close it while the program runs
     inherited = {name: value for name, value in os.environ.items() if not re.search('^(AWS|TF)_|_PROXY$', name.upper())}
     done = subprocess.run(command, cwd=directory, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=seconds,
                           env={**inherited, **credentials(), 'AWS_ENDPOINT_URL': sns.endpoint, **environment})

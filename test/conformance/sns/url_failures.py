@@ -64,7 +64,7 @@ def a_restored_url_stays_confirmed_and_names_its_new_account(_):
         eq(sns.native('PATCH', path, {'paused': True}).status, 200)
         published = sns.publish(hook.topic)
         backup = os.path.join(scratch, 'backup')
-        for words in ('backup', 'create', backup), ('restore', '--from', backup, '--tenant', 'default', '--as', 'copy', '--yes'):
+        for words in ('backup', 'create', backup, '--incremental'), ('restore', '--from', backup, '--tenant', 'default', '--as', 'copy', '--yes'):
             done = cli(node, *words)
             eq(done.returncode, 0, done.stderr)
         operator = PlainClient(node.admin, token=node.keys and node.keys.token(''))
