@@ -71,6 +71,14 @@ def a_fifo_queue_does_not_deduplicate_copies(sns):
 
 
 @rule
+def dead_letters_of_a_fifo_topic_keep_their_ids_and_order(sns):
+    topic, dead = sns.topic('.fifo'), sns.new_queue('-dead.fifo')
+    sns.subscribe(topic, sns.name + '-missing.fifo', RawMessageDelivery='true', RedrivePolicy=redrive_policy(sns, dead))
+    sns.call('PublishBatch', TopicArn=topic, PublishBatchRequestEntries=entries(*({'Message': n, **ids('g', n)} for n in 'abcde')))
+    eq([(one['Body'], *map(one['Attributes'].get, ids('', ''))) for one in sns.take(dead, 5)], [(n, 'g', n) for n in 'abcde'])
+
+
+@rule
 def fifo_rules_refuse_the_whole_request(sns):
     topic = sns.topic('.fifo')
     queue = sns.raw_subscriber(topic, '.fifo')

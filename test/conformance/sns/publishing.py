@@ -157,11 +157,14 @@ def a_batch_reports_each_entry(sns):
 
 
 @rule
-def a_copy_gets_the_delay_of_its_queue_and_keeps_its_group(sns):
+def a_copy_gets_the_delay_and_retention_of_its_queue_and_keeps_its_group(sns):
     topic, delayed = sns.topic(), sns.new_queue('-delayed', DelaySeconds='900')
     sns.subscribe(topic, delayed)
-    fair = sns.subscriber(topic)
+    fair = sns.new_queue(MessageRetentionPeriod='1209600')
+    sns.subscribe(topic, fair)
     sns.publish(topic, MessageGroupId='customer')
+    sns.until(lambda: sns.counts(fair)[0] == 1, 30, 'the copy')
+    that(sns.native('GET', fair).json()[0]['ttl'] > 1_200_000, 'the retention of the queue')
     eq(sns.take(fair)[0]['Attributes']['MessageGroupId'], 'customer')
     sns.until(lambda: sns.counts(delayed) == (0, 0, 1), 30, 'a delayed copy')
 
@@ -173,7 +176,9 @@ def a_copy_for_a_missing_queue_is_a_dead_letter_or_is_dropped(sns):
     sns.subscribe(topic, sns.name + '-later', RawMessageDelivery='true')
     sns.json('DeleteQueue', QueueUrl=deleted)
     published = sns.publish(topic, 'early')
-    eq(sns.envelope(dead)['MessageId'], published['MessageId'])
+    letter, = sns.take(dead)
+    eq(json.loads(letter['Body'])['MessageId'], published['MessageId'])
+    eq((letter['Attributes']['ApproximateReceiveCount'], letter['Attributes'].get('DeadLetterQueueSourceArn')), ('1', None))
     sns.until(lambda: sns.native('GET', f'{sns.name}:topic/~stats').json()['topic']['dropped'] == 1, 30, 'a counted drop')
     for queue in (deleted, sns.name + '-later'):
         eq(sns.native('GET', queue).status, 404, queue)

@@ -320,7 +320,10 @@ class receive_messages final : public message_conversation {
     add("SenderId", m.attributes.sender.empty() ? by_.names.account : m.attributes.sender);
     add("SentTimestamp", std::to_string(m.created.ms));
     // A dead letter goes on counting where its queue left off.
-    add("ApproximateReceiveCount", std::to_string(m.dead_letter ? m.claims_total : m.claims));
+    // The dead letter of a topic's subscription has never been in another SQS queue.
+    const bool has_source =
+        m.dead_letter && !(m.attributes.topic && queue::looks_like_delivery_queue(m.dead_letter->queue));
+    add("ApproximateReceiveCount", std::to_string(has_source ? m.claims_total : m.claims));
     add("ApproximateFirstReceiveTimestamp", std::to_string((m.first_claimed == no_instant ? now : m.first_claimed).ms));
     add("AWSTraceHeader", trace);
     const bool is_from_fifo_topic = m.attributes.topic && m.attributes.topic->has(queue::topic_flag::sequenced);
@@ -329,7 +332,7 @@ class receive_messages final : public message_conversation {
       add("MessageDeduplicationId", m.attributes.producer);
       add("SequenceNumber", aws::sequence_number(m.place));
     }
-    if (m.dead_letter) add("DeadLetterQueueSourceArn", by_.names.arn_of(m.dead_letter->queue));
+    if (has_source) add("DeadLetterQueueSourceArn", by_.names.arn_of(m.dead_letter->queue));
     return out;
   }
 
