@@ -1,7 +1,10 @@
 #include "actors/transport/outbound/http_pool.hpp"
 
 #include "actors/transport/outbound/curl_request.hpp"
+#include "actors/transport/outbound/trusted_cas.hpp"
 #include "actors/transport/tls/certificate_reload.hpp"
+
+#include <spdlog/spdlog.h>
 
 #include <netdb.h>
 #include <sys/socket.h>
@@ -45,11 +48,13 @@ class outbound_transfer {
 #if LIBCURL_VERSION_NUM >= 0x075700
     curl_.set(CURLOPT_CA_CACHE_TIMEOUT, std::min<long>(seconds, libcurl_cache_lifetime.count())); // 0: no cache
 #endif
-    if (!request_.url.starts_with("https:")) return;
+    if (!uses_tls()) return;
     curl_.set(CURLOPT_MAXLIFETIME_CONN, seconds); // 0: no limit
     curl_.set(CURLOPT_FRESH_CONNECT, seconds == 0 ? 1L : 0L);
   }
 
+  [[nodiscard]] bool uses_tls() const { return curl_strnequal(request_.url.c_str(), "https:", 6) != 0; }
+  [[nodiscard]] curl_request& curl() { return curl_; }
   [[nodiscard]] CURL* handle() const { return curl_.handle(); }
   /// Anything but CURLE_OK: the transfer cannot start.
   [[nodiscard]] CURLcode setup() const {
@@ -117,6 +122,8 @@ class outbound_transfer {
     switch (code) {
     case CURLE_OPERATION_TIMEDOUT:
       return {errc::timed_out, "no response within " + std::to_string(request_.timeout.count()) + " ms"};
+    case CURLE_SSL_CACERT_BADFILE: // libcurl's text has the path
+      return {errc::unavailable, "the server cannot read its file of trusted CAs"};
     case CURLE_WRITE_ERROR: return {errc::too_large, "the response is too large"};
     case CURLE_BAD_FUNCTION_ARGUMENT: return {errc::malformed, "a request header contains a line break"};
     default: return {errc::unavailable, curl_.describe(code)};
@@ -137,6 +144,7 @@ class curl_http_pool final : public http_pool {
       : options_(std::move(options))
       , multi_(std::move(multi))
       , ca_reload_({ca_bundle_of(options_) != nullptr ? ca_bundle_of(options_) : ""})
+      , cas_(options_.ca_file)
       , thread_([this] { run(); }) {}
   ~curl_http_pool() override { join(); }
 
@@ -201,10 +209,17 @@ class curl_http_pool final : public http_pool {
   /// libcurl cannot be told to read the CAs again, but it can be told how old its copy may be.
   void apply_ca_reload(outbound_transfer& transfer) {
     const auto now = clock::now();
-    if (ca_reload_.is_requested() || now >= next_ca_check_) {
+    // A valid file is checked before each use, because that costs only a stat().
+    if (ca_reload_.is_requested() || now >= next_ca_check_ || (cas_.is_valid() && transfer.uses_tls())) {
       next_ca_check_ = now + std::chrono::seconds(1);
-      if (ca_reload_.poll([] { return result<void>{}; })) ca_changed_ = now;
+      const auto reloaded = ca_reload_.poll([this] { return cas_.reload(); });
+      if (reloaded && *reloaded)
+        ca_changed_ = now;
+      else if (reloaded)
+        spdlog::error("cannot reload the CAs for https:// requests, so the previous ones stay in use: {}",
+                      reloaded->error().context);
     }
+    if (transfer.uses_tls()) cas_.replace_if_invalid(transfer.curl());
     if (ca_changed_) transfer.distrust_older_than(std::chrono::floor<std::chrono::seconds>(now - *ca_changed_));
   }
 
@@ -225,6 +240,7 @@ class curl_http_pool final : public http_pool {
   const http_pool_options options_;
   const curl_multi_ptr multi_;
   certificate_reload ca_reload_;
+  trusted_cas cas_;
   clock::time_point next_ca_check_;
   std::optional<clock::time_point> ca_changed_;
   std::map<CURL*, std::unique_ptr<outbound_transfer>> transfers_; ///< only the pool's thread uses it
