@@ -76,9 +76,8 @@ std::vector<finding> tenants_missing(const admin_context& admin) {
   return admin.facts.identities->read([&](const auto& all) { return without_tenant(all, accounts); });
 }
 
-/// Skipped while something is bad: the survey would wait for shards that do not respond, and delay that report.
+/// The survey waits at most two seconds, and keeps its last figures for a shard that does not respond.
 void add_partition_findings(const admin_context& admin, std::vector<finding>& findings) {
-  if (std::ranges::count(findings, severity::bad, &finding::how) > 0) return;
   const auto seen = admin.queues->latest_survey();
   if (!seen) return;
   std::ranges::move(diagnose_deliveries(*seen), std::back_inserter(findings));
