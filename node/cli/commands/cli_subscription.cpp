@@ -196,6 +196,7 @@ int create_subscription(const cli_context& context) {
                            "request-timeout", "send-attributes"})
     if (context.has(flag) && context.has("queue"))
       return cli_error(exit_usage, fmt::format("--{} needs --url; it does not apply to a queue", flag));
+  if (context.has("rate-period") && !context.has("rate")) return cli_error(exit_usage, "--rate-period needs --rate");
   // The file may hold the only copy of another subscription's secret.
   if (std::error_code ignored; context.has("out") && std::filesystem::exists(context.option("out"), ignored))
     return cli_error(exit_refused, fmt::format("--out: {} exists; choose a new file", context.option("out")));
@@ -254,7 +255,12 @@ int set_all_paused(const cli_context& context, bool paused) {
   if (!client) return code;
   auto all = subscriptions_in_scope(context, *client, code);
   if (!all) return code;
-  std::erase_if(*all, [&](const cli_json& one) { return one.at("paused") == paused; });
+  const auto unchanged = std::erase_if(*all, [&](const cli_json& one) { return one.at("paused") == paused; });
+  if (all->empty() && unchanged > 0 && context.output == output_format::table) {
+    if (!context.quiet)
+      fmt::print(stderr, "{}\n", paused ? "all subscriptions are already paused" : "no subscription is paused");
+    return exit_done;
+  }
   const auto question =
       fmt::format("This {} {}.", paused ? "pauses" : "resumes", human_count(all->size(), "subscription"));
   if (!all->empty() && !cli_confirm(context, question)) return exit_refused;
