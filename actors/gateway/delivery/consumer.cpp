@@ -21,6 +21,8 @@ constexpr duration responsive_for{1'000};
 constexpr duration retries_pause{100};
 /// After a Retry-After requests go one at a time, and one more for each this many deliveries.
 constexpr std::size_t deliveries_per_request = 4;
+/// With such a concurrency, a lane is slowed down only after several rounds of timeouts.
+constexpr std::size_t few_requests = 4;
 /// No notice announces the end of a delay, so the consumer looks for it.
 constexpr duration look_soon{1'000}, look_delay_min{10}, look_delay_max{60'000};
 
@@ -148,8 +150,11 @@ std::optional<take_range> consumer::next_range(duration now) const {
       has_retries_ && now >= std::max(take_retries_at_, lanes_.not_before(lane::retries)) && room(lane::retries) > 0;
   if (wants_retries && (!wants_fresh || !turn_.took_retries)) return take_range::retries;
   if (!wants_fresh) return std::nullopt;
-  // The receiver may accept the newest message even though a long backlog before it fails.
-  return lanes_.is_slowed(lane::fresh) && !turn_.took_newest ? take_range::newest : take_range::fresh;
+  // The receiver may accept the newest message even though a long backlog before it fails. With a rate or few requests,
+  // the failures that slow the lane down would take too long.
+  const bool is_limited = to_->view.rate > 0 || to_->controls().concurrency <= few_requests;
+  const bool alternates = lanes_.is_slowed(lane::fresh) || (is_limited && log_.has_failures());
+  return alternates && !turn_.took_newest ? take_range::newest : take_range::fresh;
 }
 
 bool consumer::can_take(duration now) const {
