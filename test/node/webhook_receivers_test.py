@@ -105,6 +105,69 @@ def backlog_limit(node, receiver):
     checks.check('the newest stay', sorted(int(r.body) for r in kept.wait(5)) == list(range(45, 50)))
 
 
+def backlog_limit_in_flight(node, receiver):
+    released = threading.Event()
+    hook = Hook(node, receiver, 'busy', lambda _: released.wait(120) * 0 + 204, max_backlog=2, concurrency=2, timeout=120)
+    hook.send(2)
+    hook.wait(2)
+    hook.send(3)
+    released.set()
+    hook.wait_until_empty()
+    counts = len(hook.requests()), delivery_stats(hook)['discarded']['dropped']
+    checks.check('a copy is delivered or dropped, but not both', counts == (4, 1), counts)
+
+
+def redrive_to_full_backlog(node, receiver):
+    """The six dead-letter queues lie on several shards, so that both local and remote moves occur."""
+    for n in range(6):
+        dead = f'refill/dead{n}'
+        hook = Hook(node, receiver, f'refill{n}', account='refill', source='refill', paused=True, max_backlog=3, dead_letter=f'dead{n}')
+        hook.send(5)
+        wait(lambda: stored(node, dead) == 2, 'the dead letters')
+        kept = [message['id'] for message in call(node, 'GET', f'refill/{hook.show()["delivery_queue"]}?detail=all')]
+        done = cli(node, 'queue', 'redrive', dead, '--wait', *(['--to', hook.show()['delivery_queue']] if n % 2 else []))
+        checks.check('a redrive to a full backlog fails', done.returncode == 1 and 'max_backlog' in done.stderr, done)
+        call(node, 'PATCH', hook.resource, {'max_backlog': 5})
+        cli(node, 'queue', 'redrive', dead, '--wait').check_returncode()
+        after = [message['id'] for message in call(node, 'GET', f'refill/{hook.show()["delivery_queue"]}?detail=all')]
+        checks.check('and has displaced nothing', after[:3] == kept and len(after) == 5, after)
+        call(node, 'DELETE', hook.resource)
+
+
+def moved_receiver(node, receiver):
+    for name, fields in ('moved', {}), ('held', {'paused': True}):
+        hook = Hook(node, receiver, name, 410)
+        hook.send()
+        wait(lambda: hook.show()['paused'], 'the pause')
+        checks.check('other changes keep the pause of a 410', call(node, 'PATCH', hook.resource, {'headers': {'A': 'b'}})['paused'])
+        shown = call(node, 'PATCH', hook.resource, {'url': receiver.url(f'/{name}-here'), **fields})
+        checks.check(f'{name}: a new URL ends it, unless the request asks for a pause', shown['paused'] == bool(fields), shown)
+    receiver.wait(1, '/moved-here')
+    checks.check('a new URL does not end the pause of a user', call(node, 'PATCH', hook.resource, {'url': receiver.url('/other')})['paused'])
+
+
+def newest_after_failure(node, receiver):
+    for name, fields in ('single', {'concurrency': 1}), ('metered', {'rate': 20}):
+        hook = Hook(node, receiver, name, lambda r: 204 if b'good' in r.body else 400, paused=True, **fields)
+        hook.send(100)
+        call(node, 'POST', hook.source + '/~messages', {'messages': [{'body': 'good'}]})
+        call(node, 'PATCH', hook.resource, {'paused': False})
+        wait(lambda: any(b'good' in r.body for r in hook.requests()), 'the good message')
+        position = [b'good' in r.body for r in hook.requests()].index(True)
+        checks.check(f'{name}: the newest message does not wait for 100 that fail', position < 50, position)
+        call(node, 'DELETE', hook.resource)
+
+
+def command_mistakes(node, _receiver):
+    done = cli(node, 'subscription', 'create', 'shop/idle', '--queue', 'b', '--rate-period', '1m')
+    checks.check('a period needs a rate', done.returncode == 2 and 'needs --rate' in done.stderr, done)
+    call(node, 'POST', 'shop/idle/~subscriptions', {'queue': 'unused'})
+    done = cli(node, 'subscription', 'resume', 'shop/idle', '--all')
+    checks.check('resume --all says why it did nothing', 'no subscription is paused' in done.stderr, done)
+    result, = call(node, 'POST', 'shop/idle/~messages', {'messages': [{'body': 1, 'meta': {'a': 'b\r\nC: d'}}]})['results']
+    checks.check('a line break in metadata is named', 'line break' in result['problem']['detail'], result)
+
+
 def follows_settings(node, receiver):
     hook = Hook(node, receiver, 'follows', paused=True)
     hook.send(20, group='g')
@@ -190,6 +253,8 @@ def one_node():
         node.start()
         for case in partly_broken, failing_and_repaired, early_retries, backlog_limit, follows_settings, dead_letter_hook, limits, definitions:
             case(node, receiver)
+        for case in backlog_limit_in_flight, redrive_to_full_backlog, moved_receiver, newest_after_failure, command_mistakes:
+            case(node, receiver)
         message_headers(node, receiver, port)
 
 
@@ -234,6 +299,32 @@ def proxy_and_ca():
             proxy.shutdown()
     done = run(BINARY, 'config', 'show', env={'BURROW_WEBHOOKS_PROXY': 'proxy:3128'})
     checks.check('a wrong webhooks.proxy is named', done.returncode != 0 and 'webhooks.proxy' in done.stderr, done.stderr)
+
+
+def damaged_ca():
+    with tempfile.TemporaryDirectory() as scratch:
+        run(BINARY, 'cert', 'server', '127.0.0.1', '--out', scratch, check=True)
+        bundle = Path(scratch, 'http-ca.pem')
+        valid = bundle.read_text()
+        bundle.write_text('junk')
+        with Receiver(scratch) as receiver, Node(arguments=[*ALLOW_RECEIVER, '--webhooks-ca', str(bundle)]) as node:
+            node.start()
+            hook = Hook(node, receiver, 'trusted', (204, {'Connection': 'close'}))
+
+            def test():
+                return call(node, 'POST', hook.resource + '/~test')
+            error = test()['error']
+            checks.check('a tenant does not see the path of the CAs', 'trusted CAs' in error and scratch not in error, error)
+            checks.check('the operator does', f'{bundle} contains no PEM certificate' in node.log_tail(100000))
+            bundle.write_text(valid)
+            node.process.send_signal(signal.SIGHUP)
+            wait(lambda: test()['status'] == 204, 'the reload')
+            damages = {'empty': lambda: bundle.write_text(''), 'cut off': lambda: bundle.write_text(valid + valid[:200]), 'missing': bundle.unlink}
+            for count, (name, damage) in enumerate(damages.items(), 1):
+                damage()
+                node.process.send_signal(signal.SIGHUP)
+                wait(lambda: test() and node.log_tail(100000).count('the previous ones stay in use') >= count, 'the log line')
+                checks.check(f'the previous CAs stay in use if the file is {name}', test()['status'] == 204)
 
 
 def plain_proxy():
@@ -420,7 +511,8 @@ def three_nodes():
         cluster.wait(cluster.settled, 120, 'the cluster')
         wait(lambda: cluster[0].client().call('POST', '/v1.0/shop/probe/~subscriptions', {'queue': 'b', 'max_backlog': 1}).status == 201,
              'version 6')
-        for case in early_retries, backlog_limit, dead_letter_hook, follows_settings, limits, restored:
+        for case in (early_retries, backlog_limit, backlog_limit_in_flight, redrive_to_full_backlog, moved_receiver, dead_letter_hook,
+                     follows_settings, limits, restored):
             case(cluster[0], receiver)
         hook = Hook(cluster[0], receiver, 'shared', 401, headers={'Authorization': 'x'})
         hook.send(3)
@@ -432,10 +524,12 @@ def three_nodes():
             checks.check(f'{member.name} has the attempts after kill -9', len(hook.show()['recent_attempts']) >= 3)
             checks.check('and can test', call(member, 'POST', hook.resource + '/~test')['status'] == 401)
             wait(lambda: admin(member, 'queues?where=failing&text=shared')['total'] == 1, 'the failing subscription')
+            report = wait(lambda: 'the node is down' in (text := cli(member, 'doctor').stdout) and text, 'the finding for the node')
+            checks.check('doctor names it although a node is down', 'shop/shared' in report, report)
 
 
 def main():
-    quick = [one_node, proxy_and_ca]
+    quick = [one_node, proxy_and_ca, damaged_ca]
     full = [plain_proxy, account_owner, sealed_headers, hanging_messages, retries_compete, before_finalizing, down_for_all, three_nodes]
     named = [case for case in quick + full if case.__name__ in sys.argv]
     for case in named or (full if '--full' in sys.argv else quick):

@@ -105,12 +105,16 @@ std::string failure_of(const queue::task_view& task) {
     return "The node that ran this redrive stopped, or could not reach the queue, so messages may be left. Repeat the "
            "request.";
   if (!task.to)
-    return "Some messages came from a queue or subscription that was deleted, or from a queue that is now a topic. "
-           "They are still in this queue; redrive them to another queue.";
-  const bool is_subscription = queue::looks_like_delivery_queue(*task.to);
-  return (is_subscription ? "The subscription of the delivery queue " : "The queue ") + *task.to +
-         (is_subscription ? " was deleted" : " was deleted or is now a topic") +
-         ". The messages that did not move are still in this queue; redrive them to another queue.";
+    return "Some messages came from a queue or subscription that was deleted, from a queue that is now a topic, or "
+           "from a subscription that has reached its max_backlog. They are still in this queue; redrive them to "
+           "another queue, or again when that backlog has room.";
+  if (queue::looks_like_delivery_queue(*task.to))
+    return "The subscription of the delivery queue " + *task.to +
+           " was deleted, or has reached its max_backlog. The messages that did not move are still in this queue; "
+           "redrive them to another queue, or again when that backlog has room.";
+  return "The queue " + *task.to +
+         " was deleted or is now a topic. The messages that did not move are still in this queue; redrive them to "
+         "another queue.";
 }
 
 void task_json(std::string& out, const queue::task_view& task) {

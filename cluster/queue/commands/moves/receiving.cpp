@@ -6,6 +6,7 @@
 #include "cluster/queue/commands/commands.hpp"
 #include "cluster/queue/commands/moves/departure.hpp"
 #include "cluster/queue/commands/moves/hold.hpp"
+#include "cluster/queue/commands/subscriptions/backlog_limit.hpp"
 
 namespace burrow::queue {
 namespace {
@@ -25,7 +26,8 @@ reception repeat_reception(std::string_view stored) {
 /// If the sender has a later layout than this shard, it has checked already that the queue exists.
 bool refuse_if_missing(work& txn, const queue_state& target, const moved_message& item, arrival_kind kind) {
   if (item.route.revision > target.record.partition.layout.revision) return false;
-  if (kind == arrival_kind::redrive && target.record.rules.is_topic()) return true;
+  if (kind == arrival_kind::redrive && (target.record.rules.is_topic() || exceeds_backlog_limit(target.record, 1)))
+    return true;
   return (item.needs_queue && !target.record.is_existing_queue()) || refuse_copy(txn, target, kind);
 }
 

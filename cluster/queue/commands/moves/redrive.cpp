@@ -5,6 +5,7 @@
 #include "cluster/queue/commands/moves/moving.hpp"
 #include "cluster/queue/commands/moves/task_parts.hpp"
 #include "cluster/queue/commands/moves/tasks.hpp"
+#include "cluster/queue/commands/subscriptions/backlog_limit.hpp"
 #include "cluster/queue/commands/takes/claims.hpp"
 #include "cluster/queue/commands/walk.hpp"
 #include "cluster/queue/indexes/groups.hpp"
@@ -116,6 +117,11 @@ class task_walk {
   bool stopped_ = false;
 };
 
+/// A full delivery queue would make room by removing another message.
+bool refuses_redrive(const queue_record& target, bool needs_queue) {
+  return (needs_queue ? !target.is_existing_queue() : target.rules.is_topic()) || exceeds_backlog_limit(target, 1);
+}
+
 // Moves it, if nothing is in the way; false if it has to wait for room.
 bool step_one(work& w, queue_state& q, task_record& t, const held& h, const std::vector<place>& taken) {
   const message& m = h.item();
@@ -136,7 +142,7 @@ bool step_one(work& w, queue_state& q, task_record& t, const held& h, const std:
                                      ? w.version() >= version_checks_named_target && may_be_delivery_queue(v.to.queue)
                                      : w.version() >= version_subscriptions && looks_like_delivery_queue(v.to.queue);
   const bool needs_queue = t.needs_queue || is_delivery_queue;
-  if (!far && (needs_queue ? !w.open(v.to).record.is_existing_queue() : w.open(v.to).record.rules.is_topic())) {
+  if (!far && refuses_redrive(w.open(v.to).record, needs_queue)) {
     ++t.view.failed;
     t.lacks_queue = true;
     return w.ok();

@@ -277,11 +277,13 @@ subscription_reply change_subscription(work& w, queue_state& source, const subsc
   apply_members(w, what, x);
   record_attempts(w, q, what, x.record);
   apply_rate(w, q, what);
+  // A 410 was about the old URL.
+  const bool has_moved = q.record.fanout.health.is_gone && x.record.options.url != before->record.options.url;
   if (what.options || what.ttl || what.paused || what.confirmed || what.secret || what.rate || what.rate_period_s ||
       what.retries)
-    configure_delivery(w, q, x, what.paused);
+    configure_delivery(w, q, x, has_moved ? what.paused.value_or(false) : what.paused);
   if (w.version() >= version_webhook_controls) {
-    const bool stays_gone = q.record.fanout.health.is_gone && q.record.rules.pause_take.value_or(false);
+    const bool stays_gone = q.record.fanout.health.is_gone && !has_moved && q.record.rules.pause_take.value_or(false);
     const delivery_health health = q.record.fanout.health;
     if (ends_back_off(what, before->record.options)) retry_backlog(w, q);
     if (stays_gone) q.record.fanout.health = health;

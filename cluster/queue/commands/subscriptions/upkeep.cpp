@@ -2,6 +2,7 @@
 
 #include "cluster/queue/commands/commands.hpp"
 #include "cluster/queue/commands/reindex.hpp"
+#include "cluster/queue/commands/subscriptions/backlog_limit.hpp"
 #include "cluster/queue/commands/subscriptions/copies.hpp"
 #include "cluster/queue/commands/walk.hpp"
 
@@ -10,32 +11,33 @@
 namespace burrow::queue {
 namespace {
 
-/// While the dead-letter queue's shard has no room for more moves.
+/// While the dead-letter queue's shard has no room for more moves, or claims may end and exceed the limit.
 constexpr duration trim_pause{1000};
+/// Passing over a claim costs work, and every entry must have some left to remove a copy.
+constexpr std::uint64_t passed_claims_max = 64;
+static_assert(passed_claims_max < limits::entry_due_max / 2);
 
-/// Messages that wait to move are on their way out already.
-bool is_over_backlog_limit(const queue_record& delivery) {
-  const std::uint64_t limit = delivery.fanout.upkeep.max_backlog;
-  return limit > 0 && delivery.messages() - delivery.moves.lined > limit;
-}
-
+/// Removes the oldest copies that are not claimed. Behind too many claims it finds only the visible ones.
 drain_result remove_excess(work& txn, queue_state& delivery, std::size_t floor) {
   const queue_record& record = delivery.record;
-  if (!is_over_backlog_limit(record)) return drain_result::empty;
-  walk oldest(txn, delivery, {.match_hidden = true, .page = 16});
-  while (is_over_backlog_limit(record) && txn.ok()) {
+  if (!exceeds_backlog_limit(record)) return drain_result::empty;
+  const bool has_claims = record.claimed > 0;
+  const bool reads_hidden = !has_claims || (record.delayed > 0 && record.claimed <= passed_claims_max);
+  walk oldest(txn, delivery, {.match_hidden = reads_hidden, .page = 16});
+  while (exceeds_backlog_limit(record) && txn.ok()) {
     if (txn.budget() <= floor) return drain_result::out_of_budget;
     auto next = oldest.next();
-    if (record.moves.lined > 0) return drain_result::no_room;
-    if (!next || !is_over_backlog_limit(record)) break;
+    if (record.moves.lined > 0 || (!next && !oldest.stopped())) return drain_result::no_room;
+    if (!next || !exceeds_backlog_limit(record)) break;
+    if (next->item().claimed && next->item().hidden_until > txn.now()) continue;
     const place at = next->item().place;
     if (!record.rules.dead_letter || !may_be_dead_lettered(next->item()))
       remove_message(txn, delivery, *next, removal_reason::dropped);
     else if (!try_send_off(txn, delivery, *next, dead_letter_cause::max_backlog))
       return drain_result::no_room;
-    if (txn.ok()) advance_first(delivery, at);
+    if (txn.ok() && !has_claims) advance_first(delivery, at);
   }
-  return is_over_backlog_limit(record) ? drain_result::out_of_budget : drain_result::empty;
+  return exceeds_backlog_limit(record) ? drain_result::out_of_budget : drain_result::empty;
 }
 
 /// A delay that the producer asked for has no claims. Before version 6 the sender extended the claim instead.
@@ -90,14 +92,15 @@ void extend_waiting_copies(work& txn, queue_state& delivery, const queue_rules& 
 
 void schedule_trim(const work& txn, queue_state& delivery) {
   instant& due = delivery.record.fanout.upkeep.due;
-  if (due != no_instant || !is_over_backlog_limit(delivery.record)) return;
+  if (due != no_instant || !may_exceed_backlog_limit(delivery.record)) return;
   due = txn.now();
   delivery.changed = true;
 }
 
 void trim_backlog(work& txn, queue_state& delivery) {
-  if (!is_over_backlog_limit(delivery.record)) return;
-  txn.with_drop_allowance([&] { static_cast<void>(remove_excess(txn, delivery, 0)); });
+  // Passing over the same claims for each copy would use up the allowance, which other queues share.
+  if (delivery.record.claimed == 0 || delivery.record.delayed == 0)
+    txn.with_drop_allowance([&] { static_cast<void>(remove_excess(txn, delivery, 0)); });
   schedule_trim(txn, delivery);
 }
 
@@ -118,7 +121,7 @@ bool continue_upkeep(work& txn, queue_state& delivery, std::size_t floor) {
   due = txn.now(); // behind the other queues that are due
   const drain_result trimmed = remove_excess(txn, delivery, floor);
   if (trimmed == drain_result::out_of_budget || !end_retry_delays(txn, delivery, floor)) return false;
-  due = trimmed == drain_result::no_room ? txn.now() + trim_pause : no_instant;
+  due = may_exceed_backlog_limit(delivery.record) ? txn.now() + trim_pause : no_instant;
   return true;
 }
 

@@ -70,6 +70,30 @@ TEST_CASE_FIXTURE(controls_fixture, "controls: a new limit shortens a long backl
   CHECK(check() == "");
 }
 
+TEST_CASE_FIXTURE(controls_fixture, "controls: claimed copies count towards the backlog limit when their claims end") {
+  add(with_controls(url_subscription(1), {.max_backlog = 100}));
+  put(items(1));
+  fail_all();
+  std::uint32_t claims = 0;
+  SUBCASE("a few") { claims = 3; }
+  SUBCASE("more than an entry passes over") { claims = 99; }
+  put(items(claims));
+  queue::take claim;
+  claim.limit = claims;
+  claim.hide = 30s;
+  const auto taken = run_in<queue::take_reply>(delivery(1), claim).items;
+  REQUIRE(taken.size() == claims);
+  for (int n = 0; n < 2; ++n) put(items(100));
+  now = now + 2s;
+  finish_background_work();
+  const auto backlog = [&] { return subscriptions().at(0).visible + subscriptions().at(0).claimed; };
+  CHECK(backlog() == 100 + claims);
+  CHECK(std::ranges::count(list_of(delivery(1)), taken.at(0).claim, &queue::message::claim) > 0);
+  now = now + 60s;
+  finish_background_work();
+  CHECK(backlog() == 100);
+}
+
 TEST_CASE_FIXTURE(controls_fixture, "controls: a retry ends the delays of failures, but not those of the producer") {
   add(url_subscription(1));
   for (int n = 0; n < 4; ++n) put(items(100));
