@@ -60,15 +60,18 @@ def a_restored_url_stays_confirmed_and_names_its_new_account(_):
         node.start()
         sns = Sns([node.sqs])
         hook = Endpoint(sns, receiver, sns.topic()).confirm()
-        path = f'{sns.name}:topic/~subscriptions/{hook.native()["id"]}'
-        eq(sns.native('PATCH', path, {'paused': True}).status, 200)
+        path = f'{sns.name}:topic/~subscriptions'
+        eq(sns.native('PATCH', f'{path}/{hook.native()["id"]}', {'paused': True}).status, 200)
         published = sns.publish(hook.topic)
         backup = os.path.join(scratch, 'backup')
-        for words in ('backup', 'create', backup, '--incremental'), ('restore', '--from', backup, '--tenant', 'default', '--as', 'copy', '--yes'):
+        for words in (('backup', 'create', backup, '--incremental'),
+                      ('restore', '--from', backup, '--tenant', 'default', '--as', 'copy', '--yes'), ('tenant', 'create', 'copy')):
             done = cli(node, *words)
             eq(done.returncode, 0, done.stderr)
         operator = PlainClient(node.admin, token=node.keys and node.keys.token(''))
-        eq(operator.call('PATCH', '/v1.0/copy/' + path, {'paused': False}).status, 200)
+        restored, = operator.call('GET', '/v1.0/copy/' + path).json()
+        eq((restored['confirmed'], restored['expires']), (True, None))
+        eq(operator.call('PATCH', f'/v1.0/copy/{path}/{restored["id"]}', {'paused': False}).status, 200)
         envelope = json.loads(hook.next().body)
         that(envelope['MessageId'] == published['MessageId'] and is_authentic(sns, envelope), envelope)
         eq(envelope['TopicArn'] != hook.topic, corner.keys, envelope['TopicArn'])

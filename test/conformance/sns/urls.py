@@ -194,6 +194,22 @@ def a_delivery_policy_decides_retries_rate_and_content_type(sns):
 
 
 @long_rule
+def an_expired_request_for_confirmation_is_no_dead_letter(sns):
+    dead = sns.new_queue('-dead')
+    with endpoint_of(sns, RedrivePolicy=json.dumps({'deadLetterTargetArn': sns.arn(dead)})) as hook:
+        subscriptions = f'{sns.name}:topic/~subscriptions'
+        hook.receiver.replies[hook.path] = 500
+        hook.subscribe()
+        hook.next()
+        eq(sns.native('PATCH', f'{subscriptions}/{hook.native()["id"]}', {'ttl': 1}).status, 200)
+
+        def is_discarded():
+            return sns.native('GET', f'{sns.name}:topic/~stats').json()['discarded']['subscription_expired']
+        sns.until(lambda: is_discarded() or any(sns.counts(dead)), 60, 'the expiry')
+        eq(sns.counts(dead), (0, 0, 0))
+
+
+@long_rule
 def a_url_gets_the_largest_envelope(sns):
     with endpoint_of(sns, sns.topic(MaximumMessageSize='1048576')) as hook:
         hook.confirm()

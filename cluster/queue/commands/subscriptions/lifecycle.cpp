@@ -49,6 +49,13 @@ void store_subscription(work& w, const stored_subscription& x, const stored_subs
   source.changed = true;
 }
 
+/// An unconfirmed URL of SNS holds only requests for its confirmation, which are of no use to a queue.
+bool has_dead_letter_rule(const subscription& record) {
+  const subscription_options& options = record.options;
+  const bool is_unconfirmed = options.format == delivery_format::sns && !record.confirmed;
+  return !options.url.empty() && !options.dead_letter.empty() && !is_unconfirmed;
+}
+
 /// Gives the delivery queue the rules that follow from the options, and a new revision.
 void configure_delivery(work& w, queue_state& q, const stored_subscription& x, std::optional<bool> paused) {
   const subscription_options& options = x.record.options;
@@ -68,7 +75,7 @@ void configure_delivery(work& w, queue_state& q, const stored_subscription& x, s
   r.fanout.upkeep.max_backlog = options.controls.max_backlog;
   schedule_trim(w, q);
   r.rules.dead_letter.reset();
-  if (!options.url.empty() && !options.dead_letter.empty()) {
+  if (has_dead_letter_rule(x.record)) {
     r.rules.dead_letter = dead_letter_rule{.queue = options.dead_letter,
                                            .shard = options.shard,
                                            .max_claims = options.max_attempts,
@@ -106,8 +113,7 @@ void erase_subscription(work& w, const stored_subscription& x) {
 }
 
 bool has_backlog_to_keep(work& txn, const stored_subscription& stored) {
-  const subscription_options& options = stored.record.options;
-  if (txn.version() < version_keeps_backlog || options.url.empty() || options.dead_letter.empty()) return false;
+  if (txn.version() < version_keeps_backlog || !has_dead_letter_rule(stored.record)) return false;
   return txn.open(stored.delivery_queue()).record.messages() > 0;
 }
 
