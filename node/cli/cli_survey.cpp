@@ -24,6 +24,7 @@ std::string age_in(const cli_json& from, const char* key) {
 std::string trouble_of(const cli_json& queue) {
   const auto& paused = queue.at("paused");
   std::string state = queue.value("idle", false) ? "nobody takes" : "";
+  if (queue.value("topic", false)) state = "topic";
   if (paused.value("insert", false)) state = "inserts paused";
   if (paused.value("take", false)) state = paused.value("insert", false) ? "paused" : "taking paused";
   std::uint64_t discarded = 0;

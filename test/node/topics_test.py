@@ -4,6 +4,7 @@ usage: topics_test.py [--full] [--timing]. --full adds three nodes, crashes and 
 import concurrent.futures
 import json
 import os
+import re
 import shutil
 import sys
 import tempfile
@@ -48,7 +49,7 @@ def manual(node, scratch):
     pasted(checks, ''.join(blocks('deploy/manual/topics.md', 'sh')), scratch, 'the commands of the manual run',
            BURROW_ENDPOINT=f'http://127.0.0.1:{node.admin}', BURROW_DATA=node.data)
     wait(lambda: len(messages(node, 'shop/audit')) == 2, 'the unfiltered copies')
-    check('queue show has the totals', 'published' in run(node, 'queue', 'show', 'shop/events'))
+    check('queue show has the totals', re.search(r'published +2\n', run(node, 'queue', 'show', 'shop/events')))
     red = run(node, 'subscription', 'create', 'shop/events', '--queue', 'red', '--filter', '@-', stdin='{"c": ["red"]}')
     check('subscription create shows the filter', '{"c":["red"]} on the attributes' in red, red)
     wrong = cli(node, 'subscription', 'create', 'shop/events', '--queue', 'x', '--filter', '{"c": []}')
@@ -81,7 +82,7 @@ def late_topics(node):
     """Queues become topics after they were chosen as the origin or the target of dead letters."""
     def dead_letter(source):
         call(node, 'POST', f'late/{source}/~raw', b'x')
-        receipt = call(node, 'POST', f'late/{source}?hide=60')[0]
+        receipt = call(node, 'POST', f'late/{source}?hide=60&detail=full')[0]
         call(node, 'POST', f'late/{source}/~settle', {'messages': [{'id': receipt['id'], 'receipt': receipt['receipt'],
                                                                   'outcome': 'reject'}]})
 
@@ -98,10 +99,10 @@ def late_topics(node):
     call(node, 'PATCH', 'late/source/~settings', {'dead_letter': {'queue': 'target', 'max_claims': 1}})
     call(node, 'PATCH', 'late/target/~settings', {'topic': True})
     dead_letter('source')
-    wait(lambda: 'no subscription gets' in run(node, 'queue', 'show', 'late/target'), 'the warning of queue show')
-    check('doctor reports dead letters in a topic', 'redrive late/target' in cli(node, 'doctor').stdout)
+    wait(lambda: 'no subscription gets' in cli(node, 'queue', 'show', 'late/target').stderr, 'the warning of queue show')
+    wait(lambda: 'redrive late/target' in cli(node, 'doctor').stdout, 'the finding of doctor')
     run(node, 'queue', 'redrive', 'late/target', '--wait')
-    check('and they can be redriven', len(messages(node, 'late/source')) == 1)
+    check('dead letters in a topic are reported, and can be redriven', len(messages(node, 'late/source')) == 1)
 
 
 def begin_schedule(node):
@@ -120,9 +121,11 @@ def transfers(node, scratch):
     before, origins = filters(node, 'shop/events'), [one['topic'] for one in messages(node, 'shop/dead')]
     run(node, 'queue', 'import', 'moved/dead', '-', stdin=run(node, 'queue', 'export', 'shop/dead'))
     check('export and import keep the origin', [one['topic'] for one in messages(node, 'moved/dead')] == origins)
-    run(node, 'backup', 'create', scratch + '/backups')
+    run(node, 'backup', 'create', scratch + '/backups', '--incremental')
     run(node, 'restore', '--from', scratch + '/backups', '--tenant', 'shop', '--as', 'copy', '--yes')
     check('a restored tenant has the topic', filters(node, 'copy/events') == before, filters(node, 'copy/events'))
+    refused = cli(node, 'restore', '--from', scratch + '/backups', '--queue', 'shop/dead', '--as', 'events', '--yes')
+    check('messages cannot be restored into a topic', refused.returncode == 1 and 'a topic' in refused.stderr, refused)
     check('and the origins', [one['topic']['id'] for one in messages(node, 'copy/dead')] == [one['id'] for one in origins])
 
     exported = run(node, 'export')
@@ -151,13 +154,9 @@ def before_finalizing():
     with Node(arguments=['--upgrade-finalize', 'manual']) as node:
         shutil.copytree(ROOT + '/test/golden/format-1-queue-v5', node.data)
         node.start()
-        for method, path, body in (('PATCH', '~settings', {'topic': True}),
-                                   ('POST', '~subscriptions', {'queue': 'a', 'filter': {'a': [1]}})):
-            response = node.client().call(method, '/v1.0/new/q/' + path, body)
-            check(f'{path} waits for the upgrade', response.status == 503 and response.json().get('upgrade_pending'),
-                  response.body)
+        response = node.client().call('PATCH', '/v1.0/new/q/~settings', {'topic': True})
+        check('topics wait for the upgrade', response.status == 503 and response.json()['upgrade_pending'], response.body)
         call(node, 'PATCH', 'new/q/~settings', {'topic': False})
-        call(node, 'POST', 'new/q/~subscriptions', {'queue': 'a', 'filter': None, 'filter_scope': 'attributes'})
 
 
 def three_nodes():

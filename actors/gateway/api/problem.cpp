@@ -185,6 +185,8 @@ std::string insert_refusal_detail(errc code) {
 }
 
 problem problem_from(const error& failure) {
+  if (failure.code == errc::is_topic && failure.context.empty())
+    return {problem_type::invalid_parameter, "This queue is a topic. Take messages from a subscribed queue.", {}};
   // The title of this type also covers a node that is starting, and Keystone.
   const bool is_shard = failure.code == errc::unavailable && failure.context.empty();
   return {problem_of(failure.code), is_shard ? "The queue's shard is out of service." : failure.context,

@@ -250,10 +250,7 @@ http_response native_dialect::listed(const http_request& request, const plan& ma
   list.partitions = outcome.cursor;
   if (list.problem == errc::invalid_parameter)
     return problem_response(request, {problem_type::invalid_parameter, order_of_groups_detail, {}});
-  if (list.problem == errc::is_topic)
-    return problem_response(
-        request, {problem_type::invalid_parameter, "A topic cannot be taken from. Take from a subscribed queue.", {}});
-  if (list.problem != errc::ok) return problem_response(request, {problem_of(list.problem), {}, {}});
+  if (list.problem != errc::ok) return problem_response(request, problem_from(list.problem));
   const bool meta =
       !made.options.match_meta.empty() || (std::holds_alternative<queue::list_messages>(made.what->what) &&
                                            !std::get<queue::list_messages>(made.what->what).match_meta.empty());

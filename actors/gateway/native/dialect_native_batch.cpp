@@ -384,9 +384,9 @@ http_response acknowledged_and_taken(const plan& made, const operation_result& o
   const auto* const taken = std::get_if<queue::take_reply>(&outcome.what);
   const auto* const failed = outcome.failed();
   if (failed != nullptr || (taken != nullptr && taken->problem != errc::ok)) {
-    const error why = failed != nullptr ? *failed : error{taken->problem};
+    const problem why = problem_from(failed != nullptr ? *failed : error{taken->problem});
     results.body += "[], \"take_error\": ";
-    entry_json(results.body, {}, problem_of(why.code), why.context);
+    entry_json(results.body, {}, why.type, why.detail);
     results.body += '}';
     return results;
   }

@@ -356,9 +356,11 @@ int show(const cli_context& context) {
   for (const auto& [key, value] : queue->stats.items()) {
     if (value.is_array()) continue; // the partitions get their own table
     if (value.is_object()) {
+      const bool has_counts = key == "discarded" || key == "topic";
       for (const auto& [inner, rate] : value.items())
-        rows.push_back({inner + " " + key, key == "discarded" ? human_count(rate.get<std::uint64_t>())
-                                                              : fmt::format("{:.1f}", rate.get<double>())});
+        rows.push_back({key == "topic" ? inner : inner + " " + key, has_counts
+                                                                        ? human_count(rate.get<std::uint64_t>())
+                                                                        : fmt::format("{:.1f}", rate.get<double>())});
       continue;
     }
     if (value.is_null()) continue;
@@ -377,6 +379,9 @@ int show(const cli_context& context) {
   fmt::print("{}", table_text({"", ""}, rows, false));
   if (const auto table = partitions_table(queue->stats, context.heads); !table.empty()) fmt::print("\n{}", table);
   if (!context.quiet) note_unkeyed_partitions(queue->stats);
+  if (!context.quiet && queue->stats.contains("topic") && queue->stats.value("visible", std::uint64_t{0}) > 0)
+    fmt::print(stderr, "warning: this topic holds dead letters of other queues, and no subscription gets them. Change "
+                       "the rule that sends them, and redrive them to an ordinary queue.\n");
   return exit_done;
 }
 

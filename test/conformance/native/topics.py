@@ -98,6 +98,8 @@ def refusals(t):
     want(t.call('PUT', t.q + '/~schedules/s', skipping), 400, 'invalid-parameter')
     for query in ('hide=30', 'hide=30&wait=20'):
         want(t.post(f'{t.q}?{query}'), 400, 'invalid-parameter')
+    answer = want(t.post(t.q + '/~settle?take=true&hide=30', {'messages': []}), 200)
+    that('topic' in answer.json()['take_error']['problem']['detail'], answer.body)
     want(t.post(t.q + '/~raw?copies=false', b'x'), 400, 'invalid-parameter')
     for policy in ({'a': []}, {'a': [{'regex': 'x'}]}, {'a': {'b': [1]}}, {'a': list(range(151))}, '{', [1]):
         refused(t, 'POST', path, {'queue': 'a', 'filter': policy}, 'filter')
