@@ -98,6 +98,7 @@ answer_if_idle try_it(work& w, queue_state& q, const renew& what) {
 
 answer_if_idle try_it(work& w, queue_state& q, const purge& what) {
   if (is_spared(w, q, what)) return purge_reply{};
+  if (what.overflow == overflow_range{}) return std::nullopt; // it has an effect even in an empty partition
   const bool forgets = what.forget_ids && w.memory(q).ids > 0;
   return q.exists() || forgets || q.record.moves.moving > 0 ? std::nullopt : answer_if_idle{purge_reply{}};
 }

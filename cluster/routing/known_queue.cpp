@@ -2,6 +2,7 @@
 #include "cluster/queue/types/operation_traits.hpp"
 #include "cluster/routing/inserts/insert_job.hpp"
 #include "cluster/routing/jobs/jobs.hpp"
+#include "cluster/routing/limits/trim_job.hpp"
 #include "cluster/routing/router_state.hpp"
 #include "cluster/routing/settings/copies.hpp"
 #include "cluster/routing/settings/settings_job.hpp"
@@ -100,7 +101,7 @@ job_ptr known_queue::job_for(const operation& what) {
   if (!layout_.is_partitioned()) return make_home_job();
   if (is_one_of<queue::get_message>(what)) return make_get_message_job();
   if (is_one_of<queue::queue_stats>(what)) return make_stats_job();
-  if (is_one_of<queue::purge>(what)) return make_purge_job();
+  if (is_one_of<queue::purge>(what)) return is_trim(what) ? make_trim_job() : make_purge_job();
   if (const auto* const redrive = std::get_if<queue::redrive>(&what.what); redrive != nullptr && !redrive->plan) {
     // The node reads the partitions, and sends it again with a plan (node/admin/queues/redrive_requests.hpp).
     auto refusal = std::make_shared<operation_result>();

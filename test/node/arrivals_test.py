@@ -112,6 +112,27 @@ def delays_and_limits(account):
                      stats)
 
 
+def partitioned_limits(account):
+    def wait_for(queue, count, dropped):
+        wait(lambda: (account.count(queue), account.stats(queue)['discarded']['dropped']) == (count, dropped),
+             f'{queue} to hold {count} messages and to have dropped {dropped}')
+
+    def grouped(first, count):
+        return [{'body': f'{n:04}', 'group': f'g{n}'} for n in range(first, first + count)]
+
+    for queue, limit in (('ring', {'max_messages': 10}), ('byte-ring', {'max_bytes': 40})):
+        account.configure(queue, overflow='drop_oldest', partitions=4, **limit)
+        account.send(f'{queue}-dead', grouped(1000, 30))
+        account.redrive(f'{queue}-dead', queue)
+        checks.check(f'{queue}: a redrive drops nothing', account.count(queue) == 30, account.stats(queue))
+        account.subscribe(f'{queue}-feed', queue)
+        account.send(f'{queue}-feed', [{'body': 'none'}] * 5)
+        wait_for(queue, 10, 25)
+        account.send(f'{queue}-feed', grouped(0, 100))
+        account.send(f'{queue}-feed', grouped(100, 17))
+        wait_for(queue, 10, 142)
+
+
 def deleted_targets(account, disturb):
     ids = []
     for n in TARGETS:
@@ -162,6 +183,7 @@ def run_all(account, disturb):
     partitions(account)
     spreading_and_names(account)
     delays_and_limits(account)
+    partitioned_limits(account)
     deleted_targets(account, disturb)
     deleted_delivery_queue(account)
 

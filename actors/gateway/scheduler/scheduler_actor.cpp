@@ -3,6 +3,8 @@
 #include "actors/common/shell.hpp"
 #include "actors/common/time_zones.hpp"
 #include "actors/replica/replica_handles.hpp"
+#include "cluster/routing/limits/pending_trims.hpp"
+#include "cluster/routing/limits/trim_job.hpp"
 
 #include <caf/all.hpp>
 #include <prometheus/counter.h>
@@ -10,6 +12,7 @@
 #include <prometheus/registry.h>
 
 #include <array>
+#include <deque>
 
 namespace burrow::schedules {
 namespace {
@@ -57,6 +60,11 @@ struct numbered_context final : dialect_context {
   std::uint64_t number;
 };
 
+using partitioning::pending_trims;
+
+/// Numbers of trims have this bit, and those of the scheduler's requests do not.
+constexpr std::uint64_t trim_bit = std::uint64_t{1} << 63U;
+
 class scheduler_actor {
  public:
   static constexpr const char* actor_name = "scheduler";
@@ -66,7 +74,9 @@ class scheduler_actor {
       , registry_(std::move(options.registry))
       , metrics_(*registry_)
       , replicas_(self, options.dispatcher.supervisor)
-      , core_(find_time_zone, std::move(options.terms_of)) {
+      , core_(find_time_zone, std::move(options.terms_of))
+      , routing_(options.dispatcher.routing)
+      , net_(options.dispatcher.forward.net) {
     options.dispatcher.deliver = [to = self_->address()](const std::vector<call_ptr>& done) {
       completed results;
       for (const auto& one : done)
@@ -84,6 +94,11 @@ class scheduler_actor {
           core_.shard_is_due(m.shard, now());
           flush();
         },
+        [this](const overflow_notice& m) { continue_trims(m.queue, trims_.add(m.queue)); },
+        [this](tick_atom) {
+          start_trim(delayed_trims_.front());
+          delayed_trims_.pop_front();
+        },
         [this](const shard_results& m) {
           for (const auto& one : m.answers) {
             const auto* const page = one.outcome ? std::get_if<queue::due_schedules_answer>(&*one.outcome) : nullptr;
@@ -92,7 +107,7 @@ class scheduler_actor {
           flush();
         },
         [this](const completed& m) {
-          for (const auto& [number, outcome] : m.items) core_.completed(number, *outcome, now());
+          for (const auto& [number, outcome] : m.items) on_completed(number, *outcome);
           flush();
         },
         [this](const replicas& m) { replicas_.adopt(m); },
@@ -104,16 +119,41 @@ class scheduler_actor {
     return std::chrono::duration_cast<duration>(self_->clock().now().time_since_epoch());
   }
 
+  void on_completed(std::uint64_t number, const operation_result& outcome) {
+    const auto trimmed = running_trims_.extract(number);
+    if (trimmed.empty()) return core_.completed(number, outcome, now());
+    continue_trims(trimmed.mapped(), trims_.completed(trimmed.mapped(), outcome.failed() == nullptr));
+  }
+
+  void continue_trims(const queue_ref& queue, pending_trims::next_trim next) {
+    if (next == pending_trims::next_trim::now) start_trim(queue);
+    if (next != pending_trims::next_trim::after_delay) return;
+    delayed_trims_.push_back(queue);
+    self_->delayed_send(self_, pending_trims::retry_delay, tick_atom_v);
+  }
+
+  void start_trim(const queue_ref& queue) {
+    const std::uint64_t number = ++last_trim_ | trim_bit;
+    running_trims_.emplace(number, queue);
+    dispatcher_work work;
+    const bool leads_home = !net_ || net_->table().leads_here(placement::shard_of(queue, routing_));
+    const auto role = leads_home ? partitioning::trim_role::drop : partitioning::trim_role::count;
+    add_call(work, number, std::make_shared<operation>(partitioning::trim_operation(queue, role)));
+    self_->send(dispatcher_, std::move(work));
+  }
+
+  static void add_call(dispatcher_work& work, std::uint64_t number, std::shared_ptr<operation> command) {
+    const auto& one = work.begin.emplace_back(std::make_shared<call>());
+    one->made.what = std::move(command);
+    one->made.context = std::make_unique<numbered_context>(number);
+  }
+
   void flush() {
     auto effects = core_.take_effects();
     metrics_.count(effects);
     for (const auto& listing : effects.listings) send_listing(listing);
     dispatcher_work work;
-    for (auto& request : effects.requests) {
-      const auto& one = work.begin.emplace_back(std::make_shared<call>());
-      one->made.what = std::move(request.what);
-      one->made.context = std::make_unique<numbered_context>(request.number);
-    }
+    for (auto& request : effects.requests) add_call(work, request.number, std::move(request.what));
     if (!work.begin.empty()) self_->send(dispatcher_, std::move(work));
   }
 
@@ -130,7 +170,13 @@ class scheduler_actor {
   schedule_metrics metrics_;
   replica_handles replicas_;
   scheduler core_;
+  placement::routing routing_;
+  std::shared_ptr<forward_net> net_; ///< null: every shard leads here
   caf::actor dispatcher_;
+  pending_trims trims_;
+  std::map<std::uint64_t, queue_ref> running_trims_;
+  std::deque<queue_ref> delayed_trims_; ///< one tick is on its way for each
+  std::uint64_t last_trim_ = 0;
 };
 
 } // namespace

@@ -97,17 +97,24 @@ errc drop_oldest(work& txn, queue_state& queue, size_limits limits, std::uint64_
 
 std::uint64_t drop_oldest_for_copy(work& txn, queue_state& queue, std::uint64_t size) {
   std::uint64_t dropped = 0;
-  if (!queue.exists()) return dropped;
   // What the other partitions hold is unknown. An equal share could drop messages from a queue below its limit.
   const size_limits limits = size_limits_of(queue.record, {.other_partitions = queue_usage{}});
-  if (size > limits.bytes) size = 0; // emptying the queue would not make it fit
+  const bool has_limit = limits.messages != size_limits::none || limits.bytes != size_limits::none;
+  if (size > limits.bytes)
+    size = 0; // emptying the queue would not make it fit
+  else if (has_limit && queue.record.partition.layout.is_partitioned())
+    queue.may_overflow = true;
+  if (!queue.exists()) return dropped;
   txn.with_drop_allowance([&] { static_cast<void>(drop_oldest(txn, queue, limits, size, nullptr, dropped)); });
   return dropped;
 }
 
 std::uint64_t drop_overflow(work& txn, queue_state& queue, const overflow_range& range) {
   queue_record& record = queue.record;
-  if (record.rules.overflow != overflow_rule::drop_oldest || !queue.exists()) return 0;
+  if (record.rules.overflow != overflow_rule::drop_oldest) return 0;
+  // An empty range is a router's request for a trim by this shard's leader (cluster/routing/limits/trim_job.hpp).
+  if (range == overflow_range{} && record.partition.layout.is_partitioned()) queue.may_overflow = true;
+  if (!queue.exists()) return 0;
   std::uint64_t dropped = 0;
   walk oldest(txn, queue, {.match_hidden = true, .page = std::min<std::size_t>(range.count, 256)});
   while (dropped < range.count) {

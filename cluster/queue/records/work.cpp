@@ -331,6 +331,7 @@ void work::finish(outcome& out) {
   for (const auto& [key, q] : queues_) {
     if (q.shown > 0) out.effects.emplace_back(became_visible{q.ref, q.shown, q.record.takeable()});
     if (q.altered) out.effects.emplace_back(became_visible{q.ref, 0});
+    if (q.may_overflow) out.effects.emplace_back(overflow_possible{q.ref});
     if (q.did != activity{}) out.activity.push_back({q.ref, q.did});
     if (!q.discarded.empty() || q.discards_erased) out.discards.push_back({q.ref, q.discarded, q.discards_erased});
     if (q.before.settings_revision != q.record.settings_revision) report_subscription_change(q, out.effects);

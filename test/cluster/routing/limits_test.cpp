@@ -1,3 +1,5 @@
+#include "cluster/routing/limits/pending_trims.hpp"
+#include "cluster/routing/limits/trim_job.hpp"
 #include "test/cluster/routing/routed_queue.hpp"
 
 #include <algorithm>
@@ -5,6 +7,8 @@
 
 namespace burrow::test {
 namespace {
+
+using partitioning::trim_role;
 
 struct limited_queue : routed_queue {
   explicit limited_queue(std::uint8_t partitions = 4)
@@ -135,6 +139,101 @@ TEST_CASE("limits: a home without a leader neither stops inserts nor causes drop
   q.leaders.erase(q.home());
   CHECK(count_problems(q.insert(other, q.next_items(10, q.key_in(1))), errc::ok) == 10);
   CHECK(q.stored() == 20);
+}
+
+/// Holds the messages 1000 to 1039, ten in each partition, and then gets a limit.
+struct overfull_queue : limited_queue {
+  overfull_queue() {
+    finalize_upgrade();
+    for (std::size_t n = 0; n < 40; ++n) {
+      pass(duration{1});
+      insert(own, next_items(1, key_in(n % 4)));
+    }
+  }
+  operation_result trim(dispatcher& by, trim_role role = trim_role::drop) {
+    return run(by, partitioning::trim_operation(name, role));
+  }
+};
+
+TEST_CASE("trims: only a queue with drop_oldest that is over its limit loses messages, and the oldest ones") {
+  overfull_queue q;
+  const auto dropped = [&] { return routed_queue::expect<queue::purge_reply>(q.trim(q.add_dispatcher("b"))).count; };
+  q.limit(queue::setting::max_messages, 10);
+  CHECK(dropped() == 0);
+  q.limit(queue::setting::max_messages, 40);
+  q.drop_oldest();
+  CHECK(dropped() == 0);
+  SUBCASE("messages") { q.limit(queue::setting::max_messages, 10); }
+  SUBCASE("bytes") { q.limit(queue::setting::max_bytes, 40); }
+  CHECK(dropped() == 30);
+  CHECK(q.all_bodies().at(0) == "1030");
+  CHECK(q.stored() == 10);
+}
+
+TEST_CASE("trims: a node that does not lead the home drops nothing, and reports only an excess") {
+  overfull_queue q;
+  q.drop_oldest();
+  for (const std::uint64_t most : {40U, 39U}) {
+    q.limit(queue::setting::max_messages, most);
+    q.sent.clear();
+    CHECK(routed_queue::error_code(q.trim(q.own, trim_role::count)) == errc::ok);
+    const auto is_report = [&](const operation& part) { return partitioning::is_trim(part) && part.shard == q.home(); };
+    CHECK(std::ranges::count_if(q.sent, is_report) == (most < 40 ? 1 : 0));
+    CHECK(q.stored() == 40);
+  }
+}
+
+TEST_CASE("trims: several at the same time drop no message twice") {
+  for (int lead = 0; lead < 25; ++lead) {
+    overfull_queue q;
+    q.limit(queue::setting::max_messages, 10);
+    q.drop_oldest();
+    for (const char* const zone : {"a", "b", "c"}) {
+      q.submit(q.add_dispatcher(zone), partitioning::trim_operation(q.name, trim_role::drop));
+      for (int steps = 0; steps < lead; ++steps) q.step();
+    }
+    q.pass(duration{10});
+    REQUIRE(q.stored() == 10);
+  }
+}
+
+TEST_CASE("trims: one fails while a partition has no leader, and drops nothing for that partition") {
+  overfull_queue q;
+  q.limit(queue::setting::max_messages, 30);
+  q.drop_oldest();
+  auto leader = q.leaders.extract(q.shard(2));
+  CHECK(routed_queue::error_code(q.trim(q.own)) == errc::busy);
+  CHECK(q.stored() == 40);
+  q.leaders.insert(std::move(leader));
+  CHECK(routed_queue::expect<queue::purge_reply>(q.trim(q.own)).count == 10);
+}
+
+TEST_CASE("trims: a queue with one partition loses nothing") {
+  limited_queue q(1);
+  q.finalize_upgrade();
+  q.insert(q.own, q.next_items(20));
+  q.limit(queue::setting::max_messages, 10);
+  q.drop_oldest();
+  for (const auto role : {trim_role::drop, trim_role::count})
+    CHECK(routed_queue::error_code(q.run(q.own, partitioning::trim_operation(q.name, role))) == errc::ok);
+  CHECK(q.stored() == 20);
+}
+
+TEST_CASE("trims: one of a queue runs at a time, one more follows later copies, and failures end") {
+  using partitioning::pending_trims;
+  using enum pending_trims::next_trim;
+  pending_trims trims;
+  const queue_ref name{"ann", "jobs"};
+  CHECK(trims.add(name) == now);
+  CHECK(trims.add(name) == none);
+  CHECK(trims.add(name) == none);
+  CHECK(trims.add({"bob", "jobs"}) == now);
+  CHECK(trims.completed(name, true) == now);
+  CHECK(trims.completed(name, true) == none);
+  CHECK(trims.add(name) == now);
+  for (unsigned n = 1; n < pending_trims::attempts_max; ++n) CHECK(trims.completed(name, false) == after_delay);
+  CHECK(trims.completed(name, false) == none);
+  CHECK(trims.add(name) == now);
 }
 
 TEST_CASE("limits: partitions with messages share max_claimed") {

@@ -10,7 +10,7 @@ namespace {
 /// moves of other queues must not wait for that.
 constexpr duration settings_wait_max{5000};
 
-/// No router counts copies across partitions. Keeping them together lets one partition apply the exact limit.
+/// Keeping copies together lets one partition apply the exact limit. Spread ones exceed it until a router has trimmed.
 bool must_stay_together(const queue_rules& rules, arrival_kind kind) {
   return applies(arrival_rule::drop_oldest, kind) && rules.overflow == overflow_rule::drop_oldest &&
          (rules.max_messages.value_or(0) > 0 || rules.max_bytes.value_or(0) > 0);

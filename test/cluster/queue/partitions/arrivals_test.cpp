@@ -2,6 +2,7 @@
 #include "cluster/queue/types/layout.hpp"
 #include "test/cluster/queue/partitions/partitions_fixture.hpp"
 
+#include <algorithm>
 #include <map>
 
 namespace burrow::queue {
@@ -186,6 +187,33 @@ TEST_CASE_FIXTURE(arrivals_fixture, "arrivals: copies without a key keep the exa
   move_from(4, 2, with_groups(60, 0));
   carry_all();
   CHECK(summary(1).visible + summary(2).visible + summary(3).visible == 10);
+}
+
+bool asks_for_trim(const outcome& applied) {
+  return std::ranges::any_of(applied.effects,
+                             [](const effect& one) { return std::holds_alternative<overflow_possible>(one); });
+}
+
+TEST_CASE("arrivals: only copies ask for a trim of a partitioned queue") {
+  for (const int way : {0, 1, 2}) {
+    CAPTURE(way);
+    arrivals_fixture shards;
+    shards.change_all(test::growth_to(3));
+    shards.change_all(test::rule_change(setting::max_messages, &queue_rules::max_messages, 10));
+    shards.change_all(test::rule_change(setting::overflow, &queue_rules::overflow, overflow_rule::drop_oldest));
+    shards.move_from(4, way, with_groups(60, 12));
+    shards.carry(4, 1);
+    REQUIRE_FALSE(shards.carry(4, 2).items.empty());
+    CHECK(asks_for_trim(shards.on(2).last) == (way == 2));
+  }
+}
+
+TEST_CASE_FIXTURE(arrivals_fixture, "arrivals: an empty home passes on a router's request for a trim") {
+  change_all(test::growth_to(3));
+  change_all(test::rule_change(setting::overflow, &queue_rules::overflow, overflow_rule::drop_oldest));
+  const command request{ref, {}, purge{.overflow = overflow_range{}}, stored(1).layout.revision};
+  CHECK_FALSE(fruitless({{1}, {on(1).index + 1}, on(1).now}, request, on(1).state));
+  CHECK(asks_for_trim(on(1).run({request})));
 }
 
 TEST_CASE_FIXTURE(arrivals_fixture, "arrivals: a search for names is told of the other partitions") {
