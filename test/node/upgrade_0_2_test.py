@@ -79,6 +79,18 @@ def schedules_without_version_6(c, account):
     checks.check('and no queue has any', set(listed) == {b'[]'}, listed)
 
 
+def topics_without_version_6(c, account):
+    def responses(method, path, body):
+        return [c[0].client().call(method, f'/v1.0/{account}/q{n}/{path}', body) for n in range(8)]
+
+    filtered = {'queue': 'red', 'filter': {'colour': ['red']}}
+    refused = responses('PATCH', '~settings', {'topic': True}) + responses('POST', '~subscriptions', filtered)
+    wrong = [r.body for r in refused if b'upgrade finalize' not in r.body and b'subscription of a topic' not in r.body]
+    checks.check(f'{account}: topics and filters are refused with the reason', not wrong, wrong)
+    plain = responses('PATCH', '~settings', {'topic': False}) + responses('POST', '~subscriptions', {**filtered, 'filter': None})
+    checks.check('and their defaults are accepted', all(r.status < 300 for r in plain), [r.body for r in plain])
+
+
 def sns_call(member, action):
     return member.client().call('GET', f'/?Action={action}&Name=events')
 
@@ -91,6 +103,7 @@ def upgrade(c, name):
     imports_without_version_6(c[0], name + '-imported')
     jobs_without_version_6(c, name + '-jobs')
     schedules_without_version_6(c, name + '-schedules')
+    topics_without_version_6(c, name + '-topics')
     refusal = sns_call(c[0], 'CreateTopic')
     checks.check('SNS waits for the upgrade', refusal.status == 503 and b'upgrade finalize' in refusal.body, refusal.body)
     checks.check('STS does not', sns_call(c[0], 'GetCallerIdentity').status == 200)
