@@ -10,7 +10,7 @@ import socket
 import tempfile
 import threading
 
-FIRST, END, BLOCK = 10000, 32000, 100
+FIRST, END, BLOCK = 10100, 32000, 100  # browsers and fetch() refuse port 10080
 LOCKS = os.path.join(tempfile.gettempdir(), f'burrow-test-ports-{os.getuid()}')
 
 _mutex, _locks = threading.Lock(), []
