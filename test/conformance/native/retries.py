@@ -373,6 +373,18 @@ def bounds(_):
         t.close()
 
 
+@check('claims leave a quarter of the keys to senders', where='own')
+def claim_keys(_):
+    with Node(arguments=['--limits-idempotency-keys', '8']) as node:
+        node.start()
+        t = Case(node)
+        want(t.batch([{'body': ''}] * 10), 200)
+        claims = [t.post(t.q + '?limit=1&hide=600', None, keyed(f'c{n}')).status for n in range(8)]
+        eq(claims, [204] * 6 + [429] * 2)
+        eq([t.call('PUT', f'{t.q}/{n}', b'', keyed(f'k{n}')).status for n in range(3)], [201, 201, 429])
+        t.close()
+
+
 @check('keys and producers count in the stored bytes: 429 quota-exceeded, claims never', where='own')
 def quota(_):
     with Node(arguments=['--limits-stored-bytes', str(10 * 256)]) as node:

@@ -214,11 +214,14 @@ reply queue_model::keyed_take(turn& t, const queue::take& what, const take_reply
     refused.problem = errc::idempotency_key_reused;
     return refused;
   }
-  const duration window = window_of(rules_of(t.ref), what.bounds);
+  duration window = window_of(rules_of(t.ref), what.bounds);
   if (window.count() > 0 && at == keys.end() && is_full(t.memory, what.bounds)) {
     refused.problem = errc::dedupe_full;
     return refused;
   }
+  const auto count = keys.size() + (at == keys.end() ? 1 : 0);
+  if (version >= 6 && what.bounds.keys_max > 0 && count > what.bounds.keys_max / 64)
+    window = std::min(window, *what.hide);
   const auto out = take(t, what, real);
   const bool worth = out.problem == errc::ok && (out.count > 0 || what.step > 0);
   if (!worth || window.count() == 0) return out;

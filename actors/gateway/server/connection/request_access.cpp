@@ -10,12 +10,24 @@
 
 #include <boost/asio/redirect_error.hpp>
 
+#include <algorithm>
 #include <charconv>
 #include <ctime>
 #include <utility>
 
 namespace burrow {
 namespace {
+
+/// No claim, in any dialect, may use the last quarter of a queue's idempotency keys. The keys of `~settle` may also
+/// use only a sixteenth of the account's stored bytes; other claims are specified never to be refused for those.
+void leave_keys_to_senders(const http_request& request, const queue::dedupe_bounds& node, operation& planned) {
+  auto* const claim = std::get_if<queue::take>(&planned.what);
+  if (claim == nullptr || claim->bounds.keys_max == 0 || node.keys_max == 0) return;
+  auto& keys_max = claim->bounds.keys_max;
+  keys_max = std::min(keys_max, node.keys_max - node.keys_max / 4);
+  if (const auto quota = claim->fallback.tenant_bytes_max; quota > 0 && request.path.ends_with("/~settle"))
+    keys_max = std::clamp<std::uint64_t>(quota / 16 / limits::dedupe_record_bytes, 1, keys_max);
+}
 
 /// Above the time that a validation can take in its queue and at Keystone, so exceeding it counts as an outage.
 constexpr duration keystone_wait_max{15'000};
@@ -247,6 +259,9 @@ http_response request_access::refuse_sender(const dialect& spoken) {
   const bool by_signature = signature_ && signature_->why != identity::refusal::none;
   const auto* const tokens = home_.gate().keystone_tokens();
   auto why = problem_of(admitted_, needed_);
+  if (request_.admin && admitted_.why == identity::refusal::forbidden && needed_ == identity::right::operate &&
+      !is_of_admin(request_.path))
+    why.detail += " This is the admin address. Other keys must use the address for clients, by default port 8080.";
   if (keystone_.known.why == admitted_.why && !keystone_.known.cause.empty()) why.detail = keystone_.known.cause;
   if (tokens != nullptr &&
       (admitted_.why == identity::refusal::missing || admitted_.why == identity::refusal::malformed))
@@ -375,6 +390,7 @@ bool request_access::authorize(plan& next) {
       return false;
     }
     if (owner) apply_bounds(*owner, what);
+    leave_keys_to_senders(request_, home_.shared().options.dedupe, what);
     return true;
   }
   if (const auto& needs = next.needs) {
@@ -401,6 +417,7 @@ bool request_access::authorize(plan& next) {
     return false;
   }
   if (const auto owner = home_.gate().tenant_of(who)) apply_bounds(*owner, what);
+  leave_keys_to_senders(request_, home_.shared().options.dedupe, what);
   return true;
 }
 

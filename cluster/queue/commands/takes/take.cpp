@@ -1,4 +1,5 @@
 #include "cluster/queue/commands/moves/moving.hpp"
+#include "cluster/queue/commands/retries/claim_keys.hpp"
 #include "cluster/queue/commands/retries/idempotency.hpp"
 #include "cluster/queue/commands/sweep.hpp"
 #include "cluster/queue/commands/takes/taking.hpp"
@@ -289,6 +290,8 @@ take_reply run(work& w, queue_state& q, const take& what) {
   // Never for stored bytes: who takes makes room.
   out.problem = reserve(w, q, key, what.bounds, nullptr);
   if (out.problem != errc::ok) return out;
+  if (key.window.count() > 0 && w.version() >= version_short_claim_keys)
+    key.window = claim_key_window(what, w.memory(q).keys, key.window);
   out = take_now(w, q, what);
   if (!w.ok()) return out;
   // What found nothing may find something next time. A later step that found nothing was the end of a call, though.

@@ -137,6 +137,26 @@ TEST_CASE_FIXTURE(dedupe_fixture, "a full queue takes no new key and changes not
   CHECK(check() == "");
 }
 
+TEST_CASE_FIXTURE(dedupe_fixture, "in a queue with many keys, the key of a claim ends with its hide") {
+  run_one<done_reply>(set_version{version_supported});
+  put(items(3));
+  const auto claim = [&](std::string key) {
+    auto command = claim_of(std::move(key));
+    command.bounds.keys_max = 64;
+    return taken(command);
+  };
+  claim("first");
+  claim("second");
+  pass(59s);
+  CHECK(claim("second").replayed);
+  pass(12s);
+  tick();
+  CHECK(memory_keys() == 1);
+  CHECK(claim("first").replayed);
+  CHECK_FALSE(claim("second").replayed);
+  CHECK(check() == "");
+}
+
 TEST_CASE_FIXTURE(dedupe_fixture, "what was not stored holds no place for its key") {
   auto what = keyed(named({"m"}), "k");
   what.items[0].guard.if_match_any = true;
