@@ -37,7 +37,47 @@ def sending(case):
     case.check('and says which messages are stored', (full['type'], full['sent']) == ('/problems/queue-full', ['a', None])
                and full['request_id'], full)
     case.check('or which node is unreachable', unreachable['status'] == 0 and urls[2].split('/')[2] in unreachable['detail'], unreachable)
-    case.check('wrong arguments are refused', printed['misuse'] == ['refused'] * 6, printed['misuse'])
+    case.check('wrong arguments are refused', printed['misuse'] == ['refused'] * 12, printed['misuse'])
+
+
+HANDLERS = {'python': '''
+import multiprocessing, os, signal, sys, time, burrow
+queue = burrow.Queue(sys.argv[1], open(os.environ['BURROW_KEY_FILE']).read())
+def generator(job):
+    yield
+def child(started):
+    started.set()
+    time.sleep(600)
+def handle(job):
+    if job.id == 'generator':
+        return generator(job)
+    context = multiprocessing.get_context('fork')
+    process = context.Process(target=child, args=(started := context.Event(),))
+    process.start()
+    started.wait()
+    while process.is_alive():
+        process.terminate()
+        process.join(0.1)
+    raise OSError(f'cause {process.exitcode}')
+queue.work(handle, exit_when_empty=True)
+''', 'javascript': f'''
+const {{ Queue }} = await import('{ROOT}/deploy/clients/javascript/burrow.js'), fs = await import('node:fs');
+await new Queue(process.argv[2], {{ key: fs.readFileSync(process.env.BURROW_KEY_FILE, 'utf8') }}).work((job) => {{
+  if (job.id === 'generator') return (function* () {{}})();
+  throw new Error('failed', {{ cause: new Error('cause -15') }});
+}}, {{ exitWhenEmpty: true }});
+'''}
+
+
+def handlers(case):
+    case.configure(retry_delay=600)
+    case.send_all([case.entry('generator'), case.entry('other')])
+    program = case.write('program.mjs', HANDLERS[case.front_end])
+    case.launch([case.program('worker')[0], program, f'http://127.0.0.1:{case.service.nodes[0].http}/v1.0/{case.queue}']).exit_code()
+    errors = {name: message['last_error']['text'] for name, message in case.messages().items()}
+    case.check('a generator that has not run is not a finished job', 'generator' in errors.get('generator', ''), errors)
+    case.check('a forked child can be terminated' if case.front_end == 'python' else 'an error keeps its cause',
+               'cause -15' in errors.get('other', ''), errors)
 
 
 def succeeds(case, *command, **options):
@@ -87,5 +127,5 @@ def package(case):
     (python_package if case.front_end == 'python' else javascript_package)(case, built)
 
 
-QUICK = (sending,)
-FULL = (sending, package)
+QUICK = (sending, handlers)
+FULL = (*QUICK, package)

@@ -3,12 +3,14 @@ import contextlib
 import http.server
 import json
 import os
+import pathlib
+import signal
 import subprocess
 import threading
 import time
 import urllib.parse
 
-from harness import TRACE, closed_url, is_alive
+from harness import HERE, TRACE, closed_url, is_alive
 from shared_cases import HIDE
 from stand_in import Server
 from waiting import wait
@@ -17,7 +19,11 @@ from waiting import wait
 def usage(case):
     case.send('job')
     plain = case.write('plain', 'text')
-    for text, words in (('no such command', ['--', 'no-such-command']), ('No such file', ['--', './missing']),
+    scripts = [(text, [case.write(f'script{index}', line + '\nexit 0\n', 0o700)]) for index, (text, line) in enumerate((
+        ('needs a first line', 'true'), ('its interpreter "/no/such"', '#! /no/such -e'), ('carriage return', '#!/bin/sh\r'),
+        ('"no-such" is not in PATH', '#!/usr/bin/env no-such')))]
+    for text, words in (*scripts,
+                        ('no such command', ['--', 'no-such-command']), ('No such file', ['--', './missing']),
                         ('Permission denied', ['--', plain]), ('Is a directory', ['--', case.directory]),
                         ('command is missing', []), ('not both', ['--url', closed_url(), '--', 'true']),
                         ('--url must be', ['--url', 'file:///dev/null']), ('1 to 100', ['--concurrency', '101', 'true']),
@@ -35,11 +41,11 @@ def process_state(case):
                                   variables={'TRACEPARENT': TRACE})
         code = worker.exit_code()
         out.seek(0)
-        lines = out.read().splitlines()
-    reports = [json.loads(line) for line in lines if line.startswith('{')]
+        reports = [json.loads(line) for line in out]
+    lines, expected = worker.output().splitlines(), f'0 0027 {case.queue} [] $(touch injected) y'
     case.check('a command has its own arguments, the umask of the user, and the body only as input',
-               lines.count(f'0 0027 {case.queue} [] $(touch injected) y') == 2 and not os.path.exists(case.directory + '/injected'), lines)
-    case.check('it inherits no descriptors, and SIGPIPE ends it', set(worker.output().split()) == set('0123'))
+               lines.count(expected) == 2 and not os.path.exists(case.directory + '/injected'), lines)
+    case.check('it inherits no descriptors, and SIGPIPE ends it', set(lines) == {expected, *'0123'})
     case.check('--max-jobs ends the worker, with one JSON line per job', code == 0 and case.messages()['job-2']['claims_total'] == 0
                and [(r['id'], r['outcome'], r['attempt'], r['state'], r['error'][:14]) for r in reports]
                == [(f'job-{index}', 'retry', 1, 'delayed', 'exit status 3:') for index in range(2)], reports)
@@ -47,8 +53,10 @@ def process_state(case):
 
 def cannot_start(case):
     case.keep_dead_letters(1)
+    worker = case.burrow_work('--', case.write('program', '#!/bin/sh\n', 0o700))
+    wait(lambda: case.stats()['waiters'] == 1, 'the poll')
+    case.write('program', '#!/no/such/interpreter\n', 0o700)
     case.send('job')
-    worker = case.burrow_work('--', case.write('program', '#!/no/such/interpreter\n', 0o700))
     worker.wait_for_output('check its #! line')
     wait(lambda: case.messages().get('job', {}).get('claims_total', 9) >= 2, 'a second try')
     case.write('program', '#!/bin/sh\necho "attempt=$BURROW_ATTEMPT"\n', 0o700)
@@ -56,16 +64,56 @@ def cannot_start(case):
     case.check('a command that cannot be started uses no attempt', 'attempt=1' in worker.output() and not case.messages('-dead'))
 
 
+def gives_up(case):
+    case.send('job')
+    worker = case.burrow_work('--exit-when-empty', '--url', closed_url())
+    case.check('--exit-when-empty fails if no job can be started, and uses no attempt',
+               worker.exit_code() == 1 and 'error: cannot connect' in worker.output() and case.messages()['job']['claims'] == 0)
+
+
+def closed_output(case):
+    case.send('job')
+    worker = case.burrow_work('--', 'yes', stdout=subprocess.PIPE)
+    worker.process.stdout.read(1)
+    worker.process.stdout.close()
+    code, job = worker.exit_code(), case.messages()['job']
+    case.check('when the reader of the output exits, the job is released', (code, job['claims'], job['hide']) == (141, 0, 0), (code, job))
+    case.send('other')
+    with open('/dev/full', 'w') as full:
+        worker = case.burrow_work('--concurrency=2', '--', 'sh', '-c', '[ $BURROW_MESSAGE_ID = job ] || sleep 0.5', stdout=full)
+    case.check('when the output fails, running jobs finish',
+               worker.exit_code() == 1 and 'cannot write' in worker.output() and not case.messages())
+
+
+def terminal_signals(case):
+    case.send('job', 'hold')
+    worker = case.burrow_work('--grace=0', '--', HERE + '/job.sh', preexec_fn=lambda: signal.signal(signal.SIGHUP, signal.SIG_DFL))
+    case.wait_for('start')
+    worker.process.send_signal(signal.SIGTSTP)
+    code, job = worker.stop(signal.SIGHUP), case.messages()['job']
+    case.check('SIGTSTP is ignored, and SIGHUP stops the worker cleanly', (code, job['claims']) == (0, 0), (code, job))
+
+
+def straggler(case):
+    case.send('job')
+    script = '(trap "" TERM; touch ready; exec sleep 600) & until [ -e ready ]; do sleep 0.05; done; echo $$ > leader'
+    worker = case.burrow_work('--grace=0', '--', 'sh', '-c', script)
+    path = pathlib.Path(case.directory, 'leader')
+    leader = wait(lambda: path.exists() and path.read_text().strip(), 'the command')
+    wait(lambda: not is_alive(leader), 'the command to exit')
+    case.check('a command that has exited keeps its outcome in a shutdown', worker.stop() == 0 and not case.messages())
+
+
 def job_timeout(case):
     case.keep_dead_letters(1)
     case.send('job', body=bytes(1 << 20))
-    script = 'trap "" TERM; sleep 600 & echo "$$ $!" > pids; wait'
+    script = 'trap "" TERM; sleep 600 & echo "$$ $!" > pids; echo stuck >&2; wait'
     code = case.burrow_work('--job-timeout', '1', '--max-jobs', '1', '--', 'sh', '-c', script).exit_code()
     with open(case.directory + '/pids') as file:
         survivors = list(filter(is_alive, file.read().split()))
     dead = wait(lambda: case.messages('-dead'), 'the dead letter')['job']
     case.check('--job-timeout kills a group that ignores SIGTERM and its input',
-               code == 0 and not survivors and dead['last_error']['text'] == 'timed out after 1 s', (code, survivors))
+               code == 0 and not survivors and dead['last_error']['text'] == 'timed out after 1 s: stuck', (code, survivors))
 
 
 def endless_output(case):
@@ -80,6 +128,7 @@ def endless_output(case):
         wait(lambda: case.stats()['visible'] == 1, 'the release')
         case.check(f'endless output that is {stream} stops neither the heartbeat nor a shutdown, and takes no memory',
                    job['claims'] == 1 and job['hide'] > 0 and growth < 8 << 20 and case.messages()['job']['claims'] == 0, (job, growth))
+        case.check('and the worker exits', worker.exit_code() == 0)
 
 
 class Application(http.server.BaseHTTPRequestHandler):
@@ -150,4 +199,4 @@ def overhead(case):
 
 
 QUICK = (usage, process_state, cannot_start, url)
-FULL = (*QUICK, job_timeout, endless_output)
+FULL = (*QUICK, gives_up, closed_output, terminal_signals, straggler, job_timeout, endless_output)

@@ -33,5 +33,7 @@ console.log(JSON.stringify({
   misuse: await Promise.all([
     () => new Queue('localhost/shop/mail'), () => new Queue(url, { key: 'two words' }), () => queue.sendMany('text'),
     () => queue.sendMany(['x'], { dely: 1 }), () => queue.send(console.log), () => queue.work(() => {}, { concurrency: 101 }),
+    () => queue.work(async function* handler() { yield; }), () => queue.send(new Blob(['x'])), () => queue.send(Promise.resolve(1)),
+    () => queue.send({ prices: new Map() }), () => queue.send([NaN]), () => queue.send('\ud800'),
   ].map(failure)),
 }));

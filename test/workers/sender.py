@@ -4,7 +4,7 @@ import json
 import os
 import sys
 
-from burrow import BurrowError, Message, Queue
+from burrow import BurrowError, Message, Queue, Retry
 
 
 def failure(call):
@@ -14,6 +14,10 @@ def failure(call):
         return {**vars(error), 'text': str(error)}
     except (TypeError, ValueError):
         return 'refused'
+
+
+async def asynchronous(job):
+    pass
 
 
 url, lossy, closed = sys.argv[1:]
@@ -36,5 +40,7 @@ print(json.dumps({
     'unreachable': failure(lambda: Queue(closed, deadline=0.2).send('x')),
     'misuse': [failure(call) for call in (
         lambda: Queue('localhost/shop/mail'), lambda: Queue(url, 'two words'), lambda: queue.send_many('text'),
-        lambda: queue.send_many(['x'], dely=1), lambda: queue.send(print), lambda: queue.work(print, concurrency=101))],
+        lambda: queue.send_many(['x'], dely=1), lambda: queue.send(print), lambda: queue.work(print, concurrency=101),
+        lambda: queue.work(print, concurrency=2.5), lambda: queue.work(asynchronous), lambda: queue.work(lambda job: (yield)),
+        lambda: Retry('text'), lambda: queue.send({1, 2}), lambda: queue.send('\ud800'))],
 }))

@@ -1,11 +1,13 @@
 """The cases that `burrow work` and both clients must pass."""
 import collections
 import hashlib
+import io
+import json
 import random
 import signal
 import time
 
-from burrow_node import Node
+from burrow_node import Client, Node
 from harness import TRACE, Service, closed_url, is_alive
 from stand_in import StandIn
 from waiting import wait
@@ -16,15 +18,34 @@ HIDE = 4  # short, but with room for heartbeats on a busy machine
 class LossyProxy(StandIn):
     """Drops the first response that contains `text`, after the node has carried out the request."""
 
-    def __init__(self, port, text):
-        super().__init__(port)
-        self.text, self.dropped = text, 0
+    def __init__(self, port, text, prefix='/burrow'):
+        super().__init__(port, prefix)
+        self.text, self.dropped, self.retry_after = text, 0, None
 
     def send(self, request, status, fields, body):
         if self.dropped or self.text not in body:
             return super().send(request, status, fields, body)
         self.dropped += 1
+        if self.retry_after:
+            return super().send(request, 502, {'Retry-After': self.retry_after}, b'')
         request.close_connection = True
+
+
+class FaultyProxy(StandIn):
+    """`fault` gets the path and the entries of a request, and returns a status and a document, or None to forward it."""
+
+    def __init__(self, case, fault):
+        super().__init__(case.service.nodes[0].http, '')
+        self.fault, self.paths = fault, []
+
+    def answer(self, request):
+        body = request.rfile.read(int(request.headers['Content-Length']))
+        self.paths.append(request.path)
+        if response := self.fault(request.path, json.loads(body)['messages']):
+            return self.send(request, response[0], {'Content-Type': 'application/json'}, json.dumps(response[1]).encode())
+        socket_file, request.rfile = request.rfile, io.BytesIO(body)
+        super().answer(request)
+        request.rfile = socket_file
 
 
 def outcomes(case):
@@ -102,14 +123,79 @@ def no_dead_letter(case):
 
 
 def lost_response(case):
-    proxy = LossyProxy(case.service.nodes[0].http, b'"receipt"')
+    proxy = LossyProxy(case.service.nodes[0].http, b'"receipt"', '')
     case.send('job')
-    if case.front_end == 'command':  # its endpoints have no path
-        proxy.url, proxy.prefix = proxy.url.removesuffix(proxy.prefix), ''
     case.start(urls=[proxy.url], hide=600)
     case.wait_until_empty()
     proxy.close()
     case.check('a claim whose response is lost costs no attempt', proxy.dropped == 1 and case.attempts() == [1], case.attempts())
+
+
+def stopped_after_lost_response(case):
+    proxy = LossyProxy(case.service.nodes[0].http, b'"receipt"', '')
+    proxy.retry_after = '60'
+    case.send('job')
+    worker = case.start(urls=[proxy.url], hide=600)
+    worker.wait_for_output('retrying')
+    code = worker.stop()
+    proxy.close()
+    case.check('a stopping worker leaves no claim whose response was lost', code == 0 and case.stats()['claimed'] == 0, code)
+
+
+def slow_outcome(case):
+    proxy = FaultyProxy(case, lambda path, entries: '~settle' in path and entries and (503, {}))
+    case.send('job')
+    case.start(urls=[proxy.url], hide=HIDE)
+    case.wait_for('end')
+    wait(lambda: sum('~extend' in path for path in proxy.paths) >= 4, 'extensions for longer than `hide`')
+    proxy.fault = lambda path, entries: None
+    case.wait_until_empty()
+    proxy.close()
+    case.check('a finished job stays claimed until its outcome is confirmed', case.attempts() == [1], case.attempts())
+
+
+def refused_claim(case):
+    case.send('job', 'hold')
+    proxy = FaultyProxy(case, lambda path, entries: 'take=true' in path and len(proxy.paths) > 1 and (400, {'detail': 'no more'}))
+    worker = case.start(urls=[proxy.url], concurrency=2, grace=600, hide=600)
+    case.wait_for('start')
+    wait(lambda: len(proxy.paths) > 1, 'the second claim')
+    case.proceed()
+    code = worker.exit_code()
+    proxy.close()
+    case.check('a refused claim is an error, but the running job finishes',
+               code > 0 and 'no more' in worker.output() and not case.messages() and not case.events('cancelled'), code)
+
+
+def refused_outcome(case):
+    refusal = {'results': [{'status': 428}], 'messages': []}
+    proxy = FaultyProxy(case, lambda path, entries: '~settle' in path and entries and (200, refusal))
+    case.send('job')
+    worker = case.start(urls=[proxy.url], hide=600, exit_when_empty=True)
+    case.check('an outcome that can never be accepted is given up', worker.exit_code() == 0 and 'lost' in worker.output())
+    proxy.close()
+
+
+def early_polls(case):
+    proxy = FaultyProxy(case, lambda path, entries: (200, {'results': [], 'messages': []}))
+    begin = time.monotonic()
+    case.start(urls=[proxy.url])
+    wait(lambda: len(proxy.paths) > 30, 'many polls')
+    case.check('polls that end at once are not repeated at once', time.monotonic() - begin > 1.4)
+    proxy.close()
+
+
+def nothing_to_claim(case):
+    case.configure(paused={'take': True})
+    case.send('job')
+    paused = case.start(exit_when_empty=True)
+    proxy = FaultyProxy(case, lambda path, entries: (308, {}))
+    redirected = case.start(urls=[proxy.url], exit_when_empty=True)
+    admin = case.start(urls=[f'http://127.0.0.1:{case.service.nodes[0].admin}'])
+    case.check('exit_when_empty ends at a paused queue', paused.exit_code() == 0 and 'paused' in paused.output())
+    case.check('and fails at an address that is not a node', redirected.exit_code() > 0 and '308' in redirected.output())
+    case.check('the admin address is named as the mistake', admin.exit_code() > 0 and 'the admin address' in admin.output())
+    proxy.close()
 
 
 def waits_for_service(case):
@@ -130,12 +216,20 @@ def misconfigured(case):
 
 
 def full_of_keys(case):
-    with Node(arguments=['--auth', 'keys', '--limits-idempotency-keys', '2']) as node:
-        node.start()
-        case.service = Service([node], [f'http://127.0.0.1:{node.http}'])
-        case.send_all([case.entry(f'job-{index}') for index in range(6)])
-        code = case.start(exit_when_empty=True).exit_code()
-    case.check('a queue without room for idempotency keys is still worked off', code == 0 and case.attempts() == [1] * 6)
+    """Each claim of one job would store a key of 256 bytes."""
+    for limit, partitions in ((['--limits-idempotency-keys', '8'], 1), (['--limits-idempotency-keys', '8'], 3),
+                              (['--limits-stored-bytes', '8KiB'], 1)):
+        with Node(arguments=['--auth', 'keys', *limit]) as node:
+            node.start()
+            case.service = Service([node], [f'http://127.0.0.1:{node.http}'])
+            case.configure(partitions=partitions)
+            case.write('events', '')
+            case.send_all([case.entry(f'job-{index}') for index in range(40)])
+            code = case.start(exit_when_empty=True).exit_code()
+            sender = Client(node.http, token=case.service.tokens['producer'])
+            sent = sender.call('PUT', f'/v1.0/{case.queue}/last', b'x', {'Idempotency-Key': 'sender'})
+        case.check(f'with {limit} and {partitions} partitions, a worker finishes and leaves room for a sender',
+                   code == 0 and case.attempts() == [1] * 40 and sent.status == 201, (code, sent.body))
 
 
 def long_job(case):
@@ -272,6 +366,7 @@ def throughput(case):
     case.check(f'memory does not grow with the jobs: {memory} MiB', memory[2] <= memory[1] * 1.2 + 2)
 
 
-QUICK = (outcomes, bodies, stopping, second_signal, refusals, no_dead_letter)
+QUICK = (outcomes, bodies, stopping, second_signal, refusals, no_dead_letter, refused_claim, nothing_to_claim)
 FULL = (*QUICK, lost_response, waits_for_service, misconfigured, full_of_keys, long_job, killed_worker, restarts,
-        frozen_worker, replaced_job, group_order, partitioned)
+        frozen_worker, replaced_job, group_order, partitioned, stopped_after_lost_response, slow_outcome, refused_outcome,
+        early_polls)

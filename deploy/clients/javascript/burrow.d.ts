@@ -1,11 +1,9 @@
-/**
- * Times are seconds.
+/** Times are seconds.
  * @typedef {{id?: string, delay?: number, at?: Date | string, ttl?: number, group?: string, priority?: number,
  *   meta?: Record<string, string>, traceparent?: string, contentType?: string}} SendOptions
  * @typedef {{concurrency?: number, hide?: number, grace?: number, exitWhenEmpty?: boolean, signal?: AbortSignal,
  *   log?: (text: string) => void}} WorkOptions
- * @typedef {{outcome: 'done' | 'retry' | 'reject' | 'release', after?: number, error?: string}} OutcomeFields
- */
+ * @typedef {{outcome: 'done' | 'retry' | 'reject' | 'release', after?: number, error?: string}} OutcomeFields */
 /** A failed request. `status` is 0 without a response. */
 export class BurrowError extends Error {
     /** @param {number} status @param {Record<string, any>} problem */
@@ -57,34 +55,26 @@ export class Job {
 }
 /** One queue, at the URL `https://HOST/v1.0/ACCOUNT/QUEUE` or at a list of them, one for each node. */
 export class Queue {
-    /**
-     * Requests are retried for `deadline` seconds.
-     * @param {string | string[]} url @param {{key?: string, deadline?: number}} [options]
-     */
+    /** Requests are retried for `deadline` seconds.
+     * @param {string | string[]} url @param {{key?: string, deadline?: number}} [options] */
     constructor(url: string | string[], options?: {
         key?: string | undefined;
         deadline?: number | undefined;
     } | undefined);
-    /**
-     * Stores one message, once however often the request is retried, and returns its id.
-     * @param {unknown} body @param {SendOptions} [options]
-     */
+    /** Stores one message, once however often the request is retried, and returns its id.
+     * @param {unknown} body @param {SendOptions} [options] */
     send(body: unknown, options?: SendOptions | undefined): Promise<string>;
-    /**
-     * Sends bodies or `Message` objects in batches, and returns their ids. `options` are defaults for all.
-     * @param {Iterable<unknown>} messages @param {SendOptions} [options] @returns {Promise<string[]>}
-     */
+    /** Sends bodies or `Message` objects in batches, and returns their ids. `options` are defaults for all.
+     * @param {Iterable<unknown>} messages @param {SendOptions} [options] @returns {Promise<string[]>} */
     sendMany(messages: Iterable<unknown>, options?: SendOptions | undefined): Promise<string[]>;
     /** Changes the given queue settings, and returns all of them. */
     configure(settings: object): Promise<any>;
     /** Creates or replaces a schedule, and returns it. */
     schedule(name: string, definition: object): Promise<any>;
     stats(): Promise<any>;
-    /**
-     * Calls `handler` for each job, at most `concurrency` at a time, until SIGTERM, SIGINT or `signal`.
+    /** Calls `handler` for each job, at most `concurrency` at a time, until SIGTERM, SIGINT or `signal`.
      * A handler that blocks the event loop also blocks the heartbeat.
-     * @param {(job: Job) => unknown} handler @param {WorkOptions} [options] @returns {Promise<void>}
-     */
+     * @param {(job: Job) => unknown} handler @param {WorkOptions} [options] @returns {Promise<void>} */
     work(handler: (job: Job) => unknown, options?: WorkOptions | undefined): Promise<void>;
     #private;
 }

@@ -5,22 +5,20 @@ import process from 'node:process';
 import { setImmediate } from 'node:timers';
 import { inspect } from 'node:util';
 
-const SECONDS_MAX = 1209600, BATCH_MAX = 100, BATCH_BYTES = 7 << 20;
-const TICK = 0.05, POLL_CLOSE_TIME = 0.25, CANCEL_TIME = 3, FINAL_SETTLE_TIME = 5; // seconds
+const SECONDS_MAX = 1209600, BATCH_MAX = 100, BATCH_BYTES = 7 << 20, SIGNALS = ['SIGTERM', 'SIGINT'];
+const TICK = 0.05, POLL_OPEN_TIME = 0.5, POLL_CLOSE_TIME = 0.25, DUPLICATE_TIME = 0.25, CANCEL_TIME = 3, FINAL_TIME = 5;
 const FATAL = [400, 401, 403, 414, 421]; // not 404, which comes from a node that is not upgraded yet
 /** @type {OutcomeFields[]} */
 const [DONE, RELEASE] = [{ outcome: 'done' }, { outcome: 'release' }];
 const SEND_OPTIONS = ['id', 'delay', 'at', 'ttl', 'group', 'priority', 'meta', 'traceparent', 'contentType'];
 const WORK_OPTIONS = ['concurrency', 'hide', 'grace', 'exitWhenEmpty', 'signal', 'log'];
 
-/**
- * Times are seconds.
+/** Times are seconds.
  * @typedef {{id?: string, delay?: number, at?: Date | string, ttl?: number, group?: string, priority?: number,
  *   meta?: Record<string, string>, traceparent?: string, contentType?: string}} SendOptions
  * @typedef {{concurrency?: number, hide?: number, grace?: number, exitWhenEmpty?: boolean, signal?: AbortSignal,
  *   log?: (text: string) => void}} WorkOptions
- * @typedef {{outcome: 'done' | 'retry' | 'reject' | 'release', after?: number, error?: string}} OutcomeFields
- */
+ * @typedef {{outcome: 'done' | 'retry' | 'reject' | 'release', after?: number, error?: string}} OutcomeFields */
 
 /** A failed request. `status` is 0 without a response. */
 export class BurrowError extends Error {
@@ -30,9 +28,7 @@ export class BurrowError extends Error {
     const fields = (problem.errors ?? []).map((/** @type {any} */ one) => `; ${one.pointer}: ${one.detail}`).join('');
     super(status ? `${detail}${fields} (${status} ${problem.type ?? 'from a proxy'})` : detail);
     this.name = 'BurrowError';
-    this.status = status;
-    this.detail = detail;
-    this.retryAfter = retryAfter;
+    this.status = status; this.detail = detail; this.retryAfter = retryAfter;
     this.type = /** @type {string | null} */ (problem.type ?? null);
     this.request_id = /** @type {string | null} */ (problem.request_id ?? null);
     this.retryable = /** @type {boolean} */ (problem.retryable ?? ([0, 408, 429].includes(status) || status >= 500));
@@ -47,9 +43,7 @@ class Outcome extends Error {
     super(String(error));
     /** @type {OutcomeFields} */
     this.fields = { outcome };
-    if (after != null && (typeof after !== 'number' || Number.isNaN(after))) {
-      throw new TypeError('`after` must be a number of seconds');
-    }
+    if (typeof (after ?? 0) !== 'number' || Number.isNaN(after)) throw new TypeError('`after` must be in seconds');
     if (after != null) this.fields.after = Math.ceil(Math.min(Math.max(after, 0), SECONDS_MAX));
     if (this.message) this.fields.error = Buffer.from(this.message.slice(0, 1024)).toString(); // no lone surrogates
   }
@@ -75,10 +69,7 @@ export class Release extends Outcome {
 /** A body with its own options, for `sendMany`. */
 export class Message {
   /** @param {unknown} body @param {SendOptions} [options] */
-  constructor(body, options = {}) {
-    this.body = body;
-    this.options = options;
-  }
+  constructor(body, options = {}) { this.body = body; this.options = options; }
 }
 
 /** A claimed message. `signal` is aborted when the handler should stop; its result is then ignored. */
@@ -102,6 +93,7 @@ export class Job {
 const now = () => performance.now() / 1000;
 const sleep = (/** @type {number} */ seconds) => new Promise((resolve) => setTimeout(resolve, seconds * 1000));
 const backOff = (/** @type {number} */ failures) => Math.min(0.1 * 2 ** failures, 10) * (0.5 + Math.random() / 2);
+const kindOf = (/** @type {unknown} */ value) => Object.prototype.toString.call(value).slice(8, -1);
 const problemOf = (/** @type {any} */ result, /** @type {Headers} */ headers) =>
   new BurrowError(result.status, { request_id: headers.get('X-Request-Id'), ...result.problem });
 
@@ -111,24 +103,32 @@ function checkOptions(options, known) {
   if (unknown) throw new TypeError(`unknown option ${unknown}; expected one of ${known.join(', ')}`);
 }
 
+/** Calling a generator function runs none of its code, so the job would count as done. */
+function refuseGenerator(/** @type {unknown} */ value) {
+  if (kindOf(value).includes('Generator')) throw new TypeError('the handler must not be a generator');
+}
+
+/** JSON.stringify() alone would turn a Map, a Blob or a Promise into {}, and NaN into null. */
+const toJson = (/** @type {unknown} */ document) => JSON.stringify(document, (_, value) => {
+  const isOpaque = typeof value === 'object' && !/^(Object|Array|Null|String|Number|Boolean)$/.test(kindOf(value));
+  if (!isOpaque && (typeof value !== 'number' || Number.isFinite(value))) return value;
+  throw new TypeError(`JSON cannot represent ${isOpaque ? `a value of type ${kindOf(value)}` : value}`);
+});
+
 /** Bytes and text are sent as they are, and anything else as JSON. */
 function entryOf(/** @type {unknown} */ body, /** @type {SendOptions} */ all) {
   checkOptions(all, SEND_OPTIONS);
   const { delay, at, contentType, ...options } = all;
-  if ([delay, options.ttl, options.priority].some((value) => value != null && !Number.isFinite(value))) {
-    throw new TypeError('delay, ttl and priority must be numbers');
-  }
+  if (delay != null && !Number.isFinite(delay)) throw new TypeError('delay must be a number of seconds');
   const entry = { ...options, hide: delay == null ? undefined : Math.ceil(delay), content_type: contentType,
     at: at instanceof Date ? at.toISOString() : at };
   if (body instanceof ArrayBuffer) body = new Uint8Array(body);
-  if (ArrayBuffer.isView(body)) {
-    const bytes = Buffer.from(body.buffer, body.byteOffset, body.byteLength);
-    return JSON.stringify({ ...entry, body_base64: bytes.toString('base64') });
-  }
-  if (typeof body === 'string') return JSON.stringify({ ...entry, body });
-  const text = JSON.stringify(body);
-  if (text === undefined) throw new TypeError('the body must be bytes, text or a JSON value');
-  return JSON.stringify({ ...entry, body: text, content_type: contentType ?? 'application/json' });
+  const bytes = ArrayBuffer.isView(body) && Buffer.from(body.buffer, body.byteOffset, body.byteLength);
+  if (bytes) return toJson({ ...entry, body_base64: bytes.toString('base64') });
+  if (typeof body === 'string' && !/\p{Surrogate}/u.test(body)) return toJson({ ...entry, body });
+  const text = typeof body === 'string' ? undefined : toJson(body);
+  if (text === undefined) throw new TypeError('the body must be bytes, well-formed text or a JSON value');
+  return toJson({ ...entry, body: text, content_type: contentType ?? 'application/json' });
 }
 
 class Nodes {
@@ -145,11 +145,9 @@ class Nodes {
     this.current = 0;
   }
 
-  /**
-   * One attempt; a failure selects the next node.
+  /** One attempt; a failure selects the next node.
    * @param {{method?: string, path: string, body?: string, key?: string}} request @param {number} timeout
-   * @returns {Promise<{reply: any, headers: Headers}>}
-   */
+   * @returns {Promise<{reply: any, headers: Headers}>} */
   async send({ method = 'POST', path, body, key }, timeout, abort = new AbortController()) {
     const index = this.current, url = this.urls[index], timer = setTimeout(() => abort.abort(), timeout * 1000);
     const headers = key ? { ...this.headers, 'Idempotency-Key': key } : this.headers;
@@ -174,34 +172,25 @@ class Nodes {
 
 /** One queue, at the URL `https://HOST/v1.0/ACCOUNT/QUEUE` or at a list of them, one for each node. */
 export class Queue {
-  #nodes;
-  #deadline;
+  #nodes; #deadline;
 
-  /**
-   * Requests are retried for `deadline` seconds.
-   * @param {string | string[]} url @param {{key?: string, deadline?: number}} [options]
-   */
+  /** Requests are retried for `deadline` seconds.
+   * @param {string | string[]} url @param {{key?: string, deadline?: number}} [options] */
   constructor(url, options = {}) {
     checkOptions(options, ['key', 'deadline']);
     this.#nodes = new Nodes([url].flat(), options.key);
     this.#deadline = options.deadline ?? 60;
   }
 
-  /**
-   * Stores one message, once however often the request is retried, and returns its id.
-   * @param {unknown} body @param {SendOptions} [options]
-   */
+  /** Stores one message, once however often the request is retried, and returns its id.
+   * @param {unknown} body @param {SendOptions} [options] */
   async send(body, options = {}) { return (await this.sendMany([new Message(body, options)]))[0]; }
 
-  /**
-   * Sends bodies or `Message` objects in batches, and returns their ids. `options` are defaults for all.
-   * @param {Iterable<unknown>} messages @param {SendOptions} [options] @returns {Promise<string[]>}
-   */
+  /** Sends bodies or `Message` objects in batches, and returns their ids. `options` are defaults for all.
+   * @param {Iterable<unknown>} messages @param {SendOptions} [options] @returns {Promise<string[]>} */
   async sendMany(messages, options = {}) {
-    if (typeof messages === 'string' || ArrayBuffer.isView(messages)) {
-      throw new TypeError('sendMany() takes a list of messages; use send() for one');
-    }
-    const sent = /** @type {any[]} */ ([]);
+    const sent = /** @type {any[]} */ ([]), isOne = typeof messages === 'string' || ArrayBuffer.isView(messages);
+    if (isOne) throw new TypeError('sendMany() takes a list of messages; use send() for one');
     let batch = /** @type {string[]} */ ([]), size = 0;
     try {
       for (const item of messages) {
@@ -232,22 +221,19 @@ export class Queue {
 
   stats() { return this.#call('GET', '/~stats', undefined); }
 
-  /**
-   * Calls `handler` for each job, at most `concurrency` at a time, until SIGTERM, SIGINT or `signal`.
+  /** Calls `handler` for each job, at most `concurrency` at a time, until SIGTERM, SIGINT or `signal`.
    * A handler that blocks the event loop also blocks the heartbeat.
-   * @param {(job: Job) => unknown} handler @param {WorkOptions} [options] @returns {Promise<void>}
-   */
+   * @param {(job: Job) => unknown} handler @param {WorkOptions} [options] @returns {Promise<void>} */
   async work(handler, options = {}) {
     checkOptions(options, WORK_OPTIONS);
     const worker = new Worker(this.#nodes, handler, options);
-    let signals = 0;
-    const onSignal = () => worker.stop(signals++ ? 0 : worker.grace);
-    for (const name of ['SIGTERM', 'SIGINT']) process.on(name, onSignal);
-    try {
-      await worker.run(options.signal);
-    } finally {
-      for (const name of ['SIGTERM', 'SIGINT']) process.off(name, onSignal);
-    }
+    let first = '', firstAt = 0;
+    const onSignal = (/** @type {string} */ name) => { // `npm` and `timeout` deliver one signal twice
+      if (!first) [first, firstAt] = [name, now()];
+      worker.stop(name !== first || now() > firstAt + DUPLICATE_TIME ? 0 : worker.grace);
+    };
+    for (const name of SIGNALS) process.on(name, onSignal);
+    await worker.run(options.signal).finally(() => SIGNALS.forEach((name) => process.off(name, onSignal)));
   }
 
   #sendBatch(/** @type {string[]} */ entries, /** @type {(string | null)[]} */ sent) {
@@ -263,7 +249,7 @@ export class Queue {
   }
 
   #call(/** @type {string} */ method, /** @type {string} */ path, /** @type {unknown} */ document) {
-    const request = { method, path, body: JSON.stringify(document) };
+    const request = { method, path, body: toJson(document) };
     return this.#retry(async (timeout) => (await this.#nodes.send(request, timeout)).reply);
   }
 
@@ -283,18 +269,15 @@ export class Queue {
 
 class Claim {
   cancel = new AbortController();
-  outcome = /** @type {OutcomeFields | null} */ (null);
-  isReporting = false;
+  outcome = /** @type {OutcomeFields | null} */ (null); reportAt = 0;
 
   /** @param {Record<string, any>} message @param {boolean} isFifo @param {number} confirmed */
   constructor(message, isFifo, confirmed) {
     this.job = new Job(message, this.cancel.signal);
-    this.receipt = message.receipt;
+    this.entry = { id: this.job.id, receipt: message.receipt };
     this.fifoGroup = isFifo ? this.job.group : null;
     this.confirmed = confirmed; // when the last request that claimed or extended it was sent
   }
-
-  toJSON() { return { id: this.job.id, receipt: this.receipt, ...this.outcome }; }
 }
 
 /** Each event leads to advance(). At most one request claims, one more reports outcomes, and one extends claims. */
@@ -305,8 +288,8 @@ class Worker {
   poll = /** @type {AbortController | null} */ (null);
   error = /** @type {unknown} */ (null);
   busy = { claiming: false, settling: false, extending: false, advancing: false };
-  isStopping = false; hasReached = false; hasEnded = false;
-  graceEnds = Infinity; pausedUntil = 0; failures = 0; warning = '';
+  isStopping = false; isLockedOut = false; hasReached = false; hasEnded = false;
+  graceEnds = Infinity; pausedUntil = 0; pollSent = 0; failures = 0; warning = '';
 
   /** @param {Nodes} nodes @param {(job: Job) => unknown} handler @param {WorkOptions} options */
   constructor(nodes, handler, { concurrency = 1, hide = 30, grace = 25, exitWhenEmpty = false, log }) {
@@ -314,6 +297,7 @@ class Worker {
         || typeof hide !== 'number' || !(hide >= 1 && hide <= SECONDS_MAX) || !(Number(grace) >= 0)) {
       throw new TypeError('work() needs a function, concurrency 1 to 100, hide 1 to 1209600 and grace from 0');
     }
+    refuseGenerator(handler);
     this.nodes = nodes; this.handler = handler; this.concurrency = concurrency; this.exitWhenEmpty = exitWhenEmpty;
     this.hide = Math.ceil(hide); this.grace = Number(grace);
     this.log = log ?? ((/** @type {string} */ text) => console.warn('burrow: %s', text));
@@ -321,11 +305,11 @@ class Worker {
 
   async run(/** @type {AbortSignal | undefined} */ signal) {
     for (let giveUpAt = Infinity; ; await sleep(TICK)) {
-      if (signal?.aborted) this.stop(this.grace);
+      if (signal?.aborted || this.isStopping) this.stop(this.grace);
       this.advance();
       if (!this.isStopping || this.unfinished().length) continue;
-      giveUpAt = Math.min(giveUpAt, now() + FINAL_SETTLE_TIME);
-      if (this.error || now() > giveUpAt || !(this.claims.size || this.busy.claiming)) break;
+      giveUpAt = Math.min(giveUpAt, now() + FINAL_TIME);
+      if (this.isLockedOut || now() > giveUpAt || !(this.claims.size || this.busy.claiming)) break;
     }
     this.hasEnded = true;
     for (const request of this.requests) request.abort();
@@ -334,10 +318,8 @@ class Worker {
   }
 
   stop(/** @type {number} */ grace) {
-    if (this.poll && !this.isStopping) {
-      this.poll.abort();
-      this.pausedUntil = now() + POLL_CLOSE_TIME; // or the poll could claim what is released
-    }
+    if (this.poll) this.pausedUntil = now() + POLL_CLOSE_TIME; // or the poll could claim what is released
+    if (now() >= this.pollSent + POLL_OPEN_TIME) this.poll?.abort(); // a younger one may be about to return
     this.isStopping = true;
     this.graceEnds = Math.min(this.graceEnds, now() + grace);
   }
@@ -346,7 +328,7 @@ class Worker {
 
   /** Runs `task` in the background, and advances after it and all other events of the same moment. */
   spawn(/** @type {Promise<void>} */ task) {
-    task.catch((error) => { this.error ??= error; this.stop(0); }).then(() => {
+    task.catch((error) => { this.error ??= error; this.isLockedOut = true; this.stop(0); }).then(() => {
       if (!this.busy.advancing) setImmediate(() => { this.busy.advancing = false; this.advance(); });
       this.busy.advancing = true;
     });
@@ -362,13 +344,13 @@ class Worker {
       else if (time >= this.graceEnds) claim.cancel.abort();
     }
     this.startJobs();
-    if (this.error) return;
-    const held = this.unfinished();
-    if (!this.busy.extending && held.some((one) => time >= one.confirmed + this.hide / 3)) this.spawn(this.extend());
+    if (this.isLockedOut) return;
+    const all = [...this.claims];
+    if (!this.busy.extending && all.some((one) => time >= one.confirmed + this.hide / 3)) this.spawn(this.extend());
     if (this.busy.settling || time < this.pausedUntil) return;
-    const finished = [...this.claims].filter((claim) => claim.outcome && !claim.isReporting).slice(0, BATCH_MAX);
+    const finished = all.filter((claim) => claim.outcome && claim.reportAt <= time).slice(0, BATCH_MAX);
     const mayClaim = !this.busy.claiming && !this.isStopping && this.claims.size <= 2 * BATCH_MAX;
-    const limit = mayClaim ? this.concurrency - new Set([...this.running, ...held]).size : 0;
+    const limit = mayClaim ? this.concurrency - new Set([...this.running, ...this.unfinished()]).size : 0;
     if (finished.length || limit) this.spawn(this.settle(finished, limit));
   }
 
@@ -388,12 +370,13 @@ class Worker {
     let outcome = DONE;
     this.running.add(claim);
     try {
-      await handler(job);
+      refuseGenerator(await handler(job));
     } catch (/** @type {any} */ error) {
       const text = error instanceof Error || typeof error !== 'object' ? String(error) : inspect(error);
-      outcome = (error instanceof Outcome ? error : new Retry(null, text)).fields;
+      const cause = error?.cause instanceof Error ? ` (${error.cause})` : '';
+      outcome = (error instanceof Outcome ? error : new Retry(null, text + cause)).fields;
       if (!(error instanceof Outcome || job.signal.aborted)) {
-        this.log(`attempt ${job.attempt} of ${JSON.stringify(job.id)} failed: ${error?.stack ?? text}`);
+        this.log(`attempt ${job.attempt} of ${JSON.stringify(job.id)} failed: ${error?.stack ?? text}${cause}`);
       }
     }
     this.running.delete(claim);
@@ -420,7 +403,7 @@ class Worker {
   async post(request, wait = 0) {
     const abort = new AbortController();
     this.requests.add(abort);
-    if (wait) this.poll = abort;
+    if (wait) [this.poll, this.pollSent] = [abort, now()];
     try {
       return await this.nodes.send(request, wait + Math.min(Math.max(this.hide / 3, 1), 30), abort);
     } finally {
@@ -431,9 +414,9 @@ class Worker {
 
   async backOff(/** @type {unknown} */ error, /** @type {number} */ failures) {
     if (!(error instanceof BurrowError) || FATAL.includes(error.status) || this.hasEnded) throw error;
-    this.hasReached ||= error.status !== 0;
+    this.hasReached ||= error.type !== null && ![404, 405].includes(error.status); // not a proxy or a redirect
     const isUnreachable = !this.hasReached && ++this.failures >= this.nodes.urls.length;
-    if (isUnreachable && (this.exitWhenEmpty || !error.retryable)) throw error;
+    if (isUnreachable && (this.exitWhenEmpty || !(error.status || error.retryable))) throw error;
     if (error.message !== this.warning) this.log(`${this.warning = error.message}; retrying`);
     const end = now() + Math.min(Math.max(backOff(failures), error.retryAfter), this.hide / 6), { isStopping } = this;
     while (now() < end && isStopping === this.isStopping && !this.hasEnded) await sleep(TICK);
@@ -441,15 +424,17 @@ class Worker {
 
   async extend() {
     this.busy.extending = true;
-    for (let failures = 0, held; (held = this.unfinished()).length; failures++) {
-      try {
-        const sent = now(), body = JSON.stringify({ hide: this.hide, messages: held });
-        const { results } = (await this.post({ path: '/~extend', body })).reply;
+    for (let failures = 0; this.claims.size; failures++) {
+      try { // finished jobs are included, because their outcomes may take long to be confirmed
+        const held = [...this.claims].sort((one, other) => one.confirmed - other.confirmed).slice(0, BATCH_MAX);
+        const sent = now(), body = JSON.stringify({ hide: this.hide, messages: held.map((claim) => claim.entry) });
+        const { reply: { results }, headers } = await this.post({ path: '/~extend', body });
         held.forEach((claim, index) => {
-          if (results[index].status < 300) claim.confirmed = sent;
-          else if ([404, 412].includes(results[index].status) && !claim.outcome) this.lose(claim);
+          const isGone = [404, 412].includes(results[index].status);
+          if (results[index].status < 300 || (isGone && claim.outcome)) claim.confirmed = sent;
+          else if (isGone) this.lose(claim);
         });
-        if (held.some((claim) => !claim.outcome && claim.confirmed !== sent)) await sleep(TICK);
+        for (const result of results) if (result.status >= 429) throw problemOf(result, headers);
         break;
       } catch (error) {
         await this.backOff(error, failures);
@@ -463,11 +448,12 @@ class Worker {
     const pollTime = this.exitWhenEmpty ? Math.min(this.claims.size, 1) : Math.max(Math.floor(this.hide / 3), 1);
     const wait = finished.length ? 0 : Math.min(pollTime, 20), wasIdle = finished.length === this.claims.size;
     const path = limit ? `/~settle?take=true&hide=${this.hide}&limit=${limit}&wait=${wait}` : '/~settle', sent = now();
-    const request = { path, body: JSON.stringify({ messages: finished }), key: limit ? randomUUID() : undefined };
+    const body = JSON.stringify({ messages: finished.map((claim) => ({ ...claim.entry, ...claim.outcome })) });
+    const request = { path, body, key: limit ? randomUUID() : undefined };
     this.busy.claiming ||= limit > 0;
     this.busy.settling = finished.length > 0;
-    for (const claim of finished) claim.isReporting = true;
-    for (let failures = 0; !(this.isStopping && failures && !finished.length); failures++) {
+    for (const claim of finished) claim.reportAt = Infinity;
+    for (let failures = 0; ; failures++) {
       try { // each retry is identical, because of the key
         const { reply, headers } = await this.post(request, wait), isFifo = headers.get('Burrow-Groups') === 'fifo';
         this.hasReached = true;
@@ -477,23 +463,32 @@ class Worker {
         this.warning = '';
         for (const message of reply.messages ?? []) this.claims.add(new Claim(message, isFifo, sent));
         if (this.exitWhenEmpty && limit && wasIdle && !this.claims.size) this.stop(0);
+        else if (wait && !reply.messages.length) await sleep(TICK); // a node that is stopping ends polls early
         break;
-      } catch (error) {
-        if (request.key && error instanceof BurrowError && error.type === '/problems/dedupe-full') delete request.key;
-        else if (!this.isStopping || finished.length) await this.backOff(error, failures);
+      } catch (/** @type {any} */ error) {
+        const isRefused = limit > 0 && FATAL.includes(error.status); // running jobs may still be able to finish
+        if (isRefused) this.error ??= error;
+        if (isRefused || (this.exitWhenEmpty && !this.claims.size && error.type === '/problems/queue-paused')) {
+          this.log(`${error.message}; stopping`);
+          this.stop(this.grace);
+        }
+        if (isRefused || (this.isStopping && !finished.length)) break;
+        if (request.key && error.type === '/problems/dedupe-full') delete request.key;
+        else await this.backOff(error, failures);
       }
     }
+    for (const claim of finished) [claim.reportAt, this.busy.settling] = [0, false];
     if (limit) this.busy.claiming = false;
   }
 
   confirm(/** @type {Claim} */ claim, /** @type {Record<string, any>} */ result) {
-    claim.isReporting = false;
+    claim.reportAt = 0;
     if (result.status < 300 || result.status === 404) this.claims.delete(claim); // 404 also follows a lost response
-    else if (result.status === 412) this.lose(claim);
     else if (result.problem?.type === '/problems/no-dead-letter') {
       this.log(`${JSON.stringify(claim.job.id)} is retried in an hour, because no dead-letter queue accepts it. `
         + 'To set one, call configure({ dead_letter: { queue: NAME, max_claims: 5 } })');
       claim.outcome = { ...claim.outcome, outcome: 'retry', after: 3600 };
-    } else this.pausedUntil = now() + POLL_CLOSE_TIME;
+    } else if (result.status >= 429 && now() < claim.confirmed + this.hide) claim.reportAt = now() + POLL_CLOSE_TIME;
+    else this.lose(claim);
   }
 }

@@ -9,7 +9,8 @@ declare module 'node:buffer' {
 }
 declare module 'node:crypto' { export function randomUUID(): string; }
 declare module 'node:process' {
-  const process: { on(name: string, listener: () => void): void; off(name: string, listener: () => void): void };
+  type Listener = (signal: string) => void;
+  const process: { on(name: string, listener: Listener): void; off(name: string, listener: Listener): void };
   export default process;
 }
 declare module 'node:timers' { export function setImmediate(callback: () => void): void; }

@@ -60,8 +60,11 @@ int work_command(const cli_context& context) {
     return cli_error(exit_usage, "the command is missing; add -- COMMAND [ARGUMENT...] or --url URL");
   if (!command.empty() && context.has("url")) return cli_error(exit_usage, "give a command or --url, not both");
   work::worker_setup setup{read_work_options(context), *path, {}, {}};
-  auto handler = command.empty() ? work::make_url_handler(context.option("url"), context.words[0])
-                                 : work::make_command_handler(command, context.words[0], setup.options.concurrency);
+  // JSON must not be mixed with what the commands print.
+  const int output = context.output == output_format::table ? STDOUT_FILENO : STDERR_FILENO;
+  auto handler = command.empty()
+                     ? work::make_url_handler(context.option("url"), context.words[0])
+                     : work::make_command_handler(command, context.words[0], setup.options.concurrency, output);
   if (!handler)
     return cli_error(handler.code() == errc::config_invalid ? exit_usage : exit_failed, handler.error().context);
   setup.handler = std::move(*handler);

@@ -35,6 +35,8 @@ constexpr int check_interval_ms = 10;
 constexpr std::size_t error_tail_bytes = error_bytes_max - 64;
 /// More than a worker with 100 slots opens.
 constexpr int descriptors_max = 1024;
+/// Linux reads this much of a `#!` line.
+constexpr std::size_t script_line_bytes = 256;
 constexpr std::size_t pipe_bytes = 65'536;
 constexpr std::array<std::string_view, 7> job_variables{
     "BURROW_MESSAGE_ID=",   "BURROW_QUEUE=", "BURROW_ATTEMPT=", "BURROW_GROUP=",
@@ -69,11 +71,44 @@ result<std::string> find_program(const std::string& name) {
                            shown)};
 }
 
+/// Finds the faults of a script that would make every job fail: no `#!` line, or an interpreter that is missing.
+result<void> check_script(const std::string& path) {
+  const descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+  std::array<char, script_line_bytes> buffer{};
+  const auto count = ::read(file.get(), buffer.data(), buffer.size());
+  if (count < 0) return {}; // a program can be executable without being readable
+  const std::string_view start(buffer.data(), static_cast<std::size_t>(count));
+  const auto fault = [&](std::string_view reason) {
+    return error{errc::config_invalid, fmt::format("cannot run \"{}\": {}", one_line(path, 200), reason)};
+  };
+  if (!start.starts_with("#!")) {
+    if (start.find('\0') != std::string_view::npos) return {};
+    return fault("a script needs a first line such as #!/bin/sh");
+  }
+  auto line = start.substr(0, start.find('\n')).substr(2);
+  if (line.ends_with('\r')) return fault("its #! line ends with a carriage return; use Unix line endings");
+  const auto next_word = [&] {
+    line.remove_prefix(std::min(line.find_first_not_of(" \t"), line.size()));
+    std::string word(line.substr(0, line.find_first_of(" \t")));
+    line.remove_prefix(word.size());
+    return word;
+  };
+  const auto interpreter = next_word();
+  if (const int reason = check_executable(interpreter); reason != 0)
+    return fault(fmt::format("its interpreter \"{}\": {}", one_line(interpreter, 200), std::strerror(reason)));
+  const auto name = next_word();
+  const bool is_looked_up =
+      interpreter.ends_with("/env") && !name.empty() && name.front() != '-' && name.find('=') == std::string::npos;
+  if (is_looked_up && !find_program(name))
+    return fault(fmt::format("its interpreter \"{}\" is not in PATH", one_line(name, 200)));
+  return {};
+}
+
 struct child_setup {
   const char* program;
   char* const* arguments;
   char* const* environment;
-  int input, errors;
+  int input, output, errors;
   pid_t parent;
   std::atomic<pid_t>* group;
   std::atomic<int> failure{0}; ///< errno
@@ -84,7 +119,8 @@ struct child_setup {
   sigset_t none;
   ::sigemptyset(&none);
   if (::setpgid(0, 0) == 0 && ::prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && ::getppid() == setup.parent &&
-      ::dup2(setup.input, STDIN_FILENO) >= 0 && ::dup2(setup.errors, STDERR_FILENO) >= 0) {
+      ::dup2(setup.input, STDIN_FILENO) >= 0 && ::dup2(setup.output, STDOUT_FILENO) >= 0 &&
+      ::dup2(setup.errors, STDERR_FILENO) >= 0) {
     setup.group->store(::getpid());
     // libcurl's sockets lack FD_CLOEXEC. A command that inherited the poll's would keep it open.
     if (::syscall(SYS_close_range, STDERR_FILENO + 1, ~0U, 0) != 0)
@@ -180,11 +216,17 @@ bool reap_group(pid_t leader, std::optional<int>& leader_status) {
   return !leader_status || ended == 0;
 }
 
-/// Waits for the group and returns the leader's status. The group is stopped on `cancel`, and after its leader ends.
-int supervise(pid_t leader, error_relay& errors, const poll_flag& cancel) {
+struct command_end {
+  int status = 0; ///< of the leader
+  bool was_interrupted = false;
+};
+
+/// Waits for the group, which is stopped on `cancel`, and after its leader ends.
+command_end supervise(pid_t leader, error_relay& errors, const poll_flag& cancel) {
   const descriptor exit_event(static_cast<int>(::syscall(SYS_pidfd_open, leader, 0)));
   std::optional<int> status;
   std::optional<process_clock::time_point> kill_at;
+  bool was_interrupted = false;
   const auto send_signal = [&](int number) {
     if (::kill(-leader, number) != 0 && !status) ::kill(leader, number);
   };
@@ -195,14 +237,15 @@ int supervise(pid_t leader, error_relay& errors, const poll_flag& cancel) {
     const bool must_check = kill_at || exit_event.get() < 0 || errors.is_blocked();
     ::poll(events.data(), events.size(), must_check ? check_interval_ms : -1);
     errors.step();
-    if (!reap_group(leader, status)) return status.value_or(0);
+    if (!reap_group(leader, status)) return {status.value_or(0), was_interrupted};
     if (!kill_at && (status || events[0].revents != 0)) {
+      was_interrupted = !status;
       send_signal(SIGTERM);
       kill_at = process_clock::now() + kill_delay;
     } else if (kill_at && process_clock::now() >= *kill_at) {
       send_signal(SIGKILL);
       // A member that runs as another user cannot be killed.
-      if (status && process_clock::now() >= *kill_at + kill_delay) return *status;
+      if (status && process_clock::now() >= *kill_at + kill_delay) return {*status, was_interrupted};
     }
   }
 }
@@ -210,6 +253,7 @@ int supervise(pid_t leader, error_relay& errors, const poll_flag& cancel) {
 job_result result_of_status(int status, const std::string& errors) {
   const int code = WIFEXITED(status) ? WEXITSTATUS(status) : -1;
   if (code == 0) return {};
+  if (is_output_closed()) return {.kind = outcome::release}; // the likely cause; the worker is stopping
   if (code == EX_TEMPFAIL) return {.kind = outcome::release, .after = release_delay_s};
   auto text = code > 0 ? fmt::format("exit status {}", code) : fmt::format("killed by signal {}", WTERMSIG(status));
   if (!errors.empty()) text += ": " + errors;
@@ -224,9 +268,10 @@ std::vector<char*> pointers_to(std::vector<std::string>& strings) {
 
 class command_handler final : public job_handler {
  public:
-  command_handler(std::string program, std::vector<std::string> command, std::string queue)
+  command_handler(std::string program, std::vector<std::string> command, std::string queue, int output)
       : program_(std::move(program))
       , queue_(std::move(queue))
+      , output_(output)
       , command_(std::move(command))
       , arguments_(pointers_to(command_)) {
     arguments_.push_back(nullptr);
@@ -256,20 +301,21 @@ class command_handler final : public job_handler {
     auto environment = pointers_to(variables);
     environment.insert(environment.end(), inherited_.begin(), inherited_.end());
     auto& group = guard_.group(slot);
-    child_setup setup{
-        program_.c_str(), arguments_.data(), environment.data(), input.get(), ends[1], ::getpid(), &group};
+    child_setup setup{program_.c_str(), arguments_.data(), environment.data(), input.get(),
+                      output_,          ends[1],           ::getpid(),         &group};
     const pid_t child = spawn_child(setup);
     if (child < 0) return start_failure(errno);
     input.reset();
     error_writer.reset();
-    const int status = supervise(child, errors, cancel);
+    const auto end = supervise(child, errors, cancel);
     group = 0;
     if (setup.failure != 0) return start_failure(setup.failure);
     errors.close();
     pollfd cancelled{cancel.get(), POLLIN, 0};
     errors.step();
     while (errors.is_blocked() && ::poll(&cancelled, 1, check_interval_ms) <= 0) errors.step();
-    return result_of_status(status, errors.tail());
+    if (end.was_interrupted) return {.error = errors.tail(), .was_interrupted = true};
+    return result_of_status(end.status, errors.tail());
   }
 
  private:
@@ -290,6 +336,7 @@ class command_handler final : public job_handler {
   }
 
   const std::string program_, queue_;
+  const int output_;
   std::vector<std::string> command_;
   std::vector<char*> arguments_, inherited_; ///< both end with null
   group_guard guard_;
@@ -298,10 +345,11 @@ class command_handler final : public job_handler {
 } // namespace
 
 result<std::unique_ptr<job_handler>> make_command_handler(const std::vector<std::string>& command,
-                                                          const std::string& queue, std::size_t slots) {
+                                                          const std::string& queue, std::size_t slots, int output) {
   const auto program = find_program(command.front());
   if (!program) return program.error();
-  auto handler = std::make_unique<command_handler>(*program, command, queue);
+  if (const auto checked = check_script(*program); !checked) return checked.error();
+  auto handler = std::make_unique<command_handler>(*program, command, queue, output);
   if (const auto started = handler->start(slots); !started) return started.error();
   return std::unique_ptr<job_handler>(std::move(handler));
 }

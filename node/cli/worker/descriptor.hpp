@@ -1,9 +1,11 @@
 // Owners of file descriptors.
 #pragma once
 
+#include <poll.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include <array>
 #include <utility>
 
 namespace burrow::work {
@@ -39,5 +41,11 @@ class poll_flag {
  private:
   descriptor event_{::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
 };
+
+/// Whether standard output or standard error has lost its reader or its terminal.
+inline bool is_output_closed() {
+  std::array<pollfd, 2> streams{{{STDOUT_FILENO, 0, 0}, {STDERR_FILENO, 0, 0}}};
+  return ::poll(streams.data(), streams.size(), 0) > 0;
+}
 
 } // namespace burrow::work

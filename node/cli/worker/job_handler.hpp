@@ -21,9 +21,10 @@ class job_handler {
   [[nodiscard]] virtual job_result run(std::size_t slot, const claimed_message& message, const poll_flag& cancel) = 0;
 };
 
+/// `output` is the descriptor that becomes the commands' standard output.
 /// Forks, so call it before any thread starts. Errors: config_invalid if the command cannot be executed.
-[[nodiscard]] result<std::unique_ptr<job_handler>> make_command_handler(const std::vector<std::string>& command,
-                                                                        const std::string& queue, std::size_t slots);
+[[nodiscard]] result<std::unique_ptr<job_handler>>
+make_command_handler(const std::vector<std::string>& command, const std::string& queue, std::size_t slots, int output);
 /// Errors: config_invalid.
 [[nodiscard]] result<std::unique_ptr<job_handler>> make_url_handler(const std::string& url, const std::string& queue);
 

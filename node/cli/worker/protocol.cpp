@@ -25,7 +25,7 @@ std::string request_body(const request& outgoing) {
   for (const auto& entry : outgoing.entries) {
     cli_json item{{"id", entry.id}, {"receipt", entry.receipt}};
     if (outgoing.via != lane::extend) {
-      const auto& [kind, after, error, never_started] = entry.result;
+      const auto& [kind, after, error, never_started, was_interrupted] = entry.result;
       item["outcome"] = name_of(kind);
       if (after) item["after"] = *after;
       if (!error.empty() && (kind == outcome::retry || kind == outcome::reject)) item["error"] = error;
@@ -71,7 +71,8 @@ request_status refusal_status(const http_reply& reply, const cli_json& problem, 
   auto status = problem_status(reply.status, problem);
   if (reply.status == 404) status.text = "status 404; it is not a Burrow node of version 0.3.0 or later";
   if (reply.status == 401) status.text += " Set BURROW_KEY_FILE to a file with a valid key.";
-  if (reply.status == 403) status.text += " A worker needs the role consumer or worker for this queue.";
+  if (reply.status == 403 && status.text.find(" role ") == std::string::npos)
+    status.text += " A worker needs the role consumer or worker for this queue.";
   status.text = fmt::format("{} responded: {}", url, status.text);
   return status;
 }

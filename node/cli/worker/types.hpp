@@ -33,7 +33,8 @@ struct job_result {
   outcome kind = outcome::done;
   std::optional<std::uint64_t> after{}; ///< seconds
   std::string error{};
-  bool never_started = false; ///< the command or URL is at fault, not the job
+  bool never_started = false;   ///< the command or URL is at fault, not the job
+  bool was_interrupted = false; ///< it was cancelled before it ended by itself; `error` is the end of its output
 };
 
 /// Each lane has its own connection and at most one request in flight.

@@ -51,12 +51,12 @@ CURLcode run_transfer(CURL* transfer, const poll_flag& cancel) {
   if (!multi || curl_multi_add_handle(multi.get(), transfer) != CURLM_OK) return CURLE_FAILED_INIT;
   auto code = CURLE_ABORTED_BY_CALLBACK;
   curl_waitfd cancelled{cancel.get(), CURL_WAIT_POLLIN, 0};
-  for (int count = 0; cancelled.revents == 0 && curl_multi_perform(multi.get(), &count) == CURLM_OK;) {
+  for (int count = 0; curl_multi_perform(multi.get(), &count) == CURLM_OK;) {
     if (const auto* const finished = curl_multi_info_read(multi.get(), &count)) {
       code = finished->data.result;
       break;
     }
-    if (curl_multi_poll(multi.get(), &cancelled, 1, 60'000, nullptr) != CURLM_OK) break;
+    if (cancelled.revents != 0 || curl_multi_poll(multi.get(), &cancelled, 1, 60'000, nullptr) != CURLM_OK) break;
   }
   curl_multi_remove_handle(multi.get(), transfer);
   return code;
@@ -111,6 +111,7 @@ class url_handler final : public job_handler {
               .never_started = true};
     if (post.has_all_headers() && (code == CURLE_OK || post.is_body_truncated()))
       return result_of_response(post.take_response());
+    if (code == CURLE_ABORTED_BY_CALLBACK) return {.was_interrupted = true};
     return {.kind = outcome::retry,
             .error = "broken response: " + (code == CURLE_OK ? "incomplete headers" : post.describe(code))};
   }

@@ -15,6 +15,13 @@ using namespace std::chrono_literals;
 
 constexpr std::size_t entries_max = 100, warnings_max = 16;
 constexpr duration back_off_first = 100ms, back_off_max = 10s, poll_wait_max = 20s;
+/// Closing a poll loses a response that is on its way. That is likely only on a busy queue, where no poll gets this
+/// old.
+constexpr duration poll_open_time = 500ms;
+/// `timeout` and `npm` deliver one signal twice.
+constexpr duration duplicate_signal_time = 250ms;
+/// With `exit_when_empty`, the worker gives up after this many failures to start a job, which take 3 to 6 seconds.
+constexpr unsigned start_failures_max = 7;
 /// Time for a node behind a proxy to notice that the poll was closed, before jobs are released.
 constexpr duration poll_close_time = 250ms;
 /// How long a stopping worker tries to report outcomes after its last job has ended.
@@ -23,6 +30,13 @@ constexpr duration keyless_time = 1min;
 constexpr std::uint64_t no_dead_letter_delay_s = 3600;
 
 bool is_claim_gone(const request_status& status) { return status.code == 404 || status.code == 412; }
+
+bool is_temporary(const request_status& status) { return status.code == 429 || status.code >= 500; }
+
+/// A proxy or a redirect has no problem type, and a node that does not know the route cannot serve a worker.
+bool is_from_node(const request_status& status) {
+  return status.ok() || (!status.type.empty() && status.code != 404 && status.code != 405);
+}
 
 /// The exit code if no retry can help. 404 is not among these: it comes from a node that is not upgraded yet.
 std::optional<int> fatal_code(const request_status& status) {
@@ -56,30 +70,22 @@ void worker_loop::warn(const std::string& text) {
   actions_.notices.push_back(fmt::format("warning: {}; retrying", text.substr(0, text.find_last_not_of('.') + 1)));
 }
 
-void worker_loop::fail(int code, const std::string& text, instant now) {
-  if (!failure_) failure_ = loop_exit{code, text};
-  begin_stop(now);
-  grace_ends_ = now;
-}
-
-void worker_loop::begin_stop(instant now) {
+void worker_loop::stop(loop_exit end, instant now) {
+  if (!failure_ && end.code != exit_done) failure_ = std::move(end);
   if (grace_ends_) return;
   grace_ends_ = now + options_.grace;
-  auto& poll = state_of(lane::poll);
-  if (poll.in_flight) {
-    actions_.close_poll = true;
-    state_of(lane::settle).not_before = now + poll_close_time;
-  } else {
-    poll.open.reset();
-  }
+  // A poll that waits for its retry may have claimed jobs. It gets one more attempt, so that they can be released.
+  state_of(lane::poll).not_before = now;
 }
 
-void worker_loop::on_stop_signal(instant now) {
-  begin_stop(now);
-  if (std::exchange(was_signalled_, true)) {
-    grace_ends_ = now;
+void worker_loop::on_stop_signal(int number, instant now) {
+  stop({}, now);
+  if (first_signal_ != 0) {
+    if (number != first_signal_ || now >= first_signal_at_ + duplicate_signal_time) grace_ends_ = now;
     return;
   }
+  first_signal_ = number;
+  first_signal_at_ = now;
   const auto running = std::ranges::count(jobs_, phase::running, [](const auto& job) { return job.second.state; });
   if (running > 0)
     actions_.notices.push_back(fmt::format("stopping; running jobs ({}) have {} s to finish, or until a second signal",
@@ -91,7 +97,7 @@ void worker_loop::pause_claims(instant until) { claims_paused_until_ = std::max(
 void worker_loop::on_response(lane via, response reply, instant now) {
   auto& state = state_of(via);
   state.in_flight = false;
-  has_reached_ = has_reached_ || reply.status.code != 0;
+  has_reached_ = has_reached_ || is_from_node(reply.status);
   if (!reply.status.ok()) return on_failure(via, reply, now);
   const auto sent = state;
   state.open.reset();
@@ -106,10 +112,19 @@ void worker_loop::on_failure(lane via, const response& reply, instant now) {
   const auto& status = reply.status;
   if (!state.open) return;
   if (via == lane::poll && grace_ends_) return state.open.reset();
-  if (const auto code = fatal_code(status)) return fail(*code, status.text, now);
-  if (!has_reached_ && ++unreached_ >= options_.endpoints) {
-    if (reply.is_misconfigured) return fail(exit_usage, status.text, now);
-    if (options_.exit_when_empty) return fail(exit_unreachable, status.text, now);
+  auto code = fatal_code(status);
+  if (!code && !has_reached_ && ++unreached_ >= options_.endpoints) {
+    if (options_.exit_when_empty) code = exit_unreachable;
+    if (reply.is_misconfigured) code = exit_usage;
+  }
+  if (code) {
+    stop({*code, status.text}, now);
+    // If it was only the claim that was refused, the running jobs can still be finished.
+    if (state.open->limit == 0) {
+      is_locked_out_ = true;
+      grace_ends_ = now;
+    }
+    return state.open.reset();
   }
   warn(status.text);
   if (state.open->endpoint == endpoint_) endpoint_ = (endpoint_ + 1) % options_.endpoints;
@@ -125,9 +140,10 @@ void worker_loop::on_extended(const request& sent, const response& reply, instan
   bool must_retry = false;
   for (std::size_t index = 0; index < sent.entries.size(); ++index) {
     const auto job = jobs_.find(sent.entries[index].job);
-    if (job == jobs_.end() || job->second.state == phase::finished) continue;
+    if (job == jobs_.end()) continue;
     const auto& status = reply.results.at(index).status;
-    if (status.ok())
+    // The outcome of a finished job may have overtaken the extension.
+    if (status.ok() || (is_claim_gone(status) && job->second.state == phase::finished))
       job->second.confirmed = state.first_sent;
     else if (is_claim_gone(status))
       lose(job);
@@ -141,8 +157,7 @@ void worker_loop::on_extended(const request& sent, const response& reply, instan
 }
 
 void worker_loop::on_settled(const request& sent, const response& reply, instant now) {
-  auto& state = state_of(sent.via);
-  bool must_retry = false;
+  state_of(sent.via).failures = 0;
   for (std::size_t index = 0; index < sent.entries.size(); ++index) {
     const auto job = jobs_.find(sent.entries[index].job);
     if (job == jobs_.end()) continue;
@@ -156,20 +171,16 @@ void worker_loop::on_settled(const request& sent, const response& reply, instant
             "warning: {0} has no dead-letter queue that accepts rejected jobs, so they are retried after an hour. To "
             "set one, run: burrow queue settings {0} dead_letter.queue=NAME dead_letter.max_claims=5",
             options_.queue));
-    } else if (entry.status.code == 412) {
-      release_successors(job);
-      forget(job, "lost", entry);
     } else if (entry.status.ok() || entry.status.code == 404) { // 404 also follows an attempt whose response was lost
       forget(job, name_of(result.kind), entry);
-    } else {
+    } else if (is_temporary(entry.status) && now < job->second.confirmed + options_.hide) {
       warn(entry.status.text);
-      must_retry = true;
+      job->second.report_at = now + std::min(next_back_off(job->second.report_failures), options_.hide / 6);
+    } else {
+      release_successors(job);
+      forget(job, "lost", entry);
     }
   }
-  if (must_retry)
-    state.not_before = now + std::min(next_back_off(state.failures), options_.hide / 6);
-  else
-    state.failures = 0;
 }
 
 void worker_loop::on_claimed(const lane_state& sent, response& reply, instant now) {
@@ -186,16 +197,20 @@ void worker_loop::on_claimed(const lane_state& sent, response& reply, instant no
     job.message = std::make_shared<const claimed_message>(std::move(message));
   }
   if (!reply.messages.empty() || !sent.open) return;
-  if (options_.exit_when_empty && sent.was_idle && jobs_.empty()) begin_stop(now);
+  if (options_.exit_when_empty && sent.was_idle && jobs_.empty()) stop({}, now);
   // A node that is shutting down ends its polls early.
   if (sent.open->via == lane::poll) pause_claims(sent.first_sent + back_off_first);
 }
 
 void worker_loop::on_take_error(const lane_state& sent, const request_status& status, instant now) {
-  if (const auto code = fatal_code(status)) return fail(*code, status.text, now);
+  if (const auto code = fatal_code(status)) return stop({*code, status.text}, now);
   if (status.type == "/problems/dedupe-full" && keyless_until_ <= now) {
     keyless_until_ = now + keyless_time;
     return;
+  }
+  if (status.type == "/problems/queue-paused" && options_.exit_when_empty && jobs_.empty()) {
+    actions_.notices.emplace_back("warning: the queue is paused, so no job can be claimed");
+    return stop({}, now);
   }
   warn(status.text);
   if (status.code >= 500) endpoint_ = (endpoint_ + 1) % options_.endpoints;
@@ -216,15 +231,18 @@ void worker_loop::on_result(std::uint64_t number, job_result result, instant now
     warn(result.error);
     if (claims_paused_until_ <= now) pause_claims(now + next_back_off(start_failures_));
     start_failures_ = std::max(start_failures_, 1U);
+    if (options_.exit_when_empty && start_failures_ >= start_failures_max) stop({exit_failed, result.error}, now);
     --jobs_run_;
     result = {.kind = outcome::release};
   } else {
     start_failures_ = 0;
     job.elapsed = now - job.started;
-    if (job.cancelled == cancel_reason::shutdown) result = {.kind = outcome::release};
-    if (job.cancelled == cancel_reason::timeout)
+    if (result.was_interrupted && job.cancelled == cancel_reason::timeout)
       result = {.kind = outcome::retry,
-                .error = fmt::format("timed out after {} s", options_.job_timeout.value_or(0ms) / 1s)};
+                .error = fmt::format("timed out after {} s{}{}", options_.job_timeout.value_or(0ms) / 1s,
+                                     result.error.empty() ? "" : ": ", result.error)};
+    else if (result.was_interrupted)
+      result = {.kind = outcome::release};
   }
   if (job.cancelled == cancel_reason::lost) return forget(found, "lost", {});
   job.state = phase::finished;
@@ -265,7 +283,7 @@ void worker_loop::forget(job_map::iterator job, std::string_view result, const e
 }
 
 void worker_loop::check_deadlines(instant now) {
-  if (options_.max_jobs && jobs_run_ >= *options_.max_jobs && unfinished() == 0) begin_stop(now);
+  if (options_.max_jobs && jobs_run_ >= *options_.max_jobs && unfinished() == 0) stop({}, now);
   for (auto at = jobs_.begin(); at != jobs_.end(); ++at) {
     auto& job = at->second;
     if (job.state == phase::waiting && grace_ends_) {
@@ -324,29 +342,33 @@ void worker_loop::open_request(request next, instant now) {
 void worker_loop::plan_extension(instant now) {
   const auto& state = state_of(lane::extend);
   if (state.open || !await_time(state.not_before, now)) return;
-  const auto is_held = [](const held_job& job) {
-    return job.state != phase::finished && job.cancelled != cancel_reason::lost;
-  };
-  bool is_due = false;
+  // Finished jobs are included, because their outcomes may take long to be confirmed.
+  std::vector<std::pair<instant, std::uint64_t>> held;
   for (const auto& [number, job] : jobs_)
-    if (is_held(job) && await_time(job.confirmed + options_.hide / 3, now)) is_due = true;
-  if (!is_due) return;
+    if (job.cancelled != cancel_reason::lost) held.emplace_back(job.confirmed, number);
+  if (held.empty() || !await_time(std::min_element(held.begin(), held.end())->first + options_.hide / 3, now)) return;
+  std::sort(held.begin(), held.end());
+  held.resize(std::min(held.size(), entries_max));
   request next;
   next.via = lane::extend;
-  for (const auto& [number, job] : jobs_)
-    if (is_held(job)) next.entries.push_back({number, job.message->id, job.message->receipt, {}});
+  for (const auto& [confirmed, number] : held) {
+    const auto& message = *jobs_.at(number).message;
+    next.entries.push_back({number, message.id, message.receipt, {}});
+  }
   open_request(std::move(next), now);
 }
 
 void worker_loop::plan_settlement(instant now) {
   const auto& state = state_of(lane::settle);
+  const bool is_polling = state_of(lane::poll).open.has_value();
+  if (grace_ends_ && is_polling && !is_poll_closed_) return; // it would claim what is released
   if (state.open || !await_time(state.not_before, now)) return;
   request next;
   for (const auto& [number, job] : jobs_)
-    if (job.state == phase::finished && next.entries.size() < entries_max)
+    if (job.state == phase::finished && next.entries.size() < entries_max && await_time(job.report_at, now))
       next.entries.push_back({number, job.message->id, job.message->receipt, job.result});
   // Outcomes that cannot be reported must not pile up.
-  const bool may_claim = !state_of(lane::poll).open && next.entries.size() < entries_max;
+  const bool may_claim = !is_polling && jobs_.size() - unfinished() <= entries_max;
   if (may_claim && await_time(claims_paused_until_, now)) next.limit = claimable();
   if (!next.entries.empty()) {
     next.via = lane::settle; // without a wait, because the results are needed now
@@ -365,21 +387,27 @@ void worker_loop::send_requests(instant now) {
   for (auto& state : lanes_) {
     if (!state.open || state.in_flight || !await_time(state.not_before, now)) continue;
     state.in_flight = true;
+    state.last_sent = now;
     state.open->endpoint = endpoint_;
     actions_.requests.push_back(*state.open);
   }
 }
 
+void worker_loop::close_poll(instant now) {
+  const auto& poll = state_of(lane::poll);
+  if (!grace_ends_ || !poll.in_flight || is_poll_closed_ || !await_time(poll.last_sent + poll_open_time, now)) return;
+  is_poll_closed_ = actions_.close_poll = true;
+  state_of(lane::settle).not_before = now + poll_close_time;
+}
+
 void worker_loop::check_exit(instant now) {
   if (!grace_ends_ || unfinished() > 0) return;
   if (!give_up_at_) give_up_at_ = now + final_settle_time;
-  if (failure_) {
-    exit_ = failure_;
-  } else if (jobs_.empty() && !state_of(lane::poll).open && !state_of(lane::settle).open) {
-    exit_ = loop_exit{};
-  } else if (await_time(*give_up_at_, now)) {
-    exit_ = loop_exit{exit_unreachable, "no node confirmed the last outcomes; those jobs may run again"};
-  }
+  if (is_locked_out_ || (jobs_.empty() && !state_of(lane::poll).open && !state_of(lane::settle).open))
+    exit_ = failure_.value_or(loop_exit{});
+  else if (await_time(*give_up_at_, now))
+    exit_ =
+        failure_.value_or(loop_exit{exit_unreachable, "no node confirmed the last outcomes; those jobs may run again"});
 }
 
 actions worker_loop::advance(instant now) {
@@ -387,11 +415,12 @@ actions worker_loop::advance(instant now) {
   start_jobs(now);
   check_deadlines(now);
   check_exit(now);
-  if (!failure_ && !exit_) {
+  if (!is_locked_out_ && !exit_) {
     plan_extension(now);
     plan_settlement(now);
     send_requests(now);
   }
+  close_poll(now);
   return std::exchange(actions_, {});
 }
 

@@ -52,8 +52,10 @@ class worker_loop {
 
   void on_response(lane via, response reply, instant now);
   void on_result(std::uint64_t number, job_result result, instant now);
-  /// The first call starts the grace period, and the second ends it.
-  void on_stop_signal(instant now);
+  /// The first signal starts the grace period, and the second ends it. An immediate duplicate is ignored.
+  void on_stop_signal(int number, instant now);
+  /// Starts the grace period. The first `end` with a code other than 0 becomes exit().
+  void stop(loop_exit end, instant now);
   void pause_claims(instant until);
 
   [[nodiscard]] actions advance(instant now);
@@ -75,6 +77,8 @@ class worker_loop {
     instant started;
     std::optional<duration> elapsed; ///< set if it ran
     job_result result;
+    instant report_at; ///< not before, after a node has refused the outcome
+    unsigned report_failures = 0;
   };
   using job_map = std::map<std::uint64_t, held_job>; ///< in the order of their claims
 
@@ -82,7 +86,7 @@ class worker_loop {
     std::optional<request> open; ///< in flight, or waiting for its retry
     bool in_flight = false;
     bool was_idle = false; ///< no job was waiting or running when `open` was created
-    instant first_sent, not_before;
+    instant first_sent, last_sent, not_before;
     unsigned failures = 0;
   };
 
@@ -91,8 +95,6 @@ class worker_loop {
   bool await_time(instant time, instant now);
   duration next_back_off(unsigned& failures);
   void warn(const std::string& text);
-  void fail(int code, const std::string& text, instant now);
-  void begin_stop(instant now);
 
   void on_failure(lane via, const response& reply, instant now);
   void on_extended(const request& sent, const response& reply, instant now);
@@ -113,6 +115,7 @@ class worker_loop {
   void plan_extension(instant now);
   void plan_settlement(instant now);
   void send_requests(instant now);
+  void close_poll(instant now);
   void check_exit(instant now);
 
   const loop_options options_;
@@ -122,11 +125,14 @@ class worker_loop {
   actions actions_;
   instant wake_at_, claims_paused_until_, keyless_until_;
   std::optional<instant> grace_ends_, give_up_at_;
+  int first_signal_ = 0;
+  instant first_signal_at_;
   std::optional<loop_exit> failure_, exit_;
   std::uint64_t next_job_ = 1, next_key_ = 1, jobs_run_ = 0;
   std::size_t endpoint_ = 0, unreached_ = 0;
   unsigned take_failures_ = 0, start_failures_ = 0;
-  bool was_signalled_ = false, has_reached_ = false, has_explained_reject_ = false;
+  bool has_reached_ = false, has_explained_reject_ = false, is_poll_closed_ = false;
+  bool is_locked_out_ = false;        ///< extensions or outcomes are refused permanently
   std::vector<std::string> warnings_; ///< printed since the last success
 };
 

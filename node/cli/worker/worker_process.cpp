@@ -1,6 +1,7 @@
 #include "node/cli/worker/worker_process.hpp"
 
 #include "node/base/background_thread.hpp"
+#include "node/base/control_characters.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
 #include "node/cli/http_cancellation.hpp"
@@ -14,7 +15,9 @@
 
 #include <algorithm>
 #include <atomic>
+#include <cerrno>
 #include <csignal>
+#include <cstring>
 
 namespace burrow::work {
 namespace {
@@ -22,18 +25,39 @@ namespace {
 /// While more lines than this wait for the reader of the output, nothing is claimed.
 constexpr std::size_t unprinted_max = 1000;
 constexpr duration output_pause{100};
+/// How long a worker that got a stop signal waits for the reader of its last lines.
+constexpr duration last_output_time{2000};
 
 instant monotonic_now() {
   return {std::chrono::duration_cast<duration>(std::chrono::steady_clock::now().time_since_epoch()).count()};
 }
 
-/// Blocks the stop signals for this and all later threads, and returns a descriptor that reports them.
+/// Blocks the stop signals for this and all later threads, and returns a descriptor that reports them. SIGTSTP is among
+/// them, because it would suspend the heartbeat but not the commands.
 int open_stop_signals() {
   sigset_t signals;
   ::sigemptyset(&signals);
-  for (const int number : {SIGINT, SIGTERM}) ::sigaddset(&signals, number);
+  for (const int number : {SIGINT, SIGTERM, SIGTSTP}) ::sigaddset(&signals, number);
+  struct sigaction hangup {};
+  if (::sigaction(SIGHUP, nullptr, &hangup) == 0 && hangup.sa_handler != SIG_IGN) ::sigaddset(&signals, SIGHUP);
   ::pthread_sigmask(SIG_BLOCK, &signals, nullptr);
   return ::signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK);
+}
+
+/// Returns 0 or an errno. After a failure `stdout` would end the process, and with it the running jobs.
+int write_line(int stream, const std::string& line) {
+  const auto text = control_filter().pass(line + '\n');
+  for (std::string_view rest = text; !rest.empty();) {
+    pollfd output{stream, POLLOUT, 0};
+    const auto count = ::write(stream, rest.data(), rest.size());
+    if (count >= 0)
+      rest.remove_prefix(static_cast<std::size_t>(count));
+    else if (errno == EAGAIN)
+      ::poll(&output, 1, -1);
+    else if (errno != EINTR)
+      return errno;
+  }
+  return 0;
 }
 
 std::string report_line(const job_report& report, output_format format) {
@@ -77,11 +101,7 @@ class worker_process {
       const auto now = monotonic_now();
       if (unprinted_ > unprinted_max) loop_.pause_claims(now + output_pause);
       carry_out(loop_.advance(now));
-      if (const auto& end = loop_.exit()) {
-        for (const auto& task : lanes_) task.cancel.set();
-        printer_.stop();
-        return end->error.empty() ? end->code : cli_error(end->code, end->error);
-      }
+      if (const auto& end = loop_.exit()) return finish(*end);
       wait_for_events();
     }
   }
@@ -100,8 +120,46 @@ class worker_process {
     has_events_.set();
   }
 
+  int finish(loop_exit end) {
+    for (const auto& task : lanes_) task.cancel.set();
+    if (!wait_for_printer()) ::_exit(end.code); // its thread cannot be joined
+    if (end.code == exit_done && output_failure_ != 0) end = output_exit();
+    return end.error.empty() ? end.code : cli_error(end.code, end.error);
+  }
+
+  void read_signal(instant now) {
+    signalfd_siginfo received{};
+    if (::read(signals_.get(), &received, sizeof received) <= 0) return;
+    const auto number = static_cast<int>(received.ssi_signo);
+    if (number == SIGTSTP) return;
+    is_signalled_ = true;
+    if (number == SIGHUP)
+      loop_.stop({}, now); // a closed terminal sends several
+    else
+      loop_.on_stop_signal(number, now);
+  }
+
+  [[nodiscard]] loop_exit output_exit() const {
+    if (output_failure_ == EPIPE) return {exit_no_reader, ""};
+    return {exit_failed, fmt::format("cannot write to standard output: {}", std::strerror(output_failure_))};
+  }
+
+  /// Returns false if the reader is stalled and a signal has asked the worker to stop.
+  bool wait_for_printer() {
+    const auto deadline = monotonic_now() + last_output_time;
+    while (unprinted_ > 0) {
+      pollfd source{signals_.get(), POLLIN, 0};
+      if (::poll(&source, 1, 5) > 0) read_signal(monotonic_now());
+      if (is_signalled_ && monotonic_now() >= deadline) return false;
+    }
+    return true;
+  }
+
   void wait_for_events() {
-    std::array<pollfd, 2> sources{{{signals_.get(), POLLIN, 0}, {has_events_.get(), POLLIN, 0}}};
+    std::array<pollfd, 4> sources{{{signals_.get(), POLLIN, 0},
+                                   {has_events_.get(), POLLIN, 0},
+                                   {output_failure_ != 0 ? -1 : STDOUT_FILENO, 0, 0},
+                                   {output_failure_ != 0 ? -1 : STDERR_FILENO, 0, 0}}};
     const auto timeout = std::max(loop_.wake_at() - monotonic_now(), duration{0});
     ::poll(sources.data(), sources.size(), static_cast<int>(timeout.count()));
     has_events_.clear();
@@ -111,8 +169,9 @@ class worker_process {
       events.swap(events_);
     }
     const auto now = monotonic_now();
-    signalfd_siginfo received{};
-    if (sources[0].revents != 0 && ::read(signals_.get(), &received, sizeof received) > 0) loop_.on_stop_signal(now);
+    if (sources[0].revents != 0) read_signal(now);
+    if (sources[2].revents != 0 || sources[3].revents != 0) output_failure_ = EPIPE;
+    if (output_failure_ != 0) loop_.stop(output_exit(), now);
     for (const auto& handle : events) handle(now);
     // Orphans of commands become children of this thread. The commands themselves belong to the slots' threads.
     while (::waitpid(-1, nullptr, WNOHANG | __WNOTHREAD) > 0) {
@@ -126,9 +185,9 @@ class worker_process {
     for (const auto& slot : slots_)
       if (std::ranges::count(todo.cancels, slot.job) > 0) slot.cancel.set();
     for (auto& text : todo.notices)
-      if (unprinted_ <= unprinted_max) print(stderr, std::move(text));
+      if (unprinted_ <= unprinted_max) print(STDERR_FILENO, std::move(text));
     if (context_.quiet && context_.output == output_format::table) return;
-    for (const auto& report : todo.reports) print(stdout, report_line(report, context_.output));
+    for (const auto& report : todo.reports) print(STDOUT_FILENO, report_line(report, context_.output));
   }
 
   void send(request outgoing) {
@@ -154,11 +213,13 @@ class worker_process {
     BURROW_ASSERT(is_added);
   }
 
-  void print(std::FILE* stream, std::string line) {
+  void print(int stream, std::string line) {
     ++unprinted_;
     const bool is_added = printer_.add([this, stream, text = std::move(line)] {
-      fmt::print(stream, "{}\n", text);
-      std::fflush(stream);
+      if (const int reason = write_line(stream, text); reason != 0 && stream == STDOUT_FILENO) {
+        output_failure_ = reason;
+        has_events_.set();
+      }
       --unprinted_;
     });
     BURROW_ASSERT(is_added);
@@ -172,6 +233,8 @@ class worker_process {
   std::mutex mutex_;
   std::vector<event> events_;
   std::atomic<std::size_t> unprinted_{0};
+  std::atomic<int> output_failure_{0}; ///< errno
+  bool is_signalled_ = false;
   // The threads come last, because they use the members above.
   background_thread printer_{2 * unprinted_max};
   std::array<task_thread, lane_count> lanes_;

@@ -3,6 +3,8 @@
 
 #include <doctest/doctest.h>
 
+#include <csignal>
+
 namespace burrow::work {
 namespace {
 
@@ -102,9 +104,10 @@ TEST_CASE_FIXTURE(driven_loop, "worker loop: a claim keeps its key until its out
 
 TEST_CASE_FIXTURE(driven_loop, "worker loop: what a closed poll has claimed is released") {
   const auto poll = only_request(1000);
-  loop.on_stop_signal(now);
-  CHECK(at(1001).close_poll);
-  CHECK(respond(poll, reply_to(poll, {"a"}), 1002).starts.empty());
+  loop.on_stop_signal(SIGTERM, now);
+  CHECK(!at(1499).close_poll);
+  CHECK(at(1500).close_poll);
+  CHECK(respond(poll, reply_to(poll, {"a"}), 1502).starts.empty());
   const auto release = only_request(loop.wake_at().ms);
   REQUIRE(release.entries.size() == 1);
   CHECK(release.entries[0].result.kind == outcome::release);
@@ -112,6 +115,29 @@ TEST_CASE_FIXTURE(driven_loop, "worker loop: what a closed poll has claimed is r
   CHECK(!loop.exit());
   CHECK(respond(release, reply_to(release), 2000).reports.empty());
   CHECK(loop.exit().value_or(loop_exit{1, ""}).code == 0);
+}
+
+TEST_CASE_FIXTURE(driven_loop, "worker loop: a signal that is delivered twice counts once") {
+  REQUIRE(claim({"a", "b", "c"}, 1001).starts.size() == 1);
+  loop.on_stop_signal(SIGTERM, now);
+  loop.on_stop_signal(SIGTERM, instant{1010});
+  CHECK(at(1010).cancels.empty());
+  loop.on_stop_signal(SIGTERM, instant{1300});
+  CHECK(at(1300).cancels.size() == 1);
+}
+
+TEST_CASE_FIXTURE(driven_loop, "worker loop: a refused outcome delays no claim, and is given up after the claim") {
+  REQUIRE(claim({"a", "b", "c"}, 1001).starts.size() == 1);
+  loop.on_result(1, {}, now);
+  const auto first = only_request(1002);
+  const auto refused = respond(first, reply_to(first, {}, 503), 1003);
+  REQUIRE(refused.requests.size() == 1);
+  CHECK(refused.requests[0].via == lane::poll);
+  const auto second = only_request(loop.wake_at().ms);
+  REQUIRE(second.entries.size() == 1);
+  const auto expired = respond(second, reply_to(second, {}, 503), 31'000);
+  REQUIRE(expired.reports.size() == 1);
+  CHECK(expired.reports[0].result == "lost");
 }
 
 } // namespace burrow::work

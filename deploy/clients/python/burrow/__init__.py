@@ -6,6 +6,8 @@ import contextlib
 import dataclasses
 import datetime
 import http.client
+import inspect
+import itertools
 import json
 import logging
 import math
@@ -20,21 +22,21 @@ import threading
 import time
 import traceback
 import urllib.parse
-import uuid
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
 __all__ = ['BurrowError', 'Job', 'Message', 'Queue', 'Reject', 'Release', 'Retry']
 _log = logging.getLogger('burrow')
 _SECONDS_MAX, _BATCH_MAX, _BATCH_BYTES = 1209600, 100, 7 << 20
-_TICK, _POLL_CLOSE_TIME, _CANCEL_TIME, _FINAL_SETTLE_TIME = 0.05, 0.25, 3, 5  # seconds
+_TICK, _POLL_OPEN_TIME, _POLL_CLOSE_TIME, _DUPLICATE_TIME, _CANCEL_TIME, _FINAL_TIME = 0.05, 0.5, 0.25, 0.25, 3, 5
 _FATAL = (400, 401, 403, 414, 421)  # not 404, which comes from a node that is not upgraded yet
+_DEFERRED = (inspect.iscoroutinefunction, inspect.isgeneratorfunction, inspect.isasyncgenfunction)
+_ORDINARY = 'the handler must be an ordinary function, not async and not a generator'
 
 
 class BurrowError(Exception):
     """A failed request. `status` is 0 without a response. After `send_many`, `sent` has the id of each message that
     was tried, or None if it is not known to be stored."""
-
     def __init__(self, status: int, problem: Mapping[str, Any], retry_after: float = 0) -> None:
         super().__init__(status, problem)
         self.status, self.retry_after = status, retry_after
@@ -53,29 +55,28 @@ class _Outcome(Exception):
     def __init__(self, outcome: str, after: float | None = None, error: object = '') -> None:
         super().__init__(error)
         self.fields: dict[str, Any] = {'outcome': outcome}
-        if after is not None:
+        if isinstance(after, (int, float)):
             self.fields['after'] = math.ceil(min(max(after, 0), _SECONDS_MAX))
+        elif after is not None:
+            raise TypeError('`after` must be a number of seconds')
         if text := str(error)[:1024].encode(errors='replace').decode():
             self.fields['error'] = text
 
 
 class Retry(_Outcome):
     """Raise it to try the job again after `after` seconds, or else after the queue's back-off."""
-
     def __init__(self, after: float | None = None, error: object = '') -> None:
         super().__init__('retry', after, error)
 
 
 class Reject(_Outcome):
     """Raise it to make the job a dead letter now."""
-
     def __init__(self, error: object = '') -> None:
         super().__init__('reject', None, error)
 
 
 class Release(_Outcome):
     """Raise it to return the job for `after` seconds without using up an attempt."""
-
     def __init__(self, after: float = 0) -> None:
         super().__init__('release', after)
 
@@ -110,7 +111,6 @@ class Message:
 
 class Job:
     """A claimed message. `cancelled` is set when the handler should stop; its result is then ignored."""
-
     def __init__(self, message: Mapping[str, Any], is_fifo: bool = False, confirmed: float = 0) -> None:
         self.id: str = message['id']
         self.body: bytes = base64.b64decode(message['body']) if 'body_encoding' in message else message['body'].encode()
@@ -119,22 +119,18 @@ class Job:
         self.group: str | None = message['group']
         self.meta: dict[str, str] = message['meta'] or {}
         self.traceparent: str | None = (message['trace'] or {}).get('traceparent')
-        self.cancelled, self._receipt, self._is_reporting = threading.Event(), message['receipt'], False
-        self._fifo_group = self.group if is_fifo else None
+        self.cancelled, self._entry = threading.Event(), {'id': self.id, 'receipt': message['receipt']}
+        self._fifo_group, self._outcome, self._report_at = self.group if is_fifo else None, dict[str, Any](), 0.0
         self._confirmed = confirmed  # when the last request that claimed or extended it was sent
-        self._outcome: dict[str, Any] = {}
 
     @property
     def json(self) -> Any:
         return json.loads(self.body)
 
-    def _entry(self) -> dict[str, Any]:
-        return {'id': self.id, 'receipt': self._receipt, **self._outcome}
-
     def _run(self, handler: Callable[[Job], object]) -> _Outcome:
         try:
-            if hasattr(handler(self), '__await__'):
-                raise TypeError('the handler must be an ordinary function, not async')
+            if inspect.isawaitable(value := handler(self)) or inspect.isgenerator(value) or inspect.isasyncgen(value):
+                raise TypeError(_ORDINARY)
             return _Outcome('done')
         except _Outcome as outcome:
             return outcome
@@ -144,10 +140,7 @@ class Job:
 
 
 def _back_off() -> Iterator[float]:
-    delay = 0.1
-    while True:
-        yield delay * random.uniform(0.5, 1)
-        delay = min(2 * delay, 10)
+    return (min(0.1 * 2 ** min(failures, 7), 10) * random.uniform(0.5, 1) for failures in itertools.count())
 
 
 def _problem_of(result: Mapping[str, Any], request_id: str | None = None) -> BurrowError:
@@ -157,7 +150,6 @@ def _problem_of(result: Mapping[str, Any], request_id: str | None = None) -> Bur
 class Queue:
     """One queue, at the URL `https://HOST/v1.0/ACCOUNT/QUEUE` or at a list of them, one for each node. Requests are
     retried for `deadline` seconds. Threads can share the object, and it survives a fork."""
-
     def __init__(self, url: str | Sequence[str], key: str | None = None, *, deadline: float = 60,
                  ca_file: str | None = None, context: ssl.SSLContext | None = None) -> None:
         self._urls = [urllib.parse.urlsplit(one.rstrip('/')) for one in ([url] if isinstance(url, str) else url)]
@@ -184,9 +176,7 @@ class Queue:
         """Sends bodies or `Message` objects in batches, and returns their ids. `options` are defaults for all."""
         if isinstance(messages, (str, bytes, Mapping)):
             raise TypeError('send_many() takes a list of messages; use send() for one')
-        sent: list[Any] = []
-        batch: list[str] = []
-        size = 0
+        sent, batch, size = list[Any](), list[str](), 0
         try:
             for item in messages:
                 own = vars(item) if isinstance(item, Message) else {'body': item}
@@ -218,25 +208,25 @@ class Queue:
     def work(self, handler: Callable[[Job], object], *, concurrency: int = 1, hide: int = 30, grace: float = 25,
              exit_when_empty: bool = False, stop: threading.Event | None = None) -> None:
         """Calls `handler` for each job, on `concurrency` threads, until SIGTERM, SIGINT or `stop`."""
-        if not callable(handler) or not (1 <= concurrency <= _BATCH_MAX and 1 <= hide <= _SECONDS_MAX and grace >= 0):
-            raise ValueError('work() needs a function, concurrency 1 to 100, hide 1 to 1209600 and grace from 0')
-        signals: list[int] = []
+        if not callable(handler) or any(is_deferred(handler) for is_deferred in _DEFERRED):
+            raise TypeError(_ORDINARY)
+        if not (isinstance(concurrency, int) and 1 <= concurrency <= 100 and 1 <= hide <= _SECONDS_MAX and grace >= 0):
+            raise ValueError('work() needs a whole concurrency from 1 to 100, hide 1 to 1209600 and grace from 0')
+        worker = _Worker(self, concurrency, math.ceil(hide), grace, exit_when_empty)
         numbers = (signal.SIGTERM, signal.SIGINT) if threading.current_thread() is threading.main_thread() else ()
         with contextlib.ExitStack() as restore:
             for number in numbers:
-                previous = signal.signal(number, lambda received, _: signals.append(received))
-                restore.callback(signal.signal, number, previous or signal.SIG_DFL)
-            worker = _Worker(self, concurrency, math.ceil(hide), exit_when_empty)
-            worker.run(handler, grace, lambda: len(signals) or int(stop is not None and stop.is_set()))
+                restore.callback(signal.signal, number, signal.signal(number, worker.on_signal) or signal.SIG_DFL)
+            worker.run(handler, stop or threading.Event())
 
     def close(self) -> None:
         """Closes the idle connections. The object remains usable."""
         idle, self._idle = self._idle, {}
-        for connection in [one for connections in idle.values() for one in connections]:
+        for connection in itertools.chain(*idle.values()):
             connection.close()
 
     def _send_batch(self, entries: list[str], sent: list[Any]) -> None:
-        body, key, start = f'{{"messages":[{",".join(entries)}]}}'.encode(), uuid.uuid4().hex, len(sent)
+        body, key, start = f'{{"messages":[{",".join(entries)}]}}'.encode(), os.urandom(16).hex(), len(sent)
         sent += [None] * len(entries)
 
         def attempt(timeout: float) -> None:  # with the same key, a node tries only the entries that it has refused
@@ -256,8 +246,7 @@ class Queue:
             try:
                 return attempt(min(max(end - time.monotonic(), 1), 15))
             except BurrowError as error:
-                left = end - time.monotonic()
-                if not error.retryable or error.retry_after >= left:
+                if error.retry_after >= (left := end - time.monotonic()) or not error.retryable:
                     raise
                 time.sleep(min(max(delay, error.retry_after), left))
 
@@ -293,43 +282,51 @@ class Queue:
             watch(None)
         if connection.sock is not None:
             idle.append(connection)
-        document = None
-        with contextlib.suppress(ValueError):
-            document = json.loads(text)
-        if response.status < 300 and isinstance(document, dict):
+        document: dict[str, Any] = {}
+        with contextlib.suppress(ValueError, TypeError):
+            document = {**json.loads(text)}
+        if response.status < 300 and document:
             return document, response.headers
         self._endpoint = (endpoint + 1) % len(self._urls)
         after = response.headers.get('Retry-After', '')
-        raise BurrowError(response.status, document if isinstance(document, dict) else {},
-                          min(int(after), 60) if after.isdecimal() else 0)
+        raise BurrowError(response.status, document, min(int(after), 60) if after.isdecimal() else 0)
 
 
 class _Worker:
     """Two threads claim and report outcomes, so that one can wait in a poll. A third extends the claims, and the
     caller's watches deadlines and signals. Each holds `lock` except while it waits for a node or a handler."""
-
-    def __init__(self, source: Queue, concurrency: int, hide: int, exit_when_empty: bool) -> None:
+    def __init__(self, source: Queue, concurrency: int, hide: int, grace: float, exit_when_empty: bool) -> None:
         self.source, self.concurrency, self.hide, self.exit_when_empty = source, concurrency, hide, exit_when_empty
-        self.lock, self.warning = threading.Condition(threading.Lock()), ''
+        self.lock, self.warning, self.grace, self.pid = threading.Condition(threading.Lock()), '', grace, os.getpid()
         self.jobs: list[Job] = []  # in order, until a node confirms the outcome or the claim is lost
-        self.running: set[Job] = set()  # until the handler returns
+        self.running, self.reporting = set[Job](), set[Job]()  # until the handler returns, or a node responds
         self.ready: queue.SimpleQueue[Job | None] = queue.SimpleQueue()
-        self.is_claiming = self.is_stopping = self.has_reached = self.has_ended = False
-        self.grace_ends, self.paused_until, self.failures = math.inf, 0.0, 0
+        self.is_claiming = self.is_stopping = self.is_poll_closed = self.has_reached = self.has_ended = False
+        self.grace_ends, self.give_up_at, self.paused_until, self.poll_sent = math.inf, math.inf, 0.0, 0.0
+        self.failures, self.signal, self.signalled_at = itertools.count(1), 0, 0.0
         self.poll: socket.socket | None = None
         self.error: Exception | None = None
 
-    def run(self, handler: Callable[[Job], object], grace: float, stop_requests: Callable[[], int]) -> None:
+    def on_signal(self, number: int, _: object) -> None:
+        if os.getpid() != self.pid:  # a handler has forked
+            signal.signal(number, signal.SIG_DFL)
+            os.kill(os.getpid(), number)
+        elif not self.signal:
+            self.signal, self.signalled_at = number, time.monotonic()
+        elif number != self.signal or time.monotonic() > self.signalled_at + _DUPLICATE_TIME:
+            self.grace = 0
+
+    def run(self, handler: Callable[[Job], object], stop: threading.Event) -> None:
         with self.lock:
             try:
                 for task in (self.settle, self.settle, self.extend, *[lambda: self.work(handler)] * self.concurrency):
                     threading.Thread(target=self.repeat, args=(task,), name='burrow', daemon=True).start()
-                while not self.is_stopping or self.unfinished():
+                while not self.is_stopping or self.unfinished() or (
+                        (self.jobs or self.is_claiming) and time.monotonic() < self.give_up_at):
                     self.unlocked(time.sleep, _TICK)
-                    if stop_requests():
-                        self.stop(grace if stop_requests() == 1 else 0)
-                    self.check_deadlines(time.monotonic())
-                self.lock.wait_for(lambda: self.error or not (self.jobs or self.is_claiming), _FINAL_SETTLE_TIME)
+                    if self.is_stopping or self.signal or stop.is_set():
+                        self.stop(self.grace)
+                    self.advance(time.monotonic())
             finally:
                 self.has_ended = True
                 self.stop(0)
@@ -344,7 +341,7 @@ class _Worker:
                 while not self.has_ended:
                     task()
             except Exception as error:
-                self.error = self.error or error
+                self.error, self.give_up_at = self.error or error, 0
                 self.stop(0)
 
     def unlocked(self, function: Callable[..., Any], *arguments: Any) -> Any:
@@ -358,20 +355,23 @@ class _Worker:
         return [job for job in self.jobs if not job._outcome]
 
     def stop(self, grace: float) -> None:
-        if self.poll and not self.is_stopping:
-            self.paused_until = time.monotonic() + _POLL_CLOSE_TIME  # or the poll could claim what is released
-            with contextlib.suppress(OSError):
-                socket.socket.shutdown(self.poll, socket.SHUT_RDWR)
-        self.is_stopping, self.grace_ends = True, min(self.grace_ends, time.monotonic() + grace)
-        self.lock.notify_all()
+        self.is_stopping, self.grace_ends = True, min(self.grace_ends, (now := time.monotonic()) + grace)
+        if not self.unfinished():
+            self.give_up_at = min(self.give_up_at, now + _FINAL_TIME)
+        if self.poll:
+            self.paused_until = now + _POLL_CLOSE_TIME  # or the poll could claim what is released
+            if now >= self.poll_sent + _POLL_OPEN_TIME or self.has_ended:  # a younger one may be about to return
+                self.is_poll_closed = True
+                with contextlib.suppress(OSError):
+                    socket.socket.shutdown(self.poll, socket.SHUT_RDWR)
 
     def watch_poll(self, connection: socket.socket | None) -> None:
         with self.lock:
-            self.poll = connection
-            if connection and self.is_stopping:
+            self.poll, self.poll_sent = connection, time.monotonic()
+            if connection and (self.is_poll_closed or self.has_ended):
                 raise ConnectionAbortedError('the worker is stopping')
 
-    def check_deadlines(self, now: float) -> None:
+    def advance(self, now: float) -> None:
         for job in self.unfinished():
             if job in self.running and now >= job._confirmed + self.hide:
                 self.finish(job, Release(), is_lost=True)
@@ -379,6 +379,15 @@ class _Worker:
                 self.finish(job, Release())
             elif now >= self.grace_ends:
                 job.cancelled.set()
+        earlier = set[str]()  # a job waits for those with its id or fifo group, and for an extension of an old claim
+        for job in [*self.running.difference(self.jobs), *self.jobs]:
+            names = {job.id, '/' + job._fifo_group} if job._fifo_group else {job.id}  # no id has a slash
+            if (not job._outcome and job not in self.running and earlier.isdisjoint(names) and not self.is_stopping
+                    and now < job._confirmed + self.hide * 2 / 3):
+                self.running.add(job)
+                self.ready.put(job)
+            earlier |= names
+        self.lock.notify_all()
 
     def finish(self, job: Job, outcome: _Outcome, is_lost: bool = False) -> None:
         job._outcome = job._outcome or outcome.fields
@@ -392,33 +401,20 @@ class _Worker:
             job.cancelled.set()
         self.lock.notify_all()
 
-    def start_jobs(self) -> None:
-        """A job waits for earlier ones with its id or fifo group, and for an extension if its claim is old."""
-        earlier: set[str] = set()
-        for job in [*self.running.difference(self.jobs), *self.jobs]:
-            names = {job.id, '/' + job._fifo_group} if job._fifo_group else {job.id}  # no id has a slash
-            if (not job._outcome and job not in self.running and earlier.isdisjoint(names) and not self.is_stopping
-                    and time.monotonic() < job._confirmed + self.hide * 2 / 3):
-                self.running.add(job)
-                self.ready.put(job)
-            earlier |= names
-
     def work(self, handler: Callable[[Job], object]) -> None:
         if job := self.unlocked(self.ready.get):
             outcome = self.unlocked(job._run, handler)
             self.running.remove(job)
             self.finish(job, Release() if job.cancelled.is_set() else outcome)
-            if job.cancelled.is_set():
-                self.start_jobs()
 
     def post(self, path: str, document: Any, key: str | None = None, wait: int = 0) -> Any:
         return self.unlocked(self.source._request, 'POST', path, json.dumps(document).encode(), key,
                              wait + min(max(self.hide / 3, 1), 30), self.watch_poll if wait else lambda _: None)
 
     def back_off(self, error: BurrowError, delay: float) -> None:
-        self.has_reached, self.failures = self.has_reached or error.status != 0, self.failures + 1
-        is_unreachable = not self.has_reached and self.failures >= len(self.source._urls)
-        if error.status in _FATAL or (is_unreachable and (self.exit_when_empty or not error.retryable)):
+        self.has_reached |= error.type is not None and error.status not in (404, 405)  # not a proxy or a redirect
+        may_give_up = not self.has_reached and (self.exit_when_empty or not (error.status or error.retryable))
+        if error.status in _FATAL or (next(self.failures) >= len(self.source._urls) and may_give_up):
             raise error
         if str(error) != self.warning:
             _log.warning('%s; retrying', error)
@@ -428,69 +424,76 @@ class _Worker:
     def extend(self) -> None:
         self.unlocked(time.sleep, _TICK)
         for delay in _back_off():
-            jobs, now = self.unfinished(), time.monotonic()
-            if self.has_ended or not any(now >= job._confirmed + self.hide / 3 for job in jobs):
+            jobs, now = sorted(self.jobs, key=lambda job: job._confirmed)[:_BATCH_MAX], time.monotonic()
+            if self.has_ended or not jobs or now < jobs[0]._confirmed + self.hide / 3:
                 return
-            try:
-                reply, _ = self.post('/~extend', {'hide': self.hide, 'messages': [job._entry() for job in jobs]})
+            try:  # finished jobs are included, because their outcomes may take long to be confirmed
+                reply, _ = self.post('/~extend', {'hide': self.hide, 'messages': [job._entry for job in jobs]})
                 for job, result in zip(jobs, reply['results']):
-                    if result['status'] < 300:
+                    if result['status'] < 300 or (result['status'] in (404, 412) and job._outcome):
                         job._confirmed = now
-                    elif result['status'] in (404, 412) and not job._outcome:
+                    elif result['status'] in (404, 412):
                         self.finish(job, Release(), is_lost=True)
-                return self.start_jobs()
+                if (worst := max(reply['results'], key=lambda result: result['status']))['status'] < 429:
+                    return
+                raise _problem_of(worst)
             except BurrowError as error:
                 self.back_off(error, delay)
 
     def settle(self) -> None:
-        jobs, now = [job for job in self.jobs if job._outcome and not job._is_reporting][:_BATCH_MAX], time.monotonic()
+        now = time.monotonic()
+        jobs = [job for job in self.jobs if job._outcome and job._report_at <= now and job not in self.reporting][:100]
         may_claim = not (self.is_claiming or self.is_stopping or len(self.jobs) > 2 * _BATCH_MAX)
         limit = self.concurrency - len(self.running.union(self.unfinished())) if may_claim else 0
         if not (jobs or limit) or now < self.paused_until:
-            self.lock.wait(max(self.paused_until - now, 0) or 1)
+            self.lock.wait(1)
             return
         # A claim is counted from the start of its poll, so most of it should remain at the end.
         wait = 0 if jobs else min(len(self.jobs), 1) if self.exit_when_empty else min(max(self.hide // 3, 1), 20)
         path = f'/~settle?take=true&hide={self.hide}&limit={limit}&wait={wait}' if limit else '/~settle'
-        document, key = {'messages': [job._entry() for job in jobs]}, uuid.uuid4().hex if limit else None
+        entries, key = [job._entry | job._outcome for job in jobs], os.urandom(16).hex() if limit else None
         was_idle, self.is_claiming = len(jobs) == len(self.jobs), self.is_claiming or limit > 0
-        for job in jobs:
-            job._is_reporting = True
+        self.reporting.update(jobs)
         for delay in _back_off():  # each retry is identical, because of the key
             try:
-                reply, headers = self.post(path, document, key, wait)
+                reply, headers = self.post(path, {'messages': entries}, key, wait)
                 self.confirm(jobs, reply['results'])
-                jobs = []
+                jobs, self.has_reached = [], True
                 if 'take_error' in reply:
                     raise _problem_of(reply['take_error'])
                 is_fifo, self.warning = headers['Burrow-Groups'] == 'fifo', ''
                 self.jobs += [Job(message, is_fifo, now) for message in reply.get('messages', ())]
                 if self.exit_when_empty and limit and was_idle and not self.jobs:
                     self.stop(0)
+                elif wait and not reply['messages']:  # a node that is shutting down ends its polls early
+                    self.paused_until = max(self.paused_until, now + 2 * _TICK)
                 break
             except BurrowError as error:
-                if self.has_ended or (self.is_stopping and not jobs):
+                if is_refused := limit > 0 and error.status in _FATAL:  # running jobs may still be able to finish
+                    self.error = self.error or error
+                if is_refused or (self.exit_when_empty and not self.jobs and error.type == '/problems/queue-paused'):
+                    _log.warning('%s; stopping', error)
+                    self.stop(self.grace)
+                if is_refused or self.has_ended or (self.is_stopping and not jobs):
                     break
                 if key and error.type == '/problems/dedupe-full':
                     key = None
                 else:
                     self.back_off(error, delay)
+        self.reporting.difference_update(jobs)
         self.is_claiming = self.is_claiming and not limit
-        self.check_deadlines(time.monotonic())
-        self.start_jobs()
-        self.lock.notify_all()
+        self.advance(time.monotonic())
 
     def confirm(self, jobs: list[Job], results: list[Any]) -> None:
-        self.has_reached = True
         for job, result in zip(jobs, results):
-            job._is_reporting = False
+            self.reporting.remove(job)
             if result['status'] < 300 or result['status'] == 404:  # 404 also follows a lost response
                 self.jobs.remove(job)
-            elif result['status'] == 412:
-                self.finish(job, Release(), is_lost=True)
             elif _problem_of(result).type == '/problems/no-dead-letter':
                 _log.warning('%r is retried in an hour, because no dead-letter queue accepts it. To set one, call '
                              "configure(dead_letter={'queue': NAME, 'max_claims': 5})", job.id)
                 job._outcome = Retry(3600, job._outcome.get('error', '')).fields
+            elif result['status'] >= 429 and time.monotonic() < job._confirmed + self.hide:
+                job._report_at = time.monotonic() + _POLL_CLOSE_TIME
             else:
-                self.paused_until = time.monotonic() + _POLL_CLOSE_TIME
+                self.finish(job, Release(), is_lost=True)
