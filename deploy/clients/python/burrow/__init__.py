@@ -30,7 +30,7 @@ _log = logging.getLogger('burrow')
 _SECONDS_MAX, _BATCH_MAX, _BATCH_BYTES = 1209600, 100, 7 << 20
 _TICK, _POLL_OPEN_TIME, _POLL_CLOSE_TIME, _DUPLICATE_TIME, _CANCEL_TIME, _FINAL_TIME = 0.05, 0.5, 0.25, 0.25, 3, 5
 _FATAL = (400, 401, 403, 414, 421)  # not 404, which comes from a node that is not upgraded yet
-_DEFERRED = (inspect.iscoroutinefunction, inspect.isgeneratorfunction, inspect.isasyncgenfunction)
+_DEFERRED: Any = (inspect.iscoroutinefunction, inspect.isgeneratorfunction, inspect.isasyncgenfunction)
 _ORDINARY = 'the handler must be an ordinary function, not async and not a generator'
 
 
@@ -434,7 +434,7 @@ class _Worker:
                         job._confirmed = now
                     elif result['status'] in (404, 412):
                         self.finish(job, Release(), is_lost=True)
-                if (worst := max(reply['results'], key=lambda result: result['status']))['status'] < 429:
+                if (worst := max(reply['results'], key=lambda result: int(result['status'])))['status'] < 429:
                     return
                 raise _problem_of(worst)
             except BurrowError as error:
