@@ -233,9 +233,8 @@ std::optional<problem_type> interpret(const raw_message& raw, batch_message& out
   if (!body_of(raw, out)) return wrong("Field body_base64 must be padded Base64, and cannot be combined with body.");
   if (!trailer_of(raw.dialect_data, out)) return wrong("Field dialect_data must be padded Base64.");
   if (!meta_of(raw.meta, out.attributes))
-    return wrong(
-        "Field meta can have at most 16 strings, with names matching [a-z0-9-]{1,64} and 4096 bytes in total. "
-        "A value cannot contain a line break or another control character.");
+    return wrong("Field meta can have at most 16 strings, with names matching [a-z0-9-]{1,64} and 4096 bytes in total. "
+                 "A value cannot contain a line break or another control character.");
   std::optional<std::int64_t> priority;
   if (!seconds_of(raw.priority, limits::priorities_max - 1, priority))
     return wrong("Field priority must be an integer from 0 to 9.");
