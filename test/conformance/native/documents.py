@@ -125,7 +125,7 @@ def fields(t):
     doc = t.get('/openapi.json').json()
     known = {'Prefer', 'If-Match', 'If-None-Match', 'Burrow-Receipt', 'Burrow-Group', 'Burrow-Meta-*', 'traceparent',
              'tracestate', 'Last-Event-ID', 'X-Request-Id', 'Idempotency-Key', 'Burrow-Producer', 'Burrow-Sequence',
-             'Burrow-Dead-Letter', 'Burrow-Last-Error'}
+             'Burrow-Dead-Letter', 'Burrow-Last-Error', 'Burrow-Topic'}
     for template, method, operation in operations(doc):
         eq({p['name'] for p in operation['parameters'] if p['in'] == 'header'} - known, set(), f'{method} {template}')
 
