@@ -151,7 +151,7 @@ TEST_CASE_FIXTURE(dedupe_fixture, "in a queue with many keys, the key of a claim
   CHECK(claim("second").replayed);
   pass(12s);
   tick();
-  CHECK(memory_keys() == 1);
+  CHECK(kept(key::remembered_family) == 1);
   CHECK(claim("first").replayed);
   CHECK_FALSE(claim("second").replayed);
   CHECK(check() == "");
