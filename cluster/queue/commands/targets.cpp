@@ -94,7 +94,10 @@ targets_reply run(work& txn, queue_state& queue, const settle& command) {
   return each(txn, queue, command.targets, errc::ok, [&](held& loaded, const settle_target& one, targets_reply& out) {
     target_result& result = out.items.back();
     const errc problem = apply_outcome(txn, queue, loaded, one, result);
-    if (result.move) out.moves.push_back(*result.move);
+    if (!result.move) return problem;
+    out.moves.push_back(*result.move);
+    // The result depends on the move only if the other shard can refuse it.
+    if (const auto& rule = queue.record.rules.dead_letter; rule && !rule->is_sqs()) result.move.reset();
     return problem;
   });
 }

@@ -245,7 +245,9 @@ struct keeper {
     targets_reply bare;
     bare.queue_exists = x.queue_exists;
     for (const auto& item : x.items) {
-      bare.items.push_back({item.problem, std::nullopt, item.state, item.delay});
+      // A retry cannot tell whether the other shard has taken the dead letter or refused it.
+      bare.items.push_back(item.move ? target_result{errc::unknown_outcome, std::nullopt}
+                                     : target_result{item.problem, std::nullopt, item.state, item.delay});
       out.places.push_back(stays && item.item ? item.item->place : place{});
     }
     out.what = std::move(bare);

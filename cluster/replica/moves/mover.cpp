@@ -162,17 +162,27 @@ std::optional<duration> mover::wake() const {
 
 namespace {
 
-/// A settled message whose dead-letter queue turned out not to exist is back in its queue.
-void correct_outcomes(reply_effect& reply, const std::set<queue::move_key>& refused) {
+/// A settled message whose dead-letter queue turned out not to exist is back in its queue. One whose move is still
+/// `open` may yet come back.
+void correct_outcomes(reply_effect& reply, const std::set<queue::move_key>& refused,
+                      const std::set<queue::move_key>& open) {
   auto* const settled = reply.outcome ? std::get_if<queue::targets_reply>(&reply.outcome.value()) : nullptr;
   if (settled == nullptr) return;
   for (auto& result : settled->items) {
+    if (result.move && open.contains(*result.move)) result = {errc::unknown_outcome, std::nullopt};
     if (!result.move || !refused.contains(*result.move)) continue;
     if (result.item && result.item->rejected)
       result = {errc::no_dead_letter, std::nullopt};
     else
       result.state = queue::settled_state::visible;
   }
+}
+
+/// For a reply that could not be held.
+void correct_unheld(reply_effect& reply) {
+  const auto* const settled = reply.outcome ? std::get_if<queue::targets_reply>(&reply.outcome.value()) : nullptr;
+  if (settled != nullptr && !settled->moves.empty())
+    correct_outcomes(reply, {}, {settled->moves.begin(), settled->moves.end()});
 }
 
 } // namespace
@@ -193,7 +203,10 @@ void held_replies::expect(correlation_id who, const std::vector<queue::move_key>
 
 std::optional<reply_effect> held_replies::add(reply_effect reply) {
   const auto at = held_.find(reply.to);
-  if (at == held_.end()) return reply;
+  if (at == held_.end()) {
+    correct_unheld(reply);
+    return reply;
+  }
   at->second.ready = std::move(reply);
   return std::nullopt;
 }
@@ -205,7 +218,7 @@ void held_replies::release(std::map<correlation_id, held>::iterator at, std::vec
   }
   deadlines_.erase({at->second.until, at->first});
   if (auto& ready = at->second.ready) {
-    correct_outcomes(*ready, at->second.refused);
+    correct_outcomes(*ready, at->second.refused, at->second.open);
     out.push_back(std::move(*ready));
   }
   held_.erase(at);

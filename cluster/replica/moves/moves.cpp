@@ -8,11 +8,20 @@ namespace {
 using namespace std::chrono_literals;
 constexpr std::uint64_t own_bit = std::uint64_t{1} << 63; // correlation ids of the shell do not have it
 constexpr duration put_off_for{200};
+/// Outlasts an election on the other shard.
+constexpr duration refusal_wait_max{10'000};
 
 const std::vector<queue::move_key>* moves_of(const queue::reply& reply) {
   if (const auto* const r = std::get_if<queue::targets_reply>(&reply)) return &r->moves;
   if (const auto* const r = std::get_if<queue::take_reply>(&reply)) return &r->moves;
   return nullptr;
+}
+
+/// Whether the reply's content depends on a move that has begun. One that waits to move has no number to wait for.
+bool awaits_refusal(const queue::reply& reply) {
+  const auto* const settled = std::get_if<queue::targets_reply>(&reply);
+  const auto has_begun = [](const queue::target_result& item) { return item.move && item.move->number.number != 0; };
+  return settled != nullptr && std::ranges::any_of(settled->items, has_begun);
 }
 
 queue::part_report report_of(const queue::task_view& part) {
@@ -62,7 +71,8 @@ void move_driver::clear() {
 
 void move_driver::expect(correlation_id who, const queue::reply& reply) {
   const auto* const begun = moves_of(reply);
-  if (begun != nullptr && !begun->empty()) held_.expect(who, *begun, in_.now.steady + limits::move_answer_max);
+  if (begun == nullptr || begun->empty()) return;
+  held_.expect(who, *begun, in_.now.steady + (awaits_refusal(reply) ? refusal_wait_max : limits::move_answer_max));
 }
 
 void move_driver::reply(reply_effect what) {

@@ -140,6 +140,22 @@ TEST_CASE_FIXTURE(jobs_fixture, "jobs: an SQS rule moves a failed message at onc
   CHECK(first_in("dead").last_error.value().text == "bad");
 }
 
+TEST_CASE_FIXTURE(jobs_fixture, "jobs: the retry of a settle command does not call a job dead that can come back") {
+  std::uint64_t number = 0;
+  for (const bool is_sqs : {false, true}) {
+    rules.dead_letter = {.queue = "dead", .shard = {9}, .max_claims = 1, .resets_ttl = !is_sqs};
+    store_rules();
+    put(named({"a"}));
+    const queue::command command{ref, {7, ++number, 0, false}, report_of(claim_one(), job_outcome::retry)};
+    const auto first = std::get<queue::targets_reply>(run({command}).replies.at(0));
+    CHECK(first.moves.size() == 1);
+    CHECK(first.items.at(0).move.has_value() == is_sqs);
+    const auto again = std::get<queue::targets_reply>(run({command}).replies.at(0)).items.at(0);
+    CHECK(again.problem == (is_sqs ? errc::unknown_outcome : errc::ok));
+    CHECK(again.state == (is_sqs ? settled_state::none : settled_state::dead));
+  }
+}
+
 TEST_CASE_FIXTURE(jobs_fixture, "jobs: a rejected message that waits to move keeps its reason") {
   const shard_id far{9};
   rules.dead_letter = {.queue = "dead", .shard = far, .max_claims = 5, .expired = true};
@@ -149,8 +165,7 @@ TEST_CASE_FIXTURE(jobs_fixture, "jobs: a rejected message that waits to move kee
   pass(2s);
   while (queue::pending(state).moving < limits::moves_open_max && index < 100) tick();
   const auto claimed = claim_one(1s);
-  const auto result = report(claimed, job_outcome::reject, "bad");
-  REQUIRE(result.move.value().number.number == 0);
+  REQUIRE(run_one<queue::targets_reply>(report_of(claimed, job_outcome::reject, "bad")).moves.at(0).number.number == 0);
   CHECK(report(claimed, job_outcome::done).problem == errc::receipt_stale);
   pass(5s);
   CHECK(claim(1, 1s).count == 0);

@@ -136,6 +136,30 @@ TEST_CASE("a reply does not call a job dead if its dead-letter queue has refused
   CHECK(results.at(2).state == queue::settled_state::dead);
 }
 
+TEST_CASE("a reply does not call a job dead while its dead-letter queue can still refuse it") {
+  queue::targets_reply settled;
+  settled.moves = {{to, {1, 1}}, {to, {1, 2}}, {to, {1, 3}}};
+  settled.items.assign(3, {errc::ok, queue::message{}, queue::settled_state::dead});
+  settled.items.at(0).move = settled.moves.at(0);
+  settled.items.at(1).move = settled.moves.at(1);
+  held_replies held;
+  const auto results_of = [](const reply_effect& reply) {
+    return std::get<queue::targets_reply>(reply.outcome.value()).items;
+  };
+  CHECK(results_of(held.add({{1}, queue::reply{settled}, {}}).value()).at(0).problem == errc::unknown_outcome);
+
+  held.expect({1}, settled.moves, 1000ms);
+  CHECK_FALSE(held.add({{1}, queue::reply{settled}, {}}));
+  CHECK(held.left({to, {{1, 1}}}).empty());
+  std::vector<reply_effect> replies;
+  SUBCASE("it is overdue") { replies = held.overdue(1000ms); }
+  SUBCASE("the leadership ends") { replies = held.take_all(); }
+  const auto results = results_of(replies.at(0));
+  CHECK(results.at(0).state == queue::settled_state::dead);
+  CHECK(results.at(1).problem == errc::unknown_outcome);
+  CHECK(results.at(2).state == queue::settled_state::dead);
+}
+
 TEST_CASE("a reply waits for all its moves, and not beyond its time") {
   held_replies h;
   h.expect({1}, {{to, {1, 1}}, {to, {1, 2}}}, 1000ms);

@@ -57,7 +57,10 @@ reply queue_model::tell_again(const command& c, const apply_meta& meta, const re
     taken->visible_left = can_take(c.queue);
   } else if (auto* targets = std::get_if<targets_reply>(&out)) {
     const bool stays = std::holds_alternative<queue::change>(c.what);
-    for (auto& item : targets->items) item.item = stays && item.item ? now_at(*item.item) : std::nullopt;
+    for (auto& item : targets->items) {
+      item.item = stays && item.item ? now_at(*item.item) : std::nullopt;
+      if (item.move) item = {errc::unknown_outcome, std::nullopt};
+    }
     targets->now = meta.now;
     targets->visible_left = can_take(c.queue);
   } else if (auto* task = std::get_if<task_reply>(&out)) {
