@@ -82,9 +82,9 @@ def late_topics(node):
     """Queues become topics after they were chosen as the origin or the target of dead letters."""
     def dead_letter(source):
         call(node, 'POST', f'late/{source}/~raw', b'x')
-        receipt = call(node, 'POST', f'late/{source}?hide=60&detail=full')[0]
-        call(node, 'POST', f'late/{source}/~settle', {'messages': [{'id': receipt['id'], 'receipt': receipt['receipt'],
-                                                                  'outcome': 'reject'}]})
+        [taken] = call(node, 'POST', f'late/{source}?hide=60&detail=full')
+        rejection = {'id': taken['id'], 'receipt': taken['receipt'], 'outcome': 'reject'}
+        call(node, 'POST', f'late/{source}/~settle', {'messages': [rejection]})
 
     origins = [f'origin{n}' for n in range(4)]  # on several shards
     for origin in origins:
