@@ -88,7 +88,12 @@ TEST_CASE_FIXTURE(controls_fixture, "controls: claimed copies count towards the 
   finish_background_work();
   const auto backlog = [&] { return subscriptions().at(0).visible + subscriptions().at(0).claimed; };
   CHECK(backlog() == 100 + claims);
-  CHECK(std::ranges::count(list_of(delivery(1)), taken.at(0).claim, &queue::message::claim) > 0);
+  queue::list_messages all;
+  all.match_hidden = true;
+  all.limit = 1000;
+  const auto listed = queue::ask(shard, now, {{ref.tenant, delivery(1)}, all}, state);
+  const auto& copies = std::get<queue::messages_answer>(listed.result).items;
+  for (const auto& one : taken) CHECK(std::ranges::count(copies, one.place, &queue::message::place) == 1);
   now = now + 60s;
   finish_background_work();
   CHECK(backlog() == 100);
