@@ -6,6 +6,8 @@
 namespace burrow::sim {
 namespace {
 
+constexpr instant run_start{1'700'000'000'000};
+
 queue::configure draw_job_rules(std::size_t shards, random& chance) {
   using queue::setting;
   queue::configure command;
@@ -44,7 +46,11 @@ void clients::draw_job(operation& op, shard_memory& memory, random& chance) {
     draw_insert(op, name, chance);
     auto& batch = std::get<queue::insert>(op.command.value().what);
     batch.waits_for_claim = chance.chance(700);
-    for (auto& item : batch.items) item.ttl.reset();
+    for (auto& item : batch.items) {
+      item.ttl.reset();
+      // Half of the delays become due times in the first minute of the run, so some are in the past.
+      if (item.hide && item.hide->count() % 2 == 0) item.due = run_start + 20 * *std::exchange(item.hide, std::nullopt);
+    }
   } else if (action < 55 && !memory.job_receipts.empty()) {
     op.command = queue::command{name, {}, draw_outcome(memory.job_receipts.back().target, chance)};
     if (chance.chance(900)) memory.job_receipts.pop_back();

@@ -148,9 +148,16 @@ class Native(Client):
         for claim, status in zip(done, self._statuses(action, done, outcome) if done else ()):
             claim.message.is_deleted = claim.message.is_deleted or status == 204
         if failed and self.options.settles:
-            self._statuses('~settle', failed, {'outcome': 'retry', 'error': 'it failed'})
+            self._report_failures(failed)
         elif failed:
             self._statuses('~extend', failed, hide=0)
+
+    def _report_failures(self, failed):
+        """Every other message is rejected, or released if the queue has no dead-letter rule."""
+        for claim in failed:
+            outcome = 'reject' if claim.message.number % 2 else 'retry'
+            if self._statuses('~settle', [claim], {'outcome': outcome, 'error': 'it failed'}) == [409]:
+                self._statuses('~settle', [claim], {'outcome': 'release'})
 
 
 class Sqs(Client):

@@ -221,7 +221,7 @@ FEATURES = [
             step=operations.reach_limit_with_drop_oldest),
     Feature('max_claimed', settings={'max_claimed': 4}),
     Feature('back_off', settings={'retry_delay': 1, 'retry_delay_max': 1}, shape=sometimes(0.1, is_faulty=True)),
-    Feature('take_rate', settings={'rate': 200, 'rate_burst': 8}),
+    Feature('take_rate', settings={'rate': 400, 'rate_period': 2, 'rate_burst': 8}),
     Feature('outcomes', options={'settles': True}, shape=sometimes(0.1, is_faulty=True)),
     Feature('pause', step=operations.pause),
 

@@ -48,7 +48,8 @@ void job_promises::note_insert(job_queue& state, const state_hashes::told& entry
   for (std::size_t n = 0; n < results.size(); ++n) {
     if (results[n].problem != errc::ok) continue;
     job& one = state.jobs[results[n].place];
-    const instant due = entry.at + command.items[n].hide.value_or(duration{0});
+    const auto& item = command.items[n];
+    const instant due = item.due ? std::max(*item.due, entry.at) : entry.at + item.hide.value_or(duration{0});
     if (command.waits_for_claim && one.claim_ends > entry.at)
       one = {std::max(one.claim_ends, due), no_instant, due, one.claim_ends};
     else

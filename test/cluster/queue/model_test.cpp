@@ -8,6 +8,7 @@
 #include "test/support/cluster/map_view.hpp"
 #include "test/support/queue/queue_check.hpp"
 #include "test/support/queue/queue_generator.hpp"
+#include "test/support/queue/queue_generator_jobs.hpp"
 #include "test/support/queue/queue_model.hpp"
 #include "test/support/queue/queue_text.hpp"
 #include "test/support/seeds.hpp"
@@ -44,6 +45,7 @@ public:
 
  void with_sqs(std::uint64_t seed) { draw_.with_sqs(seed + 2); }
  void with_jobs(std::uint64_t seed) { draw_.with_jobs(seed + 4); }
+ void with_due_times(std::uint64_t seed) { due_times_.emplace(seed + 5); }
  void with_named_claims(std::uint64_t seed) {
    draw_.with_named_claims(seed + 3);
    has_named_claims_ = true;
@@ -99,6 +101,8 @@ private:
       entry.commands.push_back({{}, {}, set_version{model_.version}});
     }
     for (auto n = chance_.between(1, 3); n > 0; --n) entry.commands.push_back(draw_.next());
+    if (due_times_ && model_.version >= version_long_delays)
+      for (auto& drawn : entry.commands) test::use_due_times(drawn, now_, *due_times_);
     for (const auto& c : entry.commands)
       if (auto wrong = idle(meta, c); !wrong.empty()) return wrong;
     outcome out;
@@ -298,6 +302,7 @@ private:
   }
 
   burrow::random chance_;
+  std::optional<burrow::random> due_times_;
   test::map_view view_;
   test::queue_model model_;
   test::queue_generator draw_;
@@ -314,12 +319,13 @@ private:
 };
 
 void run_lives(std::uint64_t first, std::uint64_t count, bool cold, bool groups = false, bool sqs = false,
-               bool named_claims = false, bool jobs = false) {
+               bool named_claims = false, bool jobs = false, bool due_times = false) {
   for (const auto seed : burrow::test::seeds(count, first)) {
     life one(seed, cold, groups);
     if (sqs) one.with_sqs(seed);
     if (named_claims) one.with_named_claims(seed);
     if (jobs) one.with_jobs(seed);
+    if (due_times) one.with_due_times(seed);
     auto wrong = one.run(150);
     if (wrong.empty()) wrong = one.rebuilt();
     CHECK_MESSAGE(wrong.empty(), "BURROW_SEED=" << seed << " burrow_unit -tc='*reference model*': " << wrong);
@@ -357,7 +363,14 @@ TEST_CASE("outcomes, back-off and rates work as the reference model says") {
   run_lives(11'000, 10, true, true, true, false, true);
 }
 
+TEST_CASE("due times work as the reference model says") {
+  run_lives(12'000, 9, false, false, false, false, true, true);
+  run_lives(13'000, 6, true, true, true, true, true, true);
+}
+
 TEST_CASE("lives that once went wrong go right") {
   for (const std::uint64_t seed : {755, 2385})
     for (const bool cold : {false, true}) run_lives(seed, 1, cold);
+  run_lives(10'030, 1, false, true, false, true, true); // the rate ends a take from fair groups
+  run_lives(11'017, 1, true, true, true, false, true);  // the deadline of an id outlives its queue's memory
 }

@@ -256,12 +256,13 @@ struct checker {
       const auto name = decode_name(v);
       if (!name) return expect(false, "undecodable deadline of a memory");
       expect(encode(*name) == v, "deadline of a memory is not canonical");
-      const auto memory = state.pairs.find(key::memory(name->queue));
-      if (memory == state.pairs.end()) return expect(false, "deadline of no memory");
-      if (name->kind == remembered_kind::id) { // check_ids()
+      // See check_ids(). An id that was stored twice has two deadlines, and the later one can outlive the memory.
+      if (name->kind == remembered_kind::id) {
         earliest = queue::earlier(earliest, key::deadline_of(k));
         return;
       }
+      const auto memory = state.pairs.find(key::memory(name->queue));
+      if (memory == state.pairs.end()) return expect(false, "deadline of no memory");
       const std::string about = key::remembered(decode_memory(memory->second)->number, name->kind, name->rest);
       ++looked_at[about];
       const auto kept = state.pairs.find(about);

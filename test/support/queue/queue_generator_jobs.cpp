@@ -1,5 +1,6 @@
 #include "test/support/queue/queue_generator_jobs.hpp"
 
+#include "cluster/base/limits.hpp"
 #include "cluster/queue/types/version.hpp"
 
 namespace burrow::test {
@@ -46,7 +47,25 @@ queue::settle draw_outcomes(const std::vector<queue::target>& targets, const que
   return command;
 }
 
+instant draw_due_time(instant now, random& chance) {
+  const duration offset{static_cast<std::int64_t>(chance.below(12'000)) - 2'000};
+  return now + offset + std::chrono::seconds(chance.chance(50) ? limits::delay_s_max : 0);
+}
+
 } // namespace
+
+void use_due_times(queue::command& drawn, instant now, random& chance) {
+  if (auto* const batch = std::get_if<queue::insert>(&drawn.what)) {
+    for (auto& item : batch->items) {
+      if (!chance.chance(300)) continue;
+      item.hide.reset();
+      item.due = draw_due_time(now, chance);
+    }
+  } else if (auto* const change = std::get_if<queue::change>(&drawn.what); change != nullptr && chance.chance(500)) {
+    change->hide.reset();
+    change->due = draw_due_time(now, chance);
+  }
+}
 
 void use_jobs(queue::command& drawn, const queue_model& model, random& chance) {
   if (model.version < queue::version_jobs) return;

@@ -1,4 +1,4 @@
-// Changes a drawn command so that it often uses outcomes, back-off, rates or if_claimed. Only for queue_generator.cpp.
+// Changes a drawn command so that it often uses outcomes, back-off, rates or if_claimed.
 #pragma once
 
 #include "cluster/base/random.hpp"
@@ -7,5 +7,7 @@
 namespace burrow::test {
 
 void use_jobs(queue::command& drawn, const queue_model& model, random& chance);
+/// Often gives an insert or a change a due time: in the past, soon, or too far ahead.
+void use_due_times(queue::command& drawn, instant now, random& chance);
 
 } // namespace burrow::test

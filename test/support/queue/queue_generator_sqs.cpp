@@ -1,6 +1,7 @@
 #include "test/support/queue/queue_generator_sqs.hpp"
 
 #include "cluster/queue/types/settings_guard.hpp"
+#include "cluster/queue/types/version.hpp"
 #include "test/support/queue/queue_generator.hpp"
 
 namespace burrow::test {
@@ -49,8 +50,12 @@ struct sqs_variation {
   void operator()(purge& what) const { what.unless_configured = chance.chance(400); }
   void operator()(redrive& what) const { what.needs_queue = chance.chance(700); }
   void operator()(left& what) const {
-    for (const auto& number : what.numbers)
-      if (chance.chance(600)) what.refused.push_back(number);
+    for (const auto& number : what.numbers) {
+      // The model does not know how a message returns that a task moved before the upgrade.
+      const auto open = model.leaving.find({what.to, number});
+      const bool is_modelled = open == model.leaving.end() || open->second.task == 0 || open->second.original;
+      if (chance.chance(600) && is_modelled) what.refused.push_back(number);
+    }
   }
   void operator()(arrive& what) const {
     if (model.version < 5) return;

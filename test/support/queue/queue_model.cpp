@@ -91,6 +91,9 @@ void fill(message& m, const insert_item& item, const defaults& d, const queue_ru
   m.dead_letter.reset();
   m.last_error.reset();
   m.first_claimed = m.ttl_restarted = m.rerun_at = no_instant;
+  if (!item.due) return;
+  m.hidden_until = m.ttl_restarted = *item.due > meta.now ? *item.due : no_instant;
+  m.expires = until(m.ttl_start(), ttl);
 }
 
 void keep_claim(message& replaced, const message& before, instant now) {
@@ -127,6 +130,7 @@ errc queue_model::store_one(turn& t, const insert_item& item, const queue::inser
                             const insert_result* real, insert_result& out, std::uint64_t& dropped) {
   const defaults& d = whole.fallback;
   if (item.refused != errc::ok) return item.refused;
+  if (is_beyond_longest_delay(item.due, t.now())) return errc::invalid_parameter;
   const auto rules = rules_of(t.ref);
   const auto body_max = rules.max_body.value_or(d.body_bytes_max);
   if (body_max > 0 && item.body_size > body_max) return errc::body_too_large;
@@ -160,7 +164,7 @@ errc queue_model::store_one(turn& t, const insert_item& item, const queue::inser
   const message before = m;
   e.changed = e.changed && waits;
   fill(m, item, d, rules, t.meta);
-  if (!item.ttl && starts_ttl_late(m.hidden_until - t.now(), m.expires - t.now())) {
+  if (!item.ttl && !item.due && starts_ttl_late(m.hidden_until - t.now(), m.expires - t.now())) {
     m.expires = m.hidden_until + (m.expires - t.now());
     m.ttl_restarted = m.hidden_until;
   }
@@ -289,6 +293,11 @@ reply queue_model::targets(turn& t, const std::vector<target>& list, const queue
     if (result.problem == errc::ok && what && what->ttl && rules.too_long(*what->ttl))
       result.problem = errc::ttl_too_long;
     if (result.problem != errc::ok) continue;
+    if (what && what->due) {
+      result.problem = job_rules{*this}.reschedule(t, *at, *what);
+      if (result.problem == errc::ok) result.item = at->m;
+      continue;
+    }
     const bool reruns = !what && x.guard.receipt && at->m.rerun_at != no_instant;
     if (reruns) job_rules{*this}.rerun(t.ref, *at, t.now());
     ttl_choice ttl = what ? what->ttl : ttl_choice{};

@@ -109,7 +109,8 @@ std::vector<place> queue_model_state::order_for(const queue_ref& ref, const mess
   }
   const bool bounded = what.bytes_max > 0 || what.below || rules.max_group_claimed.value_or(0) > 0 ||
                        what.fallback.claimed_max > 0 || rules.max_claimed.value_or(0) > 0;
-  if (real.items.size() < what.limit && !bounded && !takeable(ref, left, claims).empty())
+  const std::uint64_t allowed = std::min<std::uint64_t>(what.limit, rate_allows(ref, real.now));
+  if (real.items.size() < allowed && !bounded && !takeable(ref, left, claims).empty())
     wrong += "a take leaves something that it could have had\n";
   return out;
 }

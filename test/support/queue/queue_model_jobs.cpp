@@ -59,6 +59,24 @@ void queue_model::job_rules::forget_claims(message& item) {
   item.first_claimed = item.rerun_at = no_instant;
 }
 
+errc queue_model::job_rules::reschedule(turn& t, entry& stored, const queue::change& command) const {
+  message& item = stored.m;
+  if (is_beyond_longest_delay(command.due, t.now())) return errc::invalid_parameter;
+  if (item.claimed) return errc::message_claimed;
+  const auto rules = model.rules_of(t.ref);
+  duration ttl{0};
+  if (item.expires != no_instant) ttl = item.expires - (item.ttl_start() < item.expires ? item.ttl_start() : t.now());
+  if (item.expires != no_instant && rules.too_long(ttl)) ttl = std::chrono::seconds(rules.max_ttl_s.value_or(0));
+  if (command.ttl) item.ttl_from = ttl_source::own;
+  item.ttl_restarted = std::max(command.due.value_or(no_instant), t.now());
+  item.expires = until(item.ttl_restarted, command.ttl.value_or(ttl));
+  item.claim = {};
+  ++item.revision;
+  stored.changed = true;
+  delay_until(t.ref, stored, item.ttl_restarted, t.now());
+  return errc::ok;
+}
+
 void queue_model::job_rules::delay_until(const queue_ref& ref, entry& stored, instant due, instant now) const {
   if (due <= now && stored.m.hidden_until != no_instant) {
     ++model.shown[ref];

@@ -279,7 +279,8 @@ void queue_model::redrive_one(turn& t, model_task& task, messages::iterator at, 
     return;
   }
   entry e = *at;
-  const move_terms terms{task.what.fallback.ttl, false, task.what.needs_queue ? std::optional(e) : std::nullopt};
+  const bool may_return = task.what.needs_queue || version >= 6; // a topic refuses it
+  const move_terms terms{task.what.fallback.ttl, false, may_return ? std::optional(e) : std::nullopt};
   t.list.erase(at);
   e.m.first_claimed = no_instant;
   e.m.ttl_from = ttl_source::unknown;

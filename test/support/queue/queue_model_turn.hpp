@@ -68,6 +68,8 @@ struct queue_model::job_rules {
   void end_hide(const queue_ref& ref, entry& stored, instant now) const;
   void rerun(const queue_ref& ref, entry& stored, instant now) const;
   void delay_until(const queue_ref& ref, entry& stored, instant due, instant now) const;
+  /// A change with a due time.
+  [[nodiscard]] errc reschedule(turn& t, entry& stored, const queue::change& command) const;
   static void forget_claims(queue::message& item);
   void spend(turn& t, std::uint64_t taken) const;
   /// Before the settings change.
@@ -75,6 +77,10 @@ struct queue_model::job_rules {
   /// Clears `visible_left` if the rate is used up.
   void hold_back(turn& t, queue::reply& out) const;
 };
+
+inline bool is_beyond_longest_delay(const std::optional<instant>& due, instant now) {
+  return due && *due - now > std::chrono::days(366);
+}
 
 inline std::string key_of(const std::string& key, std::uint32_t step) {
   return step == 0 ? key : key + ':' + std::to_string(step);
